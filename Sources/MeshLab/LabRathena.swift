@@ -10,6 +10,8 @@ package final class LabRathena: LabHome {
     package var items: Int
     /// Characters that are held for being in the game.
     package var online: Int
+    /// Characters that still have the quest with which they were made.
+    package var quests: Int
   }
 
   /// Accounts, each with a character who may use commands.
@@ -20,6 +22,7 @@ package final class LabRathena: LabHome {
   private static let script =
     "-\tscript\tLab\t-1,{\nOnInit:\n\tbindatcmd \"cross\", \"Lab::OnCross\";\n\tend;\nOnCross:\n"
     + "\twarp .@atcmd_parameters$[0], atoi(.@atcmd_parameters$[1]), atoi(.@atcmd_parameters$[2]);\n\tend;\n}\n"
+  private static let doneQuest = 1_000
   private static let startLimit = 60.0
   private static let programs = ["login-server", "char-server", "map-server"]
 
@@ -80,7 +83,8 @@ package final class LabRathena: LabHome {
       """
       INSERT INTO login (account_id, userid, user_pass, sex, group_id) VALUES \(logins.joined(separator: ", "));
       INSERT INTO `char` (char_id, account_id, name, max_hp, hp, max_sp, sp, last_map, last_x, last_y, save_map, save_x,
-      save_y, sex) VALUES \(characters.joined(separator: ", "))
+      save_y, sex) VALUES \(characters.joined(separator: ", "));
+      INSERT INTO quest (char_id, quest_id, state) SELECT char_id, \(LabRathena.doneQuest), '2' FROM `char`
       """, in: LabRathena.database)
   }
 
@@ -174,9 +178,10 @@ package final class LabRathena: LabHome {
     try sql.rows("SELECT * FROM p2p_players", in: LabRathena.database)
     let rows = try sql.rows(
       "SELECT (SELECT SUM(zeny) FROM `char`), (SELECT COALESCE(SUM(amount), 0) FROM inventory), "
-        + "(SELECT COUNT(*) FROM `char` WHERE online <> 0)", in: LabRathena.database)
+        + "(SELECT COUNT(*) FROM `char` WHERE online <> 0), "
+        + "(SELECT COUNT(*) FROM quest WHERE quest_id = \(LabRathena.doneQuest))", in: LabRathena.database)
     let figures = rows.first?.split(separator: "\t").compactMap { Int($0) } ?? []
-    guard figures.count == 3 else { throw LabError("the database says \(rows)") }
-    return Saved(zeny: figures[0], items: figures[1], online: figures[2])
+    guard figures.count == 4 else { throw LabError("the database says \(rows)") }
+    return Saved(zeny: figures[0], items: figures[1], online: figures[2], quests: figures[3])
   }
 }

@@ -33,7 +33,9 @@ package enum Command {
   package static let keepaliveAnswer: UInt16 = 0x2b24
   package static let authRequest: UInt16 = 0x2b26
   package static let authRefused: UInt16 = 0x2b27
+  package static let askBonusScripts: UInt16 = 0x2b2d
   package static let saveBonusScripts: UInt16 = 0x2b2e
+  package static let bonusScripts: UInt16 = 0x2b2f
   package static let announcement: UInt16 = 0x3000
   package static let whisper: UInt16 = 0x3001
   package static let whisperResult: UInt16 = 0x3002
@@ -46,6 +48,15 @@ package enum Command {
   package static let guildMessage: UInt16 = 0x3037
   package static let askCastles: UInt16 = 0x3040
   package static let saveCastle: UInt16 = 0x3041
+  package static let takeAttachment: UInt16 = 0x304a
+  package static let sendMail: UInt16 = 0x304d
+  package static let openAuction: UInt16 = 0x3051
+  package static let bid: UInt16 = 0x3055
+  package static let askQuests: UInt16 = 0x3060
+  package static let saveQuests: UInt16 = 0x3061
+  package static let askAchievements: UInt16 = 0x3062
+  package static let saveAchievements: UInt16 = 0x3063
+  package static let claimReward: UInt16 = 0x3064
   package static let askStorage: UInt16 = 0x308a
   package static let saveStorage: UInt16 = 0x308b
   package static let askClans: UInt16 = 0x30a0
@@ -55,8 +66,12 @@ package enum Command {
   package static let whisperToServers: UInt16 = 0x3801
   package static let whisperAnswer: UInt16 = 0x3802
   package static let registry: UInt16 = 0x3804
+  package static let guildStorageSaved: UInt16 = 0x3819
   package static let partyInfo: UInt16 = 0x3821
+  package static let quests: UInt16 = 0x3860
+  package static let achievements: UInt16 = 0x3862
   package static let storage: UInt16 = 0x388a
+  package static let storageSaved: UInt16 = 0x388b
   package static let storageTable: UInt16 = 0x388c
   package static let clans: UInt16 = 0x38a0
   package static let clanCount: UInt16 = 0x38a2
@@ -71,9 +86,10 @@ package enum Command {
   }
 
   /// Whether a frame waits while the char-server or the bridge is away: of the rest nobody could say afterwards to whom an answer
-  /// belongs. A map-server asks for castles once, and tells only once who has conquered one.
+  /// belongs. A map-server asks for castles once, and tells only once who has conquered one. What is taken out of a mail
+  /// is gone from it, also when its receiver has left by then.
   static func mayWait(_ command: UInt16) -> Bool {
-    RequestKey.of(command) != nil || command == authRequest || isOfCastles(command)
+    command != takeAttachment && RequestKey.of(command) != nil || command == authRequest || isOfCastles(command)
   }
 
   static func isOfCastles(_ command: UInt16) -> Bool { command == askCastles || command == saveCastle }

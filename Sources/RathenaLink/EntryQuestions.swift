@@ -74,7 +74,7 @@ extension [UInt8] {
   }
 }
 
-private enum EntryQuestion {
+enum EntryQuestion {
   /// As many as are expected otherwise: a tenth of all players enter at once.
   static let limit = 65_536
 

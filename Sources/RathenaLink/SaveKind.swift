@@ -4,18 +4,24 @@ import Wire
 struct SaveKind: Hashable, Sendable {
   private let command: UInt16
   private let subject: UInt32
+  private let thing: UInt32
   private let part: UInt8
   /// A player may have several storages of one table.
   private let storage: UInt8
   /// The last one of a player's time at a map-server: it replaces older ones, and is always kept itself.
   private(set) var isFinal = false
 
-  /// Nil for what must all be kept and replaces nothing: changes of the registry, and what is no save.
+  /// Questions that bring a mercenary, an elemental, a pet or a homunculus: of two answers he would have two.
+  private static let summons: Set<UInt16> = [0x3070, 0x3071, 0x307c, 0x307d, 0x3081, 0x3091]
+
+  /// Nil for what must all be kept and replaces nothing: changes of the registry, and what is neither save nor summons.
   init?(_ frame: Frame) {
-    guard let key = RequestKey.of(frame.command), key.isSave, frame.command != Command.saveRegistry else { return nil }
-    guard let ids = try? key.ids(in: frame), let subject = ids.character ?? ids.account else { return nil }
+    guard let key = RequestKey.of(frame.command), key.isSave || SaveKind.summons.contains(frame.command),
+      frame.command != Command.saveRegistry, let ids = try? key.ids(in: frame)
+    else { return nil }
     command = frame.command
-    self.subject = subject
+    subject = ids.character ?? ids.account ?? 0
+    thing = key.thing.flatMap { try? frame.u32(at: $0) } ?? 0
     part = key.part.flatMap { try? frame.u8(at: $0) } ?? 0
     storage = frame.command == Command.saveStorage ? (try? frame.u8(at: 31)) ?? 0 : 0
     if frame.command == Command.saveCharacter { isFinal = (try? SaveFrame(frame))?.isFinal ?? false }
@@ -29,12 +35,5 @@ struct SaveKind: Hashable, Sendable {
   }
 
   /// Frames that the outbox of a host keeps until the char-server has them.
-  static func isKept(_ command: UInt16) -> Bool {
-    switch command {
-    case Command.saveCharacter, Command.saveStorage, Command.saveRegistry, Command.saveStatusChanges,
-      Command.saveCooldowns, Command.saveBonusScripts:
-      true
-    default: false
-    }
-  }
+  static func isKept(_ command: UInt16) -> Bool { RequestKey.of(command)?.isSave ?? false }
 }

@@ -77,3 +77,8 @@ public final class MessageBuffer {
     return true
   }
 }
+
+extension RangeReplaceableCollection {
+  /// Removes everything and keeps the room. Most lists of a turn's effects are empty, and `removeAll` is not free for those.
+  @inlinable public mutating func clear() { if !isEmpty { removeAll(keepingCapacity: true) } }
+}

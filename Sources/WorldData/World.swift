@@ -45,7 +45,7 @@ extension ShardID {
   package init(named name: ShardName) { self.init(hashing: name.text) }
 
   /// A shard that no world names, such as `@bridge`.
-  package init(reserved name: StaticString) { self.init(hashing: name.description) }
+  package init(reserved name: String) { self.init(hashing: name) }
 
   private init(hashing name: String) {
     var hash = Blake2b()

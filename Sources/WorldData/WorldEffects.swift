@@ -95,23 +95,23 @@ package struct WorldEffects {
 
   /// Forgets what a joint has carried on; persists, serves and replies stay for the shell.
   package mutating func settled() {
-    sends.removeAll(keepingCapacity: true)
-    documents.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
-    reports.removeAll(keepingCapacity: true)
+    sends.clear()
+    documents.clear()
+    deadlines.clear()
+    events.clear()
+    reports.clear()
   }
 
   /// Keeps the buffer's content: it belongs to the turn.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
-    documents.removeAll(keepingCapacity: true)
-    serves.removeAll(keepingCapacity: true)
-    persists.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    replies.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
-    reports.removeAll(keepingCapacity: true)
+    sends.clear()
+    documents.clear()
+    serves.clear()
+    persists.clear()
+    deadlines.clear()
+    replies.clear()
+    events.clear()
+    reports.clear()
   }
 }
 

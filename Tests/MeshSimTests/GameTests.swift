@@ -37,7 +37,7 @@ import Wire
 
   private var seeds: [UInt64] {
     // In all but the first one saves were lost once, or players stood still.
-    let wanted = ProcessInfo.processInfo.environment["MESH_GAME_WORLDS"] ?? "1,30047,33011,34006,35066,37074,70002"
+    let wanted = ProcessInfo.processInfo.environment["MESH_GAME_WORLDS"] ?? "1,10,30047,33011,34006,35066,37074,70002"
     return wanted.split(separator: ",").compactMap { UInt64($0) }
   }
 }

@@ -238,6 +238,16 @@ struct FenceTests {
     #expect(rig.takeDownstream(StreamID(3)) == [Made.kick(Made.player(4))])
   }
 
+  @Test("a bridge that has the table of the one before takes nobody from a list, also when that table is empty")
+  func adoptsNobody() {
+    var rig = Rig.stage(serving: 2)
+    rig.handle(.handled(Rig.reign(2), sequence: 5))
+    rig.forget()
+    rig.up(one, Rig.reign(1), Made.users([player]))
+    rig.up(one, Rig.reign(1), Made.save(player))
+    #expect(rig.upstream.isEmpty && rig.row(player) == nil)
+  }
+
   @Test("a map-server that stops says all are offline: only its own are, one by one")
   func stops() {
     var rig = Rig.stage(serving: 2)

@@ -72,7 +72,9 @@ struct MapServerKeeperTests {
       rig.pass(MapServerKeeper.silenceLimit / 2)
       rig.say(.heard, of: try #require(rig.server(1)))
     }
-    #expect(try crash() == 0)
+    // It has served: a standby elsewhere goes first.
+    #expect(try crash() == Nanoseconds.milliseconds(100))
+    rig.pass(Nanoseconds.milliseconds(100))
     #expect(try crash() == Nanoseconds.seconds(1))
   }
 
@@ -133,7 +135,7 @@ struct MapServerKeeperTests {
     rig.say(.heard, of: second)
     rig.pass(MapServerKeeper.silenceLimit)
     #expect(rig.events.contains(.stopping(second, .silent)))
-    #expect(rig.events.contains(.exited(second, .signal(9), stop: .silent, restart: 0)))
+    #expect(rig.events.contains(.exited(second, .signal(9), stop: .silent, restart: Nanoseconds.milliseconds(100))))
   }
 
   @Test("one that prints while it loads lives; one that serves may do so for a while, as when it reads scripts anew")
@@ -314,6 +316,7 @@ struct MapServerKeeperTests {
   func staleNews() throws {
     var (rig, server) = try serving()
     rig.end(server)
+    rig.pass(Nanoseconds.milliseconds(100))
     let next = try #require(rig.server(1))
     rig.say(.linked, .serving, .outdated, of: server)
     rig.handle(.exited(server, .code(0)))

@@ -121,6 +121,44 @@ struct OutageTests {
     #expect(rig.row(player) == PresenceRow(player: player, reign: Rig.reign(2)))
   }
 
+  @Test("quests and achievements come along, also those that are saved when he is on his way already")
+  func lists() {
+    var rig = stage()
+    let achievements = Made.numbers(Command.achievements, player.character, 4, 0)
+    rig.down(Made.numbers(Command.quests, player.character, 7) + achievements)
+    rig.handle(.upstreamClosed)
+    rig.handle(.door(door, ReEntryTests.reenter(.moved, map: "map2")))
+    rig.up(one, Rig.reign(1), Made.save(player, final: true, size: CharStatus.usualSize))
+    #expect(rig.row(player)?.reign == Rig.reign(2))
+    rig.up(one, Rig.reign(1), Made.numbers(Command.saveQuests, player.character, 7, 8))
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    rig.forget()
+    // Now it is too late.
+    rig.up(one, Rig.reign(1), Made.numbers(Command.saveQuests, player.character, 9))
+    for question in [Command.askQuests, Command.askAchievements] {
+      rig.up(StreamID(2), Rig.reign(2), Made.askList(question, player))
+    }
+    #expect(rig.takeDownstream(StreamID(2)) == [Made.numbers(Command.quests, player.character, 7, 8), achievements])
+  }
+
+  @Test("status changes, bonus scripts and the save of his pet come along")
+  func effects() {
+    var rig = stage()
+    rig.handle(.upstreamClosed)
+    let changes = [UInt8](hex: "2e00 81841e00 f1490200 0100") + [UInt8](repeating: 7, count: 32)
+    let scripts = [UInt8](hex: "0901 f1490200 01") + [UInt8](repeating: 7, count: 256)
+    let pet = Made.numbers(0x3082, player.account, player.account, player.character, 5)
+    for save in [[0x1c, 0x2b] + changes, [0x2e, 0x2b] + scripts, pet] { rig.up(one, Rig.reign(1), save) }
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.handle(.door(door, ReEntryTests.reenter(.crossing, map: "map2")))
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    #expect(rig.savesAlong == 3)
+    rig.forget()
+    rig.up(StreamID(2), Rig.reign(2), [UInt8](hex: "fc2a 81841e00 f1490200"))
+    rig.up(StreamID(2), Rig.reign(2), Made.askList(Command.askBonusScripts, player))
+    expectSame(rig.takeDownstream(StreamID(2)), [[0x1d, 0x2b] + changes, [0x2f, 0x2b] + scripts], "answers")
+  }
+
   @Test("who crosses and is not known whole waits at his door, not at his map-server")
   func crossingUnknown() {
     var rig = stage(200)

@@ -17,6 +17,7 @@ struct Rig {
   var closedStreams: [StreamID] = []
   var calledAnew: [HostID] = []
   var upstreamCloses = 0
+  var savesAlong = 0
   var deadlines: [Deadline] = []
   /// Those of all that `pass` has not served.
   private var timers: [Deadline] = []
@@ -54,6 +55,7 @@ struct Rig {
     }
     for entry in effects.journal { journal.append((entry.refusal, [UInt8](buffer.bytes(of: entry.message)))) }
     events += effects.events
+    savesAlong += effects.comeAlong.count
     taken += effects.taken
     presence += effects.presence
     logins += effects.logins

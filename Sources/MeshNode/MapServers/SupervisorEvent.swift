@@ -25,7 +25,8 @@ package enum SupervisorEvent: Sendable {
     case .stopping(let shard, _, let reason): "the map-server of \(shard) is being stopped: \(reason.words)"
     case .exited(let shard, _, let exit, let stop, let restart, let lines):
       "the map-server of \(shard) has ended\(stop == nil ? " by itself" : "") (\(exit.words))"
-        + (restart.map { $0 == 0 ? "; it starts again now" : "; it starts again in \($0 / 1_000_000_000) s" } ?? "")
+        + (restart.map { $0 < 1_000_000_000 ? "; it starts again now" : "; it starts again in \($0 / 1_000_000_000) s" }
+          ?? "")
         + (stop?.isFailure == false || lines.isEmpty ? "" : "; its last words: " + lines.joined(separator: " | "))
     case .refused(let shard, let fault):
       "the map-server of \(shard) cannot be started: \(fault.sentence)" + fault.notes.map { "; \($0)" }.joined()

@@ -122,6 +122,7 @@ extension Node {
         tellBridge(.handled(taken.reign, sequence: taken.sequence), now: now, into: &effects)
       case .holder(let character, let reign):
         tellBridge(.restoreHolder(character: character, reign), now: now, into: &effects)
+      case .castle(let castle, let shard): tellBridge(.restoreCastle(castle, shard), now: now, into: &effects)
       case .login(let host, let sealed):
         guard host == membership.host else { continue }
         if let login = login(sealed: sealed) { logins.append(login) } else { rathena.notKept &+= 1 }

@@ -10,13 +10,16 @@ import WorldData
 /// | "@player/" account 4 | character 4, shard 8, host 8, epoch 8, state 1 |
 /// | "@taken/" shard 8 | host 8, epoch 8, sequence 8 |
 /// | "@last/" character 4 | shard 8, host 8, epoch 8: who had him last, while older saves may still come |
+/// | "@castle/" castle 2 | shard 8: where it was conquered last |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 package enum BridgeState {
-  package static let shard = ShardID(reserved: "@bridge")
+  package static let name = "@bridge"
+  package static let shard = ShardID(reserved: name)
   private static let player: [UInt8] = Array("@player/".utf8)
   private static let taken: [UInt8] = Array("@taken/".utf8)
   private static let login: [UInt8] = Array("@login/".utf8)
   private static let last: [UInt8] = Array("@last/".utf8)
+  private static let castle: [UInt8] = Array("@castle/".utf8)
 
   typealias Write = (shard: ShardID, key: [UInt8], value: [UInt8]?)
 
@@ -32,6 +35,7 @@ package enum BridgeState {
           $0.u8(row.state.rawValue)
         }
       )
+    case .castle(let number, let place): (shard, key(castle) { $0.u16(number) }, written(8) { $0.shardID(place) })
     case .holder(let character, let reign):
       (shard, key(last) { $0.u32(character) }, reign.map { reign in written(24) { $0.reign(reign) } })
     }
@@ -62,6 +66,7 @@ package enum BridgeState {
     case player(PresenceRow)
     case taken(MultiplexerEffects.Taken)
     case holder(character: UInt32, Reign)
+    case castle(UInt16, ShardID)
     case login(for: HostID, sealed: [UInt8])
   }
 
@@ -84,6 +89,11 @@ package enum BridgeState {
     if key.starts(with: last) {
       return try parse(key.dropFirst(last.count), value) { name, reader throws(WireError) in
         .holder(character: try name.u32(), try reader.reign())
+      }
+    }
+    if key.starts(with: castle) {
+      return try parse(key.dropFirst(castle.count), value) { name, reader throws(WireError) in
+        .castle(try name.u16(), try reader.shardID())
       }
     }
     guard key.starts(with: taken) else { throw .invalid }

@@ -197,7 +197,8 @@ package struct BridgeStreams {
   /// Players leave when the next map-server is there, and the owner hears when the last one has gone.
   private mutating func goOnMoving(now: Now, into effects: inout RathenaEffects) {
     for (shard, move) in moves.sorted(by: { $0.key < $1.key }) {
-      guard multiplexer.owner(of: shard) == move.reign else {
+      // To a bridge that serves no more every map-server looks empty.
+      guard multiplexer.isActive, multiplexer.owner(of: shard) == move.reign else {
         moves[shard] = nil
         continue
       }

@@ -58,7 +58,7 @@ package struct Drill: Sendable {
         times.append(now.monotonic &- start.monotonic)
       }
     case .removed(let account): if waiting.remove(account) != nil { lost += 1 }
-    case .holder: break
+    case .holder, .castle: break
     }
   }
 

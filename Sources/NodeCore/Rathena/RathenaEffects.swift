@@ -78,8 +78,8 @@ package struct RathenaEffects {
   var hasMessages: Bool { !toBridge.isEmpty || !toHosts.isEmpty || !playerMessages.isEmpty }
 
   package mutating func removeAll() {
-    actions.removeAll(keepingCapacity: true)
-    journal.removeAll(keepingCapacity: true)
+    actions.clear()
+    journal.clear()
   }
 }
 

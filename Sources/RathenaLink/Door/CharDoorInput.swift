@@ -29,8 +29,8 @@ package struct CharDoorEffects {
   package mutating func removeAll() {
     buffer.removeAll()
     opensServer = false
-    toServer.removeAll(keepingCapacity: true)
-    toClient.removeAll(keepingCapacity: true)
+    toServer.clear()
+    toClient.clear()
     asksForDoor = nil
     closes = nil
   }

@@ -42,14 +42,14 @@ package struct MapDoorEffects {
 
   package mutating func removeAll() {
     buffer.removeAll()
-    reports.removeAll(keepingCapacity: true)
-    toClient.removeAll(keepingCapacity: true)
-    toServer.removeAll(keepingCapacity: true)
+    reports.clear()
+    toClient.clear()
+    toServer.clear()
     closesServer = false
     opensServer = nil
     closesClient = nil
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    deadlines.clear()
+    events.clear()
   }
 }
 

@@ -46,6 +46,8 @@ package struct HostLink {
   var worldCount: UInt32 = 0
   var held: [[UInt8]] = []
   var heldBytes = 0
+  /// Characters whose questions in `held` are void.
+  var leftMeanwhile: Set<UInt32> = []
   /// 2b05 of players who wait for its answer, by account. A map-server asks once, and keeps a player whose answer is lost with
   /// the bridge for a minute.
   var leaving: [UInt32: [UInt8]] = [:]
@@ -54,6 +56,8 @@ package struct HostLink {
   /// Whose 2b26 was repeated after a break: the answer may come twice.
   var askedAgain: Set<UInt32> = []
   var questions = EntryQuestions<Void>()
+  /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.
+  var unreadLists: Set<CharacterList> = []
 
   package init(reign: Reign, after sequence: UInt64 = 0) {
     self.reign = reign

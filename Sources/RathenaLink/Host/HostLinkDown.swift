@@ -32,11 +32,21 @@ extension HostLink {
   mutating func resume(into effects: inout HostLinkEffects) {
     guard bridge == .resending else { return }
     bridge = .there
-    let frames = held
+    let frames = held.filter { !isVoid($0) }
+    leftMeanwhile = []
     held = []
     heldBytes = 0
     if !castles.isEmpty { castles.withUnsafeBytes { sendToBridge($0, sequence: 0, into: &effects) } }
     for frame in frames { passAgain(frame, into: &effects) }
+  }
+
+  private func isVoid(_ bytes: [UInt8]) -> Bool {
+    bytes.withUnsafeBytes { bytes in
+      guard let frame = try? Frame(bytes, table: .toCharServer), EntryQuestion.all.contains(frame.command),
+        let character = try? RequestKey.of(frame.command)?.ids(in: frame).character
+      else { return false }
+      return leftMeanwhile.contains(character)
+    }
   }
 
   mutating func receiveOfBridge(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
@@ -113,6 +123,11 @@ extension HostLink {
     let wasAsked = questions.end(by: answer)
     switch answer.command {
     case Command.storage: return wasAsked
+    case Command.quests, Command.achievements:
+      // One that comes behind his final save is read by nobody.
+      guard let list = CharacterList(answer), wasAsked else { return false }
+      unreadLists.remove(list)
+      return true
     case Command.authAccepted, Command.authRefused:
       let account = (try? answer.u32(at: answer.command == Command.authAccepted ? 4 : 2)) ?? 0
       if let place = held.firstIndex(where: { HostLink.isAuthRequest($0, of: account) }) {
@@ -121,7 +136,7 @@ extension HostLink {
         return true
       }
       return entering.removeValue(forKey: account) != nil || askedAgain.remove(account) == nil
-    default: return true
+    default: return !StorageReceipt.isRepeated(by: answer)
     }
   }
 
@@ -141,6 +156,7 @@ extension HostLink {
     case Command.clans: awaitsClans = false
     case Command.authAccepted:
       guard let accepted = try? AuthAcceptedFrame(frame) else { return }
+      leftMeanwhile.remove(accepted.player.character)
       if !users.insert(accepted.player) { counters.usersNotListed &+= 1 }
     case Command.changeServerAnswer:
       guard let answer = try? ChangeServerFrame(frame) else { return }

@@ -52,12 +52,12 @@ package struct HostLinkEffects {
 
   package mutating func removeAll() {
     buffer.removeAll()
-    toBridge.removeAll(keepingCapacity: true)
-    saves.removeAll(keepingCapacity: true)
+    toBridge.clear()
+    saves.clear()
     asksForSaves = false
-    toMapServer.removeAll(keepingCapacity: true)
+    toMapServer.clear()
     closesMapServer = false
-    events.removeAll(keepingCapacity: true)
+    events.clear()
   }
 }
 

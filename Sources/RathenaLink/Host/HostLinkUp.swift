@@ -56,12 +56,17 @@ extension HostLink {
 
   mutating func pass(_ frame: Frame, into effects: inout HostLinkEffects) {
     noteLeaving(frame)
+    guard !savesUnreadList(frame) else {
+      counters.droppedAway &+= 1
+      return
+    }
     if SaveKind.isKept(frame.command) {
       let sequence = nextSequence()
       let isSent = bridge == .there
       counters.saves &+= 1
       guard let message = effects.buffer.append(frame.bytes) else { return countFullBuffer(into: &effects) }
       effects.saves.append(HostLinkEffects.Save(message: message, sequence: sequence, isSent: isSent))
+      StorageReceipt.answer(to: frame)?.withUnsafeBytes { sendToMapServer($0, into: &effects) }
       guard isSent else { return }
       counters.toBridge &+= 1
       effects.toBridge.append(HostLinkEffects.ToBridge(message: message, sequence: sequence))
@@ -70,6 +75,10 @@ extension HostLink {
     if bridge == .there {
       keepUntilAnswered(frame)
       return sendToBridge(frame.bytes, sequence: nextSequence(), into: &effects)
+    }
+    if let refund = Refund.answer(to: frame) {
+      counters.answeredHere &+= 1
+      return refund.withUnsafeBytes { sendToMapServer($0, into: &effects) }
     }
     guard Command.mayWait(frame.command) else {
       counters.droppedAway &+= 1
@@ -83,6 +92,17 @@ extension HostLink {
     counters.held &+= 1
     heldBytes += frame.count
     held.append([UInt8](frame.bytes))
+  }
+
+  /// Notes questions for quests and achievements, without which a map-server lets him play. Saved before the answer, such a list
+  /// has only what he has begun since, and would erase all the rest.
+  private mutating func savesUnreadList(_ frame: Frame) -> Bool {
+    guard let list = CharacterList(frame) else { return false }
+    guard frame.command == Command.askQuests || frame.command == Command.askAchievements else {
+      return unreadLists.contains(list)
+    }
+    if unreadLists.count < 2 * Presence.limit { unreadLists.insert(list) } else { counters.usersNotListed &+= 1 }
+    return false
   }
 
   /// The bridge has it already.
@@ -107,18 +127,26 @@ extension HostLink {
     }
   }
 
+  /// He has left: an answer would meet him when he has come again, and has played.
+  private mutating func forgetQuestions(of player: PlayerKey) {
+    questions.forget(player)
+    if !held.isEmpty, leftMeanwhile.count < Presence.limit { leftMeanwhile.insert(player.character) }
+  }
+
   private mutating func noteLeaving(_ frame: Frame) {
     switch frame.command {
     case Command.saveCharacter:
       guard let save = try? SaveFrame(frame), save.isFinal else { return }
       users.remove(account: save.player.account)
-      questions.forget(save.player)
+      forgetQuestions(of: save.player)
     case Command.characterOffline:
       guard let account = try? frame.u32(at: 6) else { return }
       users.remove(account: account)
       leaving[account] = nil
       entering[account] = nil
-      if let character = try? frame.u32(at: 2) { questions.forget(PlayerKey(account: account, character: character)) }
+      if let character = try? frame.u32(at: 2) {
+        forgetQuestions(of: PlayerKey(account: account, character: character))
+      }
     case Command.allOffline:
       users.replace([])
       questions = EntryQuestions()

@@ -178,12 +178,16 @@ package struct MapServerKeeper {
     if entry.stop?.isFailure ?? true {
       if now.monotonic &- entry.startedAt >= MapServerKeeper.goodLife { entry.failures = 0 }
       pause = MapServerKeeper.pause(after: entry.failures)
+      if entry.hasServed { pause = max(pause, MapServerKeeper.successionTime) }
       entry.failures += 1
     }
     entry.phase = .none(from: now.monotonic &+ pause)
     let restarts = entry.wish != nil && !isStopping
     effects.events.append(.exited(server, exit, stop: entry.stop, restart: restarts ? pause : nil))
   }
+
+  /// A standby elsewhere has the shard by then. A start before would be in vain, and take a processor while players wait.
+  private static let successionTime = Nanoseconds.milliseconds(100)
 
   /// 0, 1, 2, 4 … 60 s.
   static func pause(after failures: Int) -> UInt64 {

@@ -105,9 +105,9 @@ package struct MapServerKeeperEffects: Sendable {
   package init() {}
 
   package mutating func removeAll() {
-    actions.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    actions.clear()
+    deadlines.clear()
+    events.clear()
   }
 }
 

@@ -55,8 +55,8 @@ package struct SaveOutboxEffects {
 
   package mutating func removeAll() {
     buffer.removeAll()
-    log.removeAll(keepingCapacity: true)
-    toBridge.removeAll(keepingCapacity: true)
+    log.clear()
+    toBridge.clear()
     hasMore = false
     isFull = false
   }

@@ -7,16 +7,30 @@ struct GuildStorages {
   static let limit = 65_536
 
   /// By guild; one that is not here may have been read by all, also at the bridge before.
-  private var readers: [UInt32: Set<StreamID>] = [:]
+  private var readers: [UInt32: Set<ShardID>] = [:]
 
-  mutating func read(_ guild: UInt32, by stream: StreamID) { readers[guild]?.insert(stream) }
+  /// Whether the map-server of this shard may have read it since it was changed last.
+  func isRead(_ guild: UInt32, in shard: ShardID) -> Bool { readers[guild]?.contains(shard) ?? true }
 
-  /// Returns those of `serving` whose copy is old now.
-  mutating func changed(_ guild: UInt32, by stream: StreamID, _ serving: [StreamID]) -> [StreamID] {
-    let known = readers[guild]
-    if known == nil, readers.count >= GuildStorages.limit { readers = [:] }
-    readers[guild] = [stream]
-    return serving.filter { $0 != stream && known?.contains($0) ?? true }
+  mutating func read(_ guild: UInt32, in shard: ShardID) { readers[guild]?.insert(shard) }
+
+  mutating func changed(_ guild: UInt32, in shard: ShardID) {
+    if readers[guild] == nil, readers.count >= GuildStorages.limit { readers = [:] }
+    readers[guild] = [shard]
+  }
+}
+
+extension Multiplexer {
+  /// After a 3019 the copies of all other map-servers are old.
+  mutating func outdateGuildStorage(_ save: Frame, savedIn shard: ShardID, into effects: inout MultiplexerEffects) {
+    guard save.count >= 28, let guild = try? save.u32(at: 8) else { return }
+    let readers = serving.filter { id in
+      guard let other = streams[id]?.reign.shard else { return false }
+      return other != shard && guildStorages.isRead(guild, in: other)
+    }
+    guildStorages.changed(guild, in: shard)
+    counters.mirrored &+= 1
+    send(to: readers, upTo: save.count + 1, into: &effects) { $0.staleGuildStorageFrame(save) }
   }
 }
 

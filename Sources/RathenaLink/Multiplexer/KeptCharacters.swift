@@ -18,10 +18,15 @@ struct KeptCharacters {
     var status: Struct?
     /// `s_storage` by table and number.
     var storages: [UInt16: Struct] = [:]
+    /// By `CharacterList.kind`: what follows command and length.
+    var lists: [UInt16: Struct] = [:]
     /// Nil: more than is kept, or not as expected.
     var variables: ScriptVariables? = ScriptVariables()
 
-    var size: Int { storages.values.reduce(status?.bytes.count ?? 0) { $0 + $1.bytes.count } }
+    var size: Int {
+      storages.values.reduce(status?.bytes.count ?? 0) { $0 + $1.bytes.count }
+        + lists.values.reduce(0) { $0 + $1.bytes.count }
+    }
 
     /// Inventory, cart and storage, which a map-server asks for when somebody enters.
     var isComplete: Bool {
@@ -35,6 +40,8 @@ struct KeptCharacters {
   private static let storageNumber = 18
 
   private var characters: [PlayerKey: Character] = [:]
+  /// By character: lists name no account, and one is saved when he is in no presence table any more.
+  private var players: [UInt32: PlayerKey] = [:]
   private var size = 0
 
   func isComplete(_ player: PlayerKey) -> Bool { characters[player]?.isComplete ?? false }
@@ -46,6 +53,18 @@ struct KeptCharacters {
   }
 
   func variables(of player: PlayerKey) -> ScriptVariables? { characters[player]?.variables }
+
+  func content(of list: CharacterList) -> Struct? {
+    players[list.character].flatMap { characters[$0]?.lists[list.kind] }
+  }
+
+  /// An answer or a save. Of somebody who is not kept otherwise nothing is begun.
+  mutating func noteList(_ frame: Frame) {
+    guard let list = CharacterList(frame), let player = players[list.character],
+      let bytes = try? frame.bytes(at: 4, count: frame.count - 4)
+    else { return }
+    update(player) { $0.lists[list.kind] = Struct(bytes) }
+  }
 
   /// 2afd and 2b01.
   mutating func note(_ player: PlayerKey, _ status: CharStatus) {
@@ -75,6 +94,7 @@ struct KeptCharacters {
 
   mutating func forget(_ player: PlayerKey) {
     if let character = characters.removeValue(forKey: player) { size -= character.size }
+    players[player.character] = nil
   }
 
   mutating func removeAll() { self = KeptCharacters() }
@@ -87,5 +107,6 @@ struct KeptCharacters {
     guard size + character.size <= KeptCharacters.limit else { return }
     size += character.size
     characters[player] = character
+    players[player.character] = player
   }
 }

@@ -59,20 +59,25 @@ extension Multiplexer {
   ) -> FrameRefusal? {
     guard shards.handled(of: reign) != .forgotten else { return .staleReign }
     if isOfOtherBuild(frame) { return .otherBuild }
-    guard let ids = try? RequestKey.of(frame.command)?.ids(in: frame), let character = ids.character else {
-      return .malformed
-    }
+    guard let ids = try? RequestKey.of(frame.command)?.ids(in: frame) else { return .malformed }
+    let row = presence.row(of: ids)
+    // Pets are saved by account.
+    let character = ids.character ?? row?.player.character
     // Somebody has let him in or saved him since: his data would be older than theirs.
-    if let holder = holders.holder(of: character) {
+    if let holder = character.flatMap(holders.holder) {
       guard holder.shard == reign.shard, holder.epoch <= reign.epoch else { return .notHere }
     }
-    let row = presence.row(of: ids)
     if let row {
       let isWhereHeWas = row.reign.shard == reign.shard && row.reign.host == reign.host
       guard isWhereHeWas, row.player.character == character else { return .notHere }
     } else if let account = ids.account, expected.hasAuth(account: account) {
       // He is on his way in, with the data from before.
       return .notHere
+    }
+    if frame.command == Command.saveGuildStorage {
+      // It would undo what was saved elsewhere since.
+      guard let guild = try? frame.u32(at: 8), guildStorages.isRead(guild, in: reign.shard) else { return .notHere }
+      outdateGuildStorage(frame, savedIn: reign.shard, into: &effects)
     }
     guard frame.command == Command.saveCharacter else {
       return take(frame, stream: nil, reign: reign, into: &effects)

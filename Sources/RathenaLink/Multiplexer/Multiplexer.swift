@@ -29,6 +29,8 @@ package struct Multiplexer {
   /// The same of `s_storage`.
   var storageSize: Int?
   var guildStorages = GuildStorages()
+  /// Where each was conquered last.
+  var castles: [UInt16: ShardID] = [:]
   var announcements = RepeatedAnnouncements()
 
   var shards = ShardTable()
@@ -49,6 +51,8 @@ package struct Multiplexer {
   var vouched: [UInt32: DoorPlace] = [:]
   /// This bridge is new: doors have not had time to say whom they hold.
   var areDoorsUnknown = false
+  /// A bridge before this one has left what it knew: whom that does not name was not in the game.
+  var hasInherited = false
   /// Since when it serves, monotonic.
   var activeSince: UInt64 = 0
 
@@ -79,6 +83,7 @@ package struct Multiplexer {
     case .restoreHolder(let character, let reign):
       holders.note(character, reign)
       _ = holders.keep(character)
+    case .restoreCastle(let castle, let shard): castles[castle] = shard
     case .restoreLogins(let known): restore(known, into: &effects)
     case .chosen(let player, let map): chosen.set(map, for: player)
     case .door(let door, let report): receive(report, of: door, now: now, into: &effects)
@@ -94,7 +99,9 @@ package struct Multiplexer {
     case .leftSave(let bytes, let reign, let sequence):
       receiveLeftSave(bytes, of: reign, sequence: sequence, into: &effects)
     case .caughtUp(let reign): caughtUp(reign)
-    case .handled(let reign, let sequence): shards.setHandled(sequence, of: reign)
+    case .handled(let reign, let sequence):
+      hasInherited = true
+      shards.setHandled(sequence, of: reign)
     case .streamClosed(let id): closeStream(id, into: &effects)
     case .deadline(let timer): fire(timer, now: now, into: &effects)
     }

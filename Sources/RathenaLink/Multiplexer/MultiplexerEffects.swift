@@ -38,6 +38,8 @@ package struct MultiplexerEffects {
     case removed(account: UInt32)
     /// Who had a character last who is nowhere now, as long as saves of reigns before may still come; nil: none can any more.
     case holder(character: UInt32, Reign?)
+    /// The shard in which a castle was conquered last.
+    case castle(UInt16, ShardID)
   }
 
   package enum LoginChange: Hashable, Sendable {
@@ -74,19 +76,19 @@ package struct MultiplexerEffects {
 
   package mutating func removeAll() {
     buffer.removeAll()
-    upstream.removeAll(keepingCapacity: true)
-    downstream.removeAll(keepingCapacity: true)
-    comeAlong.removeAll(keepingCapacity: true)
-    taken.removeAll(keepingCapacity: true)
-    journal.removeAll(keepingCapacity: true)
-    presence.removeAll(keepingCapacity: true)
-    logins.removeAll(keepingCapacity: true)
-    doors.removeAll(keepingCapacity: true)
+    upstream.clear()
+    downstream.clear()
+    comeAlong.clear()
+    taken.clear()
+    journal.clear()
+    presence.clear()
+    logins.clear()
+    doors.clear()
     closesUpstream = false
-    closedStreams.removeAll(keepingCapacity: true)
-    calledAnew.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    closedStreams.clear()
+    calledAnew.clear()
+    deadlines.clear()
+    events.clear()
   }
 }
 
@@ -136,5 +138,5 @@ package enum MultiplexerEvent: Hashable, Sendable {
 }
 
 package enum MultiplexerLimit: Hashable, Sendable {
-  case players, streams, expectedAnswers, waitingFrames, buffer, doors
+  case players, streams, expectedAnswers, waitingFrames, buffer, doors, castles
 }

@@ -49,6 +49,8 @@ package enum MultiplexerInput {
   case restore([PresenceRow])
   /// Who had a character last (`MultiplexerEffects.PresenceChange.holder`), as a bridge before this one has kept it.
   case restoreHolder(character: UInt32, Reign)
+  /// The same of where a castle was conquered last.
+  case restoreCastle(UInt16, ShardID)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 

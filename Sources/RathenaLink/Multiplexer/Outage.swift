@@ -32,8 +32,8 @@ extension Multiplexer {
     vouched[account] = nil
     counters.answeredHere &+= 1
     send(to: stream.id, upTo: 25 + status.size, into: &effects) { $0.authAcceptedFrame(login, status, place) }
-    for save in sent.goesAlong(request.player.character, to: stream.reign)
-      + waiting.goesAlong(request.player.character, to: stream.reign)
+    for save in sent.goesAlong(request.player, to: stream.reign)
+      + waiting.goesAlong(request.player, to: stream.reign)
     {
       effects.comeAlong.append((stream.id, save.notFinal))
     }
@@ -50,7 +50,7 @@ extension Multiplexer {
   }
 
   /// What a map-server asks of a player who enters, as far as it is kept. False: the question waits for the char-server.
-  /// Quests, mail, cooldowns and achievements do: a map-server takes them late.
+  /// Mail and cooldowns do: a map-server takes them late.
   mutating func answerFromKept(
     _ frame: Frame, from stream: Downstream, into effects: inout MultiplexerEffects
   ) throws(WireError) -> Bool {
@@ -71,11 +71,13 @@ extension Multiplexer {
       send(to: stream.id, upTo: 10 + storage.size, into: &effects) {
         $0.storageFrame(storage, table: table, account: player.account, mode: mode)
       }
-    case Command.askStatusChanges:
-      let player = PlayerKey(account: try frame.u32(at: 2), character: try frame.u32(at: 6))
-      send(to: stream.id, upTo: 14, into: &effects) { $0.noStatusChangesFrame(player) }
+    case Command.askStatusChanges, Command.askBonusScripts, Command.askQuests, Command.askAchievements:
+      guard let list = CharacterList(frame), let content = kept.content(of: list) else { return false }
+      send(to: stream.id, upTo: 4 + content.size, into: &effects) { $0.listFrame(list, content) }
     case Command.changeServer: return try letCross(frame, from: stream, into: &effects)
-    default: return false
+    default:
+      guard let refund = Refund.answer(to: frame) else { return false }
+      send(to: stream.id, upTo: refund.count, into: &effects) { $0.append(refund) }
     }
     counters.answeredHere &+= 1
     return true
@@ -110,7 +112,7 @@ extension Multiplexer {
       kept.noteVariables(PlayerKey(account: account, character: character)) {
         (variables) throws(WireError) in try variables.change(frame)
       }
-    default: break
+    default: kept.noteList(frame)
     }
   }
 
@@ -123,7 +125,7 @@ extension Multiplexer {
       kept.noteStorage(player, table: table, frame, from: 10)
     case Command.registry:
       kept.noteVariables(player) { (variables) throws(WireError) in try variables.learn(frame) }
-    default: break
+    default: kept.noteList(frame)
     }
   }
 }
@@ -158,12 +160,10 @@ extension Writer {
     zeros(storage.size - bytes.count)
   }
 
-  /// 2b1d.
-  fileprivate mutating func noStatusChangesFrame(_ player: PlayerKey) {
-    command(Command.statusChanges)
-    u16(14)
-    u32(player.account)
-    u32(player.character)
-    u16(0)
+  fileprivate mutating func listFrame(_ list: CharacterList, _ content: KeptCharacters.Struct) {
+    command(list.kind)
+    u16(UInt16(truncatingIfNeeded: 4 + content.size))
+    append(content.bytes)
+    zeros(content.size - content.bytes.count)
   }
 }

@@ -86,7 +86,7 @@ extension Multiplexer {
     let asked = expected.asked
     put(frame, stream: stream, reign: reigns[0], into: &effects)
     if let stream { entryQuestions.note(frame, of: Asker(stream: stream, request: asked + 1)) }
-    guard Command.isOfCastles(frame.command) || RequestKey.of(frame.command)?.isSave == true else { return }
+    guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) else { return }
     // A final save is a request itself; of others the next one tells.
     keepUntilProven(frame, by: max(expected.asked, asked + 1), stream: stream, reigns: reigns, into: &effects)
   }

@@ -22,6 +22,8 @@ extension Multiplexer {
       kept.removeAll()
       vouched.removeAll()
       guildStorages = GuildStorages()
+      castles = [:]
+      hasInherited = false
       characters.removeAll()
       diary = PlayerDiary()
       shards.forgetHandled()
@@ -30,15 +32,14 @@ extension Multiplexer {
   }
 
   mutating func restore(_ rows: [PresenceRow], into effects: inout MultiplexerEffects) {
-    if !rows.isEmpty { waitForDoors(into: &effects) }
+    if !rows.isEmpty {
+      hasInherited = true
+      waitForDoors(into: &effects)
+    }
     for var row in rows {
       row.reign = reignToday(row.reign)
       if !presence.set(row) { hitLimit(.players, into: &effects) }
-      // What is known of these reigns is known: their lists of users adopt nobody.
-      shards.update(row.reign.shard) {
-        $0.isKnown = true
-        $0.isUnlisted = true
-      }
+      shards.update(row.reign.shard) { $0.isUnlisted = true }
     }
     if isActive, upstream.phase == .ready { replayUsers(into: &effects) }
   }
@@ -207,7 +208,7 @@ extension Multiplexer {
       }
     }
     // Later no map-server has anybody who is not known: it would be somebody else's player.
-    let adopts = !shards[stream.reign.shard].isKnown && monotonic < activeSince &+ settings.doorsGrace
+    let adopts = !hasInherited && !shards[stream.reign.shard].isKnown && monotonic < activeSince &+ settings.doorsGrace
     shards.update(stream.reign.shard) { $0.isKnown = true }
     for player in users {
       let row = presence.row(account: player.account)

@@ -94,6 +94,8 @@ extension Multiplexer {
       return try receiveSave(frame, from: stream, into: &effects)
     case Command.characterOffline:
       return try receiveOffline(frame, from: stream, into: &effects)
+    case Command.saveCastle:
+      guard try maySaveCastle(frame, stream.reign.shard, into: &effects) else { return .notHere }
     case Command.whisper:
       whispers.asked(try frame.bytes(at: 8, count: 24), by: stream.id)
     case Command.whisperResult:
@@ -120,18 +122,27 @@ extension Multiplexer {
     if presence.allows(ids, rule: key.rule, from: stream.reign) {
       return isOfEarlierStay(frame, ids, at: stream.reign) ? .notHere : nil
     }
+    if key.isSave, key.rule == .notElsewhere, hasJustLeft(ids, stream.reign) { return nil }
     if frame.command == Command.changeServer, takeBack(ids.account, to: stream.reign, into: &effects) { return nil }
     // He may be on his way in still: see `receiveOffline`.
     return frame.command == Command.characterOffline ? nil : .notHere
   }
 
-  /// Who is on his way to a map-server has not arrived: a save of his from there was kept since he was there before, and
-  /// others have had him meanwhile.
+  /// Pet, quests and achievements come behind the final save, by which he may have been sent on his way already.
+  private func hasJustLeft(_ ids: (account: UInt32?, character: UInt32?), _ reign: Reign) -> Bool {
+    guard let row = presence.row(of: ids), row.state == .crossing else { return false }
+    return holders.holder(of: row.player.character).map(reignToday) == reign
+  }
+
+  /// Who is nowhere, or on his way to a map-server, is not there: a save of his from there was kept since he was there before,
+  /// if others have had him meanwhile.
   private func isOfEarlierStay(
     _ frame: Frame, _ ids: (account: UInt32?, character: UInt32?), at reign: Reign
   ) -> Bool {
-    guard SaveKind.isKept(frame.command), let row = presence.row(of: ids), row.state == .crossing,
-      let holder = holders.holder(of: row.player.character)
+    guard SaveKind.isKept(frame.command) else { return false }
+    let row = presence.row(of: ids)
+    guard row == nil || row?.state == .crossing, let character = row?.player.character ?? ids.character,
+      let holder = holders.holder(of: character)
     else { return false }
     return reignToday(holder) != reign
   }
@@ -213,11 +224,8 @@ extension Multiplexer {
       guard let members = clans.change(clan, joined: frame.command == Command.clanJoined) else { return }
       counters.mirrored &+= 1
       send(to: others, upTo: 8, into: &effects) { $0.clanCountFrame(clan, members) }
-    case Command.askGuildStorage: guildStorages.read(try frame.u32(at: 6), by: stream.id)
-    case Command.saveGuildStorage where frame.count >= 28:
-      let readers = guildStorages.changed(try frame.u32(at: 8), by: stream.id, serving)
-      counters.mirrored &+= 1
-      send(to: readers, upTo: frame.count + 1, into: &effects) { $0.staleGuildStorageFrame(frame) }
+    case Command.askGuildStorage: guildStorages.read(try frame.u32(at: 6), in: stream.reign.shard)
+    case Command.saveGuildStorage: outdateGuildStorage(frame, savedIn: stream.reign.shard, into: &effects)
     default: break
     }
   }

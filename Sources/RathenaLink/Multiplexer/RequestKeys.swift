@@ -17,13 +17,18 @@ struct RequestKey: Sendable {
   let isSave: Bool
   /// Distinguishes saves of one command about one character (the kind of storage).
   let part: Int?
+  /// The number of the companion or of the guild: one account may save several.
+  let thing: Int?
 
-  init(_ rule: Rule, account: Int? = nil, character: Int? = nil, isSave: Bool = false, part: Int? = nil) {
+  init(
+    _ rule: Rule, account: Int? = nil, character: Int? = nil, isSave: Bool = false, part: Int? = nil, thing: Int? = nil
+  ) {
     self.rule = rule
     self.account = account
     self.character = character
     self.isSave = isSave
     self.part = part
+    self.thing = thing
   }
 
   static func of(_ command: UInt16) -> RequestKey? { table[command] }
@@ -36,11 +41,14 @@ struct RequestKey: Sendable {
     0x2b2e: RequestKey(.here, character: 4, isSave: true),
     0x3004: RequestKey(.here, account: 4, character: 8, isSave: true),
     0x308b: RequestKey(.here, account: 5, character: 9, isSave: true, part: 4),
-    0x3019: RequestKey(.notElsewhere, account: 4, isSave: true),
+    // A guild's storage stays with the map-server, wherever he goes who has changed it.
+    0x3019: RequestKey(.notElsewhere, isSave: true, thing: 8),
     0x3061: RequestKey(.notElsewhere, character: 4, isSave: true),
     0x3063: RequestKey(.notElsewhere, character: 4, isSave: true),
-    0x3082: RequestKey(.notElsewhere, account: 4, isSave: true),
-    0x3092: RequestKey(.notElsewhere, account: 4, isSave: true),
+    0x3073: RequestKey(.notElsewhere, character: 8, isSave: true, thing: 4),
+    0x307f: RequestKey(.notElsewhere, character: 8, isSave: true, thing: 4),
+    0x3082: RequestKey(.notElsewhere, account: 4, isSave: true, thing: 16),
+    0x3092: RequestKey(.notElsewhere, account: 4, isSave: true, thing: 32),
     // Where the player is.
     0x2b02: RequestKey(.here, account: 2),
     0x2b05: RequestKey(.here, account: 2, character: 14),
@@ -55,6 +63,10 @@ struct RequestKey: Sendable {
     0x3048: RequestKey(.here, character: 2),
     0x3060: RequestKey(.here, character: 2),
     0x3062: RequestKey(.here, character: 2),
+    0x3071: RequestKey(.here, character: 6),
+    0x307d: RequestKey(.here, character: 6),
+    0x3081: RequestKey(.here, account: 2, character: 6),
+    0x3091: RequestKey(.here, account: 2),
     // What a player does.
     0x2b07: RequestKey(.notElsewhere, character: 2),
     0x2b0c: RequestKey(.notElsewhere, account: 2),
@@ -78,10 +90,10 @@ struct RequestKey: Sendable {
     0x3055: RequestKey(.notElsewhere, character: 4),
     0x3056: RequestKey(.notElsewhere, account: 6, character: 2),
     0x3064: RequestKey(.notElsewhere, character: 2),
+    0x3070: RequestKey(.here, character: 8),
+    0x307c: RequestKey(.here, character: 8),
     0x3080: RequestKey(.notElsewhere, account: 2, character: 6),
-    0x3081: RequestKey(.notElsewhere, account: 2, character: 6),
     0x3090: RequestKey(.notElsewhere, account: 4),
-    0x3091: RequestKey(.notElsewhere, account: 2),
     0x30a1: RequestKey(.notElsewhere, account: 8),
   ]
 

@@ -18,6 +18,7 @@ extension Multiplexer {
       forward(frame, to: row, into: &effects)
     case .character(let offset):
       let character = (try? frame.u32(at: offset)) ?? 0
+      kept.noteList(frame)
       forward(frame, to: presence.row(character: character), into: &effects)
     case .asker: receiveAnswer(frame, into: &effects)
     case .senderName(let offset):

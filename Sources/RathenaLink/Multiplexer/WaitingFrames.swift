@@ -13,6 +13,8 @@ struct WaitingFrames {
     var reign: Reign { reigns[0] }
     /// Whose save it is; nil for what no outbox keeps.
     fileprivate let character: UInt32?
+    /// The same of a pet's or a homunculus' save, which names no character.
+    fileprivate let account: UInt32?
     /// Wall time since when it waits.
     let at: UInt64
     fileprivate let save: SaveKind?
@@ -60,19 +62,22 @@ struct WaitingFrames {
     guard bytes - (old?.frame.bytes.count ?? 0) + packed.bytes.count <= limit,
       old != nil || count < WaitingFrames.countLimit
     else { return false }
-    let character = SaveKind.isKept(frame.command) ? try? RequestKey.of(frame.command)?.ids(in: frame).character : nil
+    let ids = SaveKind.isKept(frame.command) ? try? RequestKey.of(frame.command)?.ids(in: frame) : nil
     append(
       Entry(
-        frame: packed, stream: stream, reigns: reigns, character: character, at: wall, save: kind, proof: proof))
+        frame: packed, stream: stream, reigns: reigns, character: ids?.character,
+        account: ids?.character == nil ? ids?.account : nil, at: wall, save: kind, proof: proof))
     return true
   }
 
   /// The character's saves, in order, when he comes to a map-server of `reign` with them: it too is only through with its
   /// own when the char-server has these.
-  mutating func goesAlong(_ character: UInt32, to reign: Reign) -> [PackedFrame] {
+  mutating func goesAlong(_ player: PlayerKey, to reign: Reign) -> [PackedFrame] {
     var frames: [PackedFrame] = []
     for place in entries.indices[head...] {
-      guard let entry = entries[place], entry.character == character else { continue }
+      guard let entry = entries[place], entry.character == player.character || entry.account == player.account else {
+        continue
+      }
       frames.append(entry.frame)
       guard !entry.reigns.contains(reign) else { continue }
       entries[place]?.reigns.append(reign)

@@ -35,9 +35,8 @@ struct RathenaCommand: ParsableCommand {
     defer { lab.stop() }
     let stage = try RathenaStage(lab, players: players)
     var outcomes: [RathenaOutcome] = []
-    // After `crossing` players are in other towns than the one that is taken away.
     let wanted = scenes.isEmpty ? RathenaScene.allCases : scenes
-    let ordered = wanted.filter { $0 != .crossing } + wanted.filter { $0 == .crossing }
+    let ordered = wanted.filter { !$0.crosses } + wanted.filter(\.crosses)
     for scene in ordered where !BenchInterrupt.came {
       BenchNote.say("\(scene.title) ...")
       let outcome = try stage.play(scene)

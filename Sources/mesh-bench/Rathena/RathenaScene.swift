@@ -12,6 +12,10 @@ enum RathenaScene: String, CaseIterable {
   case drain
   case outage
   case crossing
+  case crossingOutage = "crossing-outage"
+
+  /// Players end in other towns than the one that is taken away.
+  var crosses: Bool { self == .crossing || self == .crossingOutage }
 
   static var names: String { allCases.map(\.rawValue).joined(separator: ", ") }
 
@@ -27,6 +31,7 @@ enum RathenaScene: String, CaseIterable {
     case .drain: "host drained (`mesh-ctl drain`)"
     case .outage: "a minute without char-server, map-server killed in the middle"
     case .crossing: "players go to and fro between towns of different map-servers"
+    case .crossingOutage: "the same during 20 s without char-server"
     }
   }
 
@@ -34,7 +39,7 @@ enum RathenaScene: String, CaseIterable {
   var mayLose: Bool {
     switch self {
     case .kill, .cold, .freeze, .killHost, .freezeHost, .outage: true
-    case .stop, .stopHost, .drain, .crossing: false
+    case .stop, .stopHost, .drain, .crossing, .crossingOutage: false
     }
   }
 }
@@ -53,7 +58,7 @@ struct RathenaOutcome {
   var isClean: Bool {
     seen.disconnected == 0 && seen.refused == 0 && after.online == 0 && isSaved
       && after.items >= before.items && (scene.mayLose || seen.zenyLost == 0)
-      && (returnSeconds != nil || scene == .crossing)
+      && (returnSeconds != nil || scene.crosses) && after.quests == before.quests
   }
 
   /// What he won in the moment in which he left he has not seen any more.
@@ -64,7 +69,7 @@ struct RathenaOutcome {
       scene.title, limboSeconds.map { "\($0.milliseconds) ms" } ?? "–", returnSeconds.map { "\($0.shown) s" } ?? "–",
       "\(seen.longestGap.shown) s", "\(seen.disconnected)",
       "\(seen.zenyLost)", "\(after.zeny - before.zeny), \(after.items - before.items)",
-      isSaved ? "all" : "\(after.zeny) of \(seen.zeny)", "\(after.online)",
+      isSaved ? "all" : "\(after.zeny) of \(seen.zeny)", "\(before.quests - after.quests)", "\(after.online)",
     ]
   }
 
@@ -75,7 +80,7 @@ struct RathenaOutcome {
       "\(players) players, 3 hosts", "longest without a map-server, at the door",
       "from the loss until all had loaded the map again", "longest wait for an answer", "disconnected",
       "zeny lost with the server", "zeny and items won, by the database", "zeny that players had at the end, saved",
-      "online when all had left",
+      "finished quests lost", "online when all had left",
     ]
     return ([head, head.map { _ in "---" }] + outcomes.map(\.cells)).map { "| " + $0.joined(separator: " | ") + " |" }
       .joined(separator: "\n")

@@ -26,9 +26,12 @@ struct RathenaStage {
     let before = try rathena.saved()
     // Weighs little, so that it can be picked up all day.
     let wins = ["@zeny 10", "@item 909 1"]
-    let ways = ["@cross \(LabPlay.maps[1]) 119 40", "@zeny 10", "@cross \(town) 156 191", "@item 909 1"]
+    let ways = [
+      "@cross \(LabPlay.maps[1]) 119 40", "@zeny 10", "@setquest 1001", "@cross \(town) 156 191", "@item 909 1",
+      "@erasequest 1001",
+    ]
     try play.startPlayers(
-      players, saying: scene == .crossing ? ways : wins, interval: scene == .crossing ? 500 : 100,
+      players, saying: scene.crosses ? ways : wins, interval: scene.crosses ? 500 : 100,
       within: RathenaStage.patience)
     LabClock.pause(RathenaStage.afterplay)
     let told = play.reentries.count
@@ -111,6 +114,11 @@ struct RathenaStage {
       LabClock.pause(max(0, start + RathenaStage.outage - LabClock.now))
       try play.startCharServer()
       return seconds
+    case .crossingOutage:
+      play.killCharServer()
+      LabClock.pause(RathenaStage.outage / 3)
+      try play.startCharServer()
+      return nil
     case .crossing:
       LabClock.pause(RathenaStage.afterplay)
       return nil
