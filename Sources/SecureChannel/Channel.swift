@@ -62,7 +62,7 @@ package struct Channel {
   /// - Parameters:
   ///   - certificate: our own, as HELLOs carry it.
   ///   - seed: of choices such as jitter; never of secrets.
-  ///   - bootID: 64 random bits of this process.
+  ///   - bootID: the `Life` of this process.
   ///   - labelFloor: the last `.labelFloor` that was persisted; 0 when there was none.
   /// - Returns: `nil` when the arena is full.
   package init?(

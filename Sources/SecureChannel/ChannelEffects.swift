@@ -57,11 +57,11 @@ package struct ChannelEffects {
 
   /// Keeps the buffer's content: it belongs to the turn.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
-    deliveries.removeAll(keepingCapacity: true)
-    connections.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    sends.clear()
+    deliveries.clear()
+    connections.clear()
+    deadlines.clear()
+    events.clear()
   }
 }
 

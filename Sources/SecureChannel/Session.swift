@@ -13,8 +13,6 @@ package enum SessionLimits {
   static let renewalWithLink = Nanoseconds.seconds(600)
   /// The initiator renews any session older than this that is used.
   static let renewal = Nanoseconds.seconds(3000)
-  /// The responder asks for a new session when the initiator has not by then.
-  static let responderRenewal = Nanoseconds.seconds(3300)
   /// A session whose initiator has not proven its keys by a first datagram.
   static let unconfirmed = Nanoseconds.seconds(5)
   static let unconfirmedCount = 128
@@ -109,7 +107,8 @@ struct Session {
   /// The renewal rules of DESIGN 4.3.
   func wantsRenewal(at now: UInt64, hasLink: Bool) -> Bool {
     let age = age(at: now)
-    guard isInitiator else { return age > SessionLimits.responderRenewal }
+    // In a large mesh a pair is silent for minutes: with the next ping both sides would ask.
+    guard isInitiator else { return false }
     return age > SessionLimits.renewal
       || (age > SessionLimits.renewalAfterBytes && bytes > SessionLimits.renewalBytes)
       || (age > SessionLimits.renewalWithLink && hasLink)

@@ -34,6 +34,17 @@ private let second: UInt64 = 1_000_000_000
     #expect(one.sessionUps == 1 && two.sessionUps == 1)
   }
 
+  @Test func afterALongSilenceOneSideRenews() throws {
+    let lab = try Lab.mesh(2, seed: 1)
+    let (one, two) = (lab.nodes[0], lab.nodes[1])
+    lab.send("up", from: one, to: two)
+    lab.run(seconds: 3590)
+    lab.send("ping", from: two, to: one)
+    lab.send("ack", from: one, to: two)
+    lab.run(seconds: 1)
+    #expect(one.counted(.hellosSent) == 2 && two.counted(.hellosSent) == 0)
+  }
+
   @Test func aBusySessionIsRenewedEveryTwoMinutes() throws {
     let lab = try Lab.mesh(2, seed: 2)
     converse(lab, seconds: 1200, every: 1, size: 1000)

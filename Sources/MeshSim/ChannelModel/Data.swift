@@ -14,7 +14,6 @@ extension ChannelModel {
   private static let renewedAfter = Nanoseconds.seconds(3_000)
   private static let busyRenewedAfter = Nanoseconds.seconds(120)
   private static let busyBytes: UInt64 = 64 << 10
-  private static let responderRenewsAfter = Nanoseconds.seconds(3_300)
   /// A peer that answers nothing to so many datagrams over so long may have begun a new life without our session.
   private static let doubtfulCount: UInt32 = 3
   private static let doubtfulSpan = Nanoseconds.seconds(3)
@@ -34,7 +33,7 @@ extension ChannelModel {
       return true
     }
     let age = now.monotonic &- sessions[session].established
-    guard sessions[session].isInitiator else { return age > ChannelModel.responderRenewsAfter }
+    guard sessions[session].isInitiator else { return false }
     return age > ChannelModel.renewedAfter
       || age > ChannelModel.busyRenewedAfter && sessions[session].sentBytes > ChannelModel.busyBytes
   }

@@ -48,6 +48,7 @@ extension Experiment {
   ) { trial in
     let span = Nanoseconds.seconds(600)
     let headers = 28.0
+    var channel = 0.0
     func traffic(_ trial: inout Trial, load: Bool) -> ChannelModel.Traffic {
       trial.progress(load ? "with load records" : "without load records")
       let world = trial.warmWorld(run: 0, load: load)
@@ -60,7 +61,17 @@ extension Experiment {
         sent.others == 0 || trial.loss > 0, check: 20, "quiet",
         "messages other than ping, ack and load were sent although nothing changed: \(sent.othersByType)",
         in: world, run: 0)
-      return world.traffic.since(before)
+      let measured = world.traffic.since(before)
+      guard !load else { return measured }
+      // Sessions that were overdue at the start are renewed by now. Each of the others is, once in this time.
+      trial.progress("renewals of sessions during an hour")
+      let settled = world.traffic
+      world.run(for: ChannelModel.usableFor)
+      trial.keepViolation(of: world, run: 0)
+      let hour = world.traffic.since(settled)
+      channel =
+        (Double(hour.channelBytes) + headers * Double(hour.channelDatagrams)) * 1e9 / Double(ChannelModel.usableFor)
+      return measured
     }
     let scale = Double(trial.nodes) * Double(span) / 1e9
     let bare = traffic(&trial, load: false)
@@ -73,7 +84,7 @@ extension Experiment {
     trial.report("load_bytes_per_second_per_node", (bytes(loaded) - bytes(bare)) / scale)
     trial.report(
       "channel_bytes_per_second_per_node",
-      (Double(bare.channelBytes) + headers * Double(bare.channelDatagrams)) / scale)
+      channel / Double(trial.nodes))
     trial.report("message_bytes_per_second_per_node", Double(bare.messageBytes) / scale)
   }
 }
