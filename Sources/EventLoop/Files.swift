@@ -37,6 +37,8 @@ package struct File: Hashable, Sendable {
     package let inode: UInt64
     /// Nanoseconds since 1970.
     package let modified: UInt64
+    /// The same; 0 where the file system does not know. No program can set it.
+    package let created: UInt64
 
     fileprivate init(_ raw: uv_stat_t) {
       size = raw.st_size
@@ -46,8 +48,11 @@ package struct File: Hashable, Sendable {
       isDirectory = raw.st_mode & 0o170000 == 0o040000
       device = raw.st_dev
       inode = raw.st_ino
-      modified =
-        UInt64(clamping: raw.st_mtim.tv_sec) &* 1_000_000_000 &+ UInt64(clamping: raw.st_mtim.tv_nsec)
+      func nanoseconds(_ time: uv_timespec_t) -> UInt64 {
+        UInt64(clamping: time.tv_sec) &* 1_000_000_000 &+ UInt64(clamping: time.tv_nsec)
+      }
+      modified = nanoseconds(raw.st_mtim)
+      created = nanoseconds(raw.st_birthtim)
     }
   }
 

@@ -35,11 +35,11 @@ package struct MembershipEffects {
 
   /// Keeps the buffer's content: it belongs to the turn.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
-    rosterTransfers.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    persists.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    sends.clear()
+    rosterTransfers.clear()
+    deadlines.clear()
+    persists.clear()
+    events.clear()
   }
 }
 

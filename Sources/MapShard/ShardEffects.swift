@@ -41,25 +41,25 @@ package struct ShardEffects {
 
   /// Forgets what a joint has carried on; replies stay for the shell.
   package mutating func settled() {
-    heartbeats.removeAll(keepingCapacity: true)
-    frames.removeAll(keepingCapacity: true)
-    appends.removeAll(keepingCapacity: true)
-    snapshots.removeAll(keepingCapacity: true)
-    links.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    heartbeats.clear()
+    frames.clear()
+    appends.clear()
+    snapshots.clear()
+    links.clear()
+    deadlines.clear()
+    events.clear()
   }
 
   /// Keeps the buffer's content: it belongs to the turn.
   package mutating func removeAll() {
-    heartbeats.removeAll(keepingCapacity: true)
-    frames.removeAll(keepingCapacity: true)
-    appends.removeAll(keepingCapacity: true)
-    snapshots.removeAll(keepingCapacity: true)
-    links.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    replies.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    heartbeats.clear()
+    frames.clear()
+    appends.clear()
+    snapshots.clear()
+    links.clear()
+    deadlines.clear()
+    replies.clear()
+    events.clear()
   }
 }
 

@@ -72,7 +72,7 @@ package struct ShardHost {
 
   package mutating func handle(_ input: ShardInput, now: Now, into effects: inout ShardEffects) {
     latest = now
-    raised.removeAll(keepingCapacity: true)
+    raised.clear()
     switch known(input) {
     case .heartbeat(let bytes, let from): receiveHeartbeat(bytes, from: from, &effects)
     case .frame(let carrier, let bytes, let from): receive(carrier, bytes, from: from, &effects)
@@ -126,7 +126,7 @@ package struct ShardHost {
       rounds += 1
       if !touched.isEmpty {
         let indexes = touched.sorted()
-        touched.removeAll(keepingCapacity: true)
+        touched.clear()
         var before = -1
         for index in indexes where index != before {
           before = index
@@ -136,7 +136,7 @@ package struct ShardHost {
       sendReads(&effects)
       if !loopback.isEmpty {
         let messages = loopback
-        loopback.removeAll(keepingCapacity: true)
+        loopback.clear()
         for message in messages { obey(message, from: me, &effects) }
       }
     }
@@ -241,6 +241,7 @@ package struct ShardHost {
       // Where damage has taken a cut away, the log ends with what was cut: it has to be matched again.
       if !found.damaged { replicas[index].matchedEpoch = found.sealed }
       replicas[index].isDamaged = found.damaged
+      noteLostDisk(index)
       replicas[index].log = ShardLog(base: found.content.position)
       replicas[index].state = ShardState(found.content)
       replicas[index].commit = found.content.position.sequence

@@ -24,18 +24,18 @@ enum NodeFactory {
     let signer = RosterSigner(
       roster: identity.roster, certificate: certificate, facts: facts(settings, program: nil),
       version: RosterSigner.firstVersion(after: state.generation, at: SystemClock.now, draw: entropy.u64()))
-    let life = entropy.u64()
+    let life = Life(store: store.id, random: entropy.u64())
     guard
       let channel = Channel(
         roster: identity.roster, certificate: certificate, arena: identity.arena, entropy: entropy,
-        seed: entropy.u64(), bootID: life, labelFloor: state.labelFloor, settings: channelSettings)
+        seed: entropy.u64(), bootID: life.rawValue, labelFloor: state.labelFloor, settings: channelSettings)
     else { return nil }
     let membership = Membership(
       host: identity.host, roles: certificate.roles, settings: MembershipSettings(settings.network.profile),
       signer: signer, persistedGeneration: state.generation, seed: entropy.u64())
     let now = SystemClock.now
     let shards = ShardHost(
-      me: MapShard.Member(host: identity.host, life: Life(rawValue: life)), store: store.id,
+      me: MapShard.Member(host: identity.host, life: life), store: store.id,
       settings: ShardSettings(settings.network.profile), signer: signer, seed: entropy.u64(),
       recovered: store.recovered.shards, now: now)
     let operators = identity.network.operators

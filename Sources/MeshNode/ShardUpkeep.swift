@@ -68,7 +68,7 @@ extension Shell {
 
   /// `prontera`, or the id of a shard that the active world does not have.
   func name(of shard: ShardID) -> String {
-    if shard == BridgeState.shard { return "@bridge" }
+    if shard == BridgeState.shard { return BridgeState.name }
     return node.worlds.store.active?.world.shards.first { $0.id == shard }?.name.text ?? shard.description
   }
 }

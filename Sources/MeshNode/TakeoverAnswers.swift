@@ -54,7 +54,7 @@ extension Shell {
   /// A shard that this node has a part in, as a voter or with a copy: others know too little of it.
   private func shardWithPart(_ map: String) throws(Fault) -> (id: ShardID, name: String, names: ShardNames) {
     guard let (_, names) = activeWorld() else { throw Fault(.noWorld) }
-    let (id, name) = try names.find(map)
+    let (id, name) = map == BridgeState.name ? (BridgeState.shard, map) : try names.find(map)
     guard node.shards.holds(id) else {
       throw Fault(
         .takeoverRefused, ["shard": name, "reason": "this node has no part in it; ask a voter (mesh-ctl voters)"])
@@ -95,9 +95,11 @@ extension Shell {
         host: hostName(host), member: member != nil, state: state, epoch: answer.last.epoch.rawValue,
         sequence: answer.last.sequence, current: answer.version == record?.version)
     }
+    let ownerLives = copies.contains { $0.state == .inSync && $0.host == record.map { hostName($0.owner.host) } }
     return TakeoverReply(
-      at: Timestamp(nanoseconds: loop.now.wall), shard: shard?.name.text ?? id.description, id: id.description,
-      maps: report?.maps ?? [], state: report?.state ?? .unowned, why: report?.why, epoch: record?.epoch.rawValue ?? 0,
+      at: Timestamp(nanoseconds: loop.now.wall), shard: shard?.name.text ?? BridgeState.name, id: id.description,
+      maps: report?.maps ?? [], state: report?.state ?? (ownerLives ? .acting : .unowned), why: report?.why,
+      epoch: record?.epoch.rawValue ?? 0,
       version: record?.version ?? 0, owner: record.map { hostName($0.owner.host) }, copies: copies)
   }
 

@@ -274,9 +274,9 @@ package struct Node<Channel: PeerChannel> {
       effects.deadlines.append(deadline)
     }
     for event in effects.shards.events { effects.events.append(.shard(event)) }
-    effects.channel.deadlines.removeAll(keepingCapacity: true)
-    effects.channel.deliveries.removeAll(keepingCapacity: true)
-    effects.channel.events.removeAll(keepingCapacity: true)
+    effects.channel.deadlines.clear()
+    effects.channel.deliveries.clear()
+    effects.channel.events.clear()
     effects.membership.removeAll()
     effects.shards.settled()
     effects.worlds.settled()

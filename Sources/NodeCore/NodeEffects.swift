@@ -42,10 +42,10 @@ package struct NodeEffects {
   /// Towards the rAthena beside this node.
   package var rathena = RathenaEffects()
 
-  var channel: ChannelEffects
+  package internal(set) var channel: ChannelEffects
   var membership: MembershipEffects
-  var shards: ShardEffects
-  var worlds: WorldEffects
+  package internal(set) var shards: ShardEffects
+  package internal(set) var worlds: WorldEffects
 
   package init(buffer: MessageBuffer = MessageBuffer()) {
     self.buffer = buffer
@@ -67,11 +67,11 @@ package struct NodeEffects {
   }
 
   package mutating func removeAll() {
-    deadlines.removeAll(keepingCapacity: true)
-    persists.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
-    jobs.removeAll(keepingCapacity: true)
-    fetched.removeAll(keepingCapacity: true)
+    deadlines.clear()
+    persists.clear()
+    events.clear()
+    jobs.clear()
+    fetched.clear()
     channel.removeAll()
     membership.removeAll()
     shards.removeAll()

@@ -24,12 +24,18 @@ public struct Epoch: Hashable, Comparable, Sendable, CustomStringConvertible {
   @inlinable public static func < (left: Epoch, right: Epoch) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// One start of a process: 64 random bits, never stored. The `boot_id` of the handshake, so that every session and link
+/// One start of a process: 24 bits of its store's id and 40 random ones, never stored. The `boot_id` of the handshake, so that every session and link
 /// belongs to one life of its peer.
 public struct Life: Hashable, Comparable, Sendable {
   public let rawValue: UInt64
 
   @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }
+
+  /// A new one on the store with this id.
+  public init(store: UInt64, random: UInt64) { rawValue = store << 40 | random >> 24 }
+
+  /// False: what the other life has written lies on another disk.
+  public func sharesStore(with other: Life) -> Bool { rawValue >> 40 == other.rawValue >> 40 }
 
   @inlinable public static func < (left: Life, right: Life) -> Bool { left.rawValue < right.rawValue }
 }

@@ -136,6 +136,35 @@ import Wire
     #expect(world.view(2)?.isDamaged == true)
   }
 
+  @Test func anEmptyDiskOfTheLastMemberDoesNotEraseOlderCopies() {
+    let world = TestWorld.settled(3, list: [2, 3])
+    let request = world.write(2, "k", "1")
+    #expect(world.run(atMost: 200) { world.isAcknowledged(request) })
+    world.crash(3)
+    #expect(world.run(atMost: 3_000) { world.view(2)?.rec?.record.members.count == 1 })
+    world.restart(2, store: 99)
+    world.restart(3)
+    world.run(5_000)
+    // Nor in its next life, in which the disk is not new any more.
+    world.restart(2)
+    world.run(5_000)
+    #expect(world.acting == [])
+    #expect(world.view(3)?.log.last.sequence == 1)
+  }
+
+  /// The log keeps all its files for a damaged shard, until that has a snapshot or is forgotten.
+  @Test(arguments: [[2, 3, 4], [2, 3]]) func aDamagedCopyWithoutEntriesLetsGoOfTheLog(list: [Int]) {
+    let world = TestWorld.settled(4, list: [2, 3, 4])
+    world.crash(4)
+    world.nodes[world.host(4)]!.disk.lose(world.shard)
+    world.nodes[world.host(4)]!.disk.strayLoss = StoreFault(
+      kind: .segmentHead, file: "log-0000000000000001", offset: 0, shards: nil)
+    world.place(list)
+    world.restart(4)
+    world.run(list.contains(4) ? 10_000 : 620_000)
+    #expect(world.nodes[world.host(4)]!.disk.durable.count { $0 == .forget(world.shard) } == 1)
+  }
+
   /// Its owner has all entries and sends no snapshot; the copy is whole again when it has a seat.
   @Test func aDamagedCopyThatCaughtUpIsNotDamagedAnyMore() {
     let world = TestWorld.settled(4, list: [2, 3, 4])

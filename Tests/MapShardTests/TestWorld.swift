@@ -87,7 +87,7 @@ final class TestWorld {
 
   func start(_ host: HostID, store: UInt64) {
     nextLife += 1
-    let life = Life(rawValue: nextLife)
+    let life = Life(store: store, random: nextLife << 24)
     let disk = nodes[host]?.disk ?? TestDisk()
     let core = ShardHost(
       me: Member(host: host, life: life), store: store, settings: settings, signer: TestSigner(host: host),
@@ -403,7 +403,7 @@ final class TestWorld {
 
 /// The log of one host: what is durable survives a crash.
 struct TestDisk {
-  private var durable: [LogRecord] = []
+  private(set) var durable: [LogRecord] = []
   private var unsynced: [(UInt64, LogRecord)] = []
 
   mutating func add(_ append: ShardEffects.Append) { unsynced.append((append.token, append.record)) }

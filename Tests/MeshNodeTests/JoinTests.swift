@@ -261,6 +261,26 @@ extension ShellTests {
       }
     }
 
+    @Test("a copy of a host's whole folder ends with 5 before it has said a word")
+    func copiedFolder() async throws {
+      try await onOwnThread {
+        let mesh = try Mesh(2)
+        try mesh.startAll()
+        #expect(mesh.agree(2), mesh.tails)
+        let copy = mesh.scratch.path + "/copy"
+        let second = try LabProcess(
+          name: "copy", executable: "/bin/sh",
+          arguments: [
+            "-c", #"cp -a "$1" "$2"; exec "$0" --dir "$2" --set network.listen=127.0.0.1"#,
+            mesh.binaries + "/mesh-node", mesh.hosts[0].folder, copy,
+          ], logPath: copy + ".log")
+        defer { second.kill() }
+        #expect(second.waitForEnding(within: 30) == .exited(5), "\(second.logTail())")
+        #expect(second.logTail().contains("M028"))
+        #expect(!mesh.hosts[1].events.contains { $0.name.rawValue == "peer.identity.conflict" }, mesh.tails)
+      }
+    }
+
     @Test("--run-once comes up, leaves and ends with 0; a wrong network stays out")
     func once() async throws {
       try await onOwnThread {

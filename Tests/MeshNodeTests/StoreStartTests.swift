@@ -14,9 +14,9 @@ struct StoreStartTests {
 
   private func entropy() throws -> SodiumEntropy { try #require(SodiumEntropy()) }
 
-  private func start(_ folder: String) throws -> StoreStart {
+  private func start(_ folder: String, cards: [UInt64] = []) throws -> StoreStart {
     let state = try SavedState(folder: folder, host: host)
-    return try StoreStart(dataFolder: folder, host: host, state: state, entropy: entropy())
+    return try StoreStart(dataFolder: folder, host: host, state: state, entropy: entropy(), cards: cards)
   }
 
   /// A segment as a life with this store leaves one.
@@ -46,6 +46,25 @@ struct StoreStartTests {
     let byte = fgetc(file)
     fseek(file, 26, SEEK_SET)
     fputc(byte ^ 4, file)
+  }
+
+  @Test("a machine is known by any of its network cards; its clone is refused")
+  func clonedMachine() throws {
+    let folder = ScratchFolder()
+    let id = try start(folder.path, cards: [1, 2]).id
+    #expect(try start(folder.path, cards: [2, 3]).id == id)
+    let fault = #expect(throws: Fault.self) { try start(folder.path, cards: [4]) }
+    #expect(fault?.code == "M028")
+    unlink(folder.path + "/place")
+    #expect(try start(folder.path, cards: [4]).id == id)
+  }
+
+  @Test("without its folder a store is another one, so that no voter begins with a blank register")
+  func removedStore() throws {
+    let folder = ScratchFolder()
+    let id = try start(folder.path, cards: [1]).id
+    rename(folder.path + "/store", folder.path + "/store.old")
+    #expect(try start(folder.path, cards: [2]).id != id)
   }
 
   @Test("a flipped bit in the file with the id does not orphan the store: its segments name it")

@@ -31,6 +31,7 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case unsafeEnvironment = "M025"
   case auditBroken = "M026"
   case renewalsEnding = "M027"
+  case folderCopied = "M028"
 
   // Joining.
   case noPeerAnswers = "M030"

@@ -19,6 +19,7 @@ extension ErrorCode {
     case .hostDead: .hostDead
     case .viewsDiffer: .viewsDiffer
     case .impaired: .impaired
+    case .folderCopied: .folderCopied
     case .identityConflict: .identityConflict
     case .certificateExpiring: .certificateExpiring
     case .certificateExpired: .certificateExpired

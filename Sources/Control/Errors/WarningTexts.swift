@@ -51,6 +51,17 @@ extension ErrorCode.Text {
     empty data directory. If you did not, the key file was stolen: revoke the host.
     """)
 
+  static let folderCopied = ErrorCode.Text(
+    "data folder is a copy", "{folder} was copied, restored or moved since the node ran last",
+    help: "mesh-ctl explain M028", exit: .refused, severity: .unhealthy,
+    """
+    A node does not start from a copy of its data folder, or on a clone of its machine: beside the original, or with \
+    older data, it would let two hosts own one shard. If the folder was moved whole after the node had stopped, if only \
+    the network card is new, or if this is the only host, remove the file `place` in it. If it comes from a backup, move \
+    its folder `store` away: the shards come from other hosts, and a voter is named again with `mesh-ctl voters set`. \
+    A backup that is written over the old files, and a machine that is rolled back, are not noticed: do the same there.
+    """)
+
   static let certificateExpiring = ErrorCode.Text(
     "certificate expires soon", "the certificate of {host} expires in {time}", help: "mesh-ctl renew {host}",
     """

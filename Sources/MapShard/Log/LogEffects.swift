@@ -121,12 +121,12 @@ package struct LogEffects: Sendable {
   package init() {}
 
   package mutating func removeAll() {
-    jobs.removeAll(keepingCapacity: true)
-    durable.removeAll(keepingCapacity: true)
-    contentsWanted.removeAll(keepingCapacity: true)
-    fetched.removeAll(keepingCapacity: true)
-    deadlines.removeAll(keepingCapacity: true)
-    events.removeAll(keepingCapacity: true)
+    jobs.clear()
+    durable.clear()
+    contentsWanted.clear()
+    fetched.clear()
+    deadlines.clear()
+    events.clear()
   }
 }
 

@@ -54,8 +54,7 @@ extension ShardHost {
     let settled = settleProposal(index)
     effects.events.append(.recordLearned(proven))
     replicas[index].isSetStale = true
-    // Whoever is given a seat holds everything that was acknowledged: what its disk had lost came back as entries.
-    if record.members.contains(me) { replicas[index].isDamaged = false }
+    if record.members.contains(me) { heal(index, &effects) } else { noteLostDisk(index) }
     if isNewReign { beginReign(index) }
     let isOwnerNow = isOwner(index)
     if isNewReign, wasOwner, !isOwnerNow { lose(index, oldEpoch, &effects) }

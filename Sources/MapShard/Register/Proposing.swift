@@ -65,7 +65,9 @@ extension ShardHost {
 
   /// A voter is there to be asked. Without one nothing is proposed: a proposal that nobody gets would only put this
   /// host in doubt, and when the voters come back it may be needed no more.
-  var canAskVoters: Bool { chooseVoter(0) != nil }
+  var canAskVoters: Bool {
+    sets.current?.voters.contains { $0.host == me.host || peers.isLinked($0.host) } ?? false
+  }
 
   // MARK: Reads
 

@@ -122,7 +122,8 @@ extension ShardHost {
   private mutating func makeRoom(_ index: Int, _ effects: inout ShardEffects) {
     let members = replicas[index].members
     let list = replicas[index].replicas
-    guard !list.isEmpty, list.allSatisfy({ host in members.contains { $0.host == host } }) else { return }
+    guard !list.isEmpty, members.count > list.count, list.allSatisfy({ host in members.contains { $0.host == host } })
+    else { return }
     let kept = members.filter { $0 == me || list.contains($0.host) }
     guard kept.count < members.count, kept.count >= replicas[index].minimum,
       let record = next(index, members: kept, reason: .placement)

@@ -31,6 +31,23 @@ extension ShardHost {
     propose(index, .recover, next, &effects)
   }
 
+  /// My host had its seat on another disk, and this one has followed no owner yet. Its empty log is no log: if it recovered the
+  /// shard, every older copy would be made equal to it.
+  mutating func noteLostDisk(_ index: Int) {
+    guard replicas[index].matchedEpoch == .none,
+      replicas[index].members.contains(where: { $0.host == me.host && !$0.life.sharesStore(with: me.life) })
+    else { return }
+    replicas[index].isDamaged = true
+  }
+
+  /// Whoever is given a seat holds everything that was acknowledged: what its disk had lost came back as entries.
+  mutating func heal(_ index: Int, _ effects: inout ShardEffects) {
+    guard replicas[index].isDamaged else { return }
+    replicas[index].isDamaged = false
+    // The log keeps all its files until a snapshot ends the damage, and of a shard without entries none is ever made.
+    if replicas[index].log.last.sequence == 0 { store(.forget(replicas[index].shard), .lazy, &effects) }
+  }
+
   private func isProvenDead(_ member: Member, _ index: Int) -> Bool {
     if member.host == me.host { return member.life != me.life }
     guard let answer = replicas[index].recovery.answers[member.host] else { return false }

@@ -27,7 +27,8 @@ extension ShardHost {
 
   /// Placement wants the shard elsewhere and it is whole there: the copy goes.
   private mutating func considerForgetting(_ index: Int, _ record: Record, _ effects: inout ShardEffects) {
-    guard replicas[index].log.last.sequence > 0, !replicas[index].replicas.isEmpty, replicas[index].proposal == nil,
+    guard replicas[index].log.last.sequence > 0 || replicas[index].isDamaged, !replicas[index].replicas.isEmpty,
+      replicas[index].proposal == nil,
       record.members.count >= max(1, min(replicas[index].minimum, replicas[index].replicas.count))
     else { return }
     let at = max(replicas[index].ownerHeard, replicas[index].reignSince) &+ ShardHost.forgetAfter

@@ -13,6 +13,7 @@ package struct SavedState {
   package var store: UInt64?
   /// The file with the store's id was damaged, and was this host's: the store itself may still name it.
   package var isStoreDamaged = false
+  package var place: StorePlace?
   /// As `OrderBook` has them.
   package var orders: [UInt8]?
   package var attendance = Attendance()
@@ -90,6 +91,7 @@ package struct SavedState {
     case .orders: assign(content, to: \.orders)
     case .attendance: assign(Attendance(content), to: \.attendance)
     case .store: assign(StateBody.number(from: content), to: \.store)
+    case .place: StorePlace(content).map { assign($0, to: \.place) } ?? false
     case .peers: assign(StateBody.peers(from: content), to: \.peers)
     case .revocations: assign(StateBody.revocations(from: content), to: \.revocations)
     }

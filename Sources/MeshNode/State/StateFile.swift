@@ -18,6 +18,8 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
   case orders = 6
   /// How much of the time other hosts were there.
   case attendance = 7
+  /// Where the store lay at the last start.
+  case place = 8
 
   package var name: String {
     switch self {
@@ -28,6 +30,7 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
     case .store: "store-id"
     case .orders: "orders"
     case .attendance: "attendance"
+    case .place: "place"
     }
   }
 
@@ -37,6 +40,7 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
     case .generation, .labelFloor, .store: StateEnvelope.overhead + 8
     case .orders: StateEnvelope.overhead + OrderBook.sizeLimit
     case .attendance: StateEnvelope.overhead + Attendance.sizeLimit
+    case .place: StateEnvelope.overhead + StorePlace.sizeLimit
     case .peers: StateEnvelope.overhead + 2 + StateBody.peerLimit * (HostKey.size + 19)
     case .revocations: StateEnvelope.overhead + 2 + StateBody.revocationLimit * (2 + StateBody.revocationSizeLimit)
     }

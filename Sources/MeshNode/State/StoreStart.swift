@@ -1,5 +1,6 @@
 package import Control
 import EventLoop
+import Glibc
 import KeyStore
 import Logging
 package import MapShard
@@ -17,19 +18,24 @@ package struct StoreStart {
   /// The id of the data directory, kept before anything is written under it: drawn for a new one, because a voter that has
   /// lost its disk has to come back as another one; read from the log when only the file with it is damaged, because
   /// another id would make everything that is stored another's.
-  package init(dataFolder: String, host: HostID, state: SavedState, entropy: any Entropy) throws(Fault) {
+  ///
+  /// - Throws: M028 for a folder that is a copy, before anything of the store is read.
+  package init(
+    dataFolder: String, host: HostID, state: SavedState, entropy: any Entropy,
+    cards: [UInt64] = StorePlace.cardsOfThisMachine()
+  ) throws(Fault) {
     path = dataFolder + "/" + StoreDisk.folderName
     let found = state.isStoreDamaged ? LogRecovery.storeID(StoreFolder(path)) : nil
     hasFoundID = found != nil
-    id = state.store ?? found ?? entropy.u64()
-    if state.store == nil {
-      let file = StateFolder.path(of: .store, in: dataFolder)
-      let bytes = StateEnvelope.wrap(.store, of: host, StateBody.number(id))
-      let written = bytes.withUnsafeBytes { bytes in
-        Result { () throws(Fault) in try PrivateFile.write(file, bytes, replacing: .always) }
-      }
-      try written.get()
+    // Who removes only the store has lost his disk all the same.
+    let known = access(path, F_OK) != 0 && errno == ENOENT ? nil : state.store
+    id = known ?? found ?? entropy.u64()
+    if known == nil {
+      // First: after a crash in between the new file would look like a copy.
+      unlink(StateFolder.path(of: .place, in: dataFolder))
+      try StoreStart.write(.store, StateBody.number(id), in: dataFolder, of: host)
     }
+    try StoreStart.checkPlace(dataFolder, host, against: known == nil ? nil : state.place, cards: cards)
     let folder = StoreFolder(path)
     do throws(UVError) {
       if (try? Files.information(path)) == nil {
@@ -44,6 +50,37 @@ package struct StoreStart {
     }
     settings = LogSettings(store: id)
     recovered = LogRecovery.run(folder, settings: settings)
+  }
+
+  private static func checkPlace(
+    _ folder: String, _ host: HostID, against earlier: StorePlace?, cards: [UInt64]
+  ) throws(Fault) {
+    let file = StateFolder.path(of: .store, in: folder)
+    let place: StorePlace
+    do throws(UVError) {
+      place = StorePlace(try Files.information(file), cards: cards)
+    } catch {
+      throw Fault(.cannotRead, ["file": file, "reason": error.message], at: file)
+    }
+    if let reason = earlier.flatMap(place.difference) {
+      throw Fault(
+        .folderCopied, ["folder": folder], at: folder, evidence: [reason],
+        notes: [
+          "moved here after the node had stopped, and never to run at the old place again: rm "
+            + StateFolder.path(of: .place, in: folder),
+          "from a backup, and other hosts have copies: mv \(folder)/\(StoreDisk.folderName) \(folder)/store.old",
+          "to be one more host: it needs keys of its own, `mesh-ctl init` in an empty folder",
+        ])
+    }
+    if place != earlier { try write(.place, place.bytes, in: folder, of: host) }
+  }
+
+  private static func write(_ file: StateFile, _ content: [UInt8], in folder: String, of host: HostID) throws(Fault) {
+    try StateEnvelope.wrap(file, of: host, content).withUnsafeBytes { bytes in
+      Result { () throws(Fault) in
+        try PrivateFile.write(StateFolder.path(of: file, in: folder), bytes, replacing: .always)
+      }
+    }.get()
   }
 
   /// What was found wrong on the disk, for the log.

@@ -31,6 +31,8 @@ extension Simulation where Channel == SecureChannel.Channel {
   }
 }
 
+private func life(of birth: Birth) -> Life { Life(store: birth.whole?.log.store ?? 0, random: mix64(birth.seed &+ 2)) }
+
 /// The real core of a node with the real channel.
 private func secureNode(_ birth: Birth, _ secure: SecureDirectory) -> Node<SecureChannel.Channel> {
   let identity = secure.identities[birth.identity]
@@ -41,7 +43,7 @@ private func secureNode(_ birth: Birth, _ secure: SecureDirectory) -> Node<Secur
       configuration: [UInt8](repeating: 1, count: 16), build: [UInt8](repeating: 2, count: 16)),
     let channel = SecureChannel.Channel(
       roster: roster, certificate: certificate, arena: secure.arena, entropy: SeededEntropy(seed: mix64(birth.seed)),
-      seed: birth.seed, bootID: mix64(birth.seed &+ 2), labelFloor: birth.disk.labelFloor,
+      seed: birth.seed, bootID: life(of: birth).rawValue, labelFloor: birth.disk.labelFloor,
       settings: ChannelSettings(port: birth.endpoint.port, reaches: .privateRange))
   else { preconditionFailure("the memory for secrets of a simulated world is full") }
   let signer = RosterSigner(
@@ -59,9 +61,7 @@ private func wholeNode(
   _ birth: Birth, _ whole: WholeBirth, _ secure: SecureDirectory, _ channel: SecureChannel.Channel,
   _ membership: Membership, _ signer: RosterSigner
 ) -> Node<SecureChannel.Channel> {
-  var lifeNumber = mix64(birth.seed &+ 2)
-  if birth.sabotage.joints.contains(.livesNotTold) { lifeNumber = membership.host.rawValue }
-  let life = Life(rawValue: lifeNumber)
+  let life = birth.sabotage.joints.contains(.livesNotTold) ? Life(rawValue: membership.host.rawValue) : life(of: birth)
   let shards = ShardHost(
     me: Member(host: membership.host, life: life), store: whole.log.store, settings: whole.core, signer: signer,
     seed: mix64(birth.seed &+ 4), recovered: whole.recovered.shards, now: birth.now)

@@ -13,7 +13,7 @@ extension Simulation {
   /// After every turn of a machine: what its node said, who acts, what clients are told.
   func inspectShards(_ machine: Int, _ process: Process<Channel>, _ whole: WholeMesh) {
     // A read may come before what its turn commits: a host that has stood for a while takes much at once.
-    let before = effects.replies.isEmpty ? [] : whole.ledger.shards.map(\.log.count)
+    let before = effects.shards.replies.isEmpty ? [] : whole.ledger.shards.map(\.log.count)
     for event in effects.events {
       switch event {
       case .shard(let event): heard(event, from: machine, process, whole)
@@ -32,7 +32,7 @@ extension Simulation {
       }
     }
     checkActs(machine, process, whole)
-    for (id, reply) in effects.replies {
+    for (id, reply) in effects.shards.replies {
       trace.note(.reply, host: machine, at: time, id)
       guard let request = whole.requests[id] else { continue }
       judge(reply, to: request, by: machine, since: before[request.operation.shard], whole)
@@ -67,17 +67,28 @@ extension Simulation {
   /// Nobody begins to act without a turn of its own, so its turns are enough.
   private func checkActs(_ machine: Int, _ process: Process<Channel>, _ whole: WholeMesh) {
     let now = clock(of: machine)
-    for (index, shard) in whole.shards.enumerated() where process.node.shards.acts(for: shard, at: now) {
-      for other in machines.indices where other != machine {
-        guard let process = machines[other].process, process.node.shards.acts(for: shard, at: clock(of: other)) else {
-          continue
-        }
+    let own = acting(&process.node, among: whole.shards, at: now)
+    guard own != 0 else { return }
+    for other in machines.indices where other != machine {
+      guard let process = machines[other].process else { continue }
+      let both = own & acting(&process.node, among: whole.shards, at: clock(of: other))
+      if both != 0 {
+        let index = both.trailingZeroBitCount
         let reigns = [machine, other].map { whole.ledger.seen[$0].records[index].map { "\($0.epoch)" } ?? "none" }
         return fail(
           .init(.oneActs, "machines \(machine) (reign \(reigns[0])) and \(other) (reign \(reigns[1])) act"), machine,
           shard: index)
       }
     }
+  }
+
+  /// One bit for each shard. `inout`, so that the node is looked at where it is.
+  @inline(never)
+  private func acting(_ node: inout Node<Channel>, among shards: [ShardID], at now: Now) -> UInt64 {
+    precondition(shards.count <= UInt64.bitWidth)
+    var bits: UInt64 = 0
+    for index in shards.indices where node.shards.acts(for: shards[index], at: now) { bits |= 1 << index }
+    return bits
   }
 
   // MARK: History
@@ -133,8 +144,6 @@ extension Simulation {
   /// All members had restarted: what the new owner lacks is gone.
   private func recovered(_ record: Record, _ index: Int, _ whole: WholeMesh) {
     whole.ledger.recoveries += 1
-    let before = whole.ledger.shards[index].records[record.version - 1]
-    whole.ledger.shards[index].isLost = before?.members.allSatisfy { whole.ledger.lostLives.contains($0.life) } ?? false
     guard let owner = self.machine(of: record.owner),
       let log = machines[owner].process?.node.shards.view(of: record.shard)?.log
     else {

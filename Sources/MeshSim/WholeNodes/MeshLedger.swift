@@ -20,8 +20,6 @@ struct MeshLedger {
     var lastVoted: Record?
     /// When all members of the newest record were down at once: what was only in memory may be gone since.
     var allDownAt: UInt64?
-    /// A recovery began after every member had lost its disk: nobody holds what they had.
-    var isLost = false
   }
 
   /// What the present process of a machine has said.
@@ -108,10 +106,9 @@ extension MeshLedger.Shard {
     return nil
   }
 
-  /// Another history goes on before this entry: that is right for normal entries after all members were down, and for
-  /// all after they have all lost their disks.
+  /// Another history goes on before this entry: that is right for normal entries after all members were down.
   mutating func lose(from sequence: UInt64) -> MeshComplaint? {
-    if sequence <= criticalTop, !isLost {
+    if sequence <= criticalTop {
       return .init(
         .acknowledgedStays, "critical entry \(criticalTop) was acknowledged, and another history goes on at \(sequence)"
       )

@@ -29,8 +29,7 @@ extension Simulation {
     }
   }
 
-  /// All members that are left have a damaged copy. Nobody means to flip the last disk, but the others may have been dropped
-  /// by a request that was still under way.
+  /// All members that are left have a damaged copy, or have lost their disks.
   private func isForTheOperator(_ index: Int, _ whole: WholeMesh) -> Bool {
     let members = whole.ledger.shards[index].newest?.members ?? []
     return !members.isEmpty

@@ -58,13 +58,13 @@ extension Simulation {
       let span = latency.lowerBound + chance.below(latency.upperBound - latency.lowerBound + 1)
       queue.insert(.whole(.jobEnds(machine: Int32(machine), life: life, lane: job.lane.rawValue)), at: time + span)
     }
-    for persist in effects.worldPersists {
+    for persist in effects.worlds.persists {
       process.whole.worldPersists[persist.token] = persist.content
       queue.insert(
         .whole(.worldStored(machine: Int32(machine), life: life, token: persist.token)),
         at: time + whole.stores[machine].latency.upperBound)
     }
-    for serve in effects.serves {
+    for serve in effects.worlds.serves {
       whole.lastServe &+= 1
       whole.serves[whole.lastServe] = serve
       queue.insert(

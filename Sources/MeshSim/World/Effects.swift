@@ -6,9 +6,8 @@ import Wire
 /// What the simulated shell does with a node's effects.
 extension Simulation {
   func carryOut(on machine: Int, _ process: Process<Channel>) {
-    // One copy of the lists, not one for each.
-    let effects = self.effects
-    for send in effects.sends {
+    // By stored properties: a computed one would be given a copy of all effects.
+    for send in effects.channel.sends {
       let bytes = UnsafeRawBufferPointer(effects.buffer.bytes(of: send.message))
       trace.absorb(keyedHash(bytes, key: 0))
       trace.absorb(send.to.low ^ UInt64(send.to.port))
@@ -24,7 +23,7 @@ extension Simulation {
         put(bytes, from: machine, to: target)
       }
     }
-    for action in effects.connections { act(action, on: machine, process) }
+    for action in effects.channel.connections { act(action, on: machine, process) }
     for deadline in effects.deadlines {
       var at = machines[machine].clock.worldTime(of: deadline.at)
       if settings.sabotage.shell.contains(.deadlinesEarly), at > time { at = time + (at - time) / 2 }
@@ -119,7 +118,7 @@ extension Simulation {
       streamEvents[lastStreamEvent] = event
       queue.insert(.stream(lastStreamEvent), at: max(at, time))
     }
-    streams.scheduled.removeAll(keepingCapacity: true)
+    streams.scheduled.clear()
   }
 
   func step(_ number: Int32) {

@@ -11,7 +11,7 @@ extension Simulation {
     case .restart(let machine): start(machine, through: seeds(for: machine))
     case .restartEmpty(let machine):
       if let whole {
-        guard !isRunning(machine), !isLastDisk(machine, whole) else { return }
+        guard !isRunning(machine) else { return }
         whole.loseDisk(of: machine, newStore: chance.next() | 1)
       }
       machines[machine].disk.lose()

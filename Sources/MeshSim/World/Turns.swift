@@ -102,7 +102,7 @@ extension Simulation {
 
   func handle(_ input: NodeInput, on machine: Int, _ process: Process<Channel>) {
     let now = clock(of: machine)
-    if process.twin != nil {
+    if settings.twin == machine {
       // The twin goes first, on a copy where the input can be changed by the one who reads it.
       if case .datagram(let bytes, let from) = input {
         let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count, alignment: 16)
@@ -119,9 +119,9 @@ extension Simulation {
   /// The end of a turn: what the node wants is done and the checks look at it.
   func finishTurn(of machine: Int, _ process: Process<Channel>) {
     let now = clock(of: machine)
-    process.twin?.endTurn(now: now, into: &twinEffects)
     process.node.endTurn(now: now, into: &effects)
-    if process.twin != nil {
+    if settings.twin == machine {
+      process.twin?.endTurn(now: now, into: &twinEffects)
       compareTwin(of: machine)
       twinEffects.removeAll()
     }

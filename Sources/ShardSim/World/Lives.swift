@@ -6,7 +6,7 @@ extension ShardWorld {
   mutating func start(_ machine: Int) {
     guard !machines[machine].isRunning else { return }
     machines[machine].process &+= 1
-    machines[machine].life = Life(rawValue: chance.next())
+    machines[machine].life = Life(store: machines[machine].store, random: chance.next())
     machines[machine].pausedUntil = 0
     machines[machine].backlog = []
     machines[machine].syncAt = .max

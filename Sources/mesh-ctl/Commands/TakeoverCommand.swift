@@ -92,7 +92,9 @@ struct TakeoverCommand: ParsableCommand {
       }
       taker = found
     } else {
-      guard let best = left.best else { throw refused("no host that answers has anything of it") }
+      guard let best = left.best else {
+        throw refused("no host that answers has anything of it; with --host a former member begins it anew, empty")
+      }
       taker = best
     }
     guard taker.state != .silent else { throw refused("\(taker.host.shown) does not answer") }
