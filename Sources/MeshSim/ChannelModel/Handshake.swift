@@ -328,9 +328,12 @@ extension ChannelModel {
     effects.events.append(.sessionUp(host(of: peer), from))
     resumeTransfers(with: Int(peers[peer].index), now: now, into: &effects)
     // What waited for our own handshake goes out on this session; that handshake ends.
-    guard let pending = handshakes.removeValue(forKey: peer) else { return }
-    sessions.close(pending.session)
-    _ = flush(pending.frames, on: place, now: now, into: &effects)
+    if let pending = handshakes.removeValue(forKey: peer) {
+      sessions.close(pending.session)
+      _ = flush(pending.frames, on: place, now: now, into: &effects)
+    }
+    // As the real channel does: the initiator repeats its first datagram until it hears from us.
+    if sessions[place].sendCounter == 0 { sendEmpty(on: place, now: now, into: &effects) }
   }
 
   /// The newest confirmed session is used; one older stays for datagrams that are under way. Of two for which both sides
