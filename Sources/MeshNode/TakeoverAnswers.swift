@@ -125,10 +125,12 @@ extension Shell {
         Announcement(
           name: .controlChange, level: .warning, subject: order.host,
           text: "\(taker) is to take shard \(name) by the operator's word, whatever is lost"))
+      let epoch = node.shards.newestRecord(of: id)?.epoch ?? .none
       command(.steward(.carry(signed)))
       let answer = wait(connection, Shell.takeoverTime) { [weak self] isLast in
         guard let self else { return nil }
-        if let record = node.shards.newestRecord(of: id), record.version > version, record.owner.host == order.host {
+        // It may have moved on already: who is no bridge gives the bridge's state away at once.
+        if let record = node.shards.newestRecord(of: id), record.lastLoss > epoch {
           return takeoverReply(id, names).line()
         }
         guard isLast else { return nil }
