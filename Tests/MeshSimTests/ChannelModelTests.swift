@@ -83,6 +83,8 @@ private struct Pair {
     // 16 header, 8 time frame, 4 + 3 frame, 1 padding, 16 tag.
     #expect(pair.hop() == [48])
     #expect(pair.delivered[1] == [[1, 2, 3]])
+    // The responder shows that it has the session.
+    #expect(pair.hop() == [48])
     // The other way needs no handshake now.
     pair.send([4], from: 1, to: 0)
     #expect(pair.hop() == [48])
@@ -123,7 +125,7 @@ private struct Pair {
     #expect(pair.delivered[1].count == 1)
     #expect(pair.channels[1].counters.replayed == 1)
     pair.send([7, 7], from: 0, to: 1)
-    let good = pair.wire.removeFirst().bytes
+    let good = pair.wire.removeLast().bytes
     for bit in 0..<good.count * 8 {
       var bad = good
       bad[bit / 8] ^= 1 << UInt8(bit % 8)
@@ -193,7 +195,7 @@ private struct Pair {
     pair.collect(0)
     // HELLO, RESPONSE, proof and announcement, acceptance.
     for _ in 0..<3 { _ = pair.hop() }
-    let answer = pair.wire.removeFirst()
+    let answer = pair.wire.removeLast()
     var bytes = answer.bytes
     bytes.withUnsafeMutableBytes {
       pair.channels[0].handle(.datagram($0, from: Pair.endpoint(1)), now: now, into: &pair.effects[0])

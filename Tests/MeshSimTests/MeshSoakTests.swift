@@ -66,7 +66,7 @@ import Testing
 
   /// Two processes with the disk of the only voter keep two registers until one gives way (`docs/ownership.md`).
   @Test func aCopiedVoterIsASecondRegister() {
-    withKnownIssue("nothing keeps a copied voter from voting") {
+    withKnownIssue("only the check at a real start keeps a copied voter from voting") {
       let result = MeshSoak.run(seed: 11, extra: .copiedVoter)
       #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "")")
     }

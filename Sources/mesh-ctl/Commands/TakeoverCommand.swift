@@ -70,8 +70,7 @@ struct TakeoverCommand: ParsableCommand {
       // The connection may have been closed while the passphrase was typed.
       let reply: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(
         .word(.takeUncleanly(map: map, signed: signed, reason: reason)))
-      let owner = reply.owner ?? taker.host
-      let text = "\(reply.shard.printable(limit: 31)) is owned by \(owner.shown) (epoch \(reply.epoch))\n"
+      let text = "\(reply.shard.printable(limit: 31)) is owned by \(taker.host.shown) (epoch \(reply.epoch))\n"
       console.show(reply, text: text, plain: reply.plain, verdict: text)
       return .ok
     }
