@@ -62,7 +62,7 @@ extension Experiment {
         "messages other than ping, ack and load were sent although nothing changed: \(sent.othersByType)",
         in: world, run: 0)
       let measured = world.traffic.since(before)
-      guard !load else { return measured }
+      guard !load, world.violation == nil else { return measured }
       // Sessions that were overdue at the start are renewed by now. Each of the others is, once in this time.
       trial.progress("renewals of sessions during an hour")
       let settled = world.traffic

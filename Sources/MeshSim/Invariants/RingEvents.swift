@@ -10,6 +10,8 @@ struct RingEvents: Invariant {
 
   private struct Pair {
     var isUp = false
+    /// By the events so far: the member table is that of the turn's end, and a turn may suspect whom it has just let rise.
+    var isSuspect = false
     /// Since when the node holds it alive, and when it last held it dead (its own monotonic clock); 0 = not, never.
     var aliveSince: UInt64 = 0
     var diedAt: UInt64 = 0
@@ -33,13 +35,15 @@ struct RingEvents: Invariant {
   ) -> String? {
     switch event {
     case .alive: if let subject { return becameAlive(subject, step) }
+    case .suspected: if let subject { pairs[step.machine, subject].isSuspect = true }
+    case .refuted: if let subject { pairs[step.machine, subject].isSuspect = false }
     case .dead:
       if let subject {
         pairs[step.machine, subject].aliveSince = 0
         pairs[step.machine, subject].diedAt = step.now.monotonic
       }
     case .left, .revoked, .forgotten: if let subject { pairs[step.machine, subject].aliveSince = 0 }
-    case .stableUp(let host): if let subject { return up(host, subject, step, membership) }
+    case .stableUp(let host): if let subject { return up(host, subject, step) }
     case .stableDown(let hosts): return down(hosts, subject, step)
     default: break
     }
@@ -47,22 +51,19 @@ struct RingEvents: Invariant {
   }
 
   private mutating func becameAlive(_ subject: Int, _ step: Step) -> String? {
+    pairs[step.machine, subject].isSuspect = false
     if pairs[step.machine, subject].aliveSince == 0 {
       pairs[step.machine, subject].aliveSince = max(1, step.now.monotonic)
     }
     return nil
   }
 
-  private mutating func up(
-    _ host: HostID, _ subject: Int, _ step: Step, _ membership: borrowing Membership
-  ) -> String? {
+  private mutating func up(_ host: HostID, _ subject: Int, _ step: Step) -> String? {
     let pair = pairs[step.machine, subject]
     pairs[step.machine, subject].isUp = true
     if pair.isUp { return "\(host) became stable twice" }
     guard subject != step.identity else { return nil }
-    if let status = membership.status(of: host), status != .alive {
-      return "\(host) became stable while it is held \(status)"
-    }
+    if pair.isSuspect { return "\(host) became stable while it is held suspect" }
     let flapped = pair.diedAt != 0 && pair.aliveSince &- pair.diedAt < RingEvents.forgiveness
     let hold = flapped ? RingEvents.flapHold : RingEvents.firstHold
     // A stall moves deadlines, never this one forward; one millisecond for rounding.
