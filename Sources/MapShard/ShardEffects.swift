@@ -52,14 +52,8 @@ package struct ShardEffects {
 
   /// Keeps the buffer's content: it belongs to the turn.
   package mutating func removeAll() {
-    heartbeats.clear()
-    frames.clear()
-    appends.clear()
-    snapshots.clear()
-    links.clear()
-    deadlines.clear()
+    settled()
     replies.clear()
-    events.clear()
   }
 }
 

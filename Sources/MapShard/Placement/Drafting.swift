@@ -9,12 +9,12 @@ struct Drafting {
   let weighed: [UInt64]
   let totalLoad: UInt64
   /// Replica list of each shard.
-  var lists: [[Int]]
+  var lists: [HostList]
   var degraded: [Degraded]
   /// Somebody is gone, or has just come back.
   private let anybodyIsAway: Bool
   /// Members of the list that will stay in it when hosts that are gone come back.
-  private var lasting: [[Int]]
+  private var lasting: [HostList]
   var owners: [Int?]
   var reasons: [OwnerReason]
   var ledger: Ledger
@@ -25,14 +25,14 @@ struct Drafting {
   ) {
     let table = HostTable(view.hosts, view.rules)
     self.table = table
-    let sorted = Drafting.sorted(view.shards)
+    let sorted = view.shards.distinct(limit: PlacementView.shardsLimit) { $0.id.rawValue }
     shards = sorted
     weighed = sorted.map(\.weighedLoad)
     var total: UInt64 = 0
     for row in sorted.indices where sorted[row].kind == .maps { total += weighed[row] }
     totalLoad = total
     anybodyIsAway = table.hosts.contains { $0.presence == .gone || $0.presence == .returning }
-    lists = [[Int]](repeating: [], count: sorted.count)
+    lists = [HostList](repeating: HostList(), count: sorted.count)
     lasting = anybodyIsAway ? lists : []
     degraded = [Degraded](repeating: [], count: sorted.count)
     owners = [Int?](repeating: nil, count: sorted.count)
@@ -41,25 +41,6 @@ struct Drafting {
     if ranking.salt != view.salt { ranking = Ranking(salt: view.salt) }
     ranking.update(shards: sorted.map(\.id), hosts: table.rankable)
     drawLists(&ranking, leastWeight)
-  }
-
-  /// By id; of one shard given twice the first counts. Only keys are moved about: the shards are large.
-  private static func sorted(_ given: [PlacementShard]) -> [PlacementShard] {
-    var isSorted = given.count <= PlacementView.shardsLimit
-    for row in given.indices.dropFirst() where isSorted {
-      isSorted = given[row - 1].id.rawValue < given[row].id.rawValue
-    }
-    if isSorted { return given }
-    var keys: [(id: ShardID, place: Int)] = given.indices.map { (given[$0].id, $0) }
-    keys.sort { ($0.id.rawValue, $0.place) < ($1.id.rawValue, $1.place) }
-    var result: [PlacementShard] = []
-    result.reserveCapacity(keys.count)
-    var last: ShardID?
-    for key in keys where key.id != last && result.count < PlacementView.shardsLimit {
-      result.append(given[key.place])
-      last = key.id
-    }
-    return result
   }
 
   // MARK: Replica lists
@@ -74,28 +55,16 @@ struct Drafting {
       let asked = table.leastWeight(for: shards[row], of: totalLoad)
       var walk = ReplicaWalk(
         table: table, kind: shards[row].kind, leastWeight: leastWeight(shards[row].id, asked), wanted: wanted)
-      let best = ranking.best(row)
-      var whole: [Int]?
-      func choose(_ walk: ReplicaWalk) -> ReplicaWalk.Choice {
-        if whole == nil,
-          let choice = walk.choose(from: best.slots.lazy.map { indexOfSlot[Int($0)] }, isWhole: best.isWhole)
-        {
-          return choice
-        }
-        let all = whole ?? ranking.whole(row).map { indexOfSlot[Int($0)] }
-        whole = all
-        return walk.choose(from: all, isWhole: true) ?? ReplicaWalk.Choice()
-      }
       if anybodyIsAway {
         walk.countsGone = true
-        lasting[row] = choose(walk).hosts
+        lasting[row] = walk.choose(in: &ranking, row: row, indexOfSlot).hosts
         walk.countsGone = false
         walk.placesOfReturning = lasting[row]
       }
-      var choice = choose(walk)
+      var choice = walk.choose(in: &ranking, row: row, indexOfSlot)
       if let pin = pinned(shards[row]), !choice.hosts.contains(pin) {
         if choice.hosts.count == wanted { choice.hosts.removeLast() }
-        choice.hosts.insert(pin, at: 0)
+        choice.hosts.prepend(pin)
         choice.degraded = walk.judge(choice.hosts)
       }
       lists[row] = choice.hosts

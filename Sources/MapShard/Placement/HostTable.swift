@@ -23,21 +23,14 @@ final class HostTable: Sendable {
 
   init(_ given: [PlacementHost], _ rules: PlacementRules) {
     self.rules = rules
-    // Of one host given twice the first counts; a bound on what a caller can make us do.
-    var keys: [(id: HostID, place: Int)] = given.indices.map { (given[$0].id, $0) }
-    keys.sort { ($0.id, $0.place) < ($1.id, $1.place) }
-    var sorted: [PlacementHost] = []
-    sorted.reserveCapacity(keys.count)
-    for key in keys where sorted.last?.id != key.id && sorted.count < PlacementView.hostsLimit {
-      sorted.append(given[key.place])
-    }
+    let sorted = given.distinct(limit: PlacementView.hostsLimit) { $0.id.rawValue }
     hosts = sorted
     let eligibility = Eligibility(sorted, rules)
     self.eligibility = eligibility
     let toMaps = sorted.map { eligibility.obstacles(of: $0, for: .maps) }
     let toBridge = sorted.map { eligibility.obstacles(of: $0, for: .bridge) }
-    owns = toMaps.map(\.isEmpty)
-    ownsBridge = toBridge.map(\.isEmpty)
+    owns = toMaps.map { $0.isEmpty }
+    ownsBridge = toBridge.map { $0.isEmpty }
     holds = sorted.indices.map { index in
       eligibility.mayHold(sorted[index], .maps, toMaps: toMaps[index], toBridge: toBridge[index])
     }

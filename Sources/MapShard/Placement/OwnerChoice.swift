@@ -21,7 +21,7 @@ extension Drafting {
   /// Whether the incumbent may simply stay.
   private func keepsOwner(_ row: Int) -> Bool {
     guard let owner = owners[row] else { return false }
-    if let pin = pinned(shards[row]) { return pin == owner }
+    if shards[row].pin != nil, let pin = pinned(shards[row]) { return pin == owner }
     return lists[row].contains(owner) && table.owns(owner, shards[row].kind)
   }
 

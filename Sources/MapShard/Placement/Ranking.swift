@@ -25,13 +25,10 @@ package struct Ranking: Sendable {
   package private(set) var scoresComputed: UInt64 = 0
 
   /// Whole rankings of the shards that needed more than a row: the very heavy ones. Bounded, sorted, kept up like rows.
-  private var deep: [Int: [Deep]] = [:]
+  private var deep: [Int: [Int32]] = [:]
   private static let deepLimit = 256
 
-  private struct Deep: Sendable {
-    var cost: UInt64
-    var slot: Int32
-  }
+  private typealias Scored = (cost: UInt64, slot: Int32)
 
   package struct Entry: Hashable, Sendable {
     package var id: HostID
@@ -118,20 +115,19 @@ package struct Ranking: Sendable {
       for row in shards.indices {
         let cost = Score.cost(of: shards[row], for: entry.seed, salt: salt, entries)
         place(slot, entry, cost: cost, in: row, isComplete: Int(counts[row]) == others)
-        if !deep.isEmpty { insertDeep(slot, entry, cost, row) }
       }
+      for row in Array(deep.keys) { insertDeep(slot, row, entries) }
     }
   }
 
   private mutating func remove(_ left: [Int]) {
     guard !left.isEmpty else { return }
-    let isLeft = Set(left)
-    for row in deep.keys { deep[row]?.removeAll { isLeft.contains(Int($0.slot)) } }
     for slot in left {
       if let entry = slots[slot] { slotOfHost[entry.id] = nil }
       slots[slot] = nil
       free.append(slot)
     }
+    deep = deep.mapValues { $0.filter { slots[Int($0)] != nil } }
     for row in shards.indices {
       let start = row * Ranking.depth
       let count = Int(counts[row])
@@ -183,37 +179,44 @@ package struct Ranking: Sendable {
 
   /// Slots of all hosts, best first. Costs a score per host the first time.
   mutating func whole(_ row: Int) -> [Int32] {
-    if let kept = deep[row] { return kept.map(\.slot) }
+    if let kept = deep[row] { return kept }
     let shard = shards[row]
     scoresComputed &+= UInt64(hostCount)
-    var all: [Deep] = []
+    var all: [Scored] = []
     all.reserveCapacity(hostCount)
     Log2Table.entries.withUnsafeBufferPointer { table in
       guard let entries = table.baseAddress else { return }
       for slot in slots.indices {
         guard let host = slots[slot] else { continue }
         let cost = Score.cost(of: shard, for: host.seed, salt: salt, entries)
-        all.append(Deep(cost: cost, slot: Int32(truncatingIfNeeded: slot)))
+        all.append((cost: cost, slot: Int32(truncatingIfNeeded: slot)))
       }
     }
     all.sort(by: ranksBefore)
-    if deep.count < Ranking.deepLimit { deep[row] = all }
-    return all.map(\.slot)
+    let ranked = all.map(\.slot)
+    if deep.count < Ranking.deepLimit { deep[row] = ranked }
+    return ranked
   }
 
-  private mutating func insertDeep(_ slot: Int, _ host: Entry, _ cost: UInt64, _ row: Int) {
-    guard let kept = deep[row] else { return }
-    let new = Deep(cost: cost, slot: Int32(truncatingIfNeeded: slot))
+  /// The dozen scores that a search looks at are cheaper to compute again than all are to keep.
+  private mutating func insertDeep(_ slot: Int, _ row: Int, _ entries: UnsafePointer<UInt64>) {
+    guard var kept = deep.removeValue(forKey: row) else { return }
+    func scored(_ slot: Int32) -> Scored {
+      scoresComputed &+= 1
+      return (slots[Int(slot)].map { Score.cost(of: shards[row], for: $0.seed, salt: salt, entries) } ?? .max, slot)
+    }
+    let new = scored(Int32(truncatingIfNeeded: slot))
     var low = 0
     var high = kept.count
     while low < high {
       let middle = (low + high) / 2
-      if ranksBefore(kept[middle], new) { low = middle + 1 } else { high = middle }
+      if ranksBefore(scored(kept[middle]), new) { low = middle + 1 } else { high = middle }
     }
-    deep[row]?.insert(new, at: low)
+    kept.insert(new.slot, at: low)
+    deep[row] = kept
   }
 
-  private func ranksBefore(_ one: Deep, _ other: Deep) -> Bool {
+  private func ranksBefore(_ one: Scored, _ other: Scored) -> Bool {
     guard let mine = slots[Int(one.slot)], let others = slots[Int(other.slot)] else { return one.slot < other.slot }
     return Score.ranksBefore(one.cost, mine.weight, mine.id, other.cost, others.weight, others.id)
   }

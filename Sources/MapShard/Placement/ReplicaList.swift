@@ -30,10 +30,10 @@ struct ReplicaWalk {
   /// Hosts that are gone count as there: where copies would be if they came back.
   var countsGone = false
   /// Hosts that have just come back take part only here: where they would be if nobody were gone.
-  var placesOfReturning: [Int] = []
+  var placesOfReturning = HostList()
 
   struct Choice {
-    var hosts: [Int] = []
+    var hosts = HostList()
     var degraded: Degraded = []
   }
 
@@ -43,13 +43,27 @@ struct ReplicaWalk {
     case strict, anyZone, anyLoad, copyOnly, anyContributor, copyOnlyAnyContributor
   }
 
+  /// - Parameter indexOfSlot: the index of the host in each slot of the ranking; -1 for none.
+  func choose(in ranking: inout Ranking, row: Int, _ indexOfSlot: [Int]) -> Choice {
+    let best = ranking.best(row)
+    return choose(from: Ranked(slots: best.slots, indexOfSlot: indexOfSlot), isWhole: best.isWhole)
+      ?? choose(from: Ranked(slots: ranking.whole(row)[...], indexOfSlot: indexOfSlot), isWhole: true) ?? Choice()
+  }
+
+  private struct Ranked: RandomAccessCollection {
+    let slots: ArraySlice<Int32>
+    let indexOfSlot: [Int]
+    var startIndex: Int { slots.startIndex }
+    var endIndex: Int { slots.endIndex }
+    subscript(position: Int) -> Int { indexOfSlot[Int(slots[position])] }
+  }
+
   /// - Parameters:
   ///   - ranked: indices of hosts, best first; -1 for none.
   ///   - isWhole: whether there are no further ones.
   /// - Returns: `nil` when the answer depends on further ones.
-  func choose(from ranked: some Sequence<Int>, isWhole: Bool) -> Choice? {
+  private func choose(from ranked: Ranked, isWhole: Bool) -> Choice? {
     var choice = Choice()
-    choice.hosts.reserveCapacity(wanted)
     for tier in Tier.allCases {
       take(tier, from: ranked, into: &choice)
       if choice.hosts.count == wanted { break }
@@ -59,10 +73,10 @@ struct ReplicaWalk {
     return choice
   }
 
-  private func take(_ tier: Tier, from ranked: some Sequence<Int>, into choice: inout Choice) {
+  private func take(_ tier: Tier, from ranked: Ranked, into choice: inout Choice) {
     if tier == .anyLoad, leastWeight > 0 {
-      // The strongest first; among equals the better score.
-      for weight in table.weightsOfOwners {
+      // The strongest first; among equals the better score. Those that are strong enough have had their turn.
+      for weight in table.weightsOfOwners where weight < leastWeight {
         for host in ranked where host >= 0 && table.weights[host] == weight {
           if choice.hosts.count == wanted { return }
           consider(host, tier, &choice)
@@ -105,7 +119,7 @@ struct ReplicaWalk {
     return zones >= table.zones
   }
 
-  func judge(_ chosen: [Int]) -> Degraded {
+  func judge(_ chosen: HostList) -> Degraded {
     var degraded: Degraded = []
     if chosen.count < wanted { degraded.insert(.count) }
     for (position, host) in chosen.enumerated() {

@@ -3,7 +3,7 @@
 extension Drafting {
   /// Replica list of each shard in the order that members are told: the owner, its heir, the others by rank.
   func orderOfSuccession() -> [[Int]] {
-    var orders = lists
+    var orders = lists.map(Array.init)
     var rowsOfOwner = [[Int]](repeating: [], count: table.hosts.count)
     for row in inOrderOfLoad() { if let owner = owners[row] { rowsOfOwner[owner].append(row) } }
     var ledger = ledger
