@@ -16,6 +16,8 @@ package final class Lab {
     package var namespace: LabNamespace?
     /// All hosts serve the stand-ins of rAthena: see `Lab.play`.
     package var plays = false
+    /// False: the next owner of a shard has to start its map-server first.
+    package var keepsStandbys = true
     /// The first so many hosts stand by the char-server, and one of them serves.
     package var bridges = 1
     /// An rAthena tree that is built: its servers in place of the stand-ins.

@@ -25,8 +25,7 @@ package final class LabPlay {
   /// With `Lab.Options.rathena`.
   package var rathena: LabRathena? { home as? LabRathena }
   let home: any LabHome
-  /// Of each host that starts from now on.
-  package var warmStandbys = LabPlay.maps.count
+  private var warmStandbys: Int { lab.options.keepsStandbys ? LabPlay.maps.count : 0 }
   unowned let lab: Lab
   private var players: LabProcess?
   private var runs = 0
@@ -191,7 +190,7 @@ package final class LabPlay {
   /// What keeps `hasAllServers` from being true, in words.
   package var unready: [String] {
     let servers = servers
-    let loaded = Set(servers.filter { $0.state == .standby }.map(\.shard))
+    let loaded = Set(servers.filter { $0.state == .standby || warmStandbys == 0 }.map(\.shard))
     var lines: [String] = []
     for server in servers where server.state != .serving && server.state != .standby {
       let host = server.host.name ?? server.host.id
@@ -199,17 +198,6 @@ package final class LabPlay {
     }
     let all = Set(LabPlay.maps + servers.map(\.shard))
     return lines + all.subtracting(loaded).sorted().map { "\($0) has no standby" }
-  }
-
-  /// The next owner has to begin with an empty process.
-  package func killStandbys(of town: String) throws(LabError) {
-    let hosts = Set(servers(.standby).filter { $0.shard == town }.map(\.host.name))
-    for member in lab.members where hosts.contains(member.name) {
-      guard let process = mapServer(of: town, at: member) else {
-        throw LabError("the standby at \(member.name) is not there")
-      }
-      kill(process, SIGKILL)
-    }
   }
 
   /// Kills the map-server of a town under its players, and waits until all of them play again. Returns how long that took;

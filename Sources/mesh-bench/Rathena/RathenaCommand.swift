@@ -17,6 +17,7 @@ struct RathenaCommand: ParsableCommand {
   @Option(help: "Players at once.") var players = 20
   @Option(parsing: .upToNextOption, help: ArgumentHelp("Only these scenes: \(RathenaScene.names).", valueName: "scene"))
   var scenes: [RathenaScene] = []
+  @Flag(help: "No map-server stands by.") var cold = false
   @Flag(help: "Keep the folder with logs and data.") var keep = false
 
   func validate() throws {
@@ -29,6 +30,7 @@ struct RathenaCommand: ParsableCommand {
     var options = Lab.Options(binaries: binaries)
     options.plays = true
     options.rathena = tree
+    options.keepsStandbys = !cold
     options.keepsFolder = keep
     BenchInterrupt.watch()
     let lab = try LabRun(nodes: 3, options: options, say: BenchNote.say).start().lab

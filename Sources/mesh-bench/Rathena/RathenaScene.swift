@@ -3,7 +3,6 @@ import MeshLab
 /// What is done to players on a town.
 enum RathenaScene: String, CaseIterable {
   case kill
-  case cold
   case stop
   case freeze
   case killHost = "kill-host"
@@ -22,7 +21,6 @@ enum RathenaScene: String, CaseIterable {
   var title: String {
     switch self {
     case .kill: "map-server killed (SIGKILL)"
-    case .cold: "the same without a standby"
     case .stop: "map-server stopped (SIGTERM)"
     case .freeze: "map-server frozen, and thawed after its players had left (SIGSTOP, SIGCONT)"
     case .killHost: "node and map-servers of the owner killed"
@@ -38,7 +36,7 @@ enum RathenaScene: String, CaseIterable {
   /// What was won since the last save goes with a server that cannot save any more.
   var mayLose: Bool {
     switch self {
-    case .kill, .cold, .freeze, .killHost, .freezeHost, .outage: true
+    case .kill, .freeze, .killHost, .freezeHost, .outage: true
     case .stop, .stopHost, .drain, .crossing, .crossingOutage: false
     }
   }

@@ -76,9 +76,6 @@ struct RathenaStage {
 
   private func takeAway(_ scene: RathenaScene, _ owner: Lab.Member) throws -> Double? {
     switch scene {
-    case .cold:
-      try play.killStandbys(of: town)
-      return try play.killMapServer(of: town, within: RathenaStage.patience)
     case .kill: return try play.killMapServer(of: town, within: RathenaStage.patience)
     case .stop:
       let server = try mapServer(owner)
