@@ -93,7 +93,7 @@ package struct ShardCounts: Codable, Hashable, Sendable {
     shards += 1
     if state != .unowned { mapsOwned += count }
     if state == .held { mapsHeld += count }
-    if isHere { mapsHere += count }
+    if isHere, state != .unowned { mapsHere += count }
     if copies >= wanted { shardsFull += 1 } else { shardsShort += 1 }
   }
 
