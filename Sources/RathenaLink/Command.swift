@@ -66,6 +66,7 @@ package enum Command {
   package static let whisperToServers: UInt16 = 0x3801
   package static let whisperAnswer: UInt16 = 0x3802
   package static let registry: UInt16 = 0x3804
+  package static let guildStorage: UInt16 = 0x3818
   package static let guildStorageSaved: UInt16 = 0x3819
   package static let partyInfo: UInt16 = 0x3821
   package static let quests: UInt16 = 0x3860
@@ -87,9 +88,10 @@ package enum Command {
 
   /// Whether a frame waits while the char-server or the bridge is away: of the rest nobody could say afterwards to whom an answer
   /// belongs. A map-server asks for castles once, and tells only once who has conquered one. What is taken out of a mail
-  /// is gone from it, also when its receiver has left by then.
+  /// is gone from it, also when its receiver has left by then. Who wanted a guild's storage has walked on.
   static func mayWait(_ command: UInt16) -> Bool {
-    command != takeAttachment && RequestKey.of(command) != nil || command == authRequest || isOfCastles(command)
+    if command == takeAttachment || command == askGuildStorage { return false }
+    return RequestKey.of(command) != nil || command == authRequest || isOfCastles(command)
   }
 
   static func isOfCastles(_ command: UInt16) -> Bool { command == askCastles || command == saveCastle }

@@ -11,6 +11,8 @@ struct SaveKind: Hashable, Sendable {
   /// The last one of a player's time at a map-server: it replaces older ones, and is always kept itself.
   private(set) var isFinal = false
 
+  /// Of `s_storage.stor_id` in a 308b.
+  static let storageNumberOffset = 31
   /// Questions that bring a mercenary, an elemental, a pet or a homunculus: of two answers he would have two.
   private static let summons: Set<UInt16> = [0x3070, 0x3071, 0x307c, 0x307d, 0x3081, 0x3091]
 
@@ -23,7 +25,7 @@ struct SaveKind: Hashable, Sendable {
     subject = ids.character ?? ids.account ?? 0
     thing = key.thing.flatMap { try? frame.u32(at: $0) } ?? 0
     part = key.part.flatMap { try? frame.u8(at: $0) } ?? 0
-    storage = frame.command == Command.saveStorage ? (try? frame.u8(at: 31)) ?? 0 : 0
+    storage = frame.command == Command.saveStorage ? (try? frame.u8(at: SaveKind.storageNumberOffset)) ?? 0 : 0
     if frame.command == Command.saveCharacter { isFinal = (try? SaveFrame(frame))?.isFinal ?? false }
   }
 

@@ -28,6 +28,16 @@ struct HandoverTests {
     #expect(handovers.begin(wish, Epoch(5)) != nil, "the steward asks again")
   }
 
+  @Test("a planned move is begun anew at the next bridge")
+  func nextBridge() {
+    var handovers = PlannedHandovers()
+    let wish = MoveWish(shard: shard, to: HostID(rawValue: 2), reason: .pin, plan: 0)
+    _ = handovers.begin(wish, Epoch(3))
+    handovers.bridgeIsLost()
+    #expect(handovers.begin(wish, Epoch(3)) != nil)
+    #expect(handovers.begin(wish, Epoch(3)) == nil)
+  }
+
   private func open(_ servers: inout PlayerServers, at now: UInt64) -> [UInt64] {
     var opened: [UInt64] = []
     while let stream = servers.next(of: shard, now: now) {

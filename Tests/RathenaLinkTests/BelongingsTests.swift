@@ -69,7 +69,6 @@ struct BelongingsTests {
       kept.bytes.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 100 + kept.sequence)) }
     }
     #expect(rig.upstream == saves)
-    #expect(rig.commandsDown(StreamID(2)) == [0x3818])
   }
 
   @Test("a waiting save of a pet is replaced by one of the same pet only")
@@ -103,11 +102,10 @@ struct BelongingsTests {
 
   @Test("the save of a storage is answered at once, and only then")
   func receipts() {
-    let receipts = [[UInt8](hex: "8b38 81841e00 01 03 00"), [UInt8](hex: "1938 81841e00 03000000 00")]
+    let receipts = [[UInt8](hex: "8b38 81841e00 01 03 00")]
     let ofCart = [UInt8](hex: "8b38 81841e00 01 02 00")
     var host = HostLinkRig.serving()
     for table: UInt8 in 2...3 { host.up(Made.saveStorage(player, table: table, item: 501)) }
-    host.up(Made.numbers(Command.saveGuildStorage, player.account, 3))
     #expect(host.toMapServer == receipts)
     for answer in receipts + [ofCart] { host.down(answer) }
     #expect(host.toMapServer == receipts + [ofCart])

@@ -37,7 +37,7 @@ struct RoutingTests {
           0x2b03, 0x2b0f, 0x2b1f, 0x2b2b, 0x3806, 0x3819, 0x3820, 0x3830, 0x3856, 0x388b, 0x3880, 0x3882, 0x3892,
         ]
       ),
-      (4, [0x2b0b, 0x2b1d, 0x3804, 0x3818, 0x3881, 0x3890, 0x3891]), (5, [0x388a]), (6, [0x3822, 0x3832, 0x3808]),
+      (4, [0x2b0b, 0x2b1d, 0x3804, 0x3881, 0x3890, 0x3891]), (5, [0x388a]), (6, [0x3822, 0x3832, 0x3808]),
       (8, [0x3807]),
     ]
     let characters: [(Int, [UInt16])] = [
@@ -57,7 +57,7 @@ struct RoutingTests {
         }
       }
     }
-    #expect(rig.multiplexer.counters.withoutReceiver == 40)
+    #expect(rig.multiplexer.counters.withoutReceiver == 39)
   }
 
   @Test("what goes to all goes to all, in one copy")
@@ -199,29 +199,6 @@ struct RoutingTests {
     rig.up(two, Rig.reign(2), requests[2])
     #expect(rig.upstream.isEmpty && rig.downstream.isEmpty)
     #expect(rig.multiplexer.counters.notHere == 1)
-  }
-
-  @Test("what a map-server keeps of a guild's storage is void when it has changed at another one")
-  func guildStorage() {
-    var rig = Rig.stage(serving: 3)
-    rig.enter(Made.player(1), at: 1)
-    rig.forget()
-    let (account, guild) = ([UInt8](hex: "81841e00"), [UInt8](hex: "05000000"))
-    // A struct with its owner and kind behind the flags; then items.
-    let save =
-      [UInt8](hex: "1930 2800") + account + guild + [UInt8](hex: "0100 0300 00000000") + guild
-      + [UInt8](hex: "04000000 0102030405060708090a0b0c")
-    let stale =
-      [UInt8](hex: "1838 2900 00000000") + guild + [UInt8](hex: "00 0000000000000000") + guild
-      + [UInt8](hex: "04000000") + [UInt8](repeating: 0, count: 12)
-    rig.up(one, Rig.reign(1), save)
-    #expect(rig.takeUpstream() == [save] && rig.downstream == [two: [stale], three: [stale]])
-    // From now on it is known who has read it.
-    rig.enter(Made.player(2), at: 2)
-    rig.up(two, Rig.reign(2), [UInt8](hex: "1830 82841e00") + guild)
-    rig.forget()
-    rig.up(one, Rig.reign(1), save)
-    #expect(rig.downstream == [two: [stale]])
   }
 
   @Test("the number of a clan's members is counted here, from what the char-server had")

@@ -106,6 +106,7 @@ extension Node {
 
   mutating func bridgeLost(now: Now, into effects: inout NodeEffects) {
     rathena.isBridgeReached = false
+    rathena.moves.bridgeIsLost()
     rathena.links.bridgeClosed(into: &effects.rathena)
     for door in rathena.mapDoors.all { tellMapDoor(door, .bridgeClosed, now: now, into: &effects) }
   }
@@ -123,6 +124,7 @@ extension Node {
       case .holder(let character, let reign):
         tellBridge(.restoreHolder(character: character, reign), now: now, into: &effects)
       case .castle(let castle, let shard): tellBridge(.restoreCastle(castle, shard), now: now, into: &effects)
+      case .guildStorage(let guild, let shard): tellBridge(.restoreGuildStorage(guild, shard), now: now, into: &effects)
       case .login(let host, let sealed):
         guard host == membership.host else { continue }
         if let login = login(sealed: sealed) { logins.append(login) } else { rathena.notKept &+= 1 }

@@ -11,6 +11,7 @@ import WorldData
 /// | "@taken/" shard 8 | host 8, epoch 8, sequence 8 |
 /// | "@last/" character 4 | shard 8, host 8, epoch 8: who had him last, while older saves may still come |
 /// | "@castle/" castle 2 | shard 8: where it was conquered last |
+/// | "@guild/" guild 4 | shard 8: where its storage was opened last |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 package enum BridgeState {
   package static let name = "@bridge"
@@ -20,6 +21,7 @@ package enum BridgeState {
   private static let login: [UInt8] = Array("@login/".utf8)
   private static let last: [UInt8] = Array("@last/".utf8)
   private static let castle: [UInt8] = Array("@castle/".utf8)
+  private static let guild: [UInt8] = Array("@guild/".utf8)
 
   typealias Write = (shard: ShardID, key: [UInt8], value: [UInt8]?)
 
@@ -36,6 +38,8 @@ package enum BridgeState {
         }
       )
     case .castle(let number, let place): (shard, key(castle) { $0.u16(number) }, written(8) { $0.shardID(place) })
+    case .guildStorage(let number, let place):
+      (shard, key(guild) { $0.u32(number) }, place.map { place in written(8) { $0.shardID(place) } })
     case .holder(let character, let reign):
       (shard, key(last) { $0.u32(character) }, reign.map { reign in written(24) { $0.reign(reign) } })
     }
@@ -67,6 +71,7 @@ package enum BridgeState {
     case taken(MultiplexerEffects.Taken)
     case holder(character: UInt32, Reign)
     case castle(UInt16, ShardID)
+    case guildStorage(UInt32, ShardID)
     case login(for: HostID, sealed: [UInt8])
   }
 
@@ -94,6 +99,11 @@ package enum BridgeState {
     if key.starts(with: castle) {
       return try parse(key.dropFirst(castle.count), value) { name, reader throws(WireError) in
         .castle(try name.u16(), try reader.shardID())
+      }
+    }
+    if key.starts(with: guild) {
+      return try parse(key.dropFirst(guild.count), value) { name, reader throws(WireError) in
+        .guildStorage(try name.u32(), try reader.shardID())
       }
     }
     guard key.starts(with: taken) else { throw .invalid }

@@ -58,7 +58,7 @@ package struct Drill: Sendable {
         times.append(now.monotonic &- start.monotonic)
       }
     case .removed(let account): if waiting.remove(account) != nil { lost += 1 }
-    case .holder, .castle: break
+    case .holder, .castle, .guildStorage: break
     }
   }
 

@@ -16,6 +16,8 @@ package struct PlannedHandovers: Sendable {
     let wish: MoveWish
     let epoch: Epoch
     let token: UInt32
+    /// The bridge that serves now knows of it.
+    var isTold = true
   }
 
   private var entries: [ShardID: Entry] = [:]
@@ -26,10 +28,15 @@ package struct PlannedHandovers: Sendable {
 
   /// Returns the token of its timer; `nil`: it is under way.
   package mutating func begin(_ wish: MoveWish, _ epoch: Epoch) -> UInt32? {
-    if let entry = entries[wish.shard], entry.epoch == epoch, entry.wish.to == wish.to { return nil }
+    if let entry = entries[wish.shard], entry.epoch == epoch, entry.wish.to == wish.to, entry.isTold { return nil }
     lastToken &+= 1
     entries[wish.shard] = Entry(wish: wish, epoch: epoch, token: lastToken)
     return lastToken
+  }
+
+  /// The next bridge is told when the steward asks again. It may be the same one, which goes on by itself.
+  package mutating func bridgeIsLost() {
+    for shard in entries.keys { entries[shard]?.isTold = false }
   }
 
   /// Nobody plays there any more: what is to be done now.

@@ -58,6 +58,10 @@ package struct HostLink {
   var questions = EntryQuestions<Void>()
   /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.
   var unreadLists: Set<CharacterList> = []
+  var guildStorages = OpenGuildStorages()
+  /// 2b00 so far, and the 2b23 that each brings: what was written before a ping has been read when it is answered.
+  var pings: UInt64 = 0
+  var answeredPings: UInt64 = 0
 
   package init(reign: Reign, after sequence: UInt64 = 0) {
     self.reign = reign

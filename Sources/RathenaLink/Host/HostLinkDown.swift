@@ -37,6 +37,7 @@ extension HostLink {
     held = []
     heldBytes = 0
     if !castles.isEmpty { castles.withUnsafeBytes { sendToBridge($0, sequence: 0, into: &effects) } }
+    answerAboutGuildStorages(into: &effects)
     for frame in frames { passAgain(frame, into: &effects) }
   }
 
@@ -63,6 +64,8 @@ extension HostLink {
       sendToMapServer(bytes, into: &effects)
     case Command.welcome: receiveWelcome(frame, into: &effects)
     case Command.keepaliveAnswer: swallow()
+    case Command.guildStorage: loadGuildStorage(frame, into: &effects)
+    case Command.guildStorageSaved: noteQuestionAboutGuildStorage(frame)
     default:
       guard wasAwaited(frame) else { return swallow() }
       noteAnswer(frame)
@@ -78,6 +81,7 @@ extension HostLink {
       $0.u32(worldCount)
     }
     guard let message else { return countFullBuffer(into: &effects) }
+    pings += 1
     counters.toMapServer &+= 1
     effects.toMapServer.append(message)
   }
@@ -151,7 +155,9 @@ extension HostLink {
 
   private mutating func noteAnswer(_ frame: Frame) {
     switch frame.command {
-    case Command.worldCount: worldCount = (try? frame.u32(at: 2)) ?? worldCount
+    case Command.worldCount:
+      pings += 1
+      worldCount = (try? frame.u32(at: 2)) ?? worldCount
     case Command.mirrored(Command.askCastles): castles = []
     case Command.clans: awaitsClans = false
     case Command.authAccepted:

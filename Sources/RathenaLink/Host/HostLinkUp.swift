@@ -11,6 +11,7 @@ extension HostLink {
         // The link may have been given up by an earlier frame.
         guard state != .gone, let frame = try? Frame(frame, table: .toCharServer) else { return }
         receive(frame, into: &effects)
+        watchGuildStorages(frame, into: &effects)
       }
     } catch {
       // Frames before the fault have been handled; one of them may have ended it.
@@ -24,6 +25,7 @@ extension HostLink {
     counters.fromMapServer &+= 1
     switch frame.command {
     case Command.keepalive:
+      answeredPings = min(pings, answeredPings + 1)
       // Also while the bridge is there: an answer that is lost with it would cost the link.
       counters.answeredHere &+= 1
       guard let message = effects.buffer.append(maximum: 2, { $0.command(Command.keepaliveAnswer) }) else {
@@ -50,6 +52,10 @@ extension HostLink {
       if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     // Scripts that go by the clock run on a standby too: what they send has come from who serves.
     case _ where state != .serving: counters.droppedAway &+= 1
+    case Command.askGuildStorage: if mayAskForGuildStorage(frame, into: &effects) { pass(frame, into: &effects) }
+    case Command.saveGuildStorage:
+      pass(frame, into: &effects)
+      guildStorageIsSaved(frame, into: &effects)
     default: pass(frame, into: &effects)
     }
   }

@@ -4,6 +4,8 @@ struct LinkUsers {
 
   var count: Int { characters.count }
 
+  var accounts: Set<UInt32> { Set(characters.keys) }
+
   var sorted: [PlayerKey] {
     characters.sorted { $0.key < $1.key }.map { PlayerKey(account: $0.key, character: $0.value) }
   }

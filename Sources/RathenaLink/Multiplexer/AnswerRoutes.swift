@@ -24,7 +24,7 @@ enum AnswerRoutes {
       [
         0x2b03, 0x2b0f, 0x2b1f, 0x2b2b, 0x3806, 0x3819, 0x3820, 0x3830, 0x3856, 0x388b, 0x3880, 0x3882, 0x3892,
       ])
-    add(.account(at: 4), [0x2b0b, 0x2b1d, 0x3804, 0x3818, 0x3881, 0x3890, 0x3891])
+    add(.account(at: 4), [0x2b0b, 0x2b1d, 0x3804, 0x3881, 0x3890, 0x3891])
     add(.account(at: 5), [0x388a])
     add(.account(at: 6), [0x3822, 0x3832, 0x3808])
     add(.account(at: 8), [0x3807])
@@ -35,7 +35,7 @@ enum AnswerRoutes {
       .asker,
       [
         0x2afd, 0x2b06, 0x2b09, 0x2b21, 0x2b24, 0x2b27, 0x3840, 0x38a0, 0x3851, 0x384d, 0x3857, 0x387c, 0x387d, 0x387e,
-        0x3870, 0x3871, 0x3872, 0x3883, 0x3893,
+        0x3870, 0x3871, 0x3872, 0x3883, 0x3893, 0x3818,
       ])
     add(.senderName(at: 2), [Command.whisperAnswer])
     add(
@@ -54,6 +54,7 @@ enum AnswerRoutes {
 enum AnswerKind: UInt8, Hashable, Sendable {
   case auth, changeServer, finalSave, keepalive, name, castles, clans, mail, auction, boundItems, mercenary
   case mercenaryDeleted, mercenarySaved, elemental, elementalDeleted, elementalSaved, petDeleted, homunculusDeleted
+  case guildStorage
 
   init?(answer: UInt16) {
     guard let kind = AnswerKind.ofAnswers[answer] else { return nil }
@@ -67,7 +68,7 @@ enum AnswerKind: UInt8, Hashable, Sendable {
 
   private static let ofAnswers: [UInt16: AnswerKind] = [
     0x2afd: .auth, 0x2b27: .auth, 0x2b06: .changeServer, 0x2b21: .finalSave, 0x2b24: .keepalive, 0x2b09: .name,
-    0x3840: .castles, 0x38a0: .clans, 0x384d: .mail, 0x3851: .auction,
+    0x3840: .castles, 0x38a0: .clans, 0x384d: .mail, 0x3851: .auction, 0x3818: .guildStorage,
     // One request, one of the two answers.
     0x3856: .boundItems, 0x3857: .boundItems,
     0x3870: .mercenary, 0x3871: .mercenaryDeleted, 0x3872: .mercenarySaved, 0x387c: .elemental,

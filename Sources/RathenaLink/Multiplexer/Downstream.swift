@@ -186,6 +186,7 @@ extension Multiplexer {
     streams[stream.id]?.phase = .serving
     let place = serving.firstIndex { $0 > stream.id } ?? serving.count
     serving.insert(stream.id, at: place)
+    askAboutGuildStorages(of: stream, into: &effects)
     let (welcome, fameLists) = (replay.welcome, replay.fameLists)
     send(to: stream.id, upTo: welcome.count, into: &effects) { $0.append(welcome) }
     send(to: stream.id, upTo: fameLists.count, into: &effects) { $0.append(fameLists) }

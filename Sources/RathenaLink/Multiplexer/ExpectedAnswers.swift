@@ -9,7 +9,7 @@ struct ExpectedAnswers {
     /// `nil`: the bridge itself.
     let stream: StreamID?
     let reign: Reign?
-    /// What the answer repeats; zeros where it repeats nothing.
+    /// What the answer repeats; zeros where it repeats nothing. A guild stands in place of the character.
     let player: PlayerKey
     /// What stood in a 2b05 before the bridge put another address there.
     let address: LinkAddress?

@@ -1,51 +1,110 @@
 import Wire
 
-/// Which map-servers have read the storage of a guild. Each keeps its copy until it ends, and opens that again without a
-/// question: what somebody has taken out at another one since would be there a second time.
+/// Which shard has the storage of each guild. A stock map-server locks it against its own players only, so two members at two
+/// map-servers could take the same item (`docs/guild-storage.md`).
 struct GuildStorages {
-  /// As many as there may be before it is begun anew.
-  static let limit = 65_536
-
-  /// By guild; one that is not here may have been read by all, also at the bridge before.
-  private var readers: [UInt32: Set<ShardID>] = [:]
-
-  /// Whether the map-server of this shard may have read it since it was changed last.
-  func isRead(_ guild: UInt32, in shard: ShardID) -> Bool { readers[guild]?.contains(shard) ?? true }
-
-  mutating func read(_ guild: UInt32, in shard: ShardID) { readers[guild]?.insert(shard) }
-
-  mutating func changed(_ guild: UInt32, in shard: ShardID) {
-    if readers[guild] == nil, readers.count >= GuildStorages.limit { readers = [:] }
-    readers[guild] = [shard]
+  enum State: Equatable {
+    /// The char-server reads it for this map-server.
+    case asked(StreamID)
+    case open
+    case closed
   }
+
+  /// More guilds than a large server has. Beyond it those that are closed are forgotten.
+  static let limit = 16_384
+
+  /// The last holder stays known: its save may be lost with this bridge, and come again to the next.
+  var holders: [UInt32: (shard: ShardID, state: State)] = [:]
 }
 
 extension Multiplexer {
-  /// After a 3019 the copies of all other map-servers are old.
-  mutating func outdateGuildStorage(_ save: Frame, savedIn shard: ShardID, into effects: inout MultiplexerEffects) {
-    guard save.count >= 28, let guild = try? save.u32(at: 8) else { return }
-    let readers = serving.filter { id in
-      guard let other = streams[id]?.reign.shard else { return false }
-      return other != shard && guildStorages.isRead(guild, in: other)
+  /// 3018: a player wants it, or the host says that it is closed.
+  mutating func askForGuildStorage(
+    _ frame: Frame, from stream: Downstream, into effects: inout MultiplexerEffects
+  ) throws(WireError) -> FrameRefusal? {
+    let (account, guild, shard) = (try frame.u32(at: 2), try frame.u32(at: 6), stream.reign.shard)
+    let holder = guildStorages.holders[guild]
+    guard account != GuildStorageFrames.nobody else {
+      if holder?.shard == shard, holder?.state == .open { guildStorages.holders[guild]?.state = .closed }
+      return nil
     }
-    guildStorages.changed(guild, in: shard)
-    counters.mirrored &+= 1
-    send(to: readers, upTo: save.count + 1, into: &effects) { $0.staleGuildStorageFrame(save) }
+    guard let player = presence.row(account: account)?.player else { return .notHere }
+    if let holder, holder.state != .closed, exists(holder.shard) {
+      whisper("Another member is using it. Try again in a moment.", to: player, at: stream.id, into: &effects)
+    } else if isCharServerAway || !hasRoom(forGuild: guild, into: &effects) {
+      whisper("It cannot be reached now. Try again later.", to: player, at: stream.id, into: &effects)
+    } else {
+      if let refusal = take(frame, from: stream, into: &effects) { return refusal }
+      give(guild, to: shard, .asked(stream.id), into: &effects)
+    }
+    return nil
   }
-}
 
-extension Writer {
-  /// 3818 in place of what a map-server has of this guild's storage, after the 3019 that has changed it. One that may hold nothing
-  /// is not what the guild has, so the next who opens it gets it from the char-server.
-  mutating func staleGuildStorageFrame(_ save: Frame) {
-    let owner = save.bytes.dropFirst(20).prefix(8)
-    u16(0x3818)
-    u16(UInt16(truncatingIfNeeded: save.count + 1))
-    u32(0)
-    u32((try? save.u32(at: 8)) ?? 0)
-    u8(0)
-    zeros(8)
-    append(Array(owner))
-    zeros(save.count - 12 - 8 - owner.count)
+  /// 3818, or nil when none will come. Whether it goes on to who asked.
+  @discardableResult
+  mutating func endGuildStorageRequest(_ request: ExpectedAnswers.Entry, by answer: Frame?) -> Bool {
+    let guild = request.player.character
+    guard let stream = request.stream, guildStorages.holders[guild]?.state == .asked(stream) else { return false }
+    // That of a guild that is no more names none.
+    let opens = streams[stream]?.phase == .serving && (try? answer?.u32(at: 8)) == guild
+    guildStorages.holders[guild]?.state = opens ? .open : .closed
+    return opens
+  }
+
+  /// 3019. That of another shard is one from before, said again, and would undo what was saved since.
+  mutating func maySaveGuildStorage(_ save: Frame, _ shard: ShardID, into effects: inout MultiplexerEffects) -> Bool {
+    guard let guild = try? save.u32(at: 8), (guildStorages.holders[guild]?.shard ?? shard) == shard else {
+      return false
+    }
+    if hasRoom(forGuild: guild, into: &effects) { give(guild, to: shard, .open, into: &effects) }
+    return true
+  }
+
+  /// Of a map-server that is let in: its host may have said "closed" to nobody, or it is a new one.
+  mutating func askAboutGuildStorages(of stream: Downstream, into effects: inout MultiplexerEffects) {
+    for guild in guildStorages.holders.filter({ $0.value.shard == stream.reign.shard }).keys.sorted() {
+      guildStorages.holders[guild]?.state = .open
+      let question = GuildStorageFrames.saved(guild)
+      send(to: stream.id, upTo: question.count, into: &effects) { $0.append(question) }
+    }
+  }
+
+  /// A shard that has left the world closes nothing any more.
+  private func exists(_ shard: ShardID) -> Bool { !shards[shard].maps.isEmpty || shards[shard].serving != nil }
+
+  private mutating func give(
+    _ guild: UInt32, to shard: ShardID, _ state: GuildStorages.State, into effects: inout MultiplexerEffects
+  ) {
+    let before = guildStorages.holders.updateValue((shard, state), forKey: guild)
+    if before?.shard != shard { effects.presence.append(.guildStorage(guild, shard)) }
+  }
+
+  private mutating func hasRoom(forGuild guild: UInt32, into effects: inout MultiplexerEffects) -> Bool {
+    guard guildStorages.holders.count >= GuildStorages.limit, guildStorages.holders[guild] == nil else { return true }
+    guard let oldest = guildStorages.holders.lazy.filter({ $0.value.state == .closed }).map(\.key).min() else {
+      hitLimit(.guildStorages, into: &effects)
+      return false
+    }
+    guildStorages.holders[oldest] = nil
+    effects.presence.append(.guildStorage(oldest, nil))
+    return true
+  }
+
+  /// 3801 under a number that the char-server does not give: the map-server's answer ends here.
+  private mutating func whisper(
+    _ text: String, to player: PlayerKey, at stream: StreamID, into effects: inout MultiplexerEffects
+  ) {
+    counters.answeredHere &+= 1
+    guard let name = characters[player.character]?.name else { return }
+    let size = 60 + text.utf8.count + 1
+    send(to: stream, upTo: size, into: &effects) {
+      $0.command(Command.whisperToServers)
+      $0.u16(UInt16(size))
+      $0.u32(.max)
+      $0.u32(0)
+      $0.linkText("Guild storage", size: 24)
+      $0.linkText(name, size: 24)
+      $0.linkText(text, size: text.utf8.count + 1)
+    }
   }
 }

@@ -74,10 +74,8 @@ extension Multiplexer {
       // He is on his way in, with the data from before.
       return .notHere
     }
-    if frame.command == Command.saveGuildStorage {
-      // It would undo what was saved elsewhere since.
-      guard let guild = try? frame.u32(at: 8), guildStorages.isRead(guild, in: reign.shard) else { return .notHere }
-      outdateGuildStorage(frame, savedIn: reign.shard, into: &effects)
+    if frame.command == Command.saveGuildStorage, !maySaveGuildStorage(frame, reign.shard, into: &effects) {
+      return .notHere
     }
     guard frame.command == Command.saveCharacter else {
       return take(frame, stream: nil, reign: reign, into: &effects)

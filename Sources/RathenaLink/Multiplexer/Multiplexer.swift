@@ -84,6 +84,7 @@ package struct Multiplexer {
       holders.note(character, reign)
       _ = holders.keep(character)
     case .restoreCastle(let castle, let shard): castles[castle] = shard
+    case .restoreGuildStorage(let guild, let shard): guildStorages.holders[guild] = (shard, .open)
     case .restoreLogins(let known): restore(known, into: &effects)
     case .chosen(let player, let map): chosen.set(map, for: player)
     case .door(let door, let report): receive(report, of: door, now: now, into: &effects)

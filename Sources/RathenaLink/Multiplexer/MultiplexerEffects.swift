@@ -40,6 +40,8 @@ package struct MultiplexerEffects {
     case holder(character: UInt32, Reign?)
     /// The shard in which a castle was conquered last.
     case castle(UInt16, ShardID)
+    /// The shard that had the storage of a guild last; nil: it is forgotten.
+    case guildStorage(UInt32, ShardID?)
   }
 
   package enum LoginChange: Hashable, Sendable {
@@ -138,5 +140,5 @@ package enum MultiplexerEvent: Hashable, Sendable {
 }
 
 package enum MultiplexerLimit: Hashable, Sendable {
-  case players, streams, expectedAnswers, waitingFrames, buffer, doors, castles
+  case players, streams, expectedAnswers, waitingFrames, buffer, doors, castles, guildStorages
 }

@@ -51,6 +51,8 @@ package enum MultiplexerInput {
   case restoreHolder(character: UInt32, Reign)
   /// The same of where a castle was conquered last.
   case restoreCastle(UInt16, ShardID)
+  /// The same of where the storage of a guild was last. It counts as open until that host says otherwise.
+  case restoreGuildStorage(UInt32, ShardID)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 

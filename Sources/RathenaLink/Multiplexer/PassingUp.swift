@@ -126,6 +126,9 @@ extension Multiplexer {
         }
         return
       }
+    case Command.askGuildStorage:
+      let guild = PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0)
+      guard expect(.init(.guildStorage, stream: stream, reign: reign, player: guild), into: &effects) else { return }
     case Command.characterOffline:
       // The answer to a request that is still under way will find nobody.
       if let character = try? frame.u32(at: 2), let account = try? frame.u32(at: 6) {

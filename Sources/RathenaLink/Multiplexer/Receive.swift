@@ -94,6 +94,10 @@ extension Multiplexer {
       return try receiveSave(frame, from: stream, into: &effects)
     case Command.characterOffline:
       return try receiveOffline(frame, from: stream, into: &effects)
+    case Command.askGuildStorage:
+      return try askForGuildStorage(frame, from: stream, into: &effects)
+    case Command.saveGuildStorage:
+      guard maySaveGuildStorage(frame, stream.reign.shard, into: &effects) else { return .notHere }
     case Command.saveCastle:
       guard try maySaveCastle(frame, stream.reign.shard, into: &effects) else { return .notHere }
     case Command.whisper:
@@ -224,8 +228,6 @@ extension Multiplexer {
       guard let members = clans.change(clan, joined: frame.command == Command.clanJoined) else { return }
       counters.mirrored &+= 1
       send(to: others, upTo: 8, into: &effects) { $0.clanCountFrame(clan, members) }
-    case Command.askGuildStorage: guildStorages.read(try frame.u32(at: 6), in: stream.reign.shard)
-    case Command.saveGuildStorage: outdateGuildStorage(frame, savedIn: stream.reign.shard, into: &effects)
     default: break
     }
   }

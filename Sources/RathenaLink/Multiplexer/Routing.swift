@@ -110,7 +110,7 @@ extension Multiplexer {
         counters.withoutReceiver &+= 1
         return
       }
-      if kind == .keepalive { return }
+      if kind == .keepalive || kind == .guildStorage && !endGuildStorageRequest(entry, by: frame) { return }
       forward(frame, to: entry.stream, into: &effects)
     }
   }

@@ -69,6 +69,7 @@ extension Multiplexer {
     }
     counters.unanswered &+= UInt64(expected.count)
     refuseUnanswered(into: &effects)
+    for entry in expected.waiting where entry.kind == .guildStorage { endGuildStorageRequest(entry, by: nil) }
     expected.removeAll()
     sendAgain(into: &effects)
     doors.forgetAnnouncements()
