@@ -34,6 +34,8 @@ import Testing
       104,
       // A host that had lost its disk also had a clock that went back two hours (the simulation's fault).
       727,
+      // One turn let a host rise and then suspected it (the check's fault).
+      699,
     ] as [UInt64])
   func worldsThatHaveFailed(seed: UInt64) {
     let result = Soak.run(seed: seed)

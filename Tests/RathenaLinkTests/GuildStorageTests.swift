@@ -48,7 +48,7 @@ private struct Stage {
     for _ in 0..<rounds {
       try carryAll()
       for player in server.players.sorted() { server.save(player) }
-      server.said.append(Made.users(server.players.sorted().map(Made.player)))
+      host.handle(.ping)
       try carryAll()
     }
   }
@@ -101,6 +101,22 @@ struct GuildStorageTests {
       try stage.autosave(rounds: 1)
       #expect(stage.isGiven == !checksCapacity)
     }
+  }
+
+  @Test("somebody whom the map-server never took in does not keep it locked")
+  func ghost() throws {
+    var stage = Stage()
+    for player: UInt32 in 1...2 { stage.enter(player) }
+    try stage.carryAll()
+    stage.server.players = [1]
+    stage.server.open(1)
+    try stage.carryAll()
+    stage.server.close()
+    try stage.autosave(rounds: 1)
+    #expect(stage.isGiven)
+    stage.server.said += Array(repeating: [UInt8](hex: "fe2a 0100"), count: 3)
+    try stage.carryAll()
+    #expect(!stage.isGiven)
   }
 
   @Test("a host answers a new bridge behind the saves that it has kept", arguments: [true, false])

@@ -6,6 +6,8 @@ struct LinkUsers {
 
   var accounts: Set<UInt32> { Set(characters.keys) }
 
+  func contains(_ account: UInt32) -> Bool { characters[account] != nil }
+
   var sorted: [PlayerKey] {
     characters.sorted { $0.key < $1.key }.map { PlayerKey(account: $0.key, character: $0.value) }
   }

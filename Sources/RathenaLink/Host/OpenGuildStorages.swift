@@ -12,11 +12,16 @@ struct OpenGuildStorages {
     var toldBy: UInt64 = 0
     /// Whoever may have it open.
     var suspects: Set<UInt32> = []
+    /// 2afe since then, which come every 10 s of the map-server's own time.
+    var counts = 0
     /// Unless it is open, the copy is void.
     var isRecalled = false
     /// The map-server does not ask anew for a void one: this copy stays the guild's storage as long as it lives.
     var stays = false
   }
+
+  /// Four rounds of saves and more. Who was in none is not there: his client went while he was being let in.
+  static func countsLimit(players: Int) -> Int { 3 + players / 100 }
 
   var entries: [UInt32: Entry] = [:]
   /// Which the bridge takes for open here, when a link to it begins.
@@ -40,22 +45,20 @@ extension HostLink {
     if !guildStorages.asksAnew { bytes = GuildStorageFrames.void(guild, size: size, openedBy: account) + bytes }
     ping(into: &effects)
     guildStorages.entries[guild] = OpenGuildStorages.Entry(size: size, loadedBy: pings + 1)
-    tell(bytes, about: guild, suspecting: account, into: &effects)
+    tell(bytes, about: guild, into: &effects)
   }
 
   /// 3019: it has been closed, or its player has been saved.
   mutating func guildStorageIsSaved(_ frame: Frame, into effects: inout HostLinkEffects) {
     let size = frame.count - GuildStorageFrames.saveHeader
-    guard GuildStorageFrames.sizes.contains(size), let account = try? frame.u32(at: 4),
-      let guild = try? frame.u32(at: 8)
-    else { return }
+    guard GuildStorageFrames.sizes.contains(size), let guild = try? frame.u32(at: 8) else { return }
     if let entry = guildStorages.entries[guild] {
       guildStorages.entries[guild]?.stays = !entry.isRecalled && !guildStorages.asksAnew
     } else if guildStorages.entries.count < GuildStorages.limit {
       // It was opened on an earlier connection of this map-server.
       guildStorages.entries[guild] = OpenGuildStorages.Entry(size: size)
     }
-    recall(guild, suspecting: account, into: &effects)
+    recall(guild, into: &effects)
   }
 
   /// 3018: the map-server has no copy. False when it is about to get one.
@@ -75,14 +78,14 @@ extension HostLink {
     switch frame.command {
     case Command.saveCharacter:
       guard let save = try? SaveFrame(frame) else { return }
-      acquit(into: &effects) { suspects, isTold in if isTold || save.isFinal { suspects.remove(save.player.account) } }
-    case Command.changeServer, Command.characterOffline:
-      guard let account = try? frame.u32(at: frame.command == Command.changeServer ? 2 : 6) else { return }
-      acquit(into: &effects) { suspects, _ in suspects.remove(account) }
-    case Command.userList:
-      let present = users.accounts
-      acquit(into: &effects) { suspects, isTold in if isTold { suspects.formIntersection(present) } }
-    case Command.keepalive: acquit(into: &effects) { _, _ in }
+      acquit(into: &effects) { $0.suspects.remove(save.player.account) }
+    case Command.userCount:
+      let limit = OpenGuildStorages.countsLimit(players: users.count)
+      acquit(into: &effects) {
+        $0.counts += 1
+        if $0.counts >= limit { $0.suspects = [] }
+      }
+    case Command.keepalive: acquit(into: &effects) { _ in }
     default: break
     }
   }
@@ -101,36 +104,31 @@ extension HostLink {
     guildStorages.askedAbout = []
   }
 
-  private mutating func acquit(into effects: inout HostLinkEffects, _ body: (inout Set<UInt32>, _ isTold: Bool) -> Void)
-  {
-    for guild in guildStorages.entries.keys.sorted() {
+  private mutating func acquit(into effects: inout HostLinkEffects, _ body: (inout OpenGuildStorages.Entry) -> Void) {
+    for guild in guildStorages.entries.filter({ answeredPings >= $0.value.toldBy }).keys.sorted() {
       guard var entry = guildStorages.entries.removeValue(forKey: guild) else { continue }
-      let isTold = answeredPings >= entry.toldBy
-      body(&entry.suspects, isTold)
+      body(&entry)
       guildStorages.entries[guild] = entry
-      guard isTold, entry.suspects.isEmpty else { continue }
-      if entry.isRecalled { release(guild, into: &effects) } else { recall(guild, suspecting: nil, into: &effects) }
+      guard !entry.suspects.contains(where: users.contains) else { continue }
+      if entry.isRecalled { release(guild, into: &effects) } else { recall(guild, into: &effects) }
     }
   }
 
-  private mutating func recall(_ guild: UInt32, suspecting account: UInt32?, into effects: inout HostLinkEffects) {
+  private mutating func recall(_ guild: UInt32, into effects: inout HostLinkEffects) {
     guard let entry = guildStorages.entries[guild], !entry.stays || guildStorages.asksAnew else { return }
     guildStorages.entries[guild]?.isRecalled = true
     // In one piece: between the two it could be opened as unchanged.
     let bytes = GuildStorageFrames.saved(guild) + GuildStorageFrames.void(guild, size: entry.size)
-    tell(bytes, about: guild, suspecting: account, into: &effects)
+    tell(bytes, about: guild, into: &effects)
   }
 
   /// Any member may open it until the map-server has read this.
-  private mutating func tell(
-    _ bytes: [UInt8], about guild: UInt32, suspecting account: UInt32?, into effects: inout HostLinkEffects
-  ) {
+  private mutating func tell(_ bytes: [UInt8], about guild: UInt32, into effects: inout HostLinkEffects) {
     bytes.withUnsafeBytes { sendToMapServer($0, into: &effects) }
     ping(into: &effects)
-    var suspects = users.accounts
-    if let account { suspects.insert(account) }
     guildStorages.entries[guild]?.toldBy = pings
-    guildStorages.entries[guild]?.suspects = suspects
+    guildStorages.entries[guild]?.suspects = users.accounts
+    guildStorages.entries[guild]?.counts = 0
   }
 
   /// A bridge that is away asks when it is back.
