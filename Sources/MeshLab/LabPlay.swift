@@ -197,6 +197,7 @@ package final class LabPlay {
       lines.append("\(server.shard) at \(host) is \(server.state)" + (server.why.map { ": \($0)" } ?? ""))
     }
     let all = Set(LabPlay.maps + servers.map(\.shard))
+    if warmStandbys == 0 { lines += self.servers(.standby).map { "\($0.shard) still has a standby" } }
     return lines + all.subtracting(loaded).sorted().map { "\($0) has no standby" }
   }
 

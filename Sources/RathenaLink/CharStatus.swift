@@ -7,6 +7,8 @@ import Wire
 package struct CharStatus {
   /// Of PACKETVER 20211103 and 20220406; 8,552 for older ones. For tests and stand-ins.
   package static let usualSize = 8_856
+  static let partyOffset = 100
+  static let guildOffset = 104
 
   private let frame: Frame
   private let start: Int
@@ -25,8 +27,8 @@ package struct CharStatus {
   package var account: UInt32 { get throws(WireError) { try frame.u32(at: start + 4) } }
   package var zeny: UInt32 { get throws(WireError) { try frame.u32(at: start + 40) } }
   package var hitPoints: UInt32 { get throws(WireError) { try frame.u32(at: start + 60) } }
-  package var party: UInt32 { get throws(WireError) { try frame.u32(at: start + 100) } }
-  package var guild: UInt32 { get throws(WireError) { try frame.u32(at: start + 104) } }
+  package var party: UInt32 { get throws(WireError) { try frame.u32(at: start + CharStatus.partyOffset) } }
+  package var guild: UInt32 { get throws(WireError) { try frame.u32(at: start + CharStatus.guildOffset) } }
   package var baseLevel: UInt32 { get throws(WireError) { try frame.u32(at: start + 196) } }
   /// 24 bytes, zero-padded.
   package var name: UnsafeRawBufferPointer { get throws(WireError) { try frame.bytes(at: start + 169, count: 24) } }

@@ -44,7 +44,11 @@ package enum Command {
   package static let itemAnnouncement: UInt16 = 0x3009
   package static let askGuildStorage: UInt16 = 0x3018
   package static let saveGuildStorage: UInt16 = 0x3019
+  package static let createParty: UInt16 = 0x3020
+  package static let joinParty: UInt16 = 0x3022
   package static let partyMessage: UInt16 = 0x3027
+  package static let createGuild: UInt16 = 0x3030
+  package static let joinGuild: UInt16 = 0x3032
   package static let guildMessage: UInt16 = 0x3037
   package static let askCastles: UInt16 = 0x3040
   package static let saveCastle: UInt16 = 0x3041
@@ -69,6 +73,7 @@ package enum Command {
   package static let guildStorage: UInt16 = 0x3818
   package static let guildStorageSaved: UInt16 = 0x3819
   package static let partyInfo: UInt16 = 0x3821
+  package static let attachment: UInt16 = 0x384a
   package static let quests: UInt16 = 0x3860
   package static let achievements: UInt16 = 0x3862
   package static let storage: UInt16 = 0x388a

@@ -3,11 +3,11 @@ import Wire
 /// A map-server takes items and zeny from a player before it asks for a mail, an auction or a bid. Such a request does not wait
 /// for a char-server that is away: it could be lost while his saves are kept, and must not be said twice. It is answered as
 /// failed, and the map-server gives everything back. So is the claim of an achievement's reward, which he
-/// could repeat meanwhile.
+/// could repeat meanwhile; and making or joining a party or joining a guild, which he could not try again without an answer.
 ///
-/// Source: `intif.cpp`, `int_mail.cpp` and `int_auction.cpp` of rAthena.
+/// Source: `intif.cpp`, `party.cpp`, `guild.cpp`, `int_mail.cpp` and `int_auction.cpp` of rAthena.
 enum Refund {
-  /// The char-server's "failed", never longer than the request. Nil for other frames, and for the mail of a script.
+  /// The char-server's "failed". Nil for other frames, and for the mail of a script.
   static func answer(to request: Frame) -> [UInt8]? {
     switch request.command {
     case Command.sendMail where (try? request.u32(at: 4)) != 0: return withoutNumber(request, from: 8)
@@ -26,6 +26,21 @@ enum Refund {
         $0.command(Command.mirrored(Command.claimReward))
         $0.append(characterAndAchievement)
         $0.u32(0)
+      }
+    case Command.createParty:
+      guard let player = try? request.bytes(at: 30, count: 8) else { return nil }
+      return written(39) {
+        $0.command(Command.mirrored(request.command))
+        $0.append(player)
+        $0.u8(1)
+        $0.zeros(28)
+      }
+    case Command.joinParty, Command.joinGuild:
+      guard let groupAndPlayer = try? request.bytes(at: 4, count: 12) else { return nil }
+      return written(15) {
+        $0.command(Command.mirrored(request.command))
+        $0.append(groupAndPlayer)
+        $0.u8(1)
       }
     default: return nil
     }

@@ -140,6 +140,50 @@ struct BelongingsTests {
     #expect(rig.upstream == [Made.numbers(Command.saveQuests, player.character, 2)])
   }
 
+  @Test("an attachment whose reader has left comes in a new mail, of his host or of the bridge")
+  func attachment() throws {
+    let content = [UInt8](hex: "10270000") + [UInt8](repeating: 7, count: 5 * 77)
+    let attachment = [UInt8](hex: "4a38 9101 f1490200 01000000") + content
+    var host = HostLinkRig.serving()
+    host.up([UInt8](hex: "4a30 f1490200 01000000 03"))
+    host.down(attachment)
+    host.up(Made.changeServer(player, map: "geffen", address: Made.door(2)))
+    host.down(attachment)
+    #expect(host.toMapServer == [attachment])
+    var mail = try #require(host.toBridge.last?.bytes)
+    try #require(mail.command == Command.sendMail && mail.count == 8 + 1_024)
+    #expect(mail[40..<44] == attachment[4..<8] && mail[640...].starts(with: content))
+
+    var rig = stage()
+    rig.now.wall = Nanoseconds.seconds(9)
+    rig.down(attachment)
+    #expect(rig.takeDownstream(one) == [attachment])
+    rig.up(one, Rig.reign(1), mail)
+    rig.handle(.streamClosed(one))
+    rig.down(attachment)
+    mail[632] = 9
+    #expect(rig.upstream.filter { $0.command == Command.sendMail } == [mail, mail])
+  }
+
+  @Test("who has made a guild and joined a party comes with both, until a save has them")
+  func memberships() {
+    var rig = Rig.stage(serving: 1)
+    func enter() -> [UInt8]? {
+      rig.up(one, Rig.reign(1), Made.authRequest(player))
+      rig.down(Made.authAccepted(player, size: CharStatus.usualSize))
+      return rig.takeDownstream(one).last.map { Array($0.dropFirst(25 + 100).prefix(8)) }
+    }
+    let (none, both) = ([UInt8](repeating: 0, count: 8), [UInt8](hex: "04000000 03000000"))
+    var save = Made.save(player, size: CharStatus.usualSize)
+    #expect(enter() == none)
+    rig.down([UInt8](hex: "3038 81841e00 03000000  2238 04000000 81841e00 f1490200 00"))
+    rig.up(one, Rig.reign(1), save)
+    #expect(enter() == both)
+    save.replaceSubrange(13 + 100..<13 + 108, with: both)
+    rig.up(one, Rig.reign(1), save)
+    #expect(enter() == none)
+  }
+
   @Test("without char-server or bridge what was paid for a mail, an auction or a bid is given back")
   func refunds() {
     let ofScript = Made.numbers(Command.sendMail, 0, 0, 0, 501)
@@ -149,10 +193,14 @@ struct BelongingsTests {
       Made.numbers(Command.bid, player.character, 4, 0x300),
       [UInt8](hex: "4a30 f1490200 01000000 03"), ofScript,
       [UInt8](hex: "6430 f1490200 07000000") + [UInt8](repeating: 0, count: 80),
+      [UInt8](hex: "2030 2600") + [UInt8](repeating: 0, count: 26) + [UInt8](hex: "81841e00 f1490200"),
+      Made.numbers(Command.joinGuild, 3, player.account, player.character),
     ]
     let answers = [
       Made.numbers(0x384d, 0, player.character, 501), Made.numbers(0x3851, 0, player.character, 501),
       [UInt8](hex: "5538 f1490200 00030000 00"), [UInt8](hex: "6438 f1490200 07000000 00000000"),
+      [UInt8](hex: "2038 81841e00 f1490200 01") + [UInt8](repeating: 0, count: 28),
+      [UInt8](hex: "3238 03000000 81841e00 f1490200 01"),
     ]
     var rig = stage()
     rig.handle(.upstreamClosed)

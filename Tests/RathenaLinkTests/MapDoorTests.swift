@@ -81,6 +81,13 @@ struct MapDoorTests {
     }
   }
 
+  @Test("what is said in a guild gets a letter that other map-servers may lose")
+  func guildTalk() {
+    var rig = MapDoorRig.playing()
+    rig.client("7e01 0600 6869  7e01 0700 686900")
+    #expect(rig.toServer == [UInt8](hex: "7e01 0700 686920  7e01 0700 686920"))
+  }
+
   @Test("a map-server that cannot be reached is asked for again; one that has answered has used up the login")
   func firstServerFails() {
     var rig = MapDoorRig()

@@ -42,7 +42,7 @@ struct RoutingTests {
     ]
     let characters: [(Int, [UInt16])] = [
       (2, [0x3852, 0x3853, 0x3855, 0x3861, 0x3863, 0x3864, 0x384b, 0x384c, 0x384e]),
-      (4, [0x2b2f, 0x3848, 0x384a, 0x3850, 0x3860, 0x3862]),
+      (4, [0x2b2f, 0x3848, 0x3850, 0x3860, 0x3862]),
     ]
     for (key, table) in [(player.account, accounts), (player.character, characters)] {
       for (offset, commands) in table {
@@ -57,7 +57,7 @@ struct RoutingTests {
         }
       }
     }
-    #expect(rig.multiplexer.counters.withoutReceiver == 39)
+    #expect(rig.multiplexer.counters.withoutReceiver == 38)
   }
 
   @Test("what goes to all goes to all, in one copy")

@@ -24,7 +24,9 @@ extension ShardHost {
     replicas[index].proposal = Proposal(
       kind: kind, record: record, order: order, isFreed: isFreed, interval: settings.proposalRetry, since: now)
     replicas[index].isSetStale = true
-    let silence = now &- replicas[index].ownerHeard
+    // Of a shard without writes only the heartbeats of its owner's host are heard.
+    let promised = replicas[index].rec.map { promiseEnd(to: $0.record.owner) } ?? 0
+    let silence = now &- max(replicas[index].ownerHeard, promised - min(promised, settings.give))
     effects.events.append(.asked(record.shard, record.epoch, record.reason, silence: silence))
     resendProposal(index, &effects)
   }

@@ -52,6 +52,7 @@ struct RathenaAnnouncer {
     case .mapDoorEnded(let account, let end): announcement(of: end, account)
     // Told with its figures by `noteDrill`.
     case .drilled: nil
+    case .mayInherit: nil
     case .outboxFull:
       Announcement(
         name: .bridgeLimit, level: .error, health: .unhealthy, subject: own,

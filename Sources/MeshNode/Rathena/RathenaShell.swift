@@ -97,6 +97,7 @@ extension Shell {
   func followRathena(_ event: RathenaEvent) {
     guard let rathena else { return }
     rathena.notes.follow(event, at: SystemClock.wall)
+    if case .mayInherit = event { wishMapServers() }
     if case .drilled(let drill) = event { noteDrill(drill) }
     if case .mapServer(let shard, .serving) = event {
       // Its supervisor hears first that the shard is this host's: it stops who plays for another one's.

@@ -21,6 +21,7 @@ extension Node {
         rathena.queues[LinkQueue.Key(host: host, channel: channel)] = nil
       }
       rathena.early[host] = nil
+      prepareToInherit(from: host, now: now, into: &effects)
       losePlayerStreams(of: host, now: now, into: &effects)
       if host == rathena.bridge { bridgeLost(now: now, into: &effects) }
       if !rathena.bridges.isEmpty { rathena.bridges[0].lose(host, now: now, into: &effects.rathena) }

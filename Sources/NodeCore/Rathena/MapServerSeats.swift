@@ -15,6 +15,22 @@ extension Node {
   /// hosts come and go, and it costs seconds of a processor to load one.
   private static var standbyGrace: UInt64 { Nanoseconds.seconds(60) }
 
+  /// Longer than a takeover takes with any profile.
+  private static var headStart: UInt64 { Nanoseconds.seconds(6) }
+
+  /// A host seems to be gone. Who would take its shards and has no standby loads while the promises to it run out.
+  mutating func prepareToInherit(from owner: HostID, now: Now, into effects: inout NodeEffects) {
+    guard rathena.duties.runsMapServers else { return }
+    let inherited = stewardship.directory.all.filter { entry in
+      entry.owner == owner && entry.heirs(of: owner).first == membership.host && entry.shard != BridgeState.shard
+        && rathena.standbys[entry.shard] == nil
+    }
+    for entry in inherited {
+      rathena.prepared[entry.shard] = max(rathena.prepared[entry.shard] ?? 0, now.monotonic &+ Node.headStart)
+    }
+    if !inherited.isEmpty { effects.rathena.events.append(.mayInherit) }
+  }
+
   /// The shards that this host should run a map-server for: all that it owns, those that it is about to get, and up to
   /// `standbys` others of which it is the first to take over.
   package mutating func mapServerSeats(standbys: Int, now: Now) -> [ShardID: MapServerSeat] {

@@ -106,6 +106,8 @@ package enum RathenaEvent: Sendable {
   /// Of a player at the map door of this host, by account.
   case mapDoor(UInt32, MapDoorEvent)
   case mapDoorEnded(UInt32, MapDoorEnd)
+  /// Shards of a host that seems to be gone are among `mapServerSeats` now.
+  case mayInherit
   /// Saves that the outbox has no room for.
   case outboxFull
   /// A host does not take what is said to it: its char-links begin anew.

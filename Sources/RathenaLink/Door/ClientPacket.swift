@@ -9,6 +9,7 @@ enum ClientPacket {
   static let ping: UInt16 = 0x0b1c
   static let useSkill: UInt16 = 0x0438
   static let useSkillAt: UInt16 = 0x0366
+  static let guildTalk: UInt16 = 0x017e
 
   // Of the map-server.
   static let tick: UInt16 = 0x007f
@@ -42,6 +43,18 @@ enum ClientPacket {
   static func command(of packet: UnsafeRawBufferPointer) -> UInt16? {
     var reader = Reader(packet)
     return try? reader.u16()
+  }
+
+  /// Writes a packet of a client for its map-server. A stock one cuts the last letter off what is said in a guild when it tells
+  /// other map-servers (`clif_parse_GuildMessage` counts no terminator), so that gets a space behind it.
+  static func pass(_ packet: UnsafeRawBufferPointer, into writer: inout Writer) {
+    // No map-server takes a longer sentence (`CHAT_SIZE_MAX`).
+    guard command(of: packet) == guildTalk, (5..<256).contains(packet.count) else { return writer.append(packet) }
+    let end = packet.dropFirst(4).firstIndex(of: 0) ?? packet.count
+    writer.u16(guildTalk)
+    writer.u16(UInt16(end + 1))
+    writer.append(UnsafeRawBufferPointer(rebasing: packet[4..<end]))
+    writer.u8(UInt8(ascii: " "))
   }
 
   static func bytes(of command: UInt16) -> [UInt8] {

@@ -12,9 +12,10 @@ extension MapDoor {
     case .greeting: greet(bytes, now: now, into: &effects)
     case .playing,
       .entering where !isIn:
-      write(\.toServer, upTo: ofClient.remainder.count + bytes.count, into: &effects) { door, writer, effects in
+      write(\.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
-          if door.mayPass(packet, now: now) { writer.append(packet) }
+          guard door.mayPass(packet, now: now) else { return }
+          if door.isClientRaw { writer.append(packet) } else { ClientPacket.pass(packet, into: &writer) }
         }
         door.counters.toServer &+= UInt64(writer.count)
       }

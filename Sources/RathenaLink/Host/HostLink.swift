@@ -58,6 +58,8 @@ package struct HostLink {
   var questions = EntryQuestions<Void>()
   /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.
   var unreadLists: Set<CharacterList> = []
+  /// Characters who have asked for the attachment of a mail during this stay.
+  var mailReaders: Set<UInt32> = []
   var guildStorages = OpenGuildStorages()
   /// 2b00 so far, and the 2b23 that each brings: what was written before a ping has been read when it is answered.
   var pings: UInt64 = 0

@@ -64,6 +64,8 @@ extension HostLink {
       sendToMapServer(bytes, into: &effects)
     case Command.welcome: receiveWelcome(frame, into: &effects)
     case Command.keepaliveAnswer: swallow()
+    case Command.attachment where !mailReaders.contains((try? frame.u32(at: 4)) ?? 0):
+      if let mail = ReturnedAttachment.mail(with: frame) { passAgain(mail, into: &effects) }
     case Command.guildStorage: loadGuildStorage(frame, into: &effects)
     case Command.guildStorageSaved: noteQuestionAboutGuildStorage(frame)
     default:

@@ -126,6 +126,11 @@ extension HostLink {
 
   private mutating func keepUntilAnswered(_ frame: Frame) {
     questions.note(frame, of: ())
+    if frame.command == Command.takeAttachment, mailReaders.count < Presence.limit,
+      let character = try? frame.u32(at: 2)
+    {
+      mailReaders.insert(character)
+    }
     guard let account = try? frame.u32(at: 2) else { return }
     if frame.command == Command.changeServer, leaving.count < Presence.limit { leaving[account] = [UInt8](frame.bytes) }
     if frame.command == Command.authRequest, entering.count < Presence.limit {
@@ -136,6 +141,7 @@ extension HostLink {
   /// He has left: an answer would meet him when he has come again, and has played.
   private mutating func forgetQuestions(of player: PlayerKey) {
     questions.forget(player)
+    mailReaders.remove(player.character)
     if !held.isEmpty, leftMeanwhile.count < Presence.limit { leftMeanwhile.insert(player.character) }
   }
 
@@ -153,7 +159,10 @@ extension HostLink {
       if let character = try? frame.u32(at: 2) {
         forgetQuestions(of: PlayerKey(account: account, character: character))
       }
+    case Command.changeServer:
+      if let change = try? ChangeServerFrame(frame) { mailReaders.remove(change.player.character) }
     case Command.allOffline:
+      mailReaders = []
       users.replace([])
       questions = EntryQuestions()
     default: break

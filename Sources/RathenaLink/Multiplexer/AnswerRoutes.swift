@@ -75,9 +75,9 @@ enum AnswerKind: UInt8, Hashable, Sendable {
     0x387d: .elementalDeleted, 0x387e: .elementalSaved, 0x3883: .petDeleted, 0x3893: .homunculusDeleted,
   ]
 
-  /// Those that are only passed on; auth, change of server, final save and keepalive have rules of their own.
+  /// Those that are only passed on; the others have rules of their own.
   private static let ofRequests: [UInt16: AnswerKind] = [
-    0x2b08: .name, 0x3040: .castles, 0x30a0: .clans, 0x304d: .mail, 0x3051: .auction, 0x3056: .boundItems,
+    0x2b08: .name, 0x3040: .castles, 0x30a0: .clans, 0x3051: .auction, 0x3056: .boundItems,
     0x3070: .mercenary, 0x3071: .mercenary, 0x3072: .mercenaryDeleted, 0x3073: .mercenarySaved, 0x307c: .elemental,
     0x307d: .elemental, 0x307e: .elementalDeleted, 0x307f: .elementalSaved, 0x3083: .petDeleted,
     0x3093: .homunculusDeleted,

@@ -28,6 +28,7 @@ package struct Multiplexer {
   var statusSize: Int?
   /// The same of `s_storage`.
   var storageSize: Int?
+  var memberships = UnsavedMemberships()
   var guildStorages = GuildStorages()
   /// Where each was conquered last.
   var castles: [UInt16: ShardID] = [:]

@@ -103,6 +103,7 @@ extension Multiplexer {
     case Command.saveCharacter:
       guard let save = try? SaveFrame(frame) else { return }
       kept.note(save.player, save.status)
+      memberships.note(save)
     case Command.saveStorage:
       guard let table = try? frame.u8(at: 4), let account = try? frame.u32(at: 5), let character = try? frame.u32(at: 9)
       else { return }
@@ -118,6 +119,7 @@ extension Multiplexer {
 
   /// Answers of the char-server to the map-server that has him.
   mutating func keep(_ frame: Frame, of player: PlayerKey) {
+    try? memberships.note(frame, of: player.character)
     switch frame.command {
     case Command.storage:
       guard let table = try? frame.u8(at: 4), (try? frame.u8(at: 9)) == 1 else { return }

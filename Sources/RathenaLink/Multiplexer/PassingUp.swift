@@ -126,6 +126,10 @@ extension Multiplexer {
         }
         return
       }
+    case Command.sendMail:
+      guard expect(.init(.mail, stream: stream, reign: reign), into: &effects) else { return }
+      return send(upTo: frame.count, into: &effects) { [wall] in ReturnedAttachment.write(frame, wall: wall, into: &$0)
+      }
     case Command.askGuildStorage:
       let guild = PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0)
       guard expect(.init(.guildStorage, stream: stream, reign: reign, player: guild), into: &effects) else { return }

@@ -22,6 +22,7 @@ extension Multiplexer {
       kept.removeAll()
       vouched.removeAll()
       guildStorages = GuildStorages()
+      memberships = UnsavedMemberships()
       castles = [:]
       hasInherited = false
       characters.removeAll()

@@ -52,6 +52,7 @@ extension Multiplexer {
         setOffline(row.player, of: row.reign, into: &effects)
       }
     }
+    if stream == nil, frame.command == Command.attachment { mailAgain(frame, into: &effects) }
     // 2b1f also ends the attempt of one who is just entering: then the map-server that asked has him.
     forward(frame, to: stream, into: &effects)
     if frame.command == 0x3856 { settleAnswer(.boundItems, into: &effects) }
@@ -63,6 +64,14 @@ extension Multiplexer {
       return
     }
     send(to: stream, upTo: frame.count, into: &effects) { $0.append(frame.bytes) }
+  }
+
+  /// His host does the same when he is not the one who has asked.
+  private mutating func mailAgain(_ attachment: Frame, into effects: inout MultiplexerEffects) {
+    ReturnedAttachment.mail(with: attachment)?.withUnsafeBytes { bytes in
+      guard let mail = try? Frame(bytes, table: .toCharServer), expect(.init(.mail), into: &effects) else { return }
+      send(upTo: mail.count, into: &effects) { [wall] in ReturnedAttachment.write(mail, wall: wall, into: &$0) }
+    }
   }
 
   private mutating func spread(_ frame: Frame, into effects: inout MultiplexerEffects) {
@@ -129,7 +138,11 @@ extension Multiplexer {
     {
       return refuseShop(request, entry, into: &effects)
     }
-    forward(frame, to: entry.stream, into: &effects)
+    if let completed = memberships.completed(frame), let stream = entry.stream, streams[stream] != nil {
+      send(to: stream, upTo: completed.count, into: &effects) { $0.append(completed) }
+    } else {
+      forward(frame, to: entry.stream, into: &effects)
+    }
     doors.touched.append(account)
     guard isAccepted else {
       // What was spared because he was on his way in.
