@@ -74,6 +74,7 @@ package enum Command {
   package static let guildStorageSaved: UInt16 = 0x3819
   package static let partyInfo: UInt16 = 0x3821
   package static let attachment: UInt16 = 0x384a
+  package static let boundItems: UInt16 = 0x3857
   package static let quests: UInt16 = 0x3860
   package static let achievements: UInt16 = 0x3862
   package static let storage: UInt16 = 0x388a

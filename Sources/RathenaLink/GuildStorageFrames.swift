@@ -40,16 +40,44 @@ enum GuildStorageFrames {
   /// A locked storage without capacity. A map-server takes it in place of one that is closed and saved, and asks anew when
   /// somebody opens it, because the guild has another capacity.
   static func void(_ guild: UInt32, size: Int, openedBy account: UInt32 = nobody) -> [UInt8] {
-    written(loadHeader + size) {
-      $0.command(Command.guildStorage)
-      $0.u16(UInt16(truncatingIfNeeded: loadHeader + size))
-      $0.u32(account)
-      $0.u32(guild)
-      $0.u8(account == nobody ? 0 : 1)
+    let content = written(size) {
       $0.append([0, 0, 0, 0, 1, 0, 0, 0])
       $0.u32(guild)
       $0.u32(table)
       $0.zeros(size - 16)
+    }
+    return load(guild, content, openedBy: account)
+  }
+
+  /// To be written in one piece: between the two frames the storage could be opened as unchanged.
+  static func recall(_ guild: UInt32, size: Int) -> [UInt8] { saved(guild) + void(guild, size: size) }
+
+  /// As changed, so that each save of the player who has it open brings it along.
+  static func changed(_ guild: UInt32, _ content: [UInt8], openedBy account: UInt32) -> [UInt8] {
+    var content = content
+    (content[0], content[1], content[4]) = (1, 0, 0)
+    return load(guild, content, openedBy: account)
+  }
+
+  /// 3857 without items, after which a storage counts as closed. It has 15 bits for the guild: empty for a greater number.
+  static func shut(_ guild: UInt32) -> [UInt8] {
+    guard guild <= Int16.max else { return [] }
+    return written(8) {
+      $0.command(Command.boundItems)
+      $0.u16(8)
+      $0.u16(0)
+      $0.u16(UInt16(guild))
+    }
+  }
+
+  private static func load(_ guild: UInt32, _ content: [UInt8], openedBy account: UInt32) -> [UInt8] {
+    written(loadHeader + content.count) {
+      $0.command(Command.guildStorage)
+      $0.u16(UInt16(truncatingIfNeeded: loadHeader + content.count))
+      $0.u32(account)
+      $0.u32(guild)
+      $0.u8(account == nobody ? 0 : 1)
+      $0.append(content)
     }
   }
 }

@@ -29,6 +29,10 @@ struct SaveKind: Hashable, Sendable {
     if frame.command == Command.saveCharacter { isFinal = (try? SaveFrame(frame))?.isFinal ?? false }
   }
 
+  init(guildStorage guild: UInt32) {
+    (command, subject, thing, part, storage) = (Command.saveGuildStorage, 0, guild, 0, 0)
+  }
+
   /// Of those that one of this kind replaces.
   var replaced: SaveKind {
     var kind = self

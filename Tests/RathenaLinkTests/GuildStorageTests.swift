@@ -30,7 +30,8 @@ private struct Stage {
     guard frame.command == Command.askGuildStorage else { return }
     let account = try frame.u32(at: 2)
     if account == 0 {
-      try #require(server.opener == nil && server.copy?.hasCapacity != true, "called closed while it can be used")
+      let isUsable = server.opener.map(server.players.contains) ?? (server.copy?.hasCapacity == true)
+      try #require(!isUsable, "called closed while it can be used")
     } else if !isGiven {
       host.down(Made.guildStorage(account, items: savedItems))
     }
@@ -72,7 +73,7 @@ struct GuildStorageTests {
       case 0...1 where stage.server.players.count < 3:
         entered += 1
         stage.enter(entered)
-      case 2: stage.server.leave(player)
+      case 2: stage.server.leave(player, byTeleport: Bool.random(using: &chance))
       case 3...5: stage.server.open(player)
       case 6...7: stage.server.close()
       case 8...9: stage.server.save(player)
@@ -85,6 +86,7 @@ struct GuildStorageTests {
     stage.server.close()
     try stage.autosave(rounds: 2)
     #expect(!stage.isGiven && stage.savedItems == items)
+    #expect(stage.server.opener == nil && stage.server.copy?.hasCapacity != true)
   }
 
   @Test("a map-server that would not ask for it again keeps it", arguments: [true, false])
@@ -116,6 +118,28 @@ struct GuildStorageTests {
     #expect(stage.isGiven)
     stage.server.said += Array(repeating: [UInt8](hex: "fe2a 0100"), count: 3)
     try stage.carryAll()
+    #expect(!stage.isGiven)
+  }
+
+  @Test("neither a question for it nor a new link of the map-server frees one that is open")
+  func staysOpen() throws {
+    var stage = Stage()
+    stage.enter(1)
+    try stage.carryAll()
+    stage.server.open(1)
+    try stage.carryAll()
+    stage.server.said.append(Made.askGuildStorage(Made.player(2).account))
+    try stage.autosave(rounds: 2)
+    let before = stage.host.link.guildStorages
+    stage.host = HostLinkRig.serving()
+    stage.host.link.inherit(before)
+    stage.host.handle(.ping)
+    try stage.carryAll()
+    stage.server.said.append(Made.users([Made.player(1)]))
+    try stage.autosave(rounds: 2)
+    #expect(stage.isGiven)
+    stage.server.close()
+    try stage.autosave(rounds: 1)
     #expect(!stage.isGiven)
   }
 
@@ -155,10 +179,22 @@ struct GuildStorageTests {
     #expect(opens(&rig, 1) && !opens(&rig, 2))
     rig.up(two, Rig.reign(2), closed)
     #expect(!opens(&rig, 2))
+    rig.up(one, Rig.reign(1), Made.saveGuildStorage(Made.player(1).account, items: 1))
     rig.up(one, Rig.reign(1), closed)
+    #expect(!opens(&rig, 2), "the char-server may not have the save")
+    rig.prove()
     #expect(opens(&rig, 2) && !opens(&rig, 1))
     rig.up(one, Rig.reign(1), Made.saveGuildStorage(Made.player(1).account, items: 1))
     #expect(rig.upstream.isEmpty && rig.journal.count == 1)
+  }
+
+  @Test("a host whose word came in its reign before is asked again")
+  func nextReign() {
+    var rig = bridge()
+    let reign = Made.reign(1, host: Rig.reign(1).host.rawValue, epoch: 2)
+    rig.handle(.owner(reign.shard, reign))
+    rig.up(one, Rig.reign(1), closed)
+    #expect(rig.calledAnew == [reign.host])
   }
 
   @Test("it stays free when who asked is gone before the answer")

@@ -49,7 +49,7 @@ struct StockGuildStorage {
 
   /// False when nobody has it open.
   mutating func putIn() -> Bool {
-    guard opener != nil else { return false }
+    guard let opener, players.contains(opener) else { return false }
     copy?.items += 1
     copy?.isDirty = true
     return true
@@ -64,12 +64,13 @@ struct StockGuildStorage {
   }
 
   mutating func close() {
-    if let opener { save(opener) }
+    guard let player = opener, players.contains(player) else { return }
+    save(player)
     opener = nil
   }
 
-  mutating func leave(_ player: UInt32) {
-    if opener == player { close() }
+  mutating func leave(_ player: UInt32, byTeleport: Bool) {
+    if opener == player, !byTeleport { close() }
     save(player, final: true)
     players.remove(player)
   }
@@ -85,6 +86,7 @@ struct StockGuildStorage {
     switch frame.command {
     case Command.worldCount: said.append([UInt8](hex: "232b"))
     case Command.authAccepted: players.insert(try frame.u32(at: 4) - Made.player(0).account)
+    case Command.boundItems: opener = nil
     case Command.guildStorageSaved: if opener == nil { copy?.isDirty = false }
     case Command.guildStorage:
       let (player, opens) = (try frame.u32(at: 4) &- Made.player(0).account, try frame.u32(at: 12) != 0)

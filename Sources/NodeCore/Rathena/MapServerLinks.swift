@@ -32,6 +32,8 @@ package struct MapServerLinks {
   private(set) var entries: [PlainConnectionID: Entry] = [:]
   private(set) var seats: [ShardID: Seat] = [:]
   private(set) var isBridgeThere = false
+  /// Of map-servers that have lost their link, and may make a new one.
+  private var guildStorages: [ShardID: (process: ProcessNumber, open: OpenGuildStorages)] = [:]
   private var lastNumber: UInt32 = 0
 
   init(host: HostID) { self.host = host }
@@ -51,7 +53,8 @@ package struct MapServerLinks {
     // A standby speaks for the reign that this host would have; the bridge lets it in when there is one.
     let reign = seats[shard]?.reign ?? Reign(shard: shard, host: host, epoch: .none)
     let sequence = links(of: shard).compactMap { entries[$0]?.link }.filter { $0.reign == reign }.map(\.sequence).max()
-    let link = HostLink(reign: reign, after: max(sequence ?? 0, seats[shard]?.sequence ?? 0))
+    var link = HostLink(reign: reign, after: max(sequence ?? 0, seats[shard]?.sequence ?? 0))
+    if let left = guildStorages.removeValue(forKey: shard), left.process == process { link.inherit(left.open) }
     entries[id] = Entry(link: link, process: process, number: lastNumber)
     if isBridgeThere { openStream(id, into: &effects) }
   }
@@ -69,6 +72,9 @@ package struct MapServerLinks {
     guard let number = entries[id]?.number else { return }
     if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), into: &effects) }
     handle(.mapServerClosed, id, into: &effects)
+    if let entry = entries[id], seats[entry.link.reign.shard] != nil {
+      guildStorages[entry.link.reign.shard] = (entry.process, entry.link.guildStorages)
+    }
     if let link = entries.removeValue(forKey: id)?.link, let seat = seats[link.reign.shard], seat.reign == link.reign {
       seats[link.reign.shard]?.sequence = max(seat.sequence, link.sequence)
     }
@@ -117,6 +123,7 @@ package struct MapServerLinks {
   /// Another host has the shard: whoever played for it here has no say any more.
   mutating func lose(_ shard: ShardID, into effects: inout RathenaEffects) {
     guard seats.removeValue(forKey: shard) != nil else { return }
+    guildStorages[shard] = nil
     handle(.lost(shard), into: &effects)
     for id in links(of: shard) {
       entries[id]?.waiting = []

@@ -60,7 +60,7 @@ package struct HostLink {
   var unreadLists: Set<CharacterList> = []
   /// Characters who have asked for the attachment of a mail during this stay.
   var mailReaders: Set<UInt32> = []
-  var guildStorages = OpenGuildStorages()
+  package internal(set) var guildStorages = OpenGuildStorages()
   /// 2b00 so far, and the 2b23 that each brings: what was written before a ping has been read when it is answered.
   var pings: UInt64 = 0
   var answeredPings: UInt64 = 0

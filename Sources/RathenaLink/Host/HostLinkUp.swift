@@ -52,7 +52,7 @@ extension HostLink {
       if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     // Scripts that go by the clock run on a standby too: what they send has come from who serves.
     case _ where state != .serving: counters.droppedAway &+= 1
-    case Command.askGuildStorage: if mayAskForGuildStorage(frame, into: &effects) { pass(frame, into: &effects) }
+    case Command.askGuildStorage: askForGuildStorage(frame, into: &effects)
     case Command.saveGuildStorage:
       pass(frame, into: &effects)
       guildStorageIsSaved(frame, into: &effects)

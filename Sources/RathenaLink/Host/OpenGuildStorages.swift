@@ -2,10 +2,10 @@ import Wire
 
 /// The storages of guilds that a map-server may have open. It does not say when it closes one, and would open its copy again
 /// without a question; `docs/guild-storage.md` has how its host finds out the first and prevents the second.
-struct OpenGuildStorages {
+package struct OpenGuildStorages {
   struct Entry {
-    /// Of `s_storage`.
-    let size: Int
+    /// `s_storage`, as it was loaded or saved last.
+    var content: [UInt8]
     /// The map-server has the storage when it has answered this ping.
     var loadedBy: UInt64 = 0
     /// The same of all that it was told about the storage.
@@ -20,6 +20,9 @@ struct OpenGuildStorages {
     var stays = false
   }
 
+  /// At one map-server at once, some 50 KB each.
+  static let limit = 1_024
+
   /// Four rounds of saves and more. Who was in none is not there: his client went while he was being let in.
   static func countsLimit(players: Int) -> Int { 3 + players / 100 }
 
@@ -31,45 +34,57 @@ struct OpenGuildStorages {
 }
 
 extension HostLink {
-  /// 3818. It comes as changed, so that each save of the player who has it open brings it along.
-  mutating func loadGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) {
-    let size = frame.count - GuildStorageFrames.loadHeader
-    guard GuildStorageFrames.sizes.contains(size), let account = try? frame.u32(at: 4),
-      let guild = try? frame.u32(at: 8), guildStorages.entries.count < GuildStorages.limit
-    else {
-      counters.malformed &+= 1
-      return
+  /// Of the same process on its connection before. Nothing is decided until it has listed its users again.
+  package mutating func inherit(_ storages: OpenGuildStorages) {
+    guildStorages.asksAnew = storages.asksAnew
+    guildStorages.entries = storages.entries.mapValues {
+      OpenGuildStorages.Entry(content: $0.content, toldBy: .max, stays: $0.stays)
     }
-    var bytes = [UInt8](frame.bytes)
-    bytes[GuildStorageFrames.loadHeader] = 1
-    if !guildStorages.asksAnew { bytes = GuildStorageFrames.void(guild, size: size, openedBy: account) + bytes }
-    ping(into: &effects)
-    guildStorages.entries[guild] = OpenGuildStorages.Entry(size: size, loadedBy: pings + 1)
-    tell(bytes, about: guild, into: &effects)
+  }
+
+  /// 3818.
+  mutating func loadGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) {
+    let content = [UInt8](frame.bytes.dropFirst(GuildStorageFrames.loadHeader))
+    guard let account = try? frame.u32(at: 4), let guild = try? frame.u32(at: 8) else { return }
+    guard GuildStorageFrames.sizes.contains(content.count), guildStorages.entries.count < OpenGuildStorages.limit else {
+      counters.malformed &+= 1
+      return release(guild, into: &effects)
+    }
+    open(content, of: guild, for: account, into: &effects)
   }
 
   /// 3019: it has been closed, or its player has been saved.
   mutating func guildStorageIsSaved(_ frame: Frame, into effects: inout HostLinkEffects) {
-    let size = frame.count - GuildStorageFrames.saveHeader
-    guard GuildStorageFrames.sizes.contains(size), let guild = try? frame.u32(at: 8) else { return }
-    if let entry = guildStorages.entries[guild] {
-      guildStorages.entries[guild]?.stays = !entry.isRecalled && !guildStorages.asksAnew
-    } else if guildStorages.entries.count < GuildStorages.limit {
-      // It was opened on an earlier connection of this map-server.
-      guildStorages.entries[guild] = OpenGuildStorages.Entry(size: size)
-    }
+    guard let guild = try? frame.u32(at: 8), var entry = guildStorages.entries[guild],
+      frame.count == GuildStorageFrames.saveHeader + entry.content.count
+    else { return }
+    entry.content = [UInt8](frame.bytes.dropFirst(GuildStorageFrames.saveHeader))
+    entry.stays = !entry.isRecalled && !guildStorages.asksAnew
+    guildStorages.entries[guild] = entry
     recall(guild, into: &effects)
   }
 
-  /// 3018: the map-server has no copy. False when it is about to get one.
-  mutating func mayAskForGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) -> Bool {
-    guard let guild = try? frame.u32(at: 6), let entry = guildStorages.entries[guild] else { return true }
-    guard answeredPings >= entry.loadedBy else {
-      if answeredPings + 1 == entry.loadedBy { guildStorages.asksAnew = true }
-      return false
+  /// 3018. What this host still has it hands over itself. The question is no sign that it is closed: a guild that has just got a
+  /// larger storage asks too.
+  mutating func askForGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) {
+    guard let account = try? frame.u32(at: 2), let guild = try? frame.u32(at: 6),
+      let entry = guildStorages.entries[guild]
+    else { return pass(frame, into: &effects) }
+    if answeredPings >= entry.loadedBy {
+      open(entry.content, of: guild, for: account, into: &effects)
+    } else if answeredPings + 1 == entry.loadedBy {
+      guildStorages.asksAnew = true
     }
-    release(guild, into: &effects)
-    return true
+  }
+
+  /// Until it is known whether the map-server asks for a void one, that is tried first.
+  private mutating func open(
+    _ content: [UInt8], of guild: UInt32, for account: UInt32, into effects: inout HostLinkEffects
+  ) {
+    let trial = guildStorages.asksAnew ? [] : GuildStorageFrames.void(guild, size: content.count, openedBy: account)
+    ping(into: &effects)
+    guildStorages.entries[guild] = OpenGuildStorages.Entry(content: content, loadedBy: pings + 1)
+    tell(trial + GuildStorageFrames.changed(guild, content, openedBy: account), about: guild, into: &effects)
   }
 
   /// Who has left, or is saved without a storage, does not have it open.
@@ -85,6 +100,7 @@ extension HostLink {
         $0.counts += 1
         if $0.counts >= limit { $0.suspects = [] }
       }
+    case Command.userList: for guild in guildStorages.entries.keys.sorted() { recall(guild, into: &effects) }
     case Command.keepalive: acquit(into: &effects) { _ in }
     default: break
     }
@@ -110,16 +126,21 @@ extension HostLink {
       body(&entry)
       guildStorages.entries[guild] = entry
       guard !entry.suspects.contains(where: users.contains) else { continue }
-      if entry.isRecalled { release(guild, into: &effects) } else { recall(guild, into: &effects) }
+      guard entry.isRecalled else {
+        recall(guild, into: &effects)
+        continue
+      }
+      // Who teleports to another map-server leaves it open behind him.
+      let bytes = GuildStorageFrames.shut(guild) + GuildStorageFrames.recall(guild, size: entry.content.count)
+      bytes.withUnsafeBytes { sendToMapServer($0, into: &effects) }
+      release(guild, into: &effects)
     }
   }
 
   private mutating func recall(_ guild: UInt32, into effects: inout HostLinkEffects) {
     guard let entry = guildStorages.entries[guild], !entry.stays || guildStorages.asksAnew else { return }
     guildStorages.entries[guild]?.isRecalled = true
-    // In one piece: between the two it could be opened as unchanged.
-    let bytes = GuildStorageFrames.saved(guild) + GuildStorageFrames.void(guild, size: entry.size)
-    tell(bytes, about: guild, into: &effects)
+    tell(GuildStorageFrames.recall(guild, size: entry.content.count), about: guild, into: &effects)
   }
 
   /// Any member may open it until the map-server has read this.

@@ -31,7 +31,7 @@ extension Multiplexer {
     guard let player = presence.row(account: account)?.player else { return .notHere }
     if let holder, holder.state != .closed, exists(holder.shard) {
       whisper("Another member is using it. Try again in a moment.", to: player, at: stream.id, into: &effects)
-    } else if isCharServerAway || !hasRoom(forGuild: guild, into: &effects) {
+    } else if isCharServerAway || isUnproven(guild) || !hasRoom(forGuild: guild, into: &effects) {
       whisper("It cannot be reached now. Try again later.", to: player, at: stream.id, into: &effects)
     } else {
       if let refusal = take(frame, from: stream, into: &effects) { return refusal }
@@ -56,7 +56,10 @@ extension Multiplexer {
     guard let guild = try? save.u32(at: 8), (guildStorages.holders[guild]?.shard ?? shard) == shard else {
       return false
     }
-    if hasRoom(forGuild: guild, into: &effects) { give(guild, to: shard, .open, into: &effects) }
+    // Without a holder it was opened under a bridge that has left nothing. Or it is made up: it must not fill the table.
+    if guildStorages.holders[guild] != nil || guildStorages.holders.count < GuildStorages.limit / 2 {
+      give(guild, to: shard, .open, into: &effects)
+    }
     return true
   }
 
@@ -67,6 +70,11 @@ extension Multiplexer {
       let question = GuildStorageFrames.saved(guild)
       send(to: stream.id, upTo: question.count, into: &effects) { $0.append(question) }
     }
+  }
+
+  /// Should this bridge die, the next one takes that save only while the storage has no other holder.
+  private func isUnproven(_ guild: UInt32) -> Bool {
+    waiting.contains(SaveKind(guildStorage: guild)) || sent.contains(SaveKind(guildStorage: guild))
   }
 
   /// A shard that has left the world closes nothing any more.

@@ -239,6 +239,10 @@ extension Multiplexer {
   ) {
     effects.events.append(.refused(stream.id, refusal, command: frame.command))
     countRefusal(frame, of: stream.reign, from: stream.id, refusal, into: &effects)
+    if frame.command == Command.askGuildStorage, refusal == .staleReign, stream.phase == .serving {
+      // Its host reigns anew, and would not say "closed" a second time without being asked.
+      effects.calledAnew.append(stream.reign.host)
+    }
     if frame.command == Command.changeServer, refusal != .malformed, let change = try? ChangeServerFrame(frame) {
       // Without an answer his map-server would keep him, out of its world, for a minute.
       return refuseChange(of: change.player, to: change.address, stream.id, into: &effects)

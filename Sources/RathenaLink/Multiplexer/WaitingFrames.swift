@@ -45,6 +45,8 @@ struct WaitingFrames {
 
   func count(of reign: Reign) -> Int { counts[reign] ?? 0 }
 
+  func contains(_ kind: SaveKind) -> Bool { newest[kind] != nil }
+
   var isEmpty: Bool { count == 0 }
 
   /// Wall time since when the first one waits.
