@@ -8,6 +8,10 @@ final class MapServerOutput: StreamClient {
   static let tailLimit = 4 << 10
   static let shownLines = 3
 
+  /// A map-server writes each word by itself: read as they come, they cost the node a fifth of what its start costs.
+  static let readPause: UInt64 = 1_000_000
+
+  /// Nothing more is read until `resume`.
   var printed: (() -> Void)?
   /// Called when both pipes are closed.
   var closed: (() -> Void)?
@@ -33,12 +37,15 @@ final class MapServerOutput: StreamClient {
   /// Somebody else still has the pipes of a process that has ended.
   func cut() { for stream in streams { stream.reset() } }
 
+  func resume() { for stream in streams { stream.resumeReading() } }
+
   func follow(_ child: Child) { streams = [child.output, child.errors].compactMap(\.self) }
 
   func received(_ bytes: UnsafeRawBufferPointer, on stream: Stream) {
     tail += bytes.suffix(MapServerOutput.tailLimit)
     if tail.count > MapServerOutput.tailLimit { tail.removeFirst(tail.count - MapServerOutput.tailLimit) }
     writer.append(bytes)
+    stream.pauseReading()
     printed?()
   }
 

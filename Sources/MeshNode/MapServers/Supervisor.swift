@@ -29,6 +29,7 @@ package final class Supervisor {
   private static let nanosecondsPerTick = 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK))))
   /// Of the keeper's timers it is 0.
   private static let outputTimer: UInt8 = 1
+  private static let readTimer: UInt8 = 2
 
   private struct Running {
     let server: MapServer
@@ -137,6 +138,8 @@ package final class Supervisor {
       if let running = running[shard], running.exit != nil, timer.token == Supervisor.token(running.server) {
         running.output.cut()
       }
+    } else if timer.kind == Supervisor.readTimer {
+      running[ShardID(rawValue: timer.subject)]?.output.resume()
     } else {
       handle(.deadline(Wire.Timer(kind: timer.kind, subject: timer.subject, token: timer.token)))
     }
@@ -253,7 +256,10 @@ package final class Supervisor {
     plan.errors = .piped
     let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
     output.follow(child)
-    output.printed = { [weak self] in self?.note(.printed, of: server) }
+    output.printed = { [weak self] in
+      self?.note(.printed, of: server)
+      self?.schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
+    }
     output.closed = { [weak self] in self?.reportEnd(server) }
     running[server.shard] = Running(server: server, child: child, output: output)
     logins[server] = login
@@ -266,13 +272,14 @@ package final class Supervisor {
       case .code(let code): .code(code)
       case .signal(let signal): .signal(signal)
       }
-    loop.schedule(
-      Deadline(
-        at: loop.now.monotonic &+ Supervisor.outputLimit,
-        timer: Wire.Timer(
-          room: Supervisor.room, kind: Supervisor.outputTimer, subject: server.shard.rawValue,
-          token: Supervisor.token(server))))
+    schedule(Supervisor.outputTimer, of: server, after: Supervisor.outputLimit)
     reportEnd(server)
+  }
+
+  private func schedule(_ kind: UInt8, of server: MapServer, after span: UInt64) {
+    let timer = Wire.Timer(
+      room: Supervisor.room, kind: kind, subject: server.shard.rawValue, token: Supervisor.token(server))
+    loop.schedule(Deadline(at: loop.now.monotonic &+ span, timer: timer))
   }
 
   private static func token(_ server: MapServer) -> UInt32 { UInt32(truncatingIfNeeded: server.process.rawValue) }
