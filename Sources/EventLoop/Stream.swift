@@ -96,6 +96,12 @@ package final class Stream: Handle {
     uv_read_stop(stream)
   }
 
+  /// Lets the kernel take as much as it ever would for one TCP connection (`tcp_rmem`, 6 MiB or more) before anything is read.
+  package func widenReceiveBuffer() {
+    // Fails only for what is no socket.
+    if isOpen, transport == .tcp { _ = uvshim_widen_receive_buffer(uvshim_file_descriptor(base)) }
+  }
+
   private func read(_ count: Int) {
     if count == 0 { return }
     loop.wakeUp()
@@ -106,7 +112,7 @@ package final class Stream: Handle {
       return
     }
     let error = UVError(code: Int32(truncatingIfNeeded: count))
-    guard error == .endOfFile else { return fail(error) }
+    guard error == .endOfFile, failure == nil else { return fail(failure ?? error) }
     uv_read_stop(stream)
     isReading = false
     gotEnd = true
@@ -118,10 +124,13 @@ package final class Stream: Handle {
   /// Bytes that wait for the kernel.
   package var queuedBytes: Int { isOpen ? stream.pointee.write_queue_size : 0 }
 
+  /// Neither closed, nor finishing, nor broken.
+  package var isWritable: Bool { isOpen && !isFinishing && !sentEnd && failure == nil }
+
   /// All of the bytes or none: they are sent at once as far as the kernel takes them, the rest is copied and queued.
   @discardableResult
   package func write(_ bytes: UnsafeRawBufferPointer) -> WriteOutcome {
-    guard isOpen, !isFinishing, !sentEnd, bytes.count <= writeLimit - queuedBytes else { return .refused }
+    guard isWritable, bytes.count <= writeLimit - queuedBytes else { return .refused }
     if bytes.isEmpty { return writesInFlight == 0 ? .sent : .queued }
     var rest = bytes
     if isConnected, writesInFlight == 0 {
@@ -132,7 +141,7 @@ package final class Stream: Handle {
         if Int(taken) == bytes.count { return .sent }
         rest = UnsafeRawBufferPointer(rebasing: bytes[Int(taken)...])
       } else if taken < 0, UVError(code: taken) != .again {
-        fail(UVError(code: taken))
+        failToWrite(UVError(code: taken))
         return .refused
       }
     }
@@ -170,9 +179,15 @@ package final class Stream: Handle {
     writesInFlight -= 1
     guard isOpen else { return }
     loop.wakeUp()
-    guard status >= 0 else { return fail(UVError(code: status)) }
+    guard status >= 0 else { return failToWrite(UVError(code: status)) }
     bytesSent &+= UInt64(count)
     if writesInFlight == 0, !isFinishing { client?.drained(self) }
+  }
+
+  /// What had come before a reset is still read; the stream closes behind it.
+  private func failToWrite(_ error: UVError) {
+    let isReset = error == .connectionReset || error == .brokenPipe
+    if isReset, isConnected, !gotEnd, transport == .tcp { failure = failure ?? error } else { fail(error) }
   }
 
   /// Bytes that the kernel of the far side has taken; `nil` for what is not an open TCP connection.

@@ -17,6 +17,7 @@ package struct UVError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package static let addressInUse = UVError(UV_EADDRINUSE)
   package static let again = UVError(UV_EAGAIN)
+  package static let brokenPipe = UVError(UV_EPIPE)
   package static let busy = UVError(UV_EBUSY)
   package static let cancelled = UVError(UV_ECANCELED)
   package static let connectionRefused = UVError(UV_ECONNREFUSED)

@@ -255,6 +255,12 @@ int uvshim_reset_on_close(int fd) {
   return result(setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger));
 }
 
+int uvshim_widen_receive_buffer(int fd) {
+  // SO_RCVBUF ends at net.core.rmem_max, mostly 208 KiB. For a low-water mark Linux (4.18 on) makes room, and leaves it.
+  int error = set_option(fd, SOL_SOCKET, SO_RCVLOWAT, 1 << 30);
+  return error ? error : set_option(fd, SOL_SOCKET, SO_RCVLOWAT, 1);
+}
+
 size_t uvshim_socket_path_capacity(void) { return sizeof(((struct sockaddr_un *)0)->sun_path); }
 
 int uvshim_is_stale_socket(const char *path) {

@@ -176,6 +176,9 @@ extension EventLoopTests {
         bench.turnEnd = { pair.stream.write([UInt8](repeating: 1, count: 1000)) }
         bench.schedule(1, inMilliseconds: 1)
         bench.due = { _, _ in bench.schedule(1, inMilliseconds: 1) }
+        bench.run { !pair.stream.isWritable }
+        #expect(pair.stream.isOpen, "what has come is read first")
+        pair.stream.resumeReading()
         bench.run { pair.log.isClosed }
         // Which of the two the kernel reports depends on whether the reset came before the write.
         #expect(["EPIPE", "ECONNRESET"].contains(pair.log.error?.name))

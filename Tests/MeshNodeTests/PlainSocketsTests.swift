@@ -19,11 +19,11 @@ extension ShellTests {
       let port: Endpoint
       private var condition: () -> Bool = { true }
 
-      init(clients count: Int, room: Int) throws {
+      init(clients count: Int, room: Int, at kind: PlainSockets.Port = .charDoor) throws {
         let loop = try Loop()
         self.loop = loop
         sockets = PlainSockets(loop)
-        port = try sockets.listen(on: .loopback(port: 0), for: .charDoor, limit: room)
+        port = try sockets.listen(on: .loopback(port: 0), for: kind, limit: room)
         sockets.client = self
         for _ in 1...count { try connect() }
       }
@@ -41,7 +41,7 @@ extension ShellTests {
       func received(_ datagram: UnsafeMutableRawBufferPointer, from: Endpoint, on: Datagrams, now: Now) {}
 
       // The node's side.
-      func guest(_ connection: PlainConnectionID, saying login: UnsafeRawBufferPointer) -> RathenaGuest? { nil }
+      func guest(_ connection: PlainConnectionID, saying login: UnsafeRawBufferPointer) -> RathenaGuest? { .player }
       func accepted(_ connection: PlainConnectionID, _ guest: RathenaGuest) { received[connection] = 0 }
       func opened(_ connection: PlainConnectionID) {}
       func received(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer) {
@@ -84,6 +84,35 @@ extension ShellTests {
         bench.sockets.closeAll()
         for client in bench.clients { client.close() }
         bench.run { bench.endedClients == 3 && bench.closed.count == 2 }
+        try bench.loop.close()
+      }
+    }
+
+    /// As a map-server that stops. 2 MB are the final saves of 20 players.
+    @Test(
+      "what a map-server has said before a reset is all heard, whatever is written to it", arguments: [false, true])
+    func lastWords(isHeld: Bool) async throws {
+      try await onOwnThread {
+        let bench = try Bench(clients: 1, room: 1, at: .charLink)
+        let (server, login, saves) = (bench.clients[0], 60, 2_000_000)
+        server.writeLimit = saves
+        server.write([UInt8](repeating: 1, count: login))
+        bench.run { bench.received.values.first == login }
+        let link = try #require(bench.received.keys.first)
+        if isHeld { bench.sockets.read(link, false) }
+        // All of it arrives although the loop does not run.
+        #expect(server.write([UInt8](repeating: 2, count: saves)) == .sent)
+        #expect(LabClock.wait(upTo: 10, every: 0.01) { server.bytesAcknowledged ?? 0 >= login + saves })
+        server.reset()
+        for _ in 1...2 { bench.sockets.write([0], to: link) }
+        if isHeld {
+          bench.run { bench.endedClients == 1 }
+          #expect(bench.received[link] == login && bench.closed.isEmpty)
+          bench.sockets.read(link, true)
+        }
+        bench.run { bench.closed == [link] && bench.endedClients == 1 }
+        #expect(bench.received[link] == login + saves && bench.sockets.turnedAway.overfull == 0)
+        bench.sockets.closeAll()
         try bench.loop.close()
       }
     }

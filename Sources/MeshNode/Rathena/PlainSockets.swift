@@ -104,14 +104,14 @@ package final class PlainSockets {
     guests[connection] = Guest(stream: stream, port: port, isKnown: port != .charLink, since: loop.now.monotonic)
   }
 
-  func write(_ bytes: [UInt8], to connection: PlainConnectionID) {
-    guard let stream = guests[connection]?.stream, stream.isOpen else { return }
-    guard stream.write(bytes) == .refused else { return }
+  package func write(_ bytes: [UInt8], to connection: PlainConnectionID) {
+    // One that is broken is still read to its end.
+    guard let stream = guests[connection]?.stream, stream.write(bytes) == .refused, stream.isWritable else { return }
     counted.overfull &+= 1
     stream.reset()
   }
 
-  func read(_ connection: PlainConnectionID, _ isWanted: Bool) {
+  package func read(_ connection: PlainConnectionID, _ isWanted: Bool) {
     if isWanted { guests[connection]?.stream.resumeReading() } else { guests[connection]?.stream.pauseReading() }
   }
 
@@ -208,6 +208,9 @@ extension PlainSockets: StreamClient {
       return stream.reset()
     }
     guests[connection]?.isKnown = true
+    // A stock map-server that stops saves everybody at once, 100 KB each, and closes milliseconds later with our answers unread.
+    // That is a reset: only what is on this side of the kernel by then is kept.
+    stream.widenReceiveBuffer()
     greeted(connection)
     guests[connection]?.login = []
     client?.accepted(connection, guest)

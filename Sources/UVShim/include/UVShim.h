@@ -97,6 +97,8 @@ typedef struct {
 int uvshim_peer_credentials(int fd, uvshim_credentials *into);
 /// The next close of this socket sends a reset and forgets unsent bytes.
 int uvshim_reset_on_close(int fd);
+/// Gives a TCP connection the largest receive buffer that needs no privilege.
+int uvshim_widen_receive_buffer(int fd);
 /// Bytes that the far side of a TCP connection has acknowledged.
 int64_t uvshim_acknowledged(int fd);
 /// Capacity of `sun_path`, with the terminating zero.
