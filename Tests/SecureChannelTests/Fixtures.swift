@@ -10,7 +10,9 @@ enum SharedData {
   static let absence: Comment = "skipped: ../shared/data is not there"
 
   static func decode<Content: Decodable>(_ type: Content.Type, from name: String) throws -> Content {
-    try JSONDecoder().decode(type, from: Data(contentsOf: folder.appending(path: "vectors").appending(path: name)))
+    let decoder = JSONDecoder()
+    decoder.keyDecodingStrategy = .convertFromSnakeCase
+    return try decoder.decode(type, from: Data(contentsOf: folder.appending(path: "vectors").appending(path: name)))
   }
 }
 

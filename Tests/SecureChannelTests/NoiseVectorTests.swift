@@ -14,18 +14,18 @@ import Wire
       let ciphertext: String
     }
 
-    let protocol_name: String
-    let init_prologue: String
-    let init_static: String?
-    let init_ephemeral: String?
-    let init_remote_static: String?
-    let init_psks: [String]?
-    let resp_prologue: String
-    let resp_static: String?
-    let resp_ephemeral: String?
-    let resp_remote_static: String?
-    let resp_psks: [String]?
-    let handshake_hash: String?
+    let protocolName: String
+    let initPrologue: String
+    let initStatic: String?
+    let initEphemeral: String?
+    let initRemoteStatic: String?
+    let initPsks: [String]?
+    let respPrologue: String
+    let respStatic: String?
+    let respEphemeral: String?
+    let respRemoteStatic: String?
+    let respPsks: [String]?
+    let handshakeHash: String?
     let messages: [Message]
   }
 
@@ -36,14 +36,14 @@ import Wire
     var hashes = 0
     var patterns: Set<String> = []
     for row in try SharedData.decode(File.self, from: file).vectors {
-      let words = row.protocol_name.split(separator: "_").map(String.init)
+      let words = row.protocolName.split(separator: "_").map(String.init)
       guard words.count == 5, words[2] == "25519", words[3] == "ChaChaPoly", let hash = NoiseHash(rawValue: words[4])
       else { continue }
       let pattern = try #require(HandshakePattern(named: words[1]), "pattern \(words[1]) is not known")
       try run(row, pattern, hash)
       rows += 1
       messages += row.messages.count
-      if row.handshake_hash != nil { hashes += 1 }
+      if row.handshakeHash != nil { hashes += 1 }
       patterns.insert(words[1])
     }
     #expect(rows == expected)
@@ -54,7 +54,7 @@ import Wire
 
   private func run(_ row: Row, _ pattern: HandshakePattern, _ hash: NoiseHash) throws {
     let arena = try #require(SecretArena(regionLimit: 1))
-    let name = Comment(rawValue: row.protocol_name)
+    let name = Comment(rawValue: row.protocolName)
     func pair(_ text: String?) throws -> ExchangeKeyPair? {
       try text.map { try #require(ExchangeKeyPair(privateKey: arena.store(octets($0)))) }
     }
@@ -72,9 +72,9 @@ import Wire
       }
     }
     let initiator = try side(
-      .initiator, row.init_prologue, row.init_static, row.init_ephemeral, row.init_remote_static, row.init_psks)
+      .initiator, row.initPrologue, row.initStatic, row.initEphemeral, row.initRemoteStatic, row.initPsks)
     let responder = try side(
-      .responder, row.resp_prologue, row.resp_static, row.resp_ephemeral, row.resp_remote_static, row.resp_psks)
+      .responder, row.respPrologue, row.respStatic, row.respEphemeral, row.respRemoteStatic, row.respPsks)
     let count = pattern.messages.count
     for (index, message) in row.messages.prefix(count).enumerated() {
       let (sender, receiver) = index % 2 == 0 ? (initiator, responder) : (responder, initiator)
@@ -89,7 +89,7 @@ import Wire
     }
     #expect(initiator.isComplete && responder.isComplete, name)
     #expect(initiator.handshakeHash == responder.handshakeHash, name)
-    if let expected = row.handshake_hash { #expect(hexadecimal(initiator.handshakeHash) == expected, name) }
+    if let expected = row.handshakeHash { #expect(hexadecimal(initiator.handshakeHash) == expected, name) }
 
     let sent = try initiator.split()
     let received = try responder.split()
