@@ -223,7 +223,8 @@ package final class LabPlay {
     let before = LabFiles.text(playersLog).utf8.count
     let start = LabClock.now
     loss()
-    let isWhole = LabClock.wait(upTo: seconds, every: 0.02) {
+    // To read the log of a crowd takes a processor from it.
+    let isWhole = LabClock.wait(upTo: seconds, every: max(0.02, Double(playersCount) / 1_000)) {
       let news = LabFiles.text(playersLog).utf8.dropFirst(before).split(separator: UInt8(ascii: "\n"))
       let returns = news.map { Substring($0) }.filter {
         $0.contains(#""event":"map changed""#) || $0.contains(#""event":"entered""#)

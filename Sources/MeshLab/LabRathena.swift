@@ -15,13 +15,15 @@ package final class LabRathena: LabHome {
   }
 
   /// Accounts, each with a character who may use commands.
-  package static let accounts = 100
+  package static let accounts = 1_000
   private static let database = "ragnarok"
   private static let password = "secret"
   /// `@cross MAP X Y`: as through a gate. `@warp` goes to maps of the same map-server only.
   private static let script =
     "-\tscript\tLab\t-1,{\nOnInit:\n\tbindatcmd \"cross\", \"Lab::OnCross\";\n\tend;\nOnCross:\n"
-    + "\twarp .@atcmd_parameters$[0], atoi(.@atcmd_parameters$[1]), atoi(.@atcmd_parameters$[2]);\n\tend;\n}\n"
+    + "\twarp .@atcmd_parameters$[0], atoi(.@atcmd_parameters$[1]), atoi(.@atcmd_parameters$[2]);\n\tend;\n"
+    // A map-server tells a client its zeny only when they change: a loss would not be seen.
+    + "OnPCLoginEvent:\n\tZeny = Zeny;\n\tend;\n}\n"
   private static let doneQuest = 1_000
   private static let startLimit = 60.0
   private static let programs = ["login-server", "char-server", "map-server"]
@@ -74,16 +76,15 @@ package final class LabRathena: LabHome {
     for file in ["main.sql", "logs.sql"] {
       try sql.rows("source \(root)/sql-files/\(file)", in: LabRathena.database)
     }
-    let numbers = 1...LabRathena.accounts
-    let logins = numbers.map { "(\(2_000_000 + $0), 'player\($0)', '\(LabRathena.password)', 'M', 99)" }
-    let characters = numbers.map {
-      "(\(150_000 + $0), \(2_000_000 + $0), 'Player \($0)', 40, 40, 11, 11, 'prontera', 156, 191, 'prontera', 156, 191, 'M')"
-    }
+    let numbers = "seq_1_to_\(LabRathena.accounts)"
+    // In a crowd of more than 20 no cell is free for a step. The others line the main street.
     try sql.rows(
       """
-      INSERT INTO login (account_id, userid, user_pass, sex, group_id) VALUES \(logins.joined(separator: ", "));
+      INSERT INTO login (account_id, userid, user_pass, sex, group_id)
+      SELECT 2000000 + seq, CONCAT('player', seq), '\(LabRathena.password)', 'M', 99 FROM \(numbers);
       INSERT INTO `char` (char_id, account_id, name, max_hp, hp, max_sp, sp, last_map, last_x, last_y, save_map, save_x,
-      save_y, sex) VALUES \(characters.joined(separator: ", "));
+      save_y, sex) SELECT 150000 + seq, 2000000 + seq, CONCAT('Player ', seq), 40, 40, 11, 11, 'prontera',
+      IF(seq <= 20, 156, 151 + seq % 6 * 2), IF(seq <= 20, 191, 34 + seq DIV 6), 'prontera', 156, 191, 'M' FROM \(numbers);
       INSERT INTO quest (char_id, quest_id, state) SELECT char_id, \(LabRathena.doneQuest), '2' FROM `char`
       """, in: LabRathena.database)
   }

@@ -26,6 +26,7 @@ struct Ending {
   enum Phase { case running, leaving, closing }
   var phase = Phase.running
   var finalSaves = FinalSaves()
+  var loggedSaves = FinalSaves()
   /// Until when shards that were released here may wait for somebody to take them.
   var releaseEnd: UInt64 = 0
   var saysGoodbye = false
@@ -81,14 +82,17 @@ extension Shell {
   /// Players are saved while their shards are still owned here: nobody else's word would count.
   func stopMapServers() {
     guard ending.phase == .leaving else { return }
-    guard ending.finalSaves.haveCome(players: node.rathena.playerCount, now: loop.now) else {
+    guard ending.finalSaves.haveCome(missing: node.rathena.playerCount, now: loop.now) else {
       return schedule(ShellTimer.finalSaves, in: FinalSaves.look)
     }
     rathena?.supervisor?.stopAll { [unowned self] in releaseShards() }
   }
 
-  private func releaseShards() {
+  func releaseShards() {
     guard ending.phase == .leaving else { return }
+    guard ending.loggedSaves.haveCome(missing: node.rathena.waitingWriteCount, now: loop.now) else {
+      return schedule(ShellTimer.loggedSaves, in: FinalSaves.look)
+    }
     schedule(ShellTimer.leaveLimit, in: releaseLimit + drain + Shell.leaveSlack)
     ending.releaseEnd = loop.now.monotonic &+ releaseLimit
     command(.shards(.releaseAll))

@@ -26,6 +26,7 @@ extension Shell {
     case ShellTimer.leaveLimit: leaveFinished()
     case ShellTimer.release: goOnLeaving()
     case ShellTimer.finalSaves: stopMapServers()
+    case ShellTimer.loggedSaves: releaseShards()
     case ShellTimer.closeCheck: checkClosed()
     case ShellTimer.doctor: doctorIsDue(now: now)
     case ShellTimer.watchdog: feedWatchdog()

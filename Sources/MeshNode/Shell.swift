@@ -265,4 +265,5 @@ enum ShellTimer {
   static let trim: UInt8 = 8
   static let release: UInt8 = 9
   static let finalSaves: UInt8 = 10
+  static let loggedSaves: UInt8 = 11
 }

@@ -49,6 +49,10 @@ struct EntryQuestions<Asker> {
     return true
   }
 
+  func isOpen(_ command: UInt16, of account: UInt32) -> Bool {
+    questions.contains { $0.command == command && $0.account == account }
+  }
+
   /// He is not there any more: an answer would meet him when he has come again, and has played.
   mutating func forget(_ player: PlayerKey) {
     questions.removeAll { $0.account == player.account || $0.character == player.character }

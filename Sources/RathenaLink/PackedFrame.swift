@@ -58,7 +58,7 @@ package struct PackedFrame: Equatable, Sendable {
 }
 
 extension UnsafeRawBufferPointer {
-  func withoutZerosAtEnd(keeping least: Int = 0) -> UnsafeRawBufferPointer {
+  package func withoutZerosAtEnd(keeping least: Int = 0) -> UnsafeRawBufferPointer {
     var end = count
     while end >= least + 8, loadUnaligned(fromByteOffset: end - 8, as: UInt64.self) == 0 { end -= 8 }
     while end > least, self[end - 1] == 0 { end -= 1 }

@@ -20,29 +20,21 @@ enum Refund {
         $0.u32(zeny)
         $0.u8(0)
       }
-    case Command.claimReward:
-      guard let characterAndAchievement = try? request.bytes(at: 2, count: 8) else { return nil }
-      return written(14) {
-        $0.command(Command.mirrored(Command.claimReward))
-        $0.append(characterAndAchievement)
-        $0.u32(0)
-      }
-    case Command.createParty:
-      guard let player = try? request.bytes(at: 30, count: 8) else { return nil }
-      return written(39) {
-        $0.command(Command.mirrored(request.command))
-        $0.append(player)
-        $0.u8(1)
-        $0.zeros(28)
-      }
-    case Command.joinParty, Command.joinGuild:
-      guard let groupAndPlayer = try? request.bytes(at: 4, count: 12) else { return nil }
-      return written(15) {
-        $0.command(Command.mirrored(request.command))
-        $0.append(groupAndPlayer)
-        $0.u8(1)
-      }
+    case Command.claimReward: return echo(request, 2..<10, result: 0, size: 14)
+    case Command.createParty: return echo(request, 30..<38, result: 1, size: 39)
+    case Command.joinParty, Command.joinGuild: return echo(request, 4..<16, result: 1, size: 15)
     default: return nil
+    }
+  }
+
+  /// The bytes that say whom and what it is about, the result, and zeros up to `size`.
+  private static func echo(_ request: Frame, _ subject: Range<Int>, result: UInt8, size: Int) -> [UInt8]? {
+    guard let subject = try? request.bytes(at: subject.lowerBound, count: subject.count) else { return nil }
+    return written(size) {
+      $0.command(Command.mirrored(request.command))
+      $0.append(subject)
+      $0.u8(result)
+      $0.zeros(size - $0.count)
     }
   }
 

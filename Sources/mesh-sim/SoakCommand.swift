@@ -19,7 +19,7 @@ struct SoakCommand: ParsableCommand {
     /// Ownership alone.
     case shards
     /// Whole nodes that serve a game.
-    case game
+    case game, breaks, crowd
   }
 
   static let configuration = CommandConfiguration(
@@ -30,6 +30,7 @@ struct SoakCommand: ParsableCommand {
       disks: the same worlds, in which one or two hosts that do not vote lose their disks besides.
       lies: the same worlds, in which bits flip on disks and hosts claim a weight that they do not have.
       game: 3 to 5 whole nodes with map-servers, doors and bridges, a char-server and ten players, about 3 minutes.
+      breaks: the same with stops and moves only, in the middle of which links break. crowd: stops and moves of 300 players.
       gossip: membership of 5 to 48 nodes, 10 simulated minutes. shards: ownership of 3 to 6 hosts, 40 simulated seconds.
       """)
 
@@ -42,7 +43,7 @@ struct SoakCommand: ParsableCommand {
   @Option(help: "Which worlds: \(World.allCases.map(\.rawValue).joined(separator: ", ")).")
   var world = World.mesh
 
-  @Flag(help: "Prints the trace, one line per event (--world shards --seeds 1).")
+  @Flag(help: "Prints the trace, one line per event (--seeds 1 of shards, game, breaks or crowd).")
   var trace = false
 
   @Flag(help: "One JSON object instead of lines.")
@@ -50,8 +51,8 @@ struct SoakCommand: ParsableCommand {
 
   func validate() throws {
     if seeds < 1 { throw ValidationError("--seeds must be at least 1") }
-    if trace, world != .shards || seeds > 1 || json {
-      throw ValidationError("--trace is for one world: --world shards --seeds 1")
+    if trace, ![.shards, .game, .breaks, .crowd].contains(world) || seeds > 1 || json {
+      throw ValidationError("--trace is for one world: --seeds 1 of shards, game, breaks or crowd")
     }
   }
 
@@ -93,7 +94,9 @@ struct SoakCommand: ParsableCommand {
     case .copies: SoakOutcome(MeshSoak.run(seed: seed, extra: .copiedVoter))
     case .gossip: SoakOutcome(Soak.run(seed: seed))
     case .shards: SoakOutcome(ShardSoak.run(seed: seed, isNarrated: trace))
-    case .game: SoakOutcome(GameSoak.run(seed: seed))
+    case .game: SoakOutcome(GameSoak.run(seed: seed), isTraced: trace)
+    case .breaks: SoakOutcome(GameSoak.run(seed: seed, kind: .breaks), isTraced: trace)
+    case .crowd: SoakOutcome(GameSoak.run(seed: seed, kind: .crowd), isTraced: trace)
     }
   }
 
@@ -132,10 +135,10 @@ struct SoakOutcome {
       acknowledged: result.acknowledged, violation: result.violation.map { ("\($0)", $0.summary) })
   }
 
-  init(_ result: GameSoakResult) {
+  init(_ result: GameSoakResult, isTraced: Bool) {
     self.init(
       seed: result.seed, nodes: result.hosts, events: result.events, hash: result.hash,
-      hashText: result.hashText, faults: result.faults, trace: [result.figures],
+      hashText: result.hashText, faults: result.faults, trace: (isTraced ? result.diary : []) + [result.figures],
       violation: result.violation.map { ("\($0)", $0.summary) })
   }
 

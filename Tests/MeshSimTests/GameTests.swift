@@ -23,6 +23,19 @@ import Wire
     }
   }
 
+  /// In each of them saves were lost once, or a player stood still.
+  @Test(arguments: [69, 109, 215, 227] as [UInt64]) func brokenLinksLoseNothing(seed: UInt64) {
+    let result = GameSoak.run(seed: seed, kind: .breaks)
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+  }
+
+  @Test func aFullTownLosesNothing() {
+    let stop = GameFault.stopMapServer(shard: 0)
+    let result = GameSoak.run(
+      seed: 1, kind: .crowd, faults: [stop, stop, .killCharServer(for: Nanoseconds.seconds(10))])
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "")")
+  }
+
   /// Rules of the bridge, each broken on purpose, and a world in which it is seen. `SimulationTests` of the char-link breaks more.
   @Test(
     .enabled(if: Sabotage.reachesTheCore),

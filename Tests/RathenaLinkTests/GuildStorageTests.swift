@@ -9,7 +9,11 @@ private struct Stage {
   var savedItems: UInt32 = 0
   var isGiven = false
 
-  mutating func enter(_ player: UInt32) { host.down(Made.authAccepted(Made.player(player))) }
+  mutating func enter(_ player: UInt32) {
+    host.down(Made.authAccepted(Made.player(player)))
+    host.up(Made.askRegistry(Made.player(player)))
+    host.toBridge.removeLast()
+  }
 
   mutating func carryDown() throws {
     if !host.toMapServer.isEmpty { try server.read(host.toMapServer.removeFirst()) }
@@ -153,7 +157,7 @@ struct GuildStorageTests {
     host.down(Made.welcome)
     host.forget()
     host.handle(.resent)
-    #expect(host.toBridge.map(\.bytes) == (isOpen ? [] : [closed]))
+    #expect(host.toBridge.map(\.bytes) == (isOpen ? [] : [closed]) + [Made.users([])])
   }
 
   private func bridge() -> Rig {

@@ -152,14 +152,15 @@ struct HostLinkTests {
     #expect(
       rig.toBridge == [
         .init(bytes: Self.login, sequence: 0), .init(bytes: Self.maps, sequence: 0),
-        .init(bytes: Made.users([player]), sequence: 0), .init(bytes: Made.offline(Made.player(3)), sequence: 4),
-        .init(bytes: Made.authRequest(Made.player(4)), sequence: 5),
+        .init(bytes: Made.users([player]), sequence: 0), .init(bytes: Made.users([player]), sequence: 4),
+        .init(bytes: Made.offline(Made.player(3)), sequence: 5),
+        .init(bytes: Made.authRequest(Made.player(4)), sequence: 6),
       ])
     #expect(rig.asks == 1 && rig.events.isEmpty)
     // The map-server is not told a second time what it must hear once; fame lists may come again.
-    #expect(rig.toMapServer == [Made.fameLists])
+    #expect(rig.toMapServer == [Made.saveAnswer(Made.player(2)), Made.fameLists])
     rig.down(Made.welcome)
-    #expect(rig.asks == 1 && rig.toMapServer.count == 1)
+    #expect(rig.asks == 1 && rig.toMapServer.count == 2)
   }
 
   @Test("with outbox and multiplexer: a bridge without a table takes over, and every save arrives once and in order")
@@ -253,7 +254,7 @@ struct HostLinkTests {
       rig.handle(.bridgeClosed)
       rig.forget()
       rig.handle(.bridgeOpened)
-      #expect(rig.toBridge.last?.bytes == castles && rig.closes == 0)
+      #expect(rig.toBridge.suffix(2).map(\.bytes) == [castles, Made.users([])] && rig.closes == 0)
     }
     rig.down([UInt8](hex: "4038 0500 01"))
     rig.handle(.bridgeClosed)

@@ -302,6 +302,22 @@ struct MapServerKeeperTests {
     #expect(rig.events.suffix(2) == [.exited(server, .code(0), stop: .nodeEnds, restart: nil), .allStopped])
   }
 
+  @Test("last words are waited for while they come, and while their shard is held", arguments: [true, false])
+  func manyLastWords(isHeld: Bool) throws {
+    var (rig, server) = try serving()
+    rig.running = []
+    rig.handle(.exited(server, .code(0)))
+    rig.handle(.wishes([Rig.wish(1, isHeld: isHeld)]))
+    rig.events = []
+    for _ in 1...5 {
+      rig.pass(MapServerKeeper.lastWordsLimit / 2)
+      if !isHeld { rig.say(.heard, of: server) }
+    }
+    #expect(rig.events.isEmpty)
+    rig.say(.unlinked, of: server)
+    #expect(rig.events.count == 1)
+  }
+
   @Test("wishes beyond the limit are told once")
   func limit() {
     var rig = Rig(ports: 10_000...20_000, loadingAtOnce: 1)

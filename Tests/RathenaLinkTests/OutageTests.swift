@@ -40,6 +40,31 @@ struct OutageTests {
     rig.handle(.owner(next.shard, next))
   }
 
+  @Test("a map-server that starts meanwhile is let in, and hears of clans")
+  func start() {
+    var rig = stage()
+    let (question, clans) = ([UInt8](hex: "a030"), [UInt8](hex: "a038 0400"))
+    rig.up(one, Rig.reign(1), question)
+    rig.down(clans)
+    rig.handle(.upstreamClosed)
+    rig.handle(.streamOpened(StreamID(12), next, process: ProcessNumber(12), door: Made.door(9)))
+    rig.up(StreamID(12), next, Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_012)))
+    rig.up(StreamID(12), next, question)
+    #expect(rig.commandsDown(StreamID(12)) == [Command.loginAnswer, Command.storageTable, Command.clans])
+  }
+
+  @Test("who has made a guild and is not saved since comes with it")
+  func membership() {
+    var rig = stage()
+    rig.down([UInt8](hex: "3038 81841e00 03000000"))
+    rig.handle(.upstreamClosed)
+    rig.handle(.door(door, ReEntryTests.reenter()))
+    succeed(&rig)
+    rig.forget()
+    rig.up(StreamID(11), next, Made.authRequest(player))
+    #expect(rig.takeDownstream(StreamID(11)).first?[25 + 104] == 3)
+  }
+
   @Test("his owner dies: the bridge lets him onto the next map-server with what was saved last")
   func failover() throws {
     var rig = stage()

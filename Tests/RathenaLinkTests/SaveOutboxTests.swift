@@ -118,7 +118,7 @@ struct SaveOutboxTests {
     #expect(rig.outbox.counters.kept == 4 && rig.outbox.counters.taken == 4 && rig.outbox.counters.replaced == 0)
   }
 
-  @Test("while the bridge is away only the newest of a kind is kept, finals and registry all, and they go out in order")
+  @Test("while the bridge is away only the newest of a kind is kept, of the registry all, and they go out in order")
   func away() {
     var rig = OutboxRig()
     rig.handle(.owner(reign))
@@ -140,12 +140,12 @@ struct SaveOutboxTests {
     rig.handle(.bridgeOpened)
     #expect(rig.takeToBridge() == [.caughtUp(reign)])
     rig.handle(.resend(reign))
-    let left = [4, 5, 6, 7, 8, 10, 11, 12].map { OutboxRig.Sent.kept(reign, UInt64($0), frames[$0 - 3]) }
+    let left = [4, 6, 7, 8, 10, 12].map { OutboxRig.Sent.kept(reign, UInt64($0), frames[$0 - 3]) }
     #expect(rig.takeToBridge() == left + [.resent(reign)])
-    #expect(rig.log.count == 8 && rig.outbox.counters.replaced == 4)
+    #expect(rig.log.count == 6 && rig.outbox.counters.replaced == 6)
     // Now it is there: nothing is replaced, nothing goes twice.
     rig.frame(Made.save(player, value: 11), reign, 20, isSent: true)
-    #expect(rig.log.count == 9)
+    #expect(rig.log.count == 7)
     rig.handle(.resend(reign))
     #expect(rig.takeToBridge() == [.resent(reign)])
   }
@@ -173,6 +173,19 @@ struct SaveOutboxTests {
     rig.toBridge = []
     rig.handle(.resend(reign))
     #expect(rig.toBridge.count == 5 && rig.toBridge.last == .resent(reign))
+  }
+
+  @Test("saves of a process that has ended go as left ones, and wait for no other process", arguments: [false, true])
+  func ended(isBridgeThere: Bool) {
+    var rig = OutboxRig()
+    rig.handle(.owner(reign))
+    rig.frame(Made.save(player), reign, 1)
+    if isBridgeThere { rig.handle(.bridgeOpened) }
+    rig.toBridge = []
+    rig.handle(.ended(reign))
+    rig.frame(registry, reign, 2)
+    if !isBridgeThere { rig.handle(.bridgeOpened) }
+    #expect(rig.takeToBridge() == [.left(reign, 1, Made.save(player)), .caughtUp(reign)])
   }
 
   @Test("it goes out in slices, all of it and in order")

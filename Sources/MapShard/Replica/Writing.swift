@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// Reads and writes of clients (E7): admitted while acting, answered while acting.
 extension ShardHost {
@@ -31,6 +31,12 @@ extension ShardHost {
       }
     }
     append(index, request, asker)
+  }
+
+  /// Why this host would not admit the write now; `nil`: it would.
+  package func refusal(of request: WriteRequest, to shard: ShardID) -> ShardRefusal? {
+    guard let index = index(of: shard) else { return .unknownShard }
+    return admit(index, request, Asker(request: 0))
   }
 
   /// Why a write may not come in now.

@@ -57,6 +57,12 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .error, health: .unhealthy, subject: own,
         text: "the outbox is full: saves of this host's map-servers are not kept while the bridge is away")
+    case .notKept(let count):
+      Announcement(
+        name: .bridgeLimit, level: .warning, subject: own,
+        text:
+          "saves and notes of the bridge that no shard's log has taken since the node began: \(count); they do not outlive this host"
+      )
     case .hostTooSlow(let host):
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: host,
@@ -82,6 +88,18 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: own,
         text: "something that the map-server of \(shards(shard)) said was dropped: too much waits for the bridge")
+    case .finalSavesCutOff(let players):
+      Announcement(
+        name: .bridgeLimit, level: .warning, subject: own,
+        text:
+          "the map-server of \(shards(shard)) has closed before all was sent: \(Plural.of(players, "final save")) lost; "
+          + "drain its host or stop its node instead, or let net.ipv4.tcp_rmem allow 100 KB for each player")
+    case .guildStorageNotOpened:
+      Announcement(
+        name: .bridgeLimit, level: .warning, subject: own,
+        text:
+          "a guild's storage stays closed at the map-server of \(shards(shard)): too many are open, or its size is unknown"
+      )
     case .loggedIn: nil
     }
   }

@@ -5,13 +5,15 @@ import Wire
 
 /// What is special about a world whose whole nodes serve a game.
 package struct GameSettings: Sendable {
-  package var players = 10
+  package var kind = GameSoak.Kind.game
   /// The first machines; all of them are doors and have map-servers.
   package var bridges = 1
   /// What is broken on purpose at bridges; without effect unless `MESH_PLANTED_BUGS` is defined.
   package var planted: DoorBugs = []
 
   package init() {}
+
+  var players: Int { kind == .crowd ? 300 : 10 }
 
   func roles(of machine: Int) -> Roles { machine < bridges ? [.host, .door, .bridge] : [.host, .door] }
 }
@@ -147,4 +149,6 @@ enum GameInput {
   case keeper(Timer)
   /// The node ends: whether its players have gone is looked at again.
   case finalSaves
+  /// And then whether logs have their saves.
+  case loggedSaves
 }

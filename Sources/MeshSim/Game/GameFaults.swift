@@ -7,6 +7,8 @@ import Wire
 package enum GameFault: Hashable, Sendable {
   /// kill -9 of the map-server that plays for a shard.
   case killMapServer(shard: Int)
+  /// SIGTERM, and not from its node.
+  case stopMapServer(shard: Int)
   /// It stands for a while, and then goes on as if nothing had been.
   case freezeMapServer(shard: Int, for: UInt64)
   case thaw(part: Int32)
@@ -20,6 +22,8 @@ package enum GameFault: Hashable, Sendable {
   case freezeNode(Int, for: UInt64)
   /// From all others, from players and from the char-server.
   case cutOff(Int, for: UInt64)
+  /// Its links to all others break, and can be made again at once.
+  case breakLinks(Int)
   case drain(Int, for: UInt64)
   case pin(shard: Int, on: Int, for: UInt64)
   /// Of rAthena: all map-servers are replaced.
@@ -31,6 +35,8 @@ extension GameFault: CustomStringConvertible {
     switch self {
     case .killMapServer(let shard): "kill the map-server of shard \(shard)"
     case .freezeMapServer(let shard, let span): "freeze the map-server of shard \(shard) for \(seconds(span)) s"
+    case .stopMapServer(let shard): "stop the map-server of shard \(shard)"
+    case .breakLinks(let host): "break the links of host \(host)"
     case .thaw(let part): "thaw process \(part)"
     case .killCharServer(let span): "char-server away for \(seconds(span)) s"
     case .startCharServer: "start the char-server"
@@ -61,6 +67,16 @@ extension Simulation {
       game.ledger.longestFreeze = max(game.ledger.longestFreeze, span)
       signal(part, .freeze, game)
       queue.insert(.whole(.game(.fault(.thaw(part: part.number)))), at: time + span)
+    case .stopMapServer(let shard):
+      game.ledger.unrest(until: time)
+      if let part = mapServer(playing: shard) { signal(part, .terminate, game) }
+    case .breakLinks(let host):
+      game.ledger.unrest(until: time)
+      game.ledger.breaks[host] = time + Nanoseconds.seconds(3)
+      if machines[host].process?.isLeaving == true {
+        game.ledger.trouble(until: time + Nanoseconds.seconds(1), at: host)
+      }
+      for other in machines.indices where other != host { apply(.breakStreams(host, other)) }
     case .thaw(let number): if let part = game.parts[number] { signal(part, .thaw, game) }
     case .killCharServer(let span):
       guard let part = game.charServer else { return }
@@ -75,6 +91,7 @@ extension Simulation {
       schedule(.restart(host), at: time + span)
     case .stopHost(let host, let span):
       game.ledger.unrest(until: time + span)
+      if let end = game.ledger.breaks[host], time < end { game.ledger.trouble(until: end, at: host) }
       apply(.leave(host))
       queue.insert(.whole(.game(.fault(.startHost(host)))), at: time + span)
     case .startHost(let host):

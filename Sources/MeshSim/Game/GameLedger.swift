@@ -28,11 +28,13 @@ struct GameLedger {
   var isLossyUntil: UInt64 = 0
   /// Of a map-server, which saves nobody meanwhile.
   var longestFreeze: UInt64 = 0
+  /// By machine: until then it may have no link. One that is stopped then can leave its saves with nobody.
+  var breaks: [Int: UInt64] = [:]
   /// By machine.
   var troubles: [Int: UInt64] = [:]
 
   /// What happened last, for people.
-  private var diary: [String] = []
+  private(set) var diary: [String] = []
   /// Of whom a check has something to say.
   var suspect: Int?
 
@@ -87,6 +89,7 @@ enum GameRule: Int {
   case nobodyDoubled = 45
   case nobodyLeft = 46
   case standbysReady = 47
+  case roomForSaves = 48
 
   var name: String {
     switch self {
@@ -97,6 +100,7 @@ enum GameRule: Int {
     case .nobodyDoubled: "everybody is in the game once"
     case .nobodyLeft: "who has left is nowhere, and saved as he was"
     case .standbysReady: "every map-server has another one that is loaded"
+    case .roomForSaves: "links and logs take the saves of a town"
     }
   }
 }
@@ -190,6 +194,11 @@ extension Simulation {
   /// What a node says of its doors and its bridge.
   func noted(_ event: RathenaEvent, by machine: Int, _ game: Game) {
     game.ledger.note("node \(machine): \(event)", at: time)
+    switch event {
+    case .hostTooSlow, .notKept, .outboxFull:
+      if game.settings.kind == .crowd { fail(.roomForSaves, "\(event)", machine: machine) }
+    default: break
+    }
     if case .mapDoorEnded(let account, let end) = event, account >= Game.firstAccount,
       Int(account - Game.firstAccount) < game.players.count
     {

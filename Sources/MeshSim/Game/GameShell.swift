@@ -14,6 +14,7 @@ struct HostedMapServers {
   /// By their char-links.
   var links: [PlainConnectionID: MapServer] = [:]
   var finalSaves = FinalSaves()
+  var loggedSaves = FinalSaves()
 
   init(after last: ProcessNumber) {
     keeper = MapServerKeeper(MapServerKeeperSettings(ports: 17_000...17_999, loadingAtOnce: 4), lastProcess: last)
@@ -168,6 +169,7 @@ extension Simulation {
       process.whole.mapServers?.running[server.shard] = nil
       keep(.exited(server, exit), machine, process, game)
     case .keeper(let timer): keep(.deadline(timer), machine, process, game)
+    case .loggedSaves: releaseShards(on: machine, process)
     case .finalSaves: stopMapServers(on: machine, process, game)
     }
   }
@@ -195,10 +197,22 @@ extension Simulation {
   /// Players are saved while their shards are still owned here.
   func stopMapServers(on machine: Int, _ process: Process<Channel>, _ game: Game) {
     let players = process.node.rathena.playerCount
-    if process.whole.mapServers?.finalSaves.haveCome(players: players, now: clock(of: machine)) ?? true {
+    if process.whole.mapServers?.finalSaves.haveCome(missing: players, now: clock(of: machine)) ?? true {
       return keep(.stopAll, machine, process, game)
     }
-    let look = GameEvent.input(.finalSaves, machine: Int32(machine), life: process.life)
+    lookAgain(.finalSaves, machine, process)
+  }
+
+  private func releaseShards(on machine: Int, _ process: Process<Channel>) {
+    let writes = process.node.rathena.waitingWriteCount
+    if process.whole.mapServers?.loggedSaves.haveCome(missing: writes, now: clock(of: machine)) ?? true {
+      return leaveWhole(machine, process)
+    }
+    lookAgain(.loggedSaves, machine, process)
+  }
+
+  private func lookAgain(_ input: GameInput, _ machine: Int, _ process: Process<Channel>) {
+    let look = GameEvent.input(input, machine: Int32(machine), life: process.life)
     queue.insert(.whole(.game(look)), at: time + FinalSaves.look)
   }
 
@@ -228,7 +242,7 @@ extension Simulation {
     for event in wanted.events {
       switch event {
       case .exited(let server, _, _, _): handle(.rathena(.mapServerGone(server.shard)), on: machine, process)
-      case .allStopped: leaveWhole(machine, process)
+      case .allStopped: releaseShards(on: machine, process)
       case .started, .stopping, .tooMany, .noPort: break
       }
     }

@@ -12,6 +12,8 @@ package struct GameSoakResult: Sendable {
   package let events: UInt64
   /// What was done to the world, in order.
   package let faults: [String]
+  /// What players, servers and nodes have said, the last 10,000 lines at least.
+  package let diary: [String]
   package let figures: String
   package let violation: Violation?
 
@@ -21,6 +23,15 @@ package struct GameSoakResult: Sendable {
 /// Whole nodes that serve a game: players on stock clients, doors, map-servers, bridge and char-server. They settle, faults
 /// come, all is well for a while, and everybody leaves.
 package enum GameSoak {
+  package enum Kind: Sendable {
+    /// Ten players, and all faults.
+    case game
+    /// Nothing dies, so nothing may be lost; but links break in the middle of stops and moves.
+    case breaks
+    /// Stops and moves with 300 players on shard 0, whose saves are more than a link or a log takes at once.
+    case crowd
+  }
+
   private static let settling = Nanoseconds.seconds(25)
   private static let faulty = Nanoseconds.seconds(40)
   private static let calm = Nanoseconds.seconds(45)
@@ -28,7 +39,9 @@ package enum GameSoak {
   private static let leaving = Nanoseconds.seconds(45)
 
   /// - Parameter faults: what happens, in a world with three voters and two bridges; `nil`: whatever the seed says.
-  package static func run(seed: UInt64, planted: DoorBugs = [], faults: [GameFault]? = nil) -> GameSoakResult {
+  package static func run(seed: UInt64, kind: Kind = .game, planted: DoorBugs = [], faults: [GameFault]? = nil)
+    -> GameSoakResult
+  {
     var chance = Chance(seed: mix64(seed ^ 0x6761_6d65))
     var settings = WorldSettings(seed: mix64(seed), hosts: 3 + chance.below(3))
     settings.profile = .lanFast
@@ -38,6 +51,7 @@ package enum GameSoak {
     whole.voters = faults == nil && chance.below(2) == 0 ? 1 : 3
     var game = GameSettings()
     game.bridges = whole.voters == 1 ? 1 : 2
+    game.kind = kind
     game.planted = planted
     whole.game = game
     settings.whole = whole
@@ -56,8 +70,17 @@ package enum GameSoak {
     var faults: [String] = []
     if world.violation == nil {
       let all = wanted ?? (0..<(1 + chance.below(6))).map { _ in fault(settings, whole, &chance) }
-      let plan = all.map { (at: world.time + chance.below(faulty), fault: $0) }.sorted { $0.at < $1.at }
-      for (at, fault) in plan {
+      var plan = all.map { (at: world.time + chance.below(faulty), fault: $0) }
+      if game.settings.kind == .breaks {
+        // Within a millisecond as often as within seconds.
+        plan += plan.map {
+          (
+            $0.at + chance.below(Nanoseconds.milliseconds(1) << chance.below(13)),
+            .breakLinks(chance.below(settings.hosts))
+          )
+        }
+      }
+      for (at, fault) in plan.sorted(by: { $0.at < $1.at }) {
         faults.append("\(seconds(at)) s  \(fault)")
         world.queue.insert(.whole(.game(.fault(fault))), at: at)
       }
@@ -74,10 +97,11 @@ package enum GameSoak {
     var violation = world.violation
     violation?.seed = seed
     if violation != nil { violation?.lines += game.ledger.story + world.situation(game) }
-    violation?.replay = "mesh-sim soak --world game --seeds 1 --first-seed \(seed)"
+    violation?.replay = "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)"
     let ledger = game.ledger
     return GameSoakResult(
       seed: seed, hosts: settings.hosts, hash: world.trace.hash, events: world.counters.events, faults: faults,
+      diary: ledger.diary,
       figures:
         "\(ledger.entries) logins, \(ledger.disconnects) disconnects, \(ledger.mapChanges) changes of map, \(ledger.gains) gains, "
         + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
@@ -86,8 +110,15 @@ package enum GameSoak {
 
   private static func fault(_ settings: WorldSettings, _ whole: WholeSettings, _ chance: inout Chance) -> GameFault {
     let host = chance.below(settings.hosts)
-    let shard = chance.below(whole.shards)
+    let shard = whole.game?.kind == .crowd ? 0 : chance.below(whole.shards)
     let span = Nanoseconds.milliseconds(100) + chance.below(Nanoseconds.seconds(chance.below(3) == 0 ? 2 : 30))
+    guard whole.game?.kind == .game else {
+      let gentle: [GameFault] = [
+        .stopMapServer(shard: shard), .drain(host, for: span), .pin(shard: shard, on: host, for: span),
+        .stopHost(host, for: span), .killCharServer(for: span),
+      ]
+      return gentle[chance.below(gentle.count)]
+    }
     return switch chance.below(15) {
     case 0, 1: .killMapServer(shard: shard)
     case 2: .freezeMapServer(shard: shard, for: span)
@@ -113,7 +144,9 @@ extension Game {
 extension Simulation {
   func startGame(_ game: Game, _ chance: inout Chance) {
     guard let whole else { return }
-    let maps = whole.document.world.maps.compactMap { LinkMapName($0.name.text) }
+    let world = whole.document.world
+    let town = world.shards.first { game.settings.kind == .crowd && $0.id == whole.shards[0] }
+    let maps = (town?.maps.map { world.maps[$0] } ?? world.maps).compactMap { LinkMapName($0.name.text) }
     game.characters = (0..<game.settings.players).map { index in
       let account = Game.firstAccount + UInt32(index)
       return GameCharacter(
@@ -125,6 +158,7 @@ extension Simulation {
     for index in 0..<game.settings.players {
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(index))
       settings.words = (0..<40).map { _ in words(maps, &chance) }
+      if town != nil { settings.interval = Nanoseconds.seconds(2) }
       settings.repeatsWords = true
       settings.seed = chance.next()
       let player = game.add(Players(settings: settings), .player(index))

@@ -54,7 +54,7 @@ extension Simulation {
 
   /// More turns in a second than any honest world needs; two hosts that answer each other at once have them in half a
   /// second.
-  private var turnsLimit: Int { 3_000 }
+  private var turnsLimit: Int { max(3_000, 300 * (whole?.game?.settings.players ?? 0)) }
 
   /// Once a second.
   func checkCalm(_ machine: Int, _ process: Process<Channel>) {

@@ -8,6 +8,7 @@ import WorldData
 /// What the register says of shards, for map-servers and the bridge; and who the bridge is: whoever owns `@bridge`.
 extension Node {
   mutating func followForRathena(_ event: ShardEvent, now: Now, into effects: inout NodeEffects) {
+    if case .lost(let shard, _, _) = event { rathena.waitingWrites[shard] = nil }
     switch event {
     case .acting(BridgeState.shard, _):
       if rathena.bridges.isEmpty { giveBridgeBack(now: now, into: &effects) }
@@ -127,8 +128,12 @@ extension Node {
       case .guildStorage(let guild, let shard): tellBridge(.restoreGuildStorage(guild, shard), now: now, into: &effects)
       case .login(let host, let sealed):
         guard host == membership.host else { continue }
-        if let login = login(sealed: sealed) { logins.append(login) } else { rathena.notKept &+= 1 }
-      case nil: rathena.notKept &+= 1
+        if let login = login(sealed: sealed) {
+          logins.append(login)
+        } else {
+          rathena.countNotKept(into: &effects.rathena)
+        }
+      case nil: rathena.countNotKept(into: &effects.rathena)
       }
     }
     tellBridge(.restoreLogins(logins), now: now, into: &effects)

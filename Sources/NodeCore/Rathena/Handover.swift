@@ -57,23 +57,23 @@ package struct PlannedHandovers: Sendable {
   mutating func forget(_ shard: ShardID) -> Epoch? { entries.removeValue(forKey: shard)?.epoch }
 }
 
-/// Players leave the map-servers of a node that ends before those are stopped. A stock map-server that is told to stop saves
-/// everybody at once, some 100 KB each, and ends without waiting until that is read: what the kernel has no room for is lost.
+/// A wait that lasts while saves get on: for players to leave a map-server before it is stopped, for it would send all
+/// their saves at once and lose what the kernel has no room for; and for logs to take the saves before their shards are given away.
 package struct FinalSaves: Sendable {
   /// Who has not gone by then stays: a shop without a client, or somebody who fights.
   static let patience = Nanoseconds.milliseconds(500)
   /// How often it is looked whether somebody has gone.
   package static let look = Nanoseconds.milliseconds(10)
 
-  private var players = Int.max
+  private var missing = Int.max
   private var end: UInt64 = 0
 
   package init() {}
 
-  /// Whether the map-servers may be stopped. To be asked again until then.
-  package mutating func haveCome(players count: Int, now: Now) -> Bool {
-    if count < players {
-      players = count
+  /// Whether the wait is over. To be asked again until then.
+  package mutating func haveCome(missing count: Int, now: Now) -> Bool {
+    if count < missing {
+      missing = count
       end = now.monotonic &+ FinalSaves.patience
     }
     return count == 0 || now.monotonic >= end
@@ -85,6 +85,8 @@ extension Node {
   mutating func move(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
     guard wish.to != membership.host else { return keep(wish.shard, into: &effects) }
     guard rathena.links.serves(wish.shard), let seat = rathena.links.seats[wish.shard] else {
+      // Players wait for a standby that is about to be let in, and the next owner may have none. The steward asks again.
+      if rathena.links.isBridgeThere, rathena.links.loaded.contains(wish.shard) { return }
       return moveNow(wish, now: now, into: &effects)
     }
     // Without a bridge nobody can take the players over, and what they have won since their last save would be lost. The
@@ -98,11 +100,16 @@ extension Node {
   }
 
   private mutating func keep(_ shard: ShardID, into effects: inout NodeEffects) {
+    rathena.waitingWrites[shard]?.move = nil
     guard let epoch = rathena.moves.forget(shard) else { return }
     effects.rathena.toBridge.append(CharLinkMessage.encoded(.moving(shard, epoch, to: membership.host)))
   }
 
   mutating func moveNow(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
+    guard rathena.waitingWrites[wish.shard] == nil else {
+      rathena.waitingWrites[wish.shard]?.move = wish
+      return
+    }
     shards.handle(
       .command(.move(wish.shard, to: wish.to, reason: wish.reason, plan: wish.plan, request: 0)), now: now,
       into: &effects.shards)
@@ -148,7 +155,7 @@ extension Node {
 
   mutating func stopWhenEmpty(_ shard: ShardID, now: Now, into effects: inout NodeEffects) {
     guard var saves = rathena.emptying.removeValue(forKey: shard) else { return }
-    if saves.haveCome(players: rathena.links.playerCount(of: shard), now: now) {
+    if saves.haveCome(missing: rathena.links.playerCount(of: shard), now: now) {
       effects.rathena.actions.append(.stop(shard))
     } else {
       rathena.emptying[shard] = saves

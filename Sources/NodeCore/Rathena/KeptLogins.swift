@@ -24,7 +24,7 @@ extension Node {
         let bytes = written(KnownLogin.sizeLimit) { login.write(into: &$0) }
         for bridge in bridges {
           guard let sealed = channel.key(of: bridge)?.seal(bytes) else {
-            rathena.notKept &+= 1
+            rathena.countNotKept(into: &effects)
             continue
           }
           let key = BridgeState.login(of: login.player.key.account, for: bridge)

@@ -1,40 +1,47 @@
+import RathenaLink
 import SecureChannel
 import Wire
 
 /// What waits for room on the link to a host, in order: a frame that the link refuses would be lost, and neither a char-link
 /// nor a player's stream may lose any.
+///
+/// Frames wait without the zeros at their end (as a `PackedFrame`): whole, the saves of a hundred players would fill it.
 struct LinkQueue {
   /// Twice the credit of the char-link: a host that takes no more than that in time is not waited for.
-  static let limit = 2 * LinkChannel.charLink.credit
+  static let usualLimit = 2 * LinkChannel.charLink.credit
+  /// Towards the bridge go the final saves of a whole town at once: 1,000 players with full inventories and carts.
+  static let bridgeLimit = 32 << 20
+  /// A frame counts for no less than this part of its size, which bounds the work that waits.
+  private static let greatestPacking = 16
 
   struct Key: Hashable {
     var host: HostID
     var channel: LinkChannel
   }
 
-  private var frames: [[UInt8]] = []
-  private var first = 0
+  private struct Entry {
+    let start: [UInt8]
+    let size: Int
+
+    var cost: Int { max(start.count, size / LinkQueue.greatestPacking) }
+  }
+
+  private var entries = Fifo<Entry>()
   private(set) var bytes = 0
 
-  var isEmpty: Bool { first == frames.count }
-  var next: [UInt8]? { isEmpty ? nil : frames[first] }
+  var isEmpty: Bool { entries.isEmpty }
+  var next: [UInt8]? { entries.first.map { $0.start + [UInt8](repeating: 0, count: $0.size - $0.start.count) } }
 
   /// False when there is no room.
-  mutating func append(_ frame: [UInt8]) -> Bool {
-    guard bytes + frame.count <= LinkQueue.limit else { return false }
-    frames.append(frame)
-    bytes += frame.count
+  mutating func append(_ frame: [UInt8], limit: Int = usualLimit) -> Bool {
+    let entry = Entry(start: frame.withUnsafeBytes { [UInt8]($0.withoutZerosAtEnd()) }, size: frame.count)
+    guard bytes + entry.cost <= limit else { return false }
+    entries.append(entry)
+    bytes += entry.cost
     return true
   }
 
-  mutating func removeFirst() {
-    bytes -= frames[first].count
-    frames[first] = []
-    first += 1
-    guard first > 64, first * 2 > frames.count else { return }
-    frames.removeFirst(first)
-    first = 0
-  }
+  mutating func removeFirst() { bytes -= entries.popFirst()?.cost ?? 0 }
 }
 
 extension Node {
@@ -50,7 +57,8 @@ extension Node {
       give(message, key, now: now, into: &effects)
       return true
     }
-    guard rathena.queues[key, default: LinkQueue()].append(message) else { return false }
+    let limit = channel == .charLink && host == rathena.bridge ? LinkQueue.bridgeLimit : LinkQueue.usualLimit
+    guard rathena.queues[key, default: LinkQueue()].append(message, limit: limit) else { return false }
     // Refused now, so that `linkReady` follows.
     if isFirst { give(message, key, now: now, into: &effects) }
     return true

@@ -211,12 +211,23 @@ extension Node {
   }
 
   mutating func openPlayerServers(of shard: ShardID, now: Now, into effects: inout NodeEffects) {
+    guard !rathena.links.isCrowded(shard) else {
+      rathena.crowded.insert(shard)
+      return
+    }
     while let stream = rathena.playerServers.next(of: shard, now: now.monotonic) {
       let connection = rathena.open(.mapServer(shard), as: .playerServer(stream), into: &effects.rathena)
       rathena.playerServers.opened(stream, connection, now: now.monotonic)
     }
     if let moment = rathena.playerServers.nextLook(at: shard) {
       schedule(RathenaJoint.TimerKind.entrance, subject: shard.rawValue, at: moment, into: &effects)
+    }
+  }
+
+  mutating func letCrowdsIn(now: Now, into effects: inout NodeEffects) {
+    for shard in rathena.crowded.sorted() where !rathena.links.isCrowded(shard) {
+      rathena.crowded.remove(shard)
+      openPlayerServers(of: shard, now: now, into: &effects)
     }
   }
 

@@ -25,6 +25,8 @@ package struct MapServerLinks {
     var mayAct = false
     /// Last number that a frame of this reign got from a map-server that has gone: the next one goes on from there.
     var sequence: UInt64 = 0
+    /// Its map-server has ended, and no other one has linked. A bridge hears it behind the saves that are left.
+    var isGone = false
   }
 
   let host: HostID
@@ -50,6 +52,7 @@ package struct MapServerLinks {
       return
     }
     lastNumber &+= 1
+    seats[shard]?.isGone = false
     // A standby speaks for the reign that this host would have; the bridge lets it in when there is one.
     let reign = seats[shard]?.reign ?? Reign(shard: shard, host: host, epoch: .none)
     let sequence = links(of: shard).compactMap { entries[$0]?.link }.filter { $0.reign == reign }.map(\.sequence).max()
@@ -79,6 +82,13 @@ package struct MapServerLinks {
       seats[link.reign.shard]?.sequence = max(seat.sequence, link.sequence)
     }
     if isBridgeThere { tell(.close(stream: number), into: &effects) }
+  }
+
+  mutating func mapServerEnded(_ shard: ShardID, into effects: inout RathenaEffects) {
+    guard let reign = seats[shard]?.reign else { return }
+    handle(.ended(reign), into: &effects)
+    seats[shard]?.isGone = true
+    if isBridgeThere, !outbox.handsIn(reign) { tell(.gone(shard, reign.epoch), into: &effects) }
   }
 
   /// A standby speaks of nobody; who serves does so while its shard may act.
@@ -140,6 +150,10 @@ package struct MapServerLinks {
   func serves(_ shard: ShardID) -> Bool {
     seats[shard]?.mayAct ?? false
       && entries.values.contains { $0.link.reign.shard == shard && $0.link.state == .serving }
+  }
+
+  func isCrowded(_ shard: ShardID) -> Bool {
+    entries.values.contains { $0.link.reign.shard == shard && $0.link.isCrowded }
   }
 
   func playerCount(of shard: ShardID) -> Int {
@@ -253,7 +267,9 @@ package struct MapServerLinks {
       switch message {
       case .left(let reign, let epoch, let sequence, let frame):
         tell(.left(reign, by: epoch, sequence: sequence, bytes(frame)), into: &effects)
-      case .caughtUp(let reign): tell(.caughtUp(reign.shard, reign.epoch), into: &effects)
+      case .caughtUp(let reign):
+        tell(.caughtUp(reign.shard, reign.epoch), into: &effects)
+        if seats[reign.shard]?.isGone == true { tell(.gone(reign.shard, reign.epoch), into: &effects) }
       case .kept(let reign, let sequence, let frame):
         guard let stream = resending(reign) else { continue }
         tell(.frame(stream: stream.number, reign.epoch, sequence: sequence, bytes(frame)), into: &effects)

@@ -110,6 +110,8 @@ package enum RathenaEvent: Sendable {
   case mayInherit
   /// Saves that the outbox has no room for.
   case outboxFull
+  /// `RathenaJoint.notKept` has reached another power of two.
+  case notKept(UInt64)
   /// A host does not take what is said to it: its char-links begin anew.
   case hostTooSlow(HostID)
   /// Players reach the map door of a host no more, or again.

@@ -24,8 +24,6 @@ package struct RathenaJoint {
   static let keepTakenPeriod = Nanoseconds.milliseconds(250)
   /// How often a host that has the bridge's state and is no bridge looks for one.
   static let bridgeBackPeriod = Nanoseconds.milliseconds(200)
-  /// Writes of this joint among all others: nobody waits for the answer.
-  static let request = UInt64.max
 
   /// Players that map-servers of one host serve: the user count of a map-server is a 16-bit number.
   static let playersLimit = Presence.limit
@@ -51,6 +49,7 @@ package struct RathenaJoint {
   /// Some of them only because the promises of this bridge have run out: they are heard when it has new ones.
   var waitsForPromise = false
   var queues: [LinkQueue.Key: LinkQueue] = [:]
+  var waitingWrites: [ShardID: WaitingWrites] = [:]
   /// Hosts with a link to this one.
   var linked: Set<HostID> = []
   var roles: [PlainConnectionID: Role] = [:]
@@ -60,6 +59,8 @@ package struct RathenaJoint {
   var closedDoors: Set<HostID> = []
   var mapDoors = MapDoors()
   var playerServers = PlayerServers()
+  /// Shards whose players wait until its map-server has let in those before them.
+  var crowded: Set<ShardID> = []
   private var lastOpened: UInt64 = 0
 
   var moves = PlannedHandovers()
@@ -190,9 +191,7 @@ extension Node {
       }
     case .drill(let reign):
       if rathena.isActive { rathena.bridges[0].beginDrill(reign, now: now, into: &effects.rathena) }
-    case .mapServerGone(let shard):
-      guard let reign = rathena.links.seats[shard]?.reign, rathena.links.isBridgeThere else { return }
-      effects.rathena.toBridge.append(CharLinkMessage.encoded(.gone(shard, reign.epoch)))
+    case .mapServerGone(let shard): rathena.links.mapServerEnded(shard, into: &effects.rathena)
     case .empty(let shard): empty(shard, now: now, into: &effects)
     case .ending:
       for (shard, seat) in rathena.links.seats.sorted(by: { $0.key < $1.key }) where rathena.links.serves(shard) {
@@ -280,6 +279,7 @@ extension Node {
       }
       for message in down { carry(message.body, on: .charLink, to: message.host, now: now, into: &effects) }
     }
+    if !rathena.crowded.isEmpty { letCrowdsIn(now: now, into: &effects) }
     for reign in effects.rathena.newReigns {
       let message = CharLinkMessage.encoded(.reign(reign))
       for host in (rathena.bridges.first?.doorHosts ?? []).sorted() {
@@ -296,19 +296,11 @@ extension Node {
       keep(effects.rathena.logins, into: &effects.rathena)
       effects.rathena.logins.removeAll(keepingCapacity: true)
     }
-    for write in effects.rathena.writes {
-      happened = true
-      let request = WriteRequest(
-        entryClass: .normal, change: write.value == nil ? .delete : .put, key: write.key, value: write.value ?? [])
-      shards.handle(
-        .command(.write(write.shard, request, request: RathenaJoint.request)), now: now, into: &effects.shards)
-    }
-    effects.rathena.writes.removeAll(keepingCapacity: true)
+    if writeToShards(now: now, into: &effects) { happened = true }
     effects.deadlines.append(contentsOf: effects.rathena.deadlines)
     effects.rathena.deadlines.removeAll(keepingCapacity: true)
     for event in effects.rathena.events { effects.events.append(.rathena(event)) }
     effects.rathena.events.removeAll(keepingCapacity: true)
-    noteNotKept(&effects)
     return happened
   }
 
@@ -329,16 +321,6 @@ extension Node {
       receive(message, on: linkChannel, from: host, now: now, into: &effects)
     } else if !send(message, on: linkChannel, to: host, now: now, into: &effects) {
       giveUp(host, now: now, into: &effects)
-    }
-  }
-
-  /// Answers to this joint's own writes: only refusals say anything.
-  private mutating func noteNotKept(_ effects: inout NodeEffects) {
-    guard effects.shards.replies.contains(where: { $0.request == RathenaJoint.request }) else { return }
-    effects.shards.replies.removeAll { request, reply in
-      guard request == RathenaJoint.request else { return false }
-      if case .refused = reply { rathena.notKept &+= 1 }
-      return true
     }
   }
 }

@@ -51,10 +51,15 @@ package struct HostLink {
   /// 2b05 of players who wait for its answer, by account. A map-server asks once, and keeps a player whose answer is lost with
   /// the bridge for a minute.
   var leaving: [UInt32: [UInt8]] = [:]
+  /// Whose final save has no 2b21 yet, by account. Until it comes, or for a minute, a map-server does not let him in again.
+  var loggingOut: [UInt32: PlayerKey] = [:]
   /// 2b26 of players who come in, and what is asked of them then: a map-server does not ask again either.
   var entering: [UInt32: [UInt8]] = [:]
   /// Whose 2b26 was repeated after a break: the answer may come twice.
   var askedAgain: Set<UInt32> = []
+  /// It has been let in before, so something of it may have been lost with a link.
+  var isBack = false
+  var arrivals = Arrivals()
   var questions = EntryQuestions<Void>()
   /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.
   var unreadLists: Set<CharacterList> = []
@@ -73,6 +78,9 @@ package struct HostLink {
   /// The bridge has taken the map-server in again and waits for what the outbox has kept.
   package var isResending: Bool { bridge == .resending }
 
+  /// The map-server is letting in as many as it should at once.
+  package var isCrowded: Bool { arrivals.isFull }
+
   package mutating func handle(_ input: HostLinkInput, into effects: inout HostLinkEffects) {
     switch input {
     case .reign(let reign): self.reign = reign
@@ -82,13 +90,20 @@ package struct HostLink {
     guard state != .gone else { return }
     switch input {
     case .mapServer(let bytes): receive(bytes, into: &effects)
-    case .mapServerClosed: end()
+    case .mapServerClosed:
+      if !cutter.remainder.isEmpty, !loggingOut.isEmpty, users.count > 0 {
+        effects.events.append(.finalSavesCutOff(players: users.count))
+      }
+      end()
     case .bridgeOpened: openBridge(into: &effects)
     case .bridgeClosed: closeBridge(into: &effects)
     case .bridge(let bytes): receiveOfBridge(bytes, into: &effects)
     case .comeAlong(let save): keep(save, into: &effects)
     case .resent: resume(into: &effects)
-    case .ping: ping(into: &effects)
+    case .ping:
+      arrivals.makeRoom()
+      answerFinalSaves(into: &effects)
+      ping(into: &effects)
     case .reign, .taken: break
     }
   }
@@ -99,6 +114,7 @@ package struct HostLink {
     held = []
     heldBytes = 0
     leaving = [:]
+    loggingOut = [:]
     entering = [:]
     questions = EntryQuestions()
     awaitsClans = false

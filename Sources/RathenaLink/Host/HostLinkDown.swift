@@ -22,7 +22,17 @@ extension HostLink {
     for frame in unanswered { passAgain(frame, into: &effects) }
   }
 
-  private mutating func passAgain(_ bytes: [UInt8], into effects: inout HostLinkEffects) {
+  /// The outbox has them. Their answers may have been lost with a link, or wait for a char-server that is away.
+  mutating func answerFinalSaves(into effects: inout HostLinkEffects) {
+    guard bridge == .there else { return }
+    for (_, player) in loggingOut.sorted(by: { $0.key < $1.key }) {
+      counters.answeredHere &+= 1
+      written(10) { $0.saveAnswerFrame(player) }.withUnsafeBytes { sendToMapServer($0, into: &effects) }
+    }
+    loggingOut = [:]
+  }
+
+  mutating func passAgain(_ bytes: [UInt8], into effects: inout HostLinkEffects) {
     bytes.withUnsafeBytes {
       if let frame = try? Frame($0, table: .toCharServer) { pass(frame, into: &effects) }
     }
@@ -38,6 +48,8 @@ extension HostLink {
     heldBytes = 0
     if !castles.isEmpty { castles.withUnsafeBytes { sendToBridge($0, sequence: 0, into: &effects) } }
     answerAboutGuildStorages(into: &effects)
+    answerFinalSaves(into: &effects)
+    if isBack { listUsers(sequence: nextSequence(), into: &effects) }
     for frame in frames { passAgain(frame, into: &effects) }
   }
 
@@ -109,18 +121,21 @@ extension HostLink {
     effects.asksForSaves = true
     guard state == .standby else {
       swallow()
+      isBack = true
       // Before the saves: a bridge that knows nothing of these players takes them in by it.
-      let players = users.sorted
-      guard let message = effects.buffer.append(maximum: 6 + players.count * 8, { $0.userListFrame(players) }) else {
-        return countFullBuffer(into: &effects)
-      }
-      counters.toBridge &+= 1
-      effects.toBridge.append(HostLinkEffects.ToBridge(message: message, sequence: 0))
-      return
+      return listUsers(sequence: 0, into: &effects)
     }
     state = .serving
     sendToMapServer(frame.bytes, into: &effects)
     effects.events.append(.serving)
+  }
+
+  /// A numbered list is behind all saves and in front of all 2b26: who is not in it is not here, though his 2afd or 2b17 was lost.
+  private mutating func listUsers(sequence: UInt64, into effects: inout HostLinkEffects) {
+    let players = users.sorted
+    written(6 + players.count * 8) { $0.userListFrame(players) }.withUnsafeBytes {
+      sendToBridge($0, sequence: sequence, into: &effects)
+    }
   }
 
   /// What was asked once more after a break may be answered twice. A player would have again what he has moved since, or come in
@@ -129,6 +144,14 @@ extension HostLink {
     let wasAsked = questions.end(by: answer)
     switch answer.command {
     case Command.storage: return wasAsked
+    case Command.registry:
+      if wasAsked, let account = try? answer.u32(at: 4), !questions.isOpen(Command.askRegistry, of: account) {
+        arrivals.hasVariables(account, nextPing: pings + 1)
+      }
+      return true
+    case Command.statusChanges:
+      if wasAsked, let account = try? answer.u32(at: 4) { arrivals.end(account) }
+      return true
     case Command.quests, Command.achievements:
       // One that comes behind his final save is read by nobody.
       guard let list = CharacterList(answer), wasAsked else { return false }
@@ -161,17 +184,25 @@ extension HostLink {
       pings += 1
       worldCount = (try? frame.u32(at: 2)) ?? worldCount
     case Command.mirrored(Command.askCastles): castles = []
+    case Command.saveAnswer: if let account = try? frame.u32(at: 2) { loggingOut[account] = nil }
     case Command.clans: awaitsClans = false
     case Command.authAccepted:
       guard let accepted = try? AuthAcceptedFrame(frame) else { return }
       leftMeanwhile.remove(accepted.player.character)
-      if !users.insert(accepted.player) { counters.usersNotListed &+= 1 }
+      // A second 2afd for somebody who is in changes nothing there.
+      let isNew = !users.contains(accepted.player.account)
+      guard users.insert(accepted.player) else {
+        counters.usersNotListed &+= 1
+        return
+      }
+      if isNew { arrivals.begin(accepted.player, nextPing: pings + 1) }
     case Command.changeServerAnswer:
       guard let answer = try? ChangeServerFrame(frame) else { return }
       leaving[answer.player.account] = nil
       guard answer.loginID1 != 0 else { return }
       users.remove(account: answer.player.account)
       questions.forget(answer.player)
+      arrivals.end(answer.player.account)
     default: break
     }
   }

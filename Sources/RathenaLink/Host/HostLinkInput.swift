@@ -72,6 +72,10 @@ package enum HostLinkEvent: Hashable, Sendable {
   case beginsAnew
   /// A frame for the bridge had no room while that is away.
   case heldFull
+  /// Its link has ended in the middle of final saves; those of so many players are missing.
+  case finalSavesCutOff(players: Int)
+  /// Too many are open there, or its size is none that is known.
+  case guildStorageNotOpened
   /// The buffer of the call was full.
   case bufferFull
 }

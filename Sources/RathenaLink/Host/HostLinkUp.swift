@@ -23,9 +23,13 @@ extension HostLink {
 
   private mutating func receive(_ frame: Frame, into effects: inout HostLinkEffects) {
     counters.fromMapServer &+= 1
+    try? arrivals.note(frame)
     switch frame.command {
     case Command.keepalive:
       answeredPings = min(pings, answeredPings + 1)
+      for player in arrivals.forgotten(answeredPings: answeredPings) {
+        passAgain(written(10) { $0.characterFrame(Command.characterOffline, player) }, into: &effects)
+      }
       // Also while the bridge is there: an answer that is lost with it would cost the link.
       counters.answeredHere &+= 1
       guard let message = effects.buffer.append(maximum: 2, { $0.command(Command.keepaliveAnswer) }) else {
@@ -101,9 +105,10 @@ extension HostLink {
   }
 
   /// Notes questions for quests and achievements, without which a map-server lets him play. Saved before the answer, such a list
-  /// has only what he has begun since, and would erase all the rest.
+  /// has only what he has begun since, and would erase all the rest. So would the status changes of one who leaves before they have come.
   private mutating func savesUnreadList(_ frame: Frame) -> Bool {
     guard let list = CharacterList(frame) else { return false }
+    if frame.command == Command.saveStatusChanges { return arrivals.contains((try? frame.u32(at: 4)) ?? 0) }
     guard frame.command == Command.askQuests || frame.command == Command.askAchievements else {
       return unreadLists.contains(list)
     }
@@ -141,6 +146,7 @@ extension HostLink {
   /// He has left: an answer would meet him when he has come again, and has played.
   private mutating func forgetQuestions(of player: PlayerKey) {
     questions.forget(player)
+    arrivals.end(player.account)
     mailReaders.remove(player.character)
     if !held.isEmpty, leftMeanwhile.count < Presence.limit { leftMeanwhile.insert(player.character) }
   }
@@ -151,6 +157,7 @@ extension HostLink {
       guard let save = try? SaveFrame(frame), save.isFinal else { return }
       users.remove(account: save.player.account)
       forgetQuestions(of: save.player)
+      if loggingOut.count < Presence.limit { loggingOut[save.player.account] = save.player }
     case Command.characterOffline:
       guard let account = try? frame.u32(at: 6) else { return }
       users.remove(account: account)
@@ -159,6 +166,14 @@ extension HostLink {
       if let character = try? frame.u32(at: 2) {
         forgetQuestions(of: PlayerKey(account: account, character: character))
       }
+    case Command.authRequest:
+      guard let player = try? AuthRequestFrame(frame).player else { return }
+      // It would not ask for somebody whom it has.
+      if arrivals.contains(player.account) {
+        users.remove(account: player.account)
+        questions.forget(player)
+      }
+      arrivals.ask(for: player.account)
     case Command.changeServer:
       if let change = try? ChangeServerFrame(frame) { mailReaders.remove(change.player.character) }
     case Command.allOffline:

@@ -16,6 +16,8 @@ struct KeptSaves {
   private(set) var count = 0
   /// What has gone to the bridge that serves now. Behind it a newer save replaces an older one of its kind.
   private(set) var sentThrough: UInt64 = 0
+  /// Up to here they are of map-servers that have ended.
+  private(set) var leftThrough: UInt64 = 0
 
   /// Size of the entry that an unsent `frame` would replace.
   func replaces(_ frame: Frame) -> Int? {
@@ -32,14 +34,14 @@ struct KeptSaves {
     return replace(kind, by: sequence).flatMap { empty($0) }
   }
 
-  /// The sequence of the one that is replaced.
+  /// The sequence of the one that is replaced. That may be a final one: he has come again, and a bridge would take him for gone.
   private mutating func replace(_ kind: SaveKind, by sequence: UInt64) -> UInt64? {
-    let older = replaceable.removeValue(forKey: kind.replaced)
-    if !kind.isFinal { replaceable[kind] = sequence }
-    return older
+    replaceable.updateValue(sequence, forKey: kind.replaced)
   }
 
   var last: UInt64 { entries.last?.sequence ?? 0 }
+
+  mutating func mapServerEnded() { leftThrough = last }
 
   /// The next one that has not gone to the bridge that serves now.
   func nextUnsent() -> Entry? {
@@ -50,7 +52,7 @@ struct KeptSaves {
 
   mutating func sent(_ entry: Entry) {
     sentThrough = entry.sequence
-    if let kind = entry.kind, replaceable[kind] == entry.sequence { replaceable[kind] = nil }
+    if let kind = entry.kind?.replaced, replaceable[kind] == entry.sequence { replaceable[kind] = nil }
   }
 
   /// All of it is to be sent again: nobody knows what the bridge still got. Of each kind only the newest stays; returns what
@@ -73,7 +75,7 @@ struct KeptSaves {
     var removed: [UInt64] = []
     for entry in entries[..<end] {
       guard let frame = entry.frame else { continue }
-      if let kind = entry.kind, replaceable[kind] == entry.sequence { replaceable[kind] = nil }
+      if let kind = entry.kind?.replaced, replaceable[kind] == entry.sequence { replaceable[kind] = nil }
       removed.append(entry.sequence)
       bytes -= frame.bytes.count
       count -= 1

@@ -30,7 +30,7 @@ package struct MapServerKeeper {
   package static let standbySilenceLimit = Nanoseconds.seconds(90)
   /// After SIGTERM; stock needs 1 to 3 s.
   package static let killPause = Nanoseconds.seconds(10)
-  /// For what one that has ended had said before; a link that waits for the bridge is not read.
+  /// For more of what one that has ended had said before. While its shard is held that waits, unless the node ends.
   package static let lastWordsLimit = Nanoseconds.seconds(1)
   package static let longestPause = Nanoseconds.seconds(60)
   /// One that has lived so long is not one that cannot live.
@@ -74,7 +74,11 @@ package struct MapServerKeeper {
       kept[server.shard]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
     // These two come often, and nothing else follows from them.
     case .news(.heard, let server):
-      if kept[server.shard]?.server == server { kept[server.shard]?.quietSince = now.monotonic }
+      guard kept[server.shard]?.server == server else { return }
+      kept[server.shard]?.quietSince = now.monotonic
+      if case .ended(let exit, _) = kept[server.shard]?.phase {
+        kept[server.shard]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
+      }
       return
     case .news(.printed, let server):
       if kept[server.shard]?.server == server { kept[server.shard]?.printedAt = now.monotonic }
@@ -278,6 +282,8 @@ package struct MapServerKeeper {
     case .ending(let killAt) where killAt <= now.monotonic:
       effects.actions.append(.signal(server, .kill))
       entry.phase = .killed
+    case .ended(let exit, _) where entry.isLinked && entry.wish?.isHeld == true && !isStopping:
+      entry.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
     case .ended(let exit, let end) where !entry.isLinked || end <= now.monotonic:
       self.end(&entry, server, exit, now, into: &effects)
     case .none, .starting, .ending, .killed, .ended: return

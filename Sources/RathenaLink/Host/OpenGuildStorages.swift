@@ -47,7 +47,7 @@ extension HostLink {
     let content = [UInt8](frame.bytes.dropFirst(GuildStorageFrames.loadHeader))
     guard let account = try? frame.u32(at: 4), let guild = try? frame.u32(at: 8) else { return }
     guard GuildStorageFrames.sizes.contains(content.count), guildStorages.entries.count < OpenGuildStorages.limit else {
-      counters.malformed &+= 1
+      effects.events.append(.guildStorageNotOpened)
       return release(guild, into: &effects)
     }
     open(content, of: guild, for: account, into: &effects)

@@ -13,7 +13,7 @@ package struct SaveOutbox {
   package static let slice = 2 << 20
 
   private enum Job: Hashable {
-    /// What is kept of earlier reigns of this reign's shard.
+    /// What is kept of earlier reigns of this reign's shard, and of its own map-servers that have ended.
     case left(Reign)
     case kept(Reign)
 
@@ -47,6 +47,9 @@ package struct SaveOutbox {
     }
   }
 
+  /// Its `caughtUp` is still to come.
+  package func handsIn(_ reign: Reign) -> Bool { jobs.contains(.left(reign)) }
+
   package mutating func handle(_ input: SaveOutboxInput, into effects: inout SaveOutboxEffects) {
     switch input {
     // Nothing is said meanwhile: whoever fills the outbox does not listen.
@@ -66,6 +69,11 @@ package struct SaveOutbox {
       guard let place = jobs.firstIndex(of: .kept(reign)) else { break }
       jobs.remove(at: place)
       unsend(reign, into: &effects)
+    case .ended(let reign):
+      kept[reign]?.mapServerEnded()
+      guard isBridgeThere, owned[reign.shard] == reign, !handsIn(reign), next(of: .left(reign)) != nil
+      else { return }
+      jobs.append(.left(reign))
     case .more: break
     }
     work(into: &effects)
@@ -200,7 +208,8 @@ package struct SaveOutbox {
       for earlier in earlierReigns(of: reign) {
         if let entry = kept[earlier]?.nextUnsent() { return (earlier, entry) }
       }
-      return nil
+      guard let own = kept[reign], let entry = own.nextUnsent(), entry.sequence <= own.leftThrough else { return nil }
+      return (reign, entry)
     }
   }
 

@@ -20,6 +20,8 @@ package enum SaveOutboxInput {
   case resend(Reign)
   /// That map-server has gone before all had been sent.
   case stopped(Reign)
+  /// The process of this reign's map-server has ended. Its players are there no more, so its saves go as left ones.
+  case ended(Reign)
   /// The caller has room for another slice.
   case more
 }

@@ -140,7 +140,7 @@ extension Multiplexer {
     for id in streamOrder {
       guard let stream = streams[id] else { continue }
       switch stream.phase {
-      case .greeted where upstream.phase == .ready && replay.isComplete:
+      case .greeted where replay.isComplete && (upstream.phase == .ready || !replay.clans.isEmpty):
         answerLogin(id, into: &effects)
       case .listed where replay.isComplete && isAwaited(stream.reign):
         letIn(stream, into: &effects)
@@ -231,6 +231,9 @@ extension Multiplexer {
     case Command.keepalive:
       counters.answeredHere &+= 1
       send(to: id, upTo: 2, into: &effects) { $0.command(Command.keepaliveAnswer) }
+    case Command.askClans where isCharServerAway && !replay.clans.isEmpty && stream.phase >= .loggedIn:
+      counters.answeredHere &+= 1
+      send(to: id, upTo: replay.clans.count, into: &effects) { [replay] in $0.append(replay.clans) }
     case Command.ownAddress:
       // The char-server knows the virtual address only.
       break

@@ -31,7 +31,9 @@ extension Multiplexer {
     else { return false }
     vouched[account] = nil
     counters.answeredHere &+= 1
-    send(to: stream.id, upTo: 25 + status.size, into: &effects) { $0.authAcceptedFrame(login, status, place) }
+    written(25 + status.size) { $0.authAcceptedFrame(login, status, place) }.withUnsafeBytes { bytes in
+      if let accepted = try? Frame(bytes, table: .toMapServer) { forward(accepted, to: stream.id, into: &effects) }
+    }
     for save in sent.goesAlong(request.player, to: stream.reign)
       + waiting.goesAlong(request.player, to: stream.reign)
     {

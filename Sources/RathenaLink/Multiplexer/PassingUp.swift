@@ -92,8 +92,8 @@ extension Multiplexer {
   }
 
   /// The last step: what must be remembered of a frame, and the address that the char-server knows.
-  private mutating func put(
-    _ frame: Frame, stream: StreamID?, reign: Reign, into effects: inout MultiplexerEffects
+  mutating func put(
+    _ frame: Frame, stream: StreamID?, reign: Reign?, into effects: inout MultiplexerEffects
   ) {
     switch frame.command {
     case Command.authRequest:

@@ -40,7 +40,10 @@ extension Multiplexer {
     for var row in rows {
       row.reign = reignToday(row.reign)
       if !presence.set(row) { hitLimit(.players, into: &effects) }
-      shards.update(row.reign.shard) { $0.isUnlisted = true }
+      shards.update(row.reign.shard) {
+        $0.isUnlisted = true
+        $0.awaitsResending = true
+      }
     }
     if isActive, upstream.phase == .ready { replayUsers(into: &effects) }
   }
@@ -127,6 +130,7 @@ extension Multiplexer {
     guard shards[reign.shard].owner == reign else { return }
     shards.change(reign.shard) {
       $0.isGone = true
+      $0.awaitsResending = false
       $0.ending = nil
     }
     doors.isUnsettled = true
@@ -156,7 +160,7 @@ extension Multiplexer {
     end(row, into: &effects)
   }
 
-  private mutating func end(_ row: PresenceRow, into effects: inout MultiplexerEffects) {
+  mutating func end(_ row: PresenceRow, into effects: inout MultiplexerEffects) {
     let account = row.player.account
     if areDoorsUnknown || door(of: account) != nil {
       guard row.state == .playing || row.state == .crossing else { return }
@@ -201,8 +205,7 @@ extension Multiplexer {
     let users = try UserListFrame(frame).players
     if shards[stream.reign.shard].isUnlisted {
       shards.update(stream.reign.shard) { $0.isUnlisted = false }
-      let there = Set(users.map(\.account))
-      for row in presence.rows(of: stream.reign) where row.state == .playing && !there.contains(row.player.account) {
+      for row in missing(in: users, of: stream.reign) {
         // The map-server that had him has ended, and no bridge was there to see it. His last save comes after the list.
         waitForDoors(into: &effects)
         end(row, into: &effects)
@@ -226,6 +229,12 @@ extension Multiplexer {
       counters.usersRefused &+= 1
       kick(player.account, from: stream.id, into: &effects)
     }
+  }
+
+  /// Who plays there by the table, and not by its list.
+  func missing(in users: [PlayerKey], of reign: Reign) -> [PresenceRow] {
+    let there = Set(users.map(\.account))
+    return presence.rows(of: reign).filter { $0.state == .playing && !there.contains($0.player.account) }
   }
 
   /// 2b18: a map-server stops. Behind the shared link it would set everybody of all map-servers offline.

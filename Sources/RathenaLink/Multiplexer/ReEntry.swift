@@ -76,12 +76,13 @@ extension Multiplexer {
 
   /// Sent away by a map-server that goes on. One that stops saves all its players first, which may take a while to arrive.
   private mutating func wasMeant(_ request: DoorTable.Request) -> Bool {
-    guard case .reenter(_, let from, _, _, .dismissed) = request.question,
+    guard case .reenter(let player, let from, _, _, .dismissed) = request.question,
       let door = doors.door(ofRequest: request.number), doors[door]?.isStranded == false
     else { return false }
     let finalSaves = shards[from.shard].finalSaves
     doors.update(door) { $0.request?.finalSaves = finalSaves }
-    return finalSaves == request.finalSaves
+    let isUnsaved = presence.row(account: player.key.account)?.state == .playing
+    return finalSaves == request.finalSaves && !(isUnsaved && monotonic < request.since &+ settings.endingWait)
   }
 
   // MARK: the rules
@@ -107,10 +108,15 @@ extension Multiplexer {
       let goal = self.place(of: login, isDead ? nil : place) ?? place
       guard hasLetGo(of: player.key, from), let reign = readyReign(of: goal.map) else { return }
       // The shard is about to have another owner. If it gets none, he goes back.
-      if cause == .moved, reign == reignToday(from), age < settings.moveWait { return }
+      if cause == .moved, reign == reignToday(from), age < settings.moveWait || isEmptying(from.shard) { return }
       announce(login, at: goal, reign, for: door, into: &effects)
     case .holds, .closed: break
     }
+  }
+
+  /// The char-server takes seconds for the final saves of a full town.
+  private func isEmptying(_ shard: ShardID) -> Bool {
+    shards[shard].finalSaveAnsweredAt.map { monotonic < $0 &+ settings.doorLook } ?? false
   }
 
   /// The dead wake up where they would after a logout, and so does who was on a map that is in no shard (an instance).
@@ -148,6 +154,7 @@ extension Multiplexer {
     if settings.breaks(.finalSaveNotAwaited) { return true }
     if let row = presence.row(account: player.account), row.state == .playing, isCurrent(row.reign) { return false }
     let entry = shards[from.shard]
+    if entry.owner == from, entry.awaitsResending, areDoorsUnknown { return false }
     return entry.owner == reignToday(from) || (entry.owner != nil && entry.isCaughtUp)
   }
 

@@ -38,11 +38,18 @@ extension Multiplexer {
       if let refusal = try handle(frame, from: stream, epoch: epoch, into: &effects) {
         if refusal == .noRoom, isInReign, sequence > 0 { return leaveOut(stream.reign.shard) }
         refuse(frame, from: stream, refusal, into: &effects)
+      } else if frame.command == Command.userList, sequence > 0 {
+        for row in missing(in: try UserListFrame(frame).players, of: stream.reign) { end(row, into: &effects) }
       }
     } catch {
       refuse(frame, from: stream, .malformed, into: &effects)
     }
     guard isInReign, sequence > 0 else { return }
+    // A host holds all else back until it has sent its saves.
+    if areDoorsUnknown, !SaveKind.isKept(frame.command), shards[stream.reign.shard].awaitsResending {
+      shards.update(stream.reign.shard) { $0.awaitsResending = false }
+      doors.isUnsettled = true
+    }
     shards.setHandled(sequence, of: stream.reign)
     acknowledge(stream.reign, into: &effects)
   }

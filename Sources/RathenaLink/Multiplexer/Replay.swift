@@ -5,6 +5,8 @@ struct Replay {
   private(set) var storageTable: [UInt8] = []
   private(set) var welcome: [UInt8] = []
   private(set) var fameLists: [UInt8] = []
+  /// The last 38a0, for map-servers that start while the char-server is away: they ask only once.
+  var clans: [UInt8] = []
 
   var isComplete: Bool { !storageTable.isEmpty && !welcome.isEmpty && !fameLists.isEmpty }
 

@@ -58,19 +58,18 @@ extension Multiplexer {
     if frame.command == 0x3856 { settleAnswer(.boundItems, into: &effects) }
   }
 
-  private mutating func forward(_ frame: Frame, to stream: StreamID?, into effects: inout MultiplexerEffects) {
+  mutating func forward(_ frame: Frame, to stream: StreamID?, into effects: inout MultiplexerEffects) {
     guard let stream, streams[stream] != nil else {
       counters.withoutReceiver &+= 1
       return
     }
-    send(to: stream, upTo: frame.count, into: &effects) { $0.append(frame.bytes) }
+    send(to: stream, upTo: frame.count, into: &effects) { [memberships] in memberships.write(frame, into: &$0) }
   }
 
   /// His host does the same when he is not the one who has asked.
   private mutating func mailAgain(_ attachment: Frame, into effects: inout MultiplexerEffects) {
     ReturnedAttachment.mail(with: attachment)?.withUnsafeBytes { bytes in
-      guard let mail = try? Frame(bytes, table: .toCharServer), expect(.init(.mail), into: &effects) else { return }
-      send(upTo: mail.count, into: &effects) { [wall] in ReturnedAttachment.write(mail, wall: wall, into: &$0) }
+      if let mail = try? Frame(bytes, table: .toCharServer) { put(mail, stream: nil, reign: nil, into: &effects) }
     }
   }
 
@@ -113,7 +112,10 @@ extension Multiplexer {
     case .changeServer: receiveChangeAnswer(frame, into: &effects)
     case .finalSave: receiveSaveAnswer(frame, into: &effects)
     default:
-      if kind == .clans { clans.learn(frame) }
+      if kind == .clans {
+        clans.learn(frame)
+        replay.clans = [UInt8](frame.bytes)
+      }
       let character = kind == .name ? try? frame.u32(at: 2) : nil
       guard let entry = settleAnswer(kind, character: character, into: &effects) else {
         counters.withoutReceiver &+= 1
@@ -138,11 +140,7 @@ extension Multiplexer {
     {
       return refuseShop(request, entry, into: &effects)
     }
-    if let completed = memberships.completed(frame), let stream = entry.stream, streams[stream] != nil {
-      send(to: stream, upTo: completed.count, into: &effects) { $0.append(completed) }
-    } else {
-      forward(frame, to: entry.stream, into: &effects)
-    }
+    forward(frame, to: entry.stream, into: &effects)
     doors.touched.append(account)
     guard isAccepted else {
       // What was spared because he was on his way in.
@@ -238,7 +236,8 @@ extension Multiplexer {
     chosen.set(map, for: row.player)
     var row = row
     row.state = .crossing
-    if let next = shards.owner(of: map) { row.reign = next }
+    // Without the char-server his saves are still with his host, and a next bridge takes them only from where he is.
+    if !isCharServerAway, let next = shards.owner(of: map) { row.reign = next }
     set(row, into: &effects)
     // Where he is going may have ended meanwhile.
     endIfNobodyHas(row, into: &effects)
@@ -261,6 +260,7 @@ extension Multiplexer {
       row.reign == entry.reign.map(reignToday),
       row.player.character == character
     else { return }
+    shards.update(row.reign.shard) { [monotonic] in $0.finalSaveAnsweredAt = monotonic }
     remove(account: account, into: &effects)
   }
 }

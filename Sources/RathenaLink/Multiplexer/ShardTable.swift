@@ -12,6 +12,8 @@ struct ShardTable {
     /// Its players are those of another bridge's table, or of a process before (its host was away for a moment), and no
     /// map-server has said yet who of them is there.
     var isUnlisted = false
+    /// Its players are of the table of another bridge, and the saves that its host keeps of them may still be coming.
+    var awaitsResending = false
     /// Last sequence that was handled, of `owner`.
     var handled: UInt64 = 0
     /// A save of `owner` had no room: until its host begins anew nothing more is taken of it, so that none is left out.
@@ -29,6 +31,8 @@ struct ShardTable {
     var ending: (reign: Reign, until: UInt64)?
     /// Final saves of its map-servers so far.
     var finalSaves: UInt64 = 0
+    /// When the char-server has answered one last, monotonic.
+    var finalSaveAnsweredAt: UInt64?
     /// Of each host, the youngest map-server that has begun a link for the shard.
     var youngest: [HostID: ProcessNumber] = [:]
     /// The owner's host has handed in all that was left of earlier reigns.

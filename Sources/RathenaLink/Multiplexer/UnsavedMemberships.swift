@@ -6,8 +6,8 @@ import Wire
 ///
 /// Source: `guild_created`, `guild_member_added`, `guild_member_joined` and their like in `party.cpp` of rAthena.
 struct UnsavedMemberships {
-  /// By character, and by the place of the number in `mmo_charstatus`.
-  private var numbers: [UInt32: [Int: UInt32]] = [:]
+  /// By character, and by the place of the number in `mmo_charstatus`. An entry matters for seconds.
+  private var numbers = NewestEntries<UInt32, [Int: UInt32]>(atLeast: Presence.limit)
 
   /// Any answer of the char-server about this character.
   mutating func note(_ answer: Frame, of character: UInt32) throws(WireError) {
@@ -22,28 +22,31 @@ struct UnsavedMemberships {
     default: return
     }
     guard number != 0 else { return }
-    // Only those stay here who have left again before any save.
-    if numbers.count >= Presence.limit { numbers = [:] }
-    numbers[character, default: [:]][place] = number
+    var unsaved = numbers[character] ?? [:]
+    unsaved[place] = number
+    numbers.set(unsaved, for: character)
   }
 
   mutating func note(_ save: SaveFrame) {
-    guard var unsaved = numbers[save.player.character] else { return }
+    guard var unsaved = numbers[save.player.character], !unsaved.isEmpty else { return }
     if unsaved[CharStatus.partyOffset] == (try? save.status.party) { unsaved[CharStatus.partyOffset] = nil }
     if unsaved[CharStatus.guildOffset] == (try? save.status.guild) { unsaved[CharStatus.guildOffset] = nil }
-    numbers[save.player.character] = unsaved.isEmpty ? nil : unsaved
+    numbers.set(unsaved, for: save.player.character)
   }
 
-  /// This 2afd with what the character has joined; nil: it is right as it is.
-  func completed(_ frame: Frame) -> [UInt8]? {
-    guard frame.command == Command.authAccepted, let accepted = try? AuthAcceptedFrame(frame),
+  /// Writes a 2afd with what its character has joined, and any other frame as it is.
+  func write(_ frame: Frame, into writer: inout Writer) {
+    var done = 0
+    if frame.command == Command.authAccepted, let accepted = try? AuthAcceptedFrame(frame),
       accepted.status.size == CharStatus.usualSize, let unsaved = numbers[accepted.player.character]
-    else { return nil }
-    var bytes = [UInt8](frame.bytes)
-    for (place, number) in unsaved {
-      let start = frame.count - CharStatus.usualSize + place
-      bytes.replaceSubrange(start..<start + 4, with: written(4) { $0.u32(number) })
+    {
+      for (place, number) in unsaved.sorted(by: <) {
+        let start = frame.count - CharStatus.usualSize + place
+        writer.append(UnsafeRawBufferPointer(rebasing: frame.bytes[done..<start]))
+        writer.u32(number)
+        done = start + 4
+      }
     }
-    return bytes
+    writer.append(UnsafeRawBufferPointer(rebasing: frame.bytes[done...]))
   }
 }

@@ -20,6 +20,9 @@ struct WaitingFrames {
     fileprivate let save: SaveKind?
     /// Nil for what has not been sent.
     var proof: Proof?
+    /// Of those that it has replaced after they were sent: they are on their way all the same.
+    fileprivate var replacedBytes = 0
+    fileprivate var frameBytes: Int { frame.frameSize + replacedBytes }
   }
 
   /// TCP does not say what a process has read; an answer does.
@@ -93,6 +96,7 @@ struct WaitingFrames {
     if let old = entry.save.flatMap({ newest.removeValue(forKey: $0.replaced) }), let replaced = entries[old] {
       entries[old] = nil
       discount(replaced)
+      if entry.proof != nil { entry.replacedBytes = replaced.frameBytes }
       // Whoever made that one is through with it when the char-server has this one.
       for reign in replaced.reigns where !entry.reigns.contains(reign) { entry.reigns.append(reign) }
     }
@@ -100,7 +104,7 @@ struct WaitingFrames {
     if let kind = entry.save, !kind.isFinal { newest[kind] = entries.count }
     entries.append(entry)
     bytes += entry.frame.bytes.count
-    frameBytes += entry.frame.frameSize
+    frameBytes += entry.frameBytes
     count += 1
     for reign in entry.reigns { counts[reign, default: 0] += 1 }
   }
@@ -136,7 +140,7 @@ struct WaitingFrames {
 
   private mutating func discount(_ entry: Entry) {
     bytes -= entry.frame.bytes.count
-    frameBytes -= entry.frame.frameSize
+    frameBytes -= entry.frameBytes
     count -= 1
     for reign in entry.reigns {
       if let left = counts[reign] { counts[reign] = left > 1 ? left - 1 : nil }

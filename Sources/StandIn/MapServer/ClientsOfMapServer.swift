@@ -266,6 +266,8 @@ extension StockMapServer {
   }
 
   mutating func leave(_ account: UInt32, _ now: UInt64, into effects: inout PartEffects) {
+    // Stock says nothing of one who goes before his variables have come.
+    if players[account]?.missingRegistry.isEmpty == false { players[account] = nil }
     guard let player = players[account], player.state == .playing, player.staysUntil <= now else { return }
     players[account]?.state = .saving
     players[account]?.since = now
@@ -280,7 +282,7 @@ extension StockMapServer {
       players[account]?.connection = nil
       close(connection, code: code, into: &effects)
     }
-    if player.state == .entering { players[account] = nil } else { leave(account, now, into: &effects) }
+    leave(account, now, into: &effects)
   }
 
   /// Code 0 closes without a word.

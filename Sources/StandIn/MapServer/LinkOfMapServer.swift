@@ -110,11 +110,7 @@ extension StockMapServer {
       return effects.report("character of another build", ["bytes": .number(accepted.status.size)])
     }
     let account = accepted.player.account
-    guard var player = players[account], player.state == .entering else { return }
-    guard let connection = player.connection else {
-      players[account] = nil
-      return effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, accepted.player) }
-    }
+    guard var player = players[account], player.state == .entering, let connection = player.connection else { return }
     player.character = try GameCharacter(accepted.status)
     player.loginID2 = accepted.loginID2
     player.group = accepted.group

@@ -31,7 +31,7 @@ struct RathenaStage {
       "@erasequest 1001",
     ]
     try play.startPlayers(
-      players, saying: scene.crosses ? ways : wins, interval: scene.crosses ? 500 : 100,
+      players, saying: scene.crosses ? ways : wins, interval: max(scene.crosses ? 500 : 100, 2 * players),
       within: RathenaStage.patience)
     LabClock.pause(RathenaStage.afterplay)
     let told = play.reentries.count
