@@ -8,7 +8,7 @@ struct SaveKind: Hashable, Sendable {
   private let part: UInt8
   /// A player may have several storages of one table.
   private let storage: UInt8
-  /// The last one of a player's time at a map-server: it replaces older ones, and is always kept itself.
+  /// The last one of a player's time at a map-server: it replaces older ones, and a bridge always keeps it.
   private(set) var isFinal = false
 
   /// Of `s_storage.stor_id` in a 308b.

@@ -37,6 +37,13 @@ struct ArrivalTests {
     #expect(rig.toBridge.map(\.bytes) == (steps == 0 || steps == 4 ? [Made.offline(player)] : []))
   }
 
+  @Test("the hourly list of users does not take out who is just coming in")
+  func list() {
+    var rig = entered(steps: 1)
+    rig.up(Made.users([]))
+    #expect(rig.link.userCount == 1)
+  }
+
   @Test("status changes are not saved before they have come")
   func statusChanges() {
     var rig = entered(steps: 5)

@@ -147,6 +147,8 @@ enum GameInput {
   case started(MapServer, MapServerWish)
   case exited(MapServer, MapServerExit)
   case keeper(Timer)
+  /// In a turn of its own: the keeper may ask for it when the timers of a turn have been set already.
+  case empty(ShardID)
   /// The node ends: whether its players have gone is looked at again.
   case finalSaves
   /// And then whether logs have their saves.

@@ -169,6 +169,7 @@ extension Simulation {
       process.whole.mapServers?.running[server.shard] = nil
       keep(.exited(server, exit), machine, process, game)
     case .keeper(let timer): keep(.deadline(timer), machine, process, game)
+    case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
     case .loggedSaves: releaseShards(on: machine, process)
     case .finalSaves: stopMapServers(on: machine, process, game)
     }
@@ -236,7 +237,7 @@ extension Simulation {
         later(.started(server, wish), at: time + Nanoseconds.milliseconds(50))
       case .signal(let server, let signal):
         if let part = mapServer(server.shard, process) { self.signal(part, signal, game) }
-      case .empty(let server): handle(.rathena(.empty(server.shard)), on: machine, process)
+      case .empty(let server): later(.empty(server.shard), at: time)
       }
     }
     for event in wanted.events {

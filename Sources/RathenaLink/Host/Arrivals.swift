@@ -24,6 +24,8 @@ struct Arrivals {
   /// By account; no more than `LinkUsers` has.
   private var entries: [UInt32: (player: PlayerKey, step: Step)] = [:]
 
+  var unlisted: [PlayerKey] { entries.values.filter { $0.step != .awaitsStatusChanges }.map(\.player) }
+
   var isFull: Bool { loading.count >= Arrivals.loadingLimit }
 
   /// Now and then: who does not get on keeps nobody out.

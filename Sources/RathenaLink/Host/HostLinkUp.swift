@@ -52,7 +52,8 @@ extension HostLink {
       awaitsClans = true
       sendToBridge(frame.bytes, sequence: 0, into: &effects)
     case Command.userList:
-      if let players = try? UserListFrame(frame).players { users.replace(players) }
+      // It does not list those whose variables have not come yet.
+      if let players = try? UserListFrame(frame).players { users.replace(players + arrivals.unlisted) }
       if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     // Scripts that go by the clock run on a standby too: what they send has come from who serves.
     case _ where state != .serving: counters.droppedAway &+= 1
