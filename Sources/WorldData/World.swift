@@ -31,6 +31,8 @@ package struct WorldShard: Hashable, Sendable {
   package var name: ShardName
   /// Indices into the world's maps, ascending, at least one.
   package var maps: [Int]
+  /// Its scripts use tables that only the operator's database has.
+  package var needsOperatorDatabase = false
 
   package init(name: ShardName, maps: [Int]) {
     self.name = name
@@ -79,6 +81,11 @@ package struct WorldTree: Hashable, Sendable {
   package var listing: TreeListing
   /// Bytes of `mmo_charstatus` in that build: char-server and map-servers refuse another size. 0: not known.
   package var charStatusSize: UInt32
+  /// Checks of every file and setting that affects the game. Where present, hosts compare these instead of `listing`.
+  package var rules: TreeListing?
+  package var profile: BuildProfile?
+  /// Maps from which instances are made, sorted. Every map-server loads them.
+  package var instanceMaps: [MapName] = []
 
   package init(listing: TreeListing, charStatusSize: UInt32) {
     self.listing = listing
