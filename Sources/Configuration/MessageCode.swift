@@ -79,22 +79,22 @@ extension MessageCode {
     switch self {
     case .openSection:
       (
-        "A section starts with `{` and lasts to its `}`. The end of the file came first. The place shown is that of the `{`; when the indentation tells which section swallowed the `}` of another one, that section is named.",
+        "A section has no closing `}`. The message points at its `{`, using indentation to find the likely section.",
         MessageCode.check
       )
     case .strayBrace:
       (
-        "There is a `}` without an open section. Often a section further up is closed one brace too early, and its last settings stand outside of it; such settings are not reported one by one.",
+        "A `}` has no matching `{`. Check whether an earlier section was closed too soon.",
         MessageCode.check
       )
     case .openText:
       (
-        "A text that starts with a quote ends at the next quote in the same line. A quote inside of it is written \\\", a backslash \\\\, a line break \\n.",
+        "A quoted string must end on the same line. Write a quote as \\\", a backslash as \\\\ and a line break as \\n.",
         MessageCode.check
       )
     case .openComment:
       (
-        "A comment that starts with /* lasts to the next */, over any number of lines; the file ended before that. Comments of one line start with // or #.",
+        "A /* comment has no closing */. Single-line comments start with // or #.",
         MessageCode.check
       )
     case .missingColon:
@@ -104,12 +104,12 @@ extension MessageCode {
       )
     case .unexpected:
       (
-        "Something stands where a setting, a section or an import should start. Names are made of letters, digits, `_`, `-` and dots, and stand without quotes; the only word with `@` is @include.",
+        "Expected a setting, section or import. Names are unquoted and consist of letters, digits, `_`, `-` and dots. The only directive is @include.",
         MessageCode.check
       )
     case .missingValue:
       (
-        "A name and its colon are there, but no value. An empty text is written `\"\"`; a setting that should keep its default is left out or made a comment.",
+        "The setting has no value. Write `\"\"` for an empty string, or remove the line to use the default.",
         MessageCode.show
       )
     case .openList:
@@ -124,7 +124,7 @@ extension MessageCode {
       )
     case .controlCharacter:
       (
-        "Configuration files are plain text. NUL and other control characters are refused, because they come from a broken copy, from UTF-16 or from something that wants to hide in a terminal.",
+        "The file contains NUL or another control character. It may be damaged or saved as UTF-16; save it as plain UTF-8 text.",
         MessageCode.check
       )
     case .notUTF8:
@@ -134,27 +134,27 @@ extension MessageCode {
       )
     case .textAfterValue:
       (
-        "After a text in quotes or a list the entry ends: at the end of the line, at `;`, `,` or `}`. Text after that would be silently lost, so it is refused.",
+        "Unexpected text follows a quoted string or list. End the entry with a line break, `;`, `,` or `}`.",
         MessageCode.check
       )
     case .tooDeep:
       (
-        "Sections in sections and lists in lists go eight deep at most. Nothing that this program reads is deeper than three, so a brace is probably missing.",
+        "Sections and lists can be nested at most eight deep. A closing brace is probably missing.",
         MessageCode.check
       )
     case .badName:
       (
-        "Names of settings are words with single dots between, as in p2p_settings.network.compression. Values that are names (a user, for example) are made of letters, digits, `_`, `-` and `.` and have a greatest length.",
+        "Setting names are words joined by single dots, as in p2p_settings.network.compression. Values such as user names have a length limit and consist of letters, digits, `_`, `-` and `.`.",
         MessageCode.check
       )
     case .missingBrace:
       (
-        "This name is known as a section, so a `{` must follow it, in the same line or as the next thing. What stands below is read as if it were there, so that other mistakes are found too.",
+        "This name is a section, so it must be followed by `{` on the same line or the next.",
         MessageCode.check
       )
     case .unknownSetting:
       (
-        "No setting or section has this name in this place. It is an error and not a warning, because a mistyped security setting that is quietly ignored is worse than a node that does not start. Similar names of the same section are proposed first, then the section in which a setting of that name lives.",
+        "No setting or section has this name here. The message suggests similar names. This is an error so that a mistyped security setting cannot be silently ignored.",
         "mesh-ctl config show --defaults"
       )
     case .reversedRange:
@@ -166,7 +166,7 @@ extension MessageCode {
       )
     case .notANumber:
       (
-        "A number is digits, with a decimal point where the setting allows parts, and a unit where it has one (`30`, `1.5h`, `300ms`). Thousands have no separators, and there is no hexadecimal.",
+        "Expected a decimal number with an optional unit (`30`, `1.5h`, `300ms`), without thousands separators.",
         MessageCode.show
       )
     case .outOfRange:
@@ -201,22 +201,22 @@ extension MessageCode {
       )
     case .setTwice:
       (
-        "The same setting stands twice in one file, and one of the two would be lost without a word. Both places are shown; remove one. A later file may override an earlier one: that is what conf/import/p2p_conf.txt is for. `+name:` adds to a list.",
+        "The setting appears twice in one file; remove one. A later file, such as conf/import/p2p_conf.txt, may override an earlier one. `+name:` appends to a list.",
         MessageCode.show
       )
     case .twoSpellings:
       (
-        "Some settings have a second name: enable_p2p is enable, host_check_interval is check_interval. Both stand in one file here, so it is unclear which is meant. Remove one.",
+        "The file sets both a setting and its alias, such as enable and enable_p2p. Remove one.",
         MessageCode.show
       )
     case .notAList:
       (
-        "`+name: value` adds to a list that an earlier file has set. This setting is no list (or a section), so leave out the `+` to replace its value.",
+        "`+name: value` appends to a list, but this setting is not a list. Remove the `+` to replace its value.",
         MessageCode.show
       )
     case .secret:
       (
-        "Passwords and other secrets do not belong into a configuration file: it is copied, shown, pasted into chats and backed up. Write the secret into a file of its own that only this user can read (chmod 600) and name that file in the `…_file` setting.",
+        "Keep secrets out of configuration files, which get copied and shared. Put the secret in its own file (chmod 600) and name that file in the `…_file` setting.",
         MessageCode.check
       )
     case .sectionWanted:
@@ -236,12 +236,12 @@ extension MessageCode {
       )
     case .tooLong:
       (
-        "A list has more elements than the setting allows, what `+name:` adds to it included. `mesh-ctl config explain` tells the most.",
+        "The list has too many elements, including those added with `+name:`. `mesh-ctl config explain` shows the limit.",
         MessageCode.show
       )
     case .missingFile:
       (
-        "The file, or a file that it imports, is not there. A relative path is looked for from the working folder first (rAthena's rule), then from the folder of the importing file. The files of conf/import are made once from conf/import-tmpl, as with rAthena; the message has the command.",
+        "The file or one of its imports is missing. Relative paths are tried from the working folder, then from the importing file's folder. Create files in conf/import by copying them from conf/import-tmpl.",
         MessageCode.check
       )
     case .importCycle:
@@ -251,31 +251,31 @@ extension MessageCode {
       )
     case .tooManyFiles:
       (
-        "One configuration is at most 32 files, all imports counted. Join some of them; a folder of small files is not needed here.",
+        "A configuration can have at most 32 files, including imports. Merge some of them.",
         MessageCode.check
       )
     case .importsTooDeep:
       (
-        "Imports within imports go eight deep at most. Let one file import the others, one below the other, instead of each the next.",
+        "Imports can be nested at most eight deep. Import the files from one main file instead.",
         MessageCode.check
       )
     case .fileTooLarge:
       (
-        "A configuration file has at most 256 KiB; a real one has about twenty. Is this the right file?",
+        "A configuration file can be at most 256 KiB. Check that this is the right file.",
         MessageCode.check
       )
     case .unsafeFile:
       (
-        "Whoever can write a configuration file can do what the node can do. So it must be a regular file that belongs to root or to the user of the node, and not everybody may write to it. Mend it with chmod or chown; the message has the command.",
+        "A configuration file controls the node, so it must be a regular file, owned by root or the node's user, and not world-writable. The message gives the chmod or chown command.",
         MessageCode.check
       )
     case .importedTwice:
       (
-        "Each file is read once. A second import would repeat its settings over those that stand between, and add twice to lists. Remove one of the two imports.",
+        "The file is imported twice, which would undo overrides and duplicate list entries. Remove one import.",
         MessageCode.check
       )
     case .unreadableFile:
-      ("The file is there, but the system does not let it be read; its reason is shown.", MessageCode.check)
+      ("The file exists but cannot be read. The message gives the operating system's reason.", MessageCode.check)
     case .badOption:
       (
         "`--set` takes a setting and its value with an equals sign between, as in --set network.compression=no. `p2p_settings.` may be left out. It may be given several times and wins over all files.",
@@ -283,7 +283,7 @@ extension MessageCode {
       )
     case .encryptionOff:
       (
-        "Everything between hosts is encrypted and signed; there is no mode without. The setting exists because the name does, and only `yes` is accepted: a node that ran in the clear after `encryption: false`, or that ignored it, would both be wrong.",
+        "Traffic between hosts is always encrypted and authenticated. Remove the setting or set it to `yes`.",
         "mesh-ctl config explain p2p_settings.network.encryption"
       )
     case .tooFewPorts:
@@ -293,7 +293,7 @@ extension MessageCode {
       )
     case .failoverTooShort:
       (
-        "failover_timeout is the alarm for a shard without an owner. With the timers of the profile a takeover may rightly last as long as the figure shown (promise and takeover); a smaller alarm would ring in normal operation. Raise it, or choose a faster profile.",
+        "failover_timeout is shorter than a normal takeover can take with this network profile, so it would raise false alarms. Increase it or choose a faster profile.",
         "mesh-ctl config explain p2p_settings.map_settings.failover_timeout"
       )
     case .moreMinimumThanCopies:
@@ -340,7 +340,7 @@ extension MessageCode {
       )
     case .peerTwice:
       (
-        "The same peer stands twice in the list, or one name stands for two keys. A peer with two addresses may have two lines with the same name and key.",
+        "A peer is listed twice, or one name has two keys. A peer with two addresses may have two lines with the same name and key.",
         "mesh-ctl doctor"
       )
     case .tooManyPeers:

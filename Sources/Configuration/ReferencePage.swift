@@ -1,4 +1,4 @@
-/// `docs/configuration.md`, made from the schema; a test compares the committed page.
+/// `docs/reference/configuration.md`, made from the schema; a test compares the committed page.
 package enum ReferencePage {
   package static var text: String {
     ([head] + Schema.sections.map(section) + [dialect, codes]).joined(separator: "\n\n") + "\n"
@@ -7,11 +7,11 @@ package enum ReferencePage {
   private static let head = """
     # Configuration
 
-    One file, `p2p_athena.conf`, in rAthena's look; it sets everything to its default and explains it. Leave it as it is, \
-    and write what you want to differ into `import/p2p_conf.txt`, which it imports (made once from \
-    `import-tmpl/p2p_conf.txt`). This page is made from the same table that reads the files.
+    The mesh reads `p2p_athena.conf` ([search order](cli.md#where-a-nodes-files-are)), which needs only the settings you \
+    change. The shipped file lists every default and imports `import/p2p_conf.txt` for your overrides; copy that from \
+    `import-tmpl/p2p_conf.txt`. This page is generated from `Sources/Configuration`.
 
-    **rAthena itself must never read these files: its reader takes `true` for off.**
+    **rAthena itself must never read these files: its reader treats `true` as off.**
 
     | layer | the last one that sets a value wins |
     |---|---|
@@ -26,10 +26,10 @@ package enum ReferencePage {
     | check a file without a node | `mesh-ctl config check FILE` |
     | see every value and the line that set it | `mesh-ctl config show --origin` |
     | read about a setting or an error code | `mesh-ctl explain network.port_range`, `mesh-ctl explain C020` |
-    | make a running node read its files again | `mesh-ctl reload` (with an error the old settings stay) |
+    | reload a running node | `mesh-ctl reload` (with an error the old settings stay) |
 
-    `live`: works after a reload. `restart`: the node must be started again. `world`: counts where \
-    `mesh-ctl world build` runs and travels in the signed world.
+    `live`: applies after a reload. `restart`: needs a node restart. `world`: read by \
+    `mesh-ctl world build` and distributed in the signed world.
     """
 
   private static func section(_ section: (path: String, title: String)) -> String {
@@ -40,7 +40,7 @@ package enum ReferencePage {
       if let unit = setting.plainUnit { facts.append("a plain number is in \(unit)") }
       if !setting.aliases.isEmpty { facts.append("also `\(setting.aliases.joined(separator: "`, `"))`") }
       facts.append(setting.change.rawValue)
-      if setting.isMeshWide { facts.append("the same at all hosts") }
+      if setting.isMeshWide { facts.append("same on all hosts") }
       return "### `\(setting.name)`\n\n\(facts.joined(separator: " · "))\n\n\(setting.explanation)"
     }
     return (["## \(section.title): `\(section.path)`"] + parts).joined(separator: "\n\n")
@@ -51,7 +51,7 @@ package enum ReferencePage {
   }
 
   private static let dialect = """
-    ## How files are written
+    ## Syntax
 
     ```
     file    := { entry }
@@ -64,12 +64,12 @@ package enum ReferencePage {
     ```
 
     UTF-8 with or without byte order mark, LF or CRLF; at most \(FileLimits.bytes / 1024) KiB a file, \
-    \(FileLimits.files) files, \(FileLimits.depth) deep. What a text means comes from the setting, never from its look. \
+    \(FileLimits.files) files, \(FileLimits.depth) deep. The setting determines a value's type. \
     Yes is \(Shape.wordsForTrue.joined(separator: ", ")); no is \(Shape.wordsForFalse.joined(separator: ", ")). Times take \
-    ms, s, m, h, d; sizes kB, MB, GB, TB (of 1000) and KiB, MiB, GiB, TiB (of 1024). A name may stand once in a file; a \
-    later file overrides; `+name: value` adds to a list. An import is looked for from the working folder, then from the \
-    folder of the importing file, and read where it stands. A file must belong to root or the node's user, and not \
-    everybody may write to it.
+    ms, s, m, h, d; sizes kB, MB, GB, TB (of 1000) and KiB, MiB, GiB, TiB (of 1024). A name may appear once in a file; a \
+    later file overrides; `+name: value` adds to a list. An import is resolved from the working folder, then from the \
+    folder of the importing file, and read in place. A file must belong to root or the node's user, and must \
+    not be world-writable.
     """
 
   private static var codes: String {

@@ -9,10 +9,10 @@ package enum ShippedFile {
 
   /// What the operator's own file starts with.
   package static let template = """
-    // Your settings for the mesh: whatever stands here wins over conf/p2p_athena.conf.
+    // Your settings for the mesh: these override conf/p2p_athena.conf.
     // The file is yours; no update overwrites it. Names and explanations are in conf/p2p_athena.conf, and
     //   mesh-ctl config check conf/p2p_athena.conf
-    // tells whether all is well. Both of these forms work:
+    // validates them. Both of these forms work:
     //
     // p2p_settings.network.compression: no
     //
@@ -41,16 +41,16 @@ package enum ShippedFile {
     //
     // After a change:
     //
-    //   mesh-ctl config check conf/p2p_athena.conf    is everything all right?
+    //   mesh-ctl config check conf/p2p_athena.conf    validate it
     //   mesh-ctl reload                               make a running node read it
     //
     // A reload tells what changed and what needs a restart of the node; there is no
-    // @reload command for it in the game. With a mistake in it nothing changes at all.
+    // @reload command for it in the game. An invalid file changes nothing.
     //
     //   mesh-ctl config show --origin                 every value and its line
     //   mesh-ctl explain network.port_range           about one setting
     //
-    // Comments start with // or #, or stand between /* and */. Yes is yes, true, on,
+    // Comments start with // or #, or go between /* and */. Yes is yes, true, on,
     // 1, oui, ja, si or sim; no is no, false, off, 0, non, nein or nao. A time without
     // a unit is in seconds (300ms, 5m and 2h work too).
     //--------------------------------------------------------------------------
@@ -59,7 +59,7 @@ package enum ShippedFile {
   private static var introduction: String {
     let paths = Set(seedPaths)
     let settings = Schema.settings.filter { paths.contains($0.path) }
-    return ([divider("The fourteen settings to know")] + settings.map { entry(in: "", $0, value: nil) })
+    return ([divider("Main settings")] + settings.map { entry(in: "", $0, value: nil) })
       .joined(separator: "\n//\n")
   }
 
@@ -135,7 +135,7 @@ package enum ShippedFile {
   }
 
   private static let ending = """
-    // What the operator wants to have different. This line stays the last one.
+    // Your overrides. Keep this line last.
     import: import/p2p_conf.txt
     """
 

@@ -65,7 +65,7 @@ package enum ShardRequest: Hashable, Sendable {
 
 /// A change of one key.
 package struct StateWrite: Hashable, Sendable {
-  /// What an acknowledgement means (`docs/replication.md`).
+  /// What an acknowledgement means (`docs/internals/replication.md`).
   package enum Durability: String, Codable, Sendable, CaseIterable {
     case critical, normal, volatile
   }

@@ -3,19 +3,19 @@ import Control
 import Hashing
 import WorldData
 
-/// What orders that can lose data share (`docs/commands.md`): they show what would be lost, want the sentence typed or
+/// What orders that can lose data share (`docs/reference/cli.md`): they show what would be lost, want the sentence typed or
 /// the number of the plan, and a reason for the audit log.
 struct DangerOptions: ParsableArguments {
-  @Flag(name: .long, help: "Show what would be done, and do nothing.")
+  @Flag(name: .long, help: "Show the plan without applying it.")
   var dryRun = false
 
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Where nobody can be asked: the number of the plan that --dry-run showed.", valueName: "plan"))
+      "Confirm without a prompt, using the plan number from --dry-run.", valueName: "plan"))
   var confirm: String?
 
-  @Option(name: .long, help: ArgumentHelp("Why, for the audit log.", valueName: "text"))
+  @Option(name: .long, help: ArgumentHelp("Reason for the audit log.", valueName: "text"))
   var reason: String?
 
   func validate() throws {
@@ -45,7 +45,7 @@ struct DangerOptions: ParsableArguments {
     if let confirm {
       guard confirm == number else {
         throw Fault(
-          .confirmationWrong, ["expected": number], notes: ["The plan is another one now; look at it with --dry-run."])
+          .confirmationWrong, ["expected": number], notes: ["The plan has changed; review it with --dry-run."])
       }
       return reason
     }

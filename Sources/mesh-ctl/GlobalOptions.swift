@@ -3,7 +3,7 @@ import Control
 
 /// What every command takes, before or after its verb.
 struct GlobalOptions: ParsableArguments {
-  @Flag(name: .long, help: "Print JSON (schema in the object) instead of text.")
+  @Flag(name: .long, help: "Print JSON instead of text.")
   var json = false
 
   @Flag(name: .long, help: "Print tab-separated columns for scripts.")
@@ -15,38 +15,38 @@ struct GlobalOptions: ParsableArguments {
   @Flag(name: [.short, .long], help: "Show more: all columns, more lines.")
   var verbose = false
 
-  @Flag(name: .long, help: "All columns, whatever the width of the terminal.")
+  @Flag(name: .long, help: "Show all columns regardless of terminal width.")
   var wide = false
 
   @Flag(
     name: [.short, .long],
     help: ArgumentHelp(
-      "status, members, ring, maps, map, bridge, players, who, player, doctor: again and again (see --every); Ctrl-C ends."
+      "Refresh until Ctrl-C (status, members, ring, maps, map, bridge, players, who, player, doctor)."
     )
   )
   var watch = false
 
-  @Option(name: .long, help: "With --watch: the time between two looks.")
+  @Option(name: .long, help: "Refresh interval for --watch.")
   var every: Span = Span(.seconds(2))
 
-  @Option(name: .long, help: ArgumentHelp("Colours.", valueName: "auto|always|never"))
+  @Option(name: .long, help: ArgumentHelp("When to use colour.", valueName: "auto|always|never"))
   var color: ColourWish = .auto
 
   @Flag(name: .long, help: "Times in UTC instead of local time.")
   var utc = false
 
-  @Flag(name: .long, help: "Long text goes to the terminal as it is (see $PAGER).")
+  @Flag(name: .long, help: "Do not use a pager.")
   var noPager = false
 
-  @Flag(name: .long, help: "Never ask anything; fail with the name of the flag to give.")
+  @Flag(name: .long, help: "Never prompt; fail and name the missing flag.")
   var noInput = false
 
-  @Option(name: .long, help: "The longest wait for an answer of the node.")
+  @Option(name: .long, help: "How long to wait for the node's reply.")
   var timeout: Span = Span(.seconds(5))
 
   @Option(
     name: .long,
-    help: ArgumentHelp("The folder of the node's files (default: $MESH_DIR, or `mesh` here).", valueName: "folder"))
+    help: ArgumentHelp("The node's folder (default: $MESH_DIR, or ./mesh).", valueName: "folder"))
   var dir: String?
 
   @Option(
@@ -55,7 +55,8 @@ struct GlobalOptions: ParsableArguments {
   var config: String?
 
   @Option(
-    name: .customLong("set"), help: ArgumentHelp("A setting for this run; may be repeated.", valueName: "key=value"))
+    name: .customLong("set"),
+    help: ArgumentHelp("Override a setting for this run; may be repeated.", valueName: "key=value"))
   var settings: [String] = []
 
   @Option(

@@ -7,17 +7,17 @@ import SecureChannel
 struct MeshCtlCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "mesh-ctl",
-    abstract: "Shows, explains and steers the mesh.",
+    abstract: "Inspect and manage the mesh.",
     usage: "mesh-ctl [options] <command>",
     discussion: """
-      Without a command: the status of this machine's node.
+      Without a command, shows the status of the local node.
 
-        mesh-ctl status                    is everything well?
-        mesh-ctl maps                      who owns what
-        mesh-ctl network create izlude     a new network, on the operator's machine
-        mesh-ctl init --name prt-2         a new host: prints its request line
-        mesh-ctl admit LINE                the operator's answer: prints a welcome line
-        mesh-ctl accept LINE               the new host is a member
+        mesh-ctl status                    check health
+        mesh-ctl maps                      list shards and their owners
+        mesh-ctl network create izlude     operator: create a network
+        mesh-ctl init --name prt-2         new host: print a request line
+        mesh-ctl admit LINE                operator: print a welcome line
+        mesh-ctl accept LINE               new host: join
       """,
     version: "mesh-ctl \(ProductVersion.text)",
     subcommands: [
@@ -51,6 +51,10 @@ struct MeshCtlCommand: ParsableCommand {
       if exitCode(for: error) != .success, let advice = Misspelling.advice(CommandLine.arguments) {
         Console.write(advice, to: STDERR_FILENO)
         Glibc.exit(ExitCode.usage.rawValue)
+      }
+      if exitCode(for: error) == .success, let help = CommandHelp.shortened(fullMessage(for: error)) {
+        Console.write(help + "\n", to: STDOUT_FILENO)
+        Glibc.exit(ExitCode.ok.rawValue)
       }
       exit(withError: error)
     }
@@ -96,7 +100,7 @@ extension Console {
           .badOption,
           [
             "option": "--watch",
-            "reason": "goes with status, members, ring, maps, map, bridge, players, who, player and doctor",
+            "reason": "works only with status, members, ring, maps, map, bridge, players, who, player and doctor",
             "command": "status",
           ])
       }

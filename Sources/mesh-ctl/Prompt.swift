@@ -47,7 +47,7 @@ enum Passphrase {
       let second = HiddenLine(capacity: range.upperBound)
       try second.read("The same again: ")
       guard first.bytes.elementsEqual(second.bytes) else {
-        throw Fault(.passphraseUnfit, ["reason": "was not the same twice"])
+        throw Fault(.passphraseUnfit, ["reason": "did not match its confirmation"])
       }
     }
     return try checked(first.bytes, body)

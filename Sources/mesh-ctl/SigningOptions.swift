@@ -55,7 +55,8 @@ struct AddressRange: ExpressibleByArgument {
 /// For how long a host is admitted.
 struct LifetimeOptions: ParsableArguments {
   @Option(
-    name: .long, help: ArgumentHelp("For so long only (default: renewed by itself for a year).", valueName: "1-90"))
+    name: .long,
+    help: ArgumentHelp("Expire after this many days (default: renew automatically for a year).", valueName: "1-90"))
   var days: Lifetime?
 }
 

@@ -7,19 +7,19 @@ import MeshNode
 struct MeshNodeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "mesh-node",
-    abstract: "Runs this host's node of the mesh until it is told to leave (SIGTERM, Ctrl-C or `mesh-ctl leave`).",
+    abstract: "Runs this host's node until SIGTERM, Ctrl-C or `mesh-ctl leave`.",
     discussion: """
         mesh-ctl network create izlude && mesh-node
         mesh-node --dir /var/lib/mesh --set network.profile=wan
 
-      Exit codes: 0 left, 1 failed with the reason shown, 5 another process lives with this identity, 69 no peer \
-      answered within --join-timeout, 73 cannot write data, 77 a key file is open to others, 78 configuration.
+      Exit codes: 0 stopped normally, 1 failed, 5 identity already in use, 69 no peer answered within \
+      --join-timeout, 73 cannot write data, 77 unsafe key file permissions, 78 invalid configuration.
       """,
     version: "mesh-node \(ProductVersion.text)")
 
   @Option(
     name: .long,
-    help: ArgumentHelp("The folder of the node's files (default: $MESH_DIR, or `mesh` here).", valueName: "folder"))
+    help: ArgumentHelp("The node's folder (default: $MESH_DIR, or ./mesh).", valueName: "folder"))
   var dir: String?
 
   @Option(
@@ -29,7 +29,8 @@ struct MeshNodeCommand: ParsableCommand {
   var config: String?
 
   @Option(
-    name: .customLong("set"), help: ArgumentHelp("A setting for this run; may be repeated.", valueName: "key=value"))
+    name: .customLong("set"),
+    help: ArgumentHelp("Override a setting for this run; may be repeated.", valueName: "key=value"))
   var settings: [String] = []
 
   @Option(
@@ -37,10 +38,10 @@ struct MeshNodeCommand: ParsableCommand {
     help: ArgumentHelp("Give up when no peer has answered within this time, e.g. 30s.", valueName: "time"))
   var joinTimeout: JoinTimeout?
 
-  @Flag(name: .long, help: "Check the configuration and end: 0 or 78.")
+  @Flag(name: .long, help: "Validate the configuration and exit with 0 or 78.")
   var checkConfig = false
 
-  @Flag(name: .long, help: "Come up, join, leave again and end: a rehearsal.")
+  @Flag(name: .long, help: "Start, join, leave and exit, as a test.")
   var runOnce = false
 
   @Option(name: .long, help: ArgumentHelp("Sets node.log_format.", valueName: "auto|text|logfmt|json"))
@@ -51,7 +52,7 @@ struct MeshNodeCommand: ParsableCommand {
     help: ArgumentHelp("Sets node.log_level.", valueName: "trace|debug|info|notice|warning|error|critical"))
   var logLevel: LogLevel?
 
-  @Flag(name: .long, help: "Print the manual page, for man(1), and end.")
+  @Flag(name: .long, help: "Print the man page and exit.")
   var manual = false
 
   func run() throws {

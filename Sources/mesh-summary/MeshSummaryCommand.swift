@@ -8,17 +8,17 @@ import Summary
 struct MeshSummaryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "mesh-summary",
-    abstract: "Writes how the mesh is into the operator's database (tables p2p_hosts, p2p_maps, p2p_performance).",
+    abstract: "Writes mesh status to the tables p2p_hosts, p2p_maps and p2p_performance.",
     discussion: """
         mesh-summary --database sqlite:/var/lib/mesh/summaries.sqlite
         mesh-summary --database mariadb://127.0.0.1:3306/ragnarok --user mesh --password-file keys/database
 
-      The bridge's mesh-node starts it by the settings bridge.database, and tells it what to write on standard input. \
-      It ends with that input: 0 when everything was written, 1 when not.
+      The bridge's node starts this program according to bridge.database and feeds it on standard input. At the end \
+      of input it exits with 0 if everything was written, otherwise 1.
       """,
     version: "mesh-summary \(ProductVersion.text)")
 
-  @Option(help: ArgumentHelp("Where the tables are.", valueName: "sqlite:path|mariadb://host:port/name"))
+  @Option(help: ArgumentHelp("The database to write to.", valueName: "sqlite:path|mariadb://host:port/name"))
   var database: String
 
   @Option(help: ArgumentHelp("The user at the MariaDB server.", valueName: "name"))

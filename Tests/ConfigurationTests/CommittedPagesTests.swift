@@ -10,7 +10,7 @@ import Testing
 
   @Test(
     arguments: [
-      ("docs/configuration.md", ReferencePage.text), ("bootstrap/conf/p2p_athena.conf", ShippedFile.text),
+      ("docs/reference/configuration.md", ReferencePage.text), ("bootstrap/conf/p2p_athena.conf", ShippedFile.text),
       ("bootstrap/conf/import-tmpl/p2p_conf.txt", ShippedFile.template),
     ])
   func committedPageIsUpToDate(path: String, text: String) throws {

@@ -23,7 +23,7 @@ struct ErrorCodesTests {
 
   @Test func placeholdersAreFilled() {
     let fault = Fault(.foreignNetwork, ["theirs": "a", "ours": "{theirs}"])
-    #expect(fault.sentence == "this line belongs to the network `a`, here is `{theirs}`")
+    #expect(fault.sentence == "this line is for the network `a`, but this host is in `{theirs}`")
     #expect(fault.exitCode == .badInput)
     // A missing value is seen, not hidden.
     #expect(Fault(.hostUnknown).sentence == "no host is called `{name}`")
@@ -36,9 +36,10 @@ struct ErrorCodesTests {
     #expect(ExitCode.allCases.map(\.rawValue) == [0, 1, 2, 3, 4, 5, 6, 64, 65, 69, 73, 77, 78, 130, 143])
   }
 
-  /// docs/errors.md is made from the table: `MESH_GOLDEN=write swift test --filter ControlTests` writes it.
+  /// docs/reference/errors.md is made from the table: `MESH_GOLDEN=write swift test --filter ControlTests` writes it.
   @Test func documentIsCurrent() throws {
-    let file = Golden.folder.deletingLastPathComponent().appending(path: "../../docs/errors.md").standardizedFileURL
+    let file = Golden.folder.deletingLastPathComponent().appending(path: "../../docs/reference/errors.md")
+      .standardizedFileURL
     if ProcessInfo.processInfo.environment["MESH_GOLDEN"] == "write" {
       try ErrorDocument.text.write(to: file, atomically: true, encoding: .utf8)
     }

@@ -196,7 +196,7 @@ struct PastesTests {
     let other = try await Program.runOnTerminal(
       ["network", "create", "izlude", "--dir", "x"], in: folder.path,
       answers: [(hidden, "correct horse battery"), (again, "correct horse")])
-    #expect(other.code == 64 && other.output.contains("not the same twice"))
+    #expect(other.code == 64 && other.output.contains("did not match its confirmation"))
     let stopped = try await Program.runOnTerminal(
       ["network", "create", "izlude", "--dir", "x"], in: folder.path, answers: [(hidden, "corr\u{3}")])
     #expect(stopped.code == 130)

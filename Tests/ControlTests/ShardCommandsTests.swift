@@ -167,7 +167,7 @@ struct ShardCommandsTests {
         }
       })
     let outcome = try await Program.run(["--socket", slow.path, "drain", "mor-1", "-y", "--for", "300ms"])
-    #expect(outcome.code == 6 && outcome.errors.contains("draining mor-1 did not finish within 300 ms; it goes on"))
+    #expect(outcome.code == 6 && outcome.errors.contains("draining mor-1 did not finish within 300 ms"))
     #expect(outcome.errors.contains("waits: no voter is there"))
   }
 
@@ -187,7 +187,7 @@ struct ShardCommandsTests {
       })
     for command in [["drain", "pay-1"], ["pin", "prontera", "pay-1"]] {
       let outcome = try await Program.run(["--socket", other.path] + command)
-      #expect(outcome.code == 5 && outcome.errors.contains("taken by prt-1, not here"), "\(command)")
+      #expect(outcome.code == 5 && outcome.errors.contains("on the steward, prt-1"), "\(command)")
     }
     // A host may always be drained from itself.
     #expect(try await Program.run(["--socket", other.path, "drain", "home", "-y"]).code == 0)

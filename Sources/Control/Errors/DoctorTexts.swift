@@ -13,30 +13,30 @@ extension DoctorCheck {
       ErrorCode.Text(
         "check: clock", "the clock agrees with the mesh", help: "mesh-ctl doctor clock", exit: .unhealthy,
         """
-        Asks other hosts for their time and compares this clock with the middle one. Certificates carry times: with \
-        more than 120 seconds of difference hosts refuse new and ending ones of each other, silently. A warning comes \
-        from 5 seconds on. Set the clock by NTP (`timedatectl set-ntp true`).
+        Compares this clock with the median of the peers' clocks and warns from 5 seconds of difference. Beyond 120 \
+        seconds, hosts silently reject certificates that are new or about to expire. Enable NTP (`timedatectl \
+        set-ntp true`).
         """)
     case .udpOut:
       ErrorCode.Text(
         "check: udp-out", "peers answer by UDP", help: "mesh-ctl doctor udp-out", exit: .unhealthy,
         """
-        Sends to known peers and counts answers. When nobody answers, either UDP does not leave this machine (firewall, \
-        provider), or the peers' ports are closed, or the network secret is another one.
+        Probes known peers. If none answers, outgoing UDP is blocked, the peers' ports are closed, or the network \
+        secret differs.
         """)
     case .udpIn:
       ErrorCode.Text(
         "check: udp-in", "peers can reach this host by UDP", help: "mesh-ctl doctor udp-in", exit: .unhealthy,
         """
-        Proved by a session that a peer has opened without being asked. Fails when answers reach this machine and its \
-        own packet filter drops them. Where only answers come in, a firewall or a NAT lets nothing else through: open \
-        or forward the mesh port for UDP.
+        Passes once a peer has opened a session to this host on its own initiative. Fails if the local packet filter \
+        drops replies. If only replies arrive, a firewall or NAT blocks new traffic: open or forward the mesh port \
+        for UDP.
         """)
     case .tcpIn:
       ErrorCode.Text(
         "check: tcp-in", "peers can reach this host by TCP", help: "mesh-ctl doctor tcp-in", exit: .unhealthy,
         """
-        The mesh uses one port number for UDP and for TCP; large things travel by TCP. Open or forward it for both.
+        The mesh uses the same port number for UDP and TCP. Open or forward it for both protocols.
         """)
     case .mtu:
       ErrorCode.Text(
@@ -49,9 +49,8 @@ extension DoctorCheck {
       ErrorCode.Text(
         "check: nat", "peers see the address that this host advertises", help: "mesh-ctl doctor nat", exit: .unhealthy,
         """
-        Compares the address that peers see with the one this host tells. When they differ the host is behind NAT: \
-        forward the port and set network.advertise. When every peer sees another port, the NAT cannot be passed by \
-        forwarding alone.
+        Compares the advertised address with the one peers see. If they differ, the host is behind NAT: forward the \
+        port and set network.advertise. If each peer sees a different port, forwarding alone is not enough.
         """)
     case .hardware:
       ErrorCode.Text(
@@ -64,8 +63,8 @@ extension DoctorCheck {
       ErrorCode.Text(
         "check: disk", "the data directory is writable and durable", help: "mesh-ctl doctor disk", exit: .unhealthy,
         """
-        Writes a small file, makes it durable and measures that. Slow disks (more than 100 ms) delay every change that \
-        must not be lost; network file systems may lie about durability.
+        Times writing and syncing a small file. A slow disk (over 100 ms) delays every critical write. Network file \
+        systems may report a sync before the data is durable.
         """)
     case .keys:
       ErrorCode.Text(

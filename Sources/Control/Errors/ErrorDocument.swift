@@ -1,11 +1,11 @@
-/// docs/errors.md, made from the table so that it cannot fall behind.
+/// docs/reference/errors.md, made from the table so that it cannot fall behind.
 package enum ErrorDocument {
   package static var text: String {
     var text = """
       # Errors and exit codes
 
-      Made from the table in `Sources/Control/Errors`; `mesh-ctl explain CODE` shows the same text.
-      Codes `C0xx` are about the text of a configuration; `mesh-ctl explain C020` explains them.
+      Generated from `Sources/Control/Errors`; `mesh-ctl explain CODE` shows the same text.
+      Codes `C0xx` are listed under [configuration](configuration.md#error-codes).
 
       ## Exit codes
 
@@ -39,12 +39,12 @@ extension ExitCode {
     case .ok: "done, or healthy"
     case .failed: "failed for a reason that the message states"
     case .changes: "a plan has changes (only with `--detailed-exitcode`)"
-    case .degraded: "degraded: works, something is short"
+    case .degraded: "degraded: working, but needs attention"
     case .unhealthy: "unhealthy, or a check failed"
-    case .refused: "refused: something changed meanwhile, or a guard is not met"
-    case .timedOut: "took too long; the action goes on in the background"
+    case .refused: "refused: a precondition is not met"
+    case .timedOut: "timed out; the action continues in the background"
     case .usage: "usage"
-    case .badInput: "a file or a line that was given is not what it should be"
+    case .badInput: "invalid input file or line"
     case .noNode: "no node answers"
     case .cannotWrite: "cannot write"
     case .notPermitted: "not permitted"

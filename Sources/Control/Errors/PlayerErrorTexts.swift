@@ -3,17 +3,15 @@ extension ErrorCode.Text {
     "no such player", "no player is called `{name}`, as far as this host knows", help: "mesh-ctl players",
     exit: .badInput,
     """
-    Players go by the name of their character, the number of their account, or that of their character. The host that is \
-    the bridge (`mesh-ctl bridge status` names it) knows all who are in the game, and those who have left lately; other \
-    hosts know the players at their doors. After a change of bridge names appear with each character's next save, within \
-    seconds.
+    Give a character name, account id or character id. The bridge (see `mesh-ctl bridge status`) knows all current \
+    and recent players; other hosts know only those at their own door. After a bridge failover, names reappear with \
+    each character's next save.
     """)
 
   static let drillRefused = ErrorCode.Text(
-    "no drill now", "no drill was held: {reason}", help: "mesh-ctl bridge status",
+    "drill refused", "the drill did not run: {reason}", help: "mesh-ctl bridge status",
     """
-    A drill kills a map-server on purpose while people play. It is held on the bridge, one at a time, and only where \
-    another host has a map-server of the same shard that stands by, so that players wait for milliseconds. Standbys are \
-    started by `supervisor.warm_standby`; `mesh-ctl bridge status` lists them.
+    Drills run on the bridge, one at a time, and need a standby map-server for the shard on another host. \
+    `supervisor.warm_standby` controls standbys; `mesh-ctl bridge status` lists them.
     """)
 }

@@ -5,18 +5,17 @@ extension ErrorCode.Text {
     exit: .noNode,
     severity: .unhealthy,
     """
-    The node knows peers, from its bootstrap list or from earlier, and none of them answers. The usual reasons: the \
-    mesh port is closed on one side (one port, UDP and TCP); the welcome line was for another network; the clocks \
-    differ by more than 120 seconds. A node keeps trying. Strangers get no answer at all from a mesh, so a wrong \
-    network looks just like a closed port.
+    No known peer answers; the node keeps trying. Check that the mesh port is open for UDP and TCP on both sides, \
+    that the welcome line is for this network, and that clocks agree within 120 seconds. Nodes never answer \
+    strangers, so a wrong network looks like a closed port.
     """)
 
   static let hostSuspect = ErrorCode.Text(
     "host suspect", "{host} is suspect: it does not answer on {address}",
     help: "mesh-ctl members --state suspect",
     """
-    A host that misses probes is suspect until it answers or until enough other hosts agree that it is dead. A \
-    slow machine or a lossy path often ends here without harm.
+    The host has missed probes. It stays suspect until it answers or enough peers confirm the failure. Brief \
+    suspicion is common on slow machines and lossy links.
     """)
 
   static let hostDead = ErrorCode.Text(
@@ -35,48 +34,46 @@ extension ErrorCode.Text {
     """)
 
   static let impaired = ErrorCode.Text(
-    "this host is slow", "this host answers late itself (loop lag {lag}); it trusts its own suspicions less",
+    "this host is slow", "this host is responding slowly (loop lag {lag})",
     help: "mesh-ctl doctor hardware",
     """
-    The node's loop was not run in time, or probes of healthy hosts failed from here. It therefore waits longer \
-    before it calls others suspect. Look for a machine out of memory or processor time.
+    The event loop ran late, or probes to healthy hosts failed. The node now waits longer before suspecting peers. \
+    Check for a shortage of memory or CPU time.
     """)
 
   static let identityConflict = ErrorCode.Text(
-    "identity used twice", "another process lives with the identity of this host ({host})",
+    "identity used twice", "another process is using this host's identity ({host})",
     help: "mesh-ctl explain M015", exit: .refused, severity: .unhealthy,
     """
-    The same key file is used by two processes, on this machine or on a copy of it. The process that began later \
-    ends, the one that was there goes on. If you copied a disk or a container, make a new identity there: `mesh-ctl init --name NAME` with an \
-    empty data directory. If you did not, the key file was stolen: revoke the host.
+    Two processes use the same keys, and the newer one exits. If you cloned a disk or container, run `mesh-ctl init \
+    --name NAME` in an empty folder on the clone. Otherwise assume the keys were stolen and revoke the host.
     """)
 
   static let folderCopied = ErrorCode.Text(
     "data folder is a copy", "{folder} was copied, restored or moved since the node ran last",
     help: "mesh-ctl explain M028", exit: .refused, severity: .unhealthy,
     """
-    A node does not start from a copy of its data folder, or on a clone of its machine: beside the original, or with \
-    older data, it would let two hosts own one shard. If the folder was moved whole after the node had stopped, if only \
-    the network card is new, or if this is the only host, remove the file `place` in it. If it comes from a backup, move \
-    its folder `store` away: the shards come from other hosts, and a voter is named again with `mesh-ctl voters set`. \
-    A backup that is written over the old files, and a machine that is rolled back, are not noticed: do the same there.
+    Starting from a copied data folder or cloned machine could give a shard two owners. If you moved the folder \
+    after stopping the node, only replaced the network card, or have just one host, delete the file `place` in the \
+    folder. If it is a backup, move its `store` folder away: shards are fetched from peers, and a voter must be \
+    added again with `mesh-ctl voters set`. Do the same after restoring files in place or rolling back a VM, which \
+    the node cannot detect.
     """)
 
   static let certificateExpiring = ErrorCode.Text(
     "certificate expires soon", "the certificate of {host} expires in {time}", help: "mesh-ctl renew {host}",
     """
-    A certificate has an end; after it no peer talks to the host. The operator signs for a year ahead, and the node of \
-    the machine where he did it brings hosts the next certificate in time. From a third of its life before the end \
-    every screen warns: that node has not run for days, the host was admitted with --days, or the year is over. One \
-    command renews all: `mesh-ctl renew all`.
+    Less than a third of the certificate's lifetime remains, and peers will reject the host when it expires. Either \
+    the operator's node, which delivers renewals, has been down, the host was admitted with --days, or the year of \
+    pre-signed certificates is over. Run `mesh-ctl renew all`.
     """)
 
   static let renewalsEnding = ErrorCode.Text(
-    "renewals end soon", "certificates are signed for {time} only: then hosts drop out", help: "mesh-ctl renew all",
+    "renewals end soon", "pre-signed certificates run out in {time}", help: "mesh-ctl renew all",
     severity: .notice,
     """
-    This node brings hosts the certificates that the operator has signed ahead, and the last ones are near. The \
-    operator signs for another year with one command, `mesh-ctl renew all`.
+    This node is close to delivering its last pre-signed certificates. Run `mesh-ctl renew all` to sign another \
+    year.
     """)
 
   static let certificateExpired = ErrorCode.Text(
@@ -89,11 +86,11 @@ extension ErrorCode.Text {
     """)
 
   static let settingsDiffer = ErrorCode.Text(
-    "settings differ", "{count} hosts run with other settings than this one", help: "mesh-ctl config show",
+    "settings differ", "{count} hosts have different settings from this one", help: "mesh-ctl config show",
     severity: .notice,
     """
-    Hosts publish a digest of their settings. Different settings are legal (ports, directories), but a security \
-    level that differs by mistake should not pass unseen.
+    Hosts compare a digest of their settings. Ports and folders may differ, but check for unintended differences \
+    such as security_level.
     """)
 
   static let alone = ErrorCode.Text(
@@ -115,8 +112,7 @@ extension ErrorCode.Text {
     "state not written", "{file} cannot be written: {reason}", help: "mesh-ctl doctor disk", exit: .cannotWrite,
     severity: .unhealthy,
     """
-    The node could not make a change of its state durable. Until it can, it does not act on that change. Free disk \
-    space, or look at the disk's health.
+    The node could not write a change to disk and will not act on it until it can. Check free space and disk health.
     """)
 
   static let memoryNotLocked = ErrorCode.Text(
@@ -127,10 +123,10 @@ extension ErrorCode.Text {
     """)
 
   static let limitHit = ErrorCode.Text(
-    "limit hit", "{what} is at its limit of {limit}; {count} were refused", help: "mesh-ctl status --json",
+    "limit reached", "{what} is at its limit of {limit}; {count} were refused", help: "mesh-ctl status --json",
     """
-    Every table and queue has a limit, so that no peer can use up the memory. A limit that is hit in normal life \
-    means that the mesh has outgrown a default, or that somebody floods it.
+    Tables and queues are bounded to protect memory. Reaching a limit means that the mesh has outgrown a default or \
+    is being flooded.
     """)
 
   static let selfTestFailed = ErrorCode.Text(
@@ -143,20 +139,19 @@ extension ErrorCode.Text {
     """)
 
   static let unsafeEnvironment = ErrorCode.Text(
-    "unsafe environment", "{variable} is set: hash tables could be aimed at from outside",
+    "unsafe environment", "{variable} is set, which allows hash flooding",
     help: "mesh-node --help", exit: .configuration, severity: .unhealthy,
     """
-    SWIFT_DETERMINISTIC_HASHING makes every process hash alike, so that a stranger could choose keys that make \
-    tables slow. It is meant for debugging. Unset it and start again.
+    SWIFT_DETERMINISTIC_HASHING is a debugging option that lets an attacker choose colliding hash keys. Unset it and \
+    restart.
     """)
 
   static let auditBroken = ErrorCode.Text(
     "audit log broken", "the chain of {file} is broken: {reason}", help: "mesh-ctl audit --limit 50",
     exit: .unhealthy, severity: .unhealthy,
     """
-    Each line of the audit log carries the hash of the line before. A break means that a line was changed, moved or \
-    removed after it was written: by somebody with access to the node's data folder, or by a damaged disk. Keep a copy \
-    of the file before anything else. A head that was noted earlier (`audit verify` prints it) tells whether lines \
-    are missing at the end.
+    Each audit line contains the hash of the previous line. A line was changed, moved or removed, by a person or by \
+    disk damage. Copy the file before investigating. `audit verify --head` with an earlier hash also detects \
+    truncation.
     """)
 }

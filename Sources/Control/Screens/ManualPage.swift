@@ -17,7 +17,9 @@ package struct ManualPage {
   /// A help text of ArgumentParser: `OVERVIEW: …`, `USAGE: …`, then sections with entries. `heading` is a command's name.
   package mutating func command(_ heading: String, help: String) {
     lines.append(".SS \(ManualPage.escaped(heading))")
+    let globalOptions: Set<String> = known
     add(help, sections: ["OVERVIEW", "ARGUMENTS", "OPTIONS"])
+    known = globalOptions
   }
 
   /// What a program or all of its commands say together.

@@ -7,11 +7,11 @@ import Wire
 
 struct InitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "init", abstract: "A new host: make its keys and print its request line for the operator.",
+    commandName: "init", abstract: "Create this host's keys and print a request line for the operator.",
     discussion: """
         mesh-ctl init --name prt-2
 
-      The same command again prints the same line. Nothing in it is secret.
+      Running it again prints the same line. The line contains no secret.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -47,13 +47,14 @@ struct InitCommand: ParsableCommand {
 
 struct AdmitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "admit", abstract: "The operator lets hosts in: prints a welcome line for each request line.",
+    commandName: "admit", abstract: "Admit hosts: print a welcome line for each request line.",
     discussion: """
         mesh-ctl admit mesh-request1...
         mesh-ctl admit LINE --class 2 --roles host,door --contributor 2000113 --days 30
 
-      Needs the operator's key. The welcome line names up to three hosts that the new one can reach; they come from \
-      this machine's node, or else from --peer and the bootstrap list.
+      Needs the operator key. Only the requesting host can read its welcome line. The line names up to three peers, \
+      taken from the local node, or else from --peer and the bootstrap list. Read docs/manual/security.md before \
+      admitting another person's machine.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -64,7 +65,8 @@ struct AdmitCommand: ParsableCommand {
 
   @Option(
     name: .customLong("class"),
-    help: ArgumentHelp("Trust class: 0 operator's machine, 1 vetted, 2 volunteer.", valueName: "0-2"))
+    help: ArgumentHelp(
+      "Trust class: 0 operator's machine, 1 vetted, 2 volunteer (owns no shards by default).", valueName: "0-2"))
   var trustClass: UInt8 = 1
 
   @Option(name: .long, help: ArgumentHelp("Roles: host, bridge, observer, home, door.", valueName: "list"))
@@ -72,23 +74,26 @@ struct AdmitCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Account of the person whose machine it is; 0 is the operator.", valueName: "account"))
+    help: ArgumentHelp(
+      "Account id of the machine's owner; 0 is the operator. Replicas are spread across contributors.",
+      valueName: "account"))
   var contributor: UInt32 = 0
 
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "The only addresses it may use: 192.0.2.7, 192.0.2.7:7000 or 192.0.2.0/24; up to 4.", valueName: "address"))
+      "Restrict the host to up to 4 addresses: 192.0.2.7, 192.0.2.7:7000 or 192.0.2.0/24.", valueName: "address"))
   var address: [AddressRange] = []
 
-  @Option(name: .long, help: ArgumentHelp("The most that it counts in placement; 0 = no cap.", valueName: "0-64"))
+  @Option(name: .long, help: ArgumentHelp("Maximum placement weight, 1 to 64; 0 means no cap.", valueName: "0-64"))
   var weightCap: UInt16 = 0
 
   @OptionGroup var admission: LifetimeOptions
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Where new hosts find this one, instead of what its node says.", valueName: "address:port"))
+    help: ArgumentHelp(
+      "Address at which new hosts reach this host, overriding the node's own.", valueName: "address:port"))
   var peer: EndpointArgument?
 
   func validate() throws {
@@ -192,11 +197,11 @@ struct AdmitCommand: ParsableCommand {
 
 struct AcceptCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "accept", abstract: "The new host takes the operator's welcome line and is a member.",
+    commandName: "accept", abstract: "Join a network with the operator's welcome line.",
     discussion: """
         mesh-ctl accept mesh-welcome1...
 
-      Afterwards: mesh-node. A later welcome line of the same network replaces the certificate.
+      Then start mesh-node. A later welcome line from the same network replaces the certificate.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -248,7 +253,8 @@ struct AcceptCommand: ParsableCommand {
 
 struct KeyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "key", abstract: "This host's public key, as a bootstrap line has it.", discussion: "  mesh-ctl key")
+    commandName: "key", abstract: "Print this host's public key for use in a bootstrap list.",
+    discussion: "  mesh-ctl key")
 
   @OptionGroup var global: GlobalOptions
 

@@ -5,19 +5,19 @@ import KeyStore
 
 struct AuditCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "audit", abstract: "Who has changed what through this node's control socket.",
+    commandName: "audit", abstract: "Show or verify the log of changes made through this node.",
     discussion: "  mesh-ctl audit --limit 20\n  mesh-ctl audit verify",
     subcommands: [AuditShowCommand.self, AuditVerifyCommand.self], defaultSubcommand: AuditShowCommand.self)
 }
 
 struct AuditShowCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "show", abstract: "The latest changes, oldest first. Needs no node.",
+    commandName: "show", abstract: "List recent changes and refused attempts, oldest first. Needs no node.",
     discussion: "  mesh-ctl audit show --limit 20")
 
   @OptionGroup var global: GlobalOptions
 
-  @Option(name: .long, help: "At most so many.")
+  @Option(name: .long, help: "Maximum number of entries.")
   var limit = 50
 
   func validate() throws {
@@ -43,18 +43,18 @@ struct AuditShowCommand: ParsableCommand {
 
 struct AuditVerifyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "verify", abstract: "Walks the chain of hashes: was a line changed, moved or removed? Needs no node.",
+    commandName: "verify", abstract: "Check that no audit log line was changed, moved or removed. Needs no node.",
     discussion: """
-      Exit code 4 when the chain is broken. Note the head elsewhere to be able to tell later whether lines are missing \
-      at the end.
-
         mesh-ctl audit verify
         mesh-ctl audit verify --head HASH
+
+      Exits with 4 if the hash chain is broken. Store the printed head hash elsewhere and pass it to --head later to \
+      detect truncation.
       """)
 
   @OptionGroup var global: GlobalOptions
 
-  @Option(name: .long, help: ArgumentHelp("A head that was noted earlier must be among the lines.", valueName: "hash"))
+  @Option(name: .long, help: ArgumentHelp("Require this earlier head hash to be in the log.", valueName: "hash"))
   var head: String?
 
   func run() throws {

@@ -3,13 +3,13 @@ import Control
 
 struct BridgeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "bridge", abstract: "The link to the char-server, and what passes on it.",
+    commandName: "bridge", abstract: "Inspect the link to the char-server.",
     discussion: """
         mesh-ctl bridge
         mesh-ctl bridge frames
 
-      One host, the bridge, speaks to the char-server for all map-servers. Asked elsewhere, these commands name it and tell \
-      what is known there.
+      The bridge is the node that connects all map-servers to the char-server. On other hosts, these commands name \
+      the bridge and show local information only.
       """,
     subcommands: [BridgeStatusCommand.self, BridgeFramesCommand.self, BridgeQueueCommand.self],
     defaultSubcommand: BridgeStatusCommand.self)
@@ -18,7 +18,7 @@ struct BridgeCommand: ParsableCommand {
 struct BridgeStatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "status",
-    abstract: "Is the char-server linked, and does every shard have its map-server? Exit code 3 or 4 when not.",
+    abstract: "Show the char-server link and each map-server. Exits with 3 or 4 if one is down.",
     discussion: "  mesh-ctl bridge status\n  mesh-ctl bridge status --watch")
 
   @OptionGroup var global: GlobalOptions
@@ -37,12 +37,12 @@ struct BridgeStatusCommand: ParsableCommand {
 
 struct BridgeFramesCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "frames", abstract: "Frames in both directions, and what was refused and why.",
+    commandName: "frames", abstract: "Count forwarded and rejected frames, with reasons.",
     discussion: """
         mesh-ctl bridge frames
 
-      A frame of a map-server is refused when another host owns its shard since, or when its player is elsewhere. That \
-      is how a host that was frozen cannot spoil anybody's data; a few after each takeover are as they should be.
+      The bridge rejects frames from a shard's former owner and saves for players who are on another shard. A few \
+      rejections after a failover are normal.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -62,12 +62,12 @@ struct BridgeFramesCommand: ParsableCommand {
 struct BridgeQueueCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "queue",
-    abstract: "What waits for the char-server, and the saves that this host keeps until it has them.",
+    abstract: "Show frames and saves that the char-server has not yet received.",
     discussion: """
         mesh-ctl bridge queue
 
-      While the char-server is away, play goes on and the bridge keeps what it must be told. Saves are also kept by the \
-      host whose map-server made them, until the char-server has them.
+      During a char-server outage, play continues and the bridge queues frames. Each host also keeps its saves until \
+      they are acknowledged.
       """)
 
   @OptionGroup var global: GlobalOptions

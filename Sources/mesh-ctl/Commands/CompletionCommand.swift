@@ -3,7 +3,7 @@ import Control
 
 struct CompletionCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "completion", abstract: "The completion script for a shell.",
+    commandName: "completion", abstract: "Print a shell completion script.",
     discussion: """
         mesh-ctl completion bash > ~/.local/share/bash-completion/completions/mesh-ctl
         mesh-ctl completion zsh > ~/.zfunc/_mesh-ctl

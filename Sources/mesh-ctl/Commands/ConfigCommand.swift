@@ -11,12 +11,12 @@ struct ConfigCommand: ParsableCommand {
 
 struct ConfigCheckCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Read a configuration as the node would, and tell everything that is wrong.",
+    commandName: "check", abstract: "Validate the configuration and list every error.",
     discussion: "Exit code 78 when it has errors.\n\n  mesh-ctl config check conf/p2p_athena.conf")
 
   @OptionGroup var global: GlobalOptions
 
-  @Argument(help: ArgumentHelp("The first file (default: the one that the node would read).", valueName: "file"))
+  @Argument(help: ArgumentHelp("The main file (default: the one the node would read).", valueName: "file"))
   var file: String?
 
   func run() throws {
@@ -45,18 +45,18 @@ struct ConfigCheckCommand: ParsableCommand {
 
 struct ConfigShowCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "show", abstract: "Every setting with the value that counts.",
+    commandName: "show", abstract: "Show the effective configuration.",
     discussion: "  mesh-ctl config show --origin\n  mesh-ctl config show --changed")
 
   @OptionGroup var global: GlobalOptions
 
-  @Flag(name: .long, help: "Also where each value comes from.")
+  @Flag(name: .long, help: "Show where each value was set.")
   var origin = false
 
-  @Flag(name: .long, help: "Only settings that somebody set.")
+  @Flag(name: .long, help: "Show only explicitly set values.")
   var changed = false
 
-  @Flag(name: .long, help: "The built-in defaults, whatever is configured.")
+  @Flag(name: .long, help: "Show the built-in defaults.")
   var defaults = false
 
   func validate() throws {
@@ -101,7 +101,7 @@ extension Origin {
 
 struct ConfigExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "What a setting does, which values it takes, and where its value comes from.",
+    commandName: "explain", abstract: "Describe a setting, its allowed values and its current value.",
     discussion: "  mesh-ctl config explain network.port_range")
 
   @OptionGroup var global: GlobalOptions

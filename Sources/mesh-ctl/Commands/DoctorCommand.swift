@@ -4,16 +4,22 @@ import Control
 struct DoctorCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "doctor",
-    abstract: "Checks this host: ten checks, each with its evidence and the command that mends it.",
+    abstract: "Diagnose this host and suggest fixes.",
     discussion:
-      "Exit code 4 when a check failed.\n\n  mesh-ctl doctor\n  mesh-ctl doctor udp-in\n  mesh-ctl doctor --fix")
+      """
+        mesh-ctl doctor
+        mesh-ctl doctor udp-in
+        mesh-ctl doctor --fix
+
+      Exits with 4 if a check fails; warnings do not count. Checks that need a node are skipped if none is running.
+      """)
 
   @OptionGroup var global: GlobalOptions
 
   @Argument(help: ArgumentHelp("One check: config, clock, udp-out, udp-in, tcp-in, mtu, nat, hardware, disk or keys."))
   var check: DoctorCheck?
 
-  @Flag(name: .long, help: "Mend what can be mended safely: modes of files, a missing data folder, a stale socket.")
+  @Flag(name: .long, help: "Fix file permissions, a missing data folder and a stale socket.")
   var fix = false
 
   /// The node asks peers to try to reach this host and waits for them.

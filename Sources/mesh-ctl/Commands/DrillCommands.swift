@@ -3,27 +3,27 @@ import Control
 
 struct DrillCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "drill", abstract: "Kill a map-server on purpose, to see that its players go on.",
+    commandName: "drill", abstract: "Test failover by killing a map-server.",
     discussion: """
         mesh-ctl drill run                    the quietest shard that has a standby
         mesh-ctl drill run --shard prontera
         mesh-ctl drill schedule 04:30         every day
         mesh-ctl drill history
 
-      On the bridge only. A failover that is tried every night is one that works when it must.
+      Run these commands on the bridge.
       """,
     subcommands: [DrillRunCommand.self, DrillHistoryCommand.self, DrillScheduleCommand.self])
 }
 
 struct DrillRunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "run", abstract: "Kill the map-server of a shard now, and measure how its players go on.",
+    commandName: "run", abstract: "Kill a shard's map-server now and measure the failover.",
     discussion: """
         mesh-ctl drill run
         mesh-ctl drill run --shard prontera
 
-      Players see one loading screen and lose what happened since their last save, a few seconds at most. Refused when no \
-      map-server stands by for the shard. Exit code 3 when somebody was dropped, 4 when the shard has no map-server.
+      Players see one loading screen and lose progress since their last save. The shard must have a standby. Exits \
+      with 3 if a player was disconnected or still waits after a minute, and 4 if the shard has no map-server.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -53,7 +53,7 @@ struct DrillRunCommand: ParsableCommand {
 
 struct DrillHistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "history", abstract: "How earlier drills went.",
+    commandName: "history", abstract: "Show past drills and the next scheduled one.",
     discussion: "  mesh-ctl drill history\n  mesh-ctl drill history --json")
 
   @OptionGroup var global: GlobalOptions
@@ -74,13 +74,13 @@ struct DrillHistoryCommand: ParsableCommand {
 
 struct DrillScheduleCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "schedule", abstract: "Hold a drill every day at this time, or no more.",
+    commandName: "schedule", abstract: "Schedule or disable a daily failover drill.",
     discussion: """
         mesh-ctl drill schedule 04:30
         mesh-ctl drill schedule off
 
-      The time is that of the bridge's clock. The quietest shard with a standby is taken; without one the drill is left out, \
-      and `mesh-ctl events` says so.
+      Uses the bridge's clock and the quietest shard with a standby. If there is none, the drill is skipped and \
+      `mesh-ctl events` reports it.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -3,7 +3,7 @@ import Control
 
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "What an error code or a setting means; why a map or a host is as it is.",
+    commandName: "explain", abstract: "Explain an error code, a setting, or the placement of a map or host.",
     discussion: """
         mesh-ctl explain M012
         mesh-ctl explain network.listen
@@ -85,7 +85,7 @@ struct ExplainCommand: ParsableCommand {
 
 struct VersionCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "version", abstract: "The versions of this program and of the node.", discussion: "  mesh-ctl version")
+    commandName: "version", abstract: "Show the versions of mesh-ctl and the node.", discussion: "  mesh-ctl version")
 
   @OptionGroup var global: GlobalOptions
 

@@ -4,18 +4,18 @@ import Control
 struct StateHistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "history",
-    abstract: "The snapshots that this host has of a shard: when, up to which entry, how large.",
+    abstract: "List this host's snapshots of a shard.",
     discussion: """
         mesh-ctl state history prontera
         mesh-ctl state history prontera --json
 
-      Each host with a copy keeps its own: the newest two, the last of each hour for a day, the last of each day for a \
-      week. `mesh-ctl state restore` on the owner's host goes back to one of its own.
+      Each replica keeps the newest two snapshots, one per hour for a day and one per day for a week. `mesh-ctl \
+      state restore` uses the owner's snapshots.
       """)
 
   @OptionGroup var global: GlobalOptions
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
   func run() throws {
@@ -34,30 +34,31 @@ struct StateHistoryCommand: ParsableCommand {
 
 struct StateRestoreCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "restore", abstract: "Put an earlier state of a shard in place, from a snapshot of its owner's host.",
+    commandName: "restore", abstract: "Restore a shard's state from a snapshot.",
     discussion: """
         mesh-ctl state restore prontera --at 2h --reason "items doubled"
         mesh-ctl state restore prontera --snapshot 412 --dry-run
         mesh-ctl state restore prontera --snapshot 412 --confirm 412-41 --reason "items doubled"
 
-      What was written since is lost to the players. The shard begins a new epoch, and the difference is written in it \
-      like any other change: it goes to all copies and can be undone by a later restore. Other writes wait meanwhile. \
-      --at takes the last snapshot of then or before. Only at the shard's owner.
+      Run this on the shard's owner. It reverts the shard's keys, not rAthena's database. The difference is \
+      replicated in a new epoch, so a later restore can undo it. Other writes wait meanwhile. Exits with 5 if the \
+      epoch changed after the plan was shown.
       """)
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var danger: DangerOptions
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
-  @Option(name: .long, help: ArgumentHelp("As it was then: a time, or how long ago (`2h`).", valueName: "time"))
+  @Option(
+    name: .long, help: ArgumentHelp("Use the last snapshot at or before this time or age (`2h`).", valueName: "time"))
   var at: Moment?
 
   @Option(name: .long, help: ArgumentHelp("The number of a snapshot in `state history`.", valueName: "n"))
   var snapshot: UInt64?
 
-  @Option(name: .customLong("for"), help: "How long to wait for the end; then exit code 6, and the restore goes on.")
+  @Option(name: .customLong("for"), help: "How long to wait before exiting with 6. The restore continues.")
   var patience: Span?
 
   func validate() throws {

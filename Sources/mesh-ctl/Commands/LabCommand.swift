@@ -5,30 +5,26 @@ import MeshLab
 
 struct LabCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "lab", abstract: "A mesh of real processes on this machine, to look at and to break.",
+    commandName: "lab", abstract: "Run a demo mesh on this machine.",
     subcommands: [LabRunCommand.self])
 }
 
 struct LabRunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "run", abstract: "Start a small mesh with a world until Ctrl-C, or show one crash and return.",
+    commandName: "run", abstract: "Run a small mesh until Ctrl-C, or demonstrate a failover and exit.",
     discussion: """
-        mesh-ctl lab run                   5 nodes until Ctrl-C
-        mesh-ctl lab run --keep demo       the same network again each time
-        mesh-ctl lab run --once            start, write, kill an owner, bring it
-                                           back, read everything back, stop
+        mesh-ctl lab run               5 nodes until Ctrl-C
+        mesh-ctl lab run --keep demo   reuse the same network each time
+        mesh-ctl lab run --once        kill an owner, check the data, exit
         mesh-ctl lab run --rathena /srv/rathena --shards per-map
 
-      Without --map-cache, --rathena or --shards the world has a few towns, \
-      stand-ins of rAthena's servers serve them on all hosts, and players walk \
-      there. With --players 0 it has a few dozen small maps and nobody plays.
+      By default, simulated players walk through a few towns on fake rAthena servers (mesh-standin, built from \
+      source). With --players 0 the world has a few dozen small maps and no game.
 
-      Uses ports 7000 to 7999 of 127.0.0.1 (map-servers: 10,000 above) and a \
-      folder of its own, and leaves nothing behind.
+      Uses a temporary folder and ports 7000 to 7999 and 17000 to 17999 on 127.0.0.1.
 
-      --once --json prints ok, nodes, maps, owners, converged_s, detected_s, \
-      rejoined_s, owner_gap_s, acknowledged, missing and duplicated; of a run \
-      that failed, what it has seen.
+      --once --json prints ok, nodes, maps, owners, converged_s, detected_s, rejoined_s, owner_gap_s, acknowledged, \
+      missing and duplicated, without a schema field. A failed run omits what it did not measure.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -50,21 +46,21 @@ struct LabRunCommand: ParsableCommand {
   @Option(name: .long, help: ArgumentHelp("How many hosts vote (default: 1).", valueName: "1|3|5"))
   var voters: Int?
 
-  @Option(name: .long, help: "Players who walk on stand-ins of rAthena (0: a world without a game).")
+  @Option(name: .long, help: "Number of simulated players; 0 runs no game.")
   var players: Int?
 
   @Flag(
     name: .long,
-    help: "Play on the servers of the rAthena that is built there: in a copy, with a database of its own (MariaDB).")
+    help: "Run a copy of this built rAthena tree with a temporary MariaDB database.")
   var play = false
 
-  @Flag(name: .long, help: "Show the crash of an owner and its return, then end.")
+  @Flag(name: .long, help: "Demonstrate an owner's crash and recovery, then exit.")
   var once = false
 
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Make the network in this folder and leave it there; the next run starts it again.", valueName: "folder"))
+      "Keep the network in this folder and reuse it on the next run.", valueName: "folder"))
   var keep: String?
 
   func validate() throws {

@@ -3,7 +3,7 @@ import Control
 
 struct ManualCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "manual", abstract: "The manual page, for man(1).",
+    commandName: "manual", abstract: "Print the man page.",
     discussion: """
         mesh-ctl manual > /usr/local/share/man/man1/mesh-ctl.1
         mesh-node --manual > /usr/local/share/man/man8/mesh-node.8

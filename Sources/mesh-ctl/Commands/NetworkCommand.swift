@@ -7,18 +7,18 @@ import Wire
 
 struct NetworkCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "network", abstract: "Make a network.", subcommands: [NetworkCreateCommand.self])
+    commandName: "network", abstract: "Create a network.", subcommands: [NetworkCreateCommand.self])
 }
 
 struct NetworkCreateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "create", abstract: "Make a new network on this machine; who holds its operator key is the operator.",
+    commandName: "create", abstract: "Create a network with this machine as its first host.",
     discussion: """
         mesh-ctl network create izlude
         mesh-ctl network create izlude --name home --passphrase-file secret.txt
 
-      Makes the operator's key (encrypted with a passphrase), the network's secret, and keys and certificate of this \
-      first host, with the roles host, bridge, home and door.
+      Creates the passphrase-protected operator key, the network secret, and this host's keys and certificate with \
+      the roles host, bridge, home and door. Never overwrites keys.
       """)
 
   @OptionGroup var global: GlobalOptions

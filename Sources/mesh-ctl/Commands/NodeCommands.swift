@@ -4,18 +4,18 @@ import Glibc
 
 struct StatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "status", abstract: "Is everything well? One sentence, then the figures and what is wrong.",
+    commandName: "status", abstract: "Show the health of the mesh and any problems.",
     discussion: "Exit code 0 = OK, 3 = degraded, 4 = unhealthy.\n\n  mesh-ctl status\n  mesh-ctl status -q --exit-zero")
 
   @OptionGroup var global: GlobalOptions
 
-  @Flag(name: .long, help: "Exit with 0 whatever the verdict is.")
+  @Flag(name: .long, help: "Exit with 0 regardless of health.")
   var exitZero = false
 
-  @Option(name: .long, help: ArgumentHelp("Wait until this holds, at most for --for.", valueName: "member|healthy"))
+  @Option(name: .long, help: ArgumentHelp("Wait for this condition (see --for).", valueName: "member|healthy"))
   var wait: Awaited?
 
-  @Option(name: .customLong("for"), help: "With --wait: how long.")
+  @Option(name: .customLong("for"), help: "Time limit for --wait.")
   var patience: Span = Span(.seconds(30))
 
   enum Awaited: String, CaseIterable, ExpressibleByArgument {
@@ -60,7 +60,7 @@ struct StatusCommand: ParsableCommand {
 
 struct MembersCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "members", abstract: "All hosts that this node knows, worst first.",
+    commandName: "members", abstract: "List known hosts, least healthy first.",
     discussion: "  mesh-ctl members --state dead --state suspect\n  mesh-ctl members --name 'prt-*' --json",
     aliases: ["hosts"])
 
@@ -79,7 +79,7 @@ struct MembersCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Only hosts with this name or id; `*` stands for anything; may be repeated.", valueName: "pattern"))
+      "Filter by name or id; `*` is a wildcard; may be repeated.", valueName: "pattern"))
   var name: [String] = []
 
   func validate() throws {
@@ -109,20 +109,20 @@ extension MemberState: ExpressibleByArgument {}
 
 struct EventsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "events", abstract: "What happened, oldest first.",
+    commandName: "events", abstract: "List events, oldest first.",
     discussion: "  mesh-ctl events --since 10m\n  mesh-ctl events -f --json")
 
   @OptionGroup var global: GlobalOptions
 
-  @Flag(name: [.customShort("f"), .long], help: "Go on with every later event; Ctrl-C ends.")
+  @Flag(name: [.customShort("f"), .long], help: "Keep printing new events until Ctrl-C.")
   var follow = false
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Only since then: a span (10m) or a time (2026-05-04T20:14:03Z).", valueName: "when"))
+    help: ArgumentHelp("Start at this age (10m) or time (2026-05-04T20:14:03Z).", valueName: "when"))
   var since: Moment?
 
-  @Option(name: .long, help: "At most so many of the past.")
+  @Option(name: .long, help: "Maximum number of entries.")
   var limit: Int = EventsQuery.limitDefault
 
   func validate() throws {
@@ -154,7 +154,7 @@ struct EventsCommand: ParsableCommand {
 
 struct LeaveCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "leave", abstract: "This host says goodbye and its node ends; it may come back at any time.",
+    commandName: "leave", abstract: "Stop this node gracefully. Start it again to rejoin.",
     discussion: "  mesh-ctl leave")
 
   @OptionGroup var global: GlobalOptions

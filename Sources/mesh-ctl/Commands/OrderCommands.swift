@@ -3,10 +3,10 @@ import Control
 
 /// What orders that move players share: they show what they will do and ask.
 struct OrderOptions: ParsableArguments {
-  @Flag(name: [.customShort("y"), .long], help: "Do not ask.")
+  @Flag(name: [.customShort("y"), .long], help: "Skip the confirmation.")
   var yes = false
 
-  @Flag(name: .long, help: "Show what would be done, and do nothing.")
+  @Flag(name: .long, help: "Show the plan without applying it.")
   var dryRun = false
 
   /// `false`: it was only to be shown.
@@ -60,14 +60,15 @@ private struct OrderScene {
 
 struct DrainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "drain", abstract: "Move everything away from a host and keep it empty, for instance to mend it.",
+    commandName: "drain", abstract: "Move all shards and replicas off a host, for example for maintenance.",
     discussion: """
         mesh-ctl drain                this machine
         mesh-ctl drain prt-2 -y       another one; only at the steward
         mesh-ctl drain prt-2 --dry-run
 
-      Shows where maps and copies go, how long that takes and how full the others are then, and asks. Nothing is lost. \
-      Ctrl-C ends the watching, not the drain; `mesh-ctl undrain` ends it. `mesh-ctl ring` names the steward.
+      Shows the plan and asks for confirmation. The host stays empty, across restarts, until `mesh-ctl undrain`. \
+      Ctrl-C stops only the progress display. To drain another host, run this on the steward (the placement \
+      coordinator, named by `mesh-ctl ring`).
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -76,10 +77,10 @@ struct DrainCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("Name or id of a host (default: this one).", valueName: "host"))
   var host: String?
 
-  @Flag(name: .long, help: "Give the order and do not wait until the host is empty.")
+  @Flag(name: .long, help: "Return without waiting for the host to empty.")
   var detach = false
 
-  @Option(name: .customLong("for"), help: "How long to watch; then exit code 6, and the drain goes on.")
+  @Option(name: .customLong("for"), help: "How long to wait before exiting with 6. The drain continues.")
   var patience: Span?
 
   func run() throws {
@@ -119,7 +120,7 @@ struct DrainCommand: ParsableCommand {
 
 struct UndrainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "undrain", abstract: "A drained host gets shards and copies again.",
+    commandName: "undrain", abstract: "Cancel a drain and let the host take shards again.",
     discussion: """
         mesh-ctl undrain
         mesh-ctl undrain prt-2
@@ -142,13 +143,13 @@ struct UndrainCommand: ParsableCommand {
 
 struct PinCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "pin", abstract: "Keep the shard of a map on one host, as long as that host may own it.",
+    commandName: "pin", abstract: "Pin a map's shard to a host.",
     discussion: """
         mesh-ctl pin prontera prt-1
         mesh-ctl pin prontera prt-1 -y
 
-      All maps of the shard come along. When the host dies or becomes unfit another one takes over; the shard goes back \
-      when it can. Only at the steward (see `mesh-ctl ring`). Asks when the shard has to move.
+      Moves the whole shard, after confirmation. If the host fails or becomes ineligible, another host serves the \
+      shard until it returns. Run this on the steward (see `mesh-ctl ring`).
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -209,7 +210,7 @@ struct PinCommand: ParsableCommand {
 
 struct UnpinCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "unpin", abstract: "Set the shard of a map free again.",
+    commandName: "unpin", abstract: "Return a pinned shard to automatic placement.",
     discussion: """
         mesh-ctl unpin prontera
       """)

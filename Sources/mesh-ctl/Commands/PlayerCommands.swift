@@ -3,12 +3,12 @@ import Control
 
 struct PlayersCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "players", abstract: "Everybody in the game: who, on which map, served by which host.",
+    commandName: "players", abstract: "List online players with their maps and hosts.",
     discussion: """
         mesh-ctl players
         mesh-ctl players --json
 
-      The bridge knows all players; other hosts know those at their doors, and say who the bridge is.
+      The bridge lists all players. Other hosts list only those connected through their own door.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -44,12 +44,11 @@ struct PlayersCommand: ParsableCommand {
 
 struct WhoCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "who", abstract: "Who is on a map.",
+    commandName: "who", abstract: "List the players on a map.",
     discussion: """
         mesh-ctl who -m prontera
 
-      With the name of a shard: who is on any of its maps. Where a player walks to another map, that is seen with the next \
-      save, within seconds.
+      A shard name selects all its maps. Positions come from saves and can be a few seconds old.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -62,7 +61,7 @@ struct WhoCommand: ParsableCommand {
 
 struct PlayerCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "player", abstract: "One player: where, served by whom, and what has lately happened.",
+    commandName: "player", abstract: "Show a player's location and recent history.",
     discussion: """
         mesh-ctl player Ayla
         mesh-ctl player 2000113
@@ -70,7 +69,7 @@ struct PlayerCommand: ParsableCommand {
 
   @OptionGroup var global: GlobalOptions
 
-  @Argument(help: ArgumentHelp("A character's name, an account or a character's number.", valueName: "name"))
+  @Argument(help: ArgumentHelp("A character name, account id or character id.", valueName: "name"))
   var name: String
 
   func run() throws {

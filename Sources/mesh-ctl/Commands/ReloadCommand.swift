@@ -3,13 +3,13 @@ import Control
 
 struct ReloadCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "reload", abstract: "This machine's node reads its configuration again.",
+    commandName: "reload", abstract: "Reload this node's configuration.",
     discussion: """
-      All of it is checked first; with an error nothing changes. The answer names what counts at once, \
-      what waits for a restart, and what goes into the next world. When rAthena's conf/import or its program has \
-      changed here, this host's map-servers are replaced one after the other, and players stay.
-
         mesh-ctl config check && mesh-ctl reload
+
+      An invalid configuration changes nothing (exit code 78). The reply lists which changes apply now, after a \
+      restart, or with the next world. If rAthena's conf/import or map-server program changed, local map-servers are \
+      replaced one at a time without disconnecting players.
       """)
 
   @OptionGroup var global: GlobalOptions

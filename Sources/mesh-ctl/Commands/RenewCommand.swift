@@ -6,13 +6,13 @@ import Wire
 
 struct RenewCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "renew", abstract: "Sign new certificates for hosts that are members; their nodes get them at once.",
+    commandName: "renew", abstract: "Renew host certificates.",
     discussion: """
         mesh-ctl renew all
         mesh-ctl renew prt-2 pay-1 --days 30
 
-      Everything but the time stays as it was. Signs for a year ahead: this machine's node brings hosts the next \
-      certificates by itself, unless --days says when it ends. Needs the operator's key and this machine's node.
+      Changes only the validity period. Without --days, signs a year of certificates, which the local node delivers \
+      as they fall due. Needs the operator key and a running local node.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -6,13 +6,13 @@ import Wire
 
 struct RevokeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "revoke", abstract: "Expel a host for ever: its keys are refused everywhere within seconds.",
+    commandName: "revoke", abstract: "Permanently revoke a host's keys.",
     discussion: """
         mesh-ctl revoke prt-2 --reason key-stolen
         mesh-ctl revoke prt-2 --reason "contributor has left" --confirm prt-2 --passphrase-file secret.txt
 
-      Final for these keys: to come back the host needs new ones (`mesh-ctl init`) and a new welcome. Needs the \
-      operator's key and this machine's node, which spreads the word.
+      To rejoin, the host needs new keys (`mesh-ctl init`) and a new welcome line. Needs the operator key and a \
+      running local node.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -24,11 +24,12 @@ struct RevokeCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Why, for the audit log; key-stolen, misbehaviour and retired also travel with the revocation.", valueName: "text"
+      "Reason for the audit log. The values key-stolen, misbehaviour and retired are also sent to other hosts.",
+      valueName: "text"
     ))
   var reason: String
 
-  @Option(name: .long, help: ArgumentHelp("The host's name once more, where nobody can be asked.", valueName: "name"))
+  @Option(name: .long, help: ArgumentHelp("Repeat the host's name to confirm without a prompt.", valueName: "name"))
   var confirm: String?
 
   func validate() throws {

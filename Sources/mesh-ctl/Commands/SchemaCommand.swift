@@ -4,13 +4,13 @@ import MeshLab
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "schema", abstract: "What `--json` prints: all kinds of objects, or the JSON Schema of one.",
+    commandName: "schema", abstract: "List the JSON output types, or print the JSON Schema of one.",
     discussion: """
-      Inside one major version fields are only added; ignore what you do not know.
-
         mesh-ctl schema
         mesh-ctl schema mesh.members/1
         mesh-ctl schema members
+
+      Within a major version, fields are only added. Ignore unknown fields.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -32,7 +32,7 @@ struct SchemaCommand: ParsableCommand {
       let wanted = name.joined(separator: " ")
       guard let schema = SchemaCommand.all.first(where: { $0.name == wanted || $0.commands.contains(wanted) }) else {
         throw Fault(
-          .badOption, ["option": wanted, "reason": "is nothing that --json prints", "command": "schema"])
+          .badOption, ["option": wanted, "reason": "is not a known schema or command", "command": "schema"])
       }
       console.page(schema.document)
       return .ok

@@ -5,17 +5,17 @@ import KeyStore
 
 struct ServiceCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "service", abstract: "The systemd unit with which this machine's node runs from its boot on.",
+    commandName: "service", abstract: "Print a systemd unit that starts the node at boot.",
     discussion: """
         mesh-ctl service | sudo tee /etc/systemd/system/mesh-node.service
         sudo systemctl enable --now mesh-node
 
-      It is printed for the folder in which it is asked for, and for whom this folder belongs to.
+      The unit runs in the current folder, as that folder's owner.
       """)
 
   @OptionGroup var global: GlobalOptions
 
-  @Option(name: .long, help: ArgumentHelp("Who runs it (default: the folder's owner).", valueName: "name"))
+  @Option(name: .long, help: ArgumentHelp("User to run the node as (default: the folder's owner).", valueName: "name"))
   var user: String?
 
   func run() throws {

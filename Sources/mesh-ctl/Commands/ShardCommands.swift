@@ -3,11 +3,12 @@ import Control
 
 struct RingCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "ring", abstract: "How shards are spread: weight, share, load, maps and copies of each host.",
+    commandName: "ring", abstract: "Show each host's weight, load, shards and replicas.",
     discussion: """
         mesh-ctl ring
 
-      Weights and loads are the steward's, the first living voter. When it does not answer these columns are empty.
+      Weights and loads come from the steward (the first live voter) and are blank if it does not answer. A load of \
+      1.00 is the host's fair share.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -28,7 +29,7 @@ struct RingCommand: ParsableCommand {
 
 struct MapsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "maps", abstract: "Every shard with its maps, its owner and its copies, worst first.",
+    commandName: "maps", abstract: "List shards with their maps, owners and replicas, least healthy first.",
     discussion: """
         mesh-ctl maps
         mesh-ctl maps --state unowned --state short
@@ -52,7 +53,7 @@ struct MapsCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Only shards with this name or with such a map; `*` stands for anything; may be repeated.", valueName: "pattern"))
+      "Filter by shard or map name; `*` is a wildcard; may be repeated.", valueName: "pattern"))
   var name: [String] = []
 
   func run() throws {
@@ -76,11 +77,11 @@ extension ShardFilter.Kind: ExpressibleByArgument {}
 
 struct MapCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "map", abstract: "Where one map is: its shard, its owner and its copies.",
+    commandName: "map", abstract: "Show a map's shard, owner and replicas.",
     discussion: """
         mesh-ctl map prontera
 
-      Why it is there is told by `mesh-ctl explain prontera`.
+      `mesh-ctl explain prontera` gives the reasons for the placement.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -4,14 +4,14 @@ import Glibc
 
 struct StateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "state", abstract: "The replicated state of a shard: read, write, list, watch, go back.",
+    commandName: "state", abstract: "Read, write, watch or restore a shard's replicated state.",
     discussion: """
         mesh-ctl state put prontera greeting hello
         mesh-ctl state get prontera greeting
         mesh-ctl state list prontera
 
-      The first argument is a shard, or a map of it. Only the node of the shard's owner answers (`mesh-ctl map NAME` \
-      names it); `state watch` also works where a copy is.
+      Run these commands on the shard's owner (see `mesh-ctl map NAME`); other hosts exit with 5. `state watch` also \
+      works on a replica.
       """,
     subcommands: [
       StateGetCommand.self, StatePutCommand.self, StateDeleteCommand.self, StateListCommand.self,
@@ -21,7 +21,7 @@ struct StateCommand: ParsableCommand {
 
 /// What keys and values look like.
 struct StateForm: ParsableArguments {
-  @Flag(name: .long, help: "Keys, and values in arguments, are hexadecimal digits, and are shown so.")
+  @Flag(name: .long, help: "Read and print keys and values in hexadecimal.")
   var hex = false
 
   func bytes(_ argument: String, _ name: String) throws(Fault) -> [UInt8] {
@@ -64,7 +64,7 @@ private enum Hexadecimal {
 
 struct StateGetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "get", abstract: "The value of a key. Exit code 1 when there is no such key.",
+    commandName: "get", abstract: "Print a key's value. Exits with 1 if the key does not exist.",
     discussion: """
         mesh-ctl state get prontera greeting
         mesh-ctl state get prontera greeting --json    with its sequence
@@ -74,7 +74,7 @@ struct StateGetCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var form: StateForm
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
   @Argument(help: "The key.")
@@ -110,22 +110,23 @@ struct StateWriteOptions: ParsableArguments {
   @Option(
     name: .customLong("class"),
     help: ArgumentHelp(
-      "Acknowledged when it is durable at all in-sync copies, when all have it, or at once.",
+      "When to acknowledge: critical, once on disk at every in-sync replica; normal, once all have received it; volatile, immediately and without logging.",
       valueName: "critical|normal|volatile"))
   var durability: StateWrite.Durability = .critical
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Only while the key has this sequence (0: only while there is none).", valueName: "sequence"))
+    help: ArgumentHelp(
+      "Write only if the key has this sequence number (0: only if it does not exist).", valueName: "sequence"))
   var expect: UInt64?
 
   @Option(
     name: .long,
-    help: ArgumentHelp("A number that names this writer: a repeated write of it is applied once.", valueName: "number"))
+    help: ArgumentHelp("Writer id, so that a retried write is applied only once.", valueName: "number"))
   var client: UInt64 = 0
 
   @Option(
-    name: .long, help: ArgumentHelp("With --client: rises with each of its writes.", valueName: "number"))
+    name: .long, help: ArgumentHelp("With --client: a number that increases with each write.", valueName: "number"))
   var clientSequence: UInt64 = 0
 
   func validate() throws {
@@ -139,7 +140,7 @@ extension StateWrite.Durability: ExpressibleByArgument {}
 
 struct StatePutCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "put", abstract: "Write a key; ends when the write is acknowledged.",
+    commandName: "put", abstract: "Write a key and wait for the acknowledgement.",
     discussion: """
         mesh-ctl state put prontera greeting hello
         mesh-ctl state put prontera greeting hello --expect 0    only when new
@@ -150,7 +151,7 @@ struct StatePutCommand: ParsableCommand {
   @OptionGroup var form: StateForm
   @OptionGroup var write: StateWriteOptions
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
   @Argument(help: "The key, at most 256 bytes.")
@@ -194,7 +195,7 @@ struct StatePutCommand: ParsableCommand {
 
 struct StateDeleteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "delete", abstract: "Remove a key; ends when that is acknowledged.",
+    commandName: "delete", abstract: "Delete a key and wait for the acknowledgement.",
     discussion: """
         mesh-ctl state delete prontera greeting
         mesh-ctl state delete prontera greeting --expect 17
@@ -204,7 +205,7 @@ struct StateDeleteCommand: ParsableCommand {
   @OptionGroup var form: StateForm
   @OptionGroup var write: StateWriteOptions
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
   @Argument(help: "The key.")
@@ -254,7 +255,7 @@ extension Console {
 
 struct StateListCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "list", abstract: "Keys in their order, with sequence and size.",
+    commandName: "list", abstract: "List up to 1,000 keys in order, with sequence number and size.",
     discussion: """
         mesh-ctl state list prontera
         mesh-ctl state list prontera --prefix char/ --limit 20
@@ -264,16 +265,16 @@ struct StateListCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var form: StateForm
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
-  @Option(name: .long, help: "Only keys that begin so.")
+  @Option(name: .long, help: "Only keys with this prefix.")
   var prefix: String = ""
 
   @Option(name: .long, help: ArgumentHelp("Only keys that come after this one.", valueName: "key"))
   var after: String?
 
-  @Option(name: .long, help: "At most so many.")
+  @Option(name: .long, help: "Maximum number of entries.")
   var limit: Int = ShardRequest.listLimit
 
   func validate() throws {
@@ -303,21 +304,21 @@ struct StateListCommand: ParsableCommand {
 
 struct StateWatchCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "watch", abstract: "Every committed change from now on, one a line; Ctrl-C ends.",
+    commandName: "watch", abstract: "Print each committed change until Ctrl-C.",
     discussion: """
-      Asks a host that keeps a copy. When that copy moves away the command ends with exit code 5 and names the owner.
-
         mesh-ctl state watch prontera
         mesh-ctl state watch prontera --prefix char/ --json
+
+      Needs a local replica. If the replica moves away, the command names the owner and exits with 5.
       """)
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var form: StateForm
 
-  @Argument(help: "A shard, or a map of it.")
+  @Argument(help: "A shard or one of its maps.")
   var shard: String
 
-  @Option(name: .long, help: "Only keys that begin so.")
+  @Option(name: .long, help: "Only keys with this prefix.")
   var prefix: String = ""
 
   func run() throws {

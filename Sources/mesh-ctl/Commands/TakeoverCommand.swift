@@ -8,15 +8,15 @@ import Wire
 struct TakeoverCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "takeover",
-    abstract: "What is left of a shard whose hosts are gone, and the order that another host takes it.",
+    abstract: "Inspect a shard's surviving replicas, or force a takeover.",
     discussion: """
         mesh-ctl takeover prontera                       what each host has; changes nothing
         mesh-ctl takeover prontera --unclean --dry-run
         mesh-ctl takeover prontera --unclean --host pay-1 --reason "gef-2 burnt down"
 
-      Takeovers that lose nothing happen by themselves. --unclean is for a shard whose in-sync hosts are all gone for \
-      good: what the chosen host does not have is lost, even if it was acknowledged. Needs the operator's key, and a \
-      voter that answers. Only at a voter's node, or where a copy is.
+      Safe takeovers are automatic. Use --unclean only when every in-sync host is permanently lost: it discards \
+      whatever the chosen host lacks, including acknowledged writes. It needs the operator key and a majority of \
+      voters. Run this on a voter or a replica. Inspection exits with 3 if the shard has no acting owner.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -26,12 +26,12 @@ struct TakeoverCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("A map or a shard.", valueName: "map"))
   var map: String
 
-  @Flag(name: .long, help: "Give the order, past the rules.")
+  @Flag(name: .long, help: "Force the takeover, accepting data loss.")
   var unclean = false
 
   @Option(
     name: .customLong("host"),
-    help: ArgumentHelp("Who takes it (default: from whom least is lost).", valueName: "host"))
+    help: ArgumentHelp("The new owner (default: the host that loses the least data).", valueName: "host"))
   var host: String?
 
   /// The node waits for the register.
@@ -93,7 +93,7 @@ struct TakeoverCommand: ParsableCommand {
       taker = found
     } else {
       guard let best = left.best else {
-        throw refused("no host that answers has anything of it; with --host a former member begins it anew, empty")
+        throw refused("no reachable host has its data; use --host to restart it empty on a former replica")
       }
       taker = best
     }

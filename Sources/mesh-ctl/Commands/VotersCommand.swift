@@ -8,12 +8,12 @@ import WorldData
 
 struct VotersCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "voters", abstract: "Who keeps the register of shards; name others.",
+    commandName: "voters", abstract: "Show or change the hosts that record shard ownership.",
     discussion: """
         mesh-ctl voters
         mesh-ctl voters set home prt-1 pay-1
 
-      Voters say who owns which shard. Takeovers, moves and new copies need a majority of them.
+      Takeovers, moves and new replicas need a majority of the voters.
       """,
     subcommands: [VotersShowCommand.self, VotersSetCommand.self], defaultSubcommand: VotersShowCommand.self)
 }
@@ -21,11 +21,11 @@ struct VotersCommand: ParsableCommand {
 struct VotersShowCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "show",
-    abstract: "The voters, and whether each votes. Exit code 3 when some do not, 4 without majority.",
+    abstract: "List the voters. Exits with 3 if one is missing and 4 without a majority.",
     discussion: """
         mesh-ctl voters
 
-      Only voters hear how the others stand; elsewhere their state is `unknown` as long as they are alive.
+      On a host that is not a voter, live voters appear as `unknown`.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -42,15 +42,15 @@ struct VotersShowCommand: ParsableCommand {
 
 struct VotersSetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "set", abstract: "Make, sign and publish the next set of voters.",
+    commandName: "set", abstract: "Replace the set of voters.",
     discussion: """
         mesh-ctl voters set home prt-1 pay-1
         mesh-ctl voters set home --dry-run
         mesh-ctl voters set pay-1 --rebuild --reason "home burnt down"
 
-      1, 3 or 5 hosts that do not fail together. The new voters copy the register from a majority of the present ones; \
-      play goes on meanwhile. When that majority is lost for good, --rebuild makes the register anew from what the \
-      hosts know: every host of a shard must answer, except those that --gone names. Needs the operator's key.
+      Choose 1, 3 or 5 hosts that fail independently. They copy the ownership register from a majority of the \
+      current voters while play continues. If that majority is permanently lost, --rebuild reconstructs the register \
+      from the replicas; every host of a shard must answer unless named by --gone. Needs the operator key.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -59,19 +59,21 @@ struct VotersSetCommand: ParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "Names or ids; HOST:STORE where the data folder is not known here (`mesh-ctl world show` there has it).",
+      "Names or ids. If a host's store id is unknown here, give HOST:STORE from `mesh-ctl world show` on that host.",
       valueName: "host"))
   var hosts: [String]
 
-  @Flag(name: [.customShort("y"), .long], help: "Do not ask (not with --rebuild).")
+  @Flag(name: [.customShort("y"), .long], help: "Skip the confirmation (not with --rebuild).")
   var yes = false
 
-  @Flag(name: .long, help: "The majority of the present voters is lost for good: make the register anew.")
+  @Flag(name: .long, help: "Reconstruct the register after permanently losing a majority of voters.")
   var rebuild = false
 
   @Option(
     name: .long,
-    help: ArgumentHelp("With --rebuild: this host will never answer again; may be repeated.", valueName: "host"))
+    help: ArgumentHelp(
+      "With --rebuild: do not wait for this host, and give up data that only it has; may be repeated.",
+      valueName: "host"))
   var gone: [String] = []
 
   func validate() throws {
@@ -164,7 +166,7 @@ struct VotersSetCommand: ParsableCommand {
     var text = "voters of set \(set.number): \(set.voters.map(name).joined(separator: " "))"
     text += " instead of \(before.voters.map(\.host.shown).joined(separator: " "))"
     if set.isRebuild {
-      text += "\n  the register is made anew from what hosts know; what only the lost voters knew is gone"
+      text += "\n  the register is rebuilt from the replicas; records that only the lost voters had are gone"
       if !gone.isEmpty {
         text += "\n  nobody waits for \(gone.joined(separator: " ")): copies that only they have are lost"
       }
