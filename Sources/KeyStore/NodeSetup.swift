@@ -3,7 +3,7 @@ package import Control
 import Glibc
 
 /// The configuration of a node and where its files are: the same rules for `mesh-node` and `mesh-ctl`
-/// (docs/commands.md, "Where a node's files are").
+/// (docs/reference/cli.md, "Where a node's files are").
 package struct NodeSetup: Sendable {
   /// `nil` when the configuration has errors: then nobody knows where the files are.
   package let folder: NodeFolder?

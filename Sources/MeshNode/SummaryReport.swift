@@ -11,7 +11,7 @@ import SecureChannel
 import Wire
 import WorldData
 
-/// How hosts and maps are, for the operator's database (docs/summaries.md).
+/// How hosts and maps are, for the operator's database (docs/reference/sql.md).
 extension Shell {
   /// Everything is told so often. What has changed is told with the next report to the steward, which is as soon as this
   /// host can know.

@@ -5,7 +5,7 @@ struct MeshBenchCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "mesh-bench",
     abstract:
-      "Measures what docs/measurements.md states. Compare within one run only: machines differ, and are shared.",
+      "Measures what docs/internals/benchmarks.md states. Compare within one run only: machines differ, and are shared.",
     subcommands: [
       AllCommand.self, CoreCommand.self, IdleCommand.self, FloodCommand.self, FloodPeerCommand.self, LogCommand.self,
       PlacementCommand.self, StateCommand.self, FailoverCommand.self, RathenaCommand.self,

@@ -4,7 +4,7 @@ import RathenaLink
 import Testing
 import Wire
 
-/// Whole nodes that serve a game, with all faults together. What is played is in `docs/simulation.md`; `mesh-sim soak --world
+/// Whole nodes that serve a game, with all faults together. What is played is in `docs/internals/testing.md`; `mesh-sim soak --world
 /// game` plays as many worlds as one likes.
 @Suite struct GameTests {
   @Test func everybodyPlaysOn() {

@@ -1,7 +1,7 @@
 import MeshSim
 import Testing
 
-/// Random worlds of whole nodes. What they do is in `docs/simulation.md`; `mesh-sim soak` runs as many as one likes.
+/// Random worlds of whole nodes. What they do is in `docs/internals/testing.md`; `mesh-sim soak` runs as many as one likes.
 @Suite struct MeshSoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [3, 4] as [UInt64] {
@@ -64,7 +64,7 @@ import Testing
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
-  /// Two processes with the disk of the only voter keep two registers until one gives way (`docs/ownership.md`).
+  /// Two processes with the disk of the only voter keep two registers until one gives way (`docs/internals/ownership.md`).
   @Test func aCopiedVoterIsASecondRegister() {
     withKnownIssue("only the check at a real start keeps a copied voter from voting") {
       let result = MeshSoak.run(seed: 11, extra: .copiedVoter)

@@ -1,7 +1,7 @@
 import MeshSim
 import Testing
 
-/// Random worlds. What they do is in `docs/simulation.md`; `mesh-sim soak` runs as many as one likes.
+/// Random worlds. What they do is in `docs/internals/testing.md`; `mesh-sim soak` runs as many as one likes.
 @Suite struct SoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [3] as [UInt64] {

@@ -158,7 +158,7 @@ struct StoreChecks {
     }
   }
 
-  /// Every question of docs/summaries.md has an answer, from a mesh in which each has one.
+  /// Every question of docs/reference/sql.md has an answer, from a mesh in which each has one.
   func questions() throws {
     let hour: UInt64 = 3_600
     try execute("CREATE TABLE login (account_id INT UNSIGNED NOT NULL PRIMARY KEY, userid VARCHAR(23) NOT NULL)")

@@ -2,7 +2,7 @@ import Gossip
 import NodeCore
 import Wire
 
-/// All checks that look at every turn of every node; see `docs/simulation.md` for the list and for what is sampled.
+/// All checks that look at every turn of every node; see `docs/internals/testing.md` for the list and for what is sampled.
 package struct Checks {
   let directory: HostDirectory
   var truth: Truth

@@ -4,7 +4,7 @@ package import Wire
 /// that serve him.
 ///
 /// A pure value for one connection. This file has the state and what ends it; what passes is in `MapDoorPackets`, how he
-/// comes onto another map-server in `MapDoorLimbo`. `docs/re-entry.md` draws the states.
+/// comes onto another map-server in `MapDoorLimbo`. `docs/internals/re-entry.md` draws the states.
 package struct MapDoor {
   /// What a client may say before a map-server is there for the first time.
   package static let earlyLimit = 8_192

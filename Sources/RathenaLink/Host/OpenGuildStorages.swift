@@ -1,7 +1,7 @@
 import Wire
 
 /// The storages of guilds that a map-server may have open. It does not say when it closes one, and would open its copy again
-/// without a question; `docs/guild-storage.md` has how its host finds out the first and prevents the second.
+/// without a question; `docs/internals/guild-storage.md` has how its host finds out the first and prevents the second.
 package struct OpenGuildStorages {
   struct Entry {
     /// `s_storage`, as it was loaded or saved last.

@@ -1,7 +1,7 @@
 import Wire
 
 /// Which shard has the storage of each guild. A stock map-server locks it against its own players only, so two members at two
-/// map-servers could take the same item (`docs/guild-storage.md`).
+/// map-servers could take the same item (`docs/internals/guild-storage.md`).
 struct GuildStorages {
   enum State: Equatable {
     /// The char-server reads it for this map-server.

@@ -3,7 +3,7 @@ package import Wire
 /// Makes many map-servers look like one to a char-server, and lets through only what the owner of a shard may say.
 ///
 /// A pure value: same inputs, same effects. This file holds the state and sends each input to the extension that has
-/// its rule; `docs/rathena-link.md` says which file that is.
+/// its rule; `docs/internals/rathena-link.md` says which file that is.
 package struct Multiplexer {
   package let settings: MultiplexerSettings
   package internal(set) var counters = MultiplexerCounters()
