@@ -85,10 +85,10 @@ extension TreeCheck {
     let matching = conf.all("subnet").filter { line in
       let parts = line.value.split(separator: ":").map { IPv4Range.number($0.filter { $0 != " " }) }
       guard parts.count == 3, let mask = parts[0], let address = parts[1] else { return false }
-      return IPv4Range(address: address, mask: mask).contains(door.address)
+      return IPv4Range(address: address, mask: mask).overlaps(playerSources.range)
     }
     guard !matching.isEmpty else {
-      return Finding(.subnet, .ok, "no range has the address of the char door (\(door.text))", check: self)
+      return Finding(.subnet, .ok, "no subnet line matches the char door (\(playerSources.text))", check: self)
     }
     return Finding(
       .subnet, .fail, "all players would be sent to the map-server of conf/subnet_athena.conf",

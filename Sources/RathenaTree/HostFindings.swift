@@ -73,32 +73,36 @@ extension TreeCheck {
   }
 
   func sockets() throws(Fault) -> Finding {
-    let conf = try ServerConfiguration("conf/packet_athena.conf", of: root)
-    let stall = conf["stall_time"]
-    if let stall, let seconds = Int(stall.value), seconds > TreeCheck.longestStall {
+    let rules = try AccessRules(of: root)
+    switch rules.verdict(for: IPv4Range(address: door.address, mask: .max)) {
+    case .denied(let line):
       return Finding(
-        .sockets, .warn, "a standby map-server would be taken for dead: it says nothing for \(seconds) s",
+        .sockets, .fail, "a deny line blocks the door's address (\(door.text)), so no player can connect",
+        evidence: ["\(line.place)  deny: \(line.value)", "Remove or narrow that line."], check: self)
+    case .unlisted:
+      return Finding(
+        .sockets, .fail, "no allow line for \(door.text): a burst of logins makes rAthena block all players",
+        evidence: ["conf/packet_athena.conf and its imports"], fix: write(), check: self)
+    case .allowed: break
+    }
+    if let stall = rules.configuration["stall_time"], let seconds = Int(stall.value), seconds > TreeCheck.longestStall {
+      return Finding(
+        .sockets, .warn, "a standby map-server stays silent for \(seconds) s, so the node would restart it",
         evidence: ["\(stall.place)  stall_time: \(stall.value), the mesh expects at most \(TreeCheck.longestStall)"],
         check: self)
     }
-    guard conf.isOn("enable_ip_rules", byDefault: true) else {
-      return Finding(.sockets, .ok, "nobody is locked out (enable_ip_rules is off)", check: self)
-    }
-    func matching(_ key: String) -> ServerConfiguration.Line? {
-      conf.all(key).first { IPv4Range($0.value)?.contains(door.address) ?? false }
-    }
-    let allowed = matching("allow")
-    if let denied = matching("deny"), allowed == nil || conf["order"]?.value.lowercased() != "allow,deny" {
+    let shared = "all players share the address \(door.text) in scripts and logs"
+    switch rules.verdict(for: playerSources.range) {
+    case .denied(let line):
       return Finding(
-        .sockets, .fail, "the door's address (\(door.text)) is locked out",
-        evidence: ["\(denied.place)  deny: \(denied.value)"], check: self)
-    }
-    guard allowed != nil else {
+        .sockets, .warn, "a deny line blocks part of \(playerSources.text): \(shared)",
+        evidence: ["\(line.place)  deny: \(line.value)", "Remove or narrow that line."], check: self)
+    case .unlisted:
       return Finding(
-        .sockets, .fail,
-        "five players within three seconds lock out the door, and so everybody: no allow line for \(door.text)",
+        .sockets, .warn, "no allow line for \(playerSources.text): \(shared)",
         evidence: ["conf/packet_athena.conf and its imports"], fix: write(), check: self)
+    case .allowed:
+      return Finding(.sockets, .ok, "rAthena accepts any number of connections from \(playerSources.text)", check: self)
     }
-    return Finding(.sockets, .ok, "the door (\(door.text)) may open as many connections as it has players", check: self)
   }
 }

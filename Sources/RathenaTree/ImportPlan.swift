@@ -68,9 +68,12 @@ package struct ImportPlan: Sendable {
       interFile.clear()
       mapFile.clear()
     } else {
-      packetFile.add("allow", wishes.machine == .home ? wishes.bridge ?? TreeCheck.here : TreeCheck.here)
+      let door = wishes.machine == .home ? wishes.bridge ?? TreeCheck.here : TreeCheck.here
+      packetFile.add("allow", door == TreeCheck.here ? TreeCheck.loopbackRange : door)
       if wishes.machine == .home {
-        let bridgeWasElsewhere = packetFile.formerValues("allow").contains { $0 != TreeCheck.here }
+        let bridgeWasElsewhere = packetFile.formerValues("allow").contains {
+          $0 != TreeCheck.here && $0 != TreeCheck.loopbackRange
+        }
         try home(wishes, bridgeWasElsewhere: bridgeWasElsewhere, &charFile)
       }
       if let database = wishes.database { use(database, &interFile) }

@@ -123,6 +123,10 @@ package struct IPv4Range: Hashable, Sendable {
 
   package func contains(_ other: UInt32) -> Bool { other & mask == address & mask }
 
+  func covers(_ other: IPv4Range) -> Bool { mask & ~other.mask == 0 && contains(other.address) }
+
+  func overlaps(_ other: IPv4Range) -> Bool { (address ^ other.address) & mask & other.mask == 0 }
+
   /// An IPv4 address in its usual form.
   package static func number(_ text: some StringProtocol) -> UInt32? {
     let parts = text.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }

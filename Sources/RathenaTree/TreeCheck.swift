@@ -13,6 +13,8 @@ package struct TreeCheck: Sendable {
 
   /// The bridge's address when it is on the machine of the char-server.
   static let here = "127.0.0.1"
+  /// Players reach the servers of this machine from per-player source addresses in this range.
+  static let loopbackRange: String = "127.0.0.0/8"
 
   /// As the person has written it, for commands.
   let root: String
@@ -57,6 +59,12 @@ package struct TreeCheck: Sendable {
   var door: (text: String, address: UInt32) {
     let text = machine == .home ? bridge ?? TreeCheck.here : TreeCheck.here
     return (text, IPv4Range.number(text) ?? 0x7f00_0001)
+  }
+
+  /// Every source address that a player can have at the servers of this machine.
+  var playerSources: (text: String, range: IPv4Range) {
+    door.text == TreeCheck.here
+      ? (TreeCheck.loopbackRange, .loopback) : (door.text, IPv4Range(address: door.address, mask: .max))
   }
 
   var charServer: ServerConfiguration {

@@ -33,6 +33,12 @@ package enum TreeFiles {
     return all.withUnsafeBytes { TreeListing.check($0) }
   }
 
+  /// Whether the servers of this tree accept any number of connections from every address in 127.0.0.0/8. False if the
+  /// configuration cannot be read; the `sockets` finding reports both cases.
+  package static func allowsLoopbackRange(_ root: String) -> Bool {
+    (try? AccessRules(of: root))?.verdict(for: .loopback) == .allowed
+  }
+
   /// Where a map-server looks for the cells of maps, in its order.
   package static func mapCaches(_ root: String, isRenewal: Bool) -> [String] {
     ["\(root)/db/import/map_cache.dat", "\(root)/db/\(isRenewal ? "re" : "pre-re")/map_cache.dat"]

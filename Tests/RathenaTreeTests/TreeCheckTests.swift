@@ -94,6 +94,12 @@ struct TreeCheckTests {
     #expect(try status("allow: all\ndeny: 127.0.0.1\norder: allow,deny") == .ok)
     #expect(try status("enable_ip_rules: no") == .ok)
     #expect(try status("allow: all\nstall_time: 120") == .warn)
+    #expect(try status("stall_time: 120") == .fail)
+    #expect(try status("allow: 127.0.0.1") == .warn && !TreeFiles.allowsLoopbackRange(tree.root))
+    #expect(try status("allow: all\ndeny: 127.9.0.0/16") == .warn && !TreeFiles.allowsLoopbackRange(tree.root))
+    #expect(try status("allow: 127.0.0.0/8 // doors") == .ok && TreeFiles.allowsLoopbackRange(tree.root))
+    try tree.write("conf/subnet_athena.conf", "subnet: 255.255.0.0:127.9.0.1:127.9.0.1\n")
+    #expect(try finding(.subnet).status == .fail)
   }
 
   @Test("versions that the mesh cannot speak with, and those whose players it cannot carry over")
