@@ -323,11 +323,14 @@ package final class Stream: Handle {
     }
   }
 
-  fileprivate func connect(to endpoint: Endpoint, limit: UInt64, client: any StreamClient) throws(UVError) {
+  fileprivate func connect(to endpoint: Endpoint, from source: Endpoint?, limit: UInt64, client: any StreamClient)
+    throws(UVError)
+  {
     peer = endpoint
     let request = UnsafeMutablePointer<uv_connect_t>.allocate(capacity: 1)
+    let bound = source?.withSocketAddress { uv_tcp_bind(pointer(as: uv_tcp_t.self), $0, 0) } ?? 0
     let result = endpoint.withSocketAddress { address in
-      uv_tcp_connect(request, pointer(as: uv_tcp_t.self), address, connectionAnswered)
+      bound < 0 ? bound : uv_tcp_connect(request, pointer(as: uv_tcp_t.self), address, connectionAnswered)
     }
     guard result >= 0 else {
       request.deallocate()
@@ -365,10 +368,10 @@ extension Loop {
   /// Opens a TCP connection. The client hears `connected`, or `closed` with the reason (`timedOut` after `limit`
   /// nanoseconds); a failure that is known at once is thrown and the client hears nothing.
   package func connect(
-    to endpoint: Endpoint, within limit: UInt64 = 10_000_000_000, client: any StreamClient
+    to endpoint: Endpoint, from source: Endpoint? = nil, within limit: UInt64 = 10_000_000_000, client: any StreamClient
   ) throws(UVError) -> Stream {
     let stream = try Stream(self, .tcp)
-    try stream.connect(to: endpoint, limit: limit, client: client)
+    try stream.connect(to: endpoint, from: source, limit: limit, client: client)
     return stream
   }
 

@@ -144,7 +144,9 @@ extension Node {
     switch event {
     case .activated(let mark):
       if let world = worlds.store[mark] { enter(world, now: now, into: &effects) }
-    case .whole: noteAnnounced(now: now, into: &effects)
+    case .whole:
+      noteAnnounced(now: now, into: &effects)
+      adoptBuildProfile(now: now, into: &effects)
     default: break
     }
     effects.events.append(.world(event))

@@ -131,6 +131,13 @@ package struct LinkMapName: Hashable, Comparable, Sendable, CustomStringConverti
   /// `1@tower`: instances are made from it, and nobody walks there.
   var isTemplate: Bool { high >> 48 & 0xff == UInt64(UInt8(ascii: "@")) }
 
+  /// A name that rAthena accepts and that is safe inside a script's string literal.
+  var isPlain: Bool {
+    let bytes = description.utf8
+    return (1...11).contains(bytes.count)
+      && bytes.allSatisfy { (0x21...0x7e).contains($0) && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+  }
+
   package var description: String {
     let bytes = (0..<LinkMapName.size).map { index in
       UInt8(truncatingIfNeeded: (index < 8 ? high : low) >> UInt64(56 - index % 8 * 8))

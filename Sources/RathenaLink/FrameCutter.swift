@@ -16,7 +16,7 @@ package enum FrameFault: Error, Hashable, Sendable {
 /// After a fault nothing more comes out: `remainder` has the bytes from the faulty frame on. Whether the link is dropped
 /// or its bytes go on raw is for the owner of the link to decide; a multiplexer must drop it.
 package struct FrameCutter: Sendable {
-  package let table: FrameTable
+  package var table: FrameTable
   package private(set) var fault: FrameFault?
   /// The begun frame; after a fault everything that was not handed on of the last segment.
   package private(set) var remainder: [UInt8] = []
@@ -32,7 +32,8 @@ package struct FrameCutter: Sendable {
     var rest = segment[...]
     while !remainder.isEmpty {
       let wanted = try lengthOfRemainder(rest)
-      let more = rest.prefix(wanted - remainder.count)
+      // A new table can make the begun frame shorter than what has come of it.
+      let more = rest.prefix(max(0, wanted - remainder.count))
       remainder.append(contentsOf: more)
       rest = rest.dropFirst(more.count)
       if remainder.count < wanted { return }

@@ -23,6 +23,9 @@ package struct GameCharacter: Hashable, Sendable {
   package let player: PlayerKey
   package var name: String
   package var place: Place
+  package var savePoint: Place
+  /// The last byte of the save point's name field. rAthena copies the struct whole and clears the byte with `savepoint`.
+  var savePointPadding: UInt8 = 0
   package var zeny: UInt32 = 0
   /// Pieces of the counted item in his inventory.
   package var items: UInt16 = 0
@@ -34,6 +37,7 @@ package struct GameCharacter: Hashable, Sendable {
     self.player = player
     self.name = name
     self.place = place
+    savePoint = place
   }
 
   /// The one character that an account has from the beginning: 150000 for account 2000000, and so on.
@@ -44,6 +48,8 @@ package struct GameCharacter: Hashable, Sendable {
     player = PlayerKey(account: try status.account, character: try status.character)
     name = String(decoding: try status.name.prefix { $0 != 0 }, as: UTF8.self)
     place = Place(map: try status.lastMap, x: try status.lastX, y: try status.lastY)
+    savePoint = Place(map: try status.saveMap, x: try status.saveX, y: try status.saveY)
+    savePointPadding = try status.bytes[279]
     zeny = try status.zeny
   }
 }
@@ -66,7 +72,10 @@ extension Writer {
     zeros(gap(to: 238))
     place(character.place)
     zeros(gap(to: 264))
-    place(character.place)  // save point
+    linkText(character.savePoint.map.description, size: LinkMapName.size - 1)
+    u8(character.savePointPadding)
+    u16(character.savePoint.x)
+    u16(character.savePoint.y)
     zeros(gap(to: CharStatus.usualSize))
   }
 

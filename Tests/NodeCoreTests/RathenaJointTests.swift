@@ -33,7 +33,6 @@ import WorldData
     var duties = RathenaDuties()
     duties.isDoor = true
     duties.doorLimit = 10
-    duties.clientPackets = FrameTable.client(date: 2021_11_03)
     own.handle(.rathena(.begin(duties)))
   }
 

@@ -45,7 +45,7 @@ struct MapDoorLimboTests {
     rig.pass(Nanoseconds.milliseconds(250))
     // The end of a packet that had begun before.
     rig.client(Array(attack[3...]) + Rig.askTick + attack + ping + Rig.loadEnd)
-    #expect(rig.toClient == Rig.tick(5_250) + [UInt8](hex: "1d0b") && rig.toServer.isEmpty)
+    #expect(rig.toClient == Rig.tick(5_250) && rig.toServer.isEmpty)
     rig.forget()
     rig.reenter()
     #expect(rig.toServer == Rig.first)
@@ -54,7 +54,7 @@ struct MapDoorLimboTests {
     #expect(rig.toServer == Rig.askTick + ping)
     rig.client(Rig.loadEnd + attack)
     #expect(rig.toServer == Rig.askTick + ping + Rig.loadEnd + attack)
-    #expect(rig.door.counters.packetsDropped == 5 && rig.door.counters.ticksAnswered == 2)
+    #expect(rig.door.counters.packetsDropped == 5 && rig.door.counters.ticksAnswered == 1)
   }
 
   @Test("he is sent to another map-server: the door goes there instead of him")

@@ -220,7 +220,10 @@ enum Made {
     writer.u32(player.account)
     writer.zeros(32)
     writer.u32(value)
-    writer.zeros(size - 44)
+    guard size >= 284 else { return writer.zeros(size - 44) }
+    writer.zeros(238 - 44)
+    writer.linkMapName(map("map1"))
+    writer.zeros(size - 254)
   }
 
   static func save(_ player: PlayerKey, final: Bool = false, value: UInt32 = 0, size: Int = 200) -> [UInt8] {

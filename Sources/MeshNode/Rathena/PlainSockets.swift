@@ -84,10 +84,14 @@ package final class PlainSockets {
     return listener.local ?? endpoint
   }
 
-  func open(_ connection: PlainConnectionID, to endpoint: Endpoint?, backlog: Int = serverBacklog) {
+  func peer(of connection: PlainConnectionID) -> Endpoint? { guests[connection]?.stream.peer }
+
+  func open(
+    _ connection: PlainConnectionID, to endpoint: Endpoint?, from source: Endpoint? = nil, backlog: Int = serverBacklog
+  ) {
     guard let endpoint, !isClosing else { return closedBeforeOpen(connection) }
     do throws(UVError) {
-      let stream = try loop.connect(to: endpoint, client: self)
+      let stream = try loop.connect(to: endpoint, from: source, client: self)
       adopt(stream, connection, port: nil)
       stream.writeLimit = backlog
     } catch {

@@ -94,6 +94,11 @@ struct RathenaAnnouncer {
         text:
           "the map-server of \(shards(shard)) has closed before all was sent: \(Plural.of(players, "final save")) lost; "
           + "drain its host or stop its node instead, or let net.ipv4.tcp_rmem allow 100 KB for each player")
+    case .savePointNotRestored:
+      Announcement(
+        name: .bridgeLimit, level: .warning, subject: own,
+        text: "the map-server of \(shards(shard)) did not restore a player's save point, so the player respawns at "
+          + "the place of entry; the stored save point is intact. Look for a script error in the map-server's output")
     case .guildStorageNotOpened:
       Announcement(
         name: .bridgeLimit, level: .warning, subject: own,

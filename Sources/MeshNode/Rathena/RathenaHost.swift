@@ -24,6 +24,7 @@ final class RathenaHost {
   private let lookup: NameLookup
   /// Map-servers by their char-links.
   var servers: [PlainConnectionID: MapServer] = [:]
+  var sources: PlayerSources
   var notes: BridgeNotes
   /// Connections turned away, as people were told last, and when that was.
   var told: (turnedAway: PlainSockets.TurnedAway, at: UInt64)?
@@ -41,7 +42,7 @@ final class RathenaHost {
     duties.isDoor = isDoor
     duties.doorLimit = settings.network.maximumConnections
     duties.doors.limboLimit = settings.maps.holdLimit.nanoseconds
-    duties.clientPackets = FrameTable.client(date: settings.bridge.clientDate)
+    duties.clientDate = settings.bridge.clientDate
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
@@ -70,6 +71,7 @@ final class RathenaHost {
     self.sockets = sockets
     self.duties = duties
     charServer = settings.bridge.charServer
+    sources = PlayerSources(root: settings.supervisor.rathenaDirectory)
     lookup = loop.nameLookup()
     notes = BridgeNotes(at: SystemClock.wall)
   }
@@ -108,23 +110,26 @@ final class RathenaHost {
     return String(decoding: bytes.prefix { $0 != 0x0a && $0 != 0x0d }, as: UTF8.self)
   }
 
-  func openCharServer(_ connection: PlainConnectionID) {
-    if let endpoint = Endpoint(address: charServer.host, port: charServer.port) {
-      return sockets.open(connection, to: endpoint, backlog: PlainSockets.charServerBacklog)
+  /// Without an alias the connection is the bridge's own link.
+  func openCharServer(_ connection: PlainConnectionID, from alias: AddressAlias?) {
+    if alias == nil { sources.noteCharServerLink() }
+    let open = { [sockets, sources] (endpoint: Endpoint?) in
+      sockets.open(
+        connection, to: endpoint, from: sources.source(alias, forCharServerAt: endpoint),
+        backlog: PlainSockets.charServerBacklog)
     }
+    if let endpoint = Endpoint(address: charServer.host, port: charServer.port) { return open(endpoint) }
     do throws(UVError) {
-      try lookup.lookUp(charServer.host, port: charServer.port) { [sockets] found in
-        sockets.open(
-          connection, to: (try? found.get())?.first(where: \.isIPv4), backlog: PlainSockets.charServerBacklog)
-      }
+      try lookup.lookUp(charServer.host, port: charServer.port) { open((try? $0.get())?.first(where: \.isIPv4)) }
     } catch {
       sockets.open(connection, to: nil)
     }
   }
 
-  func openMapServer(_ connection: PlainConnectionID, _ shard: ShardID) {
+  func openMapServer(_ connection: PlainConnectionID, _ shard: ShardID, from alias: AddressAlias?) {
     let port = servers.values.filter { $0.shard == shard }.max { $0.process < $1.process }?.port
-    sockets.open(connection, to: port.map { Endpoint(ipv4: 0x7f00_0001, port: $0) })
+    sockets.open(
+      connection, to: port.map { Endpoint(ipv4: 0x7f00_0001, port: $0) }, from: sources.source(alias, for: shard))
   }
 }
 

@@ -31,8 +31,8 @@ extension Shell {
   func perform(_ action: RathenaEffects.Action) {
     guard let rathena else { return }
     switch action {
-    case .open(let connection, .charServer): rathena.openCharServer(connection)
-    case .open(let connection, .mapServer(let shard)): rathena.openMapServer(connection, shard)
+    case .open(let connection, .charServer(let alias)): rathena.openCharServer(connection, from: alias)
+    case .open(let connection, .mapServer(let shard, let alias)): rathena.openMapServer(connection, shard, from: alias)
     case .write(let connection, let bytes): rathena.sockets.write(bytes, to: connection)
     case .greeted(let connection): rathena.sockets.greeted(connection)
     case .read(let connection, let isWanted): rathena.sockets.read(connection, isWanted)
@@ -113,12 +113,13 @@ extension Shell: PlainSocketsClient {
   func guest(_ connection: PlainConnectionID, saying login: UnsafeRawBufferPointer) -> RathenaGuest? {
     guard let rathena, let server = rathena.supervisor?.identify(login) else { return nil }
     rathena.servers[connection] = server
+    rathena.sources.noteLinked(server.shard)
     rathena.supervisor?.note(.linked, of: server)
     return .mapServer(server.shard, server.process)
   }
 
   func accepted(_ connection: PlainConnectionID, _ guest: RathenaGuest) {
-    gather(.rathena(.accepted(connection, guest)))
+    gather(.rathena(.accepted(connection, guest, from: rathena?.sockets.peer(of: connection))))
   }
   func opened(_ connection: PlainConnectionID) { gather(.rathena(.opened(connection))) }
 

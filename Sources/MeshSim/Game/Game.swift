@@ -30,6 +30,9 @@ final class Game {
   private var lastAccepted: UInt64 = 0
   var charServer: GamePart?
   /// What the char-server has in its database.
+  var noSaveMaps: Set<LinkMapName> = []
+  /// By player. Nothing in the simulated game changes a save point.
+  var savePoints: [Place] = []
   var characters: [GameCharacter] = []
   var players: [GamePart] = []
   /// Durable, by machine.

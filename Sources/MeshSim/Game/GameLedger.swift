@@ -293,7 +293,11 @@ extension Simulation {
     }
     for (index, player) in game.ledger.players.enumerated() {
       let account = Game.firstAccount + UInt32(index)
-      let saved = server.characters.values.first { $0.player.account == account }?.zeny ?? 0
+      let character = server.characters.values.first { $0.player.account == account }
+      if character?.savePoint != game.savePoints[index] {
+        return fail(.nobodyLeft, "the save point of player \(index) has changed")
+      }
+      let saved = character?.zeny ?? 0
       // Something that he won on his way out he has not seen.
       if saved < player.zeny || saved > player.zeny + Game.largestGain {
         return fail(.nobodyLeft, "player \(index) had \(player.zeny) zeny, and \(saved) are saved")

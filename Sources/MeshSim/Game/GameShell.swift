@@ -44,7 +44,6 @@ extension Simulation {
     duties.runsMapServers = true
     duties.isDoor = true
     duties.doorLimit = 1_000
-    duties.clientPackets = .client(date: 2021_11_03)
     if machine < game.settings.bridges {
       var bridge = MultiplexerSettings(user: "s1", password: "p1")
       #if MESH_PLANTED_BUGS
@@ -116,7 +115,7 @@ extension Simulation {
     }
     switch action {
     case .open(let id, .charServer): connect(end(id), of: machine, to: accept(game.charServer), game)
-    case .open(let id, .mapServer(let shard)):
+    case .open(let id, .mapServer(let shard, _)):
       let isLinked = process.whole.mapServers?.links.values.contains { $0.shard == shard } ?? false
       connect(end(id), of: machine, to: isLinked ? accept(process.whole.mapServers?.running[shard]) : nil, game)
     case .write(let id, let bytes): say(.bytes(bytes), from: end(id), game)
@@ -254,6 +253,7 @@ extension Simulation {
   ) {
     var settings = StockMapServer.Settings()
     settings.maps = wish.maps.compactMap { LinkMapName($0) }
+    settings.noSaveMaps = game.noSaveMaps
     settings.address.port = server.port
     // As `MapServerConfiguration` has them.
     settings.autosaveSeconds = 5

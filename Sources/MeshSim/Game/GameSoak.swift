@@ -154,6 +154,8 @@ extension Simulation {
         name: "Player\(index)",
         place: Place(map: maps[chance.below(maps.count)], x: 50, y: 50))
     }
+    game.savePoints = game.characters.map(\.savePoint)
+    game.noSaveMaps = Set(stride(from: 0, to: maps.count, by: 2).map { maps[$0] })
     startCharServer(game)
     for index in 0..<game.settings.players {
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(index))

@@ -68,11 +68,23 @@ extension Node {
 
   // MARK: The bridge
 
+  /// A host that cannot activate any world yet still serves as a door, by the newest world that it has.
+  mutating func adoptBuildProfile(now: Now, into effects: inout NodeEffects) {
+    let world = (worlds.store.active ?? worlds.store.newestWhole)?.world
+    rathena.protocols = GameProtocols(profile: world?.tree?.profile, clientDate: rathena.duties.clientDate)
+    rathena.aliasKey = world?.salt ?? []
+    rathena.links.use(rathena.protocols.link)
+    tellBridge(.dialect(rathena.protocols.link), now: now, into: &effects)
+  }
+
   /// The maps of all shards, when a world becomes active or this host a bridge.
   mutating func tellWorld(now: Now, into effects: inout NodeEffects) {
+    adoptBuildProfile(now: now, into: &effects)
     guard !rathena.bridges.isEmpty, let world = worlds.store.active?.world else { return }
+    let templates = Set((world.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
     let served = world.shards.map { shard in
-      ServedShard(shard: shard.id, maps: shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) })
+      let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
+      return ServedShard(shard: shard.id, maps: maps, templates: maps.filter(templates.contains))
     }
     tellBridge(.world(served), now: now, into: &effects)
     for shard in served { tellOwner(of: shard.shard, now: now, into: &effects) }

@@ -9,6 +9,7 @@ struct CharDoors {
 
   struct Client {
     var door: CharDoor
+    let alias: AddressAlias?
     var server: PlainConnectionID?
   }
 
@@ -19,7 +20,7 @@ struct CharDoors {
 }
 
 extension Node {
-  mutating func openCharDoor(_ client: PlainConnectionID, into effects: inout NodeEffects) {
+  mutating func openCharDoor(_ client: PlainConnectionID, alias: AddressAlias?, into effects: inout NodeEffects) {
     // The char-server would send him to a town for good: it knows of no map-server that has his map.
     guard rathena.multiplexer?.areMapsAnnounced ?? true else {
       effects.rathena.actions.append(.close(client))
@@ -31,7 +32,7 @@ extension Node {
       return
     }
     let door = CharDoor(mapServers: rathena.duties.bridge?.address ?? .virtual)
-    rathena.charDoors.clients[client] = CharDoors.Client(door: door)
+    rathena.charDoors.clients[client] = CharDoors.Client(door: door, alias: alias)
   }
 
   mutating func tellCharDoor(
@@ -43,7 +44,8 @@ extension Node {
     func bytes(_ message: MessageRange) -> [UInt8] { [UInt8](said.buffer.bytes(of: message)) }
     if said.opensServer {
       effects.rathena.actions.append(.greeted(client))
-      let server = rathena.open(.charServer, as: .charClientServer(client: client), into: &effects.rathena)
+      let target = RathenaEffects.Target.charServer(from: rathena.charDoors.clients[client]?.alias)
+      let server = rathena.open(target, as: .charClientServer(client: client), into: &effects.rathena)
       rathena.charDoors.clients[client]?.server = server
     }
     if let server = rathena.charDoors.clients[client]?.server {

@@ -15,7 +15,7 @@ struct CharServerLink {
 extension Node {
   mutating func openCharServer(into effects: inout NodeEffects) {
     guard rathena.charServer.connection == nil else { return }
-    rathena.charServer.connection = rathena.open(.charServer, as: .charServer, into: &effects.rathena)
+    rathena.charServer.connection = rathena.open(.charServer(from: nil), as: .charServer, into: &effects.rathena)
   }
 
   mutating func charServerClosed(now: Now, into effects: inout NodeEffects) {

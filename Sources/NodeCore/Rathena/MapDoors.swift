@@ -9,6 +9,7 @@ struct MapDoors {
   struct Entry {
     var door: MapDoor
     let client: PlainConnectionID
+    let alias: AddressAlias?
     /// To the map-server that serves him.
     var server: Server?
   }
@@ -36,7 +37,9 @@ struct MapDoors {
 
 // At the host that has the socket.
 extension Node {
-  mutating func openMapDoor(_ client: PlainConnectionID, now: Now, into effects: inout NodeEffects) {
+  mutating func openMapDoor(
+    _ client: PlainConnectionID, alias: AddressAlias?, now: Now, into effects: inout NodeEffects
+  ) {
     guard rathena.mapDoors.entries.count < rathena.duties.doorLimit else {
       rathena.mapDoors.refused &+= 1
       effects.rathena.actions.append(.close(client))
@@ -49,9 +52,9 @@ extension Node {
     rathena.mapDoors.lastDoor &+= 1
     let number = rathena.mapDoors.lastDoor
     let door = MapDoor(
-      id: DoorID(host: membership.host, number: number), packets: rathena.duties.clientPackets,
-      settings: rathena.duties.doors)
-    rathena.mapDoors.entries[number] = MapDoors.Entry(door: door, client: client)
+      id: DoorID(host: membership.host, number: number), packets: rathena.protocols.client?.sent,
+      fromClient: rathena.protocols.client?.received, settings: rathena.duties.doors)
+    rathena.mapDoors.entries[number] = MapDoors.Entry(door: door, client: client, alias: alias)
     rathena.roles[client] = .player(door: number)
     if !rathena.isBridgeReached { tellMapDoor(number, .bridgeClosed, now: now, into: &effects) }
   }
@@ -97,7 +100,8 @@ extension Node {
 
   private mutating func openServer(of door: UInt64, _ reign: Reign, now: Now, _ effects: inout NodeEffects) {
     rathena.mapDoors.lastStream &+= 1
-    let number = rathena.mapDoors.lastStream
+    let counter = rathena.mapDoors.lastStream
+    let number = rathena.mapDoors.entries[door]?.alias?.stream(counter: counter) ?? counter
     let isReachable = reign.host == membership.host || rathena.linked.contains(reign.host)
     rathena.mapDoors.entries[door]?.server = MapDoors.Server(number: number, reign: reign, isWaiting: !isReachable)
     rathena.mapDoors.streams[number] = door
@@ -216,7 +220,8 @@ extension Node {
       return
     }
     while let stream = rathena.playerServers.next(of: shard, now: now.monotonic) {
-      let connection = rathena.open(.mapServer(shard), as: .playerServer(stream), into: &effects.rathena)
+      let target = RathenaEffects.Target.mapServer(shard, from: AddressAlias(stream: stream.number))
+      let connection = rathena.open(target, as: .playerServer(stream), into: &effects.rathena)
       rathena.playerServers.opened(stream, connection, now: now.monotonic)
     }
     if let moment = rathena.playerServers.nextLook(at: shard) {

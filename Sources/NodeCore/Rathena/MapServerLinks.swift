@@ -35,7 +35,8 @@ package struct MapServerLinks {
   private(set) var seats: [ShardID: Seat] = [:]
   private(set) var isBridgeThere = false
   /// Of map-servers that have lost their link, and may make a new one.
-  private var guildStorages: [ShardID: (process: ProcessNumber, open: OpenGuildStorages)] = [:]
+  private var unlinked: [ShardID: (process: ProcessNumber, open: OpenGuildStorages, placement: EntryPlacement)] = [:]
+  private var dialect = LinkDialect.stock
   private var lastNumber: UInt32 = 0
 
   init(host: HostID) { self.host = host }
@@ -43,6 +44,11 @@ package struct MapServerLinks {
   package var savesCounted: SaveOutboxCounters { outbox.counters }
 
   // MARK: Map-servers
+
+  mutating func use(_ dialect: LinkDialect) {
+    self.dialect = dialect
+    for id in entries.keys.sorted() { entries[id]?.link.dialect = dialect }
+  }
 
   mutating func open(
     _ id: PlainConnectionID, _ shard: ShardID, _ process: ProcessNumber, into effects: inout RathenaEffects
@@ -57,7 +63,11 @@ package struct MapServerLinks {
     let reign = seats[shard]?.reign ?? Reign(shard: shard, host: host, epoch: .none)
     let sequence = links(of: shard).compactMap { entries[$0]?.link }.filter { $0.reign == reign }.map(\.sequence).max()
     var link = HostLink(reign: reign, after: max(sequence ?? 0, seats[shard]?.sequence ?? 0))
-    if let left = guildStorages.removeValue(forKey: shard), left.process == process { link.inherit(left.open) }
+    link.dialect = dialect
+    if let left = unlinked.removeValue(forKey: shard), left.process == process {
+      link.inherit(left.open)
+      link.placement = left.placement
+    }
     entries[id] = Entry(link: link, process: process, number: lastNumber)
     if isBridgeThere { openStream(id, into: &effects) }
   }
@@ -76,7 +86,7 @@ package struct MapServerLinks {
     if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), into: &effects) }
     handle(.mapServerClosed, id, into: &effects)
     if let entry = entries[id], seats[entry.link.reign.shard] != nil {
-      guildStorages[entry.link.reign.shard] = (entry.process, entry.link.guildStorages)
+      unlinked[entry.link.reign.shard] = (entry.process, entry.link.guildStorages, entry.link.placement)
     }
     if let link = entries.removeValue(forKey: id)?.link, let seat = seats[link.reign.shard], seat.reign == link.reign {
       seats[link.reign.shard]?.sequence = max(seat.sequence, link.sequence)
@@ -133,7 +143,7 @@ package struct MapServerLinks {
   /// Another host has the shard: whoever played for it here has no say any more.
   mutating func lose(_ shard: ShardID, into effects: inout RathenaEffects) {
     guard seats.removeValue(forKey: shard) != nil else { return }
-    guildStorages[shard] = nil
+    unlinked[shard] = nil
     handle(.lost(shard), into: &effects)
     for id in links(of: shard) {
       entries[id]?.waiting = []

@@ -37,9 +37,9 @@ package struct RathenaEffects {
 
   package enum Target: Hashable, Sendable {
     /// As the configuration names it.
-    case charServer
+    case charServer(from: AddressAlias?)
     /// A map-server of this host, for a player.
-    case mapServer(ShardID)
+    case mapServer(ShardID, from: AddressAlias?)
   }
 
   package var actions: [Action] = []

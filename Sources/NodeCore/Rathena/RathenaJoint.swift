@@ -78,6 +78,9 @@ package struct RathenaJoint {
   /// The latest that has said so itself.
   var toldBridge: Reign?
   var duties = RathenaDuties()
+  var protocols = GameProtocols(profile: nil, clientDate: nil)
+  /// The key of `AddressAlias`: the salt of the world.
+  var aliasKey: [UInt8] = []
   /// There is a link to it, or it is this node.
   var isBridgeReached = false
   package internal(set) var isActive = false
@@ -90,6 +93,8 @@ package struct RathenaJoint {
   package var multiplexer: Multiplexer? { bridges.first?.multiplexer }
   /// Players of this host's map-servers.
   package var playerCount: Int { links.entries.values.reduce(0) { $0 + $1.link.userCount } }
+
+  func alias(of peer: Endpoint?) -> AddressAlias? { peer.map { AddressAlias(of: $0, key: aliasKey) } }
 
   mutating func open(_ target: RathenaEffects.Target, as role: Role, into effects: inout RathenaEffects)
     -> PlainConnectionID
@@ -112,9 +117,8 @@ package struct RathenaDuties: Sendable {
   package var isDoor = false
   package var doorLimit = 0
   package var doors = MapDoorSettings()
-  /// Packets towards players of the clients' version. Without them players of this node are never re-entered, and it has no
-  /// char door.
-  package var clientPackets: FrameTable?
+  /// Overrides the client date of the world's build profile.
+  package var clientDate: Int?
 
   package init() {}
 }
@@ -133,7 +137,7 @@ package enum RathenaGuest: Hashable, Sendable {
 package enum RathenaInput {
   /// Said once, before anything else.
   case begin(RathenaDuties)
-  case accepted(PlainConnectionID, RathenaGuest)
+  case accepted(PlainConnectionID, RathenaGuest, from: Endpoint? = nil)
   case opened(PlainConnectionID)
   case received(PlainConnectionID, UnsafeRawBufferPointer)
   /// It is gone, or could not be opened.
@@ -154,13 +158,13 @@ extension Node {
   mutating func handle(_ input: RathenaInput, now: Now, into effects: inout NodeEffects) {
     switch input {
     case .begin(let duties): begin(duties, now: now, into: &effects)
-    case .accepted(let id, .mapServer(let shard, let process)):
+    case .accepted(let id, .mapServer(let shard, let process), _):
       rathena.roles[id] = .mapServer
       rathena.links.open(id, shard, process, into: &effects.rathena)
-    case .accepted(let id, .charClient):
+    case .accepted(let id, .charClient, let peer):
       rathena.roles[id] = .charClient
-      openCharDoor(id, into: &effects)
-    case .accepted(let id, .player): openMapDoor(id, now: now, into: &effects)
+      openCharDoor(id, alias: rathena.alias(of: peer), into: &effects)
+    case .accepted(let id, .player, let peer): openMapDoor(id, alias: rathena.alias(of: peer), now: now, into: &effects)
     case .doorPort(let host, let isOpen): noteDoor(of: host, isOpen: isOpen, into: &effects)
     case .opened(let id):
       switch rathena.roles[id] {
@@ -203,7 +207,7 @@ extension Node {
   private mutating func begin(_ duties: RathenaDuties, now: Now, into effects: inout NodeEffects) {
     rathena.duties = duties
     if duties.runsMapServers { pingMapServers(now: now, into: &effects) }
-    guard let settings = duties.bridge, rathena.bridges.isEmpty else { return }
+    guard let settings = duties.bridge, rathena.bridges.isEmpty else { return tellWorld(now: now, into: &effects) }
     rathena.bridges = [BridgeStreams(settings: settings)]
     tellWorld(now: now, into: &effects)
     openCharServer(into: &effects)

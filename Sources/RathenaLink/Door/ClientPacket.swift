@@ -29,7 +29,10 @@ enum ClientPacket {
   static let slides: UInt16 = 0x08d2
   static let otherServer: UInt16 = 0x0ac7
   static let inventorySize: UInt16 = 0x0b18
-  static let pingAnswer: UInt16 = 0x0b1d
+  /// The character's attributes; follows the map-server's login steps.
+  static let initialStatus: UInt16 = 0x00bd
+  static let openWindow: UInt16 = 0x0ae2
+  static let attendanceWindow: UInt8 = 7
 
   /// The first packet has account, character and login id at these places since 2012, however long it is and whatever id it
   /// has.

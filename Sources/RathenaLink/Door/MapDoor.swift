@@ -34,8 +34,6 @@ package struct MapDoor {
   package internal(set) var reign: Reign?
 
   var phase = Phase.greeting
-  /// Of the client's version; nil when that is unknown.
-  let packets: FrameTable?
   var ofClient: FrameCutter
   var ofServer: FrameCutter
   /// Whose bytes pass as they come, because nobody can cut them.
@@ -51,6 +49,8 @@ package struct MapDoor {
   var isLeaving = false
   /// It loads a map. What it says of the world before that is void, and a map-server answers nothing until it is there.
   var isLoading = false
+  /// The map-server runs its login steps for a player who was already in the game.
+  var isRepeatingLogin = false
   var lastHeard: UInt64 = 0
   var serverLastHeard: UInt64 = 0
   /// When the client asked for the time; nil: the map-server has said something since.
@@ -66,15 +66,16 @@ package struct MapDoor {
   var life: UInt32 = 0
 
   /// - Parameter packets: of the client's version (`FrameTable.client`). Without them bytes pass as they come, and he is never
-  ///   re-entered.
-  package init(id: DoorID, packets: FrameTable?, settings: MapDoorSettings = MapDoorSettings()) {
+  ///   re-entered. `fromClient` has the lengths of the client's packets where they differ.
+  package init(
+    id: DoorID, packets: FrameTable?, fromClient: FrameTable? = nil, settings: MapDoorSettings = MapDoorSettings()
+  ) {
     self.id = id
-    self.packets = packets
     self.settings = settings
     isClientRaw = packets == nil
     isServerRaw = packets == nil
-    ofClient = FrameCutter(table: packets ?? .toMapServer)
-    ofServer = ofClient
+    ofClient = FrameCutter(table: fromClient ?? packets ?? .toMapServer)
+    ofServer = FrameCutter(table: packets ?? .toMapServer)
   }
 
   package mutating func handle(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {

@@ -182,6 +182,7 @@ extension MapDoor {
 
   mutating func enterWorld(now: Now, into effects: inout MapDoorEffects) {
     phase = .playing
+    isRepeatingLogin = isIn
     isIn = true
     isLoading = true
     if standing.map == nil { standing.map = limbo?.map }

@@ -108,7 +108,8 @@ extension MapDoor {
   private mutating func answerInLimbo(_ packet: UnsafeRawBufferPointer, now: Now, into writer: inout Writer) {
     switch ClientPacket.command(of: packet) {
     case ClientPacket.askTick: writer.tickPacket(standing.tick(now))
-    case ClientPacket.ping: writer.command(ClientPacket.pingAnswer)
+    // The client's reply to the map-server's ping needs no answer.
+    case ClientPacket.ping: return
     default:
       counters.packetsDropped &+= 1
       return
@@ -166,6 +167,8 @@ extension MapDoor {
     switch packet.command {
     case ClientPacket.accepted where phase == .entering: enterWorld(now: now, into: &effects)
     case ClientPacket.mapChange: isLoading = true
+    case ClientPacket.initialStatus: isRepeatingLogin = false
+    case ClientPacket.openWindow where isRepeatingLogin: return (try? packet.u8(at: 2)) != ClientPacket.attendanceWindow
     case ClientPacket.quitAnswer: if (try? packet.u16(at: 2)) == 0 { isLeaving = true }
     case ClientPacket.charSelectAnswer: isLeaving = true
     case ClientPacket.otherServer where canReturn(now) && !settings.breaks(.crossingNotHidden):

@@ -31,6 +31,11 @@ package struct HostLink {
   /// Last sequence that was given.
   package internal(set) var sequence: UInt64
 
+  package var dialect = LinkDialect.stock
+  /// Belongs to the map-server's process: the next link of the same process takes it over.
+  package var placement = EntryPlacement()
+  var loadedMaps: Set<LinkMapName> = []
+
   var bridge = Bridge.away
   var cutter = FrameCutter(table: .toCharServer)
   /// 2af8 and 2afa as they came.

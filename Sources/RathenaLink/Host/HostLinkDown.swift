@@ -34,7 +34,7 @@ extension HostLink {
 
   mutating func passAgain(_ bytes: [UInt8], into effects: inout HostLinkEffects) {
     bytes.withUnsafeBytes {
-      if let frame = try? Frame($0, table: .toCharServer) { pass(frame, into: &effects) }
+      if let frame = try? Frame($0, table: dialect.toCharServer) { pass(frame, into: &effects) }
     }
   }
 
@@ -64,7 +64,7 @@ extension HostLink {
 
   mutating func receiveOfBridge(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
     // What the map-server cannot frame would cost it the link.
-    guard bridge != .away, let frame = try? Frame(bytes, table: .toMapServer) else {
+    guard bridge != .away, let frame = try? Frame(bytes, table: dialect.toMapServer) else {
       counters.malformed &+= 1
       return
     }
@@ -77,14 +77,22 @@ extension HostLink {
     case Command.welcome: receiveWelcome(frame, into: &effects)
     case Command.keepaliveAnswer: swallow()
     case Command.attachment where !mailReaders.contains((try? frame.u32(at: 4)) ?? 0):
-      if let mail = ReturnedAttachment.mail(with: frame) { passAgain(mail, into: &effects) }
+      if let mail = ReturnedAttachment.mail(with: frame, layout: dialect.mail) { passAgain(mail, into: &effects) }
     case Command.guildStorage: loadGuildStorage(frame, into: &effects)
     case Command.guildStorageSaved: noteQuestionAboutGuildStorage(frame)
     default:
       guard wasAwaited(frame) else { return swallow() }
       noteAnswer(frame)
-      sendToMapServer(bytes, into: &effects)
+      deliver(frame, into: &effects)
     }
+  }
+
+  private mutating func deliver(_ frame: Frame, into effects: inout HostLinkEffects) {
+    guard frame.command == Command.authAccepted,
+      let entry = placement.entry(
+        frame, layout: dialect.character, isLoaded: { [loadedMaps] in loadedMaps.contains($0) })
+    else { return sendToMapServer(frame.bytes, into: &effects) }
+    entry.withUnsafeBytes { sendToMapServer($0, into: &effects) }
   }
 
   /// A stock map-server answers the number of players that it knows already, and answers nothing else at once.

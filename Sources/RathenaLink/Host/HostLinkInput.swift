@@ -76,6 +76,8 @@ package enum HostLinkEvent: Hashable, Sendable {
   case finalSavesCutOff(players: Int)
   /// Too many are open there, or its size is none that is known.
   case guildStorageNotOpened
+  /// The map-server has not run `EntryScript`. Saves are corrected, but the player respawns at the place of entry.
+  case savePointNotRestored
   /// The buffer of the call was full.
   case bufferFull
 }

@@ -5,11 +5,12 @@ extension HostLink {
   mutating func receive(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
     // Out of the state while its frames are handled, so that it is not copied.
     var cutter = cutter
+    cutter.table = dialect.toCharServer
     self.cutter = FrameCutter(table: .toCharServer)
     do {
       try cutter.cut(bytes) { frame in
         // The link may have been given up by an earlier frame.
-        guard state != .gone, let frame = try? Frame(frame, table: .toCharServer) else { return }
+        guard state != .gone, let frame = try? Frame(frame, table: dialect.toCharServer) else { return }
         receive(frame, into: &effects)
         watchGuildStorages(frame, into: &effects)
       }
@@ -42,6 +43,7 @@ extension HostLink {
       if bridge != .away { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     case Command.mapList:
       mapList = [UInt8](frame.bytes)
+      loadedMaps = Set((try? frame.mapNames(from: Frame.variableHeader)) ?? [])
       if bridge != .away { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     case Command.askCastles:
       // It asks for their guilds as soon as it knows castles, and their events begin then: only who serves hears the answers.
@@ -61,6 +63,19 @@ extension HostLink {
     case Command.saveGuildStorage:
       pass(frame, into: &effects)
       guildStorageIsSaved(frame, into: &effects)
+    case Command.askStatusChanges:
+      if let character = try? frame.u32(at: 6), let script = placement.takeScript(for: character) {
+        script.frame(character: character, layout: dialect.bonusScript).withUnsafeBytes {
+          sendToMapServer($0, into: &effects)
+        }
+      }
+      pass(frame, into: &effects)
+    case Command.saveCharacter:
+      guard let corrected = placement.corrected(frame, layout: dialect.character) else {
+        return pass(frame, into: &effects)
+      }
+      if corrected.hasScriptFailed { effects.events.append(.savePointNotRestored) }
+      passAgain(corrected.save, into: &effects)
     default: pass(frame, into: &effects)
     }
   }

@@ -223,7 +223,7 @@ extension Multiplexer {
       guard stream.phase == .loggedIn else { break }
       let allowed = Set(shards[stream.reign.shard].maps)
       let maps = announced.filter { allowed.contains($0) }
-      let foreign = announced.count { !allowed.contains($0) && !$0.isTemplate }
+      let foreign = announced.count { !allowed.contains($0) && !shards.isTemplate($0) }
       if foreign > 0 { effects.events.append(.foreignMaps(id, count: foreign)) }
       streams[id]?.maps = maps
       streams[id]?.phase = .listed

@@ -30,7 +30,7 @@ struct KeptCharacters {
 
     /// Inventory, cart and storage, which a map-server asks for when somebody enters.
     var isComplete: Bool {
-      status?.size == CharStatus.usualSize && variables?.isComplete ?? false
+      status != nil && variables?.isComplete ?? false
         && (1...3).allSatisfy { storages[UInt16($0) << 8] != nil }
     }
   }
@@ -66,10 +66,10 @@ struct KeptCharacters {
     update(player) { $0.lists[list.kind] = Struct(bytes) }
   }
 
-  /// 2afd and 2b01.
-  mutating func note(_ player: PlayerKey, _ status: CharStatus) {
-    guard let bytes = try? status.bytes else { return }
-    update(player) { $0.status = Struct(bytes) }
+  /// 2afd and 2b01. Nil: the layout is unknown, so the character cannot be placed on another map.
+  mutating func note(_ player: PlayerKey, _ status: CharStatus?) {
+    let bytes = try? status?.bytes
+    update(player) { $0.status = bytes.map(Struct.init) }
   }
 
   /// 388a and 308b: everything from `start` on is the struct.

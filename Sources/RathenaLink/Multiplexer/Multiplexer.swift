@@ -11,6 +11,7 @@ package struct Multiplexer {
   package internal(set) var isActive = false
   package internal(set) var presence = Presence()
 
+  var dialect = LinkDialect.stock
   var upstream = UpstreamLink()
   var replay = Replay()
   var expected = ExpectedAnswers()
@@ -76,6 +77,7 @@ package struct Multiplexer {
     }
     switch input {
     case .active(let active): setActive(active, into: &effects)
+    case .dialect(let dialect): self.dialect = dialect
     case .world(let world): shards.adopt(world)
     case .owner(let shard, let reign): ownerChanged(shard, to: reign, into: &effects)
     case .gone(let reign): mapServerGone(reign, into: &effects)

@@ -25,8 +25,11 @@ package struct ProcessNumber: Hashable, Comparable, Sendable {
 package struct ServedShard: Hashable, Sendable {
   package let shard: ShardID
   package let maps: [LinkMapName]
+  /// Those of `maps` that exist only to be copied into instances, besides the ones named like `1@tower`.
+  package let templates: [LinkMapName]
 
-  package init(shard: ShardID, maps: [LinkMapName]) {
+  package init(shard: ShardID, maps: [LinkMapName], templates: [LinkMapName] = []) {
+    self.templates = templates
     self.shard = shard
     self.maps = maps
   }
@@ -38,6 +41,8 @@ package enum MultiplexerInput {
   case active(Bool)
   /// All shards of the active world. Replaces what was known.
   case world([ServedShard])
+  /// Of the world's rAthena build.
+  case dialect(LinkDialect)
   /// What the register says of a shard; nil: nobody owns it.
   case owner(ShardID, Reign?)
   /// The map-server of this reign is gone for good, though the reign goes on: it will start anew or elsewhere.

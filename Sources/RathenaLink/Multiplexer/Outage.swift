@@ -31,7 +31,8 @@ extension Multiplexer {
     else { return false }
     vouched[account] = nil
     counters.answeredHere &+= 1
-    written(25 + status.size) { $0.authAcceptedFrame(login, status, place) }.withUnsafeBytes { bytes in
+    let placed = CharStatus.moved(status, to: place, layout: dialect.character)
+    written(25 + placed.count) { $0.authAcceptedFrame(login, placed) }.withUnsafeBytes { bytes in
       if let accepted = try? Frame(bytes, table: .toMapServer) { forward(accepted, to: stream.id, into: &effects) }
     }
     for save in sent.goesAlong(request.player, to: stream.reign)
@@ -104,8 +105,8 @@ extension Multiplexer {
     switch frame.command {
     case Command.saveCharacter:
       guard let save = try? SaveFrame(frame) else { return }
-      kept.note(save.player, save.status)
-      memberships.note(save)
+      kept.note(save.player, save.status.verified(dialect.character))
+      memberships.note(save, layout: dialect.character)
     case Command.saveStorage:
       guard let table = try? frame.u8(at: 4), let account = try? frame.u32(at: 5), let character = try? frame.u32(at: 9)
       else { return }
@@ -121,7 +122,7 @@ extension Multiplexer {
 
   /// Answers of the char-server to the map-server that has him.
   mutating func keep(_ frame: Frame, of player: PlayerKey) {
-    try? memberships.note(frame, of: player.character)
+    try? memberships.note(frame, of: player.character, layout: dialect.character)
     switch frame.command {
     case Command.storage:
       guard let table = try? frame.u8(at: 4), (try? frame.u8(at: 9)) == 1 else { return }
@@ -136,17 +137,16 @@ extension Multiplexer {
 
 extension Writer {
   /// 2afd, for one who changes map-servers.
-  fileprivate mutating func authAcceptedFrame(_ login: KnownLogin, _ status: KeptCharacters.Struct, _ place: DoorPlace)
-  {
+  fileprivate mutating func authAcceptedFrame(_ login: KnownLogin, _ status: [UInt8]) {
     command(Command.authAccepted)
-    u16(UInt16(truncatingIfNeeded: 25 + status.size))
+    u16(UInt16(truncatingIfNeeded: 25 + status.count))
     u32(login.player.key.account)
     u32(login.player.loginID1)
     u32(login.loginID2)
     u32(0)
     u32(login.group)
     u8(1)
-    append(CharStatus.moved(status, to: place))
+    append(status)
   }
 
   /// 388a. The struct is as the map-server before had it: open, locked and changed are that one's affairs.

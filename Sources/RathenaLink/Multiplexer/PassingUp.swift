@@ -42,7 +42,7 @@ extension Multiplexer {
     while size < settings.flushSlice, hasRoomToSend, let entry = waiting.popFirst() {
       size += entry.frame.frameSize
       // It was a whole frame when it was kept.
-      try? entry.frame.unpacked(table: .toCharServer) { frame in
+      try? entry.frame.unpacked(table: dialect.toCharServer) { frame in
         guard isStillMeant(frame, of: entry) else { return }
         pass(frame, stream: entry.stream, reigns: entry.reigns, into: &effects)
         nameAgain(after: frame, into: &effects)
@@ -128,7 +128,8 @@ extension Multiplexer {
       }
     case Command.sendMail:
       guard expect(.init(.mail, stream: stream, reign: reign), into: &effects) else { return }
-      return send(upTo: frame.count, into: &effects) { [wall] in ReturnedAttachment.write(frame, wall: wall, into: &$0)
+      return send(upTo: frame.count, into: &effects) { [wall, layout = dialect.mail] in
+        ReturnedAttachment.write(frame, wall: wall, layout: layout, into: &$0)
       }
     case Command.askGuildStorage:
       let guild = PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0)

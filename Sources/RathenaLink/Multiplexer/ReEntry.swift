@@ -119,9 +119,10 @@ extension Multiplexer {
     shards[shard].finalSaveAnsweredAt.map { monotonic < $0 &+ settings.doorLook } ?? false
   }
 
-  /// The dead wake up where they would after a logout, and so does who was on a map that is in no shard (an instance).
+  /// Dead players return to the save point, as after a logout. So do players in an instance, which ends with its
+  /// map-server; the client knows an instance by the name of its template.
   private func place(of login: KnownLogin, _ place: DoorPlace?) -> DoorPlace? {
-    if let place, shards.hasMap(place.map) { return place }
+    if let place, shards.hasMap(place.map), !shards.isTemplate(place.map) { return place }
     return login.savePoint
   }
 
@@ -261,11 +262,12 @@ extension Multiplexer {
     _ accepted: AuthAcceptedFrame, _ request: AuthRequestFrame, into effects: inout MultiplexerEffects
   ) {
     let player = DoorPlayer(key: accepted.player, loginID1: accepted.loginID1)
+    let status = accepted.status.verified(dialect.character)
     // The char-server takes that of a 2b05 for the character's.
-    let known = accepted.status.size == CharStatus.usualSize ? try? accepted.status.sex : nil
+    let known = try? status?.sex
     let login = KnownLogin(
       player: player, loginID2: accepted.loginID2, sex: known ?? request.sex, clientAddress: request.clientAddress,
-      group: accepted.group, savePoint: accepted.status.savePoint)
+      group: accepted.group, savePoint: status?.savePoint)
     if let door = doors.holder(of: player) {
       doors.update(door) {
         $0.isOnHisWay = false
@@ -279,7 +281,8 @@ extension Multiplexer {
 
   /// 2b01: he may have another save point now.
   mutating func learnSavePoint(_ save: SaveFrame, into effects: inout MultiplexerEffects) {
-    guard let place = save.status.savePoint, var login = logins[save.player.account], login.player.key == save.player,
+    guard let place = save.status.verified(dialect.character)?.savePoint, var login = logins[save.player.account],
+      login.player.key == save.player,
       login.savePoint != place
     else { return }
     login.savePoint = place

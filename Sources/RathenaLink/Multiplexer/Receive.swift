@@ -11,7 +11,7 @@ extension Multiplexer {
       return
     }
     // What the char-server cannot frame would cost everybody the link.
-    guard let frame = try? Frame(bytes, table: .toCharServer) else {
+    guard let frame = try? Frame(bytes, table: dialect.toCharServer) else {
       counters.malformed &+= 1
       var reader = Reader(bytes)
       let command = (try? reader.u16()) ?? 0
@@ -193,7 +193,7 @@ extension Multiplexer {
     if let statusSize, save.status.size != statusSize { return .otherBuild }
     if let refusal = take(frame, from: stream, into: &effects) { return refusal }
     learnSavePoint(save, into: &effects)
-    characters.note(save.player, save.status, begins: false, at: wall)
+    characters.note(save.player, save.status.verified(dialect.character), begins: false, at: wall)
     if save.isFinal {
       shards.update(stream.reign.shard) { $0.finalSaves &+= 1 }
       set(PresenceRow(player: save.player, reign: stream.reign, state: .leaving), into: &effects)

@@ -3,10 +3,8 @@ import Wire
 // What comes from the char-server.
 extension Multiplexer {
   mutating func receive(_ frame: Frame, now: Now, into effects: inout MultiplexerEffects) {
-    guard let route = AnswerRoutes.route(of: frame.command) else {
-      counters.withoutReceiver &+= 1
-      return
-    }
+    // A frame that the operator's build has added names no known receiver.
+    let route = AnswerRoutes.route(of: frame.command) ?? .everyone
     if route == .bridge { return receiveAsBridge(frame, now: now, into: &effects) }
     guard isActive else { return receiveAsStandby(frame, into: &effects) }
     entryQuestions.end(by: frame)
@@ -63,12 +61,14 @@ extension Multiplexer {
       counters.withoutReceiver &+= 1
       return
     }
-    send(to: stream, upTo: frame.count, into: &effects) { [memberships] in memberships.write(frame, into: &$0) }
+    send(to: stream, upTo: frame.count, into: &effects) { [memberships, layout = dialect.character] in
+      memberships.write(frame, layout: layout, into: &$0)
+    }
   }
 
   /// His host does the same when he is not the one who has asked.
   private mutating func mailAgain(_ attachment: Frame, into effects: inout MultiplexerEffects) {
-    ReturnedAttachment.mail(with: attachment)?.withUnsafeBytes { bytes in
+    ReturnedAttachment.mail(with: attachment, layout: dialect.mail)?.withUnsafeBytes { bytes in
       if let mail = try? Frame(bytes, table: .toCharServer) { put(mail, stream: nil, reign: nil, into: &effects) }
     }
   }
@@ -170,10 +170,11 @@ extension Multiplexer {
     let isThere = entry.stream.map { streams[$0] != nil } ?? false
     let row = PresenceRow(player: accepted.player, reign: reign, state: isThere ? .playing : .atDoor)
     set(row, into: &effects)
-    characters.note(accepted.player, accepted.status, begins: !accepted.isChangingServers, at: wall)
+    let status = accepted.status.verified(dialect.character)
+    characters.note(accepted.player, status, begins: !accepted.isChangingServers, at: wall)
     diary.note(account, accepted.isChangingServers ? .served(reign) : .entered(reign), at: wall)
     learnLogin(accepted, request, into: &effects)
-    kept.note(accepted.player, accepted.status)
+    kept.note(accepted.player, status)
     noteHolder(of: accepted.player.character, reign, into: &effects)
     shards.update(reign.shard) { $0.isKnown = true }
     endIfNobodyHas(row, into: &effects)
@@ -182,7 +183,7 @@ extension Multiplexer {
   /// For a shop without a client a map-server needs no login: it could name anybody who is away. So it gets those only who were
   /// last on a map of its shard.
   private func isShop(_ accepted: Frame, of shard: ShardID) -> Bool {
-    guard let map = try? AuthAcceptedFrame(accepted).status.lastMap else { return true }
+    guard let map = try? AuthAcceptedFrame(accepted).status.verified(dialect.character)?.lastMap else { return false }
     return shards.shard(of: map) == shard
   }
 

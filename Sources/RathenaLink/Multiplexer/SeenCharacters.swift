@@ -18,8 +18,8 @@ struct SeenCharacters {
   subscript(character: UInt32) -> SeenCharacter? { entries[character] }
 
   /// - Parameter begins: he has come into the game with these data.
-  mutating func note(_ player: PlayerKey, _ status: CharStatus, begins: Bool, at wall: UInt64) {
-    guard status.size == CharStatus.usualSize, let map = try? status.lastMap else { return }
+  mutating func note(_ player: PlayerKey, _ status: CharStatus?, begins: Bool, at wall: UInt64) {
+    guard let status, let map = try? status.lastMap else { return }
     if !begins, var known = self[player.character], known.player == player {
       known.map = map
       known.at = wall

@@ -47,6 +47,7 @@ struct ShardTable {
 
   private(set) var entries: [ShardID: Entry] = [:]
   private var shardOfMap: [LinkMapName: ShardID] = [:]
+  private var templates: Set<LinkMapName> = []
   private var called: Set<HostID> = []
   /// Changes with everything that `union` depends on.
   private(set) var version: UInt64 = 1
@@ -140,6 +141,7 @@ struct ShardTable {
   mutating func adopt(_ world: [ServedShard]) {
     for shard in entries.keys { entries[shard]?.maps = [] }
     shardOfMap = [:]
+    templates = Set(world.flatMap(\.templates))
     version &+= 1
     for served in world {
       update(served.shard) { $0.maps = served.maps }
@@ -154,6 +156,8 @@ struct ShardTable {
 
   var mapCount: Int { shardOfMap.count }
   func hasMap(_ map: LinkMapName) -> Bool { shard(of: map) != nil }
+
+  func isTemplate(_ map: LinkMapName) -> Bool { map.isTemplate || templates.contains(map) }
 
   func shard(of map: LinkMapName) -> ShardID? { shardOfMap[map] }
 

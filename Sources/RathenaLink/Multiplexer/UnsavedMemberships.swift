@@ -10,15 +10,15 @@ struct UnsavedMemberships {
   private var numbers = NewestEntries<UInt32, [Int: UInt32]>(atLeast: Presence.limit)
 
   /// Any answer of the char-server about this character.
-  mutating func note(_ answer: Frame, of character: UInt32) throws(WireError) {
+  mutating func note(_ answer: Frame, of character: UInt32, layout: CharacterLayout) throws(WireError) {
     let (place, number): (Int, UInt32)
     switch answer.command {
-    case Command.mirrored(Command.createParty): (place, number) = (CharStatus.partyOffset, try answer.u32(at: 11))
-    case Command.mirrored(Command.createGuild): (place, number) = (CharStatus.guildOffset, try answer.u32(at: 6))
+    case Command.mirrored(Command.createParty): (place, number) = (layout.party, try answer.u32(at: 11))
+    case Command.mirrored(Command.createGuild): (place, number) = (layout.guild, try answer.u32(at: 6))
     case Command.mirrored(Command.joinParty) where try answer.u8(at: 14) == 0:
-      (place, number) = (CharStatus.partyOffset, try answer.u32(at: 2))
+      (place, number) = (layout.party, try answer.u32(at: 2))
     case Command.mirrored(Command.joinGuild) where try answer.u8(at: 14) == 0:
-      (place, number) = (CharStatus.guildOffset, try answer.u32(at: 2))
+      (place, number) = (layout.guild, try answer.u32(at: 2))
     default: return
     }
     guard number != 0 else { return }
@@ -27,26 +27,23 @@ struct UnsavedMemberships {
     numbers.set(unsaved, for: character)
   }
 
-  mutating func note(_ save: SaveFrame) {
-    guard var unsaved = numbers[save.player.character], !unsaved.isEmpty else { return }
-    if unsaved[CharStatus.partyOffset] == (try? save.status.party) { unsaved[CharStatus.partyOffset] = nil }
-    if unsaved[CharStatus.guildOffset] == (try? save.status.guild) { unsaved[CharStatus.guildOffset] = nil }
+  mutating func note(_ save: SaveFrame, layout: CharacterLayout) {
+    guard var unsaved = numbers[save.player.character], !unsaved.isEmpty, let status = save.status.verified(layout)
+    else { return }
+    if unsaved[layout.party] == (try? status.party) { unsaved[layout.party] = nil }
+    if unsaved[layout.guild] == (try? status.guild) { unsaved[layout.guild] = nil }
     numbers.set(unsaved, for: save.player.character)
   }
 
   /// Writes a 2afd with what its character has joined, and any other frame as it is.
-  func write(_ frame: Frame, into writer: inout Writer) {
-    var done = 0
-    if frame.command == Command.authAccepted, let accepted = try? AuthAcceptedFrame(frame),
-      accepted.status.size == CharStatus.usualSize, let unsaved = numbers[accepted.player.character]
-    {
-      for (place, number) in unsaved.sorted(by: <) {
-        let start = frame.count - CharStatus.usualSize + place
-        writer.append(UnsafeRawBufferPointer(rebasing: frame.bytes[done..<start]))
-        writer.u32(number)
-        done = start + 4
-      }
+  func write(_ frame: Frame, layout: CharacterLayout, into writer: inout Writer) {
+    guard frame.command == Command.authAccepted, let accepted = try? AuthAcceptedFrame(frame),
+      let unsaved = numbers[accepted.player.character], let status = accepted.status.verified(layout)
+    else { return writer.append(frame.bytes) }
+    var bytes = [UInt8](frame.bytes)
+    for (place, number) in unsaved.sorted(by: <) {
+      bytes.overwrite(at: frame.count - status.size + place) { $0.u32(number) }
     }
-    writer.append(UnsafeRawBufferPointer(rebasing: frame.bytes[done...]))
+    writer.append(bytes)
   }
 }

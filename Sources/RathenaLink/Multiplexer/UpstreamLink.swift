@@ -164,13 +164,14 @@ extension Multiplexer {
     upstream.lastHeard = now.monotonic
     // Out of the state while its frames are handled, so that it is not copied.
     var cutter = upstream.cutter
+    cutter.table = dialect.toMapServer
     upstream.cutter = FrameCutter(table: .toMapServer)
     let life = upstream.life
     do {
       try cutter.cut(bytes) { frame in
         // The link may have been given up by an earlier frame.
         guard upstream.life == life, upstream.phase != .down else { return }
-        if let frame = try? Frame(frame, table: .toMapServer) { receive(frame, now: now, into: &effects) }
+        if let frame = try? Frame(frame, table: dialect.toMapServer) { receive(frame, now: now, into: &effects) }
       }
     } catch {
       return giveUpUpstream(.upstreamFault(error), into: &effects)

@@ -22,6 +22,7 @@ extension StockMapServer {
     case Command.authAccepted: try accepted(frame, now, into: &effects)
     case Command.authRefused: refused(try frame.u32(at: 2), into: &effects)
     case Command.registry: try learnRegistry(frame, into: &effects)
+    case Command.bonusScripts: try runBonusScript(frame)
     case Command.storage: try learnStorage(frame, into: &effects)
     case Command.changeServerAnswer: try crossed(ChangeServerFrame(frame), into: &effects)
     case Command.characterSelectAnswer: try sentBack(frame, now, into: &effects)
@@ -116,9 +117,13 @@ extension StockMapServer {
     player.group = accepted.group
     player.state = .playing
     player.since = now
-    if !settings.maps.contains(player.character.place.map), let map = settings.maps.first {
-      // Stock puts him on his save point; here that may be anywhere.
-      player.character.place.map = map
+    let lastMap = player.character.place.map
+    if !settings.maps.contains(lastMap) || settings.noSaveMaps.contains(lastMap) {
+      player.character.place = player.character.savePoint
+    }
+    guard settings.maps.contains(player.character.place.map) else {
+      effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, accepted.player) }
+      return refused(account, into: &effects)
     }
     players[account] = player
     effects.report(
@@ -197,6 +202,20 @@ extension StockMapServer {
     showWorldWhenReady(account, into: &effects)
   }
 
+  /// Understands one script command: `savepoint "map",x,y;`.
+  private mutating func runBonusScript(_ frame: Frame) throws(WireError) {
+    let character = try frame.u32(at: 4)
+    for statement in try frame.sentence(from: 9).split(separator: ";") {
+      let words = statement.split { " \",".contains($0) }
+      guard words.count == 4, words[0] == "savepoint", let map = LinkMapName(String(words[1])),
+        let x = UInt16(words[2]), let y = UInt16(words[3]),
+        let account = players.first(where: { $0.value.character.player.character == character })?.key
+      else { continue }
+      players[account]?.character.savePoint = Place(map: map, x: x, y: y)
+      players[account]?.character.savePointPadding = 0
+    }
+  }
+
   // MARK: Going
 
   enum SaveReason { case autosave, crossing, final }
@@ -232,13 +251,15 @@ extension StockMapServer {
       }
     }
     if player.hasUnsavedCounter { saveCounter(of: player, into: &effects) }
+    var saved = player.character
+    if settings.noSaveMaps.contains(saved.place.map) { saved.place = saved.savePoint }
     effects.send(charServer, 13 + CharStatus.usualSize) {
       $0.command(Command.saveCharacter)
       $0.u16(UInt16(13 + CharStatus.usualSize))
       $0.u32(ids.account)
       $0.u32(ids.character)
       $0.u8(reason == .final ? 1 : 0)
-      $0.status(of: player.character)
+      $0.status(of: saved)
     }
   }
 

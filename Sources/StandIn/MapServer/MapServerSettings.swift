@@ -5,6 +5,8 @@ extension StockMapServer {
   /// What a map-server reads of its configuration. Defaults are those of stock.
   package struct Settings: Hashable, Sendable {
     package var maps: [LinkMapName] = []
+    /// Maps with the `nosave` flag.
+    package var noSaveMaps: Set<LinkMapName> = []
     /// What players are told (`map_ip`, `map_port`).
     package var address = LinkAddress(ipv4: 0x7f00_0001, port: 5_121)
     /// Nil: every address of the machine.
