@@ -22,6 +22,8 @@ package final class Lab {
     package var bridges = 1
     /// An rAthena tree that is built: its servers in place of the stand-ins.
     package var rathena: String?
+    /// How its maps are grouped; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
+    package var rathenaShards: String?
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
     /// All datagrams between nodes go through it.

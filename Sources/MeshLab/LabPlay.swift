@@ -1,5 +1,6 @@
 import Control
 import Glibc
+import WorldData
 
 /// A game on a lab: an rAthena, or its stand-ins, with map-servers on all hosts, and players who walk.
 ///
@@ -37,7 +38,7 @@ package final class LabPlay {
     let (folder, binaries, port) = (lab.folder, lab.options.binaries, try lab.homePorts())
     home =
       if let tree = lab.options.rathena {
-        try LabRathena(tree: tree, folder: folder, binaries: binaries, port: port)
+        try LabRathena(tree: tree, shards: lab.options.rathenaShards, folder: folder, binaries: binaries, port: port)
       } else {
         try StandInHome(folder: folder, binaries: binaries, port: port)
       }
@@ -87,7 +88,15 @@ package final class LabPlay {
       throw LabError("only \(serving.map(\.shard)) have map-servers in the game")
     }
     runs += 1
-    return home.loginOptions(run: runs)
+    return try home.loginOptions(run: runs) + packetOptions()
+  }
+
+  /// Players of a real rAthena read packets by the measured lengths of its build.
+  private func packetOptions() throws(LabError) -> [String] {
+    guard rathena != nil, let profile = try lab.publishedWorld().tree?.profile else { return [] }
+    let path = lab.folder + "/packets-\(runs).txt"
+    try LabFiles.write(profile.toClient.map { "\(String($0.key, radix: 16)) \($0.value)\n" }.joined(), to: path)
+    return ["--packets", path]
   }
 
   private var playersLog: String { lab.folder + "/players-\(runs).log" }

@@ -17,18 +17,11 @@ package final class LabRathena: LabHome {
   /// Accounts, each with a character who may use commands.
   package static let accounts = 1_000
   private static let database = "ragnarok"
-  private static let password = "secret"
-  /// `@cross MAP X Y`: as through a gate. `@warp` goes to maps of the same map-server only.
-  private static let script =
-    "-\tscript\tLab\t-1,{\nOnInit:\n\tbindatcmd \"cross\", \"Lab::OnCross\";\n\tend;\nOnCross:\n"
-    + "\twarp .@atcmd_parameters$[0], atoi(.@atcmd_parameters$[1]), atoi(.@atcmd_parameters$[2]);\n\tend;\n"
-    // A map-server tells a client its zeny only when they change: a loss would not be seen.
-    + "OnPCLoginEvent:\n\tZeny = Zeny;\n\tend;\n}\n"
+  package static let password = "secret"
   private static let doneQuest = 1_000
-  private static let startLimit = 60.0
   private static let programs = ["login-server", "char-server", "map-server"]
 
-  let root: String
+  package let root: String
   let shards: String
   private let folder: String
   /// Each takes a processor for ten seconds.
@@ -45,11 +38,13 @@ package final class LabRathena: LabHome {
 
   /// - Parameters:
   ///   - tree: a folder in which `make server` has run; nothing in it changes.
+  ///   - shards: as `world build --shards` takes it; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
   ///   - port: of the login-server; the next one is the char-server's, and the door's.
-  init(tree: String, folder: String, binaries: String, port: UInt16) throws(LabError) {
+  init(tree: String, shards: String?, folder: String, binaries: String, port: UInt16) throws(LabError) {
     self.folder = folder
     root = folder + "/rathena"
-    shards = folder + "/shards.txt"
+    let shardFile = folder + "/shards.txt"
+    self.shards = shards ?? shardFile
     passwordFile = folder + "/char-link"
     databasePasswordFile = folder + "/database-password"
     loginPort = port
@@ -62,18 +57,21 @@ package final class LabRathena: LabHome {
     }
     let parts = LabRathena.programs + ["conf", "db", "npc", "sql-files"]
     try LabCommand.demand(["mkdir", "-p", root + "/log", folder + "/database"], folder: folder)
-    try LabCommand.demand(["cp", "-r"] + parts.map { "\(tree)/\($0)" } + [root], folder: folder)
+    try LabCommand.demand(["cp", "-rp"] + parts.map { "\(tree)/\($0)" } + [root], folder: folder)
+    // Sources and build options, from which the build profile is measured.
+    let others = Set(LabFiles.names(in: tree)).subtracting(parts + ["log"]).filter { !$0.hasPrefix(".") }
+    for name in others { try LabCommand.demand(["ln", "-s", "\(tree)/\(name)", root], folder: folder) }
     sql = try LabDatabase(folder: folder + "/database")
     try fillDatabase()
     try configure(binaries)
-    try LabFiles.write(LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n", to: shards)
+    try LabFiles.write(LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n", to: shardFile)
     loginServer = try start("login-server")
     try startCharServer()
   }
 
   private func fillDatabase() throws(LabError) {
     try sql.rows("CREATE DATABASE \(LabRathena.database)")
-    for file in ["main.sql", "logs.sql"] {
+    for file in ["main.sql", "logs.sql", "roulette_default_data.sql"] {
       try sql.rows("source \(root)/sql-files/\(file)", in: LabRathena.database)
     }
     let numbers = "seq_1_to_\(LabRathena.accounts)"
@@ -101,13 +99,14 @@ package final class LabRathena: LabHome {
 
       """
     }
-    try LabFiles.write(databases.joined(), to: root + "/conf/import/inter_conf.txt")
-    try LabFiles.write("login_port: \(loginPort)\n", to: root + "/conf/import/login_conf.txt")
+    try LabFiles.write("\n" + databases.joined(), to: root + "/conf/import/inter_conf.txt")
+    try LabFiles.write("\nbind_ip: 127.0.0.1\nlogin_port: \(loginPort)\n", to: root + "/conf/import/login_conf.txt")
     try LabFiles.write(
-      "login_port: \(loginPort)\nchar_port: \(doorPort)\npincode_enabled: no\n", to: root + "/conf/import/char_conf.txt"
+      "\nlogin_ip: 127.0.0.1\nuserid: s1\nlogin_port: \(loginPort)\nchar_port: \(doorPort)\npincode_enabled: no\n",
+      to: root + "/conf/import/char_conf.txt"
     )
-    try LabFiles.write(LabRathena.script, to: root + "/npc/lab.txt")
-    try LabFiles.write("npc: npc/lab.txt\n", to: root + "/conf/import/map_conf.txt")
+    try LabFiles.write(LabScript.text, to: root + "/npc/lab.txt")
+    try LabFiles.write("\nnpc: npc/lab.txt\n", to: root + "/conf/import/map_conf.txt")
     try LabCommand.demand(["sed", "-i", "/^subnet:/d", root + "/conf/subnet_athena.conf"], folder: folder)
     try LabCommand.demand(
       [
@@ -117,9 +116,11 @@ package final class LabRathena: LabHome {
     try LabFiles.write(LabDatabase.password, to: databasePasswordFile)
     // Later lines win.
     try LabFiles.write("bind_ip: \(LabRathena.charAddress)\n", to: root + "/conf/import/char_conf.txt")
-    let linkPassword = LabFiles.text(passwordFile).prefix { $0 != "\n" }
-    try sql.rows("UPDATE login SET user_pass = '\(linkPassword)' WHERE sex = 'S'", in: LabRathena.database)
+    try sql.rows(
+      "UPDATE login SET userid = 's1', user_pass = '\(linkPassword)' WHERE sex = 'S'", in: LabRathena.database)
   }
+
+  private var linkPassword: Substring { LabFiles.text(passwordFile).prefix { $0 != "\n" } }
 
   /// In a clone and in a release it stands in a folder above the programs.
   private static func meshScript(near binaries: String) throws(LabError) -> String {
@@ -132,17 +133,40 @@ package final class LabRathena: LabHome {
     throw LabError("no bootstrap/npc/mesh.txt in any folder above \(binaries)")
   }
 
-  private func start(_ program: String) throws(LabError) -> LabProcess {
+  private func start(_ program: String, _ arguments: [String] = [], until ready: String = "is ready") throws(LabError)
+    -> LabProcess
+  {
     let log = "\(folder)/\(program).log"
     let known = LabFiles.text(log).utf8.count
     let process = try LabProcess(
-      name: program, executable: "/usr/bin/env", arguments: ["-C", root, "./\(program)"], logPath: log)
-    let isReady = LabClock.wait(upTo: LabRathena.startLimit) {
-      LabFiles.text(log).utf8.dropFirst(known).firstRange(of: "is ready".utf8) != nil || !process.isRunning
+      name: program, executable: "/usr/bin/env", arguments: ["-C", root, "./\(program)"] + arguments, logPath: log)
+    let isReady = LabClock.wait(upTo: loadingLimit) {
+      LabFiles.text(log).utf8.dropFirst(known).firstRange(of: ready.utf8) != nil || !process.isRunning
     }
     guard isReady, process.isRunning else { throw LabError("the \(program) does not start: \(process.logTail())") }
     return process
   }
+
+  /// Starts one stock map-server with all maps, without a mesh. Its players use `charServerAddress`.
+  package func startSingleMapServer() throws(LabError) -> LabProcess {
+    let file = folder + "/single-map.conf"
+    try LabFiles.write(
+      """
+      import: conf/map_athena.conf
+      bind_ip: 127.0.0.1
+      map_ip: 127.0.0.1
+      map_port: \(try Lab.freePorts(1)[0])
+      char_ip: \(LabRathena.charAddress)
+      char_port: \(doorPort)
+      userid: s1
+      passwd: \(linkPassword)
+
+      """, to: file)
+    return try start("map-server", ["--map-config", file], until: "Map Server is now online")
+  }
+
+  package var charServerAddress: String { "\(LabRathena.charAddress):\(doorPort)" }
+  package var charDoorAddress: String { "127.0.0.1:\(doorPort)" }
 
   /// Of the login-server.
   package var address: String { "127.0.0.1:\(loginPort)" }

@@ -1,6 +1,6 @@
 package import Control
 import Glibc
-import WorldData
+package import WorldData
 
 /// Where the maps of a lab's world come from.
 package struct LabWorld: Sendable {
@@ -36,9 +36,18 @@ extension Lab {
   /// Copies of each shard unless a world says otherwise: what `replication_factor` is by itself.
   package static let wantedCopies = 3
 
+  private var worldFile: String { folder + "/lab.world" }
+
+  package func publishedWorld() throws(LabError) -> World {
+    guard let bytes = LabFiles.read(worldFile), let bundle = try? WorldBundle(bytes) else {
+      throw LabError("\(worldFile) is not a readable world")
+    }
+    return bundle.document.world
+  }
+
   /// Builds, signs and publishes a world through the first member, as an operator does.
   package func publish(_ world: LabWorld) throws(LabError) {
-    let file = folder + "/lab.world"
+    let file = worldFile
     var build = ["world", "build", "--dir", operatorFolder, "--no-input", "--output", file]
     switch world.maps {
     case .generated(let count):
@@ -61,6 +70,16 @@ extension Lab {
     try control(
       ["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"])
     try control(["world", "publish", file, "--dir", operatorFolder, "--no-input"])
+  }
+
+  /// Only the steward takes the order, so every member is asked.
+  package func pin(_ shard: String, to host: Member, within seconds: Double) throws(LabError) {
+    let isOrdered = LabClock.wait(upTo: seconds, every: 1) {
+      members.contains { steward in
+        (try? runControl(["pin", shard, host.name, "--yes", "--no-input", "--socket", steward.socket]))?.status == 0
+      }
+    }
+    guard isOrdered else { throw LabError("\(shard) cannot be pinned to \(host.name)") }
   }
 
   /// Who owns what now: each shard as its owner tells it, or as anybody tells it as long as nobody says that he owns it.

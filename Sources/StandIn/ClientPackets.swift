@@ -48,6 +48,9 @@ enum ClientPacket {
   static let inventoryBegins: UInt16 = 0x0b08
   static let inventoryItems: UInt16 = 0x0b09
   static let inventoryEnds: UInt16 = 0x0b0b
+  static let dialogNext: UInt16 = 0x00b5
+  static let dialogClose: UInt16 = 0x00b6
+  static let dialogMenu: UInt16 = 0x00b7
   // From both.
   static let refused: UInt16 = 0x0081
 
@@ -73,6 +76,17 @@ enum ClientPacket {
     guard let table = FrameTable.client(date: 2021_11_03) else { preconditionFailure("no packets of that date") }
     return table
   }()
+
+  /// Presses Next, Close or Cancel. An open dialog blocks all other scripts for the player.
+  static func dismissal(ofDialog packet: Frame) throws(WireError) -> [UInt8] {
+    let isMenu = packet.command == dialogMenu
+    let npc = try packet.u32(at: isMenu ? 4 : 2)
+    return .written(7) {
+      $0.u16(isMenu ? 0x00b8 : packet.command == dialogNext ? 0x00b9 : 0x0146)
+      $0.u32(npc)
+      if isMenu { $0.u8(0xff) }
+    }
+  }
 
   private static func table(_ text: String) -> FrameTable {
     let lines = text.split(separator: ",").map { $0.drop { $0 == " " } }.joined(separator: "\n")

@@ -29,6 +29,8 @@ struct PlayerCommand: ParsableCommand {
   var say: [String] = []
   @Flag(help: "Say it again and again, with a step after each.") var again = false
   @Flag(inversion: .prefixedNo, help: "Tell each step.") var positions = true
+  @Option(help: "A file of `ID LENGTH` lines for server packets that differ from those of 20211103.")
+  var packets: String?
   @Flag(help: "Print JSON lines.") var json = false
 
   func run() throws {
@@ -37,6 +39,13 @@ struct PlayerCommand: ParsableCommand {
     guard say.allSatisfy({ $0.utf8.count <= 200 }) else { throw ValidationError("--say takes 200 bytes") }
     var settings = Players.Settings(charServer: address, account: account)
     settings.loginServer = try loginServer.map(PlayerCommand.address)
+    if let packets {
+      let text = String(decoding: try Files.read(packets, atMost: 1 << 20), as: UTF8.self)
+      guard let table = FrameTable(clientPackets: text) else {
+        throw ValidationError("\(packets) has a line that is not a hexadecimal id and a length")
+      }
+      settings.packets = settings.packets.overridden(by: table.lengths)
+    }
     settings.user = user
     settings.password = password
     settings.character = character

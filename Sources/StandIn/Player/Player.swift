@@ -60,7 +60,7 @@ struct Player {
 
   private var character: UInt32 = 0
   private var loginIDs: (UInt32, UInt32) = (0, 0)
-  private var cutter = FrameCutter(table: ClientPacket.toClient)
+  private var cutter: FrameCutter
   private var bareID: [UInt8] = []
   private var refusal: UInt8 = 0
   /// The map is not there yet, or not all that is on it.
@@ -68,7 +68,10 @@ struct Player {
   private var stepsEast = true
   private var awaited: UInt16 = 0
 
-  init(account: UInt32, character: UInt32?, charServer: LinkAddress, login: Login?, firstTry: UInt64) {
+  init(
+    account: UInt32, character: UInt32?, charServer: LinkAddress, login: Login?, packets: FrameTable, firstTry: UInt64
+  ) {
+    cutter = FrameCutter(table: packets)
     self.account = account
     self.charServer = charServer
     self.login = login
@@ -225,7 +228,7 @@ struct Player {
     let own = connection
     do {
       try cutter.cut(bytes) { bytes in
-        guard connection == own, let packet = try? Frame(bytes, table: ClientPacket.toClient) else { return }
+        guard connection == own, let packet = try? Frame(bytes, table: self.cutter.table) else { return }
         do throws(WireError) { try receive(packet, now, next: next, &events, &effects) } catch {
           events.append(.said("packet \(String(packet.command, radix: 16)): \(error)"))
           hangUp(now, &events, &effects)
@@ -278,6 +281,8 @@ struct Player {
       place = Place(map: try packet.clientMapName(at: 2), x: try packet.u16(at: 18), y: try packet.u16(at: 20))
       isLoading = true
       effects.send(connection, 2) { $0.u16(ClientPacket.loaded) }
+    case ClientPacket.dialogNext, ClientPacket.dialogClose, ClientPacket.dialogMenu:
+      effects.steps.append(.send(connection, try ClientPacket.dismissal(ofDialog: packet)))
     case ClientPacket.largeValue:
       if try packet.u16(at: 2) == ClientPacket.zeny { see(zeny: try packet.u32(at: 4)) }
     case ClientPacket.inventoryBegins: items = 0

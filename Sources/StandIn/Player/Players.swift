@@ -24,6 +24,8 @@ package struct Players: Part {
     /// Nil: the first that is offered.
     package var character: UInt32?
     package var count = 1
+    /// Lengths of the servers' packets.
+    package var packets: FrameTable = ClientPacket.toClient
     package var script = Script.walk
     /// Between two steps.
     package var interval = Nanoseconds.milliseconds(500)
@@ -120,7 +122,7 @@ package struct Players: Part {
           charServer: settings.charServer,
           login: settings.loginServer.map {
             Player.Login(server: $0, user: "\(settings.user)\(index + 1)", password: settings.password)
-          }, firstTry: now + UInt64(index) * Players.startSpread))
+          }, packets: settings.packets, firstTry: now + UInt64(index) * Players.startSpread))
       said.append(0)
     }
   }

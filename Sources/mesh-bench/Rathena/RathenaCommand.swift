@@ -8,7 +8,7 @@ struct RathenaCommand: ParsableCommand {
     commandName: "rathena",
     abstract: "What players of a real rAthena notice when map-servers and hosts die, and what the database has then.",
     discussion: """
-      Needs a tree in which `make server` has run (PACKETVER 20211103), MariaDB of Debian, and a few GB of memory. The \
+      Needs a tree in which `make server` has run (clients of 20211103 or later), MariaDB of Debian, and a few GB of memory. The \
       servers run in a copy with a database of its own; nothing in the tree changes.
       """)
 

@@ -59,14 +59,7 @@ struct RathenaStage {
       throw LabError("not every shard has a map-server and a standby: \(play.unready)")
     }
     let wanted = play.serving(town).flatMap { owner in away.first { $0 === owner } } ?? lab.members[1]
-    // Only the steward takes it.
-    let isOrdered = LabClock.wait(upTo: RathenaStage.patience, every: 1) {
-      lab.members.contains { steward in
-        let order = ["pin", town, wanted.name, "--yes", "--no-input", "--socket", steward.socket]
-        return (try? lab.runControl(order))?.status == 0
-      }
-    }
-    guard isOrdered else { throw LabError("\(town) cannot be pinned to \(wanted.name)") }
+    try lab.pin(town, to: wanted, within: RathenaStage.patience)
     let isReady = LabClock.wait(upTo: RathenaStage.startLimit, every: 0.5) {
       play.serving(town) === wanted && play.hasAllServers
     }
