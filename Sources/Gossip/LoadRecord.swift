@@ -20,6 +20,8 @@ package struct LoadRecord: Hashable, Sendable {
     package static let impaired = Flags(rawValue: 2)
     package static let bridge = Flags(rawValue: 4)
     package static let full = Flags(rawValue: 8)
+    /// The host reads world format 2. Older nodes forward the bit and never set it.
+    package static let readsWorldFormat2: Flags = Flags(rawValue: 16)
   }
 
   package init(

@@ -45,7 +45,7 @@ extension Shell {
     schedule(ShellTimer.tick, in: Shell.tickInterval)
     host.noteLateness(loop.takeWorstLateness(), at: now.monotonic)
     host.sample(at: now.monotonic)
-    var flags: LoadRecord.Flags = []
+    var flags: LoadRecord.Flags = [.readsWorldFormat2]
     if identity.certificate.roles.contains(.bridge) { flags.insert(.bridge) }
     if joining.state == .leaving { flags.insert(.draining) }
     if isImpaired { flags.insert(.impaired) }
