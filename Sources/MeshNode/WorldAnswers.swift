@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import Gossip
 import Hashing
 import MapShard
 import NodeCore
@@ -36,7 +37,11 @@ extension Shell: WorldDiskClient {
     switch request {
     case .show:
       let voter = WorldVoter(host: identity.host, store: node.shards.store)
-      return .line(WorldReply(node.worlds, voter: voter, now: loop.now).line())
+      var reply = WorldReply(node.worlds, voter: voter, now: loop.now)
+      reply.newestFormat = World.newestFormat
+      let outdated = hosts(unableToRead: node.worlds.store.newest?.world.format ?? 1)
+      reply.outdatedHosts = outdated.isEmpty ? nil : outdated
+      return .line(reply.line())
     case .document(let version):
       guard let document = node.worlds.store[version: version] else {
         return .line(Fault(.worldUnknown, ["version": "\(version)"]).line())
@@ -63,8 +68,24 @@ extension Shell: WorldDiskClient {
 
   private var busy: Fault { Fault(.badRequest, ["reason": "this node is busy with other worlds; ask again"]) }
 
+  /// Among the hosts with a current load report.
+  private func hosts(unableToRead format: Int) -> [String] {
+    guard format > 1 else { return [] }
+    return memberViews.compactMap { member in
+      guard member.status == .alive || member.status == .suspect, let load = member.load,
+        !load.flags.contains(.readsWorldFormat2)
+      else { return nil }
+      return hostName(member.host).name ?? member.host.description
+    }
+  }
+
   private func prepare(_ bundle: WorldBundle, for connection: ControlConnection) {
     let version = bundle.document.mark.version
+    // Such a host would stay on the previous world and penalise the peers that offer this one.
+    let outdated = hosts(unableToRead: bundle.document.world.format)
+    guard outdated.isEmpty else {
+      return connection.send(Fault.worldFormat(bundle.document.world.format, version: version, hosts: outdated).line())
+    }
     let asked = askWorlds(.prepare(bundle.document.bytes)) { [weak self] reply in
       guard let self else { return }
       guard case .prepared = reply else { return self.send(reply, version: version, to: connection) }

@@ -56,6 +56,7 @@ extension WorldRefusal {
     case .incomplete(let missing): "\(Plural.of(missing, "map")) of it are not here yet"
     case .tree(let difference): "the rAthena tree of this host is another one: \(difference.sentence)"
     case .charStatus(let here, let world): "mmo_charstatus has \(here) bytes here, \(world) in the world"
+    case .build(let sentence): sentence
     }
   }
 
@@ -66,7 +67,7 @@ extension WorldRefusal {
     case .unknownVersion: Fault(.worldUnknown, ["version": "\(version)"])
     case .incomplete(let missing):
       Fault(.worldIncomplete, ["version": "\(version)", "have": "\(maps - missing)", "total": "\(maps)"])
-    case .tree, .charStatus: Fault(.worldTree, ["reason": cause])
+    case .tree, .charStatus, .build: Fault(.worldTree, ["reason": cause])
     default: Fault(.worldRefused, ["version": "\(version)", "reason": cause])
     }
   }

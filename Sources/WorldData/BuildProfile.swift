@@ -16,9 +16,29 @@ package struct BuildProfile: Hashable, Sendable {
   package var toMapServer: Lengths = [:]
   /// Struct sizes by C++ name (`mmo_charstatus`) and field offsets (`mmo_charstatus.save_point`). Empty when unknown.
   package var layout: [String: Int] = [:]
+  /// The char-link was measured: empty tables then mean a stock link, not an unknown one.
+  package var hasLinkLengths: Bool = false
+  /// Revision of the measuring code. Tables of different revisions may differ for one build and are not compared.
+  package var probeRevision: UInt8 = 0
 
   package init(clientDate: Int, isRenewal: Bool) {
     self.clientDate = clientDate
     self.isRenewal = isRenewal
   }
+
+  var mode: String { isRenewal ? "renewal" : "pre-renewal" }
+
+  /// One line for screens.
+  package var summary: String {
+    var parts = ["clients of \(clientDate)", mode]
+    if isOpaque { parts.append("encrypted") }
+    parts.append(toClient.isEmpty ? "packets not measured" : "\(fromClient.count + toClient.count) packet lengths")
+    parts.append(layout["mmo_charstatus"].map { "mmo_charstatus \($0)" } ?? "layouts not measured")
+    let frames = toCharServer.count + toMapServer.count
+    if frames > 0 { parts.append("\(frames) non-stock char-link \(frames == 1 ? "frame" : "frames")") }
+    return parts.joined(separator: ", ")
+  }
+
+  /// A packet or frame id as `0x0436`.
+  package static func shown(id: UInt16) -> String { "0x" + [UInt8(id >> 8), UInt8(id & 0xff)].hex }
 }

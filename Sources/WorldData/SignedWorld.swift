@@ -59,6 +59,8 @@ package enum WorldRefusal: Error, Hashable, Sendable {
   case incomplete(missing: Int)
   case tree(TreeListing.Difference)
   case charStatus(here: UInt32, world: UInt32)
+  /// This host's rAthena was built differently; the text says how.
+  case build(String)
 }
 
 /// A world with the operator's signature: {body, operator key id 4, signature 64}.

@@ -91,6 +91,11 @@ package struct WorldTree: Hashable, Sendable {
     self.listing = listing
     self.charStatusSize = charStatusSize
   }
+
+  fileprivate var isValid: Bool {
+    listing.isCanonical && rules?.isCanonical != false && profile?.isValid != false
+      && instanceMaps.count <= World.mapLimit && zip(instanceMaps, instanceMaps.dropFirst()).allSatisfy { $0 < $1 }
+  }
 }
 
 /// The document that says what there is to own: maps, shards, salt, first voters. Immutable once signed; a change is a
@@ -205,7 +210,7 @@ extension World {
     if !settings.areInRange { return .settings }
     if maps.isEmpty { return .noMaps }
     if maps.count > World.mapLimit { return .tooManyMaps(maps.count) }
-    if let tree, !tree.listing.isCanonical { return .tree }
+    if let tree, !tree.isValid { return .tree }
     for (before, after) in zip(maps, maps.dropFirst()) where !(before.name < after.name) {
       return .mapOrder(after.name)
     }

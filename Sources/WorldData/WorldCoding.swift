@@ -11,21 +11,48 @@ package import Wire
 //  maps: count (varint), each {length of the name 1, name, width 2, height 2, address 32},
 //  shards: count (varint), each {length of the name 1, name, count of maps (varint), each (varint): index less the one
 //          before it, less 1; the first: the index}}
+//
+// Format 2 has the magic "MW2\0" and is used only by worlds that format 1 cannot hold. It continues with:
+//
+// {for each shard: needs the operator's database 1,
+//  with a tree: rules: 0, or 1 and a listing; profile: 0, or 1 and a profile;
+//               instance maps: count (varint), each {length of the name 1, name}}
 
 extension World {
   /// "MW1\0"
   private static let magic: UInt32 = 0x0031_574d
+  /// "MW2\0"
+  private static let magicOfFormat2: UInt32 = 0x0032_574d
+  package static let newestFormat: Int = 2
+
+  /// The oldest format that holds this world.
+  package var format: Int {
+    let treeNeeds2 = tree.map { $0.rules != nil || $0.profile != nil || !$0.instanceMaps.isEmpty } ?? false
+    return treeNeeds2 || shards.contains(where: \.needsOperatorDatabase) ? 2 : 1
+  }
+
+  /// This world without the fields that format 1 lacks.
+  package var inFormat1: World {
+    var world = self
+    world.tree = tree.map { WorldTree(listing: $0.listing, charStatusSize: $0.charStatusSize) }
+    world.shards = shards.map { WorldShard(name: $0.name, maps: $0.maps) }
+    return world
+  }
 
   package var encodedSize: Int {
     var size = 52 + 30 + 1 + voters.count * 16 + 1
-    if let tree { size += 4 + tree.listing.encodedSizeBound }
+    if let tree {
+      size += 4 + tree.listing.encodedSizeBound + 12 + tree.instanceMaps.count * (1 + MapName.limit)
+      size += (tree.rules?.encodedSizeBound ?? 0) + (tree.profile?.encodedSizeBound ?? 0)
+    }
+    size += shards.count
     size += maps.reduce(10) { $0 + 1 + $1.name.text.utf8.count + 4 + Digest.size }
     return size + shards.reduce(10) { $0 + 1 + $1.name.text.utf8.count + 10 + $1.maps.count * 3 }
   }
 
   /// - Precondition: `flaw` is nil.
   package func write(to writer: inout Writer) {
-    writer.u32(World.magic)
+    writer.u32(format == 1 ? World.magic : World.magicOfFormat2)
     writer.u64(network.rawValue)
     writer.u64(version)
     writer.u64(notBefore)
@@ -59,12 +86,16 @@ extension World {
         next = map + 1
       }
     }
+    guard format == 2 else { return }
+    for shard in shards { writer.u8(shard.needsOperatorDatabase ? 1 : 0) }
+    tree?.writeFormat2Fields(to: &writer)
   }
 
   /// Reads to the end of the reader; everything that `flaw` forbids is refused too.
   package init(_ reader: inout Reader) throws(WireError) {
     guard reader.remaining <= World.sizeLimit else { throw .tooLarge }
-    guard try reader.u32() == World.magic else { throw .invalid }
+    let magic = try reader.u32()
+    guard magic == World.magic || magic == World.magicOfFormat2 else { throw .invalid }
     network = NetworkID(rawValue: try reader.u64())
     version = try reader.u64()
     notBefore = try reader.u64()
@@ -88,8 +119,33 @@ extension World {
     for _ in 0..<(try reader.count(atMost: maps.count)) {
       shards.append(try WorldShard(&reader, mapCount: maps.count))
     }
+    if magic == World.magicOfFormat2 {
+      for index in shards.indices { shards[index].needsOperatorDatabase = try reader.strictBool() }
+      try tree?.readFormat2Fields(&reader)
+      guard format == 2 else { throw .invalid }
+    }
     try reader.expectEnd()
     guard flaw == nil else { throw .invalid }
+  }
+}
+
+extension WorldTree {
+  fileprivate func writeFormat2Fields(to writer: inout Writer) {
+    writer.u8(rules == nil ? 0 : 1)
+    rules?.write(to: &writer)
+    writer.u8(profile == nil ? 0 : 1)
+    profile?.write(to: &writer)
+    writer.varint(UInt64(instanceMaps.count))
+    for map in instanceMaps { writer.shortText(map.text) }
+  }
+
+  fileprivate mutating func readFormat2Fields(_ reader: inout Reader) throws(WireError) {
+    if try reader.strictBool() { rules = try TreeListing(&reader) }
+    if try reader.strictBool() { profile = try BuildProfile(&reader) }
+    for _ in 0..<(try reader.count(atMost: World.mapLimit)) {
+      guard let name = MapName(try reader.shortText()) else { throw .invalid }
+      instanceMaps.append(name)
+    }
   }
 }
 
@@ -149,6 +205,12 @@ extension WorldSettings {
 }
 
 extension Reader {
+  fileprivate mutating func strictBool() throws(WireError) -> Bool {
+    let byte = try u8()
+    guard byte <= 1 else { throw .invalid }
+    return byte == 1
+  }
+
   /// A length of 1 byte and so many bytes.
   mutating func shortText() throws(WireError) -> UnsafeRawBufferPointer { try take(Int(try u8())) }
 }

@@ -1,3 +1,4 @@
+import Hashing
 import Wire
 
 /// What changed from one world to another.
@@ -74,6 +75,20 @@ package struct WorldDifference: Hashable, Sendable {
     add("min_bandwidth", old.minBandwidthBitsPerSecond, new.minBandwidthBitsPerSecond)
     add("min_uptime", old.minUptimePerMille, new.minUptimePerMille)
     add("tree", before.tree?.shown ?? "none", after.tree?.shown ?? "none")
+    compareFormat2Fields(before, after)
+  }
+
+  private mutating func compareFormat2Fields(_ before: World, _ after: World) {
+    func compare(_ what: String, _ text: (World) -> String?) {
+      let texts = [before, after].map { text($0) ?? "" }.map { $0.isEmpty ? "none" : $0 }
+      add(what, texts[0], texts[1])
+    }
+    compare("format") { "\($0.format)" }
+    compare("rules") { $0.tree?.rules.map { String($0.digest.hex.prefix(16)) } }
+    compare("instance_maps") { $0.tree?.instanceMaps.map(\.text).joined(separator: " ") }
+    compare("operator_database") { $0.shards.filter(\.needsOperatorDatabase).map(\.name.text).joined(separator: " ") }
+    compare("build") { $0.tree?.profile?.summary }
+    if let old = before.tree?.profile, let new = after.tree?.profile { changes += old.changes(to: new) }
   }
 
   private mutating func add(

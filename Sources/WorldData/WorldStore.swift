@@ -234,11 +234,12 @@ package struct WorldStore: Sendable {
   }
 
   private func checkTree(_ world: World) throws(WorldRefusal) {
-    guard let wanted = world.tree, let tree else { return }
-    if let difference = tree.listing.differences(from: wanted.listing).first { throw .tree(difference) }
-    guard
-      tree.charStatusSize == 0 || wanted.charStatusSize == 0 || tree.charStatusSize == wanted.charStatusSize
-    else { throw .charStatus(here: tree.charStatusSize, world: wanted.charStatusSize) }
+    guard let wanted = world.tree, let mismatch = tree?.mismatches(with: wanted).first else { return }
+    switch mismatch {
+    case .file(let difference): throw .tree(difference)
+    case .charStatus(let here, let world): throw .charStatus(here: here, world: world)
+    case .build: throw .build(mismatch.sentence)
+    }
   }
 
   /// The state that says so is durable.

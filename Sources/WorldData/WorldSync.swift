@@ -105,7 +105,12 @@ package struct WorldSync {
   package var announced: WorldMark? { store.newestWhole?.mark }
 
   /// A newer world is whole, and would be active if this host had its rAthena tree.
-  package var waitsForTree: Bool { if case .tree = told.waiting { true } else { false } }
+  package var waitsForTree: Bool {
+    switch told.waiting {
+    case .tree, .charStatus, .build: true
+    default: false
+    }
+  }
 
   /// The document that is wanted or downloaded, if any.
   package var progress: WorldProgress? { download.progress }

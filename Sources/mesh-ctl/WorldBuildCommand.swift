@@ -75,6 +75,13 @@ struct WorldBuildCommand: ParsableCommand {
     help: ArgumentHelp("Size of mmo_charstatus in this rAthena build, when it is known.", valueName: "bytes"))
   var charStatusSize: UInt32 = 0
 
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "The newest format to use. Format 1 is for meshes with older nodes; it omits the build profile, the game rules, "
+        + "instance maps and database placement.", valueName: "1|2"))
+  var worldFormat: Int = World.newestFormat
+
   @Option(name: [.short, .long], help: ArgumentHelp("Where to (default: NETWORK-VERSION.world).", valueName: "file"))
   var output: String?
 
@@ -83,6 +90,7 @@ struct WorldBuildCommand: ParsableCommand {
     guard previous != nil || !(regroup || newSalt) else {
       throw ValidationError("--regroup and --new-salt go with --previous.")
     }
+    guard (1...World.newestFormat).contains(worldFormat) else { throw ValidationError("--world-format is 1 or 2.") }
     guard number != 0 else { throw ValidationError("--number begins with 1.") }
     guard voter.isEmpty || World.voterCounts.contains(voter.count) else { throw ValidationError("1, 3 or 5 --voter.") }
   }
@@ -110,7 +118,12 @@ struct WorldBuildCommand: ParsableCommand {
         tree: inputs.tree.map { WorldTree(listing: $0, charStatusSize: charStatusSize) },
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
-      return try finish(world, objects, network, console)
+      if world.format > worldFormat {
+        console.say(
+          "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
+            + "doors use bridge.client_date")
+      }
+      return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, network, console)
     }
   }
 

@@ -48,9 +48,16 @@ struct WorldPublishCommand: ParsableCommand {
           at: file)
       }
       let path = try PrivateFile.whole(file)
+      let before: WorldReply = try console.connect().ask(.world(.show))
+      guard document.world.format <= before.newestFormat ?? 1 else {
+        throw Fault.worldFormat(document.world.format, version: document.world.version, hosts: ["this host"])
+      }
       let client = try console.connect(timeout: max(WorldPublishCommand.shortestWait, global.timeout.duration))
       let reply: WorldChangeReply = try client.ask(.world(.publish(file: path)))
       let sentence = "version \(reply.version) is published; this host is \(reply.state.rawValue)\n"
+      if let after: WorldReply = try? console.connect().ask(.world(.show)), let warning = WorldScreen.outdatedHosts(after) {
+        console.say(warning)
+      }
       console.say("next: mesh-ctl world show")
       console.show(reply, text: sentence, plain: "\(reply.version)\t\(reply.state.rawValue)\n", verdict: sentence)
       return .ok

@@ -60,7 +60,16 @@ struct WorldFile {
       reply.tree = tree.listing.digest.hex
       reply.treeFiles = tree.listing.files.count
       reply.charStatusSize = tree.charStatusSize == 0 ? nil : tree.charStatusSize
+      reply.rules = tree.rules?.digest.hex
+      reply.instanceMaps = tree.instanceMaps.isEmpty ? nil : tree.instanceMaps.map(\.text)
+      reply.build = tree.profile.map {
+        WorldFileReply.Build(
+          summary: $0.summary, clientDate: $0.clientDate, renewal: $0.isRenewal, encrypted: $0.isOpaque, layout: $0.layout)
+      }
     }
+    reply.format = world.format
+    let databaseShards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
+    reply.operatorDatabaseShards = databaseShards.isEmpty ? nil : databaseShards
     return reply
   }
 
@@ -105,7 +114,7 @@ extension World.Flaw {
     case .mapInTwoShards(let name): "map `\(name)` is in two shards"
     case .mapInNoShard(let name): "map `\(name)` is in no shard"
     case .shardsCollide(let one, let other): "the names `\(one)` and `\(other)` give one shard id: rename one of them"
-    case .tree: "the list of the rAthena tree is out of order"
+    case .tree: "the description of the rAthena tree is out of order or exceeds a limit"
     case .size(let size): "its document would have \(size) bytes; it may have \(World.sizeLimit)"
     }
   }

@@ -1,3 +1,14 @@
+extension Fault {
+  /// Refuses a world that running hosts cannot read.
+  package static func worldFormat(_ format: Int, version: UInt64, hosts: [String]) -> Fault {
+    Fault(
+      .worldRefused,
+      ["version": "\(version)", "reason": "\(Plural.of(hosts.count, "host")) cannot read world format \(format)"],
+      evidence: hosts.prefix(20).map { "\($0) runs an older mesh-node" },
+      notes: ["Upgrade or stop these hosts, or build the world with `mesh-ctl world build --world-format 1`."])
+  }
+}
+
 /// Worlds: building, signing, publishing, activating.
 extension ErrorCode.Text {
   static let worldInput = ErrorCode.Text(

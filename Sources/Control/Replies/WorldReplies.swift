@@ -11,6 +11,10 @@ package struct WorldReply: Reply, Hashable {
   package var versions: [Version]
   /// Of the version whose maps are coming.
   package var download: Download?
+  /// The newest world format that this node reads; `nil` from nodes that read only format 1.
+  package var newestFormat: Int?
+  /// Known hosts that cannot read the newest version.
+  package var outdatedHosts: [String]?
 
   package enum State: String, Codable, Sendable, CaseIterable {
     case active
@@ -140,6 +144,33 @@ package struct WorldFileReply: Reply, Hashable {
   package var charStatusSize: UInt32?
   /// Name and maps of each shard; only with `show`.
   package var shardMaps: [Shard]?
+  package var format: Int?
+  /// Digest of the game rules, 64 hexadecimal digits.
+  package var rules: String?
+  package var build: Build?
+  package var instanceMaps: [String]?
+  /// Shards that run only on hosts with the operator's database.
+  package var operatorDatabaseShards: [String]?
+
+  /// The build profile.
+  package struct Build: Codable, Hashable, Sendable {
+    package var summary: String
+    package var clientDate: Int
+    package var renewal: Bool
+    package var encrypted: Bool
+    /// Struct sizes and field offsets by C++ name.
+    package var layout: [String: Int]
+    /// Lines in the format of conf/mesh_lengths.txt; only with `show --lengths`.
+    package var lengths: [String]?
+
+    package init(summary: String, clientDate: Int, renewal: Bool, encrypted: Bool, layout: [String: Int]) {
+      self.summary = summary
+      self.clientDate = clientDate
+      self.renewal = renewal
+      self.encrypted = encrypted
+      self.layout = layout
+    }
+  }
 
   package struct Shard: Codable, Hashable, Sendable {
     package var name: String

@@ -36,8 +36,16 @@ package struct WorldScreen {
     for version in reply.versions {
       if let reason = version.waits { text += "version \(version.version) waits: \(reason.printable(limit: 200))\n" }
     }
+    if let warning = WorldScreen.outdatedHosts(reply) { text += warning + "\n" }
     if !reply.versions.isEmpty { text += "\n" + history(reply) }
     return text + "\nas a voter this node is \(reply.voter.printable(limit: 40))\n"
+  }
+
+  package static func outdatedHosts(_ reply: WorldReply) -> String? {
+    reply.outdatedHosts.map {
+      "warning: upgrade mesh-node on the hosts that cannot read the newest world: "
+        + $0.joined(separator: ", ").printable(limit: 400)
+    }
   }
 
   package func history(_ reply: WorldReply) -> String {
@@ -87,7 +95,15 @@ package struct WorldScreen {
       let size = reply.charStatusSize.map { ", mmo_charstatus \($0)" } ?? ""
       lines.append(("tree", "\(tree.printable(limit: 16)) (\(Plural.of(reply.treeFiles ?? 0, "file"))\(size))"))
     }
+    if let format = reply.format { lines.append(("format", "\(format)")) }
+    if let rules = reply.rules { lines.append(("rules", rules.printable(limit: 16))) }
+    if let build = reply.build { lines.append(("build", build.summary.printable(limit: 200))) }
+    if let maps = reply.instanceMaps { lines.append(("instances", Plural.of(maps.count, "source map"))) }
+    if let names = reply.operatorDatabaseShards {
+      lines.append(("database", "needed by " + names.joined(separator: " ").printable(limit: 400)))
+    }
     var text = lines.map { "\($0.0)\(String(repeating: " ", count: 13 - $0.0.count))\($0.1)\n" }.joined()
+    if let lengths = reply.build?.lengths { text += "\n" + lengths.map { $0.printable(limit: 40) + "\n" }.joined() }
     if shards, let shardMaps = reply.shardMaps {
       text += "\n"
       for shard in shardMaps {
