@@ -169,7 +169,7 @@ extension Schema {
       "The IPv4 address of this machine, and the port, on which the char door listens for players; it stands before the char-server. Behind a router or on a cloud VM that is a private address, and `char_ip` of the char-server is the one that players know. 0.0.0.0: all addresses, where no char-server has the port. Empty: no char door on this host."
     ),
     Setting(
-      "bridge.client_date", \.bridge.clientDate, .number(.count, 20_030_101...20_991_231), .restart,
+      "bridge.client_date", \.bridge.clientDateOrDefault, .number(.count, 20_030_101...20_991_231), .restart,
       "Date of the game clients, as PACKETVER of this rAthena has it. With a date whose packets are not known, players are disconnected when their map-server is lost, as on a stock server. Read at hosts with role bridge and at hosts with role door."
     ),
     Setting(

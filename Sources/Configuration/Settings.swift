@@ -96,8 +96,13 @@ package struct Settings: Sendable {
     package var charServer = HostAndPort(host: "127.0.0.1", port: 6121)
     /// Where the char door listens, an address of this machine; `nil`: no char door here.
     package var charDoor: HostAndPort?
-    /// Date of the game clients (rAthena's PACKETVER), as 20211103.
-    package var clientDate = 20_211_103
+    /// Date of the game clients (rAthena's PACKETVER), as 20211103; `nil`: the date in the world's build profile.
+    package var clientDate: Int?
+    /// The date for a world without a build profile.
+    package var clientDateOrDefault: Int {
+      get { clientDate ?? 20_211_103 }
+      set { clientDate = newValue }
+    }
     /// The name with which the bridge logs in at the char-server (rAthena's `userid`).
     package var userID = "s1"
     /// A file with the password to it; empty: none set.

@@ -41,7 +41,7 @@ final class RathenaHost {
     duties.isDoor = isDoor
     duties.doorLimit = settings.network.maximumConnections
     duties.doors.limboLimit = settings.maps.holdLimit.nanoseconds
-    duties.clientPackets = FrameTable.client(date: settings.bridge.clientDate)
+    duties.clientPackets = FrameTable.client(date: settings.bridge.clientDateOrDefault)
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
