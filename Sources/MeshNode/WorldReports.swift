@@ -16,6 +16,7 @@ extension Control.WorldReply {
         maps: document.world.maps.count, mapsHere: document.world.maps.count - missing,
         shards: document.world.shards.count, notBefore: Timestamp(seconds: document.world.notBefore),
         expiry: Timestamp(seconds: document.world.expiry))
+      version.build = document.world.tree?.profile?.summary
       if version.state == .complete, document.mark.version > active?.version ?? 0 {
         do throws(WorldRefusal) {
           _ = try store.checkActivation(document.mark.version, now: now)

@@ -49,7 +49,7 @@ package struct TreeCheck: Sendable {
     case .shops: try shops()
     case .sockets: try sockets()
     case .subnet: try subnet()
-    case .version: version()
+    case .version: try buildFinding()
     }
   }
 

@@ -4,6 +4,8 @@ package enum TreeMismatch: Hashable, Sendable {
   case charStatus(here: UInt32, world: UInt32)
   case build(property: String, here: String, world: String)
 
+  package var isOfBuild: Bool { if case .file = self { false } else { true } }
+
   /// Where to look, relative to the root of the tree.
   package var path: String { if case .file(let difference) = self { difference.path } else { "src" } }
 
@@ -29,6 +31,12 @@ extension WorldTree {
       result.append(.charStatus(here: charStatusSize, world: world.charStatusSize))
     }
     return Array(result.prefix(limit))
+  }
+
+  /// Why this host may not run map-servers. Its tree may already be that of the next world.
+  package func mismatch(withActive active: WorldTree?, next: WorldTree?) -> TreeMismatch? {
+    guard let active, let mismatch = mismatches(with: active).first else { return nil }
+    return next.map { mismatches(with: $0).isEmpty } == true ? nil : mismatch
   }
 }
 

@@ -3,6 +3,7 @@ import Configuration
 import Control
 import Glibc
 import KeyStore
+import RathenaTree
 import SecureChannel
 import Wire
 import WorldData
@@ -18,6 +19,10 @@ struct WorldBuildCommand: ParsableCommand {
       Caches are searched in the order in which they are given; rAthena's is db/import, db/re (or db/pre-re), db. What \
       placement uses (replication_factor, host_requirements and so on) is taken from the configuration and travels in \
       the world. The result is a file that `world sign` signs and `world publish` brings into the mesh.
+
+      With --rathena, the tree's compiler measures the build: client date, renewal mode, packet lengths and struct \
+      layouts. Lines such as `to-client 0x0bf7 12` in the tree's conf/mesh_lengths.txt override measured lengths. See \
+      docs/reference/build-profile.md.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -31,7 +36,7 @@ struct WorldBuildCommand: ParsableCommand {
   )
   var rathena: String?
 
-  @Flag(name: .long, help: "Pre-renewal: db/pre-re instead of db/re.")
+  @Flag(name: .long, help: "Use db/pre-re instead of db/re. Detected automatically when the tree has its sources.")
   var preRenewal = false
 
   @Option(
@@ -47,10 +52,11 @@ struct WorldBuildCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("The world before: its shards, salt and voters stay, its version is raised.", valueName: "file"))
+    help: ArgumentHelp(
+      "The previous world: its shards, salt and voters stay, its version is raised.", valueName: "file"))
   var previous: String?
 
-  @Flag(name: .long, help: "With --previous: group the maps anew. Shards with other maps lose their state.")
+  @Flag(name: .long, help: "With --previous: regroup the maps. Shards with other maps lose their state.")
   var regroup = false
 
   @Flag(name: .long, help: "With --previous: a new salt. Nearly every shard moves.")
@@ -59,7 +65,7 @@ struct WorldBuildCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "The version (default: 1, or the next one). Without --previous: begin anew although a world is active.",
+      "The version (default: 1, or the next one). Without --previous: start over although a world is active.",
       valueName: "n"))
   var number: UInt64?
 
@@ -72,7 +78,7 @@ struct WorldBuildCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Size of mmo_charstatus in this rAthena build, when it is known.", valueName: "bytes"))
+    help: ArgumentHelp("A size of mmo_charstatus to record. Not needed: the build profile has it.", valueName: "bytes"))
   var charStatusSize: UInt32 = 0
 
   @Option(
@@ -82,7 +88,8 @@ struct WorldBuildCommand: ParsableCommand {
         + "instance maps and database placement.", valueName: "1|2"))
   var worldFormat: Int = World.newestFormat
 
-  @Option(name: [.short, .long], help: ArgumentHelp("Where to (default: NETWORK-VERSION.world).", valueName: "file"))
+  @Option(
+    name: [.short, .long], help: ArgumentHelp("The output file (default: NETWORK-VERSION.world).", valueName: "file"))
   var output: String?
 
   func validate() throws {
@@ -100,7 +107,9 @@ struct WorldBuildCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
-      let inputs = try WorldInputs(caches: mapCache, rathena: rathena, isRenewal: !preRenewal, maps: maps)
+      let profile = try measureBuild(console)
+      let isRenewal = !preRenewal && profile?.isRenewal != false
+      let inputs = try WorldInputs(caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps)
       for note in inputs.list.notes { console.say("note: \(note.place.shown): \(note.text.printable(limit: 120))") }
       let voters = try chooseVoters(before, console)
       let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
@@ -111,13 +120,14 @@ struct WorldBuildCommand: ParsableCommand {
         try builder.shards(grouping, previous: regroup ? nil : before)
       }
       let objects = try read(builder, inputs, console)
-      let world = World(
+      var world = World(
         network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
         expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
         voters: voters, settings: try console.setup().settings.world,
         tree: inputs.tree.map { WorldTree(listing: $0, charStatusSize: charStatusSize) },
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
+      world.tree?.profile = profile
       if world.format > worldFormat {
         console.say(
           "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
@@ -125,6 +135,16 @@ struct WorldBuildCommand: ParsableCommand {
       }
       return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, network, console)
     }
+  }
+
+  private func measureBuild(_ console: Console) throws(Fault) -> BuildProfile? {
+    guard let rathena else { return nil }
+    let profile = try console.measureBuild(of: rathena)
+    if let profile { console.say("build: \(profile.summary)") }
+    if preRenewal, profile?.isRenewal == true {
+      console.say("warning: --pre-renewal selects db/pre-re, but the tree is configured for renewal")
+    }
+    return profile
   }
 
   private func told<Value>(
@@ -183,7 +203,7 @@ struct WorldBuildCommand: ParsableCommand {
         ["reason": "version \(active) is active, and one that does not follow it would move nearly every shard"],
         notes: [
           "`--previous FILE`, with the file of version \(active), makes the next one.",
-          "`--number \(active &+ 1)` begins anew all the same.",
+          "`--number \(active &+ 1)` starts over anyway.",
         ])
     }
     guard let own = WorldVoter(reply.voter) else {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Control
 import KeyStore
+import RathenaTree
 import SecureChannel
 import Wire
 import WorldData
@@ -55,7 +56,9 @@ struct WorldPublishCommand: ParsableCommand {
       let client = try console.connect(timeout: max(WorldPublishCommand.shortestWait, global.timeout.duration))
       let reply: WorldChangeReply = try client.ask(.world(.publish(file: path)))
       let sentence = "version \(reply.version) is published; this host is \(reply.state.rawValue)\n"
-      if let after: WorldReply = try? console.connect().ask(.world(.show)), let warning = WorldScreen.outdatedHosts(after) {
+      if let after: WorldReply = try? console.connect().ask(.world(.show)),
+        let warning = WorldScreen.outdatedHosts(after)
+      {
         console.say(warning)
       }
       console.say("next: mesh-ctl world show")
@@ -107,6 +110,9 @@ struct WorldShowCommand: ParsableCommand {
   @Flag(name: .long, help: "With a file: the maps of each shard.")
   var shards = false
 
+  @Flag(name: .long, help: "With a file: the packet and frame lengths of its build profile.")
+  var lengths: Bool = false
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       guard let file else {
@@ -123,6 +129,7 @@ struct WorldShowCommand: ParsableCommand {
         keyring.files.hasNetwork
         ? world.bundle.document.isValid(try keyring.files.network().worldVerification) : world.bundle.document.isSigned
       var reply = world.reply(isSigned: isSigned)
+      if lengths { reply.build?.lengths = world.world.tree?.profile.map(LengthOverrides.lines) }
       reply.shardMaps = world.world.shards.map { shard in
         WorldFileReply.Shard(
           name: shard.name.text, id: shard.id.description, cells: world.world.cells(of: shard),

@@ -64,7 +64,8 @@ struct WorldFile {
       reply.instanceMaps = tree.instanceMaps.isEmpty ? nil : tree.instanceMaps.map(\.text)
       reply.build = tree.profile.map {
         WorldFileReply.Build(
-          summary: $0.summary, clientDate: $0.clientDate, renewal: $0.isRenewal, encrypted: $0.isOpaque, layout: $0.layout)
+          summary: $0.summary, clientDate: $0.clientDate, renewal: $0.isRenewal, encrypted: $0.isOpaque,
+          layout: $0.layout)
       }
     }
     reply.format = world.format

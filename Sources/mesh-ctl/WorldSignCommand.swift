@@ -37,7 +37,7 @@ struct WorldSignCommand: ParsableCommand {
     name: .long, help: ArgumentHelp("The version to sign it as (default: as it is, or the next one).", valueName: "n"))
   var number: UInt64?
 
-  @Option(name: [.short, .long], help: ArgumentHelp("Where to (default: the same file).", valueName: "file"))
+  @Option(name: [.short, .long], help: ArgumentHelp("The output file (default: the same file).", valueName: "file"))
   var output: String?
 
   func validate() throws {
@@ -123,7 +123,7 @@ struct WorldVerifyCommand: ParsableCommand {
         throw Fault(
           .worldUntrusted, ["version": "\(document.world.version)", "network": network.name], at: file)
       }
-      if let rathena { try compareTree(rathena, document.world) }
+      if let rathena { try compareTree(rathena, document.world, console) }
       var text = "version \(document.world.version) of \(network.name): the cells of "
       text += "\(Plural.of(document.world.maps.count, "map")) are whole, the operator's signature is right"
       var code = ExitCode.ok
@@ -143,11 +143,13 @@ struct WorldVerifyCommand: ParsableCommand {
     }
   }
 
-  private func compareTree(_ root: String, _ world: World) throws(Fault) {
+  private func compareTree(_ root: String, _ world: World, _ console: Console) throws(Fault) {
     guard let wanted = world.tree else {
       throw Fault(.worldTree, ["reason": "the world was built without --rathena and names no tree"], at: file)
     }
-    let differences = try TreeFiles.listing(of: root).differences(from: wanted.listing, limit: 10)
+    var tree = WorldTree(listing: try TreeFiles.listing(of: root), charStatusSize: 0)
+    if wanted.profile != nil { tree.profile = try console.measureBuild(of: root) }
+    let differences = tree.mismatches(with: wanted, limit: 10)
     guard let first = differences.first else { return }
     throw Fault(
       .worldTree, ["reason": first.sentence], at: "\(root)/\(first.path)", evidence: differences.map(\.sentence))

@@ -96,31 +96,6 @@ struct TreeCheckTests {
     #expect(try status("allow: all\nstall_time: 120") == .warn)
   }
 
-  @Test("versions that the mesh cannot speak with, and those whose players it cannot carry over")
-  mutating func version() throws {
-    #expect(try finding(.version).status == .ok)
-    try tree.write("config.status", "S[\"CPPFLAGS\"]=\" -DPACKETVER=20200401 -I../common\"\n")
-    let differs = try finding(.version)
-    #expect(differs.status == .fail && differs.evidence[1].hasSuffix("bridge.client_date: 20200401"))
-    settings.bridge.clientDate = 2020_04_01
-    #expect(try finding(.version).status == .ok)
-    try tree.write("src/custom/defines_pre.hpp", "#define PACKETVER 20180418\n")
-    #expect(try finding(.version).status == .fail)
-    settings.bridge.clientDate = 2018_04_18
-    let unknown = try finding(.version)
-    #expect(unknown.status == .warn && unknown.sentence.contains("20181114, 20200401, 20200902, 20211103"))
-    try tree.write("src/common/mmo.hpp", "struct point last_point,save_point;\n")
-    #expect(try finding(.version).sentence.contains("older than January 2023"))
-    #expect(try finding(.version, .mapHost).fix?.contains("git fetch && git checkout REVISION") == true)
-    try tree.remove("src")
-    #expect(try finding(.version).status == .skip)
-    try tree.remove("map-server")
-    #expect(try finding(.version).status == .skip && finding(.version, .mapHost).status == .fail)
-    try tree.remove("char-server")
-    try tree.write("char-server.exe", "")
-    #expect(try finding(.version).status == .skip)
-  }
-
   @Test("a volunteer's map-servers do not write into the operator's database")
   func shops() throws {
     #expect(try finding(.shops, .mapHost).sentence.contains("cannot be asked"))

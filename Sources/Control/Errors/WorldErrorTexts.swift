@@ -24,7 +24,7 @@ extension ErrorCode.Text {
     """
     A world file is what `world build` writes: the document and the cells of its maps, each with a check. This one was \
     cut, altered on its way, or is another file. Copy it again from where it was made; if it is damaged there too, \
-    build it anew: the same inputs give the same maps.
+    rebuild it: the same inputs give the same maps.
     """)
 
   static let worldMapsMissing = ErrorCode.Text(
@@ -38,7 +38,7 @@ extension ErrorCode.Text {
     """)
 
   static let worldShards = ErrorCode.Text(
-    "shard file unfit", "{file} has {errors}", help: "mesh-ctl explain map_settings.shards", exit: .badInput,
+    "invalid shard file", "{file} has {errors}", help: "mesh-ctl explain map_settings.shards", exit: .badInput,
     """
     A shard file has lines `shard NAME: map map …` and, for all other maps, one last line `auto N` or `per-map`. Every \
     map must be a map of the world, and stand in one shard only. Up to ten errors are shown at once.
@@ -68,9 +68,10 @@ extension ErrorCode.Text {
     "another rAthena tree", "this rAthena tree is not that of the world: {reason}",
     help: "mesh-ctl world verify --help", exit: .unhealthy,
     """
-    The world was built with --rathena, so every host that runs map-servers must have the same files in db, npc and \
-    conf (without the import folders of conf) and the same size of mmo_charstatus. Bring the named file to what the \
-    operator has, usually by checking out the same revision, or build a new world from the tree that is wanted.
+    Every host that runs map-servers needs the world's game rules (files and settings in db, npc and conf) and an equal \
+    build (PACKETVER, renewal mode, struct layouts and packet lengths). For a file or setting, use `mesh-ctl rathena \
+    copy-rules`. For the build, compile the operator's sources with the operator's options. If this tree is the right \
+    one, build a new world from it.
     """)
 
   static let worldUnknown = ErrorCode.Text(

@@ -13,7 +13,7 @@ package struct WorldReply: Reply, Hashable {
   package var download: Download?
   /// The newest world format that this node reads; `nil` from nodes that read only format 1.
   package var newestFormat: Int?
-  /// Known hosts that cannot read the newest version.
+  /// Running hosts that cannot read the newest version.
   package var outdatedHosts: [String]?
 
   package enum State: String, Codable, Sendable, CaseIterable {
@@ -37,6 +37,8 @@ package struct WorldReply: Reply, Hashable {
     package var expiry: Timestamp
     /// Why it could be active by its time and is not.
     package var waits: String?
+    /// Summary of its build profile.
+    package var build: String?
 
     package init(
       version: UInt64, root: String, state: State, maps: Int, mapsHere: Int, shards: Int, notBefore: Timestamp,

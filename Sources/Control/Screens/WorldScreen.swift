@@ -36,6 +36,9 @@ package struct WorldScreen {
     for version in reply.versions {
       if let reason = version.waits { text += "version \(version.version) waits: \(reason.printable(limit: 200))\n" }
     }
+    if let build = reply.versions.first(where: { $0.version == reply.active })?.build {
+      text += "build: \(build.printable(limit: 200))\n"
+    }
     if let warning = WorldScreen.outdatedHosts(reply) { text += warning + "\n" }
     if !reply.versions.isEmpty { text += "\n" + history(reply) }
     return text + "\nas a voter this node is \(reply.voter.printable(limit: 40))\n"

@@ -57,9 +57,9 @@ struct MapServerStart: Sendable {
 
   private func checkTree(_ root: String) throws(Fault) {
     let reading = try tree.read()
-    if let difference = wantedTree.flatMap({ reading.listing.differences(from: $0.listing).first }),
-      reading.listing != nextTree?.listing
-    {
+    var own = reading.files
+    own.profile = tree.build.profileForStart()
+    if let difference = own.mismatch(withActive: wantedTree, next: nextTree) {
       throw Fault(.worldTree, ["reason": difference.sentence], at: "\(root)/\(difference.path)")
     }
     let missing = wish.maps.filter { name in MapName(name).map { !reading.maps.contains($0) } ?? true }

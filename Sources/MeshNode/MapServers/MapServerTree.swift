@@ -14,7 +14,8 @@ final class MapServerTree: Sendable {
   static let freshness: UInt64 = 20_000_000_000
 
   struct Reading: Sendable {
-    var listing: TreeListing
+    /// Without a profile.
+    var files: WorldTree
     /// Of all map caches.
     var maps: Set<MapName>
   }
@@ -25,18 +26,27 @@ final class MapServerTree: Sendable {
   }
 
   let root: String
+  let build: HostBuild
   private let state = Mutex<State?>(nil)
 
-  init(root: String) { self.root = root }
+  init(root: String, dataFolder: String) {
+    self.root = root
+    build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache")
+  }
 
   /// As it was read last.
-  var listing: TreeListing? { state.withLock { $0?.reading.listing } }
+  var latest: WorldTree? {
+    var tree = state.withLock { $0?.reading.files }
+    tree?.profile = build.latest
+    return tree
+  }
 
   func read() throws(Fault) -> Reading {
     let now = SystemClock.monotonic
     let known = state.withLock { $0 }
     if let known, now &- known.readAt < MapServerTree.freshness { return known.reading }
-    let reading = Reading(listing: try TreeFiles.listing(of: root), maps: try MapServerTree.maps(root))
+    let files = WorldTree(listing: try TreeFiles.listing(of: root), charStatusSize: 0)
+    let reading = Reading(files: files, maps: try MapServerTree.maps(root))
     state.withLock { $0 = State(reading: reading, readAt: now) }
     return reading
   }

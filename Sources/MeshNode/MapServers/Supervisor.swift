@@ -47,6 +47,8 @@ package final class Supervisor {
   /// One start is prepared after the other: they share the disk.
   private let preparing: Lane
   private let writing: Lane
+  /// Separate from `preparing`, so that no start waits for the compiler.
+  private let measuring: Lane
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
   private var wantedTree: WorldTree?
@@ -55,7 +57,7 @@ package final class Supervisor {
   private var edition: UInt32 = 0
   /// Of this host's own files (`TreeFiles.ownCheck`).
   private var ownFiles: UInt64?
-  private var toldTree: TreeListing?
+  private var toldTree: WorldTree?
   private var running: [ShardID: Running] = [:]
   private var logins: [MapServer: MapServerLogin] = [:]
   private var names: [ShardID: String] = [:]
@@ -82,7 +84,8 @@ package final class Supervisor {
     self.loop = loop
     self.entropy = entropy
     self.isOperators = isOperators
-    tree = MapServerTree(root: settings.supervisor.rathenaDirectory)
+    tree = MapServerTree(root: settings.supervisor.rathenaDirectory, dataFolder: dataFolder)
+    measuring = loop.lane(atOnce: 1, waiting: 1)
     preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 1)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
     readTree()
@@ -149,6 +152,7 @@ package final class Supervisor {
   /// `done`.
   package func stopAll(whenDone done: @escaping () -> Void) {
     whenStopped = done
+    tree.build.cancel()
     handle(.stopAll)
   }
 
@@ -218,6 +222,7 @@ package final class Supervisor {
   /// `nil`: the loop closes, and nobody waits any more.
   private func prepared(_ server: MapServer, _ login: MapServerLogin, _ outcome: MapServerStart.Outcome?) {
     tellTree()
+    measureBuild()
     switch outcome {
     case .ready(let rathena, let arguments, let folder):
       do throws(UVError) {
@@ -308,6 +313,16 @@ package final class Supervisor {
   /// often than `MapServerTree.freshness` says.
   package func readTree() {
     preparing.run({ [tree] in _ = try? tree.read() }) { [weak self] _ in self?.tellTree() }
+    measureBuild()
+  }
+
+  private func measureBuild() {
+    let isSuspect = (nextTree ?? wantedTree).flatMap { toldTree?.mismatches(with: $0).first }?.isOfBuild ?? false
+    measuring.run({ [tree] in tree.build.measure(isSuspect: isSuspect) }) { [weak self] event in
+      guard let self else { return }
+      if let event = event ?? nil { client?.supervisorDid(event) }
+      tellTree()
+    }
   }
 
   /// With others than before map-servers are replaced.
@@ -323,9 +338,15 @@ package final class Supervisor {
   }
 
   private func tellTree() {
-    guard let listing = tree.listing, listing != toldTree else { return }
-    toldTree = listing
-    client?.rathenaTreeRead(WorldTree(listing: listing, charStatusSize: 0))
+    guard let latest = tree.latest, latest != toldTree else { return }
+    // Map-servers may have been started from a build that was not measured yet.
+    if latest.profile != toldTree?.profile, latest.mismatch(withActive: wantedTree, next: nextTree)?.isOfBuild == true,
+      tree.build.wasStartedUnchecked
+    {
+      edition &+= 1
+    }
+    toldTree = latest
+    client?.rathenaTreeRead(latest)
   }
 
   // MARK: Reports

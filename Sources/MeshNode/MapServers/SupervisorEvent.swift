@@ -17,6 +17,8 @@ package enum SupervisorEvent: Sendable {
   case tooMany(Int)
   /// Of this host's own, and all map-servers are replaced.
   case otherFiles
+  /// The result of measuring this host's rAthena build.
+  case buildMeasured(String, hasProblems: Bool)
 
   package var sentence: String {
     switch self {
@@ -32,6 +34,7 @@ package enum SupervisorEvent: Sendable {
       "the map-server of \(shard) cannot be started: \(fault.sentence)" + fault.notes.map { "; \($0)" }.joined()
     case .noPort(let shard): "the map-server of \(shard) waits: no port is free for it"
     case .otherFiles: "rAthena has other files in conf/import, or another map-server: those that run here are replaced"
+    case .buildMeasured(let text, _): "rAthena build: \(text)"
     case .tooMany(let count):
       "\(Plural.of(count, "shard")) without a map-server: a host may have \(MapServerKeeper.limit)"
     }
@@ -68,6 +71,7 @@ extension EventName {
   static let mapServerExited = EventName(rawValue: "map-server.exited")
   static let mapServerRenewed = EventName(rawValue: "map-server.renewed")
   static let mapServerRefused = EventName(rawValue: "map-server.refused")
+  static let mapServerBuild: EventName = EventName(rawValue: "map-server.build")
 }
 
 extension Announcement {
@@ -84,6 +88,7 @@ extension Announcement {
       case .exited: (.mapServerExited, .info, .ok, nil)
       case .refused(_, let fault): (.mapServerRefused, .error, .unhealthy, ErrorCode(rawValue: fault.code))
       case .otherFiles: (.mapServerRenewed, .notice, .ok, nil)
+      case .buildMeasured(_, let hasProblems): (.mapServerBuild, hasProblems ? .warning : .info, .ok, nil)
       case .noPort, .tooMany: (.mapServerRefused, .error, .degraded, .mapServerRefused)
       }
     self.init(name: name, level: level, health: health, subject: own, text: event.sentence, code: code)

@@ -1,0 +1,136 @@
+import Configuration
+import Control
+import Glibc
+import KeyStore
+
+/// Why a part of a build could not be measured.
+struct ProbeFailure: Error {
+  let reason: String
+}
+
+/// Runs a tree's compiler without a shell, in a temporary folder. Nothing is linked or executed.
+final class Compiler {
+  /// Stock clif.cpp has 4.4 MB after preprocessing.
+  private static let outputLimit: Int = 64 << 20
+
+  private let command: CompileCommand
+  private let folder: String
+  private let timeLimit: Duration
+  private let start: ContinuousClock.Instant = .now
+  private let isCancelled: () -> Bool
+  private var diagnosticOptions: [String] = []
+
+  /// - Parameter timeLimit: for all runs together.
+  init(_ command: CompileCommand, timeLimit: Duration, isCancelled: @escaping () -> Bool) throws(ProbeFailure) {
+    let parent = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+    var template = Array("\(parent)/mesh-probe-XXXXXX".utf8CString)
+    guard mkdtemp(&template) != nil else {
+      throw ProbeFailure(reason: "cannot create a folder in \(parent): \(String(cString: strerror(errno)))")
+    }
+    folder = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+    self.command = command
+    self.timeLimit = timeLimit
+    self.isCancelled = isCancelled
+    // GCC collects garbage late by default, which costs about 150 MB here.
+    diagnosticOptions =
+      try preprocess(source: Array("__clang__\n".utf8)).contains(text: "__clang__")
+      ? ["-fno-diagnostics-show-caret", "--param=ggc-min-expand=40", "--param=ggc-min-heapsize=131072"]
+      : ["-fno-caret-diagnostics", "-ferror-limit=0"]
+  }
+
+  deinit {
+    for name in ["input.cpp", "input.ii", "output", "errors"] { unlink("\(folder)/\(name)") }
+    rmdir(folder)
+  }
+
+  func preprocess(file: String) throws(ProbeFailure) -> [UInt8] {
+    guard try run(["-E", file]) == 0 else {
+      let lines = try diagnostics()
+      throw ProbeFailure(reason: lines.first { $0.contains("error") } ?? lines.first ?? "\(command.compiler) failed")
+    }
+    return try read("output")
+  }
+
+  func preprocess(source: [UInt8]) throws(ProbeFailure) -> [UInt8] {
+    try preprocess(file: write(source, to: "input.cpp"))
+  }
+
+  /// The diagnostics for preprocessed source.
+  func check(_ source: [UInt8]) throws(ProbeFailure) -> [String] {
+    _ = try run(diagnosticOptions + ["-fsyntax-only", write(source, to: "input.ii")])
+    return try diagnostics()
+  }
+
+  private func diagnostics() throws(ProbeFailure) -> [String] {
+    try read("errors").split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  private func write(_ bytes: [UInt8], to name: String) throws(ProbeFailure) -> String {
+    let path = "\(folder)/\(name)"
+    return try bytes.withUnsafeBytes { bytes in
+      Result { () throws(Fault) in try PrivateFile.write(path, bytes, replacing: .always, isDurable: false) }
+    }.map { path }.mapError { ProbeFailure(reason: $0.sentence) }.get()
+  }
+
+  private func read(_ name: String) throws(ProbeFailure) -> [UInt8] {
+    guard case .found(_, let bytes) = SystemFiles().read("\(folder)/\(name)", limit: Compiler.outputLimit) else {
+      throw ProbeFailure(reason: "cannot read the compiler's \(name)")
+    }
+    return bytes
+  }
+
+  private var exceededLimit: ProbeFailure? {
+    if isCancelled() { return ProbeFailure(reason: "cancelled") }
+    if start.duration(to: .now) > timeLimit {
+      return ProbeFailure(reason: "\(command.compiler) took longer than \(timeLimit)")
+    }
+    var status = stat()
+    for name in ["output", "errors"]
+    where stat("\(folder)/\(name)", &status) == 0 && status.st_size > Compiler.outputLimit {
+      return ProbeFailure(reason: "\(command.compiler) wrote more than \(Compiler.outputLimit >> 20) MiB")
+    }
+    return nil
+  }
+
+  /// Returns the wait status.
+  private func run(_ arguments: [String]) throws(ProbeFailure) -> Int32 {
+    let child = try spawn([command.compiler, "-w"] + command.options + arguments)
+    var status: Int32 = 0
+    while waitpid(child, &status, WNOHANG) == 0 {
+      if let failure = exceededLimit {
+        kill(-child, SIGKILL)
+        while waitpid(child, &status, 0) < 0, errno == EINTR {}
+        throw failure
+      }
+      usleep(5_000)
+    }
+    if let failure = exceededLimit { throw failure }
+    return status
+  }
+
+  private func spawn(_ words: [String]) throws(ProbeFailure) -> pid_t {
+    var actions = posix_spawn_file_actions_t()
+    posix_spawn_file_actions_init(&actions)
+    defer { posix_spawn_file_actions_destroy(&actions) }
+    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, folder + "/output", O_WRONLY | O_CREAT | O_TRUNC, 0o600)
+    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, folder + "/errors", O_WRONLY | O_CREAT | O_TRUNC, 0o600)
+    var attributes = posix_spawnattr_t()
+    posix_spawnattr_init(&attributes)
+    defer { posix_spawnattr_destroy(&attributes) }
+    // A process group, so that a limit also ends the driver's children.
+    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP))
+    let inherited = ["PATH", "HOME", "LD_LIBRARY_PATH", "CPATH", "CPLUS_INCLUDE_PATH"].compactMap { (name: String) -> String? in
+      getenv(name).map { "\(name)=\(String(cString: $0))" }
+    }
+    let arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
+    let environment: [UnsafeMutablePointer<CChar>?] = (inherited + ["LC_ALL=C"]).map { strdup($0) } + [nil]
+    defer { for pointer in arguments + environment { free(pointer) } }
+    var child: pid_t = 0
+    let result = posix_spawnp(&child, words[0], &actions, &attributes, arguments, environment)
+    guard result == 0 else {
+      throw ProbeFailure(reason: "cannot run \(words[0]): \(String(cString: strerror(result)))")
+    }
+    return child
+  }
+}

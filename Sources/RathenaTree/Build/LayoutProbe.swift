@@ -1,0 +1,84 @@
+/// Build options, struct sizes and field offsets from the common headers.
+struct LayoutProbe: Codable, Sendable {
+  let clientDate: Int
+  let isRenewal: Bool
+  /// By `struct`, `struct.field` or macro name; absent where the tree lacks it.
+  let values: [String: Int]
+
+  /// The bridge takes these from the profile.
+  private static let required: [String] =
+    keys("mmo_charstatus", "party_id guild_id name sex last_point save_point zeny hp base_level")
+    + keys("bonus_script_data", "tick flag icon type")
+    + keys("mail_message", "send_name dest_id title body timestamp zeny")
+  /// A field that older trees lack, and structs that travel whole, which must be equal on all hosts.
+  private static let optional: [String] = [
+    "mmo_charstatus.last_point_instanceid", "item", "s_storage", "s_pet", "s_homunculus", "s_mercenary", "s_elemental",
+    "party", "mmo_guild", "guild_member", "status_change_data", "quest", "achievement", "auction_data",
+  ]
+  /// RathenaLink has these built in.
+  private static let fixed: [String: Int] = [
+    "NAME_LENGTH": 24, "MAP_NAME_LENGTH_EXT": 16, "TABLE_STORAGE": 3, "TABLE_GUILD_STORAGE": 4, "time_t": 8,
+    "mmo_charstatus.char_id": 0, "mmo_charstatus.account_id": 4, "s_point_str.x": 16, "s_point_str.y": 18,
+    "s_storage.dirty": 0, "s_storage.status": 1, "s_storage.amount": 2, "s_storage.lock": 4, "s_storage.id": 8,
+    "s_storage.type": 12, "s_storage.max_amount": 16, "s_storage.stor_id": 18, "s_storage.state": 20,
+    "s_pet.pet_id": 8, "s_homunculus.hom_id": 24, "s_mercenary.mercenary_id": 0, "s_mercenary.char_id": 4,
+    "s_elemental.elemental_id": 0, "s_elemental.char_id": 4, "party_member.account_id": 0, "party_member.char_id": 4,
+    "guild_member.account_id": 0, "guild_member.char_id": 4, "mail_message.id": 0, "auction_data.auction_id": 0,
+  ]
+  /// Built in too, but a deviation costs only the initial count of online clan members.
+  private static let clan: [String: Int] = ["clan": 4_272, "clan.connect_member": 70]
+
+  private static func keys(_ type: String, _ fields: String) -> [String] {
+    [type] + fields.split(separator: " ").map { "\(type).\($0)" }
+  }
+
+  static func includes(_ tree: SourceTree) -> [UInt8] {
+    ["common/mmo.hpp", "common/socket.hpp"].filter { tree.has("src/" + $0) }.flatMap {
+      "#include \"\(tree.root)/src/\($0)\"\n".utf8
+    }
+  }
+
+  /// The common headers, followed by the macros of interest as constants.
+  static func headers(_ tree: SourceTree, _ compiler: Compiler) throws(ProbeFailure) -> SourceTokens {
+    let macros = (["PACKETVER"] + fixed.keys.filter(isConstant).sorted()).map {
+      "const long long mesh_\($0) = \($0);\n"
+    }
+    let mode = "#ifdef RENEWAL\nconst int mesh_RENEWAL = 1;\n#endif\n"
+    return SourceTokens(try compiler.preprocess(source: includes(tree) + Array((macros.joined() + mode).utf8))) { _ in
+      false
+    }
+  }
+
+  private static func isConstant(_ key: String) -> Bool { key.first?.isUppercase == true }
+
+  init(headers: SourceTokens, compiler: Compiler) throws(ProbeFailure) {
+    var queries = ConstantQueries(headers)
+    var asked: [String: ConstantQueries.Query] = [:]
+    for key in [
+      LayoutProbe.required, LayoutProbe.optional, Array(LayoutProbe.fixed.keys), Array(LayoutProbe.clan.keys),
+    ].joined() {
+      let parts = key.split(separator: ".")
+      let expression = parts.count == 1 ? "sizeof(\(key))" : "__builtin_offsetof(struct \(parts[0]), \(parts[1]))"
+      asked[key] = queries.ask(LayoutProbe.isConstant(key) ? "mesh_" + key : expression)
+    }
+    let (date, renewal) = (queries.ask("mesh_PACKETVER"), queries.ask("mesh_RENEWAL"))
+    let answers = try queries.answers(from: compiler)
+    guard let date = answers[date] else { throw ProbeFailure(reason: "PACKETVER is not a number") }
+    clientDate = date
+    isRenewal = answers[renewal] != nil
+    values = asked.compactMapValues { answers[$0] }
+  }
+
+  /// Where the bridge would misread this build.
+  var deviations: [String] {
+    LayoutProbe.required.filter { values[$0] == nil }.map { "\($0) is missing" } + deviations(from: LayoutProbe.fixed)
+  }
+
+  var clanDeviations: [String] { deviations(from: LayoutProbe.clan) }
+
+  private func deviations(from expected: [String: Int]) -> [String] {
+    expected.filter { values[$0.key] != $0.value }.map {
+      "\($0.key) is \(values[$0.key].map(String.init) ?? "missing"), expected \($0.value)"
+    }.sorted()
+  }
+}

@@ -1,0 +1,102 @@
+import Configuration
+import Control
+import Glibc
+import KeyStore
+import WorldData
+
+/// Read access to the sources of an rAthena tree. Paths are relative to its root.
+struct SourceTree {
+  /// The largest stock source has 1 MB.
+  static let fileLimit: Int = 16 << 20
+
+  /// Absolute.
+  let root: String
+
+  /// The result of one pass over the servers' sources.
+  struct Survey {
+    var digest: UInt64 = 0
+    /// Translation units of the map-server that may write to clients.
+    var senders: [String] = []
+  }
+
+  func has(_ path: String) -> Bool { modified(path) != nil }
+
+  func bytes(_ path: String) -> [UInt8]? {
+    guard case .found(let facts, let bytes) = SystemFiles().read("\(root)/\(path)", limit: SourceTree.fileLimit),
+      facts.isRegular, bytes.count <= SourceTree.fileLimit
+    else { return nil }
+    return bytes.starts(with: [0xef, 0xbb, 0xbf]) ? Array(bytes[3...]) : bytes
+  }
+
+  func text(_ path: String) -> String? { bytes(path).map { String(decoding: $0, as: UTF8.self) } }
+
+  /// Unix seconds.
+  func modified(_ path: String) -> Double? {
+    var status = stat()
+    return stat("\(root)/\(path)", &status) == 0
+      ? Double(status.st_mtim.tv_sec) + Double(status.st_mtim.tv_nsec) / 1e9 : nil
+  }
+
+  /// The folders of the root.
+  var folders: [String] {
+    guard let directory = opendir(root) else { return [] }
+    defer { closedir(directory) }
+    var names: [String] = []
+    while let entry = readdir(directory) {
+      let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
+      if !name.hasPrefix("."), has(name + "/.") { names.append(name) }
+    }
+    return names.sorted()
+  }
+
+  func survey() throws(Fault) -> Survey {
+    var checks = ""
+    var units: [(path: String, content: [UInt8])] = []
+    var includedSenders: [String] = []
+    func sends(_ content: [UInt8]) -> Bool { SendSite.functions.contains { content.contains(text: $0) } }
+    try FolderWalk.read(["src"], of: root, wants: SourceTree.isSource) { path, content throws(Fault) in
+      checks += "\(path) \(content.withUnsafeBytes(TreeListing.check))\n"
+      if path.hasPrefix("src/map/"), path.hasSuffix(".cpp") {
+        units.append((path, content))
+      } else if path.hasPrefix("src/map/") || path.hasPrefix("src/custom/"), path != "src/map/clif.hpp", sends(content)
+      {
+        includedSenders.append(String(PrivateFile.name(of: path)))
+      }
+    }
+    let senders = units.filter { unit in
+      sends(unit.content) || includedSenders.contains { unit.content.contains(text: $0) }
+    }
+    return Survey(digest: Array(checks.utf8).withUnsafeBytes(TreeListing.check), senders: senders.map(\.path))
+  }
+
+  /// A source of `program` (`map` or `char`) that was changed after the program was linked.
+  func source(newerThan program: String) throws(Fault) -> String? {
+    guard let linked = modified("\(program)-server") else { return nil }
+    var found: String?
+    func visit(_ path: String) -> Bool {
+      guard SourceTree.isSource(path) else { return false }
+      let isUsed = program == "map" || !path.hasSuffix(".inc")
+      if !path.hasSuffix("/"), isUsed, found == nil, modified(path) ?? 0 > linked { found = path }
+      return path.hasSuffix("/")
+    }
+    try FolderWalk.read(["common", "config", "custom", program].map { "src/" + $0 }, of: root, wants: visit) {
+      _, _ throws(Fault) in
+    }
+    return found
+  }
+
+  private static func isSource(_ path: String) -> Bool {
+    path.hasSuffix("/")
+      ? !["/obj/", "/obj-gen/", "/CMakeFiles/"].contains(where: path.hasSuffix)
+      : [".cpp", ".hpp", ".h", ".inc"].contains(where: path.hasSuffix)
+  }
+}
+
+extension [UInt8] {
+  /// Searches up to the first zero byte.
+  func contains(text: String) -> Bool {
+    (self + [0]).withUnsafeBytes { bytes in
+      bytes.baseAddress.map { strstr($0.assumingMemoryBound(to: CChar.self), text) != nil } ?? false
+    }
+  }
+}
