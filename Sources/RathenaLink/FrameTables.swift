@@ -56,6 +56,25 @@ package struct FrameTable: Sendable {
     self.init(link: [], inter: lengths, interBase: 0)
   }
 
+  /// From lengths by id, -1 for a variable length. An id with an impossible length is unknown.
+  package init(lengths: [UInt16: Int16]) {
+    var dense: [Int16] = []
+    for (id, length) in lengths { _ = FrameTable.note(length, of: Int(id), in: &dense) }
+    self.init(link: [], inter: dense, interBase: 0)
+  }
+
+  /// This table with added or changed frames.
+  package func overridden(by changes: [UInt16: Int16]) -> FrameTable {
+    changes.isEmpty ? self : FrameTable(lengths: lengths.merging(changes) { $1 })
+  }
+
+  /// As `init(lengths:)` takes them.
+  package var lengths: [UInt16: Int16] {
+    commands.reduce(into: [:]) { all, command in
+      if case .fixed(let length) = length(of: command) { all[command] = Int16(length) } else { all[command] = v }
+    }
+  }
+
   private static func note(_ length: Int16, of id: Int, in lengths: inout [Int16]) -> Bool {
     guard (0...Int(UInt16.max)).contains(id), length == v || length >= smallest else { return false }
     if id >= lengths.count { lengths += [Int16](repeating: 0, count: id + 1 - lengths.count) }

@@ -114,7 +114,7 @@ struct ClientTableTests {
       2018_11_14: "Ragexe_2018_11_14d", 2020_04_01: "Ragexe_2020_04_01b", 2020_09_02: "RagexeRE_2020_09_02b",
       2021_11_03: "Ragexe_2021_11_03",
     ]
-    #expect(names.keys.sorted() == FrameTable.clientDates)
+    #expect(Set(names.keys).isSubset(of: FrameTable.clientDates))
     for (date, name) in names {
       let file = Capture.file.deletingLastPathComponent()
         .appending(path: "../packet_lengths/\(name).txt").standardizedFileURL

@@ -49,7 +49,7 @@ package struct BuildReport: Sendable {
     if let obstacle { problems.append(obstacle) }
     if let client = measurement.client {
       addClient(client, overrides, to: &profile)
-    } else if let shipped = FrameTable.client(date: profile.clientDate)?.profileLengths {
+    } else if let shipped = FrameTable.client(date: profile.clientDate)?.lengths {
       if hasCopiedTables {
         profile.fromClient = shipped.merging(overrides[.fromClient]) { $1 }
         profile.toClient = shipped.merging(overrides[.toClient]) { $1 }
@@ -95,7 +95,7 @@ package struct BuildReport: Sendable {
       (.toChar, link?.toCharServer, .toCharServer), (.toMap, link?.toMapServer, .toMapServer),
     ]
     for (direction, measured, builtIn) in directions {
-      let stock = builtIn.profileLengths
+      let stock = builtIn.lengths
       for (id, length) in (measured ?? [:]).merging(overrides[direction], uniquingKeysWith: { $1 })
       where length != stock[id] {
         let name = "\(direction.rawValue) \(BuildProfile.shown(id: id))"
@@ -117,12 +117,12 @@ package struct BuildReport: Sendable {
 
   private mutating func addClient(_ client: ClientProbe, _ overrides: LengthOverrides, to profile: inout BuildProfile) {
     let nearest = FrameTable.clientDates.last { $0 <= profile.clientDate } ?? BuildReport.oldestClient
-    let shipped = FrameTable.client(date: nearest)?.profileLengths ?? [:]
+    let shipped = FrameTable.client(date: nearest)?.lengths ?? [:]
     // The registered lengths of stock packets to the client are often outdated.
     var sent = client.registered.merging(shipped) { $1 }
-    for (id, lengths) in client.sent where !lengths.isEmpty {
-      if lengths.count == 1 {
-        sent[id] = lengths.first
+    for (id, lengths) in client.sent {
+      if lengths.count <= 1 {
+        sent[id] = lengths.first ?? client.registered[id] ?? shipped[id]
       } else if lengths.contains(-1) || sent[id] == -1 {
         sent[id] = -1
       } else {
@@ -166,15 +166,5 @@ package struct BuildReport: Sendable {
     }
     let isRenewal = tree.has("src/config/renewal.hpp") ? macros.isDefined("RENEWAL") : !macros.isDefined("PRERE")
     return macros.number("PACKETVER").map { BuildProfile(clientDate: $0, isRenewal: isRenewal) }
-  }
-}
-
-extension FrameTable {
-  fileprivate var profileLengths: BuildProfile.Lengths {
-    var result: BuildProfile.Lengths = [:]
-    for id in commands {
-      if case .fixed(let count) = length(of: id) { result[id] = Int16(clamping: count) } else { result[id] = -1 }
-    }
-    return result
   }
 }

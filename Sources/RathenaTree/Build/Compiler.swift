@@ -31,7 +31,7 @@ final class Compiler {
     self.command = command
     self.timeLimit = timeLimit
     self.isCancelled = isCancelled
-    // GCC collects garbage late by default, which costs about 150 MB here.
+    // GCC collects garbage late by default, which raises its peak memory.
     diagnosticOptions =
       try preprocess(source: Array("__clang__\n".utf8)).contains(text: "__clang__")
       ? ["-fno-diagnostics-show-caret", "--param=ggc-min-expand=40", "--param=ggc-min-heapsize=131072"]
@@ -120,7 +120,8 @@ final class Compiler {
     defer { posix_spawnattr_destroy(&attributes) }
     // A process group, so that a limit also ends the driver's children.
     posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP))
-    let inherited = ["PATH", "HOME", "LD_LIBRARY_PATH", "CPATH", "CPLUS_INCLUDE_PATH"].compactMap { (name: String) -> String? in
+    let inherited = ["PATH", "HOME", "LD_LIBRARY_PATH", "CPATH", "CPLUS_INCLUDE_PATH"].compactMap {
+      (name: String) -> String? in
       getenv(name).map { "\(name)=\(String(cString: $0))" }
     }
     let arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]

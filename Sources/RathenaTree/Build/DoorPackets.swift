@@ -12,7 +12,7 @@ enum DoorPackets {
   /// Packets that a door reads or writes where the build has them.
   private static let others: BuildProfile.Lengths = [
     0x0080: 7, 0x0087: 12, 0x0088: 10, 0x00b3: 3, 0x0148: 8, 0x018b: 4, 0x01de: 33, 0x01ff: 10, 0x0283: 6, 0x08c8: 34,
-    0x08d2: 10, 0x0b18: 4, 0x0b1d: 2,
+    0x08d2: 10, 0x0b18: 4, 0x00bd: 44, 0x0ae2: 7,
   ]
 
   /// Old clients use a different id for the first packet at each date.

@@ -98,8 +98,16 @@ package struct LinkFrame {
         guard followsCalls, let callee = source.function(source[index]) else { return [] }
         return skips(in: callee.body, source, followsCalls: false)
       }
-      let assigned = length.count == 1 ? source.assignments(to: source[length.lowerBound], in: range) ?? [] : []
-      return (assigned.isEmpty ? [length] : assigned).map { source.wordOffset($0) == 2 ? "- 1" : source.text($0) }
+      func values(_ length: Range<Int>) -> [Range<Int>]? {
+        guard length.count == 1 else { return [length] }
+        return source.assignments(to: source[length.lowerBound], in: range).map { $0.isEmpty ? [length] : $0 }
+      }
+      // A handler that adds up its offset has waited for the whole frame: `RFIFOREST(fd) < length`.
+      let awaited = range.filter { source[$0] == "<" && source[$0 - 2] == "rdata_pos" }
+        .map { source.expression(from: $0 + 1, until: ["||", "&&", ";"]) }
+      return (values(length) ?? awaited.flatMap { values($0) ?? [$0] }).map {
+        source.wordOffset($0) == 2 ? "- 1" : source.text($0)
+      }
     }
   }
 }

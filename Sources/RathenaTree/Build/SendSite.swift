@@ -5,7 +5,7 @@ package struct SendSite {
   enum Length {
     /// Fixed if one of these expressions is constant.
     case expressions([String])
-    /// The length that is registered for this id, or for the packet's own id.
+    /// The length that is registered for this id or, if that is not constant, for the packet's own.
     case registered(id: Range<Int>)
     case variable
   }
@@ -114,6 +114,11 @@ private struct SendScanner {
   }
 
   private func site(_ write: Write) -> SendSite? {
+    // Some functions of chrif and intif call the char-link's socket `fd`.
+    let isLinkFunction = function.name.hasPrefix("chrif_") || function.name.hasPrefix("intif_")
+    if isLinkFunction, Int(cLiteral: source.text(write.value)) ?? .max >= 0x2af8, write.buffer == SendScanner.fifo {
+      return nil
+    }
     let later = sends.filter { $0.place > write.value.lowerBound }
     // A buffer may point into the socket's, or be copied there.
     let send = later.first { $0.buffer == write.buffer } ?? later.first { $0.buffer == SendScanner.fifo }
@@ -128,9 +133,9 @@ private struct SendScanner {
   }
 
   private func length(_ sent: Range<Int>, written: [Write]) -> SendSite.Length {
-    let sent = source.unwrapped(sent)
+    let sent = source.uncast(sent)
     if source.wordOffset(sent) == 2
-      || written.contains(where: { $0.member == nil && source.text(source.unwrapped($0.value)) == source.text(sent) })
+      || written.contains(where: { $0.member == nil && source.text(source.uncast($0.value)) == source.text(sent) })
     {
       return .variable
     }

@@ -146,6 +146,16 @@ package struct SourceTokens {
     return range
   }
 
+  /// Also without a leading cast such as `(int16)`.
+  func uncast(_ range: Range<Int>) -> Range<Int> {
+    let range = unwrapped(range)
+    let start = range.lowerBound
+    let isCast =
+      range.count > 3 && self[start] == "(" && self[start + 2] == ")"
+      && ["int", "uint", "short"].contains(where: self[start + 1].hasPrefix)
+    return isCast ? unwrapped(range.dropFirst(3)) : range
+  }
+
   /// The values assigned to a local variable; `nil` if it is also changed by arithmetic.
   func assignments(to name: String, in range: Range<Int>) -> [Range<Int>]? {
     var values: [Range<Int>] = []
