@@ -32,34 +32,37 @@ let isTested = Context.environment["MESH_PLANTED_BUGS"] == "1"
 let plantedBugs: [SwiftSetting] = isTested ? [.define("MESH_PLANTED_BUGS")] : []
 // MESH_SANITIZED=1 (set by bootstrap/test): only what the sanitizers look at, and long tests are shorter.
 let isSanitized = Context.environment["MESH_SANITIZED"] == "1"
-/// What waits more than it computes, and what no simulation runs, is built without optimisation for the tests: it is sooner.
-let unoptimisedForTests: [SwiftSetting] = isTested ? [.unsafeFlags(["-Onone"])] : []
+// MESH_TEST_BUILD=1 (set by bootstrap/test): everything, dependencies included, is compiled with -Onone, which is five
+// times faster. Only the modules declared with `room` are optimised, because simulations spend their time there.
+let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
 
-func room(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-  .target(name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs)
+/// - Parameter level: optimisation in the test build. -Osize compiles faster; modules whose heap allocations are counted
+///   by tests use -O, as a release does.
+func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: String = "-Osize") -> Target {
+  // Only frontend flags override the -Onone of the command line.
+  let optimised: SwiftSetting = .unsafeFlags(["-Xfrontend", level, "-Xfrontend", "-enable-default-cmo"])
+  return .target(
+    name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs + (isTestBuild ? [optimised] : []))
 }
 
 /// A shell, or a room that no simulation runs.
 func shell(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-  .target(name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs + unoptimisedForTests)
+  .target(name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs)
 }
 
 func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .executableTarget(
     name: name,
     dependencies: dependencies + [.product(name: "ArgumentParser", package: "swift-argument-parser")],
-    swiftSettings: strict + unoptimisedForTests, linkerSettings: archives)
+    swiftSettings: strict, linkerSettings: archives)
 }
 
 /// Tests are built without optimisation also where what they test is optimised: that takes a quarter of the time.
-/// `optimised` are those that simulate or count in their own code.
-func tests(
-  _ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], optimised: Bool = false
-) -> Target {
+func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
   .testTarget(
-    name: name, dependencies: dependencies, exclude: exclude,
+    name: name, dependencies: dependencies + ["TestTier"], exclude: exclude,
     swiftSettings: strict + plantedBugs + (isSanitized ? [.define("MESH_SANITIZED")] : [])
-      + (optimised ? [] : [.unsafeFlags(["-Onone"])]))
+      + [.unsafeFlags(["-Onone"])])
 }
 
 let package = Package(
@@ -81,10 +84,10 @@ let package = Package(
   } + [
     .target(name: "UVShim", dependencies: ["CUV"]),
 
-    room("Wire"),
-    room("EventLoop", ["UVShim", "Wire"]),
+    room("Wire", level: "-O"),
+    room("EventLoop", ["UVShim", "Wire"], level: "-O"),
     room("Hashing", ["CSodium"]),
-    room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4"]),
+    room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4"], level: "-O"),
     room("Gossip", ["Wire"]),
     room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
@@ -128,7 +131,7 @@ let package = Package(
       ]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "Wire"]),
-    room(
+    shell(
       "Fuzz",
       [
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink",
@@ -143,6 +146,7 @@ let package = Package(
         "SecureChannel", "Gossip", "NodeCore", "Control",
       ]),
 
+    .target(name: "TestTier", path: "Tests/TestTier", swiftSettings: strict),
     tests("ArchitectureTests", []),
     tests("WireTests", ["Wire"]),
     // Counts heap allocations of a thread, for the hot paths that may have none.
@@ -153,7 +157,7 @@ let package = Package(
       exclude: ["second_implementation.py"]),
     tests("GossipTests", ["Gossip", "Wire"]),
     tests("WorldDataTests", ["WorldData", "Hashing", "Wire"]),
-    tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"], optimised: true),
+    tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     tests("RathenaLinkTests", ["RathenaLink", "Wire", "CZlib"]),
     tests("StandInTests", ["StandInLoop", "StandIn", "RathenaLink", "WorldData", "EventLoop", "Wire", "CZlib"]),
     tests("ShardSimTests", ["ShardSim", "MapShard", "Wire"]),

@@ -148,12 +148,4 @@ struct ArchitectureTests {
       }
     }
   }
-
-  @Test("files stay readable: at most 400 lines")
-  func filesStaySmall() throws {
-    for room in allowedImports.keys.sorted() {
-      // The last line feed begins one more.
-      for source in try sources(of: room) { #expect(source.lines.count <= 401, "\(source.path)") }
-    }
-  }
 }

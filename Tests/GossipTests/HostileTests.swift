@@ -1,4 +1,5 @@
 import Gossip
+import TestTier
 import Testing
 import Wire
 
@@ -86,7 +87,7 @@ import Wire
     #if MESH_SANITIZED
       let wanted = 50_000
     #else
-      let wanted = 1_000_000
+      let wanted = tier(quick: 50_000, full: 1_000_000)
     #endif
     var records = 0
     while records < wanted {

@@ -1,5 +1,6 @@
 import MapShard
 import ShardSim
+import TestTier
 import Testing
 import Wire
 
@@ -104,15 +105,7 @@ struct CrashWorld {
 
 @Suite("Recovery after crashes")
 struct RecoveryCrashTests {
-  /// Optimised builds go through a thousand.
-  static var seeds: Int {
-    var isDebug = false
-    assert(
-      {
-        isDebug = true; return true
-      }())
-    return isDebug ? 60 : 1_000
-  }
+  static let seeds = tier(quick: 60, full: 1_000)
 
   @Test("nothing durable is ever missing, nothing is cut that was durable, nothing looks damaged")
   func crashes() {

@@ -1,6 +1,7 @@
 import Foundation
 import MeshSim
 import RathenaLink
+import TestTier
 import Testing
 import Wire
 
@@ -16,7 +17,7 @@ import Wire
   }
 
   @Test func newFilesReachAllMapServersUnderPlay() {
-    for seed in 1...3 as ClosedRange<UInt64> {
+    for seed in 1...tier(quick: 1, full: 3) as ClosedRange<UInt64> {
       let result = GameSoak.run(seed: seed, faults: [.newFiles])
       print("world \(seed) of \(result.hosts) hosts: \(result.figures)")
       #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "")")

@@ -1,4 +1,5 @@
 import MeshSim
+import TestTier
 import Testing
 
 /// Random worlds of whole nodes. What they do is in `docs/simulation.md`; `mesh-sim soak` runs as many as one likes.
@@ -23,7 +24,7 @@ import Testing
     #expect(results.allSatisfy { $0.acknowledged > 20 && $0.reads > 5 && $0.reigns >= 2 })
   }
 
-  @Test(arguments: [1...25, 26...50, 51...75, 76...100] as [ClosedRange<UInt64>])
+  @Test(arguments: tier(quick: [1...10], full: [1...25, 26...50, 51...75, 76...100]) as [ClosedRange<UInt64>])
   func randomWorldsHoldTogether(seeds: ClosedRange<UInt64>) {
     for seed in seeds {
       let result = MeshSoak.run(seed: seed)
@@ -32,7 +33,7 @@ import Testing
   }
 
   /// Hosts that come back with empty disks, while another in-sync copy has its own.
-  @Test(arguments: [1...15, 16...30] as [ClosedRange<UInt64>])
+  @Test(arguments: tier(quick: [1...15], full: [1...15, 16...30]) as [ClosedRange<UInt64>])
   func nothingIsLostWithADisk(seeds: ClosedRange<UInt64>) {
     var lost = 0
     for seed in seeds {

@@ -1,4 +1,5 @@
 import MeshSim
+import TestTier
 import Testing
 
 /// Random worlds. What they do is in `docs/simulation.md`; `mesh-sim soak` runs as many as one likes.
@@ -17,7 +18,7 @@ import Testing
   }
 
   /// Few, because each costs as much as ten worlds of whole nodes, which have the same gossip in them.
-  @Test(arguments: [1...6, 7...12] as [ClosedRange<UInt64>])
+  @Test(arguments: tier(quick: [1...2], full: [1...6, 7...12]) as [ClosedRange<UInt64>])
   func randomWorldsHoldTogether(seeds: ClosedRange<UInt64>) {
     for seed in seeds {
       let result = Soak.run(seed: seed)

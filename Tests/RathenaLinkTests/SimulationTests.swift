@@ -1,5 +1,6 @@
 import Foundation
 import RathenaLink
+import TestTier
 import Testing
 import Wire
 
@@ -15,7 +16,7 @@ struct SimulationTests {
     ProcessInfo.processInfo.environment["MESH_LINK_WORLDS"]?.split(separator: ",").compactMap { UInt64($0) } ?? usual
   }
 
-  @Test("nobody is stuck, doubled or lost", arguments: worlds([1, 2, 3, 4]))
+  @Test("nobody is stuck, doubled or lost", arguments: worlds(tier(quick: [1], full: [1, 2, 3, 4])))
   func world(seed: UInt64) {
     var mesh = ModelMesh(seed: seed)
     let comment: Comment = "seed \(seed)"
@@ -33,7 +34,8 @@ struct SimulationTests {
   /// Owners also move, stop as they should, and are out of reach; players are thrown out by a second login; the char-server is
   /// away for up to a minute (in the second world nobody dies meanwhile).
   @Test(
-    "through doors: nobody is stuck, doubled or lost, and every socket is kept", arguments: worlds([1, 3, 4])
+    "through doors: nobody is stuck, doubled or lost, and every socket is kept",
+    arguments: worlds(tier(quick: [1], full: [1, 3, 4]))
   )
   func worldOfDoors(seed: UInt64) {
     var mesh = ModelMesh(seed: seed, size: ModelMesh.Size(hasDoors: true))

@@ -1,4 +1,5 @@
 import SecureChannel
+import TestTier
 import Testing
 import Wire
 
@@ -240,7 +241,7 @@ private struct Liar {
   #if MESH_SANITIZED
     static let seeds: Range<UInt64> = 0..<4
   #else
-    static let seeds: Range<UInt64> = 0..<24
+    static let seeds: Range<UInt64> = 0..<tier(quick: 4, full: 24)
   #endif
 
   @Test(arguments: seeds) func nothingIsDoubledAndAllFindEachOtherAgain(seed: UInt64) throws {

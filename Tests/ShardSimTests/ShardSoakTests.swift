@@ -1,4 +1,5 @@
 import ShardSim
+import TestTier
 import Testing
 
 /// Random worlds. What they do is in `docs/ownership-simulation.md`; `mesh-sim soak --world shards` runs as many as one likes.
@@ -24,7 +25,7 @@ import Testing
     #expect(ShardSoak.run(seed: 1).hash != ShardSoak.run(seed: 2).hash)
   }
 
-  @Test(arguments: [1...25, 26...50, 51...75, 76...100] as [ClosedRange<UInt64>])
+  @Test(arguments: tier(quick: [1...25], full: [1...25, 26...50, 51...75, 76...100]) as [ClosedRange<UInt64>])
   func randomWorldsHoldTogether(seeds: ClosedRange<UInt64>) {
     var acknowledged = 0
     var reigns = 0

@@ -1,0 +1,98 @@
+"""Summarises the logs of bootstrap/test and decides its exit status. Usage: report.py LOGS SECONDS"""
+
+import json
+import os
+import re
+import sys
+from dataclasses import dataclass, field
+from pathlib import Path
+
+# Skips caused by the kernel or by missing privileges, which bootstrap/test cannot install.
+MACHINE_LIMITS: str = (
+    "no IPv6|no network namespaces|no file system can be mounted|only root can|forbids core dumps|no /dev/full"
+)
+
+
+@dataclass
+class Results:
+    passed: int = 0
+    failed: list[str] = field(default_factory=list)
+    skipped: list[str] = field(default_factory=list)
+
+
+def may_skip(reason: str, step: str) -> bool:
+    """A test may be skipped only for a known reason, and never when its data is present."""
+    if folder := re.search(r"\bshared/\w+", reason):
+        return not Path("..", folder[0]).exists()
+    if "MESH_RATHENA" in reason:
+        return "MESH_RATHENA" not in os.environ
+    if "sanitizer" in reason:
+        return "sanitizer" in step
+    return re.search(MACHINE_LIMITS, reason) is not None
+
+
+def read_events(path: Path) -> Results:
+    """Counts test functions in the event stream of Swift Testing."""
+    functions: set[str] = set()
+    ended: set[str] = set()
+    failed: set[str] = set()
+    skipped: list[str] = []
+    # After a crash the last line is incomplete.
+    for line in path.read_text(errors="replace").split("\n")[:-1]:
+        payload = json.loads(line)["payload"]
+        kind, test = payload["kind"], payload.get("testID", "outside any test")
+        if kind == "function":
+            functions.add(payload["id"])
+        elif kind == "testEnded":
+            ended.add(test)
+        elif kind == "issueRecorded" and not payload["issue"]["isKnown"]:
+            failed.add(test)
+        elif kind == "testSkipped" and test in functions:
+            skipped.append(" ".join(message["text"] for message in payload["messages"]))
+    return Results(len((ended & functions) - failed), sorted(failed), skipped)
+
+
+def read_step(logs: Path, step: str, status: int) -> Results:
+    results = Results()
+    events = logs / f"{step}.events"
+    if events.exists():
+        results = read_events(events)
+        # A test that finds out only while running prints "skipped: REASON" and returns.
+        late = re.findall(r"^skipped: .*", (logs / f"{step}.log").read_text(errors="replace"), re.MULTILINE)
+        results.skipped += late
+        results.passed = max(0, results.passed - len(set(late)))
+        if results == Results():
+            results.failed.append(f"{step}: no test ran")
+        results.failed += [f"unjustified skip: {skip}" for skip in results.skipped if not may_skip(skip, step)]
+        results.skipped = [skip for skip in results.skipped if may_skip(skip, step)]
+    if status != 0 and not results.failed:
+        results.failed.append(f"{step} exited with status {status}; see {logs}/{step}.log")
+    return results
+
+
+def print_compile_times(log: Path) -> None:
+    found = set(re.findall(r"^(/\S+): warning: (.*) took (\d+)ms", log.read_text(errors="replace"), re.MULTILINE))
+    for place, function, milliseconds in sorted(found, key=lambda row: -int(row[2]))[:20]:
+        print(f"{milliseconds:>7} ms  {os.path.relpath(place)}  {function}")
+
+
+def main(logs: Path, seconds: str) -> int:
+    total = Results()
+    if (logs / "build.log").exists():
+        print_compile_times(logs / "build.log")
+    print(f"== summary after {seconds} s")
+    for line in (logs / "steps").read_text().splitlines():
+        step, status, elapsed, cpu = line.split()
+        results = read_step(logs, step, int(status))
+        print(f"{step:<20} {'FAILED' if results.failed else 'ok':<6} {elapsed:>5} s  ({cpu} s user CPU)")
+        total.passed += results.passed
+        total.failed += results.failed
+        total.skipped += results.skipped
+    for line in total.skipped + [f"FAILED {failure}" for failure in total.failed]:
+        print(line)
+    print(f"{total.passed} passed, {len(total.failed)} failed, {len(total.skipped)} skipped")
+    return 1 if total.failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1]), sys.argv[2]))
