@@ -37,6 +37,16 @@ struct ArrivalTests {
     #expect(rig.toBridge.map(\.bytes) == (steps == 0 || steps == 4 ? [Made.offline(player)] : []))
   }
 
+  @Test("a save before the variables does not hide that the map-server has dropped the player")
+  func savedBeforeVariables() {
+    var rig = entered(steps: 3)
+    rig.up(Made.save(player))
+    rig.down(Made.registry(player, scope: 3, isText: false, ("QUEST", Made.number(7))))
+    rig.handle(.ping)
+    rig.up(keepalive)
+    #expect(rig.toBridge.last?.bytes == Made.offline(player))
+  }
+
   @Test("the hourly list of users does not take out who is just coming in")
   func list() {
     var rig = entered(steps: 1)

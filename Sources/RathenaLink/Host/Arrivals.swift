@@ -57,8 +57,10 @@ struct Arrivals {
     switch frame.command {
     case Command.askRegistry: entries[try frame.u32(at: 2)]?.step = .awaitsVariables
     case Command.askStorage: entries[try frame.u32(at: 3)]?.step = .awaitsStatusChanges
-    // Who is saved is there, and is not forgotten any more.
-    case Command.saveCharacter: entries[try frame.u32(at: 4)]?.step = .awaitsStatusChanges
+    case Command.saveCharacter:
+      // A save shows that the map-server has the player, but it still drops one whose variables are outstanding.
+      let account = try frame.u32(at: 4)
+      if entries[account]?.step != .awaitsVariables { entries[account]?.step = .awaitsStatusChanges }
     default: break
     }
   }

@@ -288,7 +288,8 @@ extension StockMapServer {
   /// One player at a time, each about once in the interval, and never two within `minsave_time`.
   mutating func autosave(_ now: UInt64, into effects: inout PartEffects) {
     scheduleAutosave(now)
-    let accounts = playing.keys.sorted()
+    // Stock skips players who are still loading.
+    let accounts = players.filter { $0.value.state == .playing && $0.value.missingStorage.isEmpty }.keys.sorted()
     guard let account = accounts.first(where: { $0 > lastAutosaved }) ?? accounts.first else { return }
     lastAutosaved = account
     if let player = players[account] { save(player, .autosave, into: &effects) }
