@@ -66,6 +66,12 @@ package final class MariaDBConnection: DatabaseConnection {
     set(MYSQL_OPT_LOCAL_INFILE, 0)
     _ = library.setOption(session, MARIADB_OPT_RESTRICTED_AUTH, MariaDBConnection.logins)
     _ = library.setOption(session, MYSQL_SET_CHARSET_NAME, "utf8mb4")
+    // Connector/C 3.4 refuses servers without a verifiable certificate, which rAthena and older connectors accept. These
+    // options use TLS whenever the server offers it. Old connectors report a server version, 100000 or more.
+    if (30_400..<100_000).contains(library.version()) {
+      withUnsafePointer(to: my_bool(0)) { _ = library.setOption(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, $0) }
+      withUnsafePointer(to: my_bool(1)) { _ = library.setOption(session, MYSQL_OPT_SSL_ENFORCE, $0) }
+    }
   }
 
   private func failure(_ reason: UnsafePointer<CChar>) -> DatabaseFailure {

@@ -10,6 +10,7 @@ struct MariaDBLibrary {
   typealias Prepared = UnsafeMutablePointer<MYSQL_STMT>
   typealias Result = UnsafeMutablePointer<MYSQL_RES>
 
+  let version: @convention(c) () -> UInt
   let initialize: @convention(c) (Session?) -> Session?
   let setOption: @convention(c) (Session, mysql_option, UnsafeRawPointer?) -> Int32
   let connect:
@@ -44,6 +45,7 @@ struct MariaDBLibrary {
       }
       return unsafeBitCast(address, to: Function.self)
     }
+    version = try find("mysql_get_client_version")
     initialize = try find("mysql_init")
     setOption = try find("mysql_options")
     connect = try find("mysql_real_connect")

@@ -50,6 +50,7 @@ package final class Child: Handle {
   package private(set) var errors: Stream?
 
   private var exited: ((Child, ChildExit) -> Void)?
+  private var lifeline: uvshim_lifeline = uvshim_lifeline()
 
   fileprivate init(_ loop: Loop, _ exited: @escaping (Child, ChildExit) -> Void) {
     self.exited = exited
@@ -120,10 +121,12 @@ package final class Child: Handle {
       return standard.withUnsafeMutableBufferPointer { standard in
         options.stdio = standard.baseAddress
         options.stdio_count = Int32(standard.count)
-        guard let directory = plan.directory else { return uvshim_spawn(loop.uv, process, &options, Int32(flags)) }
+        guard let directory = plan.directory else {
+          return uvshim_spawn(loop.uv, process, &options, Int32(flags), &lifeline)
+        }
         return directory.withCString { path in
           options.cwd = path
-          return uvshim_spawn(loop.uv, process, &options, Int32(flags))
+          return uvshim_spawn(loop.uv, process, &options, Int32(flags), &lifeline)
         }
       }
     }
@@ -138,6 +141,7 @@ package final class Child: Handle {
 
   private func ended(status: Int64, signal: Int32) {
     loop.wakeUp()
+    uvshim_lifeline_close(&lifeline)
     let exit: ChildExit = signal != 0 ? .signal(signal) : .code(Int32(truncatingIfNeeded: status))
     self.exit = exit
     exited?(self, exit)

@@ -17,6 +17,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -316,16 +317,55 @@ static void prepare_child(void) {
   }
 }
 
-static pthread_once_t child_handler = PTHREAD_ONCE_INIT;
-static void register_child_handler(void) { pthread_atfork(NULL, NULL, prepare_child); }
+static _Thread_local int has_forked = 0;
+static void note_fork(void) { has_forked = 1; }
 
-int uvshim_spawn(uv_loop_t *loop, uv_process_t *process, const uv_process_options_t *options, int flags) {
+static pthread_once_t child_handler = PTHREAD_ONCE_INIT;
+static void register_child_handler(void) { pthread_atfork(note_fork, NULL, prepare_child); }
+
+int uvshim_lifeline_attach(uvshim_lifeline *lifeline, int pid) {
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, lifeline->ends) < 0) return -errno;
+  lifeline->is_open = 1;
+  // Whichever end closes first, the kernel signals the owner of the other end.
+  for (int index = 0; index < 2; index++) {
+    const int fd = lifeline->ends[index];
+    if (fcntl(fd, F_SETOWN, pid) < 0 || fcntl(fd, F_SETSIG, SIGKILL) < 0 || fcntl(fd, F_SETFL, O_ASYNC) < 0) {
+      const int error = -errno;
+      uvshim_lifeline_close(lifeline);
+      return error;
+    }
+  }
+  return 0;
+}
+
+void uvshim_lifeline_close(uvshim_lifeline *lifeline) {
+  if (!lifeline->is_open) return;
+  lifeline->is_open = 0;
+  close(lifeline->ends[0]);
+  close(lifeline->ends[1]);
+}
+
+// The equivalent of prepare_child for a libuv that uses posix_spawn or vfork.
+static int prepare_from_parent(pid_t pid, int flags, uvshim_lifeline *lifeline) {
+  struct rlimit limit;
+  if ((flags & UVSHIM_ALLOW_CORE_DUMPS) && getrlimit(RLIMIT_CORE, &limit) == 0) {
+    limit.rlim_cur = limit.rlim_max;
+    prlimit(pid, RLIMIT_CORE, &limit, NULL);
+  }
+  const int error = flags & UVSHIM_DIE_WITH_PARENT ? uvshim_lifeline_attach(lifeline, pid) : 0;
+  if (error && kill(pid, SIGKILL) == 0) waitpid(pid, NULL, 0);
+  return error;
+}
+
+int uvshim_spawn(uv_loop_t *loop, uv_process_t *process, const uv_process_options_t *options, int flags,
+                 uvshim_lifeline *lifeline) {
   pthread_once(&child_handler, register_child_handler);
   spawn_parent = getpid();
   spawn_flags = flags;
+  has_forked = 0;
   int error = uv_spawn(loop, process, options);
   spawn_flags = 0;
-  return error;
+  return error || has_forked ? error : prepare_from_parent(process->pid, flags, lifeline);
 }
 
 // MARK: Files

@@ -10,6 +10,7 @@ import Testing
     for line in [
       "User=mesh", "WorkingDirectory=/srv/a b%%c", "ExecStart=\"/srv/a b%%c/bin/mesh-node\" --dir m$$x",
       "ExecReload=\"/srv/a b%%c/bin/mesh-ctl\" reload --dir m$$x", "KillMode=mixed", "Type=notify",
+      "OOMPolicy=continue",
     ] {
       #expect(lines.contains(line), "\(line)")
     }

@@ -2,6 +2,7 @@ import EventLoop
 import Glibc
 import Synchronization
 import Testing
+import UVShim
 import Wire
 
 extension EventLoopTests {
@@ -35,6 +36,18 @@ extension EventLoopTests {
     @Test("the signal that ended it is told") func killed() async throws {
       #expect(try await exit(of: ChildPlan("sleep", ["600"])) { try $0.kill(signal: SIGTERM) } == .signal(SIGTERM))
       #expect(try await exit(of: ChildPlan("sleep", ["600"])) { try $0.kill(signal: SIGKILL) } == .signal(SIGKILL))
+    }
+
+    @Test("closing a lifeline kills a child that was not prepared after fork") func lifeline() async throws {
+      var plan = ChildPlan("sleep", ["5"])
+      plan.diesWithParent = false
+      let ended = try await exit(of: plan) { child in
+        var lifeline = uvshim_lifeline()
+        let result = uvshim_lifeline_attach(&lifeline, child.processID)
+        #expect(result == 0)
+        uvshim_lifeline_close(&lifeline)
+      }
+      #expect(ended == .signal(SIGKILL))
     }
 
     @Test("a program that is not there is an error, and nothing stays open") func notThere() async throws {

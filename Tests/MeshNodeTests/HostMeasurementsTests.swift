@@ -114,6 +114,8 @@ struct HostMeasurementsTests {
     let host = HostMeasurements(root: root.path + "/", onlineProcessors: 8)
     #expect(host.processors == 0.5)
     #expect(host.memoryLimit == 1_000_000)
+    root.write(group + "machine/unit/memory.high", "800000\n")
+    #expect(HostMeasurements(root: root.path + "/", onlineProcessors: 8).memoryLimit == 800_000)
     host.sample(at: 0)
     #expect(host.memoryRatio == 0.5)
     root.write(group + "machine/cpu.stat", "usage_usec 250000\n")

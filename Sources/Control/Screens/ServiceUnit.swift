@@ -26,6 +26,8 @@ package enum ServiceUnit {
       ExecReload=\(command("mesh-ctl", "reload"))
       # The node is told alone: it brings players and maps to other hosts before it ends its map-servers.
       KillMode=mixed
+      # When the kernel kills a map-server for lack of memory, the node keeps running and restarts it.
+      OOMPolicy=continue
       TimeoutStopSec=120
       Restart=on-failure
       # 5: its key is in use elsewhere. 77: others may read its keys. 78: its configuration has errors.

@@ -39,7 +39,9 @@ struct ControlGroup {
         processors = limit
         processorUsage = ProcFile(folder + "/cpu.stat")
       }
-      if let limit = ProcFile.text(folder + "/memory.max").flatMap(ProcText.number), limit < memory ?? .max {
+      // Above `memory.high` the kernel throttles the group.
+      let limits = ["/memory.max", "/memory.high"].compactMap { ProcFile.text(folder + $0).flatMap(ProcText.number) }
+      if let limit = limits.min(), limit < memory ?? .max {
         memory = limit
         memoryUsage = ProcFile(folder + "/memory.current")
         memoryStat = ProcFile(folder + "/memory.stat")

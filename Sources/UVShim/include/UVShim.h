@@ -119,8 +119,18 @@ enum {
   /// The child's soft core limit is raised to its hard limit (ours is 0, see uvshim_forbid_core_dumps).
   UVSHIM_ALLOW_CORE_DUMPS = 2,
 };
+/// A socket pair that kills a process when it closes, which it does when this process ends. Initialize it with zeros.
+typedef struct {
+  int is_open;
+  int ends[2];
+} uvshim_lifeline;
+int uvshim_lifeline_attach(uvshim_lifeline *lifeline, int pid);
+void uvshim_lifeline_close(uvshim_lifeline *lifeline);
+
 /// uv_spawn with what the child does to itself between fork and exec. `process`'s options are libuv's.
-int uvshim_spawn(uv_loop_t *loop, uv_process_t *process, const uv_process_options_t *options, int flags);
+/// If libuv does not fork, `lifeline` ties the child to this process instead; close it after the child has ended.
+int uvshim_spawn(uv_loop_t *loop, uv_process_t *process, const uv_process_options_t *options, int flags,
+                 uvshim_lifeline *lifeline);
 
 // MARK: Files
 
