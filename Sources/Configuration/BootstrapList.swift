@@ -33,7 +33,7 @@ package enum BootstrapList {
     let source = SourceText(name: name, bytes: bytes)
     var problems = Problems()
     var peers: [BootstrapPeer] = []
-    if source.bytes.count > FileLimits.bytes {
+    if bytes.count > FileLimits.bytes {
       problems.add(Problem(.fileTooLarge, 0..<0, "a bootstrap list has at most \(FileLimits.bytes / 1024) KiB"))
     } else if let problem = Characters.problem(in: source) {
       problems.add(problem)

@@ -242,7 +242,7 @@ enum Characters {
     let bytes = source.bytes
     if bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]) {
       return Problem(
-        .notUTF8, 0..<0, "this file is UTF-16", help: "save it as UTF-8 (in Notepad: Save as, Encoding, UTF-8)")
+        .notUTF8, 0..<0, "this file is damaged UTF-16", help: "save it as UTF-8 (in Notepad: Save as, Encoding, UTF-8)")
     }
     var offset = 0
     while offset < bytes.count {

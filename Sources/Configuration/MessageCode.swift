@@ -129,7 +129,7 @@ extension MessageCode {
       )
     case .notUTF8:
       (
-        "Files are read as UTF-8, with or without a byte order mark; every ASCII file is UTF-8. A byte that cannot be UTF-8 comes from an old code page (often in a comment) or from UTF-16; save the file as UTF-8.",
+        "Files are read as UTF-8, or as UTF-16 if they begin with its byte order mark; every ASCII file is UTF-8. A byte that cannot be UTF-8 comes from an old code page (often in a comment) or from damaged UTF-16; save the file as UTF-8.",
         MessageCode.check
       )
     case .textAfterValue:

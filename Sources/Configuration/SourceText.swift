@@ -1,13 +1,13 @@
 /// The text of one file (or of one `--set` option) with its name, for places and excerpts.
 struct SourceText {
   let name: String
-  /// Without the byte order mark.
+  /// UTF-8 with LF line ends, without the byte order mark.
   let bytes: [UInt8]
   private let lineStarts: [Int]
 
   init(name: String, bytes: [UInt8]) {
     self.name = name
-    self.bytes = Array(bytes.starts(with: [0xef, 0xbb, 0xbf]) ? bytes[3...] : bytes[...])
+    self.bytes = SavedText.normalized(bytes)
     var starts = [0]
     for (offset, byte) in self.bytes.enumerated() where byte == UInt8(ascii: "\n") { starts.append(offset + 1) }
     lineStarts = starts
@@ -25,8 +25,7 @@ struct SourceText {
   func excerpt(of span: Range<Int>, hidden: Range<Int>? = nil) -> Excerpt {
     let line = lineIndex(of: span.lowerBound)
     let start = lineStarts[line]
-    var end = line + 1 < lineStarts.count ? lineStarts[line + 1] - 1 : bytes.count
-    while end > start, bytes[end - 1] == UInt8(ascii: "\r") { end -= 1 }
+    let end = line + 1 < lineStarts.count ? lineStarts[line + 1] - 1 : bytes.count
     let from = min(max(span.lowerBound, start), end)
     let to = min(max(span.upperBound, from), end)
     func shown(_ part: Range<Int>) -> String {

@@ -3,8 +3,6 @@ import Wire
 /// Why a file is not a map cache of rAthena. Offsets count from the start of the file.
 package enum MapCacheError: Error, Hashable, Sendable {
   case tooLarge
-  /// It says that it is so many bytes long.
-  case otherSize(said: UInt32, is: Int)
   /// It ends inside the entry of this number (from 1).
   case cut(entry: Int, offset: Int)
   case name(entry: Int, offset: Int)
@@ -19,7 +17,6 @@ package enum MapCacheError: Error, Hashable, Sendable {
   package var cause: String {
     switch self {
     case .tooLarge: "it is larger than \(MapCache.sizeLimit >> 20) MiB"
-    case .otherSize(let said, let size): "it says that it has \(said) bytes, and has \(size)"
     case .cut(let entry, let offset): "it ends inside map number \(entry), which begins at byte \(offset)"
     case .name(let entry, let offset): "map number \(entry) at byte \(offset) has no usable name"
     case .size(let map, let width, let height):
@@ -64,18 +61,17 @@ package struct MapCache: Sendable {
     let result = bytes.withUnsafeBytes { bytes in
       Result { () throws(MapCacheError) in
         var reader = Reader(bytes)
-        return try entries(&reader, fileSize: bytes.count)
+        return try entries(&reader)
       }
     }
     return try result.get()
   }
 
-  private static func entries(_ reader: inout Reader, fileSize: Int) throws(MapCacheError) -> [Entry] {
-    guard let said = try? reader.u32(), let count = try? reader.u16(), (try? reader.u16()) != nil else {
+  private static func entries(_ reader: inout Reader) throws(MapCacheError) -> [Entry] {
+    // rAthena ignores the size field, and some editors leave it wrong. The map count reveals a truncated file.
+    guard (try? reader.u32()) != nil, let count = try? reader.u16(), (try? reader.u16()) != nil else {
       throw .cut(entry: 0, offset: 0)
     }
-    // A file that was cut must not pass for one with fewer maps.
-    guard Int(said) == fileSize else { throw .otherSize(said: said, is: fileSize) }
     var entries: [Entry] = []
     while entries.count < Int(count) { entries.append(try entry(&reader, entries.count + 1)) }
     guard reader.isAtEnd else { throw .trailing(offset: reader.offset) }

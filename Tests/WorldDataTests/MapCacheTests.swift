@@ -52,7 +52,8 @@ import WorldData
 
   @Test("each way of being broken has its reason and place")
   func broken() throws {
-    let good = MapCache.bytes(of: try Made.maps(3))
+    let maps = try Made.maps(3)
+    let good = MapCache.bytes(of: maps)
     func failure(_ change: (inout [UInt8]) -> Void) -> MapCacheError? {
       var bytes = good
       change(&bytes)
@@ -65,7 +66,8 @@ import WorldData
       }
     }
     #expect(failure { _ in } == nil)
-    #expect(failure { $0.removeLast() } == .otherSize(said: UInt32(good.count), is: good.count - 1))
+    #expect(failure { $0.removeLast() } == .cut(entry: 3, offset: MapCache.bytes(of: Array(maps.prefix(2))).count))
+    #expect(failure { $0[3] = 0xcc } == nil, "the size field is ignored")
     #expect(failure { $0 = [1, 2, 3] } == .cut(entry: 0, offset: 0))
     #expect(failure { $0[4] = 2 } != nil)
     #expect(failure { $0[4] = 4 } == .cut(entry: 4, offset: good.count))
