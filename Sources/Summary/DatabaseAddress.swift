@@ -35,7 +35,7 @@ package enum DatabaseAddress: Equatable, Sendable {
       do throws(Fault) {
         attempt = try PrivateFile.read(passwordFile, limit: DatabaseAddress.passwordLimit) { bytes in
           Result { () throws(DatabaseFailure) in
-            try MariaDBConnection(server, password: DatabaseAddress.firstLine(bytes))
+            try SecretLine.with(bytes) { line throws(DatabaseFailure) in try MariaDBConnection(server, password: line) }
           }
         }
       } catch {
@@ -47,10 +47,4 @@ package enum DatabaseAddress: Equatable, Sendable {
   }
 
   private static let passwordLimit = 4_096
-
-  /// Editors end a file with a line feed, which no password has.
-  private static func firstLine(_ bytes: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
-    let end = bytes.firstIndex { $0 == 0x0a || $0 == 0x0d } ?? bytes.count
-    return UnsafeRawBufferPointer(rebasing: bytes[..<end])
-  }
 }

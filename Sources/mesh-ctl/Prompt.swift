@@ -26,12 +26,18 @@ enum Passphrase {
     _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value
   ) throws(Fault) -> Value {
     if let file {
-      // A longest passphrase and its line end.
-      let result = try PrivateFile.read(file, limit: range.upperBound + 2) { content throws(Fault) in
-        var line = content[...]
-        if let end = line.firstIndex(of: 0x0a) { line = line[..<end] }
-        if line.last == 0x0d { line = line.dropLast() }
-        return try checked(UnsafeRawBufferPointer(rebasing: line), body)
+      // A longest passphrase in UTF-16, with byte order mark and line end.
+      let result = try PrivateFile.read(file, limit: 2 * range.upperBound + 6) { content throws(Fault) -> Value in
+        do throws(Fault) {
+          return try SecretLine.with(content) { line throws(Fault) in try checked(line, body) }
+        } catch {
+          // Older versions sealed keys with the undecoded line, byte order mark included.
+          var line = content.prefix { $0 != 0x0a }
+          if line.last == 0x0d { line = line.dropLast() }
+          let isRejected = [ErrorCode.passphraseWrong, .passphraseUnfit].contains { $0.rawValue == error.code }
+          guard !isNew, isRejected, !SecretLine.with(content, { $0.elementsEqual(line) }) else { throw error }
+          return try checked(UnsafeRawBufferPointer(rebasing: line), body)
+        }
       }
       guard let result else {
         throw Fault(.cannotRead, ["file": file, "reason": "there is no such file"], at: file)

@@ -54,7 +54,9 @@ struct WorldInputs {
         isFirst = false
         let place = path.hasPrefix("/") ? path : folder.map { "\($0)/\(path)" } ?? path
         switch SystemFiles().read(place, limit: MapList.sizeLimit) {
-        case .found(let facts, let bytes): return facts.isRegular ? .found(bytes) : .failed("it is no regular file")
+        case .found(let facts, let bytes):
+          guard facts.isRegular else { return .failed("it is no regular file") }
+          return .found(bytes.count > MapList.sizeLimit ? bytes : SavedText.normalized(bytes))
         case .missing: return .missing
         case .failed(let reason): return .failed(reason)
         }

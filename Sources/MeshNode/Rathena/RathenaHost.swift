@@ -105,7 +105,7 @@ final class RathenaHost {
     guard mode & 0o077 == 0 else {
       throw Fault(.fileMode, ["file": path, "mode": String(mode & 0o777, radix: 8)], at: path)
     }
-    return String(decoding: bytes.prefix { $0 != 0x0a && $0 != 0x0d }, as: UTF8.self)
+    return String(decoding: SavedText.normalized(bytes).prefix { $0 != 0x0a }, as: UTF8.self)
   }
 
   func openCharServer(_ connection: PlainConnectionID) {
