@@ -49,7 +49,7 @@ package enum FolderWalk {
     }
   }
 
-  private static func names(in folder: String) throws(Fault) -> [String] {
+  package static func names(in folder: String) throws(Fault) -> [String] {
     guard let directory = opendir(folder) else { throw unreadable(folder, errno) }
     defer { closedir(directory) }
     var names: [String] = []

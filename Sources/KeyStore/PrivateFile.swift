@@ -102,6 +102,8 @@ package enum PrivateFile {
     /// A file that is there stays, and the write fails with `networkExists`.
     case never
     case always
+    /// Like `always`, but a bind-mounted file, which cannot be replaced, is overwritten in place.
+    case evenIfMounted
   }
 
   /// Writes a file with mode 0600, whole or not at all, and durable when this returns.
@@ -134,6 +136,10 @@ package enum PrivateFile {
     switch replacing {
     case .always:
       guard rename(temporary, path) == 0 else { throw unwritable(path) }
+    case .evenIfMounted:
+      if rename(temporary, path) == 0 { break }
+      guard errno == EBUSY else { throw unwritable(path) }
+      try overwriteMount(path, bytes)
     case .never:
       // link(2) refuses a name that is taken, also when two of us come at the same time.
       guard link(temporary, path) == 0 else {
@@ -144,6 +150,23 @@ package enum PrivateFile {
       }
     }
     if isDurable { try makeDurable(folder) }
+  }
+
+  private static func overwriteMount(_ path: String, _ bytes: UnsafeRawBufferPointer) throws(Fault) {
+    func failure(_ code: Int32) -> Fault {
+      Fault(
+        .cannotWrite, ["file": path, "reason": "it is a mounted file: \(String(cString: strerror(code)))"], at: path,
+        notes: ["Mount it writable, or edit the original outside the container."])
+    }
+    let descriptor = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC)
+    guard descriptor >= 0 else { throw failure(errno) }
+    defer { close(descriptor) }
+    // Reserve the space first, so that a full disk leaves the old content intact.
+    let reserved = bytes.isEmpty ? 0 : posix_fallocate(descriptor, 0, bytes.count)
+    guard reserved == 0 else { throw failure(reserved) }
+    guard Glibc.write(descriptor, bytes.baseAddress, bytes.count) == bytes.count,
+      ftruncate(descriptor, bytes.count) == 0, fsync(descriptor) == 0
+    else { throw failure(errno) }
   }
 
   /// Makes a folder with mode 0700, and the folders above it with 0755. One that is there stays as it is.

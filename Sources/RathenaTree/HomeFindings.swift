@@ -10,18 +10,18 @@ extension TreeCheck {
     let conf = try charServer
     let user = conf["userid"]
     let password = conf["passwd"]
-    guard (user?.value ?? "s1") == "s1", (password?.value ?? "p1") == "p1" else {
-      return Finding(.password, .ok, "the char-server has a password of its own", check: self)
+    guard (user?.value ?? "s1") == "s1", (password?.value ?? "p1").prefix(while: { $0 != " " }) == "p1" else {
+      return Finding(.password, .ok, "the char-server does not use the default password", check: self)
     }
     return Finding(
-      .password, .fail, "map-servers log in with `s1` and `p1`, which everybody knows",
+      .password, .fail, "map-servers log in with the default credentials `s1` and `p1`",
       evidence: [user, password].compactMap { $0?.place }, fix: write("--password-file mesh/keys/char-link"),
       check: self)
   }
 
   func address() throws(Fault) -> Finding {
     let conf = try charServer
-    let port = conf["char_port"]?.value ?? "\(TreeCheck.stockPort)"
+    let port = conf["char_port"]?.port ?? TreeCheck.stockPort
     let told = conf["char_ip"]?.value
     let bound = conf["bind_ip"]?.value
     let isLoopback = bound.flatMap { IPv4Range.number($0) }.map(IPv4Range.loopback.contains) ?? false
@@ -34,18 +34,18 @@ extension TreeCheck {
       }
       guard let told else { return noAddress(fix) }
       return Finding(
-        .address, .warn, "players are told \(told):\(port), where the char door of the bridge has to be",
+        .address, .warn, "players are sent to \(told):\(port), which must lead to the bridge's char door",
         evidence: [
-          "A firewall must let nobody but \(door.text) reach port \(port) of this machine.", TreeCheck.hazard(conf),
+          "A firewall must allow only \(door.text) to reach port \(port) of this machine.", TreeCheck.hazard(conf),
         ], check: self)
     }
     guard isLoopback else {
       return Finding(
         .address, .fail,
-        "the char-server listens on \(bound ?? "all addresses"): anybody can end it, and the char door has no port",
+        "the char-server listens on \(bound ?? "all addresses"): anyone can crash it, and it occupies the char door's port",
         evidence: [
           conf["bind_ip"]?.place ?? "no bind_ip in conf/char_athena.conf and its imports", TreeCheck.hazard(conf),
-          "If a bridge is on another machine, say so:  --bridge ADDRESS",
+          "If the bridge is on another machine, add:  --bridge ADDRESS",
         ],
         // An earlier run may have been told of a bridge elsewhere, and that stays until it is said anew.
         fix: write("--bridge \(TreeCheck.here)", told == nil ? "--char-ip ADDRESS" : ""), check: self)
@@ -53,37 +53,37 @@ extension TreeCheck {
     guard let told else { return noAddress(fix) }
     guard told != bound else {
       return Finding(
-        .address, .fail, "players are told \(told), on which the char-server itself listens",
+        .address, .fail, "players are sent to \(told), where the char-server listens instead of the char door",
         evidence: [conf["char_ip"]?.place ?? ""], fix: write("--char-ip ADDRESS"), check: self)
     }
     return Finding(
-      .address, .ok, "players are told \(told):\(port), the char-server listens on \(bound ?? ""):\(port)",
+      .address, .ok, "players are sent to \(told):\(port), the char-server listens on \(bound ?? ""):\(port)",
       check: self)
   }
 
   /// A char-server takes some packets before anybody has logged in, and ends on them. The char door lets none of them through.
   private static func hazard(_ conf: ServerConfiguration) -> String {
-    let hazard = "Whoever reaches a char-server can end it with one packet, before any login"
+    let hazard = "Anyone who reaches a char-server can crash it with one packet, before any login"
     guard !conf.isOn("pincode_enabled", byDefault: true), let line = conf["pincode_enabled"] else {
       return hazard + "."
     }
-    return hazard + "; more kinds of them do it without PIN codes (\(line.place)  pincode_enabled: \(line.value))."
+    return hazard + "; disabling PIN codes exposes more such packets (\(line.place)  pincode_enabled: \(line.value))."
   }
 
   private func noAddress(_ fix: String) -> Finding {
     Finding(
-      .address, .fail, "nobody says which address players are told: the char-server guesses one",
+      .address, .fail, "char_ip is not set, so the char-server guesses the address for players",
       evidence: ["no char_ip in conf/char_athena.conf and its imports"], fix: fix, check: self)
   }
 
   func subnet() throws(Fault) -> Finding {
     guard PrivateFile.exists("\(root)/conf/subnet_athena.conf") else {
-      return Finding(.subnet, .ok, "no ranges with addresses of their own", check: self)
+      return Finding(.subnet, .ok, "no subnets are configured", check: self)
     }
-    let conf = try ServerConfiguration("conf/subnet_athena.conf", of: root)
+    let conf = try ServerConfiguration("conf/subnet_athena.conf", of: root, dialect: .plain)
     // mask : address of the char-server : address of the map-server
     let matching = conf.all("subnet").filter { line in
-      let parts = line.value.split(separator: ":").map { IPv4Range.number($0.filter { $0 != " " }) }
+      let parts = line.value.split(separator: ":", maxSplits: 2).map { IPv4Range.number($0.filter { $0 != " " }) }
       guard parts.count == 3, let mask = parts[0], let address = parts[1] else { return false }
       return IPv4Range(address: address, mask: mask).overlaps(playerSources.range)
     }
@@ -91,40 +91,43 @@ extension TreeCheck {
       return Finding(.subnet, .ok, "no subnet line matches the char door (\(playerSources.text))", check: self)
     }
     return Finding(
-      .subnet, .fail, "all players would be sent to the map-server of conf/subnet_athena.conf",
+      .subnet, .fail, "a subnet line matches the char door, so players would bypass the map doors",
       evidence: matching.map { "\($0.place)  subnet: \($0.value)" }
-        + ["Or start the char-server with --lan-config /dev/null, and pass over this finding."],
-      fix: "sed -i 's,^subnet:,//&,' \(root)/conf/subnet_athena.conf", check: self)
+        + ["Or start the char-server with --lan-config /dev/null, and ignore this finding."],
+      fix: "sed -i 's,^subnet:,//&,' \(Quoting.shell(root))/conf/subnet_athena.conf", check: self)
   }
 
   func bridgeSettings() throws(Fault) -> Finding {
     let mesh = settings.bridge
     guard mesh.isEnabled else {
       return Finding(
-        .bridge, .skip, "the mesh's configuration on this machine has no bridge (bridge.enable)", check: self)
+        .bridge, .skip, "the bridge is not enabled on this machine (bridge.enable)", check: self)
     }
     let conf = try charServer
-    let port = conf["char_port"].flatMap { UInt16($0.value) } ?? TreeCheck.stockPort
+    let port = conf["char_port"]?.port ?? TreeCheck.stockPort
     var differences: [String] = []
     func compare(_ setting: String, _ ours: String, _ key: String, _ theirs: String) {
-      if ours != theirs { differences.append("bridge.\(setting) is \(ours), \(key) of the char-server \(theirs)") }
+      if ours != theirs {
+        differences.append("bridge.\(setting) is \(ours), but the char-server's \(key) is \(theirs)")
+      }
     }
     compare("char_server", ":\(mesh.charServer.port)", "char_port", ":\(port)")
-    compare("userid", mesh.userID, "userid", conf["userid"]?.value ?? "s1")
+    compare("userid", mesh.userID, "userid", conf["userid"]?.credential ?? "s1")
     if let door = mesh.charDoor {
       // A router between players and door may forward another port, to an address that players do not know.
       if door.host == conf["char_ip"]?.value { compare("char_door", ":\(door.port)", "char_port", ":\(port)") }
     } else {
-      differences.append("bridge.char_door is empty: players have no way in")
+      differences.append("bridge.char_door is empty: players cannot log in")
     }
-    if try linkPassword() != conf["passwd"]?.value ?? "p1" {
-      differences.append("the password in bridge.passwd_file is not that of the char-server")
+    let password = try linkPassword().map { String(decoding: $0.utf8.prefix(LinkPassword.limit), as: UTF8.self) }
+    if password != conf["passwd"]?.credential ?? "p1" {
+      differences.append("the password in bridge.passwd_file differs from the char-server's")
     }
     guard !differences.isEmpty else {
-      return Finding(.bridge, .ok, "bridge and char-server are set alike", check: self)
+      return Finding(.bridge, .ok, "the bridge settings match the char-server", check: self)
     }
     return Finding(
-      .bridge, .fail, "bridge and char-server are not set alike", evidence: differences,
+      .bridge, .fail, "the bridge settings do not match the char-server", evidence: differences,
       fix: "mesh-ctl config show --origin", check: self)
   }
 
@@ -136,14 +139,14 @@ extension TreeCheck {
 
   func answer() throws(Fault) -> Finding {
     let conf = try charServer
-    let port = conf["char_port"].flatMap { UInt16($0.value) } ?? TreeCheck.stockPort
+    let port = conf["char_port"]?.port ?? TreeCheck.stockPort
     let bound = conf["bind_ip"]?.value ?? "127.0.0.1"
     let place =
       settings.bridge.isEnabled ? settings.bridge.charServer : HostAndPort(host: bound, port: port)
     if let failure = Reachability.failure(host: place.host, port: place.port) {
       return Finding(
         .answer, .warn, "no char-server answers at \(place.host):\(place.port): \(failure)",
-        evidence: ["It may not run yet; the bridge goes on trying."], check: self)
+        evidence: ["It may not be running yet. The bridge keeps retrying."], check: self)
     }
     return Finding(.answer, .ok, "the char-server answers at \(place.host):\(place.port)", check: self)
   }
@@ -161,6 +164,6 @@ package enum LinkPassword {
   }
 
   package static func text(_ content: UnsafeRawBufferPointer) -> String {
-    String(decoding: content.prefix { $0 != 0x0a && $0 != 0x0d }, as: UTF8.self)
+    SecretLine.with(content) { String(decoding: $0, as: UTF8.self) }
   }
 }

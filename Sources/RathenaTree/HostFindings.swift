@@ -85,9 +85,9 @@ extension TreeCheck {
         evidence: ["conf/packet_athena.conf and its imports"], fix: write(), check: self)
     case .allowed: break
     }
-    if let stall = rules.configuration["stall_time"], let seconds = Int(stall.value), seconds > TreeCheck.longestStall {
+    if let stall = rules.configuration["stall_time"], stall.integer > TreeCheck.longestStall {
       return Finding(
-        .sockets, .warn, "a standby map-server stays silent for \(seconds) s, so the node would restart it",
+        .sockets, .warn, "a standby map-server stays silent for \(stall.integer) s, so the node would restart it",
         evidence: ["\(stall.place)  stall_time: \(stall.value), the mesh expects at most \(TreeCheck.longestStall)"],
         check: self)
     }

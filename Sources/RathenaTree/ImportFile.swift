@@ -1,6 +1,5 @@
 import Configuration
 package import Control
-import Glibc
 import KeyStore
 
 /// A file of `conf/import` with a part of ours at its end. Everything else in it is the operator's and stays, byte for byte.
@@ -28,6 +27,11 @@ package struct ImportFile: Sendable {
       guard facts.isRegular, bytes.count <= ImportFile.sizeLimit else {
         throw Fault(.cannotRead, ["file": place, "reason": "it is no configuration file"], at: place)
       }
+      guard !SavedText.hasUTF16Mark(bytes) else {
+        throw Fault(
+          .cannotRead, ["file": place, "reason": "it is UTF-16, which rAthena cannot read"], at: place,
+          notes: ["Save it as UTF-8 without a byte order mark."])
+      }
       old = bytes
     case .missing: old = nil
     case .failed(let reason): throw Fault(.cannotRead, ["file": place, "reason": reason], at: place)
@@ -36,7 +40,7 @@ package struct ImportFile: Sendable {
     var before: [String] = []
     var isOurs = false
     for line in (old ?? []).split(separator: 0x0a, omittingEmptySubsequences: false) {
-      let text = String(decoding: line, as: UTF8.self).replacing("\r", with: "")
+      let text = ImportFile.text(line)
       if text == ImportFile.begin {
         isOurs = true
       } else if isOurs, text == ImportFile.end {
@@ -49,12 +53,24 @@ package struct ImportFile: Sendable {
     }
     if isOurs {
       throw Fault(
-        .fileDamaged, ["file": place, "reason": "the part of athena-mesh begins and does not end"], at: place,
+        .fileDamaged, ["file": place, "reason": "the athena-mesh block has no end line"], at: place,
         notes: ["Its last line is:  \(ImportFile.end)"])
     }
     self.others = others
     self.before = before
     after = before
+  }
+
+  private static func text(_ line: ArraySlice<UInt8>) -> String {
+    String(decoding: line.dropFirst(SavedText.hasUTF8Mark(line) ? 3 : 0).filter { $0 != 0x0d }, as: UTF8.self)
+  }
+
+  /// The line numbers of the mesh's block in a file.
+  static func managedLines(in content: [UInt8]) -> Range<Int> {
+    guard RuleText.offset(of: begin, in: content) != nil else { return 0..<0 }
+    let lines = RuleText.lines(content).map(text)
+    guard let first = lines.firstIndex(of: begin), let last = lines[first...].firstIndex(of: end) else { return 0..<0 }
+    return (first + 1)..<(last + 1)
   }
 
   /// Sets a key of our part, `nil`: takes it out again; what an earlier run has set under other keys stays.
@@ -106,27 +122,7 @@ package struct ImportFile: Sendable {
   /// Whole or not at all. Owner and mode stay as they are; a new file belongs to whom its folder belongs to, because
   /// rAthena's servers have to read it.
   package func write() throws(Fault) {
-    let place = "\(root)/\(path)"
-    var status = stat()
-    let isThere = stat(place, &status) == 0
-    if !isThere {
-      try PrivateFile.makeFolder(String(place[..<(place.lastIndex(of: "/") ?? place.endIndex)]))
-      guard stat(String(place[..<(place.lastIndex(of: "/") ?? place.endIndex)]), &status) == 0 else {
-        throw unwritable(place)
-      }
-    }
-    let bytes = content
     // Passwords may stand in it.
-    let mode = isThere ? status.st_mode & 0o777 : 0o640
-    let result = bytes.withUnsafeBytes { bytes in
-      Result { () throws(Fault) in try PrivateFile.write(place, bytes, replacing: .always, mode: mode) }
-    }
-    try result.get()
-    // Only root may give a file away, and only root needs to.
-    if geteuid() == 0, chown(place, status.st_uid, status.st_gid) != 0 { throw unwritable(place) }
-  }
-
-  private func unwritable(_ place: String) -> Fault {
-    Fault(.cannotWrite, ["file": place, "reason": String(cString: strerror(errno))], at: place)
+    try TreeWriter.write(content, to: "\(root)/\(path)", mode: 0o640)
   }
 }

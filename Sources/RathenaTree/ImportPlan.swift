@@ -1,4 +1,5 @@
 package import Control
+import Database
 import Glibc
 import KeyStore
 
@@ -15,6 +16,8 @@ package struct ImportPlan: Sendable {
     package var database: Database?
     /// An NPC script that map-servers are to load.
     package var script: String?
+    /// The value of `supervisor.inter_config`.
+    package var interConfiguration: String = ""
     /// Take everything out again.
     package var removes = false
 
@@ -48,19 +51,16 @@ package struct ImportPlan: Sendable {
 
   package init(_ wishes: Wishes, root: String) throws(Fault) {
     self.root = root
-    guard PrivateFile.exists("\(root)/conf/map_athena.conf") else {
-      throw Fault(
-        .cannotRead, ["file": "\(root)/conf/map_athena.conf", "reason": "\(root) is no rAthena tree"], at: root)
-    }
+    try TreeFiles.requireTree(root)
     var charFile = try ImportFile("conf/import/char_conf.txt", of: root)
     var packetFile = try ImportFile("conf/import/packet_conf.txt", of: root)
     var interFile = try ImportFile("conf/import/inter_conf.txt", of: root)
     var mapFile = try ImportFile("conf/import/map_conf.txt", of: root)
     if wishes.removes {
       if let password = charFile.formerValues("passwd").first {
-        let lines = try ServerConfiguration("conf/char_athena.conf", of: root).all("passwd")
+        let lines = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char).all("passwd")
         let own = lines.last { $0.value != password && $0.value != "p1" }
-        steps.append("Tell the login-server the password from before the mesh\(own.map { " (\($0.place))" } ?? ""):")
+        steps.append("Restore the previous password in the login database\(own.map { " (\($0.place))" } ?? ""):")
         try tellLoginServer(own == nil ? "'p1'" : "'PASSWORD'")
       }
       charFile.clear()
@@ -76,16 +76,16 @@ package struct ImportPlan: Sendable {
         }
         try home(wishes, bridgeWasElsewhere: bridgeWasElsewhere, &charFile)
       }
-      if let database = wishes.database { use(database, &interFile) }
+      if let database = wishes.database { try use(database, wishes.interConfiguration, &interFile) }
       if let script = wishes.script { mapFile.set("npc", script) }
     }
     files = [charFile, packetFile, interFile, mapFile].filter(\.isChanged)
     guard !files.isEmpty else { return }
     if wishes.machine == .home {
-      steps.append("Restart login-server and char-server: they read these files at their start only.")
+      steps.append("Restart login-server and char-server: they read these files only at startup.")
     }
     if !wishes.removes {
-      steps.append("If the mesh's map-servers run here, they are replaced one after the other by:  mesh-ctl reload")
+      steps.append("If the mesh runs map-servers here, restart them one at a time with:  mesh-ctl reload")
     }
   }
 
@@ -101,23 +101,40 @@ package struct ImportPlan: Sendable {
     if let address = wishes.charAddress { file.set("char_ip", address) }
     guard let password = wishes.password else { return }
     file.set("passwd", password.text)
-    steps.append("Tell the login-server the new password, in its database:")
-    try tellLoginServer("'$(cat \(password.file))'")
+    steps.append("Set the new password in the login database:")
+    try tellLoginServer(passwordExpression(password))
     let place = isElsewhere ? " (a copy of it, with mode 0600)" : ""
     steps.append(
-      "Name the file in the mesh's configuration, on the bridge\(place):  bridge.passwd_file: \(password.file)")
+      "Add the file to the mesh configuration on the bridge\(place):  bridge.passwd_file: \(password.file)")
+  }
+
+  /// An SQL expression, for double quotes of the shell, that yields the password without showing it.
+  private func passwordExpression(_ password: (text: String, file: String)) -> String {
+    let saved = (try? TreePath.content(password.file, in: ".")) ?? Array(password.text.utf8)
+    if saved.split(separator: 0x0a) == [ArraySlice(password.text.utf8)], Quoting.isPlain(password.text, or: " _-.+/=") {
+      return "'$(cat \(Quoting.shell(password.file)))'"
+    }
+    let written = Quoting.shell(root + "/conf/import/char_conf.txt")
+    return "UNHEX('$(sed -n 's/^passwd: //p' \(written) | tail -n 1 | tr -d '\\r\\n' | od -An -v -tx1 | tr -d ' \\n')')"
   }
 
   private mutating func tellLoginServer(_ value: String) throws(Fault) {
-    let conf = try ServerConfiguration("conf/login_athena.conf", of: root)
-    let isHashed = conf.isOn("use_md5_passwords", byDefault: false)
-    let user = try ServerConfiguration("conf/char_athena.conf", of: root)["userid"]?.value ?? "s1"
+    let login = try ServerConfiguration("conf/login_athena.conf", of: root, dialect: .plain)
+    // The stock login configuration imports the inter configuration and may override it.
+    let conf =
+      login["login_server_db"] == nil
+      ? try ServerConfiguration("conf/inter_athena.conf", of: root, dialect: .plain) : login
+    let isHashed = login.isOn("use_md5_passwords", byDefault: false)
+    let user = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)["userid"]?.credential ?? "s1"
+    let table = Quoting.printedName(conf["login_server_account_db"]?.value ?? "login")
     steps.append(
-      "  mariadb ragnarok -e \"UPDATE login SET user_pass = \(isHashed ? "MD5(\(value))" : value)"
-        + " WHERE userid = '\(user)' AND sex = 'S'\"")
+      "  \(MariaDBServer(conf, prefix: "login_server").clientCommand) -e \"UPDATE \(table)"
+        + " SET user_pass = \(isHashed ? "MD5(\(value))" : value)"
+        + " WHERE userid = \(Quoting.printedString(user)) AND sex = 'S'\"")
   }
 
-  private mutating func use(_ database: Database, _ file: inout ImportFile) {
+  private mutating func use(_ database: Database, _ interConfiguration: String, _ file: inout ImportFile) throws(Fault)
+  {
     for prefix in ["map_server", "log_db"] {
       file.set("\(prefix)_ip", database.host)
       file.set("\(prefix)_port", "\(database.port)")
@@ -125,12 +142,12 @@ package struct ImportPlan: Sendable {
       file.set("\(prefix)_pw", database.password)
       file.set("\(prefix)_db", database.name)
     }
-    // On this machine root comes in through the socket, and over TCP he does not.
-    let isHere = database.port == Database.stockPort && Reachability.isHere(database.host)
-    let server = isHere ? "" : "-h \(database.host) -P \(database.port) -u \(database.user) -p "
-    steps.append("If the database is new, make its tables:")
-    steps.append(
-      "  cat \(root)/sql-files/main.sql \(root)/sql-files/logs.sql | mariadb \(server)\(database.name)")
+    let server = MariaDBServer(host: database.host, port: database.port, database: database.name, user: database.user)
+    let folder = Quoting.shell(root + "/sql-files")
+    steps.append("If the database is new, create its tables:")
+    steps.append("  cat \(folder)/main.sql \(folder)/logs.sql | \(server.clientCommand)")
+    let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(interConfiguration), of: root)
+    steps += try StaticTables(of: root, inter: inter).steps(for: server)
   }
 
   /// What will change, as `diff` shows it.

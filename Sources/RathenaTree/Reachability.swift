@@ -19,6 +19,16 @@ enum Reachability {
     return bind(descriptor, first.ai_addr, first.ai_addrlen) == 0
   }
 
+  /// The first IPv4 address of a host name.
+  static func address(of host: String) -> UInt32? {
+    var hints = addrinfo()
+    hints.ai_family = AF_INET
+    var list: UnsafeMutablePointer<addrinfo>?
+    guard getaddrinfo(host, nil, &hints, &list) == 0, let first = list?.pointee.ai_addr else { return nil }
+    defer { freeaddrinfo(list) }
+    return UInt32(bigEndian: UnsafeRawPointer(first).loadUnaligned(as: sockaddr_in.self).sin_addr.s_addr)
+  }
+
   /// Why nothing listens there, or `nil`: a connection is opened and closed again.
   static func failure(host: String, port: UInt16) -> String? {
     var hints = addrinfo()

@@ -1,5 +1,6 @@
 import Configuration
 package import Control
+import Glibc
 import KeyStore
 
 /// Lines `key: value` of a rAthena configuration, read as its servers do: imports where they stand, later lines win, what is
@@ -7,31 +8,67 @@ import KeyStore
 package struct ServerConfiguration: Sendable {
   /// rAthena has no limits; a file that imports itself has to end somewhere.
   package static let depthLimit = 16
-  package static let fileLimit = 64
+  package static let fileLimit = 256
   package static let sizeLimit = 4 << 20
 
   package struct Line: Hashable, Sendable {
     /// In lower case.
     package var key: String
-    package var value: String
+    package var value: String { String(decoding: bytes, as: UTF8.self) }
     /// Relative to the tree, with the line: `conf/char_athena.conf:12`.
-    package var place: String
+    package var place: String { "\(file):\(number)" }
+    let bytes: [UInt8]
+    let file: String
+    let number: Int
+    /// Written by `rathena write`.
+    let isManaged: Bool
+
+    /// The leading digits, as rAthena reads numbers.
+    var integer: Int { strtol(value, nil, 10) }
+    var port: UInt16 { UInt16(truncatingIfNeeded: integer) }
+    /// The part of a user name or password that the servers exchange.
+    var credential: String { String(decoding: bytes.prefix(LinkPassword.limit), as: UTF8.self) }
+
+    var unprefixedKey: String {
+      let prefix = ServerConfiguration.renewalPrefix
+      return key.hasPrefix(prefix) ? String(key.dropFirst(prefix.count)) : key
+    }
   }
 
-  /// `inter_athena.conf` may have `//` in a value, a password for instance.
-  package enum Comments: Sendable { case anywhere, atTheStart }
+  static let renewalPrefix: String = "renewal-"
+  static let yesWords: Set<String> = ["on", "yes", "oui", "ja", "si", "sim"]
 
   package private(set) var lines: [Line] = []
   /// Imports of files that are not there: stock passes them over.
   package private(set) var missing: [Line] = []
-  private var files = 0
+  private(set) var imports: [Line] = []
+  /// The first file and every imported file.
+  private(set) var files: [String] = []
+  /// Encodings and line ends that hide settings from rAthena, one sentence each.
+  private(set) var encodingProblems: [String] = []
 
   /// - Parameter file: relative to `root`, as its imports are. It must be there.
-  package init(_ file: String, of root: String, comments: Comments = .anywhere) throws(Fault) {
-    guard try include(file, root, comments, depth: 0) else {
-      throw Fault(.cannotRead, ["file": "\(root)/\(file)", "reason": "there is no such file"], at: "\(root)/\(file)")
+  package init(_ file: String, of root: String, dialect: ConfigurationDialect = .map) throws(Fault) {
+    guard try include(file, root, dialect, prefix: "", depth: 0) else {
+      let path = TreePath.resolved(file, in: root)
+      throw Fault(.cannotRead, ["file": path, "reason": "there is no such file"], at: path)
     }
   }
+
+  /// The inter configuration as the tree's map-server reads it: `renewal-` lines count in a renewal build only.
+  package init(inter file: String, of root: String) throws(Fault) {
+    try self.init(file, of: root, dialect: .plain)
+    guard lines.contains(where: { $0.key != $0.unprefixedKey }), RenewalMode.isRenewal(root) else { return }
+    for index in lines.indices { lines[index].key = lines[index].unprefixedKey }
+  }
+
+  /// The file for a value of `supervisor.inter_config`, which is relative to the node's working folder.
+  static func interFile(_ setting: String) throws(Fault) -> String {
+    setting.isEmpty ? "conf/inter_athena.conf" : try PrivateFile.whole(setting)
+  }
+
+  /// The scripts that `rathena write --script` has added for this host.
+  var managedScripts: [String] { all("npc").filter(\.isManaged).map(\.value) }
 
   /// What counts of a key: its last line.
   package subscript(key: String) -> Line? { lines.last { $0.key == key } }
@@ -41,7 +78,7 @@ package struct ServerConfiguration: Sendable {
   /// A switch, by the words that rAthena takes for yes; everything else (`true` too) is a number, and 0 without digits.
   func isOn(_ key: String, byDefault isOn: Bool) -> Bool {
     guard let value = self[key]?.value.lowercased() else { return isOn }
-    return ["on", "yes", "oui", "ja", "si", "sim"].contains(value) || (Int(value.prefix { $0.isNumber }) ?? 0) != 0
+    return ServerConfiguration.yesWords.contains(value) || strtol(value, nil, 0) != 0
   }
 
   /// Of `inter_athena.conf`: databases that a map-server writes into, and that are not on this machine.
@@ -49,44 +86,46 @@ package struct ServerConfiguration: Sendable {
     ["map_server_ip", "log_db_ip"].compactMap { self[$0] }.filter { !Reachability.isHere($0.value) }
   }
 
+  /// - Parameter prefix: `renewal-` below a `renewal-import` line.
   private mutating func include(
-    _ file: String, _ root: String, _ comments: Comments, depth: Int
+    _ file: String, _ root: String, _ dialect: ConfigurationDialect, prefix: String, depth: Int
   ) throws(Fault) -> Bool {
-    let path = file.hasPrefix("/") ? file : "\(root)/\(file)"
-    guard depth <= ServerConfiguration.depthLimit, files < ServerConfiguration.fileLimit else {
+    guard depth <= ServerConfiguration.depthLimit, files.count < ServerConfiguration.fileLimit else {
+      let path = TreePath.resolved(file, in: root)
       throw Fault(.cannotRead, ["file": path, "reason": "too many files import each other"], at: path)
     }
-    files += 1
-    let bytes: [UInt8]
-    switch SystemFiles().read(path, limit: ServerConfiguration.sizeLimit) {
-    case .found(let facts, let content):
-      guard facts.isRegular, content.count <= ServerConfiguration.sizeLimit else {
-        throw Fault(.cannotRead, ["file": path, "reason": "it is no configuration file"], at: path)
-      }
-      bytes = content
-    case .missing: return false
-    case .failed(let reason): throw Fault(.cannotRead, ["file": path, "reason": reason], at: path)
-    }
-    for (index, text) in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated() {
-      guard let (key, value) = ServerConfiguration.pair(text, comments) else { continue }
-      let line = Line(key: key, value: value, place: "\(file):\(index + 1)")
-      guard key == "import" else {
+    files.append(file)
+    guard let bytes = try TreePath.content(file, in: root, limit: ServerConfiguration.sizeLimit) else { return false }
+    let pairs = dialect.pairs(in: bytes)
+    noteEncoding(of: file, bytes, pairs, dialect)
+    let managed = ImportFile.managedLines(in: bytes)
+    for pair in pairs {
+      var line = Line(
+        key: pair.key, bytes: pair.value, file: file, number: pair.line, isManaged: managed.contains(pair.line))
+      if !prefix.isEmpty { line.key = prefix + line.unprefixedKey }
+      guard (dialect == .plain ? line.unprefixedKey : line.key) == "import" else {
         lines.append(line)
         continue
       }
-      if try !include(value, root, comments, depth: depth + 1) { missing.append(line) }
+      imports.append(line)
+      let inherited = line.key == "import" ? "" : ServerConfiguration.renewalPrefix
+      if try !include(line.value, root, dialect, prefix: inherited, depth: depth + 1) { missing.append(line) }
     }
     return true
   }
 
-  private static func pair(_ line: ArraySlice<UInt8>, _ comments: Comments) -> (key: String, value: String)? {
-    let text = String(decoding: line, as: UTF8.self).replacing("\r", with: "")
-    guard !text.hasPrefix("//") else { return nil }
-    let rest = comments == .anywhere ? text.split(separator: "//", maxSplits: 1).first ?? "" : text[...]
-    guard let colon = rest.firstIndex(of: ":"), colon > rest.startIndex else { return nil }
-    var value = rest[rest.index(after: colon)...].drop { $0 == " " || $0 == "\t" }
-    while let last = value.last, last == " " || last == "\t" { value.removeLast() }
-    return value.isEmpty ? nil : (rest[..<colon].lowercased(), String(value))
+  private mutating func noteEncoding(
+    of file: String, _ bytes: [UInt8], _ pairs: [ConfigurationDialect.Pair], _ dialect: ConfigurationDialect
+  ) {
+    if SavedText.hasUTF16Mark(bytes) {
+      encodingProblems.append("\(file)  is UTF-16, so all its settings are ignored; save it as UTF-8 without a BOM")
+    } else if SavedText.hasUTF8Mark(bytes), pairs.first?.line == 1, !bytes.dropFirst(3).starts(with: "//".utf8) {
+      encodingProblems.append("\(file):1  a byte order mark hides this setting; save the file without a BOM")
+    } else if RuleText.offset(of: "\r", in: bytes) != nil,
+      dialect.pairs(in: SavedText.normalized(bytes)).count > pairs.count
+    {
+      encodingProblems.append("\(file)  CR line ends hide settings; save it with LF or CRLF line ends")
+    }
   }
 }
 
@@ -119,6 +158,13 @@ package struct IPv4Range: Hashable, Sendable {
       guard let mask = IPv4Range.number(parts[1]) else { return nil }
       self.init(address: address, mask: mask)
     }
+  }
+
+  /// The value of an `allow` or `deny` line. rAthena ignores text after the numbers, but not after `all`.
+  init?(rule text: String) {
+    let parts = text.prefix { $0.isNumber || $0 == "." || $0 == "/" }
+      .split(separator: "/", omittingEmptySubsequences: false).prefix(2).prefix { !$0.isEmpty }
+    self.init(text == "all" ? text : parts.joined(separator: "/"))
   }
 
   package func contains(_ other: UInt32) -> Bool { other & mask == address & mask }

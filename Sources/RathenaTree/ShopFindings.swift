@@ -7,32 +7,41 @@ extension TreeCheck {
   func shops() throws(Fault) -> Finding {
     guard bridge == nil else {
       return Finding(
-        .shops, .skip, "the mesh's map-servers run on other machines: look there, with --map-host", check: self)
+        .shops, .skip, "the mesh's map-servers run on other machines: check them with --map-host", check: self)
     }
-    let own = settings.supervisor.interConfiguration
-    let conf = try ServerConfiguration(
-      own.isEmpty || machine == .home ? "conf/inter_athena.conf" : own, of: root, comments: .atTheStart)
+    let conf = try mapServerInter
     if machine == .mapHost, let elsewhere = conf.databasesElsewhere.first {
       return Finding(
         .shops, .warn, "map-servers here would write into a database at \(elsewhere.value)",
         evidence: [
           "\(elsewhere.place)  \(elsewhere.key): \(elsewhere.value)",
-          "Only a machine of the operator's own may (trust class 0); any other one starts no map-server with it.",
+          "Only hosts of trust class 0 may use a remote database. Other hosts refuse to start map-servers.",
         ],
         fix: write("--database 127.0.0.1/ragnarok", "--database-password-file FILE"), check: self)
     }
     let server = MariaDBServer(conf)
     do throws(DatabaseFailure) {
-      let password = Array((conf["map_server_pw"]?.value ?? "").utf8)
-      let connection = try password.withUnsafeBytes { bytes in
-        Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: bytes) }
-      }.get()
+      let connection = try MariaDBConnection(conf)
       defer { connection.close() }
       return try shops(ShopTables(conf), server, connection)
     } catch {
       return Finding(
-        .shops, .warn, "the database of map-servers, \(server.place), cannot be asked: no map-server runs without it",
+        .shops, .warn, "cannot connect to the database \(server.place): map-servers do not start without it",
         evidence: [error.description], check: self)
+    }
+  }
+
+  func tables() throws(Fault) -> Finding {
+    let conf = try mapServerInter
+    guard bridge == nil, machine == .home || conf.databasesElsewhere.isEmpty else {
+      return Finding(.tables, .skip, "the map-servers' database is on another machine", check: self)
+    }
+    return try StaticTables(of: root, inter: conf).finding(conf, check: self)
+  }
+
+  private var mapServerInter: ServerConfiguration {
+    get throws(Fault) {
+      try ServerConfiguration(inter: ServerConfiguration.interFile(settings.supervisor.interConfiguration), of: root)
     }
   }
 
@@ -41,23 +50,25 @@ extension TreeCheck {
   ) throws(DatabaseFailure) -> Finding {
     for table in tables.all {
       do throws(DatabaseFailure) {
-        _ = try database.rows("SELECT 1 FROM `\(table)` LIMIT 0")
+        _ = try database.rows("SELECT 1 FROM \(Quoting.sqlName(table)) LIMIT 0")
       } catch {
         return Finding(
           .shops, .fail, "the database \(server.place) has no table `\(table)`", evidence: [error.description],
-          fix: "mariadb \(server.database) < \(root)/sql-files/main.sql", check: self)
+          fix: "\(server.clientCommand) < \(Quoting.shell(root))/sql-files/main.sql", check: self)
       }
     }
     do throws(DatabaseFailure) {
       // It is there, so nothing is made; whether that would be allowed is looked at first.
-      try database.execute("CREATE TABLE IF NOT EXISTS `\(tables.vendings)` LIKE `\(tables.vendingItems)`")
+      try database.execute(
+        "CREATE TABLE IF NOT EXISTS \(Quoting.sqlName(tables.vendings)) LIKE \(Quoting.sqlName(tables.vendingItems))")
     } catch {
       let account = try database.rows("SELECT CURRENT_USER()").first?.first ?? nil
       return Finding(
-        .shops, .fail, "`\(server.user)` may not make the tables in which each shard keeps its shops",
+        .shops, .fail, "`\(server.user)` lacks the CREATE privilege, which each shard needs for its shop tables",
         evidence: [error.description],
-        fix: "mariadb -e \"GRANT CREATE ON \(server.database).* TO "
-          + (account ?? server.user).split(separator: "@").map { "'\($0)'" }.joined(separator: "@") + "\"",
+        fix: "mariadb -e \"GRANT CREATE ON \(Quoting.printedName(server.database)).* TO "
+          + (account ?? server.user).split(separator: "@").map { Quoting.printedString(String($0)) }.joined(
+            separator: "@") + "\"",
         check: self)
     }
     return Finding(.shops, .ok, "map-servers can keep shops in \(server.place)", check: self)
@@ -67,11 +78,29 @@ extension TreeCheck {
 extension MariaDBServer {
   fileprivate var place: String { "`\(database)` at \(host):\(port)" }
 
-  /// As a map-server reads it.
-  fileprivate init(_ conf: ServerConfiguration) {
+  /// As rAthena reads the settings that begin with `prefix`.
+  init(_ conf: ServerConfiguration, prefix: String = "map_server") {
     self.init(
-      host: conf["map_server_ip"]?.value ?? "127.0.0.1",
-      port: conf["map_server_port"].flatMap { UInt16($0.value) } ?? ImportPlan.Database.stockPort,
-      database: conf["map_server_db"]?.value ?? "ragnarok", user: conf["map_server_id"]?.value ?? "ragnarok")
+      host: conf[prefix + "_ip"]?.value ?? "127.0.0.1",
+      port: conf[prefix + "_port"]?.port ?? ImportPlan.Database.stockPort,
+      database: conf[prefix + "_db"]?.value ?? "ragnarok", user: conf[prefix + "_id"]?.value ?? "ragnarok")
+  }
+
+  /// The shell command that opens this database. The local root account works over the socket only.
+  var clientCommand: String {
+    let isHere = port == ImportPlan.Database.stockPort && Reachability.isHere(host)
+    let options = isHere ? [] : ["-h", host, "-P", "\(port)", "-u", user, "-p"]
+    return (["mariadb"] + options + [database]).map(Quoting.shell).joined(separator: " ")
+  }
+}
+
+extension MariaDBConnection {
+  /// Connects as a map-server with this inter configuration does.
+  convenience init(_ conf: ServerConfiguration) throws(DatabaseFailure) {
+    let bytes = conf["map_server_pw"]?.bytes ?? []
+    let password = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count, alignment: 1)
+    defer { password.deallocate() }
+    password.copyBytes(from: bytes)
+    try self.init(MariaDBServer(conf), password: UnsafeRawBufferPointer(password))
   }
 }

@@ -48,6 +48,10 @@ package struct TreeCheck: Sendable {
     case .answer: try answer()
     case .bridge: try bridgeSettings()
     case .password: try password()
+    case .public: try PlayerAddressCheck.finding(self)
+    case .syntax: try SyntaxCheck.finding(self)
+    case .tables: try tables()
+    case .web: try WebServerCheck.finding(self)
     case .shops: try shops()
     case .sockets: try sockets()
     case .subnet: try subnet()
@@ -68,26 +72,27 @@ package struct TreeCheck: Sendable {
   }
 
   var charServer: ServerConfiguration {
-    get throws(Fault) { try ServerConfiguration("conf/char_athena.conf", of: root) }
+    get throws(Fault) { try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char) }
   }
 
   /// The command that writes what is missing.
   func write(_ options: String...) -> String {
     ([
-      "mesh-ctl rathena write", root, machine == .mapHost ? "--map-host" : "", bridge.map { "--bridge \($0)" } ?? "",
+      "mesh-ctl rathena write", Quoting.shell(root), machine == .mapHost ? "--map-host" : "",
+      bridge.map { "--bridge \($0)" } ?? "",
     ] + options).filter { !$0.isEmpty }.joined(separator: " ")
   }
 }
 
 /// The checks of a tree.
 package enum TreeCheckName: String, CaseIterable, Sendable {
-  case address, answer, bridge, password, shops, sockets, subnet, version
+  case address, answer, bridge, password, `public`, shops, sockets, subnet, syntax, tables, version, web
 
   /// Concerns login- and char-server.
   var isOfHome: Bool {
     switch self {
-    case .address, .answer, .bridge, .password, .subnet: true
-    case .shops, .sockets, .version: false
+    case .address, .answer, .bridge, .password, .subnet, .web: true
+    case .public, .shops, .sockets, .syntax, .tables, .version: false
     }
   }
 
@@ -97,6 +102,10 @@ package enum TreeCheckName: String, CaseIterable, Sendable {
     case .answer: .checkTreeAnswer
     case .bridge: .checkTreeBridge
     case .password: .checkTreePassword
+    case .public: .checkTreePublic
+    case .syntax: .checkTreeSyntax
+    case .tables: .checkTreeTables
+    case .web: .checkTreeWeb
     case .shops: .checkTreeShops
     case .sockets: .checkTreeSockets
     case .subnet: .checkTreeSubnet
@@ -114,6 +123,6 @@ extension Finding {
       (check.machine == .mapHost ? " --map-host" : "") + (check.bridge.map { " --bridge \($0)" } ?? "")
     self.init(
       name.code, name: name.rawValue, status, sentence, evidence: evidence, fix: fix,
-      recheck: "mesh-ctl rathena check \(check.root)\(options)")
+      recheck: "mesh-ctl rathena check \(Quoting.shell(check.root))\(options)")
   }
 }

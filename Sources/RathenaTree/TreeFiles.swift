@@ -5,21 +5,58 @@ package import WorldData
 
 /// The files of a rAthena tree on this machine that all hosts must have alike.
 package enum TreeFiles {
+  package struct Reading: Sendable {
+    /// What format-1 worlds compare.
+    package let listing: TreeListing
+    /// Every file and setting that affects the game, without passwords and addresses and independent of line ends.
+    package let rules: TreeListing
+  }
+
+  /// Both listings in one pass.
+  ///
+  /// - Parameter interConfiguration: the value of `supervisor.inter_config`.
+  package static func read(_ root: String, interConfiguration: String = "") throws(Fault) -> Reading {
+    let rules = try RuleSet(of: root, interConfiguration: interConfiguration)
+    return Reading(listing: try exactListing(rules.exactFiles, of: root), rules: try rules.listing())
+  }
+
+  package static func rules(of root: String, interConfiguration: String = "") throws(Fault) -> TreeListing {
+    try read(root, interConfiguration: interConfiguration).rules
+  }
+
   /// Reads some 2,500 files; half a second when they are not in memory.
   package static func listing(of root: String) throws(Fault) -> TreeListing {
     var files: [TreeListing.File] = []
-    try FolderWalk.read(
-      TreeListing.roots, of: root, wants: { TreeListing.counts($0.hasSuffix("/") ? $0 + "x" : $0) }
-    ) { path, content throws(Fault) in
+    try FolderWalk.read(TreeListing.roots, of: root, wants: isListed) { path, content throws(Fault) in
       files.append(TreeListing.File(path: path, check: content.withUnsafeBytes { TreeListing.check($0) }))
     }
-    guard !files.isEmpty, let listing = TreeListing(files) else {
-      throw Fault(
-        .worldInput,
-        ["reason": files.isEmpty ? "\(root) has no conf, db and npc folders" : "a path below \(root) is too long"],
-        at: root)
+    return try exactListing(files, of: root)
+  }
+
+  static func isListed(_ path: String) -> Bool { TreeListing.counts(path.hasSuffix("/") ? path + "x" : path) }
+
+  private static func exactListing(_ files: [TreeListing.File], of root: String) throws(Fault) -> TreeListing {
+    guard !files.isEmpty else {
+      throw Fault(.worldInput, ["reason": "\(root) has no conf, db and npc folders"], at: root)
+    }
+    return try listing(files, of: root)
+  }
+
+  static func listing(_ files: [TreeListing.File], of root: String) throws(Fault) -> TreeListing {
+    guard let listing = TreeListing(files) else {
+      let reason =
+        files.count > TreeListing.fileLimit
+        ? "\(root) has more than \(TreeListing.fileLimit) files and settings" : "a path below \(root) is too long"
+      throw Fault(.worldInput, ["reason": reason], at: root)
     }
     return listing
+  }
+
+  static func requireTree(_ root: String) throws(Fault) {
+    guard PrivateFile.exists("\(root)/conf/map_athena.conf") else {
+      throw Fault(
+        .cannotRead, ["file": "\(root)/conf/map_athena.conf", "reason": "\(root) is not an rAthena tree"], at: root)
+    }
   }
 
   /// One number for what each host has for itself: the files below `conf/import`, and the map-server by its size and time.

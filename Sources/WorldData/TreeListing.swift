@@ -52,6 +52,11 @@ package struct TreeListing: Hashable, Sendable {
     return root != "conf" || !parts.dropLast().contains("import")
   }
 
+  private static let settingSeparator: String = ": "
+
+  /// The path of an entry that stands for one setting of a configuration file and its imports.
+  package static func name(ofSetting key: String, in file: String) -> String { file + settingSeparator + key }
+
   package static func check(_ content: UnsafeRawBufferPointer) -> UInt64 { Digest(of: content).low }
 
   /// BLAKE2b-256 over "tree/1" ‖ the encoded listing.
@@ -77,7 +82,16 @@ package struct TreeListing: Hashable, Sendable {
     }
 
     package var sentence: String {
-      switch self {
+      let parts = path.split(separator: TreeListing.settingSeparator)
+      if parts.count == 2, parts[0].hasSuffix(".conf") {
+        let setting = "the setting `\(parts[1])` (\(parts[0]) and its imports)"
+        return switch self {
+        case .changed: "\(setting) has a different value"
+        case .extra: "\(setting) is not set in the world's tree"
+        case .missing: "\(setting) is missing"
+        }
+      }
+      return switch self {
       case .changed(let path): "\(path) has another content"
       case .extra(let path): "\(path) is not in the world's tree"
       case .missing(let path): "\(path) is missing"

@@ -30,7 +30,7 @@ struct RathenaCommandsTests {
 
   @Test func faultsAreFoundAndMended() async throws {
     let stock = try await run("check", "ra/")
-    #expect(stock.code == 4 && stock.output.hasPrefix("ra: UNHEALTHY  8 checks: 3 failures"), "\(stock.output)")
+    #expect(stock.code == 4 && stock.output.hasPrefix("ra: UNHEALTHY  12 checks: 3 failures"), "\(stock.output)")
     #expect(stock.output.contains("Fix:   mesh-ctl rathena write ra --bridge 127.0.0.1 --char-ip ADDRESS\n"))
     #expect(stock.output.contains("Then:  mesh-ctl rathena check ra\n"))
 
@@ -66,12 +66,13 @@ struct RathenaCommandsTests {
     for arguments in [
       ["check", "ra", "--bridge", "home"], ["check", "ra", "--map-host", "--bridge", "192.0.2.1"],
       ["write", "ra", "--map-host", "--char-ip", "192.0.2.1"], ["write", "ra", "--database", "ragnarok"],
-      ["write", "ra", "--database", "127.0.0.1/ragnarok"],
+      ["write", "ra", "--database", "127.0.0.1/ragnarok"], ["write", "ra", "-y", "--char-ip", "2001:db8::1"],
+      ["write", "ra", "-y", "--char-ip", "a\nb"],
     ] {
       #expect(try await Program.run(["rathena"] + arguments, in: folder.path).code == 64, "\(arguments)")
     }
     let nowhere = try await run("write", "nowhere", "-y")
-    #expect(nowhere.code == 1 && nowhere.errors.contains("nowhere is no rAthena tree"))
+    #expect(nowhere.code == 1 && nowhere.errors.contains("nowhere is not an rAthena tree"))
     let secretless = try await run(
       "write", "ra", "--map-host", "--database", "127.0.0.1/ragnarok", "--database-password-file", "gone", "-y")
     #expect(secretless.code == 1 && secretless.errors.contains("there is no such file"), "\(secretless.errors)")

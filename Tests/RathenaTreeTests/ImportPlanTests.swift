@@ -82,7 +82,7 @@ struct ImportPlanTests {
         "conf/import/packet_conf.txt", "conf/import/inter_conf.txt", "conf/import/map_conf.txt",
       ])
     try plan.write()
-    let conf = try ServerConfiguration("conf/inter_athena.conf", of: tree.root, comments: .atTheStart)
+    let conf = try ServerConfiguration("conf/inter_athena.conf", of: tree.root, dialect: .plain)
     #expect(conf["map_server_port"]?.value == "3307" && conf["log_db_pw"]?.value == "x//y")
     #expect(try ServerConfiguration("conf/map_athena.conf", of: tree.root)["npc"]?.value == "/mesh/npc/mesh.txt")
     #expect(plan.steps.contains { $0.hasSuffix("/logs.sql | mariadb -h 127.0.0.1 -P 3307 -u u -p ro") })
@@ -124,8 +124,8 @@ struct ServerConfigurationTests {
     #expect(conf["key"]?.value == "two" && conf["key"]?.place == "conf/b.conf:1")
     #expect(conf.all("key").map(\.value) == ["one", "two"] && conf["empty"] == nil)
     #expect(conf.missing.map(\.value) == ["conf/gone.conf"])
-    let strict = try ServerConfiguration("conf/a.conf", of: tree.root, comments: .atTheStart)
-    #expect(strict.all("key").map(\.value) == ["one // two", "two"])
+    let strict = try ServerConfiguration("conf/a.conf", of: tree.root, dialect: .plain)
+    #expect(strict.all("key").map(\.value) == ["one // two", "two  "])
     try tree.write("conf/b.conf", "import: conf/a.conf\n")
     #expect(throws: Fault.self) { try ServerConfiguration("conf/a.conf", of: tree.root) }
     #expect(throws: Fault.self) { try ServerConfiguration("conf/none.conf", of: tree.root) }

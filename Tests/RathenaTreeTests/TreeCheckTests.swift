@@ -23,16 +23,22 @@ struct TreeCheckTests {
   func stock() throws {
     let findings = TreeCheck(root: tree.root, machine: .home, bridge: nil, settings: settings).findings()
     #expect(
-      findings.map(\.name) == ["address", "answer", "bridge", "password", "shops", "sockets", "subnet", "version"])
+      findings.map(\.name) == [
+        "address", "answer", "bridge", "password", "public", "shops", "sockets", "subnet", "syntax", "tables",
+        "version", "web",
+      ])
     let failed = findings.filter { $0.status == .fail }
     #expect(failed.map(\.name) == ["address", "password", "sockets", "subnet"])
     #expect(failed.allSatisfy { $0.fix != nil && $0.recheck == "mesh-ctl rathena check \(tree.root)" })
-    #expect(findings.map(\.code) == ["M142", "M147", "M146", "M141", "M145", "M144", "M143", "M140"])
+    #expect(
+      findings.map(\.code) == [
+        "M142", "M147", "M146", "M141", "M138", "M145", "M144", "M143", "M139", "M148", "M140", "M149",
+      ])
     #expect(try finding(.password).evidence == ["conf/char_athena.conf:2", "conf/char_athena.conf:3"])
     #expect(try finding(.subnet).evidence[0].hasPrefix("conf/subnet_athena.conf:2"))
     // A map host has no char-server, and may not be told about one.
     let host = TreeCheck(root: tree.root, machine: .mapHost, bridge: nil, settings: settings).findings()
-    #expect(host.map(\.name) == ["shops", "sockets", "version"])
+    #expect(host.map(\.name) == ["public", "shops", "sockets", "syntax", "tables", "version"])
   }
 
   @Test("what `write` writes mends what it can mend")
@@ -50,7 +56,7 @@ struct TreeCheckTests {
   @Test("addresses: players must not be told where the char-server itself listens")
   func address() throws {
     try tree.write("conf/import/char_conf.txt", "bind_ip: 127.0.0.1\n")
-    #expect(try finding(.address).sentence.contains("nobody says which address"))
+    #expect(try finding(.address).sentence.contains("char_ip is not set"))
     try tree.write("conf/import/char_conf.txt", "bind_ip: 127.0.0.1\nchar_ip: 127.0.0.1\n")
     #expect(try finding(.address).status == .fail)
     try tree.write("conf/import/char_conf.txt", "bind_ip: 127.0.0.2\nchar_ip: 127.0.0.1\n")
@@ -64,7 +70,7 @@ struct TreeCheckTests {
     #expect(closed.status == .fail && closed.sentence.contains("the bridge cannot reach it"))
     try tree.write("conf/import/char_conf.txt", "char_ip: 198.51.100.4\n")
     let open = try finding(.address, bridge: "192.168.1.9")
-    #expect(open.status == .warn && open.evidence[0].contains("nobody but 192.168.1.9"))
+    #expect(open.status == .warn && open.evidence[0].contains("only 192.168.1.9"))
     #expect(open.evidence[1].hasSuffix("before any login."))
     try tree.write("conf/import/char_conf.txt", "char_ip: 198.51.100.4\npincode_enabled: no\n")
     let pincodes = try finding(.address, bridge: "192.168.1.9").evidence[1]
@@ -129,12 +135,12 @@ struct TreeCheckTests {
 
   @Test("a volunteer's map-servers do not write into the operator's database")
   func shops() throws {
-    #expect(try finding(.shops, .mapHost).sentence.contains("cannot be asked"))
+    #expect(try finding(.shops, .mapHost).sentence.contains("cannot connect"))
     // An address for documentation: no machine has it.
     try tree.write("conf/import/inter_conf.txt", "log_db_ip: 192.0.2.5\n")
     let remote = try finding(.shops, .mapHost)
     #expect(remote.status == .warn && remote.evidence[0] == "conf/import/inter_conf.txt:1  log_db_ip: 192.0.2.5")
-    #expect(try finding(.shops).sentence.contains("cannot be asked"))
+    #expect(try finding(.shops).sentence.contains("cannot connect"))
     #expect(try finding(.shops, bridge: "192.168.1.9").status == .skip)
   }
 
@@ -160,7 +166,7 @@ struct TreeCheckTests {
     let tables = ["stalls", "vending_items", "buyingstores", "buyingstore_items"]
     try database.rows(tables.map { "CREATE TABLE \($0) (id INT)" }.joined(separator: ";"), in: "ragnarok")
     let refused = try finding(as: "stock")
-    #expect(refused.status == .fail && refused.sentence.contains("`stock` may not make the tables"), "\(refused)")
+    #expect(refused.status == .fail && refused.sentence.contains("`stock` lacks the CREATE privilege"), "\(refused)")
     #expect(refused.fix == "mariadb -e \"GRANT CREATE ON ragnarok.* TO 'stock'@'127.0.0.1'\"")
     #expect(try finding(as: "whole").status == .ok)
     #expect(try Set(database.rows("SHOW TABLES", in: "ragnarok").map(String.init)) == Set(tables))
@@ -188,7 +194,7 @@ struct TreeCheckTests {
     let different = try finding(.bridge)
     #expect(different.status == .fail && different.evidence.count == 4, "\(different.evidence)")
     settings.bridge.charDoor = nil
-    #expect(try finding(.bridge).evidence.contains("bridge.char_door is empty: players have no way in"))
+    #expect(try finding(.bridge).evidence.contains("bridge.char_door is empty: players cannot log in"))
   }
 
   @Test("a missing file is a finding of its own check, not the end of all")

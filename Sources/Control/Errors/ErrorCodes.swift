@@ -121,6 +121,8 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case mapServerEnds = "M131"
 
   // What `rathena check` finds; one code a check, whatever the check's result.
+  case checkTreePublic = "M138"
+  case checkTreeSyntax = "M139"
   case checkTreeVersion = "M140"
   case checkTreePassword = "M141"
   case checkTreeAddress = "M142"
@@ -129,6 +131,8 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case checkTreeShops = "M145"
   case checkTreeBridge = "M146"
   case checkTreeAnswer = "M147"
+  case checkTreeTables = "M148"
+  case checkTreeWeb = "M149"
 
   // Players.
   case playerUnknown = "M150"

@@ -128,6 +128,10 @@ extension ErrorCode {
     case .checkTreeShops: .checkTreeShops
     case .checkTreeBridge: .checkTreeBridge
     case .checkTreeAnswer: .checkTreeAnswer
+    case .checkTreePublic: .checkTreePublic
+    case .checkTreeSyntax: .checkTreeSyntax
+    case .checkTreeTables: .checkTreeTables
+    case .checkTreeWeb: .checkTreeWeb
 
     // MARK: Players
     case .playerUnknown: .playerUnknown

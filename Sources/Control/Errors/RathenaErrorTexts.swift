@@ -4,87 +4,127 @@ extension ErrorCode.Text {
     "map-server cannot be started", "no map-server can be started here: {reason}",
     help: "mesh-ctl rathena check --help", exit: .configuration, severity: .unhealthy,
     """
-    This host owns shards, or stands by for them, and has no map-server that could serve them. The node tries again every \
-    30 seconds, so mending the cause is enough. `supervisor.rathena_dir` names the rAthena tree; \
-    `mesh-ctl rathena check DIR --map-host` looks at all that a tree needs.
+    This host owns shards or is a standby for them, but cannot start their map-servers. The node retries every 30 \
+    seconds, so fixing the cause is enough. `supervisor.rathena_dir` names the rAthena tree, and `mesh-ctl rathena \
+    check DIR --map-host` checks it.
     """)
 
   static let mapServerEnds = ErrorCode.Text(
     "a map-server has ended", "the map-server of {shard} has ended: {how}", help: "mesh-ctl events",
     """
-    A map-server has crashed, hung or ended by itself. It is started again at once, after further ends within five minutes \
-    with pauses of up to a minute. The event has its last words; all that it has printed is in the node's data folder, in \
-    `map-servers/SHARD/output`. Players of the shard go on at a warm standby if there is one.
+    A map-server crashed, hung or exited. The node restarts it at once, and waits up to a minute if it fails again \
+    within five minutes. The event shows its last output; the full output is in `map-servers/SHARD/output` in the \
+    node's data folder. Players of the shard continue on a warm standby if there is one.
     """)
 
   static let checkTreeVersion = ErrorCode.Text(
-    "check: version", "this rAthena is built, and one that the mesh understands",
+    "check: version", "this rAthena build works with the mesh",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
-    The mesh speaks rAthena's own protocol between char-server and map-servers. It has to be a tree of January 2023 or \
-    later: before, maps went by number, not by name. All hosts need programs that were built from the same sources with \
-    the same options. Doors cut packets by the date of the clients: `bridge.client_date` is that of the tree (PACKETVER).
+    The mesh needs rAthena from January 2023 or later, built for Linux from the same sources and options on all hosts. \
+    The check measures the client date, packet lengths and struct layouts with the tree's compiler. \
+    `bridge.client_date` only overrides the date, and conf/mesh_lengths.txt sets lengths that cannot be measured.
     """)
 
   static let checkTreePassword = ErrorCode.Text(
-    "check: password", "the password between the servers is one that nobody knows",
+    "check: password", "the inter-server password is not the default",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
-    Whoever logs in at the char-server as a map-server can load and overwrite every character. Stock rAthena comes with \
-    `s1` and `p1`, which everybody knows. The same name and password stand in the table `login` (sex S), in \
-    conf/import/char_conf.txt, and in the file that `bridge.passwd_file` names.
+    Anyone who logs in to the char-server as a map-server can load and overwrite every character. Stock rAthena uses \
+    `s1` and `p1`. Set the same new password in the `login` table (sex S), in conf/import/char_conf.txt, and in the \
+    file that `bridge.passwd_file` names.
     """)
 
   static let checkTreeAddress = ErrorCode.Text(
-    "check: address", "players reach the char door, and nobody else reaches the char-server",
+    "check: address", "players reach the char door, and only the bridge reaches the char-server",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
-    Players connect to `char_ip` and `char_port`. There the bridge's char door has to answer, by itself or behind a router \
-    that forwards the port, so the char-server itself listens on the same port of 127.0.0.1 (`bind_ip`). This is also a \
-    matter of safety: one packet of a few bytes ends a stock char-server, whatever its settings, and only the door keeps \
-    it away.
+    Players connect to `char_ip` and `char_port`. The bridge's char door must answer there, directly or through a \
+    forwarded port, so the char-server listens on the same port of 127.0.0.1 (`bind_ip`). This also protects the \
+    char-server: one short packet can crash it, and the door rejects such packets.
+    """)
+
+  static let checkTreePublic = ErrorCode.Text(
+    "check: public", "players can use the addresses that they are sent to",
+    help: "mesh-ctl rathena check --help", exit: .unhealthy,
+    """
+    Players are sent first to `char_ip` and then to the `network.advertise` address of a host with the door role. \
+    Game clients support IPv4 only. A loopback address works on the same machine only, and a private address in the \
+    same network only. Ignore the warning on a LAN server, and the finding about `network.advertise` on a host \
+    without the door role. The check does not test firewalls or port forwarding.
     """)
 
   static let checkTreeSubnet = ErrorCode.Text(
-    "check: subnet", "the char-server hands out addresses of the mesh", help: "mesh-ctl rathena check --help",
-    exit: .unhealthy,
+    "check: subnet", "the char-server sends players to the map doors",
+    help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
-    For players in a range of conf/subnet_athena.conf the char-server replaces the address of the map-server. Behind the \
-    char door everybody comes from the door's address, and the stock file has a line for it: all players would be sent to \
+    For players in a range of conf/subnet_athena.conf, the char-server replaces the map-server's address. Behind the \
+    char door, players come from 127.0.0.0/8 or from the bridge's address, and the stock file sends that range to \
     127.0.0.1. Put `//` before the line, or start the char-server with `--lan-config /dev/null`.
     """)
 
   static let checkTreeSockets = ErrorCode.Text(
-    "check: sockets", "doors may open as many connections as there are players",
+    "check: sockets", "rAthena accepts all connections from the doors",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
-    Stock rAthena locks out an address for ten minutes after five connections within three seconds. Behind a door all \
-    players have one address. An `allow:` line for it in conf/import/packet_conf.txt lifts the limit, at the char-server \
-    and at every host with map-servers; the doors have limits of their own.
+    Stock rAthena blocks an address for ten minutes after a burst of connections. Players reach local servers from \
+    per-player addresses in 127.0.0.0/8. Add `allow: 127.0.0.0/8` to conf/import/packet_conf.txt at home and on \
+    every map host; the doors enforce their own limits. If only 127.0.0.1 is allowed, all players share that address \
+    in scripts and logs.
+    """)
+
+  static let checkTreeSyntax = ErrorCode.Text(
+    "check: syntax", "rAthena reads its configuration as written",
+    help: "mesh-ctl rathena check --help", exit: .unhealthy,
+    """
+    In most of rAthena's configuration files, a comment or space after a value is part of the value. That changes a \
+    password or an imported path, and turns `yes` into no. rAthena also ignores UTF-16 files, lines after a lone CR, \
+    and a setting directly after a byte order mark. Put comments on their own lines, and save the files without a \
+    byte order mark.
     """)
 
   static let checkTreeShops = ErrorCode.Text(
-    "check: shops", "map-servers have a database that they may use", help: "mesh-ctl rathena write --help",
-    exit: .unhealthy,
+    "check: shops", "map-servers have a database that they may use",
+    help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
-    A stock map-server writes open shops, `$` variables and logs by itself, past the char-server. On the operator's own \
-    machines it may use his database; everybody else's machine needs a local one, made from rAthena's sql-files/main.sql. \
-    Each shard has shop tables of its own there, which its map-server makes: its user needs the right CREATE.
+    A map-server writes open shops, `$` variables and logs directly to a database. Hosts of trust class 0 may use \
+    the operator's database. Every other host needs a local one, created from rAthena's sql-files/main.sql. Each \
+    shard creates its own shop tables, so the database user needs the CREATE privilege.
+    """)
+
+  static let checkTreeTables = ErrorCode.Text(
+    "check: tables", "the map-servers' database holds the game data",
+    help: "mesh-ctl rathena write --help", exit: .unhealthy,
+    """
+    A map-server loads roulette prizes from its database, and with `use_sql_db` also items, monsters and monster \
+    skills. A new database has none of these rows. Copy the tables from home with `mariadb-dump`, and again whenever \
+    they change. The check counts rows; it does not compare their content between hosts.
+    """)
+
+  static let checkTreeWeb = ErrorCode.Text(
+    "check: web", "rAthena's web-server is running",
+    help: "mesh-ctl rathena check --help", exit: .unhealthy,
+    """
+    Clients newer than March 2020 use the web-server for guild emblems, saved settings and party bookings. They \
+    connect to it directly, by default on TCP port 8888. Start it at home with login-server and char-server; the \
+    mesh does not start it. With older clients, `use_web_auth_token: no` in conf/import/login_conf.txt skips this \
+    check.
     """)
 
   static let checkTreeBridge = ErrorCode.Text(
-    "check: bridge", "bridge and char-server are set alike", help: "mesh-ctl config show", exit: .unhealthy,
+    "check: bridge", "the bridge settings match the char-server",
+    help: "mesh-ctl config show", exit: .unhealthy,
     """
-    Compares the section `bridge` of the mesh's configuration with conf/char_athena.conf and its imports: address and port \
-    of the char-server, name and password, and, when the char door listens at the address that players are told \
-    (`char_ip`), its port. Behind a router it listens at another one.
+    Compares the `bridge` section of the mesh configuration with conf/char_athena.conf and its imports: the \
+    char-server's port, user name and password. The char door's port is compared only if the door listens on \
+    `char_ip`, because a router may forward a different port.
     """)
 
   static let checkTreeAnswer = ErrorCode.Text(
-    "check: answer", "the char-server can be reached from here", help: "mesh-ctl rathena check --help",
-    exit: .unhealthy,
+    "check: answer", "the char-server can be reached from here",
+    help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
-    Opens a connection to the char-server and closes it again. When it fails, the char-server does not run, listens on \
-    another address, or a firewall is between it and the bridge.
+    Opens a connection to the char-server and closes it. If that fails, the char-server is not running, listens on \
+    another address, or is blocked by a firewall.
     """)
 }

@@ -11,6 +11,7 @@ import Wire
 ///     map.conf                     for --map-config: maps, addresses, saves
 ///     inter.conf                   for --inter-config: tables of shops
 ///     start.txt                    a script that makes these tables, and sets castles right
+///     tree/                        the working folder: links to the rAthena tree (`TreeView`)
 ///     output  output.1             what the process has printed
 /// ```
 struct MapServerConfiguration {

@@ -35,7 +35,11 @@ struct MapServerStart: Sendable {
       // First: whatever happens to the rest, no later process has this number.
       try place.keep(server.process)
       let configuration = try write(rathena)
-      return .ready(rathena, arguments: configuration.arguments, folder: configuration.folder)
+      let view = try TreeView.make(
+        of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
+        interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
+      let installation = MapServerPlace.Installation(root: view, interConfiguration: rathena.interConfiguration)
+      return .ready(installation, arguments: configuration.arguments, folder: configuration.folder)
     } catch {
       return .refused(error)
     }
@@ -81,8 +85,8 @@ struct MapServerStart: Sendable {
       ["reason": "its database is on another machine, and this one is not the operator's (\(line.key): \(line.value))"],
       at: line.place,
       notes: [
-        "Give them one of their own: mesh-ctl rathena write \(root) --map-host --database 127.0.0.1/ragnarok"
-          + " --database-password-file FILE. Only machines of the operator's own, admitted with --class 0, may use his."
+        "Use a local database: mesh-ctl rathena write \(root) --map-host --database 127.0.0.1/ragnarok"
+          + " --database-password-file FILE. Only hosts admitted with --class 0 may use a remote database."
       ])
   }
 
@@ -110,7 +114,7 @@ struct MapServerStart: Sendable {
     guard let name = ShardName(wish.name) else {
       throw Fault(.mapServerRefused, ["reason": "`\(wish.name.printable(limit: 40))` is no name of a shard"])
     }
-    let stock = try ServerConfiguration(rathena.interConfiguration, of: rathena.root, comments: .atTheStart)
+    let stock = try ServerConfiguration(inter: rathena.interConfiguration, of: rathena.root)
     try checkDatabase(stock, rathena.root)
     let folder = "\(place.folder)/\(name)"
     try PrivateFile.makeFolder(folder)

@@ -8,19 +8,19 @@ import Wire
 
 struct RathenaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "rathena", abstract: "Makes a stock rAthena fit for the mesh.",
+    commandName: "rathena", abstract: "Checks and configures an rAthena tree for the mesh.",
     discussion: """
-      Nothing in the tree is patched: only files in conf/import are written, and what stands in them stays.
+      rAthena's source code is never changed. See docs/manual/rathena.md.
 
         mesh-ctl rathena check /srv/rathena
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4
       """,
-    subcommands: [RathenaCheckCommand.self, RathenaWriteCommand.self])
+    subcommands: [RathenaCheckCommand.self, RathenaWriteCommand.self, RathenaCopyRulesCommand.self])
 }
 
 /// Which machine it is about.
 struct TreeOptions: ParsableArguments {
-  @Argument(help: ArgumentHelp("rAthena's root.", valueName: "folder"))
+  @Argument(help: ArgumentHelp("The root folder of the rAthena tree.", valueName: "folder"))
   var root: String
 
   @Flag(name: .long, help: "Only map-servers run here, started by this machine's node.")
@@ -29,7 +29,7 @@ struct TreeOptions: ParsableArguments {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "The bridge is on another machine, with this address (rAthena on Windows, for instance); 127.0.0.1: it is here.",
+      "The bridge's IPv4 address if it runs on another machine, or 127.0.0.1 if it runs here.",
       valueName: "address"))
   var bridge: String?
 
@@ -40,19 +40,21 @@ struct TreeOptions: ParsableArguments {
 
   func validate() throws {
     guard let bridge else { return }
-    guard IPv4Range.number(bridge) != nil else { throw ValidationError("--bridge is an IPv4 address.") }
-    guard !mapHost else { throw ValidationError("--bridge is about the char-server, which a map host does not have.") }
+    guard IPv4Range.number(bridge) != nil else { throw ValidationError("--bridge must be an IPv4 address.") }
+    guard !mapHost else {
+      throw ValidationError("--bridge applies to the char-server, which a map host does not have.")
+    }
   }
 }
 
 struct RathenaCheckCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Says what in a tree keeps the mesh from working with it, and what to do.",
+    commandName: "check", abstract: "Finds problems in an rAthena tree and shows how to fix them.",
     discussion: """
         mesh-ctl rathena check /srv/rathena              where login- and char-server run
         mesh-ctl rathena check /srv/rathena --map-host   where only the mesh's map-servers run
 
-      Exit code 4 when a check failed.
+      Changes nothing. Exits with code 4 if a check fails.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -74,14 +76,14 @@ struct RathenaCheckCommand: ParsableCommand {
 
 struct RathenaWriteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "write", abstract: "Writes the mesh's part into the import files of a tree.",
+    commandName: "write", abstract: "Writes the settings that the mesh needs to conf/import.",
     discussion: """
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4 --password-file mesh/keys/char-link
         mesh-ctl rathena write /srv/rathena --map-host --database 127.0.0.1/ragnarok --database-password-file secret
         mesh-ctl rathena write /srv/rathena --remove
 
-      Shows what changes and asks. What else stands in these files stays, and what an earlier run has set stays too \
-      unless it is given anew.
+      Shows the changes and asks for confirmation. Your own lines are kept, and so are the options of earlier runs \
+      that you do not repeat.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -91,13 +93,13 @@ struct RathenaWriteCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "What players are told of the char-server: the address at which they reach the char door.", valueName: "address"))
+      "The IPv4 address or host name at which players reach the char door.", valueName: "address"))
   var charIP: String?
 
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "The password between the servers: the file's first line. Without such a file one is made up.",
+      "A file whose first line is the inter-server password. Created with a random password if missing.",
       valueName: "file"))
   var passwordFile: String?
 
@@ -106,32 +108,40 @@ struct RathenaWriteCommand: ParsableCommand {
     help: ArgumentHelp("The database of this host's map-servers.", valueName: "host[:port]/name"))
   var database: DatabaseArgument?
 
-  @Option(name: .long, help: ArgumentHelp("Its user.", valueName: "name"))
+  @Option(name: .long, help: ArgumentHelp("The database user.", valueName: "name"))
   var databaseUser = "ragnarok"
 
-  @Option(name: .long, help: ArgumentHelp("His password: the file's first line.", valueName: "file"))
+  @Option(name: .long, help: ArgumentHelp("A file with the database password.", valueName: "file"))
   var databasePasswordFile: String?
 
   @Option(
     name: .long,
-    help: ArgumentHelp("An NPC script that map-servers load, such as npc/mesh.txt of the mesh.", valueName: "file"))
+    help: ArgumentHelp(
+      "A monitoring script for this host, such as bootstrap/npc/mesh.txt. It is not compared between hosts.",
+      valueName: "file"))
   var script: String?
 
-  @Flag(name: .long, help: "Take the mesh's part out again.")
+  @Flag(name: .long, help: "Remove everything that this command has written.")
   var remove = false
 
   func validate() throws {
+    guard [charIP, database?.host, database?.name, databaseUser, script].allSatisfy({ $0.map(Self.isValue) ?? true })
+    else { throw ValidationError("Option values must not start with a space or contain control characters.") }
+    guard charIP?.contains(where: { ": /".contains($0) }) != true else {
+      throw ValidationError("--char-ip must be an IPv4 address or a host name, without a port.")
+    }
     guard database == nil || databasePasswordFile != nil else {
       throw ValidationError("--database needs --database-password-file.")
     }
     guard !tree.mapHost || (charIP == nil && passwordFile == nil) else {
-      throw ValidationError("--char-ip and --password-file are about the char-server, which a map host does not have.")
+      throw ValidationError("--char-ip and --password-file apply to the char-server, which a map host does not have.")
     }
   }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       var wishes = try wishes()
+      if database != nil { wishes.interConfiguration = try console.setup().settings.supervisor.interConfiguration }
       var madeUp: String?
       if let passwordFile, !remove {
         let known = try knownPassword(passwordFile)
@@ -171,6 +181,10 @@ struct RathenaWriteCommand: ParsableCommand {
         throw Fault(
           .cannotRead, ["file": databasePasswordFile, "reason": "there is no such file"], at: databasePasswordFile)
       }
+      guard RathenaWriteCommand.isValue(password) else {
+        let reason = "its first line starts with a space or is not plain text, so rAthena cannot use it"
+        throw Fault(.cannotRead, ["file": databasePasswordFile, "reason": reason], at: databasePasswordFile)
+      }
       wishes.database = ImportPlan.Database(
         host: database.host, port: database.port, name: database.name, user: databaseUser, password: password)
     }
@@ -187,6 +201,11 @@ struct RathenaWriteCommand: ParsableCommand {
     return try PrivateFile.whole(folder) + "/" + PrivateFile.name(of: path)
   }
 
+  /// Whether rAthena reads the text back unchanged from a configuration line.
+  private static func isValue(_ text: String) -> Bool {
+    text.first != " " && !text.unicodeScalars.contains { $0.value < 0x20 || $0.value == 0x7f || $0 == "\u{fffd}" }
+  }
+
   private static func line(_ path: String) throws(Fault) -> String? {
     try PrivateFile.read(path, limit: LinkPassword.fileLimit) { LinkPassword.text($0) }
   }
@@ -194,12 +213,15 @@ struct RathenaWriteCommand: ParsableCommand {
   /// Nil when there is no such file.
   private func knownPassword(_ path: String) throws(Fault) -> String? {
     guard let password = try RathenaWriteCommand.line(path) else { return nil }
-    guard (8...LinkPassword.limit).contains(password.utf8.count), !password.contains("//") else {
+    guard (8...LinkPassword.limit).contains(password.utf8.count), !password.contains("//"),
+      RathenaWriteCommand.isValue(password)
+    else {
       throw Fault(
         .badOption,
         [
           "option": "--password-file",
-          "reason": "names a file whose first line is no password for rAthena: 8 to 23 bytes, without //",
+          "reason":
+            "names a file whose first line is not a valid password: 8 to 23 bytes, without //, tabs or a leading space",
           "command": "rathena write",
         ], at: path)
     }

@@ -1,0 +1,38 @@
+import Glibc
+
+/// Tells a renewal tree from a pre-renewal tree without running a compiler.
+enum RenewalMode {
+  /// The script list that a map-server of each mode loads.
+  static let scriptLists: [String] = ["npc/re/scripts_main.conf", "npc/pre-re/scripts_main.conf"]
+
+  static func isRenewal(_ root: String) -> Bool { ofProgram(root + "/map-server") ?? ofSources(root) }
+
+  /// The program contains the name of exactly one script list.
+  private static func ofProgram(_ path: String) -> Bool? {
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+    guard descriptor >= 0 else { return nil }
+    defer { close(descriptor) }
+    let overlap = 64
+    let size = 1 << 20
+    var chunk = [UInt8](repeating: 0, count: size)
+    var offset = 0
+    while pread(descriptor, &chunk, size, offset) > 0 {
+      if let mode = scriptLists.firstIndex(where: { RuleText.offset(of: $0, in: chunk) != nil }) { return mode == 0 }
+      offset += size - overlap
+    }
+    return nil
+  }
+
+  private static func ofSources(_ root: String) -> Bool {
+    if let status = try? TreePath.content("config.status", in: root), RuleText.offset(of: "-DPRERE", in: status) != nil
+    {
+      return false
+    }
+    return !["src/custom/defines_pre.hpp", "src/config/renewal.hpp"].contains { path in
+      ((try? TreePath.content(path, in: root)) ?? []).split(separator: 0x0a).contains { line in
+        line.split(whereSeparator: ConfigurationDialect.isSpace).map { String(decoding: $0, as: UTF8.self) }
+          .starts(with: ["#define", "PRERE"])
+      }
+    }
+  }
+}

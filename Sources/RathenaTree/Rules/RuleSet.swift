@@ -1,0 +1,185 @@
+import Control
+import KeyStore
+import WorldData
+
+/// Every file and setting of a tree that affects the game.
+///
+/// Files in `conf`, `db` and `npc` count unless they belong to another server. Files in `conf/import` and anywhere else
+/// count when the map-server's configuration leads to them, so a stray password file is never included.
+struct RuleSet {
+  struct File {
+    /// `nil` for an empty file, which equals a missing file.
+    let check: UInt64?
+    /// Lines with passwords and addresses are left out.
+    let isFiltered: Bool
+  }
+
+  private enum Role {
+    case data
+    case scriptList
+    case settings(ConfigurationDialect)
+  }
+
+  /// These files and their imports are never compared as files.
+  private static let hostFiles: [String] =
+    ["char", "login", "web", "subnet", "packet", "inter", "map", "maps"].map { "conf/\($0)_athena.conf" }
+    + ["conf/grf-files.txt"]
+  private static let ignoredSuffixes: [String] = [
+    "~", ".bak", ".old", ".orig", ".rej", ".save", ".swp", ".pem", ".key", ".crt", ".env", ".cnf",
+  ]
+  /// Text for players, which may mention addresses, by the map setting that names the file.
+  private static let playerTexts: [String: String] = [
+    "motd_txt": "conf/motd.txt", "charhelp_txt": "conf/charhelp.txt", "channel_conf": "conf/channels.conf",
+  ]
+
+  let root: String
+  let map: MixedSettings
+  let inter: MixedSettings
+  private(set) var files: [String: File] = [:]
+  /// The byte-exact listing that format-1 worlds compare.
+  private(set) var exactFiles: [TreeListing.File] = []
+  private let referencesOnly: Bool
+  private var excluded: Set<String> = []
+  private var roles: [String: Role] = [:]
+  private var pending: [String] = []
+
+  /// Every path that a configuration names, whether the file exists or not.
+  var referencedPaths: Set<String> {
+    Set(roles.keys).union(
+      ([map, inter].flatMap { $0.configuration?.files ?? [] } + [dataFolder]).map(TreePath.normalized))
+  }
+
+  private var dataFolder: String { TreePath.normalized(map.configuration?["db_path"]?.value ?? "db") }
+
+  /// - Parameter referencesOnly: skips scripts and hashing. Only `referencedPaths` and the settings are valid then.
+  init(of root: String, interConfiguration: String, referencesOnly: Bool = false) throws(Fault) {
+    self.referencesOnly = referencesOnly
+    self.root = root
+    map = try MixedSettings(.map, of: root, interConfiguration: interConfiguration)
+    inter = try MixedSettings(.inter, of: root, interConfiguration: interConfiguration)
+    findHostFiles()
+    for list in RenewalMode.scriptLists { refer(to: list, as: .scriptList) }
+    refer(to: "conf/battle_athena.conf", as: .settings(.battle))
+    for script in map.scripts { refer(to: script, as: .data) }
+    for (key, stock) in RuleSet.playerTexts { refer(to: map.configuration?[key]?.value ?? stock, as: .data) }
+    // Lists first: they decide the role of the files that the walk finds.
+    try readPending(includingData: false)
+    try walk()
+    try readPending(includingData: true)
+  }
+
+  func listing() throws(Fault) -> TreeListing {
+    var entries = files.compactMap { path, file in file.check.map { TreeListing.File(path: path, check: $0) } }
+    for settings in [map, inter] {
+      entries += settings.values.map { key, value in
+        TreeListing.File(
+          path: TreeListing.name(ofSetting: key, in: settings.kind.rawValue), check: RuleSet.check(value))
+      }
+    }
+    return try TreeFiles.listing(entries, of: root)
+  }
+
+  private static func check(_ content: [UInt8]) -> UInt64 { content.withUnsafeBytes { TreeListing.check($0) } }
+
+  private static func isScript(_ path: String) -> Bool { path.hasPrefix("npc/") && path.hasSuffix(".txt") }
+
+  private mutating func findHostFiles() {
+    let prefix = ((try? PrivateFile.whole(root)) ?? root) + "/"
+    func relative(_ path: String) -> String { TreePath.normalized(String(path.trimmingPrefix(prefix))) }
+    excluded = Set([map, inter].flatMap { $0.configuration?.files ?? [] }.map(relative))
+    excluded.formUnion(map.configuration?.managedScripts.map(relative) ?? [])
+    var queue = RuleSet.hostFiles
+    while let path = queue.popLast() {
+      // The node's user need not be able to read the files of the other servers.
+      guard excluded.insert(path).inserted, let content = try? TreePath.content(path, in: root) else { continue }
+      queue += ConfigurationDialect.map.pairs(in: content).filter { $0.key == "import" }.map { relative($0.text) }
+    }
+  }
+
+  private mutating func walk() throws(Fault) {
+    let wants: (String) -> Bool = { [referencesOnly] path in
+      !(referencesOnly && RuleSet.isScript(path)) && TreeFiles.isListed(path)
+    }
+    try FolderWalk.read(TreeListing.roots, of: root, wants: wants) { path, content throws(Fault) in
+      let exact = referencesOnly ? nil : RuleSet.check(content)
+      if let exact { exactFiles.append(TreeListing.File(path: path, check: exact)) }
+      if roles[path] != nil || countsUnreferenced(path) { add(path, content, exact: exact) }
+    }
+    let folder = dataFolder
+    guard !folder.isEmpty, !TreeListing.counts(folder + "/x") else { return }
+    try FolderWalk.read(
+      [folder], of: folder.hasPrefix("/") ? "" : root, wants: { !$0.dropFirst(folder.count).contains("/.") },
+      { path, content throws(Fault) in if countsUnreferenced(path) { add(path, content, exact: nil) } })
+  }
+
+  private func countsUnreferenced(_ path: String) -> Bool {
+    guard !excluded.contains(path), !RuleSet.ignoredSuffixes.contains(where: path.hasSuffix) else { return false }
+    guard path.hasPrefix("conf/") else { return true }
+    // Templates, and copies such as `import.old/` and `inter_athena (2).conf`.
+    let name = PrivateFile.name(of: path)
+    return !path.contains("/import")
+      && !RuleSet.hostFiles.contains { name.hasPrefix(PrivateFile.name(of: $0).prefix { $0 != "." }) }
+  }
+
+  private mutating func refer(to path: String, as role: Role) {
+    let path = TreePath.normalized(path)
+    guard roles[path] == nil else { return }
+    roles[path] = role
+    pending.append(path)
+  }
+
+  private mutating func readPending(includingData: Bool) throws(Fault) {
+    var postponed: [String] = []
+    while let path = pending.popLast() {
+      guard roles.count <= TreeListing.fileLimit else {
+        throw Fault(.worldInput, ["reason": "\(root) refers to more than \(TreeListing.fileLimit) files"], at: root)
+      }
+      if case .data? = roles[path], !includingData || (referencesOnly && RuleSet.isScript(path)) {
+        postponed.append(path)
+      } else if files[path] == nil, let content = try TreePath.content(path, in: root) {
+        add(path, content, exact: nil)
+      }
+    }
+    pending = postponed
+  }
+
+  /// - Parameter exact: the check of `content`, if known.
+  private mutating func add(_ path: String, _ content: [UInt8], exact: UInt64?) {
+    guard files[path] == nil else { return }
+    let role = roles[path] ?? (path.hasPrefix("conf/") ? .settings(.plain) : .data)
+    followReferences(of: path, content, role)
+    guard !referencesOnly else {
+      files[path] = File(check: nil, isFiltered: false)
+      return
+    }
+    var changed = RuleText.withUnixLineEnds(content)
+    var isFiltered = false
+    if case .settings = role {
+      isFiltered = true
+      changed = PrivateSettings.removed(from: changed ?? content)
+    }
+    let check = changed.map(RuleSet.check) ?? exact ?? RuleSet.check(content)
+    files[path] = File(check: (changed ?? content).isEmpty ? nil : check, isFiltered: isFiltered)
+  }
+
+  private mutating func followReferences(of path: String, _ content: [UInt8], _ role: Role) {
+    if path.hasSuffix(".yml") || path.hasSuffix(".yaml") {
+      for imported in RuleText.paths(after: "Path:", in: content) { refer(to: imported, as: role) }
+      return
+    }
+    switch role {
+    case .data:
+      guard path.hasSuffix(".conf") else { return }
+      for included in RuleText.paths(after: "@include", in: content) { refer(to: included, as: role) }
+    case .scriptList:
+      for pair in ConfigurationDialect.map.pairs(in: content) where pair.key == "import" || pair.key == "npc" {
+        refer(to: pair.text, as: pair.key == "npc" ? .data : role)
+      }
+    case .settings(let dialect):
+      for pair in dialect.pairs(in: content) where pair.key == "import" {
+        // A renamed copy of a host file still imports the host's passwords.
+        if dialect == .battle || !excluded.contains(TreePath.normalized(pair.text)) { refer(to: pair.text, as: role) }
+      }
+    }
+  }
+}

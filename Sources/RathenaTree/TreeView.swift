@@ -1,0 +1,64 @@
+package import Control
+import Glibc
+import KeyStore
+
+/// A working folder for one map-server: symbolic links to the operator's tree, except for the main script lists.
+///
+/// `@reloadscript` forgets the scripts of the map configuration and reads only `npc/re/scripts_main.conf` or its
+/// pre-renewal counterpart. In the view these lists import the operator's lists and add the mesh's scripts, so the
+/// scripts survive a reload and the tree stays unchanged.
+package enum TreeView {
+  /// Creates or refreshes the view in `folder`. Returns the root from which to run the map-server, which is `root`
+  /// itself for a tree without script lists. All paths are absolute.
+  package static func make(
+    of root: String, in folder: String, scripts: [String], interConfiguration: String = ""
+  ) throws(Fault) -> String {
+    let lists = RenewalMode.scriptLists.filter { PrivateFile.exists("\(root)/\($0)") }
+    guard !lists.isEmpty else { return root }
+    let rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true)
+    try removeLinks(in: folder)
+    // Repeating the tree's path gives `../` in a configuration a place inside `folder`.
+    let view = folder + root
+    try link(root, as: view, except: lists)
+    for path in rules.referencedPaths.sorted() where path.hasPrefix("../") {
+      let target = TreePath.normalized("\(root)/\(path)")
+      guard !target.hasPrefix("/.."), PrivateFile.exists(target), !PrivateFile.exists(folder + target) else { continue }
+      try PrivateFile.makeFolder(PrivateFile.folder(of: folder + target))
+      guard symlink(target, folder + target) == 0 else { throw TreeWriter.failure(folder + target) }
+    }
+    let added = (scripts + (rules.map.configuration?.managedScripts ?? [])).map { "npc: \($0)\n" }.joined()
+    for list in lists {
+      let text = "import: \(root)/\(list)\n" + added
+      try TreeWriter.write(Array(text.utf8), to: "\(view)/\(list)", mode: 0o600, isDurable: false)
+    }
+    return view
+  }
+
+  /// - Parameter replaced: paths below `original` that get no link; the folders above them are real.
+  private static func link(_ original: String, as view: String, except replaced: [String]) throws(Fault) {
+    try PrivateFile.makeFolder(view)
+    for name in try FolderWalk.names(in: original) where !replaced.contains(name) {
+      let (target, path) = ("\(original)/\(name)", "\(view)/\(name)")
+      let below = replaced.filter { $0.hasPrefix(name + "/") }.map { String($0.dropFirst(name.count + 1)) }
+      if !below.isEmpty {
+        try link(target, as: path, except: below)
+      } else if symlink(target, path) != 0, errno != EEXIST {
+        throw TreeWriter.failure(path)
+      }
+    }
+  }
+
+  /// Keeps the files that a map-server has created, such as core dumps.
+  private static func removeLinks(in path: String) throws(Fault) {
+    var status = stat()
+    guard lstat(path, &status) == 0 else { return }
+    switch status.st_mode & S_IFMT {
+    case S_IFLNK:
+      guard unlink(path) == 0 else { throw TreeWriter.failure(path) }
+    case S_IFDIR:
+      for name in try FolderWalk.names(in: path) { try removeLinks(in: "\(path)/\(name)") }
+      rmdir(path)
+    default: break
+    }
+  }
+}
