@@ -1,0 +1,59 @@
+import Testing
+import Wire
+import WorldData
+
+@Suite struct WorldFormatTests {
+  private var old: World
+  private var world: World
+
+  init() throws {
+    old = Made.world(try Made.maps(2))
+    old.tree = try Made.tree()
+    var profile = BuildProfile(clientDate: 2022_04_06, isRenewal: false)
+    profile.fromClient = [0: 2, 0x436: 23]
+    profile.toClient = [0x91: 22, 0xffff: -1]
+    profile.toCharServer = [0x3007: 39]
+    profile.layout = ["mmo_charstatus": 8_816, "mmo_charstatus.hp": 60]
+    profile.hasLinkLengths = true
+    world = old
+    world.tree?.profile = profile
+    world.tree?.rules = TreeListing([.init(path: "conf/import/battle_conf.txt", check: 1)])
+    world.tree?.instanceMaps = [.of("1@tower"), .of("2@tower")]
+    world.shards[0].needsOperatorDatabase = true
+  }
+
+  @Test func roundTripsAndFallsBackToFormat1() throws {
+    let bytes = try Made.signed(world).bytes
+    #expect(try bytes.starts(with: "MW2".utf8) && SignedWorld(bytes).world == world)
+    #expect(try world.inFormat1 == old && Made.signed(old).bytes.starts(with: "MW1".utf8))
+    #expect(
+      WorldDifference(from: old, to: world).changes.map(\.what) == [
+        "format", "rules", "instance_maps", "operator_database", "build",
+      ])
+  }
+
+  @Test func hasOneEncoding() throws {
+    let bytes = try SignedWorld(unsigned: world).bytes
+    for bit in 0..<(bytes.count - SignedWorld.trailerSize) * 8 {
+      guard let other = try? SignedWorld(bytes.flipping(bit: bit)) else { continue }
+      #expect(try SignedWorld(unsigned: other.world).bytes == other.bytes, "bit \(bit)")
+    }
+  }
+
+  @Test func comparesRulesThenWhatBothProfilesKnow() throws {
+    let wanted = try #require(world.tree)
+    var host = wanted
+    host.listing = try #require(TreeListing([]))
+    #expect(host.mismatches(with: wanted) == [] && host.mismatch(withActive: old.tree, next: nil) != nil)
+    #expect(host.mismatch(withActive: old.tree, next: wanted) == nil)
+    host.profile?.toCharServer = [:]
+    #expect(host.mismatches(with: wanted) == [.build(property: "to-char 0x3007", here: "stock", world: "39 bytes")])
+    host.profile?.probeRevision = 9
+    #expect(host.mismatches(with: wanted) == [])
+    host.profile = BuildProfile(clientDate: 2022_04_06, isRenewal: true)
+    #expect(
+      host.mismatches(with: wanted, limit: 9) == [.build(property: "game mode", here: "renewal", world: "pre-renewal")])
+    host.rules = host.listing
+    #expect(host.mismatches(with: wanted) == [.file(.missing("conf/import/battle_conf.txt"))])
+  }
+}
