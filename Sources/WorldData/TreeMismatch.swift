@@ -19,11 +19,14 @@ package enum TreeMismatch: Hashable, Sendable {
 }
 
 extension WorldTree {
+  /// The listing that hosts must match.
+  package var compared: TreeListing { rules ?? listing }
+
   /// How this host's tree differs from a world's: files first, then the build. Build properties that either side could
   /// not measure are not compared.
   package func mismatches(with world: WorldTree, limit: Int = 1) -> [TreeMismatch] {
-    let files = world.rules == nil ? listing : rules ?? listing
-    var result = files.differences(from: world.rules ?? world.listing, limit: limit).map(TreeMismatch.file)
+    let files = world.rules == nil ? listing : compared
+    var result = files.differences(from: world.compared, limit: limit).map(TreeMismatch.file)
     if let profile, let wanted = world.profile {
       result += wanted.changes(to: profile).map { .build(property: $0.what, here: $0.after, world: $0.before) }
     }

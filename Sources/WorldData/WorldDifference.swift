@@ -127,6 +127,6 @@ extension WorldVoter: CustomStringConvertible, LosslessStringConvertible {
 extension WorldTree {
   /// For people: the digest of the listing, how many files, and the size of `mmo_charstatus`.
   package var shown: String {
-    "\(listing.digest.hex.prefix(16)) (\(listing.files.count) files, mmo_charstatus \(charStatusSize))"
+    "\(compared.digest.hex.prefix(16)) (\(compared.files.count) files, mmo_charstatus \(charStatusSize))"
   }
 }

@@ -109,7 +109,9 @@ struct WorldBuildCommand: ParsableCommand {
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
       let profile = try measureBuild(console)
       let isRenewal = !preRenewal && profile?.isRenewal != false
-      let inputs = try WorldInputs(caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps)
+      let inputs = try WorldInputs(
+        caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
+        interConfiguration: console.setup().settings.supervisor.interConfiguration)
       for note in inputs.list.notes { console.say("note: \(note.place.shown): \(note.text.printable(limit: 120))") }
       let voters = try chooseVoters(before, console)
       let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
@@ -124,7 +126,7 @@ struct WorldBuildCommand: ParsableCommand {
         network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
         expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
         voters: voters, settings: try console.setup().settings.world,
-        tree: inputs.tree.map { WorldTree(listing: $0, charStatusSize: charStatusSize) },
+        tree: inputs.tree.map(published),
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
       world.tree?.profile = profile
@@ -135,6 +137,14 @@ struct WorldBuildCommand: ParsableCommand {
       }
       return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, network, console)
     }
+  }
+
+  private func published(_ files: WorldTree) -> WorldTree {
+    var tree = files
+    tree.charStatusSize = charStatusSize
+    // The exact listing hashes files with passwords, and only format 1 needs it.
+    if worldFormat > 1, let empty = TreeListing([]) { tree.listing = empty }
+    return tree
   }
 
   private func measureBuild(_ console: Console) throws(Fault) -> BuildProfile? {
@@ -274,7 +284,7 @@ struct WorldBuildCommand: ParsableCommand {
     let sentence =
       "version \(world.version) of \(network.name): \(Plural.of(world.maps.count, "map")) in "
       + "\(Plural.of(world.shards.count, "shard")), \(Figures.bytes(UInt64(bytes.count)))"
-      + (world.tree.map { ", tree of \(Plural.of($0.listing.files.count, "file"))" } ?? "") + "\n"
+      + (world.tree.map { ", tree of \(Plural.of($0.compared.files.count, "file"))" } ?? "") + "\n"
     console.say("next: mesh-ctl world sign \(path)")
     console.show(
       file.reply(isSigned: false), text: sentence + path + "\n", plain: "\(world.version)\t\(path)\n",

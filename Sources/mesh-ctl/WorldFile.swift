@@ -57,8 +57,8 @@ struct WorldFile {
       maps: world.maps.count, shards: world.shards.count, cells: world.maps.reduce(0) { $0 + $1.size.cells },
       sizeBytes: size, voters: world.voters.map(\.description))
     if let tree = world.tree {
-      reply.tree = tree.listing.digest.hex
-      reply.treeFiles = tree.listing.files.count
+      reply.tree = tree.compared.digest.hex
+      reply.treeFiles = tree.compared.files.count
       reply.charStatusSize = tree.charStatusSize == 0 ? nil : tree.charStatusSize
       reply.rules = tree.rules?.digest.hex
       reply.instanceMaps = tree.instanceMaps.isEmpty ? nil : tree.instanceMaps.map(\.text)

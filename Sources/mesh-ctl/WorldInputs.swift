@@ -9,7 +9,7 @@ import WorldData
 struct WorldInputs {
   let caches: [(path: String, cache: MapCache)]
   let list: MapList
-  let tree: TreeListing?
+  let tree: WorldTree?
 
   var search: MapCacheSearch { MapCacheSearch(caches.map(\.cache)) }
 
@@ -17,7 +17,7 @@ struct WorldInputs {
   ///   - caches: in rAthena's order; empty with a tree: those of the tree.
   ///   - maps: the list; `nil`: that of the tree, or else every map of the caches.
   init(
-    caches: [String], rathena: String?, isRenewal: Bool, maps: String?
+    caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String
   ) throws(Fault) {
     let paths = caches.isEmpty ? rathena.map { WorldInputs.cachePaths($0, isRenewal) } ?? [] : caches
     self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path)) }
@@ -28,7 +28,8 @@ struct WorldInputs {
     } else {
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
-    tree = try rathena.map { root throws(Fault) in try TreeFiles.listing(of: root) }
+    tree = try rathena.map { root throws(Fault) in try WorldTree(reading: root, interConfiguration: interConfiguration)
+    }
   }
 
   /// `db/import` is there in every checkout that was set up; it may be missing. The others must be there.

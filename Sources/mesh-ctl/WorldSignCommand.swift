@@ -1,4 +1,5 @@
 import ArgumentParser
+import Configuration
 import Control
 import KeyStore
 import RathenaTree
@@ -147,7 +148,7 @@ struct WorldVerifyCommand: ParsableCommand {
     guard let wanted = world.tree else {
       throw Fault(.worldTree, ["reason": "the world was built without --rathena and names no tree"], at: file)
     }
-    var tree = WorldTree(listing: try TreeFiles.listing(of: root), charStatusSize: 0)
+    var tree = try WorldTree(reading: root, interConfiguration: console.setup().settings.supervisor.interConfiguration)
     if wanted.profile != nil { tree.profile = try console.measureBuild(of: root) }
     let differences = tree.mismatches(with: wanted, limit: 10)
     guard let first = differences.first else { return }

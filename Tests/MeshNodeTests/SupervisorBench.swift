@@ -31,6 +31,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
   let supervisor: Supervisor
   let folder: ScratchFolder
   var events: [SupervisorEvent] = []
+  var builds: [String] = []
   var started: [MapServer] = []
   var exited: [(server: MapServer, restarts: Bool)] = []
   var trees: [WorldTree] = []
@@ -167,6 +168,8 @@ final class SupervisorBench: LoopClient, SupervisorClient {
   }
 
   func mapServerIsOutdated(_ server: MapServer) { supervisor.stop(server.shard) }
-  func supervisorDid(_ event: SupervisorEvent) { events.append(event) }
+  func supervisorDid(_ event: SupervisorEvent) {
+    if case .buildMeasured = event { builds.append(event.sentence) } else { events.append(event) }
+  }
   func rathenaTreeRead(_ tree: WorldTree) { trees.append(tree) }
 }

@@ -205,6 +205,23 @@ extension ShellTests {
       }
     }
 
+    @Test("a rebuilt program is measured, and its map-servers end if the build is not the world's")
+    func otherBuild() async throws {
+      try await Self.withBench { bench in
+        bench.run { bench.trees.count == 1 && bench.builds.count == 1 }
+        var wanted = bench.trees[0]
+        wanted.profile = BuildProfile(clientDate: 2022_04_06, isRenewal: true)
+        bench.folder.write("ra/src/config/packets.hpp", "#define PACKETVER 20211103\n")
+        bench.folder.write("ra/map-server", Bench.program + "\n", mode: 0o755)
+        bench.supervisor.wish([Bench.wish()], of: wanted)
+        bench.run { bench.trees.last?.profile != nil }
+        #expect(bench.started.count == 1, "a start does not wait for the measurement")
+        bench.supervisor.wish([Bench.wish()], of: wanted)
+        bench.run { bench.supervisor.reports.first?.refusal != nil }
+        #expect(bench.supervisor.reports.first?.refusal?.sentence.contains("PACKETVER is 20211103") == true)
+      }
+    }
+
     @Test("when it is asked to look, other files of this host's own begin map-servers anew, and the same ones do not")
     func ownFiles() async throws {
       try await Self.withBench { bench in

@@ -28,7 +28,7 @@ import WorldData
     #expect(try world.inFormat1 == old && Made.signed(old).bytes.starts(with: "MW1".utf8))
     #expect(
       WorldDifference(from: old, to: world).changes.map(\.what) == [
-        "format", "rules", "instance_maps", "operator_database", "build",
+        "tree", "format", "rules", "instance_maps", "operator_database", "build",
       ])
   }
 

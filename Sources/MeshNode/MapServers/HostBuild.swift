@@ -55,8 +55,8 @@ final class HostBuild: Sendable {
   func measure(isSuspect: Bool) -> SupervisorEvent? {
     let (stamp, before) = (stamp(), state.withLock { $0 })
     let isRetryDue = isSuspect && SystemClock.monotonic &- before.measuredAt >= HostBuild.retryInterval
-    let isRebuilding = before.stamp != nil && access("\(root)/map-server", F_OK) != 0
-    guard stamp != before.stamp || isRetryDue, !isRebuilding, !before.isCancelled else { return nil }
+    let isBuilt = access("\(root)/map-server", F_OK) == 0
+    guard stamp != before.stamp || isRetryDue, isBuilt, !before.isCancelled else { return nil }
     let result = Result { () throws(Fault) in try probe.measure { self.state.withLock { $0.isCancelled } } }
     let report = try? result.get()
     let sentence: String =
@@ -70,7 +70,7 @@ final class HostBuild: Sendable {
       $0.measuredAt = SystemClock.monotonic
       let isStale = report?.isMapServerStale ?? true
       guard !$0.isCancelled, stamp != $0.stamp || !isStale || $0.isStale else { return nil }
-      ($0.profile, $0.stamp, $0.isStale, $0.sentence) = (report?.profile ?? $0.profile, stamp, isStale, sentence)
+      ($0.profile, $0.stamp, $0.isStale, $0.sentence) = (report.map(\.profile) ?? $0.profile, stamp, isStale, sentence)
       let hasProblems = report?.problems.contains { $0.severity > .note } ?? true
       return sentence == before.sentence ? nil : .buildMeasured(sentence, hasProblems: hasProblems)
     }

@@ -26,10 +26,12 @@ final class MapServerTree: Sendable {
   }
 
   let root: String
+  private let interConfiguration: String
   let build: HostBuild
   private let state = Mutex<State?>(nil)
 
-  init(root: String, dataFolder: String) {
+  init(root: String, interConfiguration: String, dataFolder: String) {
+    self.interConfiguration = interConfiguration
     self.root = root
     build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache")
   }
@@ -45,7 +47,7 @@ final class MapServerTree: Sendable {
     let now = SystemClock.monotonic
     let known = state.withLock { $0 }
     if let known, now &- known.readAt < MapServerTree.freshness { return known.reading }
-    let files = WorldTree(listing: try TreeFiles.listing(of: root), charStatusSize: 0)
+    let files = try WorldTree(reading: root, interConfiguration: interConfiguration)
     let reading = Reading(files: files, maps: try MapServerTree.maps(root))
     state.withLock { $0 = State(reading: reading, readAt: now) }
     return reading

@@ -84,7 +84,9 @@ package final class Supervisor {
     self.loop = loop
     self.entropy = entropy
     self.isOperators = isOperators
-    tree = MapServerTree(root: settings.supervisor.rathenaDirectory, dataFolder: dataFolder)
+    tree = MapServerTree(
+      root: settings.supervisor.rathenaDirectory, interConfiguration: settings.supervisor.interConfiguration,
+      dataFolder: dataFolder)
     measuring = loop.lane(atOnce: 1, waiting: 1)
     preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 1)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)

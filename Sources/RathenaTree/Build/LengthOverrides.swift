@@ -41,7 +41,7 @@ package struct LengthOverrides: Sendable {
   }
 
   package init(_ bytes: [UInt8]) throws(Fault) {
-    let text = String(decoding: bytes, as: UTF8.self).lowercased()
+    let text = String(decoding: SavedText.normalized(bytes), as: UTF8.self).lowercased()
     for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       func fault(_ reason: String) -> Fault {
         let place = "\(LengthOverrides.path):\(index + 1)"

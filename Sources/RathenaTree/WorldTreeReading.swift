@@ -1,0 +1,11 @@
+package import Control
+package import WorldData
+
+extension WorldTree {
+  /// The listing and the rules of a tree on this machine, without a profile.
+  package init(reading root: String, interConfiguration: String) throws(Fault) {
+    let files = try TreeFiles.read(root, interConfiguration: interConfiguration)
+    self.init(listing: files.listing, charStatusSize: 0)
+    rules = files.rules
+  }
+}
