@@ -41,7 +41,8 @@ package enum FuzzSeeds {
     case .replies: return replies()
     case .mapCache: return [FuzzMaps.shared.cache]
     case .mapObject: return FuzzMaps.shared.bundle.objects.map(\.encoded)
-    case .world: return [FuzzMaps.shared.bundle.document.bytes]
+    case .world: return [FuzzMaps.shared.bundle.document.bytes, BuildFuzz.world]
+    case .rathenaBuild: return texts(BuildFuzz.texts)
     case .worldBundle: return [FuzzMaps.shared.bundle.bytes]
     case .worldMessage: return FuzzMaps.shared.messages
     case .worldText: return texts([FuzzMaps.shardFile, FuzzMaps.mapList])

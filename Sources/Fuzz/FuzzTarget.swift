@@ -27,6 +27,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case mapCache = "map-cache"
   case mapObject = "map-object"
   case world
+  case rathenaBuild = "rathena-build"
   case worldBundle = "world-bundle"
   case worldMessage = "world-message"
   case worldText = "world-text"
@@ -64,6 +65,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .mapCache: fuzzMapCache(bytes)
     case .mapObject: fuzzMapObject(bytes)
     case .world: fuzzWorld(bytes)
+    case .rathenaBuild: BuildFuzz.run(bytes)
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)

@@ -1,0 +1,40 @@
+import RathenaTree
+import WorldData
+
+/// The readers of an rAthena build's files, and a world in format 2.
+enum BuildFuzz {
+  static let texts: [String] = [
+    "to-client 0x0bf7 12 // mine\nto-char 0x5004 variable\n",
+    "A = -I..\nifeq ($(A),x)\nA += -DB\nelse\nendif\nobj/%.o: %.cpp\n\t@g++ $(A) -D \"C=1\" -c $<\n",
+    "#include <a>\n/* x */\n#if !defined(A) && (B + 1 > 0)\n#define A \\\n 0x10 // y\n#else\n#undef A\n#endif\n",
+    "# 1 \"a\"\nvoid g() { int n = 2; p.packetType = a ? n : 3; p->length += 4; clif_send(&p, (int)sizeof(p)); "
+      + "(*(uint16*)(wdata + (0))) = static_cast<int>(n); WFIFOSET(fd, packet_db[n].len); }",
+    "int t[] = {1, -1}; void g() { if ((rdata_pos) < 4) n += 1; RFIFOSKIP(fd, n); } "
+      + "void f() { if (cmd == 1) { g(); } switch (cmd) { case 2: case 3: g(); default: ; } }",
+  ]
+
+  static var world: [UInt8] {
+    var world = FuzzMaps.shared.bundle.document.world
+    var profile = BuildProfile(clientDate: 2022_04_06, isRenewal: true)
+    profile.toClient = [0x91: 22, 0x8d: -1]
+    profile.layout = ["item": 88, "item.id": 0]
+    let (rules, maps) = (world.tree?.listing, world.maps.map(\.name))
+    world.tree?.profile = profile
+    world.tree?.rules = rules
+    world.tree?.instanceMaps = maps
+    guard let document = try? SignedWorld(unsigned: world) else { preconditionFailure("the seed is a valid world") }
+    return document.bytes
+  }
+
+  static func run(_ input: UnsafeRawBufferPointer) {
+    let bytes = [UInt8](input)
+    keep(try? LengthOverrides(bytes))
+    let command = CompileCommand(makefile: String(decoding: bytes, as: UTF8.self), root: "/")
+    var macros = MacroReader(options: command?.options ?? [])
+    macros.read(bytes) { _ in Array(bytes.prefix(32)) }
+    keep(macros.number("A"))
+    let source = SourceTokens(bytes)
+    keep(SendSite.all(in: source))
+    keep(LinkFrame.table("t", from: 0, in: source) + LinkFrame.branches(of: "f", in: source))
+  }
+}
