@@ -114,7 +114,7 @@ package enum ShippedFile {
     guard !settings.isEmpty else { return nil }
     let entries = settings.map { setting in
       let isPreset = Schema.preset(.high).contains { $0.path == setting.path }
-      return entry(in: "    ", setting, value: isPreset ? "//" : "")
+      return entry(in: "    ", setting, value: isPreset || setting.name == "client_date" ? "//" : "")
     }
     return "// \(section.title)\n\(section.path): {\n\(entries.joined(separator: "\n\n"))\n}"
   }
