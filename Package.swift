@@ -174,6 +174,7 @@ let package = Package(
     tests("SummaryTests", ["Summary", "Database", "MeshLab", "Control", "mesh-summary"]),
     tests("MeshSimTests", ["MeshSim", "ShardSim", "NodeCore", "RathenaLink", "MapShard", "Gossip", "Wire"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
+    tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released"]),
     tests("NodeTests", ["MeshLab", "Control", "Summary"]),
     tests(
       "MeshNodeTests",

@@ -40,13 +40,15 @@ def read_events(path: Path) -> Results:
     # After a crash the last line is incomplete.
     for line in path.read_text(errors="replace").split("\n")[:-1]:
         payload = json.loads(line)["payload"]
-        kind, test = payload["kind"], payload.get("testID", "outside any test")
+        kind, test = payload["kind"], payload.get("testID", "")
         if kind == "function":
             functions.add(payload["id"])
         elif kind == "testEnded":
             ended.add(test)
         elif kind == "issueRecorded" and not payload["issue"]["isKnown"]:
-            failed.add(test)
+            # An issue recorded on a test's own thread has a source location but no test.
+            place = payload["issue"].get("sourceLocation", {})
+            failed.add(test or f"{place.get('fileID')}:{place.get('line')}")
         elif kind == "testSkipped" and test in functions:
             skipped.append(" ".join(message["text"] for message in payload["messages"]))
     return Results(len((ended & functions) - failed), sorted(failed), skipped)

@@ -1,0 +1,76 @@
+import Control
+import Foundation
+import MeshLab
+import Testing
+
+/// Run by `bootstrap/test --stage upgrade`, which provides the released programs.
+@Suite("Upgrade from the last release")
+struct RollingUpgradeTests {
+  private let players = 12
+
+  @Test("three nodes are upgraded one at a time under players and writes", arguments: [false, true])
+  func oneNodeAtATime(bridgeFirst: Bool) async throws {
+    try await onOwnThread {
+      let bin = try Lab.scratchFolder()
+      defer { Lab.removeScratch(bin) }
+      try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: Release.programs(), into: bin)
+      var options = Lab.Options(binaries: bin)
+      options.plays = true
+      var world = LabWorld.small
+      world.voters = 3
+      let (lab, _, shards) = try LabRun(nodes: 3, options: options, world: world, say: { _ in }).start()
+      defer { lab.stop() }
+      let play = try #require(lab.play)
+      try play.startPlayers(players, saying: ["@zeny 10"])
+      let load = try LabLoad(lab, shards: shards)
+
+      // The game servers and mesh-ctl stay old, as an operator's rAthena and scripts do.
+      try install(["mesh-node", "mesh-summary"], from: Release.currentPrograms, into: bin)
+      var doorsClosed = 0
+      for member in bridgeFirst ? lab.members : lab.members.reversed() {
+        doorsClosed += play.playerCount(atDoorOf: member)
+        try restart(member, in: lab)
+        #expect(load.wait(for: 10, within: 30) == [], "writes stall after \(member.name)")
+        let allPlay = LabClock.wait(upTo: 60, every: 0.2) {
+          let reply: PlayersReply? = lab.ask(lab.members[0], .bridge(.players(on: nil, after: 0)), within: 5)
+          return play.hasAllServers && play.report.entered == players + play.report.disconnected
+            && reply?.players.count(where: { $0.state == .playing }) == players
+        }
+        try #require(allPlay, "after \(member.name): \(play.report) \(play.unready)")
+        #expect(play.report.disconnected <= doorsClosed, "only players at a restarted door may be disconnected")
+        for command in ["members", "maps", "ring", "players"] {
+          try lab.control([command, "--json", "--socket", member.socket])
+        }
+      }
+      let report = try play.stopPlayers()
+      #expect(report.playing == players && report.zeny > 0 && report.zenyLost == 0, "\(report)")
+      #expect(LabClock.wait(upTo: 20) { (try? play.savedZeny()) ?? 0 >= report.zeny }, "\(report)")
+      let verdict = try load.stop().verify(lab, besides: [])
+      #expect(verdict.acknowledged > 0 && verdict.isClean, "\(verdict.findings)")
+      print("upgrade: \(report), \(verdict.acknowledged) writes")
+
+      try play.startPlayers(players)
+      #expect(try play.killMapServer(of: LabPlay.maps[0]) != nil, "no failover on the old world")
+      #expect(play.report.disconnected == 0)
+    }
+  }
+
+  private func install(_ programs: [String], from source: String, into bin: String) throws {
+    for program in programs {
+      unlink("\(bin)/\(program)")
+      try FileManager.default.createSymbolicLink(
+        atPath: "\(bin)/\(program)", withDestinationPath: "\(source)/\(program)")
+    }
+  }
+
+  private func restart(_ member: Lab.Member, in lab: Lab) throws {
+    func build() -> String? { lab.members(seenBy: member)?.members.first { $0.name == member.name }?.build }
+    let oldBuild = try #require(build())
+    try #require(member.process?.terminate(within: 30) == .exited(0))
+    try lab.start(member)
+    let agreement = lab.agree(on: 3, among: lab.members, within: 60)
+    try #require(agreement.agreed, "\(agreement.missing) \(member.process?.logTail() ?? "")")
+    #expect(LabClock.wait(upTo: 20) { build() ?? oldBuild != oldBuild }, "\(member.name) still runs the old program")
+    try #require(lab.waitForOwners(copies: 3, within: 120).missing == [])
+  }
+}

@@ -1,0 +1,144 @@
+import Foundation
+import MeshLab
+import Testing
+
+/// `Released/data.tar.gz` holds the folder of a one-node test network, its signed world and a toy rAthena tree. The released
+/// programs wrote it in `record`; `Released/data.txt` is what they read back from it.
+@Suite("Data written by the last release")
+struct StoredDataTests {
+  private let archive = Release.fixtures + "/data.tar.gz"
+  private let database = "mesh/data/summaries.sqlite"
+  private let shards = ["prontera", "geffen"]
+
+  @Test("keys, world, log, snapshots, audit log and summaries open whole and stay usable")
+  func opensWhole() async throws {
+    try await onOwnThread {
+      if Release.isRecording {
+        try record()
+        try Release.record(open(with: Release.programs()), as: "data.txt")
+      }
+      try Release.expect(open(with: Release.currentPrograms), include: "data.txt")
+    }
+  }
+
+  private func open(with programs: String) throws -> Set<String> {
+    let space = try Workspace(programs: programs, minutesAfterRecording: 10)
+    try space.run("tar --no-same-owner -xpzf", [archive])
+    var facts = try summaries(space)
+    func ask(_ command: String, ignoring volatile: Set<String> = []) throws {
+      facts += try flatten(space.json("mesh-ctl \(command) --json"), at: command + ": $", ignoring: volatile)
+    }
+    try ask("key")
+    try ask("audit verify")
+    try ask("world show 1.world --shards")
+    try space.run("mesh-ctl world verify 1.world --rathena rathena")
+
+    let node = try startNode(space)
+    defer { node.kill() }
+    for shard in shards {
+      try waitFor("state get \(shard) kept", space, node)
+      try ask("state list \(shard)")
+      for key in ["kept", "changed", "logged"] { try ask("state get \(shard) \(key)", ignoring: ["epoch"]) }
+      try ask("state get \(shard) 00ff --hex", ignoring: ["epoch"])
+      #expect(try !space.run("mesh-ctl state list \(shard)").contains("deleted"))
+      try ask("state history \(shard)")
+    }
+    try ask("world show", ignoring: ["at"])
+    try restoreSnapshot(space)
+
+    // The operator's key still decrypts, and the node accepts a successor of the old world.
+    try space.run("mesh-ctl world build --rathena rathena --previous 1.world --output 2.world")
+    try space.run("mesh-ctl world sign 2.world --passphrase-file passphrase")
+    try space.run("mesh-ctl world publish 2.world")
+    #expect(try !space.errors(of: node).contains("damaged"))
+    return Set(facts)
+  }
+
+  private func restoreSnapshot(_ space: Workspace) throws {
+    let restore = "mesh-ctl state restore prontera --at 2026-01-15T12:09:00Z"
+    let plan = try #require(try space.json(restore + " --dry-run --json")["plan"] as? String)
+    try space.run(restore + " --confirm \(plan) --reason test")
+    for key in ["changed", "deleted"] { #expect(try space.run("mesh-ctl state get prontera \(key) --raw") == "first") }
+  }
+
+  /// Every cell, after mesh-summary has opened and written to the database.
+  private func summaries(_ space: Workspace) throws -> [String] {
+    try space.writeSummary(to: database)
+    var cells: [String] = []
+    let tables = [("p2p_hosts", "host_id"), ("p2p_maps", "map_name"), ("p2p_performance", "timestamp")]
+    for (table, key) in tables {
+      for column in try space.rows("SELECT name FROM pragma_table_info('\(table)')", in: database) {
+        cells += try space.rows("SELECT '\(table)', \(key), '\(column) =', \(column) FROM \(table)", in: database)
+      }
+    }
+    return cells
+  }
+
+  private func flatten(_ value: Any, at path: String, ignoring volatile: Set<String>) -> [String] {
+    if let object = value as? [String: Any] {
+      return object.filter { !volatile.contains($0.key) }
+        .flatMap { flatten($0.value, at: "\(path).\($0.key)", ignoring: volatile) }
+    }
+    guard let list = value as? [Any] else { return ["\(path) = \(value)"] }
+    return list.enumerated().flatMap { flatten($0.element, at: "\(path)[\($0.offset)]", ignoring: volatile) }
+  }
+
+  private func startNode(_ space: Workspace) throws -> LabProcess {
+    let ports = try Lab.freePorts(3)
+    let settings = [
+      "network.port_range=\(ports[0])-\(ports[0] + 3)", "bridge.char_server=127.0.0.1:\(ports[1])",
+      "bridge.char_door=127.0.0.1:\(ports[2])",
+    ]
+    return try space.start("setpriv --pdeathsig KILL mesh-node", settings.flatMap { ["--set", $0] })
+  }
+
+  private func waitFor(_ command: String, printing text: String = "\n", _ space: Workspace, _ node: LabProcess) throws {
+    let ended = LabClock.wait(upTo: 90, every: 0.3) {
+      !node.isRunning || (try? space.run("mesh-ctl " + command))?.contains(text) == true
+    }
+    guard ended, node.isRunning else { throw LabError("\(command) never succeeded: \(try space.errors(of: node))") }
+  }
+
+  private func record() throws {
+    let space = try Workspace(programs: Release.programs())
+    try space.write("a passphrase for tests only\n", to: "passphrase")
+    try space.run("chmod 600 passphrase")
+    try space.run("mesh-ctl network create fixture --name home --address 127.0.0.1:7000 --passphrase-file passphrase")
+    let settings = [
+      "network.listen: 127.0.0.1", "network.profile: lan-fast", "node.log_format: logfmt", "bridge.enable: yes",
+      "map_settings.min_replication: 1", "map_settings.replication_factor: 1", "host_requirements.min_cpu_cores: 0",
+      "host_requirements.min_memory_gb: 0", "host_requirements.min_bandwidth_mbps: 0",
+      "host_requirements.min_uptime_percent: 0",
+    ]
+    try space.write(settings.map { "p2p_settings.\($0)\n" }.joined(), to: "mesh/p2p_athena.conf")
+    try space.run("mesh-standin install rathena", shards.flatMap { ["--map", $0] })
+    // The installed scripts contain an absolute path.
+    for server in ["map-server", "char-server"] {
+      try space.write("#!/bin/sh\nexec mesh-standin \(server) \"$@\"\n", to: "rathena/\(server)")
+    }
+    try space.write("prontera,5,5,0\twarp\tgate\t1,1,geffen,5,5\n", to: "rathena/npc/gate.txt")
+    try space.write("base_exp_rate: 200\n", to: "rathena/conf/import/battle_conf.txt")
+
+    let node = try startNode(space)
+    defer { node.kill() }
+    try waitFor("members", space, node)
+    try space.run("mesh-ctl world build --rathena rathena --shards per-map --output 1.world")
+    try space.run("mesh-ctl world sign 1.world --passphrase-file passphrase")
+    try space.run("mesh-ctl world publish 1.world")
+    for shard in shards {
+      for key in ["kept", "changed", "deleted"] { try waitFor("state put \(shard) \(key) first", space, node) }
+      try space.run("mesh-ctl state put \(shard) 00ff 80000a --hex")
+    }
+    for shard in shards {
+      try waitFor("state history \(shard) --json", printing: "taken_at", space, node)
+      // Only the log has these changes: the node is killed before its next snapshot.
+      try space.run("mesh-ctl state delete \(shard) deleted")
+      for key in ["changed", "logged"] { try space.run("mesh-ctl state put \(shard) \(key) second") }
+    }
+    node.kill()
+    // `place` ties a data folder to its machine; it is removed whenever a folder moves.
+    try space.run(
+      "tar --exclude=place --exclude=control.sock --numeric-owner -czf",
+      [archive, "mesh", "rathena", "1.world", "passphrase"])
+  }
+}

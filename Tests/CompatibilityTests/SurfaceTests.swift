@@ -1,0 +1,81 @@
+import Foundation
+import MeshLab
+import Testing
+
+@Suite("The interface of the last release")
+struct SurfaceTests {
+  private typealias Object = [String: Any]
+
+  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist")
+  func nothingIsRemoved() async throws {
+    try await onOwnThread {
+      if Release.isRecording { try Release.record(surface(of: Release.programs()), as: "surface.txt") }
+      try Release.expect(surface(of: Release.currentPrograms), include: "surface.txt")
+    }
+  }
+
+  @Test("the configuration file that it shipped is accepted")
+  func shippedConfiguration() async throws {
+    try await onOwnThread {
+      let space = try Workspace(programs: Release.currentPrograms)
+      #expect(throws: Never.self) { try space.run("mesh-ctl config check", [Release.fixtures + "/p2p_athena.conf"]) }
+    }
+  }
+
+  private func surface(of programs: String) throws -> Set<String> {
+    let space = try Workspace(programs: programs)
+    var facts: [String] = []
+    for program in ["mesh-ctl", "mesh-node", "mesh-summary", "mesh-sim", "mesh-standin"] {
+      let help = try space.json("\(program) --experimental-dump-help")
+      facts += try commands(#require(help["command"] as? Object), under: "command")
+    }
+    for setting in try objects(space.json("mesh-ctl config show --json")["settings"]) {
+      facts.append("setting \(try text(setting["name"]))")
+    }
+    for schema in try objects(space.json("mesh-ctl schema --json")["schemas"]) {
+      let name = try text(schema["name"])
+      facts += (schema["commands"] as? [String] ?? []).map { "json \(name) is printed by \($0)" }
+      facts += try fields(space.json("mesh-ctl schema \(name)"), at: "json \(name) $")
+    }
+    try space.writeSummary(to: "new.sqlite")
+    facts += try space.rows(
+      "SELECT 'column', t.name, c.name, c.type FROM sqlite_master t, pragma_table_info(t.name) c", in: "new.sqlite")
+    return Set(facts)
+  }
+
+  private func commands(_ command: Object, under parent: String) throws -> [String] {
+    let path = "\(parent) \(try text(command["commandName"]))"
+    var facts = [path]
+    if let name = command["defaultSubcommand"] as? String { facts.append("\(path) defaults to \(name)") }
+    var position = 0
+    for argument in objects(command["arguments"]) {
+      let kind = try text(argument["kind"])
+      var names = try objects(argument["names"]).map { name in
+        try (text(name["kind"]) == "long" ? "--" : "-") + text(name["name"])
+      }
+      if kind == "positional" {
+        position += 1
+        names = ["\(position)"]
+      }
+      for name in names {
+        facts.append("\(path): \(kind) \(name)")
+        if argument["isRepeating"] as? Bool == true { facts.append("\(path): \(kind) \(name) repeats") }
+      }
+    }
+    return try facts + objects(command["subcommands"]).flatMap { try commands($0, under: path) }
+  }
+
+  private func fields(_ schema: Object, at path: String) -> [String] {
+    var facts = (schema["enum"] as? [String] ?? []).map { "\(path) can be \($0)" }
+    if let type = schema["type"] as? String { facts.append("\(path) is \(type)") }
+    facts += (schema["required"] as? [String] ?? []).map { "\(path).\($0) is always present" }
+    if let items = schema["items"] as? Object { facts += fields(items, at: path + "[]") }
+    for (name, field) in schema["properties"] as? [String: Object] ?? [:] {
+      facts += fields(field, at: "\(path).\(name)")
+    }
+    return facts
+  }
+
+  private func objects(_ value: Any?) -> [Object] { value as? [Object] ?? [] }
+  private func text(_ value: Any?) throws -> String { try #require(value as? String) }
+}
