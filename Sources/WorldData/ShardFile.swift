@@ -54,19 +54,28 @@ package struct ShardFile: Hashable, Sendable {
     let names = known.sorted().map(\.text)
     let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     for (index, line) in lines.enumerated() {
-      var words = Words(line, number: index + 1)
+      var words = Words(ShardFile.withPlainSpaces(line), number: index + 1)
       take(&words, known, names, nearest)
     }
+  }
+
+  /// Text pasted from a web page or typed with an input method has other spaces, some of them invisible.
+  private static func withPlainSpaces(_ line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    let scalars = String(decoding: line, as: UTF8.self).unicodeScalars
+    return scalars.flatMap { scalar -> [UInt8] in
+      if ["\u{feff}", "\u{200b}", "\u{1a}"].contains(scalar) { return [] }
+      return !scalar.isASCII && scalar.properties.isWhitespace ? [UInt8(ascii: " ")] : Array(scalar.utf8)
+    }[...]
   }
 
   private mutating func take(
     _ words: inout Words, _ known: Set<MapName>, _ names: [String], _ nearest: (String, [String]) -> String?
   ) {
     guard let keyword = words.next() else { return }
-    if rest != nil, ["shard", "auto", "per-map"].contains(keyword.text) {
+    if rest != nil, ["shard", "auto", "per-map"].contains(keyword.text.lowercased()) {
       return add(words.problem(keyword, "nothing may follow `auto` or `per-map`"))
     }
-    switch keyword.text {
+    switch keyword.text.lowercased() {
     case "shard": takeShard(&words, known, names, nearest)
     case "auto":
       guard let count = words.next(), let number = Int(count.text), (1...World.mapLimit).contains(number) else {

@@ -62,12 +62,15 @@ package struct WorldBuilder: Sendable {
   ///
   /// With a world that was before, `automatic` keeps its shards: state belongs to a shard's name, so a map must not
   /// wander to another shard only because a third one was added. New maps join the shard of the name most like theirs.
-  package func shards(_ grouping: Grouping, previous: World? = nil) throws(Failure) -> [WorldShard] {
+  /// A `grouper` takes precedence over names.
+  package func shards(
+    _ grouping: Grouping, previous: World? = nil, grouper: (any MapGrouper)? = nil
+  ) throws(Failure) -> [WorldShard] {
     var groups: [ShardName: [MapName]] = [:]
     var left = maps.map(\.name)
     switch grouping {
     case .perMap: try addEach(left, to: &groups)
-    case .automatic(let count): addAutomatic(left, count, previous, to: &groups)
+    case .automatic(let count): addAutomatic(left, count, previous, grouper, to: &groups)
     case .file(let file):
       for group in file.groups {
         guard !group.maps.isEmpty else { throw .emptyShard(group.name) }
@@ -79,7 +82,7 @@ package struct WorldBuilder: Sendable {
       case nil where !left.isEmpty:
         throw .ungrouped(Array(left.prefix(WorldBuilder.shownLimit)), total: left.count)
       case .perMap: try addEach(left, to: &groups)
-      case .automatic(let count): addAutomatic(left, count, previous, to: &groups)
+      case .automatic(let count): addAutomatic(left, count, previous, grouper, to: &groups)
       case nil: break
       }
     }
@@ -97,7 +100,8 @@ package struct WorldBuilder: Sendable {
   }
 
   private func addAutomatic(
-    _ names: [MapName], _ count: Int, _ previous: World?, to groups: inout [ShardName: [MapName]]
+    _ names: [MapName], _ count: Int, _ previous: World?, _ grouper: (any MapGrouper)?,
+    to groups: inout [ShardName: [MapName]]
   ) {
     var fresh = names
     if let previous {
@@ -106,9 +110,18 @@ package struct WorldBuilder: Sendable {
         let before = Set(kept.values.joined())
         fresh.removeAll { before.contains($0) }
         groups.merge(kept) { $0 + $1 }
-        for name in fresh { join(name, &groups, among: Set(kept.keys)) }
+        for newcomers in grouper?.newcomers(fresh, joining: kept) ?? fresh.map({ ([$0], nil) }) {
+          let shard = newcomers.shard ?? likest(newcomers.maps[0], groups, among: Set(kept.keys))
+          if let shard { groups[shard, default: []] += newcomers.maps }
+        }
         return
       }
+    }
+    if let grouper {
+      for group in grouper.groups(of: fresh, count: count) {
+        groups[WorldBuilder.name(after: group[0].text, unlike: groups)] = group
+      }
+      return
     }
     let wanted = Set(fresh)
     let items = maps.filter { wanted.contains($0.name) }.map {
@@ -132,15 +145,15 @@ package struct WorldBuilder: Sendable {
     return kept
   }
 
-  /// Puts a map into the shard that has the map whose name begins most like its own; of equal ones the first by name.
-  private func join(_ name: MapName, _ groups: inout [ShardName: [MapName]], among shards: Set<ShardName>) {
+  /// The shard that has the map whose name begins most like its own; of equal ones the first by name.
+  private func likest(_ name: MapName, _ groups: [ShardName: [MapName]], among shards: Set<ShardName>) -> ShardName? {
     let key = Regions.key(name)
     var best: (shard: ShardName, likeness: Int)?
     for shard in shards.sorted() {
       let likeness = (groups[shard] ?? []).map { Regions.cost(key, Regions.key($0)) }.max() ?? 0
       if best == nil || likeness > best?.likeness ?? 0 { best = (shard, likeness) }
     }
-    if let best { groups[best.shard, default: []].append(name) }
+    return best?.shard
   }
 
   /// The region that most of its cells are in, with a number when another shard has that name.
@@ -148,6 +161,10 @@ package struct WorldBuilder: Sendable {
     var cells: [String: Int] = [:]
     for item in group { cells[Regions.region(item.name), default: 0] += item.cells }
     let region = cells.min { $0.value != $1.value ? $0.value > $1.value : $0.key < $1.key }?.key ?? ""
+    return name(after: region, unlike: groups)
+  }
+
+  private static func name(after region: String, unlike groups: [ShardName: [MapName]]) -> ShardName {
     // A name that cannot be a shard's begins with `@`.
     let stem = ShardName(region) == nil ? "maps" : region
     var number = 1

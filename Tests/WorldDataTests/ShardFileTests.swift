@@ -11,6 +11,11 @@ import WorldData
     }
   }
 
+  @Test("pasted spaces and capitalised keywords are read")
+  func pastedText() {
+    #expect(file("\u{feff}Shard\u{a0}a:\u{3000}payon\u{200b}\nAUTO 2") == file("shard a: payon\nauto 2"))
+  }
+
   @Test("shards, continued shards, commas, comments and the rest")
   func reading() {
     let file = file(

@@ -1,0 +1,50 @@
+/// The script report of `world build` as text.
+package enum ScriptReportScreen {
+  /// Without `isComplete`, so many places of each section are shown.
+  private static let exampleCount: Int = 3
+
+  package static func text(_ report: ScriptReport, isComplete: Bool) -> String {
+    var lines = [
+      "scripts: \(Plural.of(report.files, "file")); \(report.crossingPortals) of "
+        + "\(Plural.of(report.portals, "portal")) between maps cross shards"
+    ]
+    if report.shards.count > 1, let largest = report.shards.max(by: { $0.loadShare < $1.loadShare }) {
+      lines.append("largest shard: \(largest.name), \(Int(largest.loadShare * 100 + 0.5)) % of the expected load")
+    }
+    let sections: [(title: String, findings: [ScriptReport.Finding])] = [
+      ("cut by the shards, so they will not work as on one server", report.cut),
+      ("meant for the whole server, but acting on one shard", report.serverWide),
+      ("undecided, because the target or the caller is known only at run time", report.undecided),
+      ("with SQL queries", report.queries),
+      ("not loaded by rAthena", report.skipped),
+    ]
+    for (title, findings) in sections where !findings.isEmpty {
+      lines.append("script lines \(title): \(findings.count)")
+      lines += findings.prefix(isComplete ? findings.count : exampleCount).map(line)
+    }
+    let confined = report.shards.filter(\.needsOperatorDatabase).map(\.name)
+    if !confined.isEmpty {
+      lines.append("kept on hosts with the operator's database (class 0, role home): \(abridged(confined))")
+      lines.append("`--ignore-script-sql` lets any host serve these shards.")
+    }
+    if !isComplete, sections.contains(where: { $0.findings.count > exampleCount }) {
+      lines.append("`--script-report` or `--json` lists every line.")
+    }
+    if !report.cut.isEmpty { lines.append("`--shards 'auto N'` (with --previous: and --regroup) avoids the cuts.") }
+    if !(report.cut.isEmpty && report.serverWide.isEmpty && report.undecided.isEmpty) {
+      lines.append("`--shards 'auto 1'` makes one shard with a standby: scripts then run as on one server.")
+    }
+    return lines.map { $0 + "\n" }.joined()
+  }
+
+  private static func line(_ finding: ScriptReport.Finding) -> String {
+    "  \(finding.file.printable(limit: 200)):\(finding.line): \(abridged(finding.subjects))"
+      + (finding.kind == "warp" ? ", with code after it" : "")
+      + (finding.shards.isEmpty ? "" : " (\(abridged(finding.shards)))")
+  }
+
+  private static func abridged(_ names: [String]) -> String {
+    names.prefix(exampleCount).map { $0.printable(limit: 120) }.joined(separator: ", ")
+      + (names.count > exampleCount ? " and \(names.count - exampleCount) more" : "")
+  }
+}

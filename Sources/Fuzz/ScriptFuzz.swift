@@ -1,0 +1,33 @@
+import ScriptAnalysis
+import WorldData
+
+enum FuzzScripts {
+  static let seeds: [String] = [
+    """
+    function\tscript\tGo\t{ warp getarg(0, "b"),1,1; return; }
+    a,1,1,1\tscript\tOne#b::One\t1,{ .@m$ = (1 ? "b" : strnpcinfo(2)); monster .@m$,0,0,"",1,1,"Two" + .@i + "::OnA";
+    switch (1) { case 1: if ($x[1]++) { Go("c"); } else break; } callsub L,"c"; query_sql "SELECT 1 FROM t"; end;
+    L: instance_create("Cave"); setd "$y" + substr(getarg(0),0,1), 1; /* */ OnInit: donpcevent "::OnA"; }
+    b,1,1,1\tduplicate(One)\tTwo1\t1
+    b,1,1,0\twarp\tw\t1,1,c,1,1
+    c\tmapflag\ttown
+    """,
+    "Body:\n  - Id: 1\n    Name: 'Cave'\n    Enter: { Map: c }\n    AdditionalMaps:\n      b: true\n",
+    "npc: s\ndelnpc: all\nimport: other\n",
+  ]
+}
+
+/// Reads the input as a script, as a list of scripts and as the instance database.
+func fuzzScripts(_ bytes: UnsafeRawBufferPointer) {
+  let text = [UInt8](bytes)
+  func read(_ path: String) -> MapList.Reading {
+    if path == "npc/re/scripts_main.conf" { return .found(Array("npc: s".utf8)) }
+    return ["s", "conf/map_athena.conf", "db/instance_db.yml"].contains(path) ? .found(text) : .missing
+  }
+  let maps = ["a", "b", "c"].compactMap { MapName($0) }
+  guard let scripts = try? LoadedScripts(isRenewal: true, maps: Set(maps), read: read),
+    let instances = try? InstanceDatabase(isRenewal: true, read: read)
+  else { return }
+  let groups = ScriptGrouper(ScriptTies(scripts, instances: instances, maps: Set(maps))).groups(of: maps, count: 2)
+  precondition(groups.joined().sorted() == maps, "every map is in exactly one group")
+}

@@ -1,0 +1,59 @@
+package import WorldData
+
+/// What a division of the maps into shards, however it was made, means for the scripts.
+package struct LayoutReview {
+  /// The ties of one kind on one line.
+  package struct Finding: Hashable, Sendable {
+    package let kind: Tie.Kind
+    package let place: Place
+    package let subjects: [String]
+    /// Empty when the maps are unknown, or all maps are concerned.
+    package let shards: [ShardName]
+  }
+
+  /// Places that reach into another shard.
+  package let cut: [Finding]
+  /// Places that concern the whole server and so act on one shard only.
+  package let serverWide: [Finding]
+  /// Places that may reach into another shard.
+  package let undecided: [Finding]
+  package let queries: [Finding]
+  package let databaseShards: Set<ShardName>
+  package let portals: Int
+  package let crossingPortals: Int
+  /// Each shard's part of the expected load, from 0 to 1.
+  package let loadShares: [ShardName: Double]
+
+  package init(_ ties: ScriptTies, shards: [ShardName: [MapName]]) {
+    let shardOfMap = Dictionary(uniqueKeysWithValues: shards.flatMap { shard, maps in maps.map { ($0, shard) } })
+    func shardsOf(_ tie: Tie) -> Set<ShardName> { Set(tie.maps.compactMap { shardOfMap[$0] }) }
+    func findings(_ ties: [Tie]) -> [Finding] {
+      let groups = Dictionary(grouping: ties, by: \.place).values.flatMap {
+        Dictionary(grouping: $0, by: \.kind).values
+      }
+      return groups.sorted { Tie.precedes($0[0], $1[0]) }.map { group in
+        Finding(
+          kind: group[0].kind, place: group[0].place, subjects: Set(group.map(\.subject)).sorted(),
+          shards: Set(group.flatMap(shardsOf)).sorted())
+      }
+    }
+    let broken = shards.count > 1 ? ties.ties.filter { shardsOf($0).count != 1 } : []
+    cut = findings(broken.filter { $0.kind != .computed && $0.kind != .serverWide })
+    serverWide = findings(broken.filter { $0.kind == .serverWide })
+    undecided = findings(broken.filter { $0.kind == .computed })
+    let graph = ties.graph
+    let loads = shards.mapValues { $0.compactMap { graph.index[$0] }.reduce(0) { $0 + graph.loads[$1] } }
+    let total = Double(loads.values.reduce(0, +))
+    loadShares = loads.mapValues { Double($0) / total }
+    queries = findings(ties.queries)
+    var needy = Set(
+      ties.queries.filter { $0.kind == .query }.flatMap { $0.maps.isEmpty ? Set(shards.keys) : shardsOf($0) })
+    // Every map-server runs the remaining queries, so one shard suffices to bring them to the operator's database.
+    if needy.isEmpty, !queries.isEmpty, let lightest = loads.min(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
+      needy = [lightest.key]
+    }
+    databaseShards = needy
+    portals = graph.portals.count
+    crossingPortals = graph.portals.count { shardOfMap[graph.maps[$0.one]] != shardOfMap[graph.maps[$0.other]] }
+  }
+}

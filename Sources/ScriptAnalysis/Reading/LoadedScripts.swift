@@ -1,0 +1,126 @@
+package import WorldData
+
+/// An NPC, shop or portal as a script file defines it.
+struct NPC {
+  /// The displayed name with its hidden `#` part.
+  let name: String
+  let uniqueName: String
+  /// `nil` for a floating NPC, which every map-server loads.
+  let map: MapName?
+  let place: Place
+  /// An index into `LoadedScripts.bodies`.
+  var body: Int?
+  /// The index of the NPC of which this one is a duplicate.
+  var original: Int?
+  /// The map to which a portal leads.
+  var destination: MapName?
+}
+
+/// Everything that a single map-server would load from the scripts of a tree.
+package struct LoadedScripts {
+  /// The flags that `mapflag` lines leave set on each map, in lower case.
+  package private(set) var mapFlags: [MapName: Set<String>] = [:]
+  package private(set) var notes: [ScriptNote] = []
+  package private(set) var fileCount: Int = 0
+  private(set) var npcs: [NPC] = []
+  private(set) var npcByName: [String: Int] = [:]
+  private(set) var bodies: [ScriptBody] = []
+  /// The body of each global function, by its name in lower case.
+  private(set) var functions: [String: Int] = [:]
+  private(set) var monsters: [MapName: Int] = [:]
+  /// The events of permanent monster spawns.
+  private(set) var spawnEvents: [(map: MapName, event: String, place: Place)] = []
+  private let maps: Set<MapName>?
+
+  /// - Parameter maps: the loaded maps; definitions on other maps are skipped. `nil` accepts every map.
+  package init(isRenewal: Bool, maps: Set<MapName>? = nil, read: TreeReader) throws(ScriptFailure) {
+    self.maps = maps
+    let list = try ScriptList(isRenewal: isRenewal, read: read)
+    notes = list.notes
+    var source = ScriptSource()
+    for (path, listed) in list.files {
+      guard let bytes = try source.bytes(of: path, read) else {
+        note("\(path) is missing", at: listed)
+        continue
+      }
+      if bytes.hasByteOrderMark {
+        note("rAthena does not load a script with a byte order mark", at: Place(file: path, line: 1))
+      } else {
+        fileCount += 1
+        load(bytes, path)
+      }
+    }
+  }
+
+  /// Whether there is any NPC or portal by which maps could be grouped.
+  package var hasNPCs: Bool { npcs.contains { $0.map != nil } }
+
+  private mutating func note(_ text: String, at place: Place) { notes.append(ScriptNote(place: place, text: text)) }
+
+  private mutating func load(_ bytes: [UInt8], _ path: String) {
+    var scanner = ScriptScanner(bytes)
+    while let fields = scanner.header() {
+      let place = Place(file: path, line: scanner.line)
+      guard fields.count >= 3 else {
+        return note("rAthena stops reading the file here: a definition needs tab-separated fields", at: place)
+      }
+      var body: Int?
+      if fields.count > 3, fields[1].lowercased().hasPrefix("script") {
+        guard let tokens = scanner.body() else {
+          return note("rAthena stops reading the file here: the script has an unclosed brace or string", at: place)
+        }
+        body = bodies.count
+        bodies.append(BodyParser(tokens, file: path, functions: functions).body)
+      } else {
+        scanner.skipLine()
+      }
+      define(fields, body: body, at: place)
+    }
+  }
+
+  private mutating func define(_ fields: [String], body: Int?, at place: Place) {
+    if fields[0].lowercased() == "function" {
+      if let body { functions[fields[2].lowercased()] = body }
+      return
+    }
+    let map = fields[0] == "-" ? nil : loadedMap(fields[0].before(","))
+    guard map != nil || fields[0] == "-" else { return }
+    let kind = fields[1].before("(").lowercased()
+    func detail(_ index: Int) -> String {
+      let parts = fields.count > 3 ? fields[3].split(separator: ",", omittingEmptySubsequences: false) : []
+      return index < parts.count ? String(parts[index]).trimmed : ""
+    }
+    let names = fields[2].cut(at: "::") ?? (fields[2], fields[2])
+    var npc = NPC(name: names.0, uniqueName: names.1, map: map, place: place, body: body)
+    switch (kind, map) {
+    case ("mapflag", let map?):
+      let flag = fields[2].trimmed.lowercased()
+      if detail(0).lowercased() == "off" {
+        mapFlags[map]?.remove(flag)
+      } else {
+        mapFlags[map, default: []].insert(flag)
+      }
+      return
+    case ("monster", let map?), ("boss_monster", let map?):
+      monsters[map, default: 0] += Int(UInt16(detail(1).prefix(while: \.isNumber)) ?? 1)
+      if fields.last?.cut(at: "::") != nil { spawnEvents.append((map, detail(4).filter { $0 != "\"" }, place)) }
+      return
+    case ("warp", _), ("warp2", _): npc.destination = loadedMap(detail(2))
+    case ("duplicate", _):
+      let name = String(fields[1].dropFirst("duplicate(".count).dropLast())
+      guard let original = npcByName[name] else { return note("the duplicated NPC \(name) is not loaded", at: place) }
+      (npc.original, npc.body, npc.destination) = (original, npcs[original].body, npcs[original].destination)
+    case _ where body != nil || kind.hasSuffix("shop"): break
+    default: return note("unknown kind of definition: \(fields[1])", at: place)
+    }
+    // rAthena renames the later of two NPCs with one name.
+    if npcByName[npc.uniqueName] == nil { npcByName[npc.uniqueName] = npcs.count }
+    npcs.append(npc)
+  }
+
+  func loadedMap(_ text: String) -> MapName? {
+    MapName(text.hasSuffix(".gat") ? String(text.dropLast(4)).utf8 : text.utf8).flatMap {
+      maps?.contains($0) ?? true ? $0 : nil
+    }
+  }
+}

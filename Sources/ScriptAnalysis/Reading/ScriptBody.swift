@@ -1,0 +1,184 @@
+/// The parts of one script or function that matter to sharding. Duplicates of an NPC share its body.
+struct ScriptBody {
+  /// What starts a piece of code, judged by the labels above it.
+  enum Trigger: Hashable {
+    /// Only `OnInit`.
+    case startup
+    /// An event of any player on the map-server, such as `OnPCLoginEvent`.
+    case anyPlayer
+    case other
+  }
+
+  struct Use {
+    let command: String
+    let role: ScriptCommands.Role
+    let operand: Expression
+    let line: Int
+    let trigger: Trigger
+    /// A warp that is followed by `return`, so the caller decides whether code follows.
+    var returns: Bool = false
+  }
+
+  struct Call {
+    let function: Expression
+    let arguments: [Expression]
+    let line: Int
+    let trigger: Trigger
+    let outcome: WarpContinuation.Outcome
+  }
+
+  struct Access: Hashable {
+    let variable: String
+    let isWrite: Bool
+    let trigger: Trigger
+  }
+
+  let file: String
+  var uses: [Use] = []
+  var calls: [Call] = []
+  /// The first line of each kind of access to a global (`$`) or NPC (`.`) variable.
+  var accesses: [Access: Int] = [:]
+  /// Every value assigned to each string variable, regardless of order and array index.
+  var assignments: [String: [Expression]] = [:]
+  /// The argument lists with which each label or local function is called.
+  var subroutineArguments: [String: [[Expression]]] = [:]
+  var playerEvents: [(label: String, line: Int)] = []
+  var eventLabels: [String] = []
+  var hasTimer: Bool = false
+  /// It has a label that the map-server runs by itself, at its start or by the clock.
+  var startsItself: Bool = false
+}
+
+/// Collects a `ScriptBody` in one pass over the tokens.
+struct BodyParser {
+  private static let assigning: Set<String> = ["=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "++", "--"]
+  private static let automaticLabels: [String] = [
+    "oninit", "oninterif", "onagit", "onclock", "onminute", "onhour", "onday", "onsun", "onmon", "ontue", "onwed",
+    "onthu", "onfri", "onsat",
+  ]
+
+  private(set) var body: ScriptBody
+  private let tokens: [Token]
+  private var parser: ExpressionParser
+  private var trigger: ScriptBody.Trigger = .other
+  private var localFunctions: Set<String> = []
+  private var outputs: Set<Int> = []
+  private var returningWarps: [(use: Int, label: String)] = []
+  private var labelsCalledBeforeCode: Set<String> = []
+
+  /// - Parameter functions: the global functions defined so far, which can be called without `callfunc`.
+  init(_ tokens: [Token], file: String, functions: [String: Int]) {
+    self.tokens = tokens
+    parser = ExpressionParser(tokens: tokens)
+    body = ScriptBody(file: file)
+    var index = 1
+    while index < tokens.count {
+      if case .word = tokens[index].kind { word(at: index, functions) }
+      index += 1
+    }
+    for (index, label) in returningWarps where labelsCalledBeforeCode.contains(label) {
+      let use = body.uses[index]
+      body.uses[index] = ScriptBody.Use(
+        command: use.command, role: .destinationBeforeCode, operand: use.operand, line: use.line, trigger: use.trigger)
+    }
+  }
+
+  private mutating func word(at index: Int, _ functions: [String: Int]) {
+    let name = tokens[index].text
+    if name == "mes" || name == "next" || name == "close" { return }
+    if name.hasPrefix("$") || name.hasPrefix(".") || name.hasSuffix("$") { return variable(name, at: index) }
+    if case .colon = tokens[index + 1].kind, name != "default", parser.startsStatement(index) {
+      return label(name, at: index)
+    }
+    if let positions = ScriptCommands.outputs[name] { assignment(name, positions, at: index) }
+    if let operands = ScriptCommands.operands[name] {
+      command(name, operands, at: index)
+    } else if tokens[index - 1].isSymbol("function") {
+      localFunctions.insert(name)
+      if tokens[index + 1].isSymbol("{") { label(name, at: index) }
+    } else if name == "callsub" || localFunctions.contains(name) {
+      var ranges = parser.arguments(at: index)[...]
+      let target = name == "callsub" ? ranges.popFirst().map { tokens[$0.lowerBound].text } ?? name : name
+      let arguments = ranges.map { parser.expression($0) }
+      body.subroutineArguments[target, default: []].append(arguments)
+      if outcome(after: index) == .continues { labelsCalledBeforeCode.insert(target) }
+    } else if name == "callfunc" || functions[name] != nil {
+      var arguments = parser.arguments(at: index).map { parser.expression($0) }[...]
+      let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
+      body.calls.append(
+        ScriptBody.Call(
+          function: function, arguments: Array(arguments), line: tokens[index].line, trigger: trigger,
+          outcome: outcome(after: index)))
+    }
+  }
+
+  private func outcome(after index: Int) -> WarpContinuation.Outcome {
+    parser.startsStatement(index) ? WarpContinuation(parser).outcome(after: index) : .continues
+  }
+
+  private mutating func label(_ name: String, at index: Int) {
+    parser.label = name
+    let isEntered = index > 1 && !["end", "close", "return", ";", "}"].contains(tokens[index - 2].text)
+    if name.hasPrefix("on") { body.eventLabels.append(name) }
+    if name.hasPrefix("ontimer") { body.hasTimer = true }
+    if Self.automaticLabels.contains(where: name.hasPrefix) { body.startsItself = true }
+    if name.hasPrefix("onpc") && name.hasSuffix("event") || name == "onnpckillevent" || name == "onwhisperglobal" {
+      body.playerEvents.append((name, tokens[index].line))
+      trigger = .anyPlayer
+    } else if name == "oninit", !isEntered {
+      trigger = .startup
+    } else if trigger != .anyPlayer || name.hasPrefix("on") && !isEntered {
+      trigger = .other
+    }
+  }
+
+  private mutating func variable(_ name: String, at index: Int) {
+    let isShared = name.hasPrefix("$") || name.hasPrefix(".") && !name.hasPrefix(".@")
+    guard isShared || name.hasSuffix("$") else { return }
+    let next = tokens[index + 1].isSymbol("[") ? parser.after(index + 1) : index + 1
+    let isAssigned = tokens[next].kind == .other && Self.assigning.contains(tokens[next].text)
+    if isAssigned, name.hasSuffix("$"), let range = parser.list(from: next + 1).first {
+      let value = parser.expression(range)
+      body.assignments[name, default: []].append(tokens[next].text == "=" ? value : .joined([.variable(name), value]))
+    }
+    guard isShared else { return }
+    let isWrite =
+      isAssigned || outputs.contains(index) || tokens[index - 1].isSymbol("++") || tokens[index - 1].isSymbol("--")
+    let access = ScriptBody.Access(variable: name, isWrite: isWrite, trigger: trigger)
+    if body.accesses[access] == nil { body.accesses[access] = tokens[index].line }
+  }
+
+  private mutating func assignment(_ command: String, _ positions: ClosedRange<Int>, at index: Int) {
+    let arguments = parser.arguments(at: index)
+    for (position, range) in arguments.prefix(positions.upperBound + 1).enumerated()
+    where positions.contains(position) {
+      outputs.insert(range.lowerBound)
+      let name = tokens[range.lowerBound].text
+      guard name.hasSuffix("$") else { continue }
+      let values: [Expression] =
+        switch command {
+        case "setarray": arguments.dropFirst().map { parser.expression($0) }
+        case "set", "cleararray", "copyarray": arguments.dropFirst().prefix(1).map { parser.expression($0) }
+        case "getmapxy": [.local]
+        case "deletearray": []
+        default: [.unknown]
+        }
+      body.assignments[name, default: []] += values
+    }
+  }
+
+  private mutating func command(_ name: String, _ operands: [ScriptCommands.Operand], at index: Int) {
+    let arguments = parser.arguments(at: index)
+    // With a fourth argument, `warp` moves another player.
+    let outcome = name == "warp" && arguments.count < 4 ? outcome(after: index) : .ends
+    for operand in operands where operand.index < arguments.count || operand.role == .server {
+      if outcome == .returns { returningWarps.append((body.uses.count, parser.label)) }
+      body.uses.append(
+        ScriptBody.Use(
+          command: name == "getd" && outputs.contains(index) ? "setd" : name,
+          role: outcome == .continues ? .destinationBeforeCode : operand.role,
+          operand: operand.role == .server ? .text(name) : parser.expression(arguments[operand.index]),
+          line: tokens[index].line, trigger: trigger, returns: outcome == .returns))
+    }
+  }
+}

@@ -1,0 +1,83 @@
+/// The keys of one of rAthena's YAML databases, in order, each with its path and scalar value.
+///
+/// Reads block and flow collections. Yams does not fit here: it needs all of Foundation, and it rejects the legacy
+/// encodings that rAthena accepts.
+struct YAMLOutline {
+  struct Entry {
+    /// The enclosing keys and the key itself. The start of a sequence's item has the key `-`.
+    let path: [String]
+    let value: String
+    let line: Int
+  }
+
+  private static let depthLimit: Int = 32
+  /// Flow collections nest below every block indentation.
+  private static let flowLevel: Int = 1 << 30
+
+  private(set) var entries: [Entry] = []
+  private var keys: [(level: Int, key: String)] = []
+  private var brackets: [Character] = []
+  private var line: Int = 0
+
+  init(_ bytes: [UInt8]) {
+    for text in (bytes.hasByteOrderMark ? Array(bytes.dropFirst(3)) : bytes).textLines {
+      line += 1
+      read(Array(text) + [" "])
+    }
+  }
+
+  private mutating func add(_ key: String, _ value: String, blockLevel: Int) {
+    let level = brackets.isEmpty ? blockLevel : Self.flowLevel + brackets.count
+    while let last = keys.last, last.level >= level { keys.removeLast() }
+    guard keys.count < Self.depthLimit else { return }
+    keys.append((level, key))
+    entries.append(Entry(path: keys.map(\.key), value: value, line: line))
+  }
+
+  private mutating func read(_ text: [Character]) {
+    var index = 0
+    while index < text.count, text[index] != "#" {
+      let start = index
+      switch text[index] {
+      case "{", "[":
+        if brackets.last == "[" { add("-", "", blockLevel: 0) }
+        brackets.append(text[index])
+      case "}", "]": _ = brackets.popLast()
+      // A sequence may have the same indentation as its key.
+      case "-" where text[index + 1].isWhitespace: add("-", "", blockLevel: 2 * index + 1)
+      case let character where character.isWhitespace || character == ",": break
+      default:
+        let key = scalar(text, &index)
+        guard index < text.count, text[index] == ":" else { break }
+        index += 1
+        while index < text.count, text[index].isWhitespace { index += 1 }
+        let hasValue = index < text.count && !"{[#".contains(text[index])
+        add(key, hasValue ? scalar(text, &index) : "", blockLevel: 2 * start)
+      }
+      index = max(index, start + 1)
+    }
+  }
+
+  private func scalar(_ text: [Character], _ index: inout Int) -> String {
+    let start = index
+    if "\"'".contains(text[start]) {
+      var value = ""
+      index += 1
+      while index < text.count - 1 {
+        let isEscape = text[start] == "'" ? text[index] == "'" && text[index + 1] == "'" : text[index] == "\\"
+        if isEscape { index += 1 } else if text[index] == text[start] { break }
+        value.append(text[index])
+        index += 1
+      }
+      index += 1
+      return value
+    }
+    while index < text.count - 1 {
+      let (this, next) = (text[index], text[index + 1])
+      if this == ":" && next.isWhitespace || next == "#" && this.isWhitespace { break }
+      if !brackets.isEmpty, ",]}".contains(this) { break }
+      index += 1
+    }
+    return String(text[start..<index]).trimmed
+  }
+}

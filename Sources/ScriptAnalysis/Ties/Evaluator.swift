@@ -1,0 +1,102 @@
+import WorldData
+
+/// Computes the values that expressions of one body can have for one NPC, as `NamePattern`s. Ignores control flow.
+struct Evaluator {
+  /// Beyond each of these limits a value is unknown.
+  private static let valueLimit: Int = 256
+  private static let lengthLimit: Int = 1_024
+  private static let depthLimit: Int = 24
+  private static let unknown: [String] = [NamePattern.anything]
+
+  private let body: ScriptBody
+  private let npc: NPC?
+  private let arguments: [[String]]?
+  /// Assignments to variables that outlive a script: global, player and instance variables.
+  private let shared: [String: [Expression]]
+  private var cache: [String: [String]] = [:]
+  private var depth: Int = 0
+
+  init(_ body: ScriptBody, npc: NPC?, arguments: [[String]]?, shared: [String: [Expression]]) {
+    (self.body, self.npc, self.arguments, self.shared) = (body, npc, arguments, shared)
+  }
+
+  /// Sorted and distinct.
+  mutating func values(of expression: Expression) -> [String] {
+    guard depth < Self.depthLimit else { return Self.unknown }
+    depth += 1
+    defer { depth -= 1 }
+    switch expression {
+    case .text(let text): return [text]
+    case .number: return [NamePattern.number]
+    case .unknown: return Self.unknown
+    case .local: return [NamePattern.local]
+    case .npcInfo(let part): return [npcInfo(part)]
+    case .oneOf(let choices): return Self.bounded(choices.flatMap { values(of: $0) })
+    case .variable(let name): return remembered(name, body.assignments[name] ?? shared[name] ?? [.unknown])
+    case .argument(let index, let label):
+      if let calls = body.subroutineArguments[label] {
+        return remembered("\(label) \(index)", calls.compactMap { $0.indices.contains(index) ? $0[index] : nil })
+      }
+      return arguments.map { $0.indices.contains(index) ? $0[index] : [] } ?? Self.unknown
+    case .joined(let parts): return combined(parts, Self.join)
+    case .function(let name, let parts): return combined(parts) { Self.apply(name, $0) ?? NamePattern.anything }
+    }
+  }
+
+  private mutating func remembered(_ key: String, _ choices: [Expression]) -> [String] {
+    if let known = cache[key] { return known }
+    // A value that depends on itself is unknown in that part.
+    cache[key] = Self.unknown
+    let result = values(of: .oneOf(choices))
+    cache[key] = result
+    return result
+  }
+
+  private mutating func combined(_ parts: [Expression], _ combine: ([String]) -> String) -> [String] {
+    guard parts.count <= Self.valueLimit else { return Self.unknown }
+    var rows: [[String]] = [[]]
+    for part in parts {
+      var choices = values(of: part)
+      if rows.count * choices.count > Self.valueLimit { choices = Self.unknown }
+      rows = rows.flatMap { row in choices.map { row + [$0] } }
+    }
+    return Self.bounded(rows.map(combine).map { $0.utf8.count > Self.lengthLimit ? NamePattern.anything : $0 })
+  }
+
+  private static func bounded(_ values: [String]) -> [String] {
+    let distinct = values.count > 1 ? Set(values).sorted() : values
+    return distinct.count > valueLimit ? unknown : distinct
+  }
+
+  /// `+` adds numbers and joins everything else.
+  private static func join(_ parts: [String]) -> String {
+    parts.allSatisfy { $0 == NamePattern.number || Int($0) != nil } ? NamePattern.number : parts.joined()
+  }
+
+  private static func apply(_ function: String, _ arguments: [String]) -> String? {
+    guard let text = arguments.first, arguments.allSatisfy(NamePattern.isExact) else { return nil }
+    switch (function, arguments.count) {
+    case ("strtolower", 1): return text.lowercased()
+    case ("strtoupper", 1): return text.uppercased()
+    case ("replacestr", 3) where text.utf8.count <= lengthLimit:
+      var (done, rest) = ("", text)
+      while let (before, after) = rest.cut(at: arguments[1]) { (done, rest) = (done + before + arguments[2], after) }
+      return done + rest
+    case ("substr", 3), ("charat", 2):
+      guard let first = Int(arguments[1]), let last = Int(arguments[arguments.count - 1]) else { return nil }
+      return 0 <= first && first <= last && last < text.count ? String(text.prefix(last + 1).dropFirst(first)) : ""
+    default: return nil
+    }
+  }
+
+  private func npcInfo(_ part: Int) -> String {
+    guard let npc else { return NamePattern.local }
+    switch part {
+    case 0: return npc.name
+    case 1: return npc.name.before("#")
+    case 2: return npc.name.cut(at: "#")?.after ?? ""
+    case 3: return npc.uniqueName
+    default: return npc.map?.text ?? ""
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package import WorldData
+
+/// The result of the analysis: what the scripts of a tree demand of any division of its maps into shards.
+package struct ScriptTies {
+  /// Sorted by place.
+  package let ties: [Tie]
+  /// SQL queries with the maps whose map-server runs them. A `query` without maps is caused by players on any map.
+  package let queries: [Tie]
+  /// The maps that serve only as templates of instances, sorted.
+  package let instanceMaps: [MapName]
+  let graph: MapGraph
+
+  package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>) {
+    let sorted = maps.sorted()
+    let references = References(scripts, maps: sorted)
+    let sites = ScriptSites(scripts, references, instances: instances)
+    var collector = TieCollector(sites: sites)
+    instanceMaps = sites.templates.intersection(maps).sorted()
+    collector.addDefinitions(scripts)
+    for reference in references.all where sites.runs(reference.npc) { collector.add(reference) }
+    let all = collector.finish().sorted(by: Tie.precedes)
+    ties = all.filter { !$0.kind.isQuery }
+    queries = all.filter { $0.kind.isQuery }
+    graph = MapGraph(sorted, scripts, destinations: references.destinations, entrances: sites.entrancesOfTemplate)
+  }
+}
+
+private struct TieCollector {
+  private let sites: ScriptSites
+  private let templates: Set<MapName>
+  private var ties: Set<Tie> = []
+  private var variables: VariableTies = VariableTies()
+
+  init(sites: ScriptSites) { (self.sites, templates) = (sites, sites.templates) }
+
+  func finish() -> Set<Tie> { ties.union(variables.ties(sites)) }
+
+  mutating func addDefinitions(_ scripts: LoadedScripts) {
+    for npc in scripts.npcs {
+      var original = npc.original
+      while let index = original, scripts.npcs[index].map == nil { original = scripts.npcs[index].original }
+      if let source = original.map({ scripts.npcs[$0] }), let map = source.map, !templates.contains(map) {
+        let subject = "duplicate(\(source.uniqueName))"
+        if let own = npc.map {
+          tie(.duplicate, subject, npc.place, [own, map])
+        } else {
+          flag(.computed, subject, npc.place)
+        }
+      }
+      guard let map = npc.map, !templates.contains(map), let body = npc.body.map({ scripts.bodies[$0] }) else {
+        continue
+      }
+      for (label, line) in body.playerEvents { flag(.serverWide, label, Place(file: body.file, line: line)) }
+    }
+    for (map, event, place) in scripts.spawnEvents {
+      guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.stateful.contains(npc)
+      else { continue }
+      tie(.call, "monster \(event)", place, sites.maps(of: npc).union([map]))
+    }
+  }
+
+  mutating func add(_ reference: References.Reference) {
+    let (kind, subject, place) = (reference.kind, reference.subject, reference.place)
+    let own = sites.maps(of: reference.npc)
+    let isAnywhere = sites.runsAnywhere(reference)
+    // Every map-server runs this code, so the one that has the target does, too.
+    let isRepeated = sites.isFloating(reference.npc) && reference.trigger == .startup
+    func need(_ maps: Set<MapName>) {
+      if isRepeated { return }
+      if isAnywhere { flag(.serverWide, subject, place) } else if own.isEmpty { flag(.computed, subject, place) }
+      tie(kind, subject, place, own.union(maps))
+    }
+    switch reference.target {
+    case .maps(let maps): need(maps)
+    case .floatingNPC(let npc): if sites.stateful.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
+    case .instance(let name): need(sites.entrances[name] ?? [])
+    case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
+    case .server:
+      if !isRepeated, isAnywhere || !own.isEmpty || reference.npc == nil { flag(.serverWide, subject, place) }
+    case .unknown: flag(.computed, subject, place)
+    case .database where isAnywhere: flag(.query, subject, place)
+    case .database where own.isEmpty:
+      flag(.floatingQuery, subject, place)
+      flag(.computed, subject, place)
+    case .database: ties.insert(Tie(kind: .query, subject: subject, place: place, maps: sites.hosting(own)))
+    }
+  }
+
+  private mutating func tie(_ kind: Tie.Kind, _ subject: String, _ place: Place, _ maps: Set<MapName>) {
+    guard maps.count > 1 else { return }
+    let hosts = sites.hosting(maps)
+    if hosts.count > 1 { ties.insert(Tie(kind: kind, subject: subject, place: place, maps: hosts)) }
+  }
+
+  private mutating func flag(_ kind: Tie.Kind, _ subject: String, _ place: Place) {
+    ties.insert(Tie(kind: kind, subject: subject, place: place, maps: []))
+  }
+}

@@ -1,0 +1,70 @@
+import ArgumentParser
+import Control
+import RathenaTree
+import ScriptAnalysis
+import WorldData
+
+struct ScriptOptions: ParsableArguments {
+  @Flag(name: .long, help: "List every script line that the shards cut or may cut, not only the first few.")
+  var scriptReport: Bool = false
+
+  @Flag(name: .long, help: "Let hosts without the operator's database serve shards whose scripts use SQL.")
+  var ignoreScriptSql: Bool = false
+}
+
+/// The script analysis of `world build`.
+struct WorldScripts {
+  /// `nil` for a tree without NPCs, whose maps are grouped by name.
+  let grouper: ScriptGrouper?
+  private let ties: ScriptTies
+  private let fileCount: Int
+  private let notes: [ScriptNote]
+
+  /// Returns `nil` without a tree.
+  init?(root: String?, isRenewal: Bool, maps: Set<MapName>) throws(Fault) {
+    guard let root else { return nil }
+    let read = TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit).read
+    do throws(ScriptFailure) {
+      let scripts = try LoadedScripts(isRenewal: isRenewal, maps: maps, read: read)
+      let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
+      ties = ScriptTies(scripts, instances: instances, maps: maps)
+      grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
+      fileCount = scripts.fileCount
+      notes = scripts.notes + instances.notes
+    } catch {
+      let file = error.file.printable(limit: 200)
+      throw Fault(.worldInput, ["reason": "\(file) cannot be analysed: \(error.reason)"], at: file)
+    }
+  }
+
+  /// Records the instance maps and the shards that need the operator's database. Returns `nil` without scripts.
+  func complete(_ world: inout World, _ options: ScriptOptions) -> ScriptReport? {
+    world.tree?.instanceMaps = ties.instanceMaps
+    guard fileCount > 0 || !notes.isEmpty else { return nil }
+    let groups = world.shards.map { shard in (shard.name, shard.maps.map { world.maps[$0].name }) }
+    let review = LayoutReview(ties, shards: Dictionary(uniqueKeysWithValues: groups))
+    for index in world.shards.indices where !options.ignoreScriptSql {
+      world.shards[index].needsOperatorDatabase = review.databaseShards.contains(world.shards[index].name)
+    }
+    var report = ScriptReport()
+    (report.files, report.portals, report.crossingPortals) = (fileCount, review.portals, review.crossingPortals)
+    report.shards = world.shards.map {
+      ScriptReport.Shard(
+        name: $0.name.text, loadShare: review.loadShares[$0.name] ?? 0, needsOperatorDatabase: $0.needsOperatorDatabase)
+    }
+    report.cut = review.cut.map(Self.finding)
+    report.serverWide = review.serverWide.map(Self.finding)
+    report.undecided = review.undecided.map(Self.finding)
+    report.queries = review.queries.map(Self.finding)
+    report.skipped = notes.map {
+      ScriptReport.Finding(kind: "skipped", file: $0.place.file, line: $0.place.line, subjects: [$0.text], shards: [])
+    }
+    return report
+  }
+
+  private static func finding(_ finding: LayoutReview.Finding) -> ScriptReport.Finding {
+    ScriptReport.Finding(
+      kind: finding.kind.rawValue, file: finding.place.file, line: finding.place.line, subjects: finding.subjects,
+      shards: finding.shards.map(\.text))
+  }
+}
