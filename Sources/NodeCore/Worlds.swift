@@ -193,7 +193,9 @@ extension ActiveWorld {
       version: world.version, salt: salt, rules: rules,
       voters: VoterSetDescription(
         number: 1, voters: world.voters.map { VoterSeat(host: $0.host, store: $0.store) }),
-      shards: world.shards.map { ActiveWorld.Shard(id: $0.id, maps: $0.maps.count) }
+      shards: world.shards.map {
+        ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, needsOperatorDatabase: $0.needsOperatorDatabase)
+      }
         + [ActiveWorld.Shard(id: BridgeState.shard, maps: 0, kind: .bridge)])
   }
 }

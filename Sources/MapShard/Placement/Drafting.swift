@@ -55,6 +55,7 @@ struct Drafting {
       let asked = table.leastWeight(for: shards[row], of: totalLoad)
       var walk = ReplicaWalk(
         table: table, kind: shards[row].kind, leastWeight: leastWeight(shards[row].id, asked), wanted: wanted)
+      walk.prefersDatabase = table.isConfined(shards[row])
       if anybodyIsAway {
         walk.countsGone = true
         lasting[row] = walk.choose(in: &ranking, row: row, indexOfSlot).hosts
@@ -75,7 +76,7 @@ struct Drafting {
 
   /// The host of a pin that can be followed.
   func pinned(_ shard: PlacementShard) -> Int? {
-    guard let pin = shard.pin, let host = table.index(of: pin), table.owns(host, shard.kind),
+    guard let pin = shard.pin, let host = table.index(of: pin), table.owns(host, shard),
       table.takesNew(host) || shard.standing?.owner == pin
     else { return nil }
     return host
@@ -95,7 +96,7 @@ struct Drafting {
       let shard = shards[row]
       let incumbent = livingOwner(shard)
       if let incumbent { planned.remove(shard, from: incumbent) }
-      func hasRoom(_ host: Int) -> Bool { table.owns(host, .maps) && self.hasRoom(host, for: shard, planned) }
+      func hasRoom(_ host: Int) -> Bool { table.owns(host, shard) && self.hasRoom(host, for: shard, planned) }
       var taker =
         incumbent.flatMap { lists[row].contains($0) && hasRoom($0) ? $0 : nil }
         ?? lists[row].filter(hasRoom).reduce(nil) { best, host in

@@ -74,6 +74,7 @@ extension Drafting {
         score: Score(of: shard.id, for: host.ringSeed, host: host.id, weight: host.weight, salt: salt),
         unfit: table.eligibility.obstacles(of: host, for: shard.kind)
           .union(table.weights[index] < leastWeight ? .load : [])
+          .union(shard.needsOperatorDatabase && !host.hasOperatorDatabase ? .database : [])
           .union(table.takesNew(index) ? [] : .returning)
       )
     }
@@ -154,6 +155,10 @@ extension Unfit {
       (.world, "does not have the active world yet"),
       (.notHome, "fewer than \(rules.minimumHosts) hosts: only hosts with role home own (min_hosts)"),
       (.load, "too weak for this shard's load"),
+      (
+        .database,
+        "lacks the operator's database for this shard's scripts: serves only while no host of class 0 with role home can"
+      ),
     ]
     return all.filter { contains($0.0) }.map(\.1)
   }

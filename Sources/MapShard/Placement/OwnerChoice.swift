@@ -22,7 +22,7 @@ extension Drafting {
   private func keepsOwner(_ row: Int) -> Bool {
     guard let owner = owners[row] else { return false }
     if shards[row].pin != nil, let pin = pinned(shards[row]) { return pin == owner }
-    return lists[row].contains(owner) && table.owns(owner, shards[row].kind)
+    return lists[row].contains(owner) && table.owns(owner, shards[row])
   }
 
   /// Shards that hosts above `max_maps_per_host` should give, those with the fewest players first.
@@ -62,7 +62,7 @@ extension Drafting {
     let best = best(of: candidates, for: row)
     if let incumbent { ledger.add(shard, to: incumbent) }
     // A wait for the pinned host's copy is no reason to move twice.
-    if let incumbent, reason == .pin, table.owns(incumbent, shard.kind) {
+    if let incumbent, reason == .pin, table.owns(incumbent, shard) {
       reasons[row] = .waitsForCopy
       return
     }
@@ -90,13 +90,13 @@ extension Drafting {
   /// Hosts that have just come back only where there is nobody else.
   private func candidates(for row: Int) -> [Int] {
     let shard = shards[row]
-    let fit = lists[row].filter { table.owns($0, shard.kind) }
+    let fit = lists[row].filter { table.owns($0, shard) }
     let trusted = fit.filter(table.takesNew)
     guard let standing = shard.standing else { return trusted.isEmpty ? fit : trusted }
     let members = standing.members.compactMap(table.index(of:)).filter { table.hosts[$0].presence != .gone }
     let listed = trusted.filter(members.contains)
     if !listed.isEmpty || owners[row] != nil { return listed }
-    let others = members.filter { table.owns($0, shard.kind) }
+    let others = members.filter { table.owns($0, shard) }
     let trustedOthers = others.filter(table.takesNew)
     return !trustedOthers.isEmpty ? trustedOthers : others.isEmpty ? members : others
   }
@@ -129,7 +129,7 @@ extension Drafting {
     let host = table.hosts[incumbent]
     if host.isDraining || host.weight <= 0 { return .drain }
     if pinned(shards[row]) != nil { return .pin }
-    if !table.owns(incumbent, shards[row].kind) { return .unfit }
+    if !table.owns(incumbent, shards[row]) { return .unfit }
     return lists[row].contains(incumbent) ? .cap : .placement
   }
 
@@ -169,7 +169,7 @@ extension Drafting {
     var least: UInt64 = ledger.loads[giver]
     var leastWeight: UInt64 = 1
     for (position, row) in rows.enumerated() {
-      for taker in lists[row] where taker != giver && table.owns(taker, shards[row].kind) {
+      for taker in lists[row] where taker != giver && table.owns(taker, shards[row]) {
         let peak = ledger.pairMaximum(moving: weighed[row], from: giver, to: taker)
         // peak / weight(taker) < least / leastWeight
         guard peak * leastWeight < least * ledger.weights[taker], hasRoom(taker, for: shards[row], ledger),

@@ -77,12 +77,12 @@ private struct ListCheck {
     if hosts.count < min(wanted, holders) { found.append("\(shard.id): \(hosts.count) copies, \(holders) hosts") }
     if (hosts.count < wanted) != placed.degraded.contains(.count) { found.append("\(shard.id): wrong flag count") }
     found += ownerViolations()
-    if placed.degraded.isEmpty, shard.pin == nil { found += rankViolations(hosts) }
+    if placed.degraded.isEmpty, shard.pin == nil, !table.isConfined(shard) { found += rankViolations(hosts) }
     return found
   }
 
   private func ownerViolations() -> [String] {
-    let fit = table.hosts.indices.filter { table.owns($0, shard.kind) }
+    let fit = table.hosts.indices.filter { table.owns($0, shard) }
     guard let owner = placed.owner else {
       // Without an owner only when nobody is fit, or nobody fit is in sync after a death.
       let members = shard.standing?.members ?? []
@@ -102,7 +102,7 @@ private struct ListCheck {
     }
     let isWaiting = placed.reason == .waitsForCopy || placed.reason == .death
     if !isWaiting {
-      if !table.owns(index, shard.kind) { found.append("\(shard.id): its owner may not own") }
+      if !table.owns(index, shard) { found.append("\(shard.id): its owner may not own") }
       if !placed.replicas.contains(owner) {
         found.append("\(shard.id): its owner is not on the list")
       }
@@ -122,7 +122,7 @@ private struct ListCheck {
       return ["\(shard.id): the list is not in the order of the ranking"]
     }
     for host in table.hosts.indices where !hosts.contains(host) {
-      guard table.owns(host, shard.kind), table.takesNew(host), table.weights[host] >= least else { continue }
+      guard table.owns(host, shard), table.takesNew(host), table.weights[host] >= least else { continue }
       let mine = score(host)
       let better = zip(hosts, listed).filter { $1.ranksBefore(mine) }.map(\.0)
       if better.count == hosts.count { continue }

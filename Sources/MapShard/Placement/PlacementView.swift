@@ -21,6 +21,9 @@ package struct PlacementHost: Hashable, Sendable {
   /// Its mesh port does not answer from outside, or gossip calls it impaired: holds nothing new, owns nothing.
   package var isImpaired = false
 
+  /// Only trust class 0 may use the operator's database; with role home the operator states that the host does.
+  var hasOperatorDatabase: Bool { trustClass == 0 && roles.contains(.home) }
+
   /// By gossip's *stable* events.
   package enum Presence: UInt8, Sendable, Comparable {
     case alive, suspect
@@ -82,6 +85,8 @@ package struct PlacementShard: Hashable, Sendable {
   /// Maps in it: what `maximumMapsPerHost` counts.
   package var maps: Int
   package var kind = Kind.maps
+  /// Its scripts query the operator's database.
+  package var needsOperatorDatabase: Bool = false
   /// Smoothed; see `ShardLoad`. An idle map counts as 1.
   package var load: UInt64
   /// See `ShardLoad`.

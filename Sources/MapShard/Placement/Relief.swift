@@ -129,7 +129,7 @@ extension Drafting {
       let shard = shards[row]
       guard let members = shard.standing?.members else { continue }
       for taker in lists[row]
-      where taker != giver && !hasTaken[taker] && table.owns(taker, .maps) && table.takesNew(taker) {
+      where taker != giver && !hasTaken[taker] && table.owns(taker, shard) && table.takesNew(taker) {
         let peak = ledger.pairMaximum(moving: shard.weighedLoad, from: giver, to: taker)
         let (mine, others) = (peak * leastWeight, least * ledger.weights[taker])
         guard mine <= others, members.contains(table.hosts[taker].id),

@@ -31,6 +31,8 @@ struct ReplicaWalk {
   var countsGone = false
   /// Hosts that have just come back take part only here: where they would be if nobody were gone.
   var placesOfReturning = HostList()
+  /// Hosts with the operator's database come first, so that they are the successors and run the standbys.
+  var prefersDatabase: Bool = false
 
   struct Choice {
     var hosts = HostList()
@@ -64,6 +66,12 @@ struct ReplicaWalk {
   /// - Returns: `nil` when the answer depends on further ones.
   private func choose(from ranked: Ranked, isWhole: Bool) -> Choice? {
     var choice = Choice()
+    if prefersDatabase {
+      guard isWhole else { return nil }
+      for host in ranked where host >= 0 && table.hosts[host].hasOperatorDatabase && choice.hosts.count < wanted {
+        if table.owns(host, kind) { choice.hosts.append(host) }
+      }
+    }
     for tier in Tier.allCases {
       take(tier, from: ranked, into: &choice)
       if choice.hosts.count == wanted { break }

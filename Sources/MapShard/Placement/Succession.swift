@@ -29,7 +29,7 @@ extension Drafting {
     let members = shard.standing?.members
     var heir: Int?
     for host in lists[row]
-    where host != owner && table.owns(host, shard.kind) && table.hosts[host].presence == .alive
+    where host != owner && table.owns(host, shard) && table.hosts[host].presence == .alive
       && members?.contains(table.hosts[host].id) ?? true
     {
       if let current = heir, !ledger.isLighter(host, than: current, with: shard.weighedLoad) { continue }

@@ -9,11 +9,13 @@ package struct ActiveWorld: Sendable {
     /// How many maps it has.
     package var maps: Int
     package var kind: PlacementShard.Kind
+    package var needsOperatorDatabase: Bool
 
-    package init(id: ShardID, maps: Int, kind: PlacementShard.Kind = .maps) {
+    package init(id: ShardID, maps: Int, kind: PlacementShard.Kind = .maps, needsOperatorDatabase: Bool = false) {
       self.id = id
       self.maps = maps
       self.kind = kind
+      self.needsOperatorDatabase = needsOperatorDatabase
     }
   }
 

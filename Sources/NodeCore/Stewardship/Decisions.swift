@@ -89,6 +89,7 @@ extension Node {
   private func placementShard(_ shard: ActiveWorld.Shard, now: Now) -> PlacementShard {
     var placed = PlacementShard(id: shard.id, maps: shard.maps)
     placed.kind = shard.kind
+    placed.needsOperatorDatabase = shard.needsOperatorDatabase
     if let load = stewardship.loads[shard.id] {
       placed.load = load.load.value
       placed.classExponent = load.load.classExponent

@@ -141,6 +141,7 @@ extension Stewardship {
       var shard = told
       shard.maps = known.maps
       shard.kind = known.kind
+      shard.needsOperatorDatabase = known.needsOperatorDatabase
       return shard
     }
     let seen = PlacementView(salt: world.salt, rules: world.rules, hosts: sight.hosts, shards: shards)
