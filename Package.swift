@@ -90,6 +90,7 @@ let package = Package(
     room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4"], level: "-O"),
     room("Gossip", ["Wire"]),
     room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
+    room("ScriptAnalysis", ["WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaLink", ["Wire"]),
     room("ShardSim", ["Wire", "Hashing", "MapShard"]),
@@ -127,7 +128,7 @@ let package = Package(
       "mesh-ctl",
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
-        "RathenaTree", "MeshLab",
+        "RathenaTree", "MeshLab", "ScriptAnalysis",
       ]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "Wire"]),
@@ -135,7 +136,7 @@ let package = Package(
       "Fuzz",
       [
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink",
-        "Configuration",
+        "Configuration", "ScriptAnalysis",
         "Control",
       ]),
     .target(name: "CFlood"),
@@ -156,6 +157,7 @@ let package = Package(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
       exclude: ["second_implementation.py"]),
     tests("GossipTests", ["Gossip", "Wire"]),
+    tests("ScriptAnalysisTests", ["ScriptAnalysis", "WorldData"]),
     tests("WorldDataTests", ["WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     tests("RathenaLinkTests", ["RathenaLink", "Wire", "CZlib"]),

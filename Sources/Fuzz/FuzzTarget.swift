@@ -30,6 +30,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case worldBundle = "world-bundle"
   case worldMessage = "world-message"
   case worldText = "world-text"
+  case scripts
   case registerMessage = "register-message"
   case replicaMessage = "replica-message"
   case shardContent = "shard-content"
@@ -67,6 +68,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)
+    case .scripts: fuzzScripts(bytes)
     case .registerMessage: fuzzRegisterMessage(bytes)
     case .replicaMessage: fuzzReplicaMessage(bytes)
     case .shardContent: fuzzShardContent(bytes)

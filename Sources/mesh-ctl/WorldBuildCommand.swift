@@ -59,6 +59,8 @@ struct WorldBuildCommand: ParsableCommand {
   @Flag(name: .long, help: "With --previous: regroup the maps. Shards with other maps lose their state.")
   var regroup = false
 
+  @OptionGroup var scriptOptions: ScriptOptions
+
   @Flag(name: .long, help: "With --previous: a new salt. Nearly every shard moves.")
   var newSalt = false
 
@@ -116,8 +118,9 @@ struct WorldBuildCommand: ParsableCommand {
         try WorldBuilder(inputs.list, in: inputs.search)
       }
       let grouping = try grouping(builder, console)
+      let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names)
       let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
-        try builder.shards(grouping, previous: regroup ? nil : before)
+        try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
       }
       let objects = try read(builder, inputs, console)
       var world = World(
@@ -127,13 +130,14 @@ struct WorldBuildCommand: ParsableCommand {
         tree: inputs.tree.map { WorldTree(listing: $0, charStatusSize: charStatusSize) },
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
+      let report = scripts?.complete(&world, scriptOptions)
       world.tree?.profile = profile
       if world.format > worldFormat {
         console.say(
           "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
             + "doors use bridge.client_date")
       }
-      return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, network, console)
+      return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, report, network, console)
     }
   }
 
@@ -219,7 +223,8 @@ struct WorldBuildCommand: ParsableCommand {
     case .perMap: return .perMap
     case .file(let path):
       let bytes = try WorldFile.content(path, limit: ShardFile.sizeLimit)
-      let file = ShardFile(bytes, known: builder.names) { word, names in
+      let text = bytes.count > ShardFile.sizeLimit ? bytes : SavedText.normalized(bytes)
+      let file = ShardFile(text, known: builder.names) { word, names in
         let near = names.min { Misspelling.distance($0, word) < Misspelling.distance($1, word) }
         return near.flatMap { Misspelling.distance($0, word) <= max(1, word.count / 3) ? $0 : nil }
       }
@@ -250,7 +255,7 @@ struct WorldBuildCommand: ParsableCommand {
   }
 
   private func finish(
-    _ world: World, _ objects: [MapObject], _ network: Network, _ console: Console
+    _ world: World, _ objects: [MapObject], _ report: ScriptReport?, _ network: Network, _ console: Console
   ) throws(Fault) -> ExitCode {
     let document: SignedWorld
     do throws(World.Flaw) {
@@ -275,9 +280,12 @@ struct WorldBuildCommand: ParsableCommand {
       "version \(world.version) of \(network.name): \(Plural.of(world.maps.count, "map")) in "
       + "\(Plural.of(world.shards.count, "shard")), \(Figures.bytes(UInt64(bytes.count)))"
       + (world.tree.map { ", tree of \(Plural.of($0.listing.files.count, "file"))" } ?? "") + "\n"
+    var reply = file.reply(isSigned: false)
+    reply.scripts = report
+    if let report { console.say(ScriptReportScreen.text(report, isComplete: scriptOptions.scriptReport)) }
     console.say("next: mesh-ctl world sign \(path)")
     console.show(
-      file.reply(isSigned: false), text: sentence + path + "\n", plain: "\(world.version)\t\(path)\n",
+      reply, text: sentence + path + "\n", plain: "\(world.version)\t\(path)\n",
       verdict: path + "\n")
     return .ok
   }

@@ -9,6 +9,7 @@ private let allowedImports: [String: Set<String>] = [
   "SecureChannel": ["Wire", "Hashing", "CSodium", "CLZ4"],
   "Gossip": ["Wire"],
   "WorldData": ["Wire", "Hashing", "CSodium", "CZlib"],
+  "ScriptAnalysis": ["WorldData"],
   "MapShard": ["Wire", "Hashing", "CLZ4"],
   "RathenaLink": ["Wire"],
   "ShardSim": ["Wire", "Hashing", "MapShard"],
@@ -34,11 +35,11 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-node": ["ArgumentParser", "MeshNode", "Configuration", "Control", "KeyStore", "Glibc", "FoundationEssentials"],
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
-    "KeyStore", "RathenaTree", "MeshLab", "Glibc", "FoundationEssentials",
+    "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
   ],
   "Fuzz": [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink", "Configuration",
-    "Control", "Glibc",
+    "Control", "ScriptAnalysis", "Glibc",
   ],
   "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
   "mesh-bench": [
@@ -50,7 +51,9 @@ private let allowedImports: [String: Set<String>] = [
 ]
 
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
-private let cores = ["Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore"]
+private let cores = [
+  "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore", "ScriptAnalysis",
+]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",
   "try!", "as!",

@@ -146,6 +146,8 @@ package struct WorldFileReply: Reply, Hashable {
   package var charStatusSize: UInt32?
   /// Name and maps of each shard; only with `show`.
   package var shardMaps: [Shard]?
+  /// Only with `build`, for a tree with scripts.
+  package var scripts: ScriptReport?
   package var format: Int?
   /// Digest of the game rules, 64 hexadecimal digits.
   package var rules: String?
