@@ -144,6 +144,7 @@ let package = Package(
       [
         "MeshLab", "MeshNode", "MapShard", "ShardSim", "CFlood", "AllocationCounter", "Wire", "EventLoop",
         "SecureChannel", "Gossip", "NodeCore", "Control",
+        "RathenaLink", "RathenaTree", "ScriptAnalysis", "StandIn", "StandInLoop", "WorldData",
       ]),
 
     .target(name: "TestTier", path: "Tests/TestTier", swiftSettings: strict),

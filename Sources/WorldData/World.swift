@@ -161,6 +161,12 @@ package struct World: Hashable, Sendable {
     return result
   }
 
+  /// Maps that exist to be copied into instances. Every map-server loads them.
+  package var instanceTemplates: [MapName] {
+    let listed = Set(tree?.instanceMaps ?? [])
+    return maps.map(\.name).filter { $0.isTemplate || listed.contains($0) }
+  }
+
   package func cells(of shard: WorldShard) -> Int { shard.maps.reduce(0) { $0 + maps[$1].size.cells } }
 
   /// Where the document's time of use stands.

@@ -45,6 +45,7 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-bench": [
     "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
     "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
+    "RathenaLink", "RathenaTree", "ScriptAnalysis", "StandIn", "StandInLoop", "WorldData",
   ],
   "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaLink", "Glibc"],
   "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "Wire", "Gossip", "Glibc", "FoundationEssentials"],

@@ -87,7 +87,7 @@ struct MapServerConfiguration {
     let pairs = zip(ShopTables(server.shard).all, stock.all)
     return MapServerConfiguration.head + "-\tscript\tMeshShops\t-1,{\nOnInit:\n"
       + pairs.map { "\tquery_sql \"CREATE TABLE IF NOT EXISTS `\($0)` LIKE `\($1)`\";\n" }.joined() + "\tend;\n}\n"
-      + MapServerConfiguration.castles
+      + MapServerConfiguration.castles + EntryScript.npc
   }
 
   /// A map-server that stands by knows no owners. If it lived through a war of guilds, there is an Emperium in every castle

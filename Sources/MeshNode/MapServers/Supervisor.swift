@@ -399,7 +399,7 @@ extension MapServerWish {
   /// knows which that is: so each has those of all.
   package init(_ shard: WorldShard, of world: World, isOwner: Bool, isHeld: Bool) {
     let own = shard.maps.map { world.maps[$0].name }
-    let others = world.maps.map(\.name).filter { $0.isTemplate && !own.contains($0) }
+    let others = world.instanceTemplates.filter { !own.contains($0) }
     self.init(
       shard: shard.id, name: shard.name.text, maps: (own + others).map(\.text), isOwner: isOwner, isHeld: isHeld)
   }

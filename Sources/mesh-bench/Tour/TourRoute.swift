@@ -20,7 +20,7 @@ struct TourRoute {
 
   init(world: World, tree: String) throws {
     guard let profile = world.tree?.profile else { throw LabError("the world has no build profile") }
-    let folder = TreeFolder(root: tree, sizeLimit: 64 << 20)
+    let folder = TreeFolder(root: tree, sizeLimit: ScriptSource.fileSizeLimit)
     let flags = try LoadedScripts(isRenewal: profile.isRenewal, read: folder.read).mapFlags
     let templates = Set(world.instanceTemplates)
     let spread = world.shards.flatMap { shard -> [(progress: Double, stop: Stop)] in
