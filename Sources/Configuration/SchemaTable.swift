@@ -170,7 +170,7 @@ extension Schema {
       "Local IPv4 address and port of the char door, the proxy in front of the char-server. Behind NAT, use the private address here and the public one as the char-server's `char_ip`. 0.0.0.0 works if no local char-server uses the port. Empty: no char door."
     ),
     Setting(
-      "bridge.client_date", \.bridge.clientDate, .number(.count, 20_030_101...20_991_231), .restart,
+      "bridge.client_date", \.bridge.clientDateOrDefault, .number(.count, 20_030_101...20_991_231), .restart,
       "Overrides the client date (PACKETVER) in the world's build profile; normally leave it unset. The default applies to worlds without a profile. If the date's packets are unknown, players are disconnected when their map-server fails. Used by bridges and doors."
     ),
     Setting(
