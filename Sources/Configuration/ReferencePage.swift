@@ -63,7 +63,7 @@ package enum ReferencePage {
     ends    := newline, ";" or ","
     ```
 
-    UTF-8 with or without byte order mark, LF or CRLF; at most \(FileLimits.bytes / 1024) KiB a file, \
+    UTF-8, or UTF-16 with a byte order mark; any line endings; at most \(FileLimits.bytes / 1024) KiB a file, \
     \(FileLimits.files) files, \(FileLimits.depth) deep. The setting determines a value's type. \
     Yes is \(Shape.wordsForTrue.joined(separator: ", ")); no is \(Shape.wordsForFalse.joined(separator: ", ")). Times take \
     ms, s, m, h, d; sizes kB, MB, GB, TB (of 1000) and KiB, MiB, GiB, TiB (of 1024). A name may appear once in a file; a \

@@ -34,6 +34,7 @@ import Testing
     #expect(loaded.files == ["conf/p2p_athena.conf", "conf/import/p2p_conf.txt"])
     // It says everything, and everything it says is the default.
     #expect(try #require(loaded.settings).differences(to: Settings()) == [])
+    #expect(loaded.settings?.bridge.clientDate == nil, "the build profile decides the client date")
     for setting in Schema.settings {
       guard case .set = loaded.origin(of: setting.path) else {
         #expect(ShippedFile.text.contains("//\(setting.name): "), "\(setting.path) is not in the shipped file")
