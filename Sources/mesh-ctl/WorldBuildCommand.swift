@@ -10,7 +10,7 @@ import WorldData
 
 struct WorldBuildCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "build", abstract: "Make a world from map caches, the list of maps and the settings.",
+    commandName: "build", abstract: "Build a world file from an rAthena tree or map caches.",
     discussion: """
         mesh-ctl world build --rathena /srv/rathena
         mesh-ctl world build --rathena /srv/rathena --previous izlude-3.world
@@ -32,7 +32,7 @@ struct WorldBuildCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("rAthena's root: caches, list of maps, and the files that all hosts share.", valueName: "folder")
+    help: ArgumentHelp("The rAthena tree to read maps, rules and the build profile from.", valueName: "folder")
   )
   var rathena: String?
 

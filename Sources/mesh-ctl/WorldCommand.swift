@@ -8,7 +8,7 @@ import WorldData
 
 struct WorldCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "world", abstract: "The maps and shards of the mesh: build, sign, publish, look.",
+    commandName: "world", abstract: "Build, sign, publish and inspect the manifest of maps and shards.",
     discussion: """
         mesh-ctl world build --rathena /srv/rathena     makes izlude-1.world
         mesh-ctl world sign izlude-1.world              with the operator's key
@@ -24,12 +24,11 @@ struct WorldCommand: ParsableCommand {
 
 struct WorldPublishCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "publish", abstract: "Bring a signed world into the mesh through this machine's node.",
+    commandName: "publish", abstract: "Publish a signed world through the local node.",
     discussion: """
         mesh-ctl world publish izlude-4.world
 
-      The node verifies everything, keeps it and tells its peers, who fetch it from each other. Each host makes it \
-      active by itself once it has all of it and its time has come.
+      Each host fetches and verifies the world, then activates it at its activation time.
       """)
 
   /// Writing a thousand files durably takes its time on a slow disk.
@@ -37,7 +36,7 @@ struct WorldPublishCommand: ParsableCommand {
 
   @OptionGroup var global: GlobalOptions
 
-  @Argument(help: ArgumentHelp("A signed world file of this user.", valueName: "file"))
+  @Argument(help: ArgumentHelp("A signed world file owned by the current user.", valueName: "file"))
   var file: String
 
   func run() throws {
@@ -70,12 +69,11 @@ struct WorldPublishCommand: ParsableCommand {
 
 struct WorldActivateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "activate", abstract: "Make a version the active one at this host now, or say why it cannot be.",
+    commandName: "activate", abstract: "Activate a version on this host, or explain what prevents it.",
     discussion: """
         mesh-ctl world activate 4
 
-      A node does this by itself when it has the whole world and its time has come; the command tells the reason when \
-      it does not.
+      Nodes normally activate a complete world automatically.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -95,7 +93,7 @@ struct WorldActivateCommand: ParsableCommand {
 
 struct WorldShowCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "show", abstract: "The worlds of this machine's node, or what is in a world file.",
+    commandName: "show", abstract: "Show the local node's worlds, or the contents of a world file.",
     discussion: """
         mesh-ctl world show
         mesh-ctl world show izlude-4.world
@@ -104,7 +102,7 @@ struct WorldShowCommand: ParsableCommand {
 
   @OptionGroup var global: GlobalOptions
 
-  @Argument(help: ArgumentHelp("A world file; without: what the node has.", valueName: "file"))
+  @Argument(help: ArgumentHelp("A world file (default: ask the local node).", valueName: "file"))
   var file: String?
 
   @Flag(name: .long, help: "With a file: the maps of each shard.")
@@ -146,7 +144,7 @@ struct WorldShowCommand: ParsableCommand {
 
 struct WorldHistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "history", abstract: "The versions that this machine's node keeps.",
+    commandName: "history", abstract: "List the world versions stored on this node.",
     discussion: """
         mesh-ctl world history
       """)
@@ -165,7 +163,7 @@ struct WorldHistoryCommand: ParsableCommand {
 
 struct WorldDiffCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "diff", abstract: "What changed from one world to another.",
+    commandName: "diff", abstract: "Compare two worlds.",
     discussion: """
         mesh-ctl world diff izlude-3.world izlude-4.world
         mesh-ctl world diff 3 izlude-4.world            3: a version that the node keeps
@@ -218,7 +216,7 @@ struct WorldMapCacheCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("A world file.", valueName: "file"))
   var file: String
 
-  @Option(name: [.short, .long], help: ArgumentHelp("Where to.", valueName: "file"))
+  @Option(name: [.short, .long], help: ArgumentHelp("The output file.", valueName: "file"))
   var output: String
 
   func run() throws {

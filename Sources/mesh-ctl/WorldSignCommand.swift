@@ -14,8 +14,8 @@ struct WorldSignCommand: ParsableCommand {
         mesh-ctl world sign izlude-4.world
         mesh-ctl world sign izlude-4.world --days 30 --activate-at 2027-01-31T04:00:00Z
 
-      Hosts download a signed world at once and make it the active one when its time has come. A file that is signed \
-      already becomes the next version: that is how a world is prolonged, and how one goes back to an older one.
+      Signing an already signed file makes it the next version. Use this to extend a world's validity or to roll \
+      back to an older world.
       """)
 
   /// Long enough not to be a chore, short enough that a mesh that is kept from news does not stay behind for years.
@@ -28,7 +28,7 @@ struct WorldSignCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("A file that `world build` wrote.", valueName: "file"))
   var file: String
 
-  @Option(name: .long, help: ArgumentHelp("How long it can be made active.", valueName: "1-3650"))
+  @Option(name: .long, help: ArgumentHelp("Days until the world expires.", valueName: "1-3650"))
   var days: UInt64 = WorldSignCommand.standardDays
 
   @Option(name: .long, help: ArgumentHelp("When hosts make it active (default: at once).", valueName: "time"))

@@ -15,16 +15,13 @@ extension ErrorCode.Text {
     "world cannot be built", "the world cannot be built: {reason}", help: "mesh-ctl world build --help",
     exit: .badInput,
     """
-    `world build` reads map caches and the list of maps as rAthena does. Something in these files is not as it should \
-    be; the message names the file and the place. Nothing was written.
+    An input of `world build` is invalid. The message names the file and position. Nothing was written.
     """)
 
   static let worldFile = ErrorCode.Text(
     "no world file", "{file} is not a world: {reason}", help: "mesh-ctl world build --help", exit: .badInput,
     """
-    A world file is what `world build` writes: the document and the cells of its maps, each with a check. This one was \
-    cut, altered on its way, or is another file. Copy it again from where it was made; if it is damaged there too, \
-    rebuild it: the same inputs give the same maps.
+    The file is truncated, altered or not a world. Copy it again from the machine that built it, or rebuild it.
     """)
 
   static let worldMapsMissing = ErrorCode.Text(
@@ -82,20 +79,18 @@ extension ErrorCode.Text {
     """)
 
   static let worldEnding = ErrorCode.Text(
-    "world ends soon", "the active world (version {version}) ends on {time}", help: "mesh-ctl world sign --help",
+    "world expires soon", "the active world (version {version}) ends on {time}", help: "mesh-ctl world sign --help",
     severity: .degraded,
     """
-    A signed world has an end, so that nobody can keep a mesh at an old state by withholding news for ever. When it \
-    comes the world stays active and play goes on, but a host that was away cannot make it active any more. Sign it \
-    again as a new version and publish it.
+    An expired world stays active and play continues, but no further host can activate it. Sign the same file again \
+    and publish it.
     """)
 
   static let worldIncomplete = ErrorCode.Text(
     "world not complete here", "version {version} is not complete at this host: {have} of {total} maps",
     help: "mesh-ctl world show", exit: .degraded,
     """
-    The cells of the maps still come from peers, or some were found damaged on the disk and are being fetched again. \
-    Until all are there this host may not own shards of that world. `world show` has the progress; if it stands still, \
-    no host that is alive has the missing maps: publish the world file once more, on any host.
+    This host is still fetching maps and cannot own the world's shards yet. `world show` reports progress. If it \
+    stalls, no live host has the missing maps: publish the world file again on any host.
     """)
 }
