@@ -21,7 +21,7 @@ struct OrderOptions: ParsableArguments {
     }
     guard console.mayAsk else { throw Fault(.confirmationMissing, ["flag": "give -y", "command": command]) }
     console.say(plan)
-    let answer = try console.ask("Go on? y or anything else: ", orGive: "-y", command: command)
+    let answer = try console.ask("Go on? [y/N] ", orGive: "-y", command: command)
     guard answer == "y" || answer == "yes" else { throw Fault(.orderNotConfirmed) }
     return true
   }

@@ -8,7 +8,7 @@ struct ReloadCommand: ParsableCommand {
         mesh-ctl config check && mesh-ctl reload
 
       An invalid configuration changes nothing (exit code 78). The reply lists which changes apply now, after a \
-      restart, or with the next world. If rAthena's conf/import or map-server program changed, local map-servers are \
+      restart, or with the next world. If rAthena's local settings or map-server program changed, local map-servers are \
       replaced one at a time without disconnecting players.
       """)
 
