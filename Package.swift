@@ -133,7 +133,7 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink",
         "Configuration",
-        "Control",
+        "Control", "RathenaTree",
       ]),
     .target(name: "CFlood"),
     program(

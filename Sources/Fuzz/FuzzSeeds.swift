@@ -28,6 +28,7 @@ package enum FuzzSeeds {
     case .gossip: return gossip()
     case .roster: return roster()
     case .configuration: return texts([configuration, "import: other.conf\np2p_settings.network.compression: no\n"])
+    case .rathenaConfiguration: return texts(["rate: 1 // x\r\n//db_pw: a\nhost = 192.0.2.1\n  - Path: 'a.yml'"])
     case .bootstrapList:
       let key = HostKey(exchange: world.other.key.exchange, signing: world.other.key.signing)?.description ?? ""
       return texts(["prt-1 192.0.2.1:7000 \(key)  # home\n\n// more\nprt-2 host.example:7001 \(key)\n"])

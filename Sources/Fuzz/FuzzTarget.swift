@@ -21,6 +21,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case roster
   case configuration
   case bootstrapList = "bootstrap-list"
+  case rathenaConfiguration = "rathena-configuration"
   case control
   case replies
   case keyFiles = "key-files"
@@ -58,6 +59,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .roster: fuzzRoster(bytes)
     case .configuration: fuzzConfiguration(bytes)
     case .bootstrapList: fuzzBootstrapList(bytes)
+    case .rathenaConfiguration: fuzzRathenaConfiguration(bytes)
     case .control: fuzzControl(bytes)
     case .replies: fuzzReplies(bytes)
     case .keyFiles: fuzzKeyFiles(bytes)

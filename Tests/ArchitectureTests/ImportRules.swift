@@ -38,7 +38,7 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "Fuzz": [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink", "Configuration",
-    "Control", "Glibc",
+    "Control", "RathenaTree", "Glibc",
   ],
   "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
   "mesh-bench": [

@@ -1,0 +1,16 @@
+import Configuration
+import RathenaTree
+
+/// rAthena's configuration dialects, the secret filter, and the decoding of saved text.
+func fuzzRathenaConfiguration(_ bytes: UnsafeRawBufferPointer) {
+  let content = [UInt8](bytes)
+  for dialect in ConfigurationDialect.allCases {
+    precondition(
+      dialect.pairs(in: content).allSatisfy { (1..<ConfigurationDialect.lineLimit).contains($0.value.count) })
+  }
+  let shared = PrivateSettings.removed(from: content)
+  precondition(PrivateSettings.removed(from: PrivateSettings.restored(in: shared, from: content)) == shared)
+  precondition(RuleText.withUnixLineEnds(content)?.last ?? 0x0a == 0x0a)
+  precondition(!SavedText.normalized(bytes).contains(0x0d))
+  keep(RuleText.paths(after: "Path:", in: content).count)
+}
