@@ -28,9 +28,11 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case mapCache = "map-cache"
   case mapObject = "map-object"
   case world
+  case rathenaBuild = "rathena-build"
   case worldBundle = "world-bundle"
   case worldMessage = "world-message"
   case worldText = "world-text"
+  case scripts
   case registerMessage = "register-message"
   case replicaMessage = "replica-message"
   case shardContent = "shard-content"
@@ -66,9 +68,11 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .mapCache: fuzzMapCache(bytes)
     case .mapObject: fuzzMapObject(bytes)
     case .world: fuzzWorld(bytes)
+    case .rathenaBuild: BuildFuzz.run(bytes)
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)
+    case .scripts: fuzzScripts(bytes)
     case .registerMessage: fuzzRegisterMessage(bytes)
     case .replicaMessage: fuzzReplicaMessage(bytes)
     case .shardContent: fuzzShardContent(bytes)

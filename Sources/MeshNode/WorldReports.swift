@@ -16,6 +16,7 @@ extension Control.WorldReply {
         maps: document.world.maps.count, mapsHere: document.world.maps.count - missing,
         shards: document.world.shards.count, notBefore: Timestamp(seconds: document.world.notBefore),
         expiry: Timestamp(seconds: document.world.expiry))
+      version.build = document.world.tree?.profile?.summary
       if version.state == .complete, document.mark.version > active?.version ?? 0 {
         do throws(WorldRefusal) {
           _ = try store.checkActivation(document.mark.version, now: now)
@@ -56,6 +57,7 @@ extension WorldRefusal {
     case .incomplete(let missing): "\(Plural.of(missing, "map")) of it are not here yet"
     case .tree(let difference): "the rAthena tree of this host is another one: \(difference.sentence)"
     case .charStatus(let here, let world): "mmo_charstatus has \(here) bytes here, \(world) in the world"
+    case .build(let sentence): sentence
     }
   }
 
@@ -66,7 +68,7 @@ extension WorldRefusal {
     case .unknownVersion: Fault(.worldUnknown, ["version": "\(version)"])
     case .incomplete(let missing):
       Fault(.worldIncomplete, ["version": "\(version)", "have": "\(maps - missing)", "total": "\(maps)"])
-    case .tree, .charStatus: Fault(.worldTree, ["reason": cause])
+    case .tree, .charStatus, .build: Fault(.worldTree, ["reason": cause])
     default: Fault(.worldRefused, ["version": "\(version)", "reason": cause])
     }
   }

@@ -3,6 +3,7 @@ import Configuration
 import Control
 import Glibc
 import KeyStore
+import RathenaTree
 import SecureChannel
 import Wire
 import WorldData
@@ -18,6 +19,10 @@ struct WorldBuildCommand: ParsableCommand {
       Caches are searched in the order in which they are given; rAthena's is db/import, db/re (or db/pre-re), db. What \
       placement uses (replication_factor, host_requirements and so on) is taken from the configuration and travels in \
       the world. The result is a file that `world sign` signs and `world publish` brings into the mesh.
+
+      With --rathena, the tree's compiler measures the build: client date, renewal mode, packet lengths and struct \
+      layouts. Lines such as `to-client 0x0bf7 12` in the tree's conf/mesh_lengths.txt override measured lengths. See \
+      docs/reference/build-profile.md.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -31,7 +36,7 @@ struct WorldBuildCommand: ParsableCommand {
   )
   var rathena: String?
 
-  @Flag(name: .long, help: "Pre-renewal: db/pre-re instead of db/re.")
+  @Flag(name: .long, help: "Use db/pre-re instead of db/re. Detected automatically when the tree has its sources.")
   var preRenewal = false
 
   @Option(
@@ -47,11 +52,14 @@ struct WorldBuildCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("The world before: its shards, salt and voters stay, its version is raised.", valueName: "file"))
+    help: ArgumentHelp(
+      "The previous world: its shards, salt and voters stay, its version is raised.", valueName: "file"))
   var previous: String?
 
-  @Flag(name: .long, help: "With --previous: group the maps anew. Shards with other maps lose their state.")
+  @Flag(name: .long, help: "With --previous: regroup the maps. Shards with other maps lose their state.")
   var regroup = false
+
+  @OptionGroup var scriptOptions: ScriptOptions
 
   @Flag(name: .long, help: "With --previous: a new salt. Nearly every shard moves.")
   var newSalt = false
@@ -59,7 +67,7 @@ struct WorldBuildCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "The version (default: 1, or the next one). Without --previous: begin anew although a world is active.",
+      "The version (default: 1, or the next one). Without --previous: start over although a world is active.",
       valueName: "n"))
   var number: UInt64?
 
@@ -72,10 +80,18 @@ struct WorldBuildCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Size of mmo_charstatus in this rAthena build, when it is known.", valueName: "bytes"))
+    help: ArgumentHelp("A size of mmo_charstatus to record. Not needed: the build profile has it.", valueName: "bytes"))
   var charStatusSize: UInt32 = 0
 
-  @Option(name: [.short, .long], help: ArgumentHelp("Where to (default: NETWORK-VERSION.world).", valueName: "file"))
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "The newest format to use. Format 1 is for meshes with older nodes; it omits the build profile, the game rules, "
+        + "instance maps and database placement.", valueName: "1|2"))
+  var worldFormat: Int = World.newestFormat
+
+  @Option(
+    name: [.short, .long], help: ArgumentHelp("The output file (default: NETWORK-VERSION.world).", valueName: "file"))
   var output: String?
 
   func validate() throws {
@@ -83,6 +99,7 @@ struct WorldBuildCommand: ParsableCommand {
     guard previous != nil || !(regroup || newSalt) else {
       throw ValidationError("--regroup and --new-salt go with --previous.")
     }
+    guard (1...World.newestFormat).contains(worldFormat) else { throw ValidationError("--world-format is 1 or 2.") }
     guard number != 0 else { throw ValidationError("--number begins with 1.") }
     guard voter.isEmpty || World.voterCounts.contains(voter.count) else { throw ValidationError("1, 3 or 5 --voter.") }
   }
@@ -92,26 +109,56 @@ struct WorldBuildCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
-      let inputs = try WorldInputs(caches: mapCache, rathena: rathena, isRenewal: !preRenewal, maps: maps)
+      let profile = try measureBuild(console)
+      let isRenewal = !preRenewal && profile?.isRenewal != false
+      let inputs = try WorldInputs(
+        caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
+        interConfiguration: console.setup().settings.supervisor.interConfiguration)
       for note in inputs.list.notes { console.say("note: \(note.place.shown): \(note.text.printable(limit: 120))") }
       let voters = try chooseVoters(before, console)
       let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
         try WorldBuilder(inputs.list, in: inputs.search)
       }
       let grouping = try grouping(builder, console)
+      let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names)
       let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
-        try builder.shards(grouping, previous: regroup ? nil : before)
+        try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
       }
       let objects = try read(builder, inputs, console)
-      let world = World(
+      var world = World(
         network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
         expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
         voters: voters, settings: try console.setup().settings.world,
-        tree: inputs.tree.map { WorldTree(listing: $0, charStatusSize: charStatusSize) },
+        tree: inputs.tree.map(published),
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
-      return try finish(world, objects, network, console)
+      let report = scripts?.complete(&world, scriptOptions)
+      world.tree?.profile = profile
+      if world.format > worldFormat {
+        console.say(
+          "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
+            + "doors use bridge.client_date")
+      }
+      return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, report, network, console)
     }
+  }
+
+  private func published(_ files: WorldTree) -> WorldTree {
+    var tree = files
+    tree.charStatusSize = charStatusSize
+    // The exact listing hashes files with passwords, and only format 1 needs it.
+    if worldFormat > 1, let empty = TreeListing([]) { tree.listing = empty }
+    return tree
+  }
+
+  private func measureBuild(_ console: Console) throws(Fault) -> BuildProfile? {
+    guard let rathena else { return nil }
+    let profile = try console.measureBuild(of: rathena)
+    if let profile { console.say("build: \(profile.summary)") }
+    if preRenewal, profile?.isRenewal == true {
+      console.say("warning: --pre-renewal selects db/pre-re, but the tree is configured for renewal")
+    }
+    return profile
   }
 
   private func told<Value>(
@@ -170,7 +217,7 @@ struct WorldBuildCommand: ParsableCommand {
         ["reason": "version \(active) is active, and one that does not follow it would move nearly every shard"],
         notes: [
           "`--previous FILE`, with the file of version \(active), makes the next one.",
-          "`--number \(active &+ 1)` begins anew all the same.",
+          "`--number \(active &+ 1)` starts over anyway.",
         ])
     }
     guard let own = WorldVoter(reply.voter) else {
@@ -186,7 +233,8 @@ struct WorldBuildCommand: ParsableCommand {
     case .perMap: return .perMap
     case .file(let path):
       let bytes = try WorldFile.content(path, limit: ShardFile.sizeLimit)
-      let file = ShardFile(bytes, known: builder.names) { word, names in
+      let text = bytes.count > ShardFile.sizeLimit ? bytes : SavedText.normalized(bytes)
+      let file = ShardFile(text, known: builder.names) { word, names in
         let near = names.min { Misspelling.distance($0, word) < Misspelling.distance($1, word) }
         return near.flatMap { Misspelling.distance($0, word) <= max(1, word.count / 3) ? $0 : nil }
       }
@@ -217,7 +265,7 @@ struct WorldBuildCommand: ParsableCommand {
   }
 
   private func finish(
-    _ world: World, _ objects: [MapObject], _ network: Network, _ console: Console
+    _ world: World, _ objects: [MapObject], _ report: ScriptReport?, _ network: Network, _ console: Console
   ) throws(Fault) -> ExitCode {
     let document: SignedWorld
     do throws(World.Flaw) {
@@ -241,10 +289,13 @@ struct WorldBuildCommand: ParsableCommand {
     let sentence =
       "version \(world.version) of \(network.name): \(Plural.of(world.maps.count, "map")) in "
       + "\(Plural.of(world.shards.count, "shard")), \(Figures.bytes(UInt64(bytes.count)))"
-      + (world.tree.map { ", tree of \(Plural.of($0.listing.files.count, "file"))" } ?? "") + "\n"
+      + (world.tree.map { ", tree of \(Plural.of($0.compared.files.count, "file"))" } ?? "") + "\n"
+    var reply = file.reply(isSigned: false)
+    reply.scripts = report
+    if let report { console.say(ScriptReportScreen.text(report, isComplete: scriptOptions.scriptReport)) }
     console.say("next: mesh-ctl world sign \(path)")
     console.show(
-      file.reply(isSigned: false), text: sentence + path + "\n", plain: "\(world.version)\t\(path)\n",
+      reply, text: sentence + path + "\n", plain: "\(world.version)\t\(path)\n",
       verdict: path + "\n")
     return .ok
   }

@@ -57,10 +57,20 @@ struct WorldFile {
       maps: world.maps.count, shards: world.shards.count, cells: world.maps.reduce(0) { $0 + $1.size.cells },
       sizeBytes: size, voters: world.voters.map(\.description))
     if let tree = world.tree {
-      reply.tree = tree.listing.digest.hex
-      reply.treeFiles = tree.listing.files.count
+      reply.tree = tree.compared.digest.hex
+      reply.treeFiles = tree.compared.files.count
       reply.charStatusSize = tree.charStatusSize == 0 ? nil : tree.charStatusSize
+      reply.rules = tree.rules?.digest.hex
+      reply.instanceMaps = tree.instanceMaps.isEmpty ? nil : tree.instanceMaps.map(\.text)
+      reply.build = tree.profile.map {
+        WorldFileReply.Build(
+          summary: $0.summary, clientDate: $0.clientDate, renewal: $0.isRenewal, encrypted: $0.isOpaque,
+          layout: $0.layout)
+      }
     }
+    reply.format = world.format
+    let databaseShards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
+    reply.operatorDatabaseShards = databaseShards.isEmpty ? nil : databaseShards
     return reply
   }
 
@@ -105,7 +115,7 @@ extension World.Flaw {
     case .mapInTwoShards(let name): "map `\(name)` is in two shards"
     case .mapInNoShard(let name): "map `\(name)` is in no shard"
     case .shardsCollide(let one, let other): "the names `\(one)` and `\(other)` give one shard id: rename one of them"
-    case .tree: "the list of the rAthena tree is out of order"
+    case .tree: "the description of the rAthena tree is out of order or exceeds a limit"
     case .size(let size): "its document would have \(size) bytes; it may have \(World.sizeLimit)"
     }
   }

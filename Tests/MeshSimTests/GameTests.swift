@@ -1,10 +1,11 @@
 import Foundation
 import MeshSim
 import RathenaLink
+import TestTier
 import Testing
 import Wire
 
-/// Whole nodes that serve a game, with all faults together. What is played is in `docs/simulation.md`; `mesh-sim soak --world
+/// Whole nodes that serve a game, with all faults together. What is played is in `docs/internals/testing.md`; `mesh-sim soak --world
 /// game` plays as many worlds as one likes.
 @Suite struct GameTests {
   @Test func everybodyPlaysOn() {
@@ -16,7 +17,7 @@ import Wire
   }
 
   @Test func newFilesReachAllMapServersUnderPlay() {
-    for seed in 1...3 as ClosedRange<UInt64> {
+    for seed in 1...tier(quick: 1, full: 3) as ClosedRange<UInt64> {
       let result = GameSoak.run(seed: seed, faults: [.newFiles])
       print("world \(seed) of \(result.hosts) hosts: \(result.figures)")
       #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "")")
