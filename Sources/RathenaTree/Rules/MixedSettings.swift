@@ -17,7 +17,7 @@ struct MixedSettings {
   /// Table names and settings of the other servers.
   private static let localInterKeys: Set<String> = ["party_share_level", "guild_storage_log", "guild_emblems"]
   private static let localInterPrefixes: [String] = [
-    "login_", "ipban_", "char_server_", "map_server_", "web_server_", "log_", "inter_", "mysql_",
+    "login_", "ipban_", "char_server_", "map_server_", "web_", "log_", "inter_", "mysql_",
   ]
 
   let kind: Kind

@@ -23,7 +23,7 @@ struct RuleSet {
   /// These files and their imports are never compared as files.
   private static let hostFiles: [String] =
     ["char", "login", "web", "subnet", "packet", "inter", "map", "maps"].map { "conf/\($0)_athena.conf" }
-    + ["conf/grf-files.txt"]
+    + ["conf/grf-files.txt", "conf/valkyrie_sample.cfg"]
   private static let ignoredSuffixes: [String] = [
     "~", ".bak", ".old", ".orig", ".rej", ".save", ".swp", ".pem", ".key", ".crt", ".env", ".cnf",
   ]
