@@ -222,6 +222,20 @@ extension ShellTests {
       }
     }
 
+    @Test("a reload with rules that are not the world's keeps the map-servers running")
+    func reloadWithOtherRules() async throws {
+      try await Self.withBench { bench in
+        bench.run { bench.trees.count == 1 }
+        bench.supervisor.wish([Bench.wish()], of: bench.trees[0])
+        bench.run { bench.started.count == 1 }
+        bench.folder.write("ra/conf/battle_athena.conf", "import: conf/import/battle_conf.txt\n")
+        bench.folder.write("ra/conf/import/battle_conf.txt", "base_exp_rate: 200\n")
+        bench.supervisor.lookAtOwnFiles()
+        bench.run { bench.events.contains { $0.sentence.contains("not reloaded: conf/battle_athena.conf") } }
+        #expect(!bench.events.contains { if case .otherFiles = $0 { true } else { false } })
+      }
+    }
+
     @Test("when it is asked to look, other files of this host's own begin map-servers anew, and the same ones do not")
     func ownFiles() async throws {
       try await Self.withBench { bench in

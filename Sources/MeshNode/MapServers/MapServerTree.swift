@@ -43,11 +43,14 @@ final class MapServerTree: Sendable {
     return tree
   }
 
+  /// The current files, bypassing the cached reading.
+  func readFiles() throws(Fault) -> WorldTree { try WorldTree(reading: root, interConfiguration: interConfiguration) }
+
   func read() throws(Fault) -> Reading {
     let now = SystemClock.monotonic
     let known = state.withLock { $0 }
     if let known, now &- known.readAt < MapServerTree.freshness { return known.reading }
-    let files = try WorldTree(reading: root, interConfiguration: interConfiguration)
+    let files = try readFiles()
     let reading = Reading(files: files, maps: try MapServerTree.maps(root))
     state.withLock { $0 = State(reading: reading, readAt: now) }
     return reading

@@ -329,8 +329,17 @@ package final class Supervisor {
 
   /// With others than before map-servers are replaced.
   package func lookAtOwnFiles() {
-    preparing.run({ [tree] in try? TreeFiles.ownCheck(of: tree.root) }) { [weak self] found in
-      guard let self, let found = found ?? nil else { return }
+    let hasRules = wantedTree?.rules != nil
+    let look: @Sendable () -> (check: UInt64?, files: WorldTree?) = { [tree] in
+      (try? TreeFiles.ownCheck(of: tree.root), hasRules ? try? tree.readFiles() : nil)
+    }
+    preparing.run(look) { [weak self] result in
+      guard let self, let found = result?.check else { return }
+      // A replacement could not start, so stopping the running map-servers would take their maps down.
+      if let difference = result?.files?.mismatch(withActive: wantedTree, next: nextTree) {
+        client?.supervisorDid(.rulesDiffer(difference.sentence))
+        return
+      }
       if let ownFiles, ownFiles != found {
         edition &+= 1
         client?.supervisorDid(.otherFiles)

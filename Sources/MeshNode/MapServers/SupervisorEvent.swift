@@ -17,6 +17,8 @@ package enum SupervisorEvent: Sendable {
   case tooMany(Int)
   /// Of this host's own, and all map-servers are replaced.
   case otherFiles
+  /// A reload found game rules that are not the world's.
+  case rulesDiffer(String)
   /// The result of measuring this host's rAthena build.
   case buildMeasured(String, hasProblems: Bool)
 
@@ -34,6 +36,8 @@ package enum SupervisorEvent: Sendable {
       "the map-server of \(shard) cannot be started: \(fault.sentence)" + fault.notes.map { "; \($0)" }.joined()
     case .noPort(let shard): "the map-server of \(shard) waits: no port is free for it"
     case .otherFiles: "rAthena has other files in conf/import, or another map-server: those that run here are replaced"
+    case .rulesDiffer(let difference):
+      "map-servers were not reloaded: \(difference). None can start here until you undo the change or publish a new world"
     case .buildMeasured(let text, _): "rAthena build: \(text)"
     case .tooMany(let count):
       "\(Plural.of(count, "shard")) without a map-server: a host may have \(MapServerKeeper.limit)"
@@ -88,6 +92,7 @@ extension Announcement {
       case .exited: (.mapServerExited, .info, .ok, nil)
       case .refused(_, let fault): (.mapServerRefused, .error, .unhealthy, ErrorCode(rawValue: fault.code))
       case .otherFiles: (.mapServerRenewed, .notice, .ok, nil)
+      case .rulesDiffer: (.mapServerRefused, .warning, .degraded, .worldTree)
       case .buildMeasured(_, let hasProblems): (.mapServerBuild, hasProblems ? .warning : .info, .ok, nil)
       case .noPort, .tooMany: (.mapServerRefused, .error, .degraded, .mapServerRefused)
       }
