@@ -15,7 +15,7 @@ extension Shell: WorldDiskClient {
     give(.world(fault == nil ? .stored(token: token) : .storeFailed(token: token)))
   }
 
-  func worldObjects(_ bytes: [UInt8]?, lost: [Digest], for host: HostID) {
+  func worldObjects(_ bytes: [UInt8]?, lost: [Hashing.Digest], for host: HostID) {
     if !lost.isEmpty { give(.world(.damaged(lost))) }
     give(.objects(bytes, to: host))
   }
