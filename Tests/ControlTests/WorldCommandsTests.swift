@@ -57,7 +57,7 @@ struct WorldCommandsTests {
   }
 
   @Test func aWorldIsBuiltSignedAndVerified() async throws {
-    let built = try await build("--shards", "per-map")
+    let built = try await build("--shards", "per-map", "--world-format", "1")
     #expect(built.code == 0 && built.lastLine == "izlude-1.world", "\(built.errors)")
     let unsigned = try await run("world", "verify", "izlude-1.world")
     #expect(unsigned.code == 4 && unsigned.errors.contains("M074"))
@@ -87,6 +87,20 @@ struct WorldCommandsTests {
     #expect(reply.root == bundle.document.mark.root.hex && reply.treeFiles == 6)
   }
 
+  @Test func format2HasRulesAndTheBuildProfile() async throws {
+    try put("ra/src/config/packets.hpp", Array("#define PRERE\n#define PACKETVER 20220406\n".utf8))
+    try put("ra/db/pre-re/map_cache.dat", MapCache.bytes(of: [try map("prontera", 7, 7)]))
+    _ = try await build()
+    _ = try await sign("izlude-1.world")
+    let world = try WorldBundle(content("izlude-1.world")).document.world
+    #expect(world.tree?.profile?.clientDate == 2022_04_06 && world.maps[1].size == MapSize(width: 7, height: 7))
+    #expect(world.tree?.listing.files == [] && world.tree?.rules?.files.last?.path == "npc/a.txt")
+    #expect(try await run("world", "verify", "izlude-1.world", "--rathena", "ra").code == 0)
+    try put("ra/src/config/packets.hpp", Array("#define PRERE\n#define PACKETVER 20211103\n".utf8))
+    let other = try await run("world", "verify", "izlude-1.world", "--rathena", "ra")
+    #expect(other.code == 4 && other.errors.contains("PACKETVER is 20211103 in this build, 20220406 in the world"))
+  }
+
   @Test func damageAndOtherTreesAreNamed() async throws {
     _ = try await build()
     _ = try await sign("izlude-1.world")
@@ -99,7 +113,7 @@ struct WorldCommandsTests {
     try put("cut.world", Array(bytes.prefix(300)))
     #expect(try await run("world", "verify", "cut.world").code == 65)
     try put("ra/npc/a.txt", Array("b\n".utf8))
-    try put("ra/npc/b.txt", [])
+    try put("ra/npc/b.txt", Array("b\n".utf8))
     try put("ra/conf/import/inter_conf.txt", Array("secret".utf8))
     let tree = try await run("world", "verify", "izlude-1.world", "--rathena", "ra")
     #expect(tree.code == 4 && tree.errors.contains("error[M076]"))
@@ -191,11 +205,15 @@ struct WorldCommandsTests {
       ],
       download: WorldReply.Download(
         version: 2, maps: 3, mapsHere: 1, bytes: 2_400_000, bytesPerSecond: 600_000, secondsLeft: 4))
+    let newestFormat = Mutex<Int?>(nil)
     let node = try FakeNode(
       .answer { request in
         asked.withLock { $0.append(request) }
         switch request {
-        case .world(.show): return [reply.line()]
+        case .world(.show):
+          var shown = reply
+          shown.newestFormat = newestFormat.withLock { $0 }
+          return [shown.line()]
         case .world(.document(let version)) where version == 1:
           return [WorldDocumentReply(version: version, document: document.bytes).line()]
         case .world(.document(let version)):
@@ -224,6 +242,9 @@ struct WorldCommandsTests {
     #expect(try await ask("world", "diff", "1", "izlude-1.world").output == "no difference\n")
     let unknown = try await ask("world", "diff", "9", "izlude-1.world")
     #expect(unknown.code == 65 && unknown.errors.contains("M077"))
+    let refused = try await ask("world", "publish", "izlude-1.world")
+    #expect(refused.code == 5 && refused.errors.contains("--world-format 1"))
+    newestFormat.withLock { $0 = 2 }
     let published = try await ask("world", "publish", "izlude-1.world")
     #expect(published.code == 0, "\(published.errors)")
     let real = URL(filePath: folder.path + "/izlude-1.world").resolvingSymlinksInPath().path
