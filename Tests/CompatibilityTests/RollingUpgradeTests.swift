@@ -45,7 +45,8 @@ struct RollingUpgradeTests {
       let report = try play.stopPlayers()
       #expect(report.playing == players && report.zeny > 0 && report.zenyLost == 0, "\(report)")
       #expect(LabClock.wait(upTo: 20) { (try? play.savedZeny()) ?? 0 >= report.zeny }, "\(report)")
-      let verdict = try load.stop().verify(lab, besides: [])
+      // The shard of the players also holds their saves.
+      let verdict = try load.stop().verify(lab, besides: [LabPlay.maps[0]])
       #expect(verdict.acknowledged > 0 && verdict.isClean, "\(verdict.findings)")
       print("upgrade: \(report), \(verdict.acknowledged) writes")
 
