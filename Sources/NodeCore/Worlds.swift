@@ -144,7 +144,9 @@ extension Node {
     switch event {
     case .activated(let mark):
       if let world = worlds.store[mark] { enter(world, now: now, into: &effects) }
-    case .whole: noteAnnounced(now: now, into: &effects)
+    case .whole:
+      noteAnnounced(now: now, into: &effects)
+      adoptBuildProfile(now: now, into: &effects)
     default: break
     }
     effects.events.append(.world(event))
@@ -193,7 +195,9 @@ extension ActiveWorld {
       version: world.version, salt: salt, rules: rules,
       voters: VoterSetDescription(
         number: 1, voters: world.voters.map { VoterSeat(host: $0.host, store: $0.store) }),
-      shards: world.shards.map { ActiveWorld.Shard(id: $0.id, maps: $0.maps.count) }
+      shards: world.shards.map {
+        ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, needsOperatorDatabase: $0.needsOperatorDatabase)
+      }
         + [ActiveWorld.Shard(id: BridgeState.shard, maps: 0, kind: .bridge)])
   }
 }

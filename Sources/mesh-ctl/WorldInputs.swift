@@ -9,7 +9,7 @@ import WorldData
 struct WorldInputs {
   let caches: [(path: String, cache: MapCache)]
   let list: MapList
-  let tree: TreeListing?
+  let tree: WorldTree?
 
   var search: MapCacheSearch { MapCacheSearch(caches.map(\.cache)) }
 
@@ -17,7 +17,7 @@ struct WorldInputs {
   ///   - caches: in rAthena's order; empty with a tree: those of the tree.
   ///   - maps: the list; `nil`: that of the tree, or else every map of the caches.
   init(
-    caches: [String], rathena: String?, isRenewal: Bool, maps: String?
+    caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String
   ) throws(Fault) {
     let paths = caches.isEmpty ? rathena.map { WorldInputs.cachePaths($0, isRenewal) } ?? [] : caches
     self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path)) }
@@ -28,7 +28,8 @@ struct WorldInputs {
     } else {
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
-    tree = try rathena.map { root throws(Fault) in try TreeFiles.listing(of: root) }
+    tree = try rathena.map { root throws(Fault) in try WorldTree(reading: root, interConfiguration: interConfiguration)
+    }
   }
 
   /// `db/import` is there in every checkout that was set up; it may be missing. The others must be there.
@@ -54,7 +55,9 @@ struct WorldInputs {
         isFirst = false
         let place = path.hasPrefix("/") ? path : folder.map { "\($0)/\(path)" } ?? path
         switch SystemFiles().read(place, limit: MapList.sizeLimit) {
-        case .found(let facts, let bytes): return facts.isRegular ? .found(bytes) : .failed("it is no regular file")
+        case .found(let facts, let bytes):
+          guard facts.isRegular else { return .failed("it is no regular file") }
+          return .found(bytes.count > MapList.sizeLimit ? bytes : SavedText.normalized(bytes))
         case .missing: return .missing
         case .failed(let reason): return .failed(reason)
         }
@@ -62,6 +65,20 @@ struct WorldInputs {
     } catch {
       throw error.fault
     }
+  }
+}
+
+extension Console {
+  /// Measures the build of a tree and prints its problems.
+  func measureBuild(of root: String) throws(Fault) -> BuildProfile? {
+    // A missing tree is reported when its files are read.
+    guard PrivateFile.exists(root) else { return nil }
+    let report = try BuildProbe(root: root).measure()
+    for problem in report.problems {
+      say("\(problem.severity == .note ? "note" : "warning"): \(problem.sentence.printable(limit: 200))")
+      for line in problem.explanation { say("  " + line.printable(limit: 300)) }
+    }
+    return report.profile
   }
 }
 

@@ -9,6 +9,7 @@ private let allowedImports: [String: Set<String>] = [
   "SecureChannel": ["Wire", "Hashing", "CSodium", "CLZ4"],
   "Gossip": ["Wire"],
   "WorldData": ["Wire", "Hashing", "CSodium", "CZlib"],
+  "ScriptAnalysis": ["WorldData"],
   "MapShard": ["Wire", "Hashing", "CLZ4"],
   "RathenaLink": ["Wire"],
   "ShardSim": ["Wire", "Hashing", "MapShard"],
@@ -34,23 +35,26 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-node": ["ArgumentParser", "MeshNode", "Configuration", "Control", "KeyStore", "Glibc", "FoundationEssentials"],
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
-    "KeyStore", "RathenaTree", "MeshLab", "Glibc", "FoundationEssentials",
+    "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
   ],
   "Fuzz": [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink", "Configuration",
-    "Control", "Glibc",
+    "Control", "ScriptAnalysis", "RathenaTree", "Glibc",
   ],
   "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
   "mesh-bench": [
     "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
     "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
+    "RathenaLink", "RathenaTree", "ScriptAnalysis", "StandIn", "StandInLoop", "WorldData",
   ],
   "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaLink", "Glibc"],
   "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "Wire", "Gossip", "Glibc", "FoundationEssentials"],
 ]
 
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
-private let cores = ["Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore"]
+private let cores = [
+  "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore", "ScriptAnalysis",
+]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",
   "try!", "as!",

@@ -11,6 +11,7 @@ import Wire
 ///     map.conf                     for --map-config: maps, addresses, saves
 ///     inter.conf                   for --inter-config: tables of shops
 ///     start.txt                    a script that makes these tables, and sets castles right
+///     tree/                        the working folder: links to the rAthena tree (`TreeView`)
 ///     output  output.1             what the process has printed
 /// ```
 struct MapServerConfiguration {
@@ -86,7 +87,7 @@ struct MapServerConfiguration {
     let pairs = zip(ShopTables(server.shard).all, stock.all)
     return MapServerConfiguration.head + "-\tscript\tMeshShops\t-1,{\nOnInit:\n"
       + pairs.map { "\tquery_sql \"CREATE TABLE IF NOT EXISTS `\($0)` LIKE `\($1)`\";\n" }.joined() + "\tend;\n}\n"
-      + MapServerConfiguration.castles
+      + MapServerConfiguration.castles + EntryScript.npc
   }
 
   /// A map-server that stands by knows no owners. If it lived through a war of guilds, there is an Emperium in every castle

@@ -3,7 +3,7 @@ package import Wire
 /// Makes many map-servers look like one to a char-server, and lets through only what the owner of a shard may say.
 ///
 /// A pure value: same inputs, same effects. This file holds the state and sends each input to the extension that has
-/// its rule; `docs/rathena-link.md` says which file that is.
+/// its rule; `docs/internals/rathena-link.md` says which file that is.
 package struct Multiplexer {
   package let settings: MultiplexerSettings
   package internal(set) var counters = MultiplexerCounters()
@@ -11,6 +11,7 @@ package struct Multiplexer {
   package internal(set) var isActive = false
   package internal(set) var presence = Presence()
 
+  var dialect = LinkDialect.stock
   var upstream = UpstreamLink()
   var replay = Replay()
   var expected = ExpectedAnswers()
@@ -76,6 +77,7 @@ package struct Multiplexer {
     }
     switch input {
     case .active(let active): setActive(active, into: &effects)
+    case .dialect(let dialect): self.dialect = dialect
     case .world(let world): shards.adopt(world)
     case .owner(let shard, let reign): ownerChanged(shard, to: reign, into: &effects)
     case .gone(let reign): mapServerGone(reign, into: &effects)
