@@ -139,8 +139,10 @@ package struct LinkMapName: Hashable, Comparable, Sendable, CustomStringConverti
   }
 
   package var description: String {
-    let bytes = (0..<LinkMapName.size).map { index in
-      UInt8(truncatingIfNeeded: (index < 8 ? high : low) >> UInt64(56 - index % 8 * 8))
+    let bytes = (0..<LinkMapName.size).map { (index: Int) -> UInt8 in
+      let word: UInt64 = index < 8 ? high : low
+      let shift: Int = 56 - index % 8 * 8
+      return UInt8(truncatingIfNeeded: word >> shift)
     }
     return String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
   }
