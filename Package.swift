@@ -62,7 +62,8 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
   .testTarget(
     name: name, dependencies: dependencies + ["TestTier"], exclude: exclude,
     swiftSettings: strict + plantedBugs + (isSanitized ? [.define("MESH_SANITIZED")] : [])
-      + [.unsafeFlags(["-Onone"])])
+      // SwiftPM needs an index of the tests, but not of the libraries that they import.
+      + [.unsafeFlags(["-Onone", "-index-ignore-system-modules"])])
 }
 
 let package = Package(
@@ -90,7 +91,7 @@ let package = Package(
     room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4"], level: "-O"),
     room("Gossip", ["Wire"]),
     room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
-    room("ScriptAnalysis", ["WorldData"]),
+    shell("ScriptAnalysis", ["WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaLink", ["Wire"]),
     room("ShardSim", ["Wire", "Hashing", "MapShard"]),
