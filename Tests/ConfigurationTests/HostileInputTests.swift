@@ -1,10 +1,11 @@
 import Configuration
+import TestTier
 import Testing
 
 /// Whatever the bytes are: an answer, and soon.
 @Suite struct HostileInputTests {
   /// Changes, copies and cuts of good files. The seed of a failing round is in the message; a trap would end the run.
-  @Test(arguments: 0..<16) func mutatedFiles(round: Int) {
+  @Test(arguments: 0..<tier(quick: 4, full: 16)) func mutatedFiles(round: Int) {
     var choices = Choices(state: UInt64(round))
     let good = [Array(ShippedFile.text.utf8), Array(ShippedFile.seedBlock.utf8)]
     let pieces: [[UInt8]] = [

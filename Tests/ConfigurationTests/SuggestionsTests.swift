@@ -1,4 +1,5 @@
 import Configuration
+import TestTier
 import Testing
 
 /// A generator for tests (SplitMix64): the same choices each time.
@@ -52,6 +53,7 @@ struct Choices: RandomNumberGenerator {
 
   /// Every single-edit typo of every name, read from a file: 90 % must be answered with the right name.
   @Test func proposesTheRightName() {
+    let step = tier(quick: 8, full: 1)
     var total = 0
     var right = 0
     var misses: [String] = []
@@ -61,7 +63,7 @@ struct Choices: RandomNumberGenerator {
         Schema.setting(setting.section + "." + $0) == nil
       }
       // As many in one file as are shown at once.
-      for start in stride(from: 0, to: typos.count, by: Messages.errorLimit) {
+      for start in stride(from: 0, to: typos.count, by: step * Messages.errorLimit) {
         let batch = typos[start..<min(typos.count, start + Messages.errorLimit)]
         let errors = load("\(setting.section): {\n" + batch.map { "\($0): 1\n" }.joined() + "}").messages.errors
         for (offset, typo) in batch.enumerated() {
@@ -77,7 +79,7 @@ struct Choices: RandomNumberGenerator {
     }
     let percent = Double(right) * 100 / Double(total)
     print("did-you-mean: right for \(right) of \(total) single-edit typos (\(percent) %)")
-    #expect(total > 10_000)
+    #expect(total > 10_000 / step)
     #expect(percent >= 90, "\(misses.joined(separator: "\n"))")
   }
 

@@ -1,5 +1,6 @@
 import MapShard
 import ShardSim
+import TestTier
 import Testing
 import Wire
 
@@ -31,8 +32,10 @@ struct RecoveryDamageTests {
     #expect(host.disk.names.contains { $0.hasPrefix("snapshot-") })
     #expect(host.disk.names.filter { $0.hasPrefix("log-") }.count >= 2)
     var flips = 0
+    // Seven still reaches every byte and every bit position.
+    let step = tier(quick: 7, full: 1)
     for name in host.disk.names {
-      for bit in 0..<host.disk.bytes(name).count * 8 {
+      for bit in stride(from: 0, to: host.disk.bytes(name).count * 8, by: step) {
         host.disk.flip(name, bit: bit)
         defer { host.disk.flip(name, bit: bit) }
         flips += 1
@@ -50,7 +53,7 @@ struct RecoveryDamageTests {
         }
       }
     }
-    #expect(flips > 50_000)
+    #expect(flips > 50_000 / step)
   }
 
   /// A start with the damage in place, and a pass of the scrub.

@@ -1,5 +1,6 @@
 import MeshSim
 import ShardSim
+import TestTier
 import Testing
 
 /// Short forms of all experiments, with the figures that membership promises. `mesh-sim experiment` runs the long ones.
@@ -38,13 +39,14 @@ import Testing
   ])
   func aCrashIsKnownToAll(_ detection: Detection) {
     // The median of 25 small worlds is half a second off, now and then.
-    let result = run(.crash, nodes: detection.nodes, runs: detection.nodes > 8 ? 16 : 200, profile: detection.profile)
+    let runs = detection.nodes > 8 ? tier(quick: 4, full: 16) : tier(quick: 100, full: 200)
+    let result = run(.crash, nodes: detection.nodes, runs: runs, profile: detection.profile)
     expect(result, "all_p50_s", atMost: detection.seconds)
     expect(result, "not_known_to_all_within_180_s", atMost: 0)
   }
 
   @Test func lossEvictsNobody() {
-    let result = run(.uniformLoss, nodes: 64, runs: 1, shortened: true)
+    let result = run(.uniformLoss, nodes: tier(quick: 16, full: 64), runs: 1, shortened: true)
     expect(result, "evictions_of_healthy", atMost: 0)
   }
 
