@@ -132,7 +132,7 @@ struct WorldBuildCommand: ParsableCommand {
         tree: inputs.tree.map(published),
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
-      let report = scripts?.complete(&world, scriptOptions)
+      let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !scriptOptions.ignoreScriptSql)
       world.tree?.profile = profile
       if world.format > worldFormat {
         console.say(

@@ -38,12 +38,12 @@ struct WorldScripts {
   }
 
   /// Records the instance maps and the shards that need the operator's database. Returns `nil` without scripts.
-  func complete(_ world: inout World, _ options: ScriptOptions) -> ScriptReport? {
+  func complete(_ world: inout World, marksDatabaseShards: Bool) -> ScriptReport? {
     world.tree?.instanceMaps = ties.instanceMaps
     guard fileCount > 0 || !notes.isEmpty else { return nil }
     let groups = world.shards.map { shard in (shard.name, shard.maps.map { world.maps[$0].name }) }
     let review = LayoutReview(ties, shards: Dictionary(uniqueKeysWithValues: groups))
-    for index in world.shards.indices where !options.ignoreScriptSql {
+    for index in world.shards.indices where marksDatabaseShards {
       world.shards[index].needsOperatorDatabase = review.databaseShards.contains(world.shards[index].name)
     }
     var report = ScriptReport()

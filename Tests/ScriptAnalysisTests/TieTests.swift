@@ -16,6 +16,8 @@ import WorldData
     (#"enablenpc "Bob" + .@i;"#, "computed aa bb"),
     (#"input .@n$; enablenpc .@n$;"#, "computed"),
     (#"callfunc "Clear","cc";"#, "call aa cc"),
+    (#"instance_warpall "cc",1,1;"#, "call aa cc"),
+    (#"getmapxy(.@m$,.@x,.@y,BL_NPC,"Bob1");"#, "call aa bb"),
     (#"Clear("cc");"#, "call aa cc"),
     (#"callsub L,"cc"; end; L: cleanmap getarg(0); return;"#, "call aa cc"),
     (#".@g = getcastledata("cc",1);"#, "castle aa cc"),

@@ -59,7 +59,7 @@ enum ScriptCommands {
       checkcell cleanarea cleanmap clone getareadropitem getareausers getfreecell getmapflag getmapguildusers
       getmapusers guardian guardianinfo gvgoff gvgoff3 gvgon gvgon3 jobcanentermap killmonster killmonsterall
       mapannounce mapname2id maprespawnguildid mapwarp mobcount monster pvpoff pvpon removemapflag setcastledata setcell
-      setmapflag setmapflagnosave setwall viewpointmap waitingroom2bg
+      setmapflag setmapflagnosave setwall viewpointmap waitingroom2bg instance_warpall
       """
     ),
     (
@@ -69,7 +69,7 @@ enum ScriptCommands {
       waitingroom2bg_single
       """
     ),
-    (.map, 2, "makeitem makeitem2 makeitem3 makeitem4 searchstores soundeffectall"),
+    (.map, 2, "addrid makeitem makeitem2 makeitem3 makeitem4 searchstores soundeffectall"),
     (.map, 3, "recovery"),
     (.map, 4, "warpparty"),
     (
@@ -79,7 +79,7 @@ enum ScriptCommands {
       detachnpctimer disablearena disablenpc disablewaitingroomevent doevent donpcevent duplicate duplicate_dynamic
       enablearena enablenpc enablewaitingroomevent getwaitingroomusers hideoffnpc hideonnpc initnpctimer isnpccloaked
       kickwaitingroomall movenpc npcshopadditem npcshopattach npcshopdelitem npcshopitem npcshopupdate npcstop
-      setnpcdisplay startnpctimer stopnpctimer unloadnpc waitingroomkick
+      setnpcdisplay startnpctimer stopnpctimer unloadnpc waitingroomkick waitingroomkickall
       """
     ),
     (
@@ -91,7 +91,7 @@ enum ScriptCommands {
     ),
     (.npc, 2, "npcwalkto progressbar_npc removespecialeffect specialeffect unitwalkto waitingroom"),
     (.npc, 3, "bg_create clone summon unitwalk waitingroom2bg"),
-    (.npc, 4, "bg_create waitingroom2bg waitingroom2bg_single"),
+    (.npc, 4, "bg_create getmapxy waitingroom2bg waitingroom2bg_single"),
     (.npc, 5, "guardian waitingroom2bg"),
     (.npc, 6, "bg_monster monster"),
     (.npc, 8, "areamonster"),
