@@ -15,7 +15,10 @@ struct ModelStatus: Hashable {
     writer.u32(session)
     writer.zeros(28)
     writer.u32(value)
-    writer.zeros(220)
+    writer.zeros(194)
+    // The last map: the bridge recognizes the layout by it.
+    writer.linkMapName(Made.map(Rig.shardMaps(1)[0]))
+    writer.zeros(10)
     // Where all of them wake up after a death.
     writer.linkMapName(Made.map(Rig.shardMaps(1)[0]))
     writer.zeros(ModelStatus.size - 280)
