@@ -28,13 +28,13 @@ enum BuildFuzz {
 
   static func run(_ input: UnsafeRawBufferPointer) {
     let bytes = [UInt8](input)
-    keep(try? LengthOverrides(bytes))
+    keep((try? LengthOverrides(bytes)) == nil ? 0 : 1)
     let command = CompileCommand(makefile: String(decoding: bytes, as: UTF8.self), root: "/")
     var macros = MacroReader(options: command?.options ?? [])
     macros.read(bytes) { _ in Array(bytes.prefix(32)) }
-    keep(macros.number("A"))
+    keep(macros.number("A") ?? 0)
     let source = SourceTokens(bytes)
-    keep(SendSite.all(in: source))
-    keep(LinkFrame.table("t", from: 0, in: source) + LinkFrame.branches(of: "f", in: source))
+    keep(SendSite.all(in: source).count)
+    keep((LinkFrame.table("t", from: 0, in: source) + LinkFrame.branches(of: "f", in: source)).count)
   }
 }
