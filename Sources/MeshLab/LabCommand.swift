@@ -3,7 +3,7 @@ import Glibc
 /// A command that is run to its end with its output kept.
 enum LabCommand {
   /// Longer than any command of the lab may take (an admission derives a key from a passphrase, about 1 s).
-  static let timeLimit = 60.0
+  static let timeLimit = 180.0
 
   /// Runs a program of the machine, by its name, and demands success.
   static func demand(_ words: [String], folder: String) throws(LabError) {

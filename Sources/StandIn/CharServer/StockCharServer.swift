@@ -212,7 +212,8 @@ extension GameCharacter {
     FlatObject([
       "account": .number(player.account), "character": .number(player.character), "name": .text(name),
       "map": .text(place.map.description), "x": .number(place.x), "y": .number(place.y), "zeny": .number(zeny),
-      "items": .number(items), "counter": .number(counter),
+      "items": .number(items), "counter": .number(counter), "save_map": .text(savePoint.map.description),
+      "save_x": .number(savePoint.x), "save_y": .number(savePoint.y),
     ])
   }
 
@@ -228,5 +229,11 @@ extension GameCharacter {
     self.zeny = zeny
     self.items = items
     self.counter = counter
+    // Files of the first release have no save point.
+    if let map = record.text("save_map").flatMap({ LinkMapName($0) }), let x = record.number("save_x", as: UInt16.self),
+      let y = record.number("save_y", as: UInt16.self)
+    {
+      savePoint = Place(map: map, x: x, y: y)
+    }
   }
 }
