@@ -100,9 +100,11 @@ package final class LabRathena: LabHome {
       """
     }
     try LabFiles.write("\n" + databases.joined(), to: root + "/conf/import/inter_conf.txt")
-    try LabFiles.write("\nbind_ip: 127.0.0.1\nlogin_port: \(loginPort)\n", to: root + "/conf/import/login_conf.txt")
     try LabFiles.write(
-      "\nlogin_ip: 127.0.0.1\nuserid: s1\nlogin_port: \(loginPort)\nchar_port: \(doorPort)\npincode_enabled: no\n",
+      "\nconsole_silent: 0\nbind_ip: 127.0.0.1\nlogin_port: \(loginPort)\n", to: root + "/conf/import/login_conf.txt")
+    try LabFiles.write(
+      "\nconsole_silent: 0\nlogin_ip: 127.0.0.1\nuserid: s1\n"
+        + "login_port: \(loginPort)\nchar_port: \(doorPort)\npincode_enabled: no\n",
       to: root + "/conf/import/char_conf.txt"
     )
     try LabFiles.write(LabScript.text, to: root + "/npc/lab.txt")
@@ -153,6 +155,7 @@ package final class LabRathena: LabHome {
     try LabFiles.write(
       """
       import: conf/map_athena.conf
+      console_silent: 0
       bind_ip: 127.0.0.1
       map_ip: 127.0.0.1
       map_port: \(try Lab.freePorts(1)[0])
