@@ -282,12 +282,13 @@ struct FenceTests {
     #expect(rig.commandsUp == [Command.authRequest])
   }
 
-  @Test("who has no shop at a map-server is not given to it as one")
-  func noShop() {
+  @Test("who has no shop at a map-server is not given to it as one", arguments: [264, 258])
+  func noShop(savePointOffset: Int) {
     var rig = Rig.stage(serving: 2)
     rig.forget()
     var accepted = Made.authAccepted(player, loginID1: 0, size: CharStatus.usualSize)
     accepted.replaceSubrange(25 + 238..<25 + 242, with: Array("map1".utf8))
+    accepted.replaceSubrange(25 + savePointOffset..<29 + savePointOffset, with: Array("map2".utf8))
     rig.up(two, Rig.reign(2), Made.authRequest(player, autotrade: true))
     rig.down(accepted)
     #expect(rig.takeDownstream(two) == [Made.authRefused(player)] && rig.row(player) == nil)

@@ -183,7 +183,10 @@ extension Multiplexer {
   /// For a shop without a client a map-server needs no login: it could name anybody who is away. So it gets those only who were
   /// last on a map of its shard.
   private func isShop(_ accepted: Frame, of shard: ShardID) -> Bool {
-    guard let map = try? AuthAcceptedFrame(accepted).status.verified(dialect.character)?.lastMap else { return false }
+    // Without a build profile the last map is still at upstream's offset in all supported versions.
+    guard let status = try? AuthAcceptedFrame(accepted).status,
+      let map = try? (status.verified(dialect.character) ?? status).lastMap
+    else { return true }
     return shards.shard(of: map) == shard
   }
 
