@@ -30,6 +30,12 @@ import Wire
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
+  /// 880016: the bridge dies during an entry. 910264: a replica stops while the only voter is down.
+  @Test(arguments: [880_016, 910_264] as [UInt64]) func overlappingFaultsAreSurvived(seed: UInt64) {
+    let result = GameSoak.run(seed: seed)
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+  }
+
   @Test func aFullTownLosesNothing() {
     let stop = GameFault.stopMapServer(shard: 0)
     let result = GameSoak.run(

@@ -44,6 +44,9 @@ extension Simulation {
     switch event {
     case .recordLearned(let proven): learned(proven.record, by: machine, whole)
     case .committed(let shard, let position): committed(shard, position, by: machine, process, whole)
+    case .held(let shard, _, .released) where !process.isLeaving && whole.shards.contains(shard):
+      // An owner without its leases and without any voter gives up. Its map-server is frozen and cannot save.
+      whole.game?.ledger.trouble(until: time)
     case .corrupt(let shard, let text):
       if !whole.ledger.excused.contains(machine) { fail(.init(.stopped, text), machine, shard: whole.placeOf[shard]) }
     default: break
