@@ -172,6 +172,17 @@ struct ReEntryTests {
     #expect(verdicts(rig) == [Self.route(Rig.reign(2), "map2")] && rig.downstream.isEmpty)
   }
 
+  @Test("a new login ends the crossing of a client that is gone", arguments: [true, false])
+  func loginDuringCrossing(isClientGone: Bool) {
+    var rig = stage()
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.down(Made.changeAnswer(Made.changeServer(player, map: "map2", address: .virtual)))
+    if isClientGone { rig.handle(.door(door, .closed)) }
+    rig.forget()
+    rig.down(Made.kick(player))
+    #expect(rig.upstream == (isClientGone ? [Made.offline(player)] : []))
+  }
+
   @Test("a planned move: not back to where he comes from, unless the shard stays there after all")
   func moves() {
     var rig = stage()

@@ -53,6 +53,8 @@ extension Multiplexer {
     if stream == nil, frame.command == Command.attachment { mailAgain(frame, into: &effects) }
     // 2b1f also ends the attempt of one who is just entering: then the map-server that asked has him.
     forward(frame, to: stream, into: &effects)
+    // No map-server has a player whose client vanished during a crossing, so none would answer the kick.
+    if frame.command == Command.kick, stream != nil, let row { endCrossing(row.player.account, into: &effects) }
     if frame.command == 0x3856 { settleAnswer(.boundItems, into: &effects) }
   }
 
