@@ -38,11 +38,14 @@ let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
 
 /// - Parameter level: optimisation in the test build. -Osize compiles faster; modules whose heap allocations are counted
 ///   by tests use -O, as a release does.
-func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: String = "-Osize") -> Target {
+func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: String = "-Osize", path: String? = nil)
+  -> Target
+{
   // Only frontend flags override the -Onone of the command line.
   let optimised: SwiftSetting = .unsafeFlags(["-Xfrontend", level, "-Xfrontend", "-enable-default-cmo"])
   return .target(
-    name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs + (isTestBuild ? [optimised] : []))
+    name: name, dependencies: dependencies, path: path,
+    swiftSettings: strict + plantedBugs + (isTestBuild ? [optimised] : []))
 }
 
 /// A shell, or a room that no simulation runs.
@@ -66,6 +69,9 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
       + [.unsafeFlags(["-Onone", "-index-ignore-system-modules"])])
 }
 
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let roleDependencies: [Target.Dependency] = ["Wire", "RathenaProtocol", deque]
+
 let package = Package(
   name: "athena-mesh",
   products: [
@@ -78,6 +84,7 @@ let package = Package(
   ],
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+    .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
     .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
   ],
   targets: systemLibraries.map {
@@ -93,19 +100,28 @@ let package = Package(
     room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
     shell("ScriptAnalysis", ["WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
-    room("RathenaLink", ["Wire"]),
+    room("RathenaProtocol", ["Wire"], path: "Sources/Rathena/Protocol"),
+    room("RathenaDoor", roleDependencies, path: "Sources/Rathena/Door"),
+    room("RathenaMapHost", roleDependencies, path: "Sources/Rathena/MapHost"),
+    room("RathenaBridge", roleDependencies, path: "Sources/Rathena/Bridge"),
     room("ShardSim", ["Wire", "Hashing", "MapShard"]),
-    room("NodeCore", ["Wire", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaLink"]),
+    room(
+      "NodeCore",
+      [
+        "Wire", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
+        "RathenaMapHost", "RathenaBridge",
+      ]),
     shell("Configuration", []),
     shell("Control", []),
     shell("KeyStore", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control"]),
     // What a program says to a database, and the client of MariaDB.
     shell("Database", ["CMariaDB"]),
-    shell("RathenaTree", ["WorldData", "RathenaLink", "Configuration", "Control", "KeyStore", "Database"]),
+    shell("RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database"]),
     shell(
       "MeshNode",
       [
-        "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink",
+        "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
+        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
       ]),
     shell("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite"]),
@@ -113,17 +129,18 @@ let package = Package(
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.
-    room("StandIn", ["Wire", "RathenaLink"]),
-    shell("StandInLoop", ["StandIn", "Wire", "EventLoop", "RathenaLink"]),
+    room("StandIn", ["Wire", "RathenaProtocol"]),
+    shell("StandInLoop", ["StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
 
     room(
       "MeshSim",
       [
-        "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore", "ShardSim",
+        "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
+        "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",
         "StandIn",
       ]),
 
-    program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaLink"]),
+    program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
     program("mesh-node", ["MeshNode", "Configuration", "Control"]),
     program(
       "mesh-ctl",
@@ -136,7 +153,8 @@ let package = Package(
     shell(
       "Fuzz",
       [
-        "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink",
+        "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
+        "RathenaDoor", "RathenaMapHost", "RathenaBridge",
         "Configuration", "ScriptAnalysis", "Control", "RathenaTree",
       ]),
     .target(name: "CFlood"),
@@ -145,7 +163,8 @@ let package = Package(
       [
         "MeshLab", "MeshNode", "MapShard", "ShardSim", "CFlood", "AllocationCounter", "Wire", "EventLoop",
         "SecureChannel", "Gossip", "NodeCore", "Control",
-        "RathenaLink", "RathenaTree", "ScriptAnalysis", "StandIn", "StandInLoop", "WorldData",
+        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "ScriptAnalysis", "StandIn",
+        "StandInLoop", "WorldData",
       ]),
 
     .target(name: "TestTier", path: "Tests/TestTier", swiftSettings: strict),
@@ -161,12 +180,15 @@ let package = Package(
     tests("ScriptAnalysisTests", ["ScriptAnalysis", "WorldData"]),
     tests("WorldDataTests", ["WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
-    tests("RathenaLinkTests", ["RathenaLink", "Wire", "CZlib"]),
-    tests("StandInTests", ["StandInLoop", "StandIn", "RathenaLink", "WorldData", "EventLoop", "Wire", "CZlib"]),
+    tests("RathenaLinkTests", ["RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "Wire", "CZlib"]),
+    tests("StandInTests", ["StandInLoop", "StandIn", "RathenaProtocol", "WorldData", "EventLoop", "Wire", "CZlib"]),
     tests("ShardSimTests", ["ShardSim", "MapShard", "Wire"]),
     tests(
       "NodeCoreTests",
-      ["NodeCore", "MapShard", "WorldData", "Gossip", "SecureChannel", "RathenaLink", "Hashing", "Wire"]),
+      [
+        "NodeCore", "MapShard", "WorldData", "Gossip", "SecureChannel", "RathenaProtocol", "RathenaDoor",
+        "RathenaMapHost", "RathenaBridge", "Hashing", "Wire",
+      ]),
     tests("ConfigurationTests", ["Configuration"]),
     tests(
       "ControlTests", ["Control", "Configuration", "SecureChannel", "WorldData", "MapShard", "Hashing", "Wire"],
@@ -175,7 +197,12 @@ let package = Package(
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),
     tests("SummaryTests", ["Summary", "Database", "MeshLab", "Control", "mesh-summary"]),
-    tests("MeshSimTests", ["MeshSim", "ShardSim", "NodeCore", "RathenaLink", "MapShard", "Gossip", "Wire"]),
+    tests(
+      "MeshSimTests",
+      [
+        "MeshSim", "ShardSim", "NodeCore", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+        "MapShard", "Gossip", "Wire",
+      ]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released"]),
     tests("NodeTests", ["MeshLab", "Control", "Summary"]),
@@ -184,7 +211,8 @@ let package = Package(
       [
         "MeshNode", "MeshLab", "Control", "Configuration", "KeyStore", "EventLoop", "NodeCore", "SecureChannel",
         "Gossip",
-        "MapShard", "RathenaLink", "RathenaTree", "WorldData", "Hashing", "Wire",
+        "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "WorldData",
+        "Hashing", "Wire",
       ]),
   ]
 )

@@ -1,5 +1,8 @@
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// A player with his map-server, a strange host, and what each may say.

@@ -1,5 +1,8 @@
 import NodeCore
-import RathenaLink
+import RathenaDoor
+import RathenaBridge
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// What hosts and the bridge say to each other about map-servers and players, as their decoders see it.

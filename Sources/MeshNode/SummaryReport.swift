@@ -6,7 +6,8 @@ import KeyStore
 import Logging
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData

@@ -1,6 +1,7 @@
 package import Gossip
 package import MapShard
-import RathenaLink
+import RathenaDoor
+import RathenaProtocol
 import SecureChannel
 package import Wire
 package import WorldData

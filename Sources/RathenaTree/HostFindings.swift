@@ -1,7 +1,7 @@
 import Configuration
 import Control
 import KeyStore
-import RathenaLink
+import RathenaProtocol
 
 /// What every machine with servers of rAthena has to be told.
 extension TreeCheck {

@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 /// The few packets between players and servers that the stand-ins speak (PACKETVER 20211103, not obfuscated).

@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 import Wire
 
 /// A cell of a map.

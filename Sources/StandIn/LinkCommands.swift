@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 
 /// Frames that only the ends of a char-link must understand; for the others `Command` has the names.
 extension Command {

@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 package import Wire
 
 /// One end of a conversation, as a part in the play knows it.

@@ -1,5 +1,5 @@
 import EventLoop
-import RathenaLink
+import RathenaProtocol
 package import StandIn
 
 /// Characters in a file of JSON lines, one for each change, so that what was saved can be looked at, and is there after a

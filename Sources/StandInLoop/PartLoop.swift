@@ -1,5 +1,5 @@
 package import EventLoop
-import RathenaLink
+import RathenaProtocol
 package import StandIn
 package import Wire
 

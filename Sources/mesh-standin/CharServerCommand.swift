@@ -1,7 +1,7 @@
 import ArgumentParser
 import EventLoop
 import Glibc
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import StandInLoop
 import Wire

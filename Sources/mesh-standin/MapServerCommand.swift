@@ -1,6 +1,6 @@
 import ArgumentParser
 import EventLoop
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import StandInLoop
 import Wire

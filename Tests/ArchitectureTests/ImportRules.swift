@@ -11,17 +11,24 @@ private let allowedImports: [String: Set<String>] = [
   "WorldData": ["Wire", "Hashing", "CSodium", "CZlib"],
   "ScriptAnalysis": ["WorldData"],
   "MapShard": ["Wire", "Hashing", "CLZ4"],
-  "RathenaLink": ["Wire"],
+  "Rathena/Protocol": ["Wire"],
+  "Rathena/Door": ["Wire", "RathenaProtocol", "DequeModule"],
+  "Rathena/MapHost": ["Wire", "RathenaProtocol", "DequeModule"],
+  "Rathena/Bridge": ["Wire", "RathenaProtocol", "DequeModule"],
   "ShardSim": ["Wire", "Hashing", "MapShard"],
-  "NodeCore": ["Wire", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaLink"],
-  "StandIn": ["Wire", "RathenaLink"],
-  "StandInLoop": ["StandIn", "Wire", "EventLoop", "RathenaLink", "Glibc"],
+  "NodeCore": [
+    "Wire", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
+    "RathenaMapHost", "RathenaBridge",
+  ],
+  "StandIn": ["Wire", "RathenaProtocol"],
+  "StandInLoop": ["StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
   "Configuration": [],
   "Control": ["FoundationEssentials", "Glibc"],
   "Database": ["CMariaDB", "Glibc"],
-  "RathenaTree": ["WorldData", "RathenaLink", "Configuration", "Control", "KeyStore", "Database", "Glibc"],
+  "RathenaTree": ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "Glibc"],
   "MeshNode": [
-    "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink",
+    "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
+    "RathenaDoor", "RathenaMapHost", "RathenaBridge",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
     "Synchronization",
   ],
@@ -29,7 +36,8 @@ private let allowedImports: [String: Set<String>] = [
   "Summary": ["Control", "Configuration", "KeyStore", "Database", "CSQLite", "Glibc"],
   "mesh-summary": ["ArgumentParser", "Summary", "Database", "Control", "Glibc"],
   "MeshSim": [
-    "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore", "ShardSim",
+    "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
+    "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",
     "StandIn",
   ],
   "mesh-node": ["ArgumentParser", "MeshNode", "Configuration", "Control", "KeyStore", "Glibc", "FoundationEssentials"],
@@ -38,22 +46,24 @@ private let allowedImports: [String: Set<String>] = [
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
   ],
   "Fuzz": [
-    "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaLink", "Configuration",
+    "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
+    "RathenaMapHost", "RathenaBridge", "Configuration",
     "Control", "ScriptAnalysis", "RathenaTree", "Glibc",
   ],
   "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
   "mesh-bench": [
     "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
     "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
-    "RathenaLink", "RathenaTree", "ScriptAnalysis", "StandIn", "StandInLoop", "WorldData",
+    "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "ScriptAnalysis", "StandIn",
+    "StandInLoop", "WorldData",
   ],
-  "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaLink", "Glibc"],
+  "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
   "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "Wire", "Gossip", "Glibc", "FoundationEssentials"],
 ]
 
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
 private let cores = [
-  "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaLink", "NodeCore", "ScriptAnalysis",
+  "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "Rathena", "NodeCore", "ScriptAnalysis",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",
@@ -101,7 +111,9 @@ struct ArchitectureTests {
   @Test("every folder of Sources is a known room")
   func everyRoomIsKnown() throws {
     let folders = try FileManager.default.contentsOfDirectory(atPath: root.appendingPathComponent("Sources").path)
-    let swiftRooms = try folders.filter { try !sources(of: $0).isEmpty }
+    let roles = try FileManager.default.contentsOfDirectory(atPath: root.appendingPathComponent("Sources/Rathena").path)
+    let rooms = folders.filter { $0 != "Rathena" } + roles.map { "Rathena/\($0)" }
+    let swiftRooms = try rooms.filter { try !sources(of: $0).isEmpty }
     #expect(Set(swiftRooms).subtracting(allowedImports.keys) == [], "rooms without a rule")
   }
 

@@ -1,7 +1,10 @@
 import Control
 import MeshNode
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaMapHost
+import RathenaDoor
+import RathenaProtocol
 import Testing
 import Wire
 

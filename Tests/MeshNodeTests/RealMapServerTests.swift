@@ -2,7 +2,10 @@ import EventLoop
 import Glibc
 import MeshLab
 import MeshNode
-import RathenaLink
+import RathenaMapHost
+import RathenaBridge
+import RathenaDoor
+import RathenaProtocol
 import Testing
 import Wire
 

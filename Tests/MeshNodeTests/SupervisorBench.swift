@@ -3,7 +3,10 @@ import Control
 import EventLoop
 import Glibc
 import MeshNode
-import RathenaLink
+import RathenaMapHost
+import RathenaBridge
+import RathenaDoor
+import RathenaProtocol
 import RathenaTree
 import SecureChannel
 import Testing

@@ -3,7 +3,10 @@ import EventLoop
 import Glibc
 import MeshLab
 import MeshNode
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import RathenaTree
 import Testing
 import Wire

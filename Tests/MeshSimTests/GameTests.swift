@@ -1,6 +1,9 @@
 import Foundation
 import MeshSim
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import TestTier
 import Testing
 import Wire

@@ -1,5 +1,8 @@
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Testing
 import Wire
 import WorldData

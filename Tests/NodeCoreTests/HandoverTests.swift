@@ -1,6 +1,9 @@
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Testing
 import Wire
 

@@ -2,7 +2,10 @@ import Gossip
 import Hashing
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import SecureChannel
 import Testing
 import Wire

@@ -1,6 +1,9 @@
 import CZlib
 import Foundation
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Testing
 import Wire
 

@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Testing
 import Wire
 

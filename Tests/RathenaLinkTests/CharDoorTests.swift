@@ -1,5 +1,8 @@
 import Foundation
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Testing
 import Wire
 

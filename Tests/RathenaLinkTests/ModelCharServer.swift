@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// What a character's data are to the models: a value that grows as he plays, and the session that he plays in.

@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// A client at a map door, with the stream that its door has to a map-server. Each thing that one says to the other is on

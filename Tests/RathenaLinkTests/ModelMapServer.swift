@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// A map-server process as the reference describes it: it saves, crosses, repeats what was not answered, and knows

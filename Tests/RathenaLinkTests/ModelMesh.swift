@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// Hosts with map-servers, one bridge, one char-server and players, in one seeded world: every message waits in its

@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// What a map-server asks about a player who enters, and the answers.

@@ -1,4 +1,7 @@
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// A bridge that is linked, with some map-servers that are let in: shard n of host n, maps "mapn" and "inn".

@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import Testing
 import Wire

@@ -1,6 +1,6 @@
 import EventLoop
 import Glibc
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import StandInLoop
 import Synchronization

@@ -1,5 +1,5 @@
 import Foundation
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import Testing
 import Wire

@@ -1,7 +1,7 @@
 import EventLoop
 import Foundation
 import Glibc
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import StandInLoop
 import Testing

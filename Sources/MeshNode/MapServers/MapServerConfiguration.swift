@@ -1,4 +1,5 @@
-import RathenaLink
+import RathenaMapHost
+import RathenaProtocol
 import RathenaTree
 import Wire
 

@@ -3,7 +3,7 @@ import Control
 import EventLoop
 import Glibc
 import KeyStore
-import RathenaLink
+import RathenaProtocol
 
 /// Where the map-servers of this host have their programs and files. All paths are whole and without links, because a
 /// map-server works in another folder than the node, and takes `//` in a configuration for the begin of a comment.

@@ -2,7 +2,8 @@ import Control
 import EventLoop
 import Glibc
 import KeyStore
-import RathenaLink
+import RathenaMapHost
+import RathenaProtocol
 import RathenaTree
 import WorldData
 

@@ -2,7 +2,8 @@ package import Configuration
 package import Control
 package import EventLoop
 import Glibc
-package import RathenaLink
+package import RathenaMapHost
+import RathenaProtocol
 import RathenaTree
 package import Wire
 package import WorldData

@@ -1,6 +1,7 @@
 package import Control
 import Logging
-package import RathenaLink
+package import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// What people are told of this host's map-servers.

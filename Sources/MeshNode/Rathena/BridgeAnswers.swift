@@ -2,7 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import NodeCore
-import RathenaLink
+import RathenaProtocol
 import Wire
 import WorldData
 

@@ -1,5 +1,7 @@
 package import NodeCore
-package import RathenaLink
+package import RathenaBridge
+import RathenaDoor
+import RathenaProtocol
 
 /// What people ask of the bridge and of the door on this host that no core keeps: since when, how fast, and what happened to
 /// whom.

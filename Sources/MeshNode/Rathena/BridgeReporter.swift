@@ -1,6 +1,8 @@
 package import Control
 package import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaMapHost
+import RathenaProtocol
 package import Wire
 
 /// How the bridge, its map-servers and players stand, as people are told.

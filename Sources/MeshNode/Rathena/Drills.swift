@@ -3,7 +3,7 @@ import EventLoop
 import Glibc
 import Logging
 import NodeCore
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 /// When the day's drill begins.

@@ -1,6 +1,7 @@
 package import EventLoop
 package import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 package import Wire
 
 /// What the node hears of connections in the clear.

@@ -1,6 +1,7 @@
 package import Control
 package import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 package import Wire
 
 /// Players, as people are told. The bridge knows all; another host those at its door, whose names it does not hear.

@@ -1,7 +1,10 @@
 import Control
 import Logging
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 extension EventName {

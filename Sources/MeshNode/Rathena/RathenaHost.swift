@@ -4,7 +4,10 @@ import EventLoop
 import Logging
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData

@@ -4,7 +4,8 @@ import EventLoop
 import Logging
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 import WorldData
 

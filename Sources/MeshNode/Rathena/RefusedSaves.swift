@@ -1,7 +1,7 @@
 import Control
 import EventLoop
 import NodeCore
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 /// The bridge's journal of refused saves.

@@ -1,5 +1,6 @@
 import NodeCore
-package import RathenaLink
+import RathenaMapHost
+package import RathenaProtocol
 import StandIn
 import Wire
 

@@ -1,6 +1,7 @@
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// What can go wrong in a game. Each ends by itself.

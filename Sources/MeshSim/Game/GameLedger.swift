@@ -1,5 +1,7 @@
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaProtocol
 import StandIn
 import Wire
 

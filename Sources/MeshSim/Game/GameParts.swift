@@ -1,5 +1,6 @@
 import NodeCore
-import RathenaLink
+import RathenaMapHost
+import RathenaProtocol
 import StandIn
 import Wire
 import WorldData

@@ -1,6 +1,8 @@
 import MapShard
 import NodeCore
-import RathenaLink
+import RathenaBridge
+import RathenaMapHost
+import RathenaProtocol
 import SecureChannel
 import StandIn
 import Wire

@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 import SecureChannel
 import StandIn
 import Wire

@@ -1,5 +1,5 @@
 import NodeCore
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import Wire
 

@@ -1,6 +1,9 @@
 import Gossip
 import MapShard
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaMapHost
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData

@@ -1,4 +1,5 @@
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 package import Wire
 import WorldData
 

@@ -1,4 +1,5 @@
-package import RathenaLink
+package import RathenaBridge
+import RathenaProtocol
 import Wire
 
 /// The bridge's side of the char-links of all hosts: which stream of which host is which one of the multiplexer, and what

@@ -1,5 +1,7 @@
 import Gossip
-import RathenaLink
+import RathenaBridge
+import RathenaDoor
+import RathenaProtocol
 package import Wire
 
 /// The char door of a bridge: one `CharDoor` for each client, and where it sends players.

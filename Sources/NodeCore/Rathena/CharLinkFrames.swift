@@ -1,6 +1,7 @@
 import Gossip
 import MapShard
-import RathenaLink
+import RathenaDoor
+import RathenaProtocol
 import SecureChannel
 import Wire
 

@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 package import Wire
 
 /// What hosts and the bridge tell each other about map-servers and doors: one frame of link channel 2 each.

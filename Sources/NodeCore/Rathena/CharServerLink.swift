@@ -1,4 +1,5 @@
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 import Wire
 
 /// The bridge's connection to the char-server: opened anew for as long as this host is a bridge.

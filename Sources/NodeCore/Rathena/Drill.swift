@@ -1,4 +1,5 @@
-package import RathenaLink
+import RathenaBridge
+package import RathenaProtocol
 package import Wire
 
 /// A map-server that is killed on purpose while people play, to see that they go on: what the bridge sees of it.

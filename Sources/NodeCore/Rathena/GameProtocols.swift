@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 package import WorldData
 
 /// How this node reads rAthena's protocols, derived from the world's build profile.

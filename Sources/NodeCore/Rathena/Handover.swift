@@ -1,6 +1,7 @@
 import Gossip
 import MapShard
-import RathenaLink
+import RathenaDoor
+import RathenaProtocol
 package import Wire
 
 /// Planned moves of this host's shards with players: the next owner loads a map-server, players go over one by one, then the

@@ -1,5 +1,6 @@
 import Gossip
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 import SecureChannel
 import Wire
 

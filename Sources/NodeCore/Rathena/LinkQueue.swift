@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import SecureChannel
 import Wire
 

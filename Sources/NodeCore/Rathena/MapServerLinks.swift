@@ -1,4 +1,5 @@
-package import RathenaLink
+package import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// The char-links of this host's map-servers, and the saves that wait for the char-server. Each map-server speaks with a

@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 package import Wire
 
 /// A player's connection from the host that has his socket to the host whose map-server serves him: as the first one

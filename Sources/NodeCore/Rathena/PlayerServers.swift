@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 package import Wire
 
 /// Connections of players to the map-servers of this host, each for the door that has his socket.

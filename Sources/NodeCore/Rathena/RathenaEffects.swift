@@ -1,4 +1,7 @@
-package import RathenaLink
+package import RathenaBridge
+package import RathenaDoor
+package import RathenaMapHost
+package import RathenaProtocol
 package import Wire
 
 /// A TCP connection in the clear: of a map-server, the char-server or a player. Never used twice in a life of a node.

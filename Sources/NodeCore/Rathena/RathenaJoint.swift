@@ -1,6 +1,9 @@
 import Gossip
 import MapShard
-package import RathenaLink
+package import RathenaBridge
+package import RathenaDoor
+import RathenaMapHost
+package import RathenaProtocol
 import SecureChannel
 package import Wire
 

@@ -1,4 +1,7 @@
-package import RathenaLink
+package import RathenaBridge
+import RathenaDoor
+package import RathenaMapHost
+package import RathenaProtocol
 package import Wire
 
 /// What this host knows of the rAthena beside it, for people.

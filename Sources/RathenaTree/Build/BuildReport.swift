@@ -1,5 +1,5 @@
 import Control
-import RathenaLink
+import RathenaProtocol
 package import WorldData
 
 /// The profile of a build and its problems, from measurements, shipped tables and the operator's overrides.

@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 // What a map-server asks in its start and for each player, beside the character himself. Everything but his inventory

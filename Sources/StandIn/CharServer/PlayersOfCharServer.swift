@@ -1,4 +1,5 @@
-import RathenaLink
+import RathenaBridge
+import RathenaProtocol
 import Wire
 
 // What players and the char-server say to each other.

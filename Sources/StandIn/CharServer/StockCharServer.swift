@@ -1,4 +1,5 @@
-package import RathenaLink
+import RathenaBridge
+package import RathenaProtocol
 import Wire
 
 /// A char-server as stock rAthena (PACKETVER 20211103) behaves at its one port, with the limits and faults that a mesh

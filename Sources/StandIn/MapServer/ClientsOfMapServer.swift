@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 // What players and the map-server say to each other.

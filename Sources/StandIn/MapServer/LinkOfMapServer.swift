@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 // What the char-server says, and what is said to it about players.

@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 import Wire
 
 extension StockMapServer {

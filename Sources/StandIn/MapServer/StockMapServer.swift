@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 /// A map-server as stock rAthena (PACKETVER 20211103) behaves towards its char-server and its players, without a world in

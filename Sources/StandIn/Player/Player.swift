@@ -1,4 +1,4 @@
-import RathenaLink
+import RathenaProtocol
 import Wire
 
 /// One player with his client: he logs in, chooses his character, plays, follows to other maps and map-servers, and comes

@@ -1,4 +1,4 @@
-package import RathenaLink
+package import RathenaProtocol
 import Wire
 
 /// A number of players who play at once, and what they have seen.

@@ -1,6 +1,6 @@
 import EventLoop
 import MeshLab
-import RathenaLink
+import RathenaProtocol
 import StandIn
 import StandInLoop
 import Wire

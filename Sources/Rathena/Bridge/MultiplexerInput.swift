@@ -1,0 +1,90 @@
+package import RathenaProtocol
+package import Wire
+
+/// The char-link of one map-server, as the caller numbers it; never used twice.
+package struct StreamID: Hashable, Comparable, Sendable, CustomStringConvertible {
+  package let rawValue: UInt64
+
+  package init(_ rawValue: UInt64) { self.rawValue = rawValue }
+
+  package var description: String { String(rawValue) }
+
+  package static func < (left: StreamID, right: StreamID) -> Bool { left.rawValue < right.rawValue }
+}
+
+/// A shard as the world has it.
+package struct ServedShard: Hashable, Sendable {
+  package let shard: ShardID
+  package let maps: [LinkMapName]
+  /// Those of `maps` that exist only to be copied into instances, besides the ones named like `1@tower`.
+  package let templates: [LinkMapName]
+
+  package init(shard: ShardID, maps: [LinkMapName], templates: [LinkMapName] = []) {
+    self.templates = templates
+    self.shard = shard
+    self.maps = maps
+  }
+}
+
+/// Everything that can happen to a bridge's multiplexer. Bytes are valid during the call only.
+package enum MultiplexerInput {
+  /// This bridge serves (it owns `@bridge`), or holds its slot at the char-server and serves nobody.
+  case active(Bool)
+  /// All shards of the active world. Replaces what was known.
+  case world([ServedShard])
+  /// Of the world's rAthena build.
+  case dialect(LinkDialect)
+  /// Comes before any message of the host. A host that was never described counts as class 2.
+  case host(HostID, HostTrust)
+  /// What the register says of a shard; nil: nobody owns it.
+  case owner(ShardID, Reign?)
+  /// The map-server of this reign is gone for good, though the reign goes on: it will start anew or elsewhere.
+  case gone(Reign)
+  /// The shard is about to go to another host, and players have had their time to go there, or its map-server is gone: who
+  /// still comes waits for that one.
+  case ending(Reign)
+  /// Rows of a presence table that a bridge before this one has kept.
+  case restore([PresenceRow])
+  /// Who had a character last (`MultiplexerEffects.PresenceChange.holder`), as a bridge before this one has kept it.
+  case restoreHolder(character: UInt32, Reign)
+  /// The same of where a castle was conquered last.
+  case restoreCastle(UInt16, ShardID)
+  /// The same of where the storage of a guild was last. It counts as open until that host says otherwise.
+  case restoreGuildStorage(UInt32, ShardID)
+  /// The same of what was known of logins; comes before the rows.
+  case restoreLogins([KnownLogin])
+
+  /// A char door has sent a player to a map door (`CharDoorQuestion`): he will ask for this map.
+  /// `isExposed`: that door is not of class 0.
+  case chosen(PlayerKey, LinkMapName, isExposed: Bool = false)
+  /// What a map door says. Who has his socket there outlives his map-server.
+  case door(DoorID, DoorReport)
+  /// A host with doors is dead, and all its clients have lost their sockets.
+  case doorsGone(HostID)
+
+  case upstreamOpened
+  /// Bytes of the char-server, as they came.
+  case upstream(UnsafeRawBufferPointer)
+  case upstreamClosed
+
+  /// A host begins anew: its streams are closed, and it hands in every save that it was not told as taken.
+  case hostBegins(HostID)
+  /// A map-server of a host has begun its char-link, for its host's reign or as a warm standby before it. `door` is where
+  /// clients of its shard are sent. It follows its host into later reigns.
+  case streamOpened(StreamID, Reign, process: ProcessNumber, door: LinkAddress)
+  /// One whole frame, sent in that reign. `sequence` rises within a reign; whatever is not above the last one has been
+  /// handled before. 0: not numbered (`Command.isNumbered`).
+  case frame(UnsafeRawBufferPointer, StreamID, Epoch, sequence: UInt64)
+  /// A save that a host's outbox has kept of an earlier reign of a shard that it owns now, under the reign and sequence that
+  /// it was logged with; rising within a reign. The caller has checked that the sender is the owner.
+  case leftSave(UnsafeRawBufferPointer, Reign, sequence: UInt64)
+  /// The owner has handed in all that was left when its reign began; only now its map-server is let in. Said once in a
+  /// reign, and again to each bridge.
+  case caughtUp(Reign)
+  /// What the bridge before this one had told as taken.
+  case handled(Reign, sequence: UInt64)
+  /// The link is gone. Its players are still where they were (see `gone` and `owner`).
+  case streamClosed(StreamID)
+
+  case deadline(Timer)
+}

@@ -1,0 +1,163 @@
+package import RathenaProtocol
+import Wire
+
+/// The char-link of one local map-server at its host: it numbers what the map-server says, keeps the link alive while the
+/// bridge is away, and tells each bridge what it must know before the map-server can go on.
+///
+/// A pure value for one connection. A map-server that links anew gets a new one that counts on (`after`).
+package struct HostLink {
+  package enum State: UInt8, Hashable, Sendable {
+    case notLoggedIn
+    /// 2af9 and 388c are answered, 2afb is withheld.
+    case standby
+    case serving
+    case gone
+  }
+
+  enum Bridge: Hashable {
+    case away
+    /// The handshake is being repeated, or made.
+    case opening
+    /// 2afb has come; the outbox sends what it has kept.
+    case resending
+    case there
+  }
+
+  /// 2b17, 2b26 and the like while the bridge is away: far more than a map-server says in a takeover.
+  package static let heldLimit = 1 << 20
+
+  package internal(set) var counters = HostLinkCounters()
+  package internal(set) var state = State.notLoggedIn
+  package internal(set) var reign: Reign
+  /// Last sequence that was given.
+  package internal(set) var sequence: UInt64
+
+  package var dialect = LinkDialect.stock
+  /// Belongs to the map-server's process: the next link of the same process takes it over.
+  package var placement = EntryPlacement()
+  var loadedMaps: Set<LinkMapName> = []
+
+  var bridge = Bridge.away
+  var cutter = FrameCutter(table: .toCharServer)
+  /// 2af8 and 2afa as they came.
+  var login: [UInt8] = []
+  var mapList: [UInt8] = []
+  var hasStorageTable = false
+  /// The map-server has asked for clans, and has no answer yet.
+  var awaitsClans = false
+  /// 3040 as it came, until it is answered.
+  var castles: [UInt8] = []
+  var users = LinkUsers()
+  /// Players of all map-servers, as it was told last.
+  var worldCount: UInt32 = 0
+  var held: [[UInt8]] = []
+  var heldBytes = 0
+  /// Characters whose questions in `held` are void.
+  var leftMeanwhile: Set<UInt32> = []
+  /// 2b05 of players who wait for its answer, by account. A map-server asks once, and keeps a player whose answer is lost with
+  /// the bridge for a minute.
+  var leaving: [UInt32: [UInt8]] = [:]
+  /// Whose final save has no 2b21 yet, by account. Until it comes, or for a minute, a map-server does not let him in again.
+  var loggingOut: [UInt32: PlayerKey] = [:]
+  /// 2b26 of players who come in, and what is asked of them then: a map-server does not ask again either.
+  var entering: [UInt32: [UInt8]] = [:]
+  /// Whose 2b26 was repeated after a break: the answer may come twice.
+  var askedAgain: Set<UInt32> = []
+  /// It has been let in before, so something of it may have been lost with a link.
+  var isBack = false
+  var arrivals = Arrivals()
+  var questions = EntryQuestions<Void>()
+  /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.
+  var unreadLists: Set<CharacterList> = []
+  /// Characters who have asked for the attachment of a mail during this stay.
+  var mailReaders: Set<UInt32> = []
+  package internal(set) var guildStorages = OpenGuildStorages()
+  /// 2b00 so far, and the 2b23 that each brings: what was written before a ping has been read when it is answered.
+  var pings: UInt64 = 0
+  var answeredPings: UInt64 = 0
+
+  package init(reign: Reign, after sequence: UInt64 = 0) {
+    self.reign = reign
+    self.sequence = sequence
+  }
+
+  /// The bridge has taken the map-server in again and waits for what the outbox has kept.
+  package var isResending: Bool { bridge == .resending }
+
+  /// The map-server is letting in as many as it should at once.
+  package var isCrowded: Bool { arrivals.isFull }
+
+  package mutating func handle(_ input: HostLinkInput, into effects: inout HostLinkEffects) {
+    switch input {
+    case .reign(let reign): self.reign = reign
+    case .taken(let taken): sequence = max(sequence, taken)
+    default: break
+    }
+    guard state != .gone else { return }
+    switch input {
+    case .mapServer(let bytes): receive(bytes, into: &effects)
+    case .mapServerClosed:
+      if !cutter.remainder.isEmpty, !loggingOut.isEmpty, users.count > 0 {
+        effects.events.append(.finalSavesCutOff(players: users.count))
+      }
+      end()
+    case .bridgeOpened: openBridge(into: &effects)
+    case .bridgeClosed: closeBridge(into: &effects)
+    case .bridge(let bytes): receiveOfBridge(bytes, into: &effects)
+    case .comeAlong(let save): keep(save, into: &effects)
+    case .resent: resume(into: &effects)
+    case .ping:
+      arrivals.makeRoom()
+      answerFinalSaves(into: &effects)
+      ping(into: &effects)
+    case .reign, .taken: break
+    }
+  }
+
+  mutating func end() {
+    state = .gone
+    bridge = .away
+    held = []
+    heldBytes = 0
+    leaving = [:]
+    loggingOut = [:]
+    entering = [:]
+    questions = EntryQuestions()
+    awaitsClans = false
+    castles = []
+  }
+
+  mutating func closeMapServer(_ event: HostLinkEvent, into effects: inout HostLinkEffects) {
+    effects.events.append(event)
+    effects.closesMapServer = true
+    end()
+  }
+
+  // MARK: messages
+
+  mutating func sendToBridge(_ bytes: UnsafeRawBufferPointer, sequence: UInt64, into effects: inout HostLinkEffects) {
+    guard let message = effects.buffer.append(bytes) else { return countFullBuffer(into: &effects) }
+    counters.toBridge &+= 1
+    effects.toBridge.append(HostLinkEffects.ToBridge(message: message, sequence: sequence))
+  }
+
+  mutating func sendToMapServer(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
+    guard let message = effects.buffer.append(bytes) else { return countFullBuffer(into: &effects) }
+    counters.toMapServer &+= 1
+    effects.toMapServer.append(message)
+  }
+
+  mutating func countFullBuffer(into effects: inout HostLinkEffects) {
+    counters.bufferFull &+= 1
+    effects.events.append(.bufferFull)
+  }
+
+  mutating func nextSequence() -> UInt64 {
+    sequence &+= 1
+    return sequence
+  }
+}
+
+extension HostLink {
+  package var userCount: Int { users.count }
+}

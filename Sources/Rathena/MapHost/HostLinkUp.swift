@@ -1,0 +1,205 @@
+import RathenaProtocol
+import Wire
+
+// What comes from the map-server.
+extension HostLink {
+  mutating func receive(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
+    // Out of the state while its frames are handled, so that it is not copied.
+    var cutter = cutter
+    cutter.table = dialect.toCharServer
+    self.cutter = FrameCutter(table: .toCharServer)
+    do {
+      try cutter.cut(bytes) { frame in
+        // The link may have been given up by an earlier frame.
+        guard state != .gone, let frame = try? Frame(frame, table: dialect.toCharServer) else { return }
+        receive(frame, into: &effects)
+        watchGuildStorages(frame, into: &effects)
+      }
+    } catch {
+      // Frames before the fault have been handled; one of them may have ended it.
+      if state != .gone { closeMapServer(.fault(error), into: &effects) }
+      return
+    }
+    self.cutter = cutter
+  }
+
+  private mutating func receive(_ frame: Frame, into effects: inout HostLinkEffects) {
+    counters.fromMapServer &+= 1
+    try? arrivals.note(frame)
+    switch frame.command {
+    case Command.keepalive:
+      answeredPings = min(pings, answeredPings + 1)
+      for player in arrivals.forgotten(answeredPings: answeredPings) {
+        passAgain(written(10) { $0.characterFrame(Command.characterOffline, player) }, into: &effects)
+      }
+      // Also while the bridge is there: an answer that is lost with it would cost the link.
+      counters.answeredHere &+= 1
+      guard let message = effects.buffer.append(maximum: 2, { $0.command(Command.keepaliveAnswer) }) else {
+        return countFullBuffer(into: &effects)
+      }
+      effects.toMapServer.append(message)
+    case Command.ownAddress: break
+    case Command.login:
+      login = [UInt8](frame.bytes)
+      if bridge != .away { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
+    case Command.mapList:
+      mapList = [UInt8](frame.bytes)
+      loadedMaps = Set((try? frame.mapNames(from: Frame.variableHeader)) ?? [])
+      if bridge != .away { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
+    case Command.askCastles:
+      // It asks for their guilds as soon as it knows castles, and their events begin then: only who serves hears the answers.
+      castles = [UInt8](frame.bytes)
+      if bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
+    case Command.askClans:
+      guard bridge != .away else { return closeMapServer(.beginsAnew, into: &effects) }
+      awaitsClans = true
+      sendToBridge(frame.bytes, sequence: 0, into: &effects)
+    case Command.userList:
+      // It does not list those whose variables have not come yet.
+      if let players = try? UserListFrame(frame).players { users.replace(players + arrivals.unlisted) }
+      if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
+    // Scripts that go by the clock run on a standby too: what they send has come from who serves.
+    case _ where state != .serving: counters.droppedAway &+= 1
+    case Command.askGuildStorage: askForGuildStorage(frame, into: &effects)
+    case Command.saveGuildStorage:
+      pass(frame, into: &effects)
+      guildStorageIsSaved(frame, into: &effects)
+    case Command.askStatusChanges:
+      if let character = try? frame.u32(at: 6), let script = placement.takeScript(for: character) {
+        script.frame(character: character, layout: dialect.bonusScript).withUnsafeBytes {
+          sendToMapServer($0, into: &effects)
+        }
+      }
+      pass(frame, into: &effects)
+    case Command.saveCharacter:
+      guard let corrected = placement.corrected(frame, layout: dialect.character) else {
+        return pass(frame, into: &effects)
+      }
+      if corrected.hasScriptFailed { effects.events.append(.savePointNotRestored) }
+      passAgain(corrected.save, into: &effects)
+    default: pass(frame, into: &effects)
+    }
+  }
+
+  mutating func pass(_ frame: Frame, into effects: inout HostLinkEffects) {
+    noteLeaving(frame)
+    guard !savesUnreadList(frame) else {
+      counters.droppedAway &+= 1
+      return
+    }
+    if SaveKind.isKept(frame.command) {
+      let sequence = nextSequence()
+      let isSent = bridge == .there
+      counters.saves &+= 1
+      guard let message = effects.buffer.append(frame.bytes) else { return countFullBuffer(into: &effects) }
+      effects.saves.append(HostLinkEffects.Save(message: message, sequence: sequence, isSent: isSent))
+      StorageReceipt.answer(to: frame)?.withUnsafeBytes { sendToMapServer($0, into: &effects) }
+      guard isSent else { return }
+      counters.toBridge &+= 1
+      effects.toBridge.append(HostLinkEffects.ToBridge(message: message, sequence: sequence))
+      return
+    }
+    if bridge == .there {
+      keepUntilAnswered(frame)
+      return sendToBridge(frame.bytes, sequence: nextSequence(), into: &effects)
+    }
+    if let refund = Refund.answer(to: frame) {
+      counters.answeredHere &+= 1
+      return refund.withUnsafeBytes { sendToMapServer($0, into: &effects) }
+    }
+    guard Command.mayWait(frame.command) else {
+      counters.droppedAway &+= 1
+      return
+    }
+    guard heldBytes + frame.count <= HostLink.heldLimit else {
+      counters.heldFull &+= 1
+      effects.events.append(.heldFull)
+      return
+    }
+    counters.held &+= 1
+    heldBytes += frame.count
+    held.append([UInt8](frame.bytes))
+  }
+
+  /// Notes questions for quests and achievements, without which a map-server lets him play. Saved before the answer, such a list
+  /// has only what he has begun since, and would erase all the rest. So would the status changes of one who leaves before they have come.
+  private mutating func savesUnreadList(_ frame: Frame) -> Bool {
+    guard let list = CharacterList(frame) else { return false }
+    if frame.command == Command.saveStatusChanges { return arrivals.contains((try? frame.u32(at: 4)) ?? 0) }
+    guard frame.command == Command.askQuests || frame.command == Command.askAchievements else {
+      return unreadLists.contains(list)
+    }
+    if unreadLists.count < 2 * LinkLimits.players { unreadLists.insert(list) } else { counters.usersNotListed &+= 1 }
+    return false
+  }
+
+  /// The bridge has it already.
+  mutating func keep(_ save: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
+    guard bridge != .away, let frame = try? PackedFrame(stored: save, table: .toCharServer) else {
+      counters.malformed &+= 1
+      return
+    }
+    guard let message = effects.buffer.append(maximum: frame.frameSize, { frame.write(into: &$0) }) else {
+      return countFullBuffer(into: &effects)
+    }
+    counters.saves &+= 1
+    effects.saves.append(HostLinkEffects.Save(message: message, sequence: nextSequence(), isSent: true))
+  }
+
+  private mutating func keepUntilAnswered(_ frame: Frame) {
+    questions.note(frame, of: ())
+    if frame.command == Command.takeAttachment, mailReaders.count < LinkLimits.players,
+      let character = try? frame.u32(at: 2)
+    {
+      mailReaders.insert(character)
+    }
+    guard let account = try? frame.u32(at: 2) else { return }
+    if frame.command == Command.changeServer, leaving.count < LinkLimits.players {
+      leaving[account] = [UInt8](frame.bytes)
+    }
+    if frame.command == Command.authRequest, entering.count < LinkLimits.players {
+      entering[account] = [UInt8](frame.bytes)
+    }
+  }
+
+  /// He has left: an answer would meet him when he has come again, and has played.
+  private mutating func forgetQuestions(of player: PlayerKey) {
+    questions.forget(player)
+    arrivals.end(player.account)
+    mailReaders.remove(player.character)
+    if !held.isEmpty, leftMeanwhile.count < LinkLimits.players { leftMeanwhile.insert(player.character) }
+  }
+
+  private mutating func noteLeaving(_ frame: Frame) {
+    switch frame.command {
+    case Command.saveCharacter:
+      guard let save = try? SaveFrame(frame), save.isFinal else { return }
+      users.remove(account: save.player.account)
+      forgetQuestions(of: save.player)
+      if loggingOut.count < LinkLimits.players { loggingOut[save.player.account] = save.player }
+    case Command.characterOffline:
+      guard let account = try? frame.u32(at: 6) else { return }
+      users.remove(account: account)
+      leaving[account] = nil
+      entering[account] = nil
+      if let character = try? frame.u32(at: 2) {
+        forgetQuestions(of: PlayerKey(account: account, character: character))
+      }
+    case Command.authRequest:
+      guard let player = try? AuthRequestFrame(frame).player else { return }
+      // It would not ask for somebody whom it has.
+      if arrivals.contains(player.account) {
+        users.remove(account: player.account)
+        questions.forget(player)
+      }
+      arrivals.ask(for: player.account)
+    case Command.changeServer:
+      if let change = try? ChangeServerFrame(frame) { mailReaders.remove(change.player.character) }
+    case Command.allOffline:
+      mailReaders = []
+      users.replace([])
+      questions = EntryQuestions()
+    default: break
+    }
+  }
+}

@@ -1,0 +1,355 @@
+package import RathenaProtocol
+package import Wire
+
+package struct MapServerKeeperSettings: Sendable {
+  /// Where map-servers listen, at 127.0.0.1.
+  package var ports: ClosedRange<UInt16>
+  /// How many may load at the same time: each takes a processor for a second or more, and those of a host that takes over
+  /// many shards would all be late together.
+  package var loadingAtOnce: Int
+
+  package init(ports: ClosedRange<UInt16>, loadingAtOnce: Int) {
+    self.ports = ports
+    self.loadingAtOnce = max(1, loadingAtOnce)
+  }
+}
+
+/// Decides about the map-servers of a host: which are started, frozen, continued and stopped, and when one is started
+/// anew.
+///
+/// A pure value. There is never more than one process for a shard: the next one is asked for when the one before has ended.
+package struct MapServerKeeper {
+  /// As many char-links as a bridge takes from all hosts together.
+  package static let limit = 1_024
+  /// Without a char-link: since the start or, while it loads, since it has printed anything. A stock map-server with all
+  /// maps takes 10 s on a small machine, and was seen to take minutes on a starved one.
+  package static let linkLimit = Nanoseconds.seconds(120)
+  /// One that serves is asked for a sign of life (`pingPeriod`), and has not answered three times.
+  package static let silenceLimit = Nanoseconds.seconds(10)
+  package static let pingPeriod = Nanoseconds.seconds(3)
+  /// A standby asks for a sign of life itself after 60 s.
+  package static let standbySilenceLimit = Nanoseconds.seconds(90)
+  /// After SIGTERM; stock needs 1 to 3 s.
+  package static let killPause = Nanoseconds.seconds(10)
+  /// For more of what one that has ended had said before. While its shard is held that waits, unless the node ends.
+  package static let lastWordsLimit = Nanoseconds.seconds(1)
+  package static let longestPause = Nanoseconds.seconds(60)
+  /// One that has lived so long is not one that cannot live.
+  package static let goodLife = Nanoseconds.seconds(300)
+  /// Until it is looked whether somebody has mended what a start was refused for.
+  package static let refusalPause = Nanoseconds.seconds(30)
+  /// Before one that plays is replaced because there are other files: those that stand by, here and on other hosts, load
+  /// them first.
+  package static let replacementPause = Nanoseconds.seconds(30)
+  /// A deadline that comes later than this says that this host stood still, and so could not hear anybody.
+  private static let lateness = Nanoseconds.seconds(1)
+
+  private let settings: MapServerKeeperSettings
+  private var kept: [ShardID: KeptMapServer] = [:]
+  private var ports: MapServerPorts
+  package private(set) var lastProcess: ProcessNumber
+  /// How long the last one took to load everything, in nanoseconds; 0 before the first.
+  package private(set) var loadingTime: UInt64 = 0
+  private var isStopping = false
+  private var hasSaidStopped = false
+  private var refusedWishes = 0
+  private var armed: Deadline?
+  private var lastToken: UInt32 = 0
+
+  /// - Parameter lastProcess: no process of this host had a greater number.
+  package init(_ settings: MapServerKeeperSettings, lastProcess: ProcessNumber) {
+    self.settings = settings
+    self.lastProcess = lastProcess
+    ports = MapServerPorts(settings.ports)
+  }
+
+  package mutating func handle(
+    _ input: MapServerKeeperInput, now: Now, into effects: inout MapServerKeeperEffects
+  ) {
+    switch input {
+    case .wishes(let wishes): take(wishes, now, into: &effects)
+    case .started(let server): started(server, now, into: &effects)
+    case .notStarted(let server, let obstacle): notStarted(server, obstacle, now)
+    case .exited(let server, let exit):
+      guard let entry = kept[server.shard], entry.server == server, entry.hasProcess else { return }
+      kept[server.shard]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
+    // These two come often, and nothing else follows from them.
+    case .news(.heard, let server):
+      guard kept[server.shard]?.server == server else { return }
+      kept[server.shard]?.quietSince = now.monotonic
+      if case .ended(let exit, _) = kept[server.shard]?.phase {
+        kept[server.shard]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
+      }
+      return
+    case .news(.printed, let server):
+      if kept[server.shard]?.server == server { kept[server.shard]?.printedAt = now.monotonic }
+      return
+    case .news(let news, let server): take(news, of: server, now)
+    case .stopAll: isStopping = true
+    case .deadline(let timer):
+      guard timer == armed?.timer else { return }
+      lookForHangs(now, into: &effects)
+      armed = nil
+    }
+    settle(now, into: &effects)
+  }
+
+  // MARK: What is there
+
+  /// The process that runs for a shard, or is being started or stopped.
+  package func server(of shard: ShardID) -> MapServer? { kept[shard].flatMap { $0.hasProcess ? $0.server : nil } }
+
+  /// Whether the process that the shard has now has served players.
+  package func hasServed(_ shard: ShardID) -> Bool { kept[shard].map { $0.hasProcess && $0.hasServed } ?? false }
+
+  package var loadingCount: Int { kept.values.count(where: \.isLoading) }
+
+  /// Processes that are wished for as standbys.
+  package var standbyCount: Int { kept.values.count { $0.hasProcess && $0.wish?.isOwner == false } }
+
+  package struct Report: Hashable, Sendable {
+    package enum State: Hashable, Sendable {
+      /// To be started in so many nanoseconds.
+      case waiting(UInt64)
+      case loading, standby, serving, frozen, ending
+    }
+    package var wish: MapServerWish?
+    package var server: MapServer?
+    package var state: State
+    /// Ends in a row that nobody had asked for.
+    package var failures: Int
+  }
+
+  /// Sorted by shard.
+  package func reports(now: Now) -> [Report] {
+    sortedShards.compactMap { shard in
+      guard let entry = kept[shard] else { return nil }
+      let state: Report.State =
+        switch entry.phase {
+        case .none(let from): .waiting(from > now.monotonic ? from - now.monotonic : 0)
+        case .starting: .loading
+        case .running where entry.isFrozen: .frozen
+        case .running where entry.hasServed: .serving
+        case .running: entry.isLoaded ? .standby : .loading
+        case .ending, .killed, .ended: .ending
+        }
+      return Report(
+        wish: entry.wish, server: entry.hasProcess ? entry.server : nil, state: state, failures: entry.failures)
+    }
+  }
+
+  // MARK: Inputs
+
+  private mutating func take(_ wishes: [MapServerWish], _ now: Now, into effects: inout MapServerKeeperEffects) {
+    let served = wishes.prefix(MapServerKeeper.limit)
+    let refused = wishes.count - served.count
+    if refused > 0, refused != refusedWishes { effects.events.append(.tooMany(refused)) }
+    refusedWishes = refused
+    for shard in kept.keys { kept[shard]?.wish = nil }
+    for wish in served {
+      if kept[wish.shard] == nil {
+        kept[wish.shard] = KeptMapServer(wish, from: now.monotonic)
+      } else {
+        kept[wish.shard]?.wish = wish
+      }
+    }
+  }
+
+  private mutating func started(_ server: MapServer, _ now: Now, into effects: inout MapServerKeeperEffects) {
+    guard var entry = kept[server.shard], entry.server == server, entry.phase == .starting else { return }
+    entry.phase = .running
+    entry.startedAt = now.monotonic
+    entry.quietSince = now.monotonic
+    kept[server.shard] = entry
+    effects.events.append(.started(server))
+  }
+
+  private mutating func notStarted(_ server: MapServer, _ obstacle: MapServerObstacle, _ now: Now) {
+    guard let entry = kept[server.shard], entry.server == server, entry.phase == .starting else { return }
+    switch obstacle {
+    case .portTaken:
+      ports.isTaken(server.port, for: server.shard)
+      kept[server.shard]?.phase = .none(from: now.monotonic)
+    case .refused:
+      kept[server.shard]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
+    }
+  }
+
+  private func end(
+    _ entry: inout KeptMapServer, _ server: MapServer, _ exit: MapServerExit, _ now: Now,
+    into effects: inout MapServerKeeperEffects
+  ) {
+    var pause: UInt64 = 0
+    if entry.stop?.isFailure ?? true {
+      if now.monotonic &- entry.startedAt >= MapServerKeeper.goodLife { entry.failures = 0 }
+      pause = MapServerKeeper.pause(after: entry.failures)
+      if entry.hasServed { pause = max(pause, MapServerKeeper.successionTime) }
+      entry.failures += 1
+    }
+    entry.phase = .none(from: now.monotonic &+ pause)
+    let restarts = entry.wish != nil && !isStopping
+    effects.events.append(.exited(server, exit, stop: entry.stop, restart: restarts ? pause : nil))
+  }
+
+  /// A standby elsewhere has the shard by then. A start before would be in vain, and take a processor while players wait.
+  private static let successionTime = Nanoseconds.milliseconds(100)
+
+  /// 0, 1, 2, 4 … 60 s.
+  static func pause(after failures: Int) -> UInt64 {
+    failures == 0 ? 0 : min(Nanoseconds.seconds(1) << UInt64(min(failures - 1, 6)), longestPause)
+  }
+
+  private mutating func take(_ news: MapServerNews, of server: MapServer, _ now: Now) {
+    guard var entry = kept[server.shard], entry.server == server, entry.hasProcess else { return }
+    entry.quietSince = now.monotonic
+    switch news {
+    case .linked:
+      if !entry.isLoaded { loadingTime = now.monotonic &- entry.startedAt }
+      entry.isLinked = true
+      entry.isLoaded = true
+    case .serving: entry.hasServed = true
+    case .unlinked: entry.isLinked = false
+    case .outdated: entry.mustStop = .outdated
+    case .moving: entry.mustStop = entry.replacement?.hasBegun ?? false ? .otherFiles : .moving
+    case .heard, .printed: break
+    }
+    kept[server.shard] = entry
+  }
+
+  private mutating func lookForHangs(_ now: Now, into effects: inout MapServerKeeperEffects) {
+    let late = now.monotonic &- (armed?.at ?? now.monotonic)
+    for shard in sortedShards {
+      guard var entry = kept[shard], let server = entry.server else { continue }
+      if late >= MapServerKeeper.lateness { entry.quietSince = now.monotonic }
+      if let moment = entry.hangsAt, moment <= now.monotonic {
+        let reason = entry.isLinked ? MapServerStop.silent : .notLinked
+        effects.events.append(.stopping(server, reason))
+        effects.actions.append(.signal(server, .kill))
+        entry.phase = .killed
+        entry.stop = reason
+      }
+      kept[shard] = entry
+    }
+  }
+
+  // MARK: What follows
+
+  /// Owners first, then by the shards' ids.
+  private var sortedShards: [ShardID] {
+    kept.sorted { left, right in
+      let isOwner = (left.value.wish?.isOwner ?? false, right.value.wish?.isOwner ?? false)
+      return isOwner.0 != isOwner.1 ? isOwner.0 : left.key < right.key
+    }.map(\.key)
+  }
+
+  private mutating func settle(_ now: Now, into effects: inout MapServerKeeperEffects) {
+    kept = kept.filter { $0.value.wish != nil || $0.value.hasProcess }
+    let shards = sortedShards
+    for shard in shards { steer(shard, now, into: &effects) }
+    if isStopping {
+      if !hasSaidStopped, !kept.values.contains(where: \.hasProcess) {
+        hasSaidStopped = true
+        effects.events.append(.allStopped)
+      }
+    } else {
+      start(shards, now, into: &effects)
+      replace(shards, now, into: &effects)
+    }
+    arm(now, into: &effects)
+  }
+
+  private mutating func steer(_ shard: ShardID, _ now: Now, into effects: inout MapServerKeeperEffects) {
+    guard var entry = kept[shard], let server = entry.server else { return }
+    switch entry.phase {
+    case .running:
+      if let reason = isStopping ? .nodeEnds : entry.reasonToStop {
+        effects.events.append(.stopping(server, reason))
+        entry.stop = reason
+        if entry.isLoaded {
+          effects.actions.append(.signal(server, .terminate))
+          // The signal waits for it: not one moment more is played.
+          if entry.isFrozen { effects.actions.append(.signal(server, .thaw)) }
+          entry.phase = .ending(killAt: now.monotonic &+ MapServerKeeper.killPause)
+        } else {
+          // It hears SIGTERM only when everything is loaded, and has nobody to save.
+          effects.actions.append(.signal(server, .kill))
+          entry.phase = .killed
+        }
+      } else if entry.isFrozen != entry.isToBeFrozen {
+        entry.isFrozen = entry.isToBeFrozen
+        entry.quietSince = now.monotonic
+        effects.actions.append(.signal(server, entry.isFrozen ? .freeze : .thaw))
+      }
+    case .ending(let killAt) where killAt <= now.monotonic:
+      effects.actions.append(.signal(server, .kill))
+      entry.phase = .killed
+    case .ended(let exit, _) where entry.isLinked && entry.wish?.isHeld == true && !isStopping:
+      entry.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
+    case .ended(let exit, let end) where !entry.isLinked || end <= now.monotonic:
+      self.end(&entry, server, exit, now, into: &effects)
+    case .none, .starting, .ending, .killed, .ended: return
+    }
+    kept[shard] = entry
+  }
+
+  private mutating func start(_ shards: [ShardID], _ now: Now, into effects: inout MapServerKeeperEffects) {
+    var loading = loadingCount
+    for shard in shards {
+      guard loading < settings.loadingAtOnce else { return }
+      guard let entry = kept[shard], let wish = entry.wish, case .none(let from) = entry.phase,
+        from <= now.monotonic
+      else { continue }
+      ports.forget(beyond: MapServerKeeper.limit) { kept[$0] != nil }
+      guard let port = ports.port(for: shard) else {
+        effects.events.append(.noPort(shard))
+        kept[shard]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
+        continue
+      }
+      lastProcess = ProcessNumber(lastProcess.rawValue &+ 1)
+      let server = MapServer(shard: shard, process: lastProcess, port: port)
+      kept[shard]?.begin(server, wish)
+      effects.actions.append(.start(server, wish))
+      loading += 1
+    }
+  }
+
+  /// Those that play with old files, one after the other. While one here cannot load the new ones, nobody has to play with them.
+  private mutating func replace(_ shards: [ShardID], _ now: Now, into effects: inout MapServerKeeperEffects) {
+    for shard in shards {
+      guard let entry = kept[shard] else { continue }
+      let planned = entry.replacement ?? (at: now.monotonic &+ MapServerKeeper.replacementPause, hasBegun: false)
+      kept[shard]?.replacement = entry.isToBeReplaced ? planned : nil
+    }
+    let isBusy = kept.values.contains { entry in
+      !entry.isLoaded || entry.phase != .running
+        || entry.replacement.map { $0.hasBegun && now.monotonic < $0.at } ?? false
+    }
+    guard !isBusy, let shard = shards.first(where: { kept[$0]?.replacement.map { $0.at <= now.monotonic } ?? false }),
+      let server = kept[shard]?.server
+    else { return }
+    kept[shard]?.replacement = (now.monotonic &+ MapServerKeeper.replacementPause, true)
+    effects.actions.append(.empty(server))
+  }
+
+  /// One deadline at a time, for whatever is due first.
+  private mutating func arm(_ now: Now, into effects: inout MapServerKeeperEffects) {
+    let isFull = loadingCount >= settings.loadingAtOnce
+    let moments = kept.values.compactMap { entry -> UInt64? in
+      switch entry.phase {
+      // Without room it is started when there is some.
+      case .none(let from): isStopping || isFull || entry.wish == nil ? nil : from
+      case .running:
+        // One that is due already waits for others, not for the time.
+        [entry.hangsAt, entry.replacement.map(\.at).flatMap { $0 > now.monotonic ? $0 : nil }].compactMap(\.self).min()
+      case .ending(let killAt): killAt
+      case .ended(_, let end): end
+      case .starting, .killed: nil
+      }
+    }
+    guard let first = moments.min(), armed.map({ first < $0.at }) ?? true else { return }
+    lastToken &+= 1
+    let deadline = Deadline(at: first, timer: Timer(kind: 0, token: lastToken))
+    armed = deadline
+    effects.deadlines.append(deadline)
+  }
+}

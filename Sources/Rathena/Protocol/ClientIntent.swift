@@ -1,0 +1,101 @@
+package import Wire
+
+/// A request of a client that only the client may make, as its door saw it.
+///
+/// The bridge accepts the resulting char-link frame from a volunteer's map-server only after the door has reported the
+/// request, so the volunteer cannot make the request up.
+package enum ClientIntent: Hashable, Sendable {
+  case characterSelect
+  /// A GM command. The argument is the rest of the typed line.
+  case command(AccountAction, argument: [UInt8])
+  /// The door cannot split this client's stream into packets, and will report nothing more.
+  case unreadable
+
+  /// Enough for a duration and a character name.
+  package static let argumentLimit: Int = 64
+  package static let sizeLimit: Int = 3 + argumentLimit
+
+  /// Client packets. The ids hold for all clients since 20180620.
+  private static let restart: UInt16 = 0x00b2
+  private static let chat: UInt16 = 0x00f3
+  private static let askAccountName: UInt16 = 0x01df
+
+  /// Nil for any other packet.
+  package init?(packet: UnsafeRawBufferPointer) {
+    var reader = Reader(packet)
+    switch try? reader.u16() {
+    case ClientIntent.restart:
+      guard (try? reader.u8()) == 1 else { return nil }
+      self = .characterSelect
+    case ClientIntent.askAccountName:
+      guard let account = try? reader.u32() else { return nil }
+      self = .command(.accountInfo, argument: Array(String(account).utf8))
+    case ClientIntent.chat:
+      guard let intent = ClientIntent.command(inChat: packet.dropFirst(4).prefix { $0 != 0 }) else { return nil }
+      self = intent
+    default: return nil
+    }
+  }
+
+  /// A chat line is "NAME : TEXT". Operators can change the command symbol, so any punctuation mark counts.
+  private static func command(inChat line: Slice<UnsafeRawBufferPointer>) -> ClientIntent? {
+    let space = UInt8(ascii: " ")
+    var rest = line
+    while !rest.isEmpty, !rest.starts(with: " : ".utf8) { rest = rest.dropFirst() }
+    rest = rest.dropFirst(3)
+    guard let symbol = rest.popFirst(), isPunctuation(symbol) else { return nil }
+    let word = rest.prefix { $0 != space }
+    guard let action = AccountAction(command: String(decoding: word, as: UTF8.self)) else { return nil }
+    return .command(action, argument: Array(rest.dropFirst(word.count).drop { $0 == space }.prefix(argumentLimit)))
+  }
+
+  private static func isPunctuation(_ byte: UInt8) -> Bool {
+    let character = Character(Unicode.Scalar(byte))
+    return character.isASCII && (character.isPunctuation || character.isSymbol)
+  }
+
+  package init(from reader: inout Reader) throws(WireError) {
+    switch try reader.u8() {
+    case 1: self = .characterSelect
+    case 2:
+      guard let action = AccountAction(rawValue: try reader.u8()) else { throw .invalid }
+      let count = Int(try reader.u8())
+      guard count <= ClientIntent.argumentLimit else { throw .invalid }
+      self = .command(action, argument: Array(try reader.take(count)))
+    case 3: self = .unreadable
+    default: throw .invalid
+    }
+  }
+
+  package func write(into writer: inout Writer) {
+    switch self {
+    case .characterSelect: writer.u8(1)
+    case .command(let action, let argument):
+      let argument = Array(argument.prefix(ClientIntent.argumentLimit))
+      writer.append([2, action.rawValue, UInt8(argument.count)] + argument)
+    case .unreadable: writer.u8(3)
+    }
+  }
+}
+
+/// What a GM can do to another account or character through the char-server.
+package enum AccountAction: UInt8, CaseIterable, Hashable, Sendable {
+  case block = 1
+  case unblock, ban, unban, banCharacter, unbanCharacter, changeSex, vip, accountInfo
+
+  /// By rAthena's stock command names and aliases.
+  package init?(command: String) {
+    switch command.lowercased() {
+    case "block", "charblock", "char_block": self = .block
+    case "unblock", "charunblock", "char_unblock": self = .unblock
+    case "ban", "banish": self = .ban
+    case "unban", "unbanish": self = .unban
+    case "charban", "charbanish", "char_ban": self = .banCharacter
+    case "charunban", "charunbanish", "char_unban": self = .unbanCharacter
+    case "changesex", "changecharsex": self = .changeSex
+    case "vip": self = .vip
+    case "accinfo", "accountinfo": self = .accountInfo
+    default: return nil
+    }
+  }
+}

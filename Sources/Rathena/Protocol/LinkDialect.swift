@@ -1,0 +1,87 @@
+/// The parts of the char-link protocol that differ between rAthena builds.
+package struct LinkDialect: Sendable {
+  package let toCharServer: FrameTable
+  package let toMapServer: FrameTable
+  package let character: CharacterLayout
+  package let mail: MailLayout
+  package let bonusScript: BonusScriptLayout
+
+  /// Upstream rAthena with default options. Used for worlds without a build profile.
+  package static let stock: LinkDialect = LinkDialect()
+
+  /// - Parameters:
+  ///   - toCharServer: lengths of frames that differ from upstream's; -1 for a variable length.
+  ///   - toMapServer: the same for the other direction.
+  ///   - layout: measured struct sizes and field offsets by C++ name. Upstream's apply to the rest.
+  package init(
+    toCharServer: [UInt16: Int16] = [:], toMapServer: [UInt16: Int16] = [:], layout: [String: Int] = [:]
+  ) {
+    self.toCharServer = FrameTable.toCharServer.overridden(by: toCharServer)
+    self.toMapServer = FrameTable.toMapServer.overridden(by: toMapServer)
+    let measured = layout.filter { (0..<FrameTable.largest).contains($0.value) }
+    character = CharacterLayout(measured)
+    mail = MailLayout(measured)
+    bonusScript = BonusScriptLayout(measured)
+  }
+}
+
+/// Field offsets in `mmo_charstatus`. The defaults hold for upstream since March 2023, whatever the struct's size.
+package struct CharacterLayout: Sendable {
+  package static let stock: CharacterLayout = CharacterLayout([:])
+  /// A map name and two coordinates.
+  static let pointSize: Int = LinkMapName.size + 4
+
+  let isMeasured: Bool
+  package let party: Int
+  package let guild: Int
+  package let name: Int
+  package let sex: Int
+  package let lastPoint: Int
+  /// Nil before March 2023. Those builds do not redirect a player who enters on a `nosave` map.
+  package let lastInstance: Int?
+  package let savePoint: Int
+
+  package init(_ measured: [String: Int]) {
+    isMeasured = measured["mmo_charstatus.save_point"] != nil
+    party = measured["mmo_charstatus.party_id"] ?? 100
+    guild = measured["mmo_charstatus.guild_id"] ?? 104
+    name = measured["mmo_charstatus.name"] ?? 169
+    sex = measured["mmo_charstatus.sex"] ?? 229
+    lastPoint = measured["mmo_charstatus.last_point"] ?? 238
+    lastInstance = isMeasured ? measured["mmo_charstatus.last_point_instanceid"] : 260
+    savePoint = measured["mmo_charstatus.save_point"] ?? 264
+  }
+}
+
+/// Field offsets in `mail_message`. The defaults hold for clients since 2015-05-13.
+package struct MailLayout: Sendable {
+  package let senderName: Int
+  package let receiver: Int
+  let title: Int
+  package let body: Int
+  let timestamp: Int
+  /// The items follow.
+  let zeny: Int
+
+  package init(_ measured: [String: Int]) {
+    senderName = measured["mail_message.send_name"] ?? 8
+    receiver = measured["mail_message.dest_id"] ?? 32
+    title = measured["mail_message.title"] ?? 60
+    body = measured["mail_message.body"] ?? 100
+    timestamp = measured["mail_message.timestamp"] ?? 624
+    zeny = measured["mail_message.zeny"] ?? 632
+  }
+}
+
+/// Size and field offsets of `bonus_script_data`, which starts with the script's text.
+package struct BonusScriptLayout: Sendable {
+  package let size: Int
+  package let duration: Int
+  package let icon: Int
+
+  package init(_ measured: [String: Int]) {
+    size = measured["bonus_script_data"] ?? 528
+    duration = measured["bonus_script_data.tick"] ?? 512
+    icon = measured["bonus_script_data.icon"] ?? 522
+  }
+}
