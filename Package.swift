@@ -95,12 +95,12 @@ let package = Package(
     room("Wire", level: "-O"),
     room("EventLoop", ["UVShim", "Wire"], level: "-O"),
     room("Hashing", ["CSodium"]),
-    room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4"], level: "-O"),
+    room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4", deque], level: "-O"),
     room("Gossip", ["Wire"]),
     room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
     shell("ScriptAnalysis", ["WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
-    room("RathenaProtocol", ["Wire"], path: "Sources/Rathena/Protocol"),
+    room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaDoor", roleDependencies, path: "Sources/Rathena/Door"),
     room("RathenaMapHost", roleDependencies, path: "Sources/Rathena/MapHost"),
     room("RathenaBridge", roleDependencies, path: "Sources/Rathena/Bridge"),
@@ -108,7 +108,7 @@ let package = Package(
     room(
       "NodeCore",
       [
-        "Wire", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
+        "Wire", deque, "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
         "RathenaMapHost", "RathenaBridge",
       ]),
     shell("Configuration", []),

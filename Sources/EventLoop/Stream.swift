@@ -151,6 +151,26 @@ package final class Stream: Handle {
   @discardableResult
   package func write(_ bytes: [UInt8]) -> WriteOutcome { bytes.withUnsafeBytes { write($0) } }
 
+  /// Writes several pieces with one system call, and copies only what the kernel does not take.
+  package func write(_ pieces: [UnsafeRawBufferPointer]) -> WriteOutcome {
+    guard isWritable, pieces.reduce(0, { $0 + $1.count }) <= writeLimit - queuedBytes else { return .refused }
+    var taken = 0
+    if isConnected, writesInFlight == 0, !pieces.isEmpty {
+      let result = uv_try_write(stream, pieces.map(Stream.buffer), UInt32(pieces.count))
+      if result < 0, UVError(code: result) != .again {
+        failToWrite(UVError(code: result))
+        return .refused
+      }
+      taken = max(0, Int(result))
+      bytesSent &+= UInt64(taken)
+    }
+    for piece in pieces {
+      if taken < piece.count, !queue(UnsafeRawBufferPointer(rebasing: piece[taken...])) { return .refused }
+      taken = max(0, taken - piece.count)
+    }
+    return writesInFlight == 0 ? .sent : .queued
+  }
+
   // A request and its bytes are one allocation, freed in the callback.
   private func queue(_ bytes: UnsafeRawBufferPointer) -> Bool {
     let headerSize = (MemoryLayout<uv_write_t>.size + 15) & ~15

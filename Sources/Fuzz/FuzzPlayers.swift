@@ -91,10 +91,10 @@ enum FuzzPlayers {
         .frame(stream: 1, home.epoch, sequence: 1, frame), .left(home, by: home.epoch, sequence: 1, frame),
         .caughtUp(home.shard, home.epoch), .close(stream: 1), .gone(home.shard, home.epoch),
         .moving(home.shard, home.epoch, to: stranger.host), .leaving(home.shard, home.epoch), .prepare(home.shard),
-        .chosen(player.key, map),
+        .chosen(player.key, map, isExposed: false), .hello(.current), .request(topic: 1, frame),
         .door(number: 1, .enter(player)), .door(number: 1, .closed),
         .door(number: 1, .reenter(player, from: home, place: place, isDead: false, cause: .lost)),
-      ].map { (message: CharLinkMessage.FromHost) in CharLinkMessage.encoded(message) }
+      ].map { (message: CharLinkMessage.FromHost) in message.encoded() }
     }
     let fromBridge = frame.withUnsafeBytes { frame in
       [
@@ -103,7 +103,8 @@ enum FuzzPlayers {
         .verdict(door: 1, .outage), .leave(home, atOnce: false),
         .leave(home, atOnce: true), .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,
-      ].map { (message: CharLinkMessage.FromBridge) in CharLinkMessage.encoded(message) }
+        .probe, .reply(topic: 1, frame),
+      ].map { (message: CharLinkMessage.FromBridge) in message.encoded() }
     }
     let players = frame.withUnsafeBytes { frame in
       [PlayerMessage.open(1, home.shard, home.epoch), .toServer(1, frame), .leave(1), .opened(1), .toClient(1, frame)]

@@ -1,14 +1,15 @@
 import NodeCore
-import RathenaDoor
 import RathenaBridge
+import RathenaDoor
 import RathenaMapHost
 import RathenaProtocol
 import Wire
 
 /// What hosts and the bridge say to each other about map-servers and players, as their decoders see it.
 func fuzzLinkMessage(_ bytes: UnsafeRawBufferPointer) {
-  if let message = try? CharLinkMessage.fromHost(bytes) { keep(CharLinkMessage.encoded(message).count) }
-  if let message = try? CharLinkMessage.fromBridge(bytes) { keep(CharLinkMessage.encoded(message).count) }
+  if let message = try? CharLinkMessage.FromHost(bytes) { keep(message.encoded().count) }
+  if let message = try? CharLinkMessage.FromBridge(bytes) { keep(message.encoded().count) }
+  keep(Int(LinkRevision(statedBy: bytes)?.rawValue ?? 0))
   if let message = try? PlayerMessage(bytes) {
     precondition(message.encoded().elementsEqual(bytes), "a player's message has two encodings")
   }
@@ -69,7 +70,7 @@ func fuzzMapDoor(_ bytes: UnsafeRawBufferPointer) {
     for report in reports {
       switch report {
       case .enter, .reenter: return handle(.verdict(.route(FuzzPlayers.home, map: FuzzPlayers.map)))
-      case .holds, .closed: continue
+      case .holds, .closed, .intent: continue
       }
     }
     return true

@@ -5,6 +5,7 @@ import Glibc
 import Logging
 import MapShard
 import NodeCore
+import RathenaMapHost
 import Wire
 
 /// How a node ends.
@@ -90,7 +91,7 @@ extension Shell {
 
   func releaseShards() {
     guard ending.phase == .leaving else { return }
-    guard ending.loggedSaves.haveCome(missing: node.rathena.waitingWriteCount, now: loop.now) else {
+    guard ending.loggedSaves.haveCome(missing: node.waitingWriteCount, now: loop.now) else {
       return schedule(ShellTimer.loggedSaves, in: FinalSaves.look)
     }
     schedule(ShellTimer.leaveLimit, in: releaseLimit + drain + Shell.leaveSlack)

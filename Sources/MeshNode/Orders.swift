@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import RathenaBridge
 import SecureChannel
 import Wire
 

@@ -5,6 +5,7 @@ import KeyStore
 import Logging
 import MapShard
 import NodeCore
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData
@@ -145,10 +146,9 @@ final class Shell {
       for action in turn.connections { links.perform(action, turn.buffer) }
       links.writeGathered()
       if !turn.rathena.actions.isEmpty {
-        for action in turn.rathena.actions { perform(action) }
+        for action in turn.rathena.actions { perform(action, turn.rathena.buffer) }
         rathena?.notes.passed(in: loop.now.monotonic &- loop.awakeSince)
       }
-      if !turn.rathena.journal.isEmpty { keep(turn.rathena.journal) }
       for deadline in turn.deadlines { loop.schedule(deadline) }
       for job in turn.jobs { storeDisk.run(job) }
       for persist in turn.persists { disk.keep(persist.content, token: persist.token) }

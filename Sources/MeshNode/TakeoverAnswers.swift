@@ -3,6 +3,7 @@ import EventLoop
 import Logging
 import MapShard
 import NodeCore
+import RathenaBridge
 import SecureChannel
 import Wire
 import WorldData

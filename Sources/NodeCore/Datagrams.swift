@@ -63,6 +63,7 @@ extension Node {
     default:
       break
     }
+    followForRathena(event, now: now, into: &effects)
     advise(of: event, now: now, into: &effects)
     noteStability(event, now: now, into: &effects)
     switch event {

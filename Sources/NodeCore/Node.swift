@@ -1,7 +1,5 @@
 package import Gossip
 package import MapShard
-import RathenaDoor
-import RathenaProtocol
 import SecureChannel
 package import Wire
 package import WorldData
@@ -18,9 +16,11 @@ package struct Node<Channel: PeerChannel> {
   package internal(set) var worlds: WorldSync
   var worldJoint: WorldJoint
   package internal(set) var stewardship = Stewardship()
-  package internal(set) var rathena: RathenaJoint
+  package internal(set) var rathena: RathenaRoles
   let renewal: (any CertificateRenewal)?
   let hosts: (any CertifiedHosts)?
+  var linkQueues: LinkQueues = LinkQueues()
+  var waitingWrites: WaitingWrites = WaitingWrites()
   var linkNeeds = LinkNeeds()
   var transfers = TransferLedger()
   var persists = PersistLedger()
@@ -42,7 +42,7 @@ package struct Node<Channel: PeerChannel> {
     self.store = store
     self.worlds = worlds
     worldJoint = WorldJoint(seed: seed)
-    rathena = RathenaJoint(host: membership.host)
+    rathena = RathenaRoles(host: membership.host)
     self.renewal = renewal
     self.hosts = hosts
   }
@@ -97,10 +97,8 @@ package struct Node<Channel: PeerChannel> {
     case TimerRoom.node: fireStewardship(timer, now: now, into: &effects)
     case TimerRoom.worlds: giveWorlds(.deadline(timer), now: now, into: &effects)
     case TimerRoom.log: store.handle(.deadline(timer), now: now)
-    case TimerRoom.rathena: fireRathena(timer, now: now, into: &effects)
-    case TimerRoom.doors: tellMapDoor(timer.subject, .deadline(timer), now: now, into: &effects)
     case TimerRoom.shards: shards.handle(.deadline(timer), now: now, into: &effects.shards)
-    default: break  // of a room that this version does not have
+    default: fireRathena(timer, now: now, into: &effects)
     }
   }
 

@@ -1,5 +1,6 @@
 package import Gossip
 package import MapShard
+package import RathenaProtocol
 package import SecureChannel
 package import Wire
 package import WorldData
@@ -63,7 +64,7 @@ package struct NodeEffects {
   package var isEmpty: Bool {
     sends.isEmpty && connections.isEmpty && deadlines.isEmpty && persists.isEmpty && events.isEmpty && jobs.isEmpty
       && replies.isEmpty && worldPersists.isEmpty && serves.isEmpty && worldReplies.isEmpty && fetched.isEmpty
-      && rathena.actions.isEmpty && rathena.journal.isEmpty
+      && rathena.actions.isEmpty
   }
 
   package mutating func removeAll() {
@@ -111,6 +112,5 @@ enum TimerRoom {
   static let shards: UInt8 = 3
   static let log: UInt8 = 4
   static let worlds: UInt8 = 5
-  static let rathena: UInt8 = 6
-  static let doors: UInt8 = 7
+  // 6 to 8 are those of `RathenaRole`.
 }

@@ -46,7 +46,6 @@ extension Node {
   }
 
   mutating func advise(of event: MembershipEvent, now: Now, into effects: inout NodeEffects) {
-    if case .suspected(let host, _) = event { prepareToInherit(from: host, now: now, into: &effects) }
     let advice: (HostID, HostAdvice)? =
       switch event {
       case .alive(let host, _), .refuted(let host): (host, .alive)

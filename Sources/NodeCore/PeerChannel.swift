@@ -18,6 +18,11 @@ package protocol PeerChannel {
   /// Largest body that a link frame to a host may have now; 0 without a link.
   func linkRoom(_ channel: LinkChannel, to host: HostID) -> Int
 
+  /// `ChannelCommand.linkFrame` for bytes that are not in an array.
+  mutating func sendLinkFrame(
+    _ channel: LinkChannel, _ body: UnsafeRawBufferPointer, to host: HostID, isSecret: Bool, now: Now,
+    into effects: inout ChannelEffects)
+
   /// The public keys of a host, from its certificate or from an introduction.
   func key(of host: HostID) -> HostKey?
 
@@ -27,6 +32,15 @@ package protocol PeerChannel {
   /// The life of a host that its sessions and its link are with now: the `boot_id` of the last confirmed handshake.
   /// `nil` before the first.
   func life(of host: HostID) -> Life?
+}
+
+extension PeerChannel {
+  package mutating func sendLinkFrame(
+    _ channel: LinkChannel, _ body: UnsafeRawBufferPointer, to host: HostID, isSecret: Bool, now: Now,
+    into effects: inout ChannelEffects
+  ) {
+    handle(.command(.linkFrame(channel, [UInt8](body), to: host, secret: isSecret)), now: now, into: &effects)
+  }
 }
 
 extension SecureChannel.Channel: PeerChannel {}

@@ -146,7 +146,7 @@ extension Node {
       if let world = worlds.store[mark] { enter(world, now: now, into: &effects) }
     case .whole:
       noteAnnounced(now: now, into: &effects)
-      adoptBuildProfile(now: now, into: &effects)
+      worldChanged(isActivated: false, now: now, into: &effects)
     default: break
     }
     effects.events.append(.world(event))
@@ -155,7 +155,7 @@ extension Node {
   private mutating func enter(_ world: SignedWorld, now: Now, into effects: inout NodeEffects) {
     guard let active = ActiveWorld(world.world) else { return }
     obey(.activate(active), now: now, into: &effects)
-    tellWorld(now: now, into: &effects)
+    worldChanged(isActivated: true, now: now, into: &effects)
   }
 
   mutating func send(_ message: WorldEffects.Send, now: Now, into effects: inout NodeEffects) {
@@ -198,6 +198,6 @@ extension ActiveWorld {
       shards: world.shards.map {
         ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, needsOperatorDatabase: $0.needsOperatorDatabase)
       }
-        + [ActiveWorld.Shard(id: BridgeState.shard, maps: 0, kind: .bridge)])
+        + [ActiveWorld.Shard(id: RathenaRoles.bridgeShard, maps: 0, kind: .bridge)])
   }
 }

@@ -135,7 +135,7 @@ package struct Channel {
     case .transfer(let purpose, let content, let host, let id):
       startTransfer(purpose, content, to: host, id: id, now: now, into: &effects)
     case .linkFrame(let channel, let body, let host, let secret):
-      sendLinkFrame(channel, body, to: host, isSecret: secret, now: now, into: &effects)
+      body.withUnsafeBytes { sendLinkFrame(channel, $0, to: host, isSecret: secret, now: now, into: &effects) }
     case .survey(let host):
       survey(host, now: now, into: &effects)
     case .linkCredit(let channel, let count, let host):

@@ -99,8 +99,8 @@ extension Channel {
     return link.outlets[Int(channel.rawValue)].room
   }
 
-  mutating func sendLinkFrame(
-    _ channel: LinkChannel, _ body: [UInt8], to host: HostID, isSecret: Bool, now: Now,
+  package mutating func sendLinkFrame(
+    _ channel: LinkChannel, _ body: UnsafeRawBufferPointer, to host: HostID, isSecret: Bool, now: Now,
     into effects: inout ChannelEffects
   ) {
     guard channel != .keepalive, !body.isEmpty, body.count <= LinkState.frameLimit else {
@@ -110,11 +110,17 @@ extension Channel {
       return counters.add(.linkFramesRefused)
     }
     let place = Int(channel.rawValue)
-    guard let outlet = stream.link?.outlets[place], body.count <= outlet.room else {
+    guard let room = stream.link?.outlets[place].room, body.count <= room else {
       stream.link?.outlets[place].refuse(body.count)
       return counters.add(.linkFramesRefused)
     }
-    stream.link?.outlets[place].append(linkFrame(channel, body, isSecret: isSecret), cost: body.count)
+    if let block = isSecret ? nil : compressed(body) {
+      block.withUnsafeBytes {
+        stream.link?.outlets[place].append($0, flags: LinkState.compressedFlag, cost: body.count)
+      }
+    } else {
+      stream.link?.outlets[place].append(body, cost: body.count)
+    }
     if !linksToPump.contains(peer) { linksToPump.append(peer) }
   }
 
@@ -127,24 +133,19 @@ extension Channel {
     linksToPump.removeAll(keepingCapacity: true)
   }
 
-  private func linkFrame(_ channel: LinkChannel, _ body: [UInt8], isSecret: Bool) -> [UInt8] {
-    if settings.compresses, !isSecret, body.count >= Channel.compressionThreshold {
-      // Not worth it unless it saves a tenth.
-      let block = [UInt8](unsafeUninitializedCapacity: body.count - body.count / 10) { buffer, count in
-        count = body.withUnsafeBytes { Compression.compress($0, into: UnsafeMutableRawBufferPointer(buffer)) } ?? 0
-      }
-      if !block.isEmpty {
-        return LinkControl.header(channel: channel, flags: LinkState.compressedFlag, count: block.count + 4)
-          + withUnsafeBytes(of: UInt32(body.count).littleEndian) { [UInt8]($0) } + block
-      }
+  /// {raw size 4, lz4 block}; nil when compression does not save a tenth.
+  private func compressed(_ body: UnsafeRawBufferPointer) -> [UInt8]? {
+    guard settings.compresses, body.count >= Channel.compressionThreshold else { return nil }
+    let block = [UInt8](unsafeUninitializedCapacity: body.count - body.count / 10) { buffer, count in
+      count = Compression.compress(body, into: UnsafeMutableRawBufferPointer(buffer)) ?? 0
     }
-    return LinkControl.header(channel: channel, flags: 0, count: body.count) + body
+    return block.isEmpty ? nil : written(4) { $0.u32(UInt32(body.count)) } + block
   }
 
   private mutating func say(
     _ control: LinkControl, on stream: Stream, now: Now, into effects: inout ChannelEffects
   ) {
-    stream.link?.outlets[Int(LinkChannel.keepalive.rawValue)].append(control.frame, cost: 0)
+    control.body.withUnsafeBytes { stream.link?.outlets[Int(LinkChannel.keepalive.rawValue)].append($0, cost: 0) }
     pumpLink(stream, now: now, into: &effects)
   }
 
@@ -152,15 +153,12 @@ extension Channel {
   mutating func pumpLink(_ stream: Stream, now: Now, into effects: inout ChannelEffects) {
     guard stream.phase == .open, let sealed = stream.sealed else { return }
     while sealed.hasRoom, let place = stream.link?.outlets.firstIndex(where: { !$0.isEmpty }) {
-      let written = withUnsafeTemporaryAllocation(byteCount: SealedStream.chunkLimit, alignment: 16) { chunk in
-        var writer = Writer(chunk)
-        writer.u8(UInt8(truncatingIfNeeded: place))
-        stream.link?.outlets[place].peek(into: &writer)
-        return writeChunk(stream, writer.written, into: &effects) ? writer.count - 1 : 0
-      }
+      guard let connection = stream.connection else { return }
       // The buffer of this turn is full: the next beat goes on.
-      guard written > 0 else { return counters.add(.droppedBuffer) }
-      stream.link?.outlets[place].advance(by: written)
+      guard let chunk = stream.link?.outlets[place].sealChunk(with: sealed, into: effects.buffer) else {
+        return counters.add(.droppedBuffer)
+      }
+      effects.connections.append(.write(connection, chunk))
       stream.link?.saidAt = now.monotonic
     }
   }
@@ -196,8 +194,8 @@ extension Channel {
     var reader = Reader(chunk.bytes)
     guard let channel = LinkChannel(rawValue: try reader.u8()) else { throw .invalid }
     let place = Int(channel.rawValue)
-    stream.link?.inlets[place].append(try reader.take(reader.remaining))
-    while let body = try stream.link?.inlets[place].nextFrame() {
+    var piece = try reader.take(reader.remaining)
+    while let body = try stream.link?.inlets[place].nextFrame(from: &piece) {
       if channel == .keepalive {
         try obey(LinkControl(body), on: stream, now: now, into: &effects)
       } else {
@@ -224,7 +222,12 @@ extension Channel {
   // MARK: Time
 
   mutating func keepLink(_ stream: Stream, now: Now, into effects: inout ChannelEffects) {
-    guard let link = stream.link else { return }
+    // Not the whole state: a second reference would copy the waiting bytes when they change.
+    guard
+      let link = stream.link.map({
+        (heardAt: $0.heardAt, saidAt: $0.saidAt, neededAt: $0.neededAt, isNeededByPeer: $0.isNeededByPeer)
+      })
+    else { return }
     if now.monotonic &- link.heardAt >= LinkState.deadAfter {
       counters.add(.streamTimeouts)
       return fail(stream, .timedOut, now: now, into: &effects)

@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// The one long-lived stream of a host pair.
@@ -38,9 +39,11 @@ struct LinkState {
 /// What waits to be sent in one channel.
 struct LinkOutlet {
   let channel: LinkChannel
-  private var frames: [[UInt8]] = []
-  private var first = 0
-  private var offset = 0
+  /// Whole frames from `head` on. The byte before `head` is free, and takes the channel byte of the next chunk.
+  private var bytes: [UInt8] = [0]
+  private var head: Int = 1
+  /// Unsent bytes of each waiting frame.
+  private var frames: Deque<Int> = []
   /// Bytes of bodies that the peer would still take.
   private(set) var credit: Int
   /// A frame of this size was refused; the caller is told when it fits.
@@ -51,13 +54,17 @@ struct LinkOutlet {
     credit = channel.credit
   }
 
-  var isEmpty: Bool { first == frames.count }
+  var isEmpty: Bool { frames.isEmpty }
   /// Largest body that may be handed over now.
-  var room: Int { frames.count - first < LinkState.queuedFrames ? min(credit, LinkState.frameLimit) : 0 }
+  var room: Int { frames.count < LinkState.queuedFrames ? min(credit, LinkState.frameLimit) : 0 }
 
-  mutating func append(_ frame: [UInt8], cost: Int) {
+  mutating func append(_ body: UnsafeRawBufferPointer, flags: UInt8 = 0, cost: Int) {
     credit -= cost
-    frames.append(frame)
+    bytes.append(channel.rawValue)
+    bytes.append(flags)
+    withUnsafeBytes(of: UInt32(body.count).littleEndian) { bytes.append(contentsOf: $0) }
+    bytes.append(contentsOf: body)
+    frames.append(LinkState.frameHeader + body.count)
   }
 
   mutating func refuse(_ size: Int) { wanted = max(wanted ?? 0, size) }
@@ -76,33 +83,24 @@ struct LinkOutlet {
     return true
   }
 
-  /// Copies up to `writer.room` bytes, of as many frames as fit; `advance` takes them away.
-  func peek(into writer: inout Writer) {
-    var index = first
-    var start = offset
-    while writer.room > 0, index < frames.count {
-      let count = min(writer.room, frames[index].count - start)
-      frames[index].withUnsafeBytes { writer.append(UnsafeRawBufferPointer(rebasing: $0[start..<start + count])) }
-      index += 1
-      start = 0
+  /// Encrypts the next chunk from where its bytes wait. Nil when the buffer is full.
+  mutating func sealChunk(with stream: SealedStream, into buffer: MessageBuffer) -> MessageRange? {
+    var count = min(bytes.count - head, SealedStream.chunkLimit - 1)
+    bytes[head - 1] = channel.rawValue
+    let chunk = bytes[head - 1..<head + count].withUnsafeBytes { stream.seal($0, isLast: false, into: buffer) }
+    guard let chunk else { return nil }
+    head += count
+    while let size = frames.first, size <= count {
+      count -= size
+      frames.removeFirst()
     }
-  }
-
-  mutating func advance(by count: Int) {
-    var left = count
-    while left > 0, first < frames.count {
-      let step = min(left, frames[first].count - offset)
-      left -= step
-      offset += step
-      guard offset == frames[first].count else { break }
-      frames[first] = []
-      first += 1
-      offset = 0
+    if count > 0 { frames[0] -= count }
+    if head * 2 > bytes.count {
+      bytes.removeSubrange(1..<head)
+      head = 1
+      if bytes.count == 1, bytes.capacity > LinkState.creditStep { bytes = [0] }
     }
-    if first > 64, first * 2 > frames.count {
-      frames.removeFirst(first)
-      first = 0
-    }
+    return chunk
   }
 }
 
@@ -117,17 +115,26 @@ struct LinkInlet {
 
   init(channel: LinkChannel) { self.channel = channel }
 
-  mutating func append(_ piece: UnsafeRawBufferPointer) { pending.append(contentsOf: piece) }
-
-  /// The next whole frame; `nil` when more bytes are needed.
+  /// The next whole frame, with the bytes that it takes from `piece`; `nil` when more bytes are needed. Only a frame that
+  /// spans pieces is buffered.
   ///
   /// - Throws: when the sender breaks the rules or goes beyond its credit.
-  mutating func nextFrame() throws(WireError) -> [UInt8]? {
-    let frame: (size: Int, body: [UInt8])? = try pending.withReadable { bytes throws(WireError) in
-      try LinkInlet.frame(in: bytes, channel, room: channel.credit - outstanding)
+  mutating func nextFrame(from piece: inout UnsafeRawBufferPointer) throws(WireError) -> [UInt8]? {
+    let (channel, room) = (channel, channel.credit - outstanding)
+    let frame: (size: Int, body: [UInt8])?
+    let buffered = pending.count
+    if buffered == 0 {
+      frame = try LinkInlet.frame(in: piece, channel, room: room)
+      if frame == nil { pending.append(contentsOf: piece) }
+    } else {
+      pending.append(contentsOf: piece)
+      frame = try pending.withReadable { bytes throws(WireError) in try LinkInlet.frame(in: bytes, channel, room: room)
+      }
     }
     guard let frame else { return nil }
-    pending.removeFirst(frame.size)
+    // What was buffered was less than a frame.
+    piece = UnsafeRawBufferPointer(rebasing: piece[(frame.size - buffered)...])
+    pending.removeAll(keepingCapacity: true)
     if channel != .keepalive { outstanding += frame.body.count }
     return frame.body
   }
@@ -179,19 +186,12 @@ enum LinkControl {
   private static let keepaliveKind: UInt8 = 1
   private static let creditKind: UInt8 = 2
 
-  var frame: [UInt8] {
-    var body: [UInt8]
+  var body: [UInt8] {
     switch self {
-    case .keepalive(let isNeeded): body = [LinkControl.keepaliveKind, isNeeded ? 1 : 0]
+    case .keepalive(let isNeeded): [LinkControl.keepaliveKind, isNeeded ? 1 : 0]
     case .credit(let channel, let count):
-      body = [LinkControl.creditKind, channel.rawValue]
-      withUnsafeBytes(of: UInt32(truncatingIfNeeded: count).littleEndian) { body.append(contentsOf: $0) }
+      [LinkControl.creditKind, channel.rawValue] + written(4) { $0.u32(UInt32(truncatingIfNeeded: count)) }
     }
-    return LinkControl.header(channel: .keepalive, flags: 0, count: body.count) + body
-  }
-
-  static func header(channel: LinkChannel, flags: UInt8, count: Int) -> [UInt8] {
-    [channel.rawValue, flags] + withUnsafeBytes(of: UInt32(truncatingIfNeeded: count).littleEndian) { [UInt8]($0) }
   }
 
   init(_ body: [UInt8]) throws(WireError) {

@@ -31,8 +31,8 @@ final class SealedStream {
   private(set) var rekeys = 0
   private var hasSentLast = false
   private var hasReceivedLast = false
+  /// The start of a header or chunk that the next read completes.
   private var pending: [UInt8] = []
-  private var consumed = 0
 
   /// `nil` when the arena is full.
   init?(keys: StreamKeys, isOpener: Bool, rekeyBytes: Int, arena: SecretArena, entropy: any Entropy) {
@@ -74,24 +74,29 @@ final class SealedStream {
     return message
   }
 
-  func append(_ bytes: UnsafeRawBufferPointer) {
-    if consumed > 0 {
-      pending.removeFirst(consumed)
-      consumed = 0
-    }
-    pending.append(contentsOf: bytes)
-  }
-
-  /// Opens the next chunk into `output` (16,384 bytes); `nil` when more bytes are needed.
+  /// Opens the next chunk into `output` (16,384 bytes) and takes its bytes from `input`; `nil` when more bytes are needed.
+  /// Only a chunk that spans reads is buffered.
   ///
   /// - Throws: when a chunk is not the next of this stream, or comes after the last.
-  func nextChunk(into output: ChunkBuffer, arena: SecretArena) throws(WireError) -> Chunk? {
+  func nextChunk(from input: inout UnsafeRawBufferPointer, into output: ChunkBuffer, arena: SecretArena)
+    throws(WireError) -> Chunk?
+  {
+    let buffered = pending.count
+    guard buffered > 0 else {
+      var reader = Reader(input)
+      let (size, chunk) = try open(&reader, output, arena)
+      input = UnsafeRawBufferPointer(rebasing: input[size...])
+      if chunk == nil { pending.append(contentsOf: input) }
+      return chunk
+    }
+    let longest = SealingStream.headerSize + SealedStream.lengthSize + SealedStream.chunkLimit + SealingStream.overhead
+    pending.append(contentsOf: input.prefix(longest))
     let (size, chunk) = try pending.withReadable { bytes throws(WireError) in
       var reader = Reader(bytes)
-      _ = try reader.take(consumed)
       return try open(&reader, output, arena)
     }
-    consumed += size
+    pending.removeFirst(chunk == nil ? size : pending.count)
+    if chunk != nil { input = UnsafeRawBufferPointer(rebasing: input[(size - buffered)...]) }
     return chunk
   }
 

@@ -226,10 +226,10 @@ extension Channel {
   ) {
     guard stream.phase == .open, let sealed = stream.sealed else { return }
     stream.progressAt = now.monotonic
-    sealed.append(bytes)
+    var rest = bytes
     while stream.phase == .open {
       let chunk: SealedStream.Chunk?
-      do { chunk = try sealed.nextChunk(into: streams.scratch, arena: arena) } catch {
+      do { chunk = try sealed.nextChunk(from: &rest, into: streams.scratch, arena: arena) } catch {
         // Anyone on the path can alter TCP: not held against the peer.
         counters.add(.streamErrors)
         return fail(stream, .connectionLost, now: now, into: &effects)

@@ -6,18 +6,19 @@ private let allowedImports: [String: Set<String>] = [
   "EventLoop": ["UVShim", "Wire", "Glibc", "Synchronization"],
   "Wire": [],
   "Hashing": ["CSodium"],
-  "SecureChannel": ["Wire", "Hashing", "CSodium", "CLZ4"],
+  "SecureChannel": ["Wire", "Hashing", "CSodium", "CLZ4", "DequeModule"],
   "Gossip": ["Wire"],
   "WorldData": ["Wire", "Hashing", "CSodium", "CZlib"],
   "ScriptAnalysis": ["WorldData"],
   "MapShard": ["Wire", "Hashing", "CLZ4"],
-  "Rathena/Protocol": ["Wire"],
+  "Rathena/Protocol": ["Wire", "Hashing", "DequeModule"],
   "Rathena/Door": ["Wire", "RathenaProtocol", "DequeModule"],
   "Rathena/MapHost": ["Wire", "RathenaProtocol", "DequeModule"],
   "Rathena/Bridge": ["Wire", "RathenaProtocol", "DequeModule"],
   "ShardSim": ["Wire", "Hashing", "MapShard"],
   "NodeCore": [
-    "Wire", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
+    "Wire", "DequeModule", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol",
+    "RathenaDoor",
     "RathenaMapHost", "RathenaBridge",
   ],
   "StandIn": ["Wire", "RathenaProtocol"],
@@ -151,6 +152,16 @@ struct ArchitectureTests {
         #expect(!asynchronous, "\(source.path):\(number + 1)")
       }
     }
+  }
+
+  @Test("one file connects Node to rAthena")
+  func oneAdapter() throws {
+    let connecting = try sources(of: "NodeCore").filter { source in
+      let lines = source.lines.map(code)
+      let hasNode = lines.contains { $0.contains(/\b(extension|struct) Node\b|\bNode<|: (inout )?Node\b/) }
+      return hasNode && lines.contains { importedModule($0)?.hasPrefix("Rathena") == true || $0.contains("rathena.") }
+    }
+    #expect(connecting.map(\.path) == ["NodeCore/RathenaAdapter.swift"])
   }
 
   @Test("@inlinable stands in Wire only")

@@ -2,6 +2,7 @@ import EventLoop
 import MeshLab
 import MeshNode
 import NodeCore
+import RathenaProtocol
 import Testing
 import Wire
 
@@ -104,7 +105,7 @@ extension ShellTests {
         #expect(server.write([UInt8](repeating: 2, count: saves)) == .sent)
         #expect(LabClock.wait(upTo: 10, every: 0.01) { server.bytesAcknowledged ?? 0 >= login + saves })
         server.reset()
-        for _ in 1...2 { bench.sockets.write([0], to: link) }
+        for _ in 1...2 { [UInt8(0)].withUnsafeBytes { bench.sockets.write($0, to: link) } }
         if isHeld {
           bench.run { bench.endedClients == 1 }
           #expect(bench.received[link] == login && bench.closed.isEmpty)

@@ -1,4 +1,4 @@
-import NodeCore
+import RathenaProtocol
 import Testing
 import Wire
 

@@ -1,7 +1,3 @@
-import MapShard
-import NodeCore
-import RathenaBridge
-import RathenaDoor
 import RathenaMapHost
 import RathenaProtocol
 import Testing
@@ -16,7 +12,7 @@ struct HandoverTests {
   @Test("the time of one planned move is not the time of the next")
   func tokens() throws {
     var handovers = PlannedHandovers()
-    let wish = MoveWish(shard: shard, to: HostID(rawValue: 2), reason: .pin, plan: 0)
+    let wish = ShardMove(shard, to: HostID(rawValue: 2), cause: .mapServerEnded)
     let began = handovers.begin(wish, Epoch(3))
     let first = try #require(began)
     #expect(handovers.begin(wish, Epoch(3)) == nil, "it is under way")
@@ -34,7 +30,7 @@ struct HandoverTests {
   @Test("a planned move is begun anew at the next bridge")
   func nextBridge() {
     var handovers = PlannedHandovers()
-    let wish = MoveWish(shard: shard, to: HostID(rawValue: 2), reason: .pin, plan: 0)
+    let wish = ShardMove(shard, to: HostID(rawValue: 2), cause: .mapServerEnded)
     _ = handovers.begin(wish, Epoch(3))
     handovers.bridgeIsLost()
     #expect(handovers.begin(wish, Epoch(3)) != nil)

@@ -1,6 +1,7 @@
 import Gossip
 import MapShard
 import NodeCore
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData

@@ -34,21 +34,21 @@ package struct BridgeNotes {
 
   package mutating func follow(_ event: RathenaEvent, at wall: UInt64) {
     switch event {
-    case .bridgeActive(let active): activeSince = active ? wall : nil
-    case .bridge(.upstreamReady):
+    case .bridge(.active(let active)): activeSince = active ? wall : nil
+    case .bridge(.multiplexer(.upstreamReady)):
       isLinked = true
       charServerSince = wall
       trouble = nil
-    case .bridge(.upstreamLost):
+    case .bridge(.multiplexer(.upstreamLost)):
       // Also said of a link that was never taken.
       if isLinked { charServerSince = wall }
       isLinked = false
-    case .bridge(.upstreamRefused(let result)):
+    case .bridge(.multiplexer(.upstreamRefused(let result))):
       trouble = "refuses the link (\(result)): wrong bridge.userid or password, or both its places are taken"
-    case .bridge(.upstreamFault): trouble = "says what no stock one says"
-    case .mapDoor(let account, .limbo(let cause, _)): diary.note(account, .limbo(cause, from: nil), at: wall)
-    case .mapDoor(let account, .reentered): diary.note(account, .served(nil), at: wall)
-    case .mapDoorEnded(let account, _): if account != 0 { diary.note(account, .left, at: wall) }
+    case .bridge(.multiplexer(.upstreamFault)): trouble = "says what no stock one says"
+    case .door(.mapDoor(let account, .limbo(let cause, _))): diary.note(account, .limbo(cause, from: nil), at: wall)
+    case .door(.mapDoor(let account, .reentered)): diary.note(account, .served(nil), at: wall)
+    case .door(.mapDoorEnded(let account, _)): if account != 0 { diary.note(account, .left, at: wall) }
     default: break
     }
   }

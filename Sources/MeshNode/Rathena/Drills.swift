@@ -3,6 +3,7 @@ import EventLoop
 import Glibc
 import Logging
 import NodeCore
+import RathenaBridge
 import RathenaProtocol
 import Wire
 

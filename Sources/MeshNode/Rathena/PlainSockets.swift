@@ -1,7 +1,7 @@
 package import EventLoop
 package import NodeCore
 import RathenaBridge
-import RathenaProtocol
+package import RathenaProtocol
 package import Wire
 
 /// What the node hears of connections in the clear.
@@ -109,7 +109,7 @@ package final class PlainSockets {
     guests[connection] = Guest(stream: stream, port: port, isKnown: port != .charLink, since: loop.now.monotonic)
   }
 
-  package func write(_ bytes: [UInt8], to connection: PlainConnectionID) {
+  package func write(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID) {
     // One that is broken is still read to its end.
     guard let stream = guests[connection]?.stream, stream.write(bytes) == .refused, stream.isWritable else { return }
     counted.overfull &+= 1

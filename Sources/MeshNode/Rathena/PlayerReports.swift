@@ -1,6 +1,7 @@
 package import Control
-package import NodeCore
+import NodeCore
 import RathenaBridge
+package import RathenaDoor
 import RathenaProtocol
 package import Wire
 

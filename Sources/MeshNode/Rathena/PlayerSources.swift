@@ -1,4 +1,5 @@
 import NodeCore
+import RathenaProtocol
 import RathenaTree
 import Wire
 

@@ -21,6 +21,7 @@ extension EventName {
   static let playerLost = EventName(rawValue: "player.lost")
   static let drill = EventName(rawValue: "drill")
   static let doorRefused = EventName(rawValue: "door.refused")
+  static let roleRefused: EventName = EventName(rawValue: "role.refused")
   static let doorPort = EventName(rawValue: "door.port")
 }
 
@@ -33,30 +34,36 @@ struct RathenaAnnouncer {
   /// `nil` for what is only counted.
   func announcement(of event: RathenaEvent) -> Announcement? {
     switch event {
-    case .bridgeActive(true):
+    case .bridge(.active(true)):
       Announcement(name: .bridgeActive, level: .notice, subject: own, text: "this host is the bridge now")
-    case .bridgeActive(false):
+    case .bridge(.active(false)):
       Announcement(name: .bridgeStandby, level: .notice, subject: own, text: "this host is the bridge no longer")
-    case .mapServer(let shard, let event): announcement(of: event, shard)
-    case .bridge(let event): announcement(of: event)
-    case .charDoor(let end):
+    case .mapHost(.mapServer(let shard, let event)): announcement(of: event, shard)
+    case .bridge(.multiplexer(let event)): announcement(of: event)
+    case .door(.charDoor(let end)):
       Announcement(
         name: .doorRefused, level: .info, subject: own, text: "a client was turned away at the char door: \(end.words)")
-    case .doorPort(let host, false):
+    case .bridge(.doorPort(let host, false)):
       Announcement(
         name: .doorPort, level: .warning, health: .degraded, subject: host,
         text:
           "the map door of \(names(host)) cannot be reached: players get others. Open the TCP port behind its mesh port"
       )
-    case .doorPort(let host, true):
+    case .bridge(.doorPort(let host, true)):
       Announcement(
         name: .doorPort, level: .notice, subject: host, text: "the map door of \(names(host)) can be reached")
-    case .mapDoor(let account, let event): announcement(of: event, account)
-    case .mapDoorEnded(let account, let end): announcement(of: end, account)
+    case .door(.mapDoor(let account, let event)): announcement(of: event, account)
+    case .door(.mapDoorEnded(let account, let end)): announcement(of: end, account)
     // Told with its figures by `noteDrill`.
-    case .drilled: nil
-    case .mayInherit: nil
-    case .outboxFull:
+    case .bridge(.drilled): nil
+    case .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .request, .reply: nil
+    case .missingRole(let host, let role, let count):
+      Announcement(
+        name: .roleRefused, level: .warning, subject: host,
+        text: "refused a message from \(names(host)): its certificate does not let it "
+          + (role == .door ? "act as a door" : role == .bridge ? "act as a bridge" : "run map-servers")
+          + " (refusals since the node started: \(count))")
+    case .mapHost(.outboxFull):
       Announcement(
         name: .bridgeLimit, level: .error, health: .unhealthy, subject: own,
         text: "the outbox is full: saves of this host's map-servers are not kept while the bridge is away")

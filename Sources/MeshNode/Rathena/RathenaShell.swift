@@ -4,6 +4,7 @@ import EventLoop
 import Logging
 import MapShard
 import NodeCore
+import RathenaBridge
 import RathenaMapHost
 import RathenaProtocol
 import Wire
@@ -29,12 +30,13 @@ extension Shell {
     gather(.rathena(.begin(rathena.duties)))
   }
 
-  func perform(_ action: RathenaEffects.Action) {
+  func perform(_ action: RathenaEffects.Action, _ buffer: MessageBuffer) {
     guard let rathena else { return }
     switch action {
     case .open(let connection, .charServer(let alias)): rathena.openCharServer(connection, from: alias)
     case .open(let connection, .mapServer(let shard, let alias)): rathena.openMapServer(connection, shard, from: alias)
-    case .write(let connection, let bytes): rathena.sockets.write(bytes, to: connection)
+    case .write(let connection, let message):
+      rathena.sockets.write(UnsafeRawBufferPointer(buffer.bytes(of: message)), to: connection)
     case .greeted(let connection): rathena.sockets.greeted(connection)
     case .read(let connection, let isWanted): rathena.sockets.read(connection, isWanted)
     case .close(let connection): rathena.sockets.close(connection)
@@ -49,12 +51,6 @@ extension Shell {
           text: "the map-server of \(name(of: shard)) is killed on purpose: the bridge holds a drill"))
       rathena.supervisor?.kill(shard)
     case .stop(let shard): rathena.supervisor?.stop(shard)
-    }
-  }
-
-  func keep(_ saves: [RefusedSave]) {
-    for save in saves {
-      rathena?.refusedSaves?.keep(save, shard: name(of: save.reign.shard), host: hostName(save.reign.host))
     }
   }
 
@@ -75,7 +71,7 @@ extension Shell {
   var mapServerWork: [ShardID: MapServerWork] {
     guard let supervisor = rathena?.supervisor else { return [:] }
     var work = supervisor.processorTimes.mapValues { MapServerWork(processorTime: $0, players: 0) }
-    for link in node.rathena.links.sights where link.isOwner {
+    for link in node.rathena.links where link.isOwner {
       work[link.reign.shard]?.players = UInt16(clamping: link.users)
     }
     return work
@@ -85,7 +81,9 @@ extension Shell {
   func keepPlainSockets(at monotonic: UInt64) {
     guard let rathena else { return }
     rathena.sockets.tick(at: monotonic)
-    if node.rathena.isActive, !ending.hasBegun { rathena.doorPorts?.tick(at: monotonic) { node.otherDoors } }
+    if node.rathena.isActive, !ending.hasBegun {
+      rathena.doorPorts?.tick(at: monotonic) { node.otherDoors(now: loop.now) }
+    }
     let turnedAway = rathena.sockets.turnedAway
     // A flood of connections must not become one of events.
     guard turnedAway != rathena.told?.turnedAway ?? PlainSockets.TurnedAway(),
@@ -98,9 +96,12 @@ extension Shell {
   func followRathena(_ event: RathenaEvent) {
     guard let rathena else { return }
     rathena.notes.follow(event, at: SystemClock.wall)
-    if case .mayInherit = event { wishMapServers() }
-    if case .drilled(let drill) = event { noteDrill(drill) }
-    if case .mapServer(let shard, .serving) = event {
+    if case .mapHost(.mayInherit) = event { wishMapServers() }
+    if case .bridge(.drilled(let drill)) = event { noteDrill(drill) }
+    if case .bridge(.refusedSave(let save)) = event {
+      rathena.refusedSaves?.keep(save, shard: name(of: save.reign.shard), host: hostName(save.reign.host))
+    }
+    if case .mapHost(.mapServer(let shard, .serving)) = event {
       // Its supervisor hears first that the shard is this host's: it stops who plays for another one's.
       wishMapServers()
       for server in rathena.servers.values where server.shard == shard {

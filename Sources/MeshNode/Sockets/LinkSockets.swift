@@ -37,8 +37,8 @@ final class LinkSockets {
   private var streams: [ConnectionID: Stream] = [:]
   private var lastAccepted = ConnectionID.acceptedBit
   private var isClosing = false
-  /// What this turn writes, by connection; at most what the links' credit allows.
-  private var gathered: [(connection: ConnectionID, bytes: [UInt8])] = []
+  /// What this turn writes, by connection; at most what the links' credit allows. Points into the turn's buffer.
+  private var gathered: [(connection: ConnectionID, pieces: [UnsafeRawBufferPointer])] = []
   /// Bytes that the kernel took at once, so `drained` is due. Told in the next turn, since one connection to a quick
   /// reader must not fill this one; and for small writes, after which the channel has room for more, once a second.
   private var takenAtOnce: [(connection: ConnectionID, count: Int)] = []
@@ -54,7 +54,7 @@ final class LinkSockets {
   func perform(_ action: ChannelEffects.ConnectionAction, _ buffer: MessageBuffer) {
     switch action {
     case .connect(let connection, let endpoint): connect(connection, to: endpoint)
-    case .write(let connection, let message): gather(buffer.bytes(of: message), for: connection)
+    case .write(let connection, let message): gather(UnsafeRawBufferPointer(buffer.bytes(of: message)), for: connection)
     case .read(let connection, let isWanted):
       if isWanted { streams[connection]?.resumeReading() } else { streams[connection]?.pauseReading() }
     case .measure(let connection):
@@ -66,19 +66,19 @@ final class LinkSockets {
   }
 
   /// Small writes of a turn to one connection are one call of the kernel, and often one segment.
-  private func gather(_ bytes: UnsafeMutableRawBufferPointer, for connection: ConnectionID) {
+  private func gather(_ bytes: UnsafeRawBufferPointer, for connection: ConnectionID) {
     guard let place = gathered.firstIndex(where: { $0.connection == connection }) else {
-      return gathered.append((connection, Array(bytes)))
+      return gathered.append((connection, [bytes]))
     }
-    gathered[place].bytes.append(contentsOf: bytes)
+    gathered[place].pieces.append(bytes)
   }
 
   func writeGathered() {
     guard !gathered.isEmpty else { return }
-    for (connection, bytes) in gathered {
+    for (connection, pieces) in gathered {
       guard let stream = streams[connection] else { continue }
-      switch stream.write(bytes) {
-      case .sent: tookAtOnce(bytes.count, connection)
+      switch stream.write(pieces) {
+      case .sent: tookAtOnce(pieces.reduce(0) { $0 + $1.count }, connection)
       case .queued: break
       case .refused:
         counters.overfull &+= 1

@@ -1,6 +1,7 @@
 import NodeCore
 import RathenaBridge
 import RathenaDoor
+import RathenaMapHost
 import RathenaProtocol
 import StandIn
 import Wire
@@ -197,11 +198,11 @@ extension Simulation {
   func noted(_ event: RathenaEvent, by machine: Int, _ game: Game) {
     game.ledger.note("node \(machine): \(event)", at: time)
     switch event {
-    case .hostTooSlow, .notKept, .outboxFull:
+    case .hostTooSlow, .notKept, .mapHost(.outboxFull):
       if game.settings.kind == .crowd { fail(.roomForSaves, "\(event)", machine: machine) }
     default: break
     }
-    if case .mapDoorEnded(let account, let end) = event, account >= Game.firstAccount,
+    if case .door(.mapDoorEnded(let account, let end)) = event, account >= Game.firstAccount,
       Int(account - Game.firstAccount) < game.players.count
     {
       game.ledger.players[Int(account - Game.firstAccount)].doorEnd = end

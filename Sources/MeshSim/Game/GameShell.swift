@@ -98,7 +98,7 @@ extension Simulation {
 
   private func follow(_ event: RathenaEvent, on machine: Int, _ process: Process<Channel>, _ game: Game) {
     switch event {
-    case .mapServer(let shard, .serving):
+    case .mapHost(.mapServer(let shard, .serving)):
       wishMapServers(machine, process, game)
       let links = process.whole.mapServers?.links.sorted { $0.key < $1.key } ?? []
       for (_, server) in links where server.shard == shard {
@@ -120,7 +120,7 @@ extension Simulation {
     case .open(let id, .mapServer(let shard, _)):
       let isLinked = process.whole.mapServers?.links.values.contains { $0.shard == shard } ?? false
       connect(end(id), of: machine, to: isLinked ? accept(process.whole.mapServers?.running[shard]) : nil, game)
-    case .write(let id, let bytes): say(.bytes(bytes), from: end(id), game)
+    case .write(let id, let message): say(.bytes([UInt8](effects.rathena.bytes(of: message))), from: end(id), game)
     case .read(let id, let isWanted): pause(end(id), !isWanted, game)
     case .close(let id): close(id, machine, process, game)
     case .reset(let id):
@@ -206,7 +206,7 @@ extension Simulation {
   }
 
   private func releaseShards(on machine: Int, _ process: Process<Channel>) {
-    let writes = process.node.rathena.waitingWriteCount
+    let writes = process.node.waitingWriteCount
     if process.whole.mapServers?.loggedSaves.haveCome(missing: writes, now: clock(of: machine)) ?? true {
       return leaveWhole(machine, process)
     }

@@ -21,11 +21,6 @@ package struct DirectoryEntry: Hashable, Sendable {
   /// Since when this owner reigns, as far as the steward knows: Unix seconds.
   package var since: UInt64
 
-  /// Who is in sync and could go on for this owner, the next ones first.
-  func heirs(of owner: HostID) -> some Collection<HostID> {
-    replicas.lazy.filter { $0 != owner && members.contains($0) }
-  }
-
   package init(shard: ShardID) {
     self.shard = shard
     replicas = []

@@ -63,6 +63,7 @@ package struct MapDoor {
   /// Since when he is to leave his map-server.
   var movesSince: UInt64?
   var losses = (since: UInt64(0), count: 0)
+  var intentBudget: IntentBudget = IntentBudget()
   /// Timers of earlier lives are late.
   var life: UInt32 = 0
 
@@ -82,7 +83,10 @@ package struct MapDoor {
   package mutating func handle(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {
     guard phase != .ended else { return }
     switch input {
-    case .client(let bytes): receiveOfClient(bytes, now: now, into: &effects)
+    case .client(let bytes):
+      let wasUnreadable = isUnreadable
+      receiveOfClient(bytes, now: now, into: &effects)
+      if isUnreadable, !wasUnreadable { effects.reports.append(.intent(.unreadable)) }
     case .clientClosed: end(.clientClosed, into: &effects)
     case .verdict(let verdict): receive(verdict, now: now, into: &effects)
     case .serverOpened: openServer(now: now, into: &effects)
@@ -97,9 +101,13 @@ package struct MapDoor {
       waitAnew(now)
       guard let player else { return }
       effects.reports.append(limbo?.question ?? .holds(player))
+      if isUnreadable { effects.reports.append(.intent(.unreadable)) }
     case .deadline(let timer): fire(timer, now: now, into: &effects)
     }
   }
+
+  /// The player is known, but the client's packets cannot be told apart.
+  var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
 
   /// For whoever looks for a mistake.
   package var situation: String {

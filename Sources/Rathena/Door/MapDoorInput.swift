@@ -124,6 +124,8 @@ package struct MapDoorCounters: Hashable, Sendable {
   /// Answered here while there was no map-server.
   package var ticksAnswered: UInt64 = 0
   package var unknownPackets: UInt64 = 0
+  /// Not reported, because the client exceeded its `IntentBudget`.
+  package var intentsDropped: UInt64 = 0
 
   package init() {}
 }

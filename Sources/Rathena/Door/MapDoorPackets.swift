@@ -43,7 +43,10 @@ extension MapDoor {
     var cutter = ofClient
     ofClient = FrameCutter(table: cutter.table)
     do {
-      try cutter.cut(bytes) { packet in body(&self, packet, &effects) }
+      try cutter.cut(bytes) { packet in
+        reportIntent(in: packet, into: &effects)
+        body(&self, packet, &effects)
+      }
       ofClient = cutter
     } catch {
       guard phase != .ended else { return }
@@ -52,6 +55,15 @@ extension MapDoor {
       // Nobody could find the end of his limbo.
       guard limbo == nil || !isIn else { return end(.serverLost, into: &effects) }
       cutter.remainder.withUnsafeBytes { body(&self, $0, &effects) }
+    }
+  }
+
+  private mutating func reportIntent(in packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
+    guard player != nil, phase != .ended, let intent = ClientIntent(packet: packet) else { return }
+    if intentBudget.take(at: lastHeard) {
+      effects.reports.append(.intent(intent))
+    } else {
+      counters.intentsDropped &+= 1
     }
   }
 

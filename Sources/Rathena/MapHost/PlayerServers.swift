@@ -1,4 +1,5 @@
-import RathenaProtocol
+import DequeModule
+package import RathenaProtocol
 package import Wire
 
 /// Connections of players to the map-servers of this host, each for the door that has his socket.
@@ -7,16 +8,17 @@ package import Wire
 /// of more the kernel drops the first packet, and sends it again a second later. So few are opened at a time.
 package struct PlayerServers: Sendable {
   /// Of one map-server, opened and without an answer.
-  package static let enteringLimit = 4
+  package static let enteringLimit: Int = 4
   /// Who has no answer after this does not keep others out.
-  package static let enteringTime = Nanoseconds.milliseconds(250)
+  package static let enteringTime: UInt64 = Nanoseconds.milliseconds(250)
 
   private struct Entrance: Sendable {
     var entering: [(stream: PlayerStream, since: UInt64)] = []
-    var waiting: [PlayerStream] = []
+    var waiting: Deque<PlayerStream> = []
   }
 
   private var entries: [PlayerStream: (shard: ShardID, connection: PlainConnectionID?)] = [:]
+  private var streamOfConnection: [PlainConnectionID: PlayerStream] = [:]
   private var entrances: [ShardID: Entrance] = [:]
 
   package init() {}
@@ -26,6 +28,7 @@ package struct PlayerServers: Sendable {
 
   package func contains(_ stream: PlayerStream) -> Bool { entries[stream] != nil }
   package func connection(of stream: PlayerStream) -> PlainConnectionID? { entries[stream]?.connection }
+  func stream(on connection: PlainConnectionID) -> PlayerStream? { streamOfConnection[connection] }
 
   package mutating func add(_ stream: PlayerStream, to shard: ShardID) {
     entries[stream] = (shard, nil)
@@ -34,19 +37,17 @@ package struct PlayerServers: Sendable {
 
   /// Who may be opened now; `opened` follows.
   package mutating func next(of shard: ShardID, now: UInt64) -> PlayerStream? {
-    guard var entrance = entrances[shard] else { return nil }
+    guard var entrance = entrances.removeValue(forKey: shard) else { return nil }
     entrance.entering.removeAll { now &- $0.since >= PlayerServers.enteringTime }
-    var next: PlayerStream?
-    if entrance.entering.count < PlayerServers.enteringLimit, !entrance.waiting.isEmpty {
-      next = entrance.waiting.removeFirst()
-    }
-    entrances[shard] = entrance.waiting.isEmpty && entrance.entering.isEmpty && next == nil ? nil : entrance
+    let next = entrance.entering.count < PlayerServers.enteringLimit ? entrance.waiting.popFirst() : nil
+    if !entrance.waiting.isEmpty || !entrance.entering.isEmpty { entrances[shard] = entrance }
     return next
   }
 
   package mutating func opened(_ stream: PlayerStream, _ connection: PlainConnectionID, now: UInt64) {
     guard let shard = entries[stream]?.shard else { return }
     entries[stream]?.connection = connection
+    streamOfConnection[connection] = stream
     entrances[shard, default: Entrance()].entering.append((stream, now))
   }
 
@@ -69,6 +70,7 @@ package struct PlayerServers: Sendable {
   /// Returns his connection, if it was opened, and the shard that may let in another one.
   package mutating func remove(_ stream: PlayerStream) -> (connection: PlainConnectionID?, shard: ShardID)? {
     guard let entry = entries.removeValue(forKey: stream) else { return nil }
+    if let connection = entry.connection { streamOfConnection[connection] = nil }
     entrances[entry.shard]?.entering.removeAll { $0.stream == stream }
     entrances[entry.shard]?.waiting.removeAll { $0 == stream }
     return (entry.connection, entry.shard)

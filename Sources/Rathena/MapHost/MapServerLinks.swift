@@ -1,5 +1,4 @@
-package import RathenaMapHost
-import RathenaProtocol
+package import RathenaProtocol
 import Wire
 
 /// The char-links of this host's map-servers, and the saves that wait for the char-server. Each map-server speaks with a
@@ -8,9 +7,9 @@ import Wire
 /// A frame goes out only while its shard may act. The bytes of a map-server whose shard is held wait here.
 package struct MapServerLinks {
   /// One map-server for each shard, and links of theirs that are just being replaced.
-  package static let limit = 1_024
+  package static let limit: Int = 1_024
 
-  struct Entry {
+  private struct Entry {
     var link: HostLink
     let process: ProcessNumber
     /// Of its stream at the bridge.
@@ -23,26 +22,41 @@ package struct MapServerLinks {
   struct Seat: Hashable {
     var reign: Reign
     /// The register names it, and all promises are there.
-    var mayAct = false
+    var mayAct: Bool = false
     /// Last number that a frame of this reign got from a map-server that has gone: the next one goes on from there.
     var sequence: UInt64 = 0
     /// Its map-server has ended, and no other one has linked. A bridge hears it behind the saves that are left.
-    var isGone = false
+    var isGone: Bool = false
   }
 
-  let host: HostID
-  private(set) var outbox = SaveOutbox()
-  private(set) var entries: [PlainConnectionID: Entry] = [:]
+  var events: [MapHostEvent] = []
+  package private(set) var outbox: SaveOutbox = SaveOutbox()
+  private let host: HostID
+  private var entries: [PlainConnectionID: Entry] = [:]
   private(set) var seats: [ShardID: Seat] = [:]
-  private(set) var isBridgeThere = false
+  package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
   private var unlinked: [ShardID: (process: ProcessNumber, open: OpenGuildStorages, placement: EntryPlacement)] = [:]
-  private var dialect = LinkDialect.stock
+  private var dialect: LinkDialect = .stock
   private var lastNumber: UInt32 = 0
+  /// The outbox has more to send than fits into one turn.
+  private var hasMoreSaves: Bool = false
 
   init(host: HostID) { self.host = host }
 
-  package var savesCounted: SaveOutboxCounters { outbox.counters }
+  package var sights: [LinkSight] {
+    entries.sorted { ($0.value.link.reign.shard, $0.key) < ($1.value.link.reign.shard, $1.key) }.map(\.value.link).map {
+      LinkSight(
+        reign: $0.reign, state: $0.state, isOwner: seats[$0.reign.shard] != nil, users: $0.userCount,
+        counters: $0.counters)
+    }
+  }
+
+  /// Reigns of this host without a linked map-server.
+  package var unserved: [Reign] {
+    let served = Set(entries.values.filter { $0.link.state != .gone }.map(\.link.reign.shard))
+    return seats.values.map(\.reign).filter { !served.contains($0.shard) }.sorted { $0.shard < $1.shard }
+  }
 
   // MARK: Map-servers
 
@@ -73,7 +87,17 @@ package struct MapServerLinks {
     if isBridgeThere { openStream(id, into: &effects) }
   }
 
-  mutating func receive(_ id: PlainConnectionID, _ bytes: UnsafeRawBufferPointer, into effects: inout RathenaEffects) {
+  /// False when the connection is no char-link.
+  mutating func handle(_ input: SocketInput, on id: PlainConnectionID, into effects: inout RathenaEffects) -> Bool {
+    guard entries[id] != nil else { return false }
+    if case .received(let bytes) = input { receive(id, bytes, into: &effects) }
+    if case .closed = input { close(id, into: &effects) }
+    return true
+  }
+
+  private mutating func receive(
+    _ id: PlainConnectionID, _ bytes: UnsafeRawBufferPointer, into effects: inout RathenaEffects
+  ) {
     guard mayPass(id) else {
       if entries[id]?.waiting.isEmpty ?? false { effects.actions.append(.read(id, false)) }
       entries[id]?.waiting.append([UInt8](bytes))
@@ -82,7 +106,7 @@ package struct MapServerLinks {
     handle(.mapServer(bytes), id, into: &effects)
   }
 
-  mutating func close(_ id: PlainConnectionID, into effects: inout RathenaEffects) {
+  private mutating func close(_ id: PlainConnectionID, into effects: inout RathenaEffects) {
     guard let number = entries[id]?.number else { return }
     if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), into: &effects) }
     handle(.mapServerClosed, id, into: &effects)
@@ -92,14 +116,14 @@ package struct MapServerLinks {
     if let link = entries.removeValue(forKey: id)?.link, let seat = seats[link.reign.shard], seat.reign == link.reign {
       seats[link.reign.shard]?.sequence = max(seat.sequence, link.sequence)
     }
-    if isBridgeThere { tell(.close(stream: number), into: &effects) }
+    if isBridgeThere { effects.sendToBridge(.close(stream: number)) }
   }
 
   mutating func mapServerEnded(_ shard: ShardID, into effects: inout RathenaEffects) {
     guard let reign = seats[shard]?.reign else { return }
     handle(.ended(reign), into: &effects)
     seats[shard]?.isGone = true
-    if isBridgeThere, !outbox.handsIn(reign) { tell(.gone(shard, reign.epoch), into: &effects) }
+    if isBridgeThere, !outbox.handsIn(reign) { effects.sendToBridge(.gone(shard, reign.epoch)) }
   }
 
   /// A standby speaks of nobody; who serves does so while its shard may act.
@@ -115,18 +139,13 @@ package struct MapServerLinks {
     seats[reign.shard] = Seat(reign: reign, mayAct: true)
     for save in saves {
       save.key.withUnsafeBytes { key in
-        save.value.withUnsafeBytes { value in
-          outbox.handle(.logged(reign.shard, key: key, value: value), into: &effects.outbox)
-        }
+        save.value.withUnsafeBytes { handle(.logged(reign.shard, key: key, value: $0), into: &effects) }
       }
-      effects.outbox.removeAll()
     }
     for id in links(of: reign.shard) { handle(.reign(reign), id, into: &effects) }
     handle(.owner(reign), into: &effects)
     resume(reign.shard, into: &effects)
   }
-
-  func knows(_ reign: Reign) -> Bool { seats[reign.shard]?.reign == reign }
 
   mutating func hold(_ shard: ShardID) { seats[shard]?.mayAct = false }
 
@@ -185,7 +204,7 @@ package struct MapServerLinks {
   mutating func bridgeOpened(into effects: inout RathenaEffects) {
     guard !isBridgeThere else { return }
     isBridgeThere = true
-    tell(.begin, into: &effects)
+    effects.sendToBridge(.begin)
     handle(.bridgeOpened, into: &effects)
     for id in entries.keys.sorted() { openStream(id, into: &effects) }
   }
@@ -201,7 +220,7 @@ package struct MapServerLinks {
     guard let (reign, process, number) = entries[id].map({ ($0.link.reign, $0.process, $0.number) }),
       entries[id]?.link.state != .gone
     else { return }
-    tell(.open(stream: number, reign.shard, reign.epoch, process), into: &effects)
+    effects.sendToBridge(.open(stream: number, reign.shard, reign.epoch, process))
     handle(.bridgeOpened, id, into: &effects)
   }
 
@@ -219,77 +238,67 @@ package struct MapServerLinks {
     case .close(let stream, let isOutdated):
       guard let id = connection(stream) else { return }
       effects.actions.append(isOutdated ? .outdated(id) : .close(id))
-    case .verdict, .reign, .leave, .empty, .kill, .stop, .serving, .successor: break  // of doors and moves
+    case .verdict, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply: break  // of doors and moves
     }
   }
 
   private func connection(_ stream: UInt32) -> PlainConnectionID? { entries.first { $0.value.number == stream }?.key }
 
-  private func tell(_ message: CharLinkMessage.FromHost, into effects: inout RathenaEffects) {
-    effects.toBridge.append(CharLinkMessage.encoded(message))
-  }
-
   // MARK: Cores
 
   private mutating func handle(_ input: HostLinkInput, _ id: PlainConnectionID, into effects: inout RathenaEffects) {
-    guard entries[id] != nil else { return }
-    entries[id]?.link.handle(input, into: &effects.link)
+    var said = HostLinkEffects(buffer: effects.buffer)
+    entries[id]?.link.handle(input, into: &said)
     // Not the entry itself: a second reference would copy its tables at the next change.
     guard let reign = entries[id]?.link.reign, let number = entries[id]?.number else { return }
-    let said = effects.link
-    func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer {
-      UnsafeRawBufferPointer(said.buffer.bytes(of: message))
-    }
     for frame in said.toBridge {
-      tell(.frame(stream: number, reign.epoch, sequence: frame.sequence, bytes(frame.message)), into: &effects)
+      effects.sendToBridge(
+        .frame(stream: number, reign.epoch, sequence: frame.sequence, effects.bytes(of: frame.message)))
     }
-    for message in said.toMapServer { effects.actions.append(.write(id, [UInt8](bytes(message)))) }
-    for event in said.events { effects.events.append(.mapServer(reign.shard, event)) }
+    for message in said.toMapServer { effects.actions.append(.write(id, message)) }
+    for event in said.events { events.append(.mapServer(reign.shard, event)) }
     if said.closesMapServer { effects.actions.append(.close(id)) }
-    // The outbox may have something to say to this link at once, which uses the buffer anew.
-    let saves = said.saves.map { (frame: [UInt8](bytes($0.message)), sequence: $0.sequence, isSent: $0.isSent) }
-    effects.link.removeAll()
-    for save in saves {
-      save.frame.withUnsafeBytes {
-        handle(.frame($0, reign, sequence: save.sequence, isSent: save.isSent), into: &effects)
-      }
+    for save in said.saves {
+      handle(
+        .frame(effects.bytes(of: save.message), reign, sequence: save.sequence, isSent: save.isSent), into: &effects)
     }
     if said.asksForSaves { handle(.resend(reign), into: &effects) }
+  }
+
+  mutating func takeWishToSendMore() -> Bool {
+    defer { hasMoreSaves = false }
+    return hasMoreSaves
   }
 
   /// More was to be sent than fits into one turn.
   mutating func sendMore(into effects: inout RathenaEffects) { handle(.more, into: &effects) }
 
   private mutating func handle(_ input: SaveOutboxInput, into effects: inout RathenaEffects) {
-    outbox.handle(input, into: &effects.outbox)
-    let said = effects.outbox
-    func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer {
-      UnsafeRawBufferPointer(said.buffer.bytes(of: message))
-    }
+    var said = SaveOutboxEffects(buffer: effects.buffer)
+    outbox.handle(input, into: &said)
     var resent: [Reign] = []
     for change in said.log {
       switch change {
       case .put(let shard, let key, let value):
-        effects.writes.append((shard, [UInt8](bytes(key)), [UInt8](bytes(value))))
-      case .erase(let shard, let key): effects.writes.append((shard, [UInt8](bytes(key)), nil))
+        effects.writes.append((shard, [UInt8](effects.bytes(of: key)), [UInt8](effects.bytes(of: value))))
+      case .erase(let shard, let key): effects.writes.append((shard, [UInt8](effects.bytes(of: key)), nil))
       }
     }
     for message in said.toBridge {
       switch message {
       case .left(let reign, let epoch, let sequence, let frame):
-        tell(.left(reign, by: epoch, sequence: sequence, bytes(frame)), into: &effects)
+        effects.sendToBridge(.left(reign, by: epoch, sequence: sequence, effects.bytes(of: frame)))
       case .caughtUp(let reign):
-        tell(.caughtUp(reign.shard, reign.epoch), into: &effects)
-        if seats[reign.shard]?.isGone == true { tell(.gone(reign.shard, reign.epoch), into: &effects) }
+        effects.sendToBridge(.caughtUp(reign.shard, reign.epoch))
+        if seats[reign.shard]?.isGone == true { effects.sendToBridge(.gone(reign.shard, reign.epoch)) }
       case .kept(let reign, let sequence, let frame):
         guard let stream = resending(reign) else { continue }
-        tell(.frame(stream: stream.number, reign.epoch, sequence: sequence, bytes(frame)), into: &effects)
+        effects.sendToBridge(.frame(stream: stream.number, reign.epoch, sequence: sequence, effects.bytes(of: frame)))
       case .resent(let reign): resent.append(reign)
       }
     }
-    effects.outbox.removeAll()
-    if said.isFull { effects.events.append(.outboxFull) }
-    if said.hasMore { effects.wantsMoreSaves = true }
+    if said.isFull { events.append(.outboxFull) }
+    if said.hasMore { hasMoreSaves = true }
     for reign in resent {
       if let stream = resending(reign) { handle(.resent, stream.id, into: &effects) }
     }
@@ -299,5 +308,23 @@ package struct MapServerLinks {
   private func resending(_ reign: Reign) -> (id: PlainConnectionID, number: UInt32)? {
     entries.filter { $0.value.link.reign == reign && $0.value.link.isResending }
       .max { $0.value.process < $1.value.process }.map { ($0.key, $0.value.number) }
+  }
+}
+
+/// The char-link of one map-server, for status reports.
+package struct LinkSight: Hashable, Sendable {
+  package var reign: Reign
+  package var state: HostLink.State
+  /// This host owns the shard. Otherwise the map-server stands by.
+  package var isOwner: Bool
+  package var users: Int
+  package var counters: HostLinkCounters
+
+  package init(reign: Reign, state: HostLink.State, isOwner: Bool, users: Int, counters: HostLinkCounters) {
+    self.reign = reign
+    self.state = state
+    self.isOwner = isOwner
+    self.users = users
+    self.counters = counters
   }
 }

@@ -1,7 +1,5 @@
-import RathenaBridge
 import RathenaProtocol
 package import Wire
-import WorldData
 
 /// What a bridge leaves to the one after it, or to itself after a restart: entries of the reserved shard `@bridge`, class
 /// *normal*.
@@ -15,8 +13,8 @@ import WorldData
 /// | "@guild/" guild 4 | shard 8: where its storage was opened last |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 package enum BridgeState {
-  package static let name = "@bridge"
-  package static let shard = ShardID(reserved: name)
+  package static let name: String = "@bridge"
+  package static let shard: ShardID = .bridge
   private static let player: [UInt8] = Array("@player/".utf8)
   private static let taken: [UInt8] = Array("@taken/".utf8)
   private static let login: [UInt8] = Array("@login/".utf8)
@@ -57,27 +55,55 @@ package enum BridgeState {
     )
   }
 
-  /// What entries about a player's login begin with.
-  static func logins(of account: UInt32) -> [UInt8] { key(login) { $0.u32(account) } }
-
-  static func login(of account: UInt32, for bridge: HostID) -> [UInt8] {
-    key(login) {
-      $0.u32(account)
-      $0.hostID(bridge)
+  /// A login's ids identify the player, and any host may hold a copy of this state. So each bridge gets its own sealed entry.
+  static func write(_ change: MultiplexerEffects.LoginChange, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch change {
+    case .set(let known):
+      let bytes = written(KnownLogin.sizeLimit) { known.write(into: &$0) }
+      for bridge in [mesh.ownHost] + mesh.otherBridges {
+        guard let sealed = mesh.seal(bytes, for: bridge) else {
+          effects.commands.append(.countLostEntry)
+          continue
+        }
+        effects.writes.append(
+          (shard, key(login) { $0.u32(known.player.key.account) } + written(8) { $0.hostID(bridge) }, sealed))
+      }
+    case .removed(let account):
+      // Some entries may be for hosts that are no longer bridges.
+      for entry in mesh.entries(of: shard, prefix: key(login) { $0.u32(account) }) {
+        effects.writes.append((shard, entry.key, nil))
+      }
     }
   }
 
-  enum Entry {
+  /// The inputs that give a multiplexer the state of the previous bridge.
+  static func restore(from mesh: any MeshView, _ effects: inout RathenaEffects) -> [MultiplexerInput] {
+    var (inputs, logins, rows): ([MultiplexerInput], [KnownLogin], [PresenceRow]) = ([], [], [])
+    for (key, value) in mesh.entries(of: shard, prefix: []) {
+      switch try? read(key: key, value: value) {
+      case .player(let row): rows.append(row)
+      case .input(let input): inputs.append(input)
+      case .login(mesh.ownHost, let sealed):
+        let known: KnownLogin? = mesh.unseal(sealed)?.withUnsafeBytes {
+          var reader = Reader($0)
+          return try? KnownLogin(from: &reader)
+        }
+        if let known { logins.append(known) } else { effects.commands.append(.countLostEntry) }
+      case .login: break
+      case nil: effects.commands.append(.countLostEntry)
+      }
+    }
+    return inputs + [.restoreLogins(logins), .restore(rows)]
+  }
+
+  private enum Entry {
     case player(PresenceRow)
-    case taken(MultiplexerEffects.Taken)
-    case holder(character: UInt32, Reign)
-    case castle(UInt16, ShardID)
-    case guildStorage(UInt32, ShardID)
     case login(for: HostID, sealed: [UInt8])
+    case input(MultiplexerInput)
   }
 
   /// - Throws: for an entry that is none of a bridge's.
-  static func read(key: [UInt8], value: [UInt8]) throws(WireError) -> Entry {
+  private static func read(key: [UInt8], value: [UInt8]) throws(WireError) -> Entry {
     if key.starts(with: player) {
       return try parse(key.dropFirst(player.count), value) { name, reader throws(WireError) in
         let player = PlayerKey(account: try name.u32(), character: try reader.u32())
@@ -94,23 +120,23 @@ package enum BridgeState {
     }
     if key.starts(with: last) {
       return try parse(key.dropFirst(last.count), value) { name, reader throws(WireError) in
-        .holder(character: try name.u32(), try reader.reign())
+        .input(.restoreHolder(character: try name.u32(), try reader.reign()))
       }
     }
     if key.starts(with: castle) {
       return try parse(key.dropFirst(castle.count), value) { name, reader throws(WireError) in
-        .castle(try name.u16(), try reader.shardID())
+        .input(.restoreCastle(try name.u16(), try reader.shardID()))
       }
     }
     if key.starts(with: guild) {
       return try parse(key.dropFirst(guild.count), value) { name, reader throws(WireError) in
-        .guildStorage(try name.u32(), try reader.shardID())
+        .input(.restoreGuildStorage(try name.u32(), try reader.shardID()))
       }
     }
     guard key.starts(with: taken) else { throw .invalid }
     return try parse(key.dropFirst(taken.count), value) { name, reader throws(WireError) in
       let reign = Reign(shard: try name.shardID(), host: try reader.hostID(), epoch: Epoch(try reader.u64()))
-      return .taken(MultiplexerEffects.Taken(reign: reign, sequence: try reader.u64()))
+      return .input(.handled(reign, sequence: try reader.u64()))
     }
   }
 

@@ -1,4 +1,3 @@
-import RathenaProtocol
 package import Wire
 
 /// A player's connection from the host that has his socket to the host whose map-server serves him: as the first one
@@ -18,7 +17,7 @@ package struct PlayerStream: Hashable, Comparable, Sendable {
 }
 
 /// One frame of link channel 3: {kind 1, stream 8, …}. The kinds of a door have no bit 0x40, those of an owner do.
-package enum PlayerMessage {
+package enum PlayerMessage: MeshMessage {
   case open(UInt64, ShardID, Epoch)
   case toServer(UInt64, UnsafeRawBufferPointer)
   case leave(UInt64)
@@ -43,30 +42,30 @@ package enum PlayerMessage {
     try reader.expectEnd()
   }
 
-  package func encoded() -> [UInt8] {
-    switch self {
-    case .open(let stream, let shard, let epoch):
-      PlayerMessage.written(1, stream, extra: 16) {
-        $0.shardID(shard)
-        $0.u64(epoch.rawValue)
-      }
-    case .toServer(let stream, let bytes): PlayerMessage.written(2, stream, extra: bytes.count) { $0.append(bytes) }
-    case .leave(let stream): PlayerMessage.written(3, stream)
-    case .opened(let stream): PlayerMessage.written(0x41, stream)
-    case .toClient(let stream, let bytes): PlayerMessage.written(0x42, stream, extra: bytes.count) { $0.append(bytes) }
-    case .ended(let stream): PlayerMessage.written(0x43, stream)
-    }
+  static let headerSize: Int = 9
+
+  package var stream: UInt64 { fields.stream }
+  package var isFromDoor: Bool { fields.kind & 0x40 == 0 }
+  package var sizeLimit: Int { PlayerMessage.headerSize + (fields.body?.count ?? 16) }
+
+  package func write(into writer: inout Writer) {
+    let (kind, stream, body) = fields
+    writer.u8(kind)
+    writer.u64(stream)
+    if let body { writer.append(body) }
+    guard case .open(_, let shard, let epoch) = self else { return }
+    writer.shardID(shard)
+    writer.u64(epoch.rawValue)
   }
 
-  private static func written(
-    _ kind: UInt8, _ stream: UInt64, extra: Int = 0, _ body: (inout Writer) -> Void = { _ in }
-  ) -> [UInt8] {
-    [UInt8](unsafeUninitializedCapacity: 9 + extra) { buffer, count in
-      var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
-      writer.u8(kind)
-      writer.u64(stream)
-      body(&writer)
-      count = writer.count
+  private var fields: (kind: UInt8, stream: UInt64, body: UnsafeRawBufferPointer?) {
+    switch self {
+    case .open(let stream, _, _): (1, stream, nil)
+    case .toServer(let stream, let bytes): (2, stream, bytes)
+    case .leave(let stream): (3, stream, nil)
+    case .opened(let stream): (0x41, stream, nil)
+    case .toClient(let stream, let bytes): (0x42, stream, bytes)
+    case .ended(let stream): (0x43, stream, nil)
     }
   }
 }

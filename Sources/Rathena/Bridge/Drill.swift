@@ -1,11 +1,10 @@
-import RathenaBridge
 package import RathenaProtocol
 package import Wire
 
 /// A map-server that is killed on purpose while people play, to see that they go on: what the bridge sees of it.
 package struct Drill: Sendable {
   /// With a standby players are back within milliseconds. Who is not back after a minute has a reason to be told.
-  package static let limit = Nanoseconds.seconds(60)
+  package static let limit: UInt64 = Nanoseconds.seconds(60)
 
   package enum Refusal: Error, Hashable, Sendable {
     /// This host does not serve the char-server.
@@ -28,17 +27,18 @@ package struct Drill: Sendable {
   /// How long each player had no map-server, in nanoseconds, in the order of their return.
   package private(set) var times: [UInt64] = []
   /// Who left the game, or was dropped.
-  package private(set) var lost = 0
+  package private(set) var lost: Int = 0
   /// Whose map-server plays now; nil: nobody's.
-  package fileprivate(set) var next: HostID?
+  package private(set) var next: HostID?
   private let server: StreamID?
   private var waiting: Set<UInt32>
   /// Of those who wait: has he been seen without his map-server?
   private var isOut: Set<UInt32> = []
 
-  fileprivate init(_ reign: Reign, server: StreamID?, _ players: [PlayerSight], now: Now) {
+  init(_ reign: Reign, in multiplexer: Multiplexer, now: Now) {
+    let players = multiplexer.players(of: reign.shard).filter { $0.row?.state == .playing }
     self.reign = reign
-    self.server = server
+    server = multiplexer.server(of: reign.shard)
     start = now
     waiting = Set(players.map(\.player.account))
     self.players = waiting.count
@@ -47,7 +47,15 @@ package struct Drill: Sendable {
 
   package var isWhole: Bool { waiting.isEmpty && next != nil }
 
-  fileprivate mutating func follow(_ change: MultiplexerEffects.PresenceChange, now: Now) {
+  /// Returns whether the drill is complete.
+  mutating func follow(_ changes: [MultiplexerEffects.PresenceChange], in multiplexer: Multiplexer, now: Now) -> Bool {
+    for change in changes { follow(change, now: now) }
+    let stream = multiplexer.server(of: reign.shard)
+    next = stream != nil && stream != server ? multiplexer.owner(of: reign.shard)?.host : nil
+    return isWhole
+  }
+
+  private mutating func follow(_ change: MultiplexerEffects.PresenceChange, now: Now) {
     switch change {
     case .set(let row):
       let account = row.player.account
@@ -63,12 +71,7 @@ package struct Drill: Sendable {
     }
   }
 
-  fileprivate func isServed(by stream: StreamID?) -> Bool { stream != nil && stream != server }
-}
-
-extension BridgeStreams {
-  fileprivate func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
-    guard drill == nil else { throw .underWay }
+  static func target(_ shard: ShardID?, in multiplexer: Multiplexer) throws(Refusal) -> Reign {
     let serving = multiplexer.mapServers.filter { $0.state == .serving && (shard == nil || $0.reign.shard == shard) }
     guard shard == nil || !serving.isEmpty else { throw .notServed }
     let ready = serving.filter { !multiplexer.standbys(of: $0.reign.shard).isEmpty }
@@ -77,43 +80,5 @@ extension BridgeStreams {
     }
     guard let reign = quietest?.reign else { throw shard == nil ? .noStandbyAnywhere : .noStandby }
     return reign
-  }
-
-  mutating func beginDrill(_ reign: Reign, now: Now, into effects: inout RathenaEffects) {
-    guard drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
-    let players = multiplexer.players(of: reign.shard).filter { $0.row?.state == .playing }
-    drill = Drill(reign, server: multiplexer.server(of: reign.shard), players, now: now)
-    tell(reign.host, .kill(reign.shard, reign.epoch), into: &effects)
-    effects.deadlines.append(
-      Deadline(
-        at: now.monotonic &+ Drill.limit,
-        timer: Timer(room: TimerRoom.rathena, kind: RathenaJoint.TimerKind.drill, subject: now.monotonic)))
-  }
-
-  /// After each input: what players have done, and whether all of them play again.
-  mutating func followDrill(
-    _ changes: [MultiplexerEffects.PresenceChange], now: Now, into effects: inout RathenaEffects
-  ) {
-    guard let shard = drill?.reign.shard else { return }
-    for change in changes { drill?.follow(change, now: now) }
-    let isServed = drill?.isServed(by: multiplexer.server(of: shard)) ?? false
-    drill?.next = isServed ? multiplexer.owner(of: shard)?.host : nil
-    if drill?.isWhole == true { endDrill(into: &effects) }
-  }
-
-  /// - Parameter began: which one has had its time; nil: whichever is under way.
-  mutating func endDrill(began: UInt64? = nil, into effects: inout RathenaEffects) {
-    guard let drill, began == nil || drill.start.monotonic == began else { return }
-    self.drill = nil
-    effects.events.append(.drilled(drill))
-  }
-}
-
-extension RathenaJoint {
-  /// Whose map-server a drill would kill. Without a shard: of those with a standby the one with the fewest players, but
-  /// with some if any has some.
-  package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
-    guard isActive, let bridge = bridges.first else { throw .notBridge }
-    return try bridge.drillTarget(shard)
   }
 }

@@ -1,0 +1,282 @@
+import Gossip
+import MapShard
+import RathenaBridge
+package import RathenaMapHost
+import RathenaProtocol
+import SecureChannel
+package import Wire
+import WorldData
+
+/// The only connection between the node and the rAthena roles: it gives them the node's events and a view of the mesh, and
+/// carries out their messages, state writes and commands.
+extension Node {
+  // MARK: For the shell
+
+  /// A node that is stopping releases its shards when this is zero.
+  package var waitingWriteCount: Int { waitingWrites.count }
+
+  /// The shards that need a map-server here: all that this host owns or is about to get, and up to `standbys` others.
+  package mutating func mapServerSeats(standbys: Int, now: Now) -> [ShardID: MapServerSeat] {
+    withRoles(now) { $0.seats(standbys: standbys, $1) }
+  }
+
+  /// Whether `RathenaInput.request` would be sent now.
+  package mutating func canSendRequest(now: Now) -> Bool { withRoles(now) { $0.canSendRequest($1) } }
+
+  /// Map doors for the shell to probe. Doors behind this host's public address are left out, because few routers let their
+  /// own network in by that address.
+  package mutating func otherDoors(now: Now) -> [(host: HostID, endpoint: Endpoint)] {
+    let own = membership.endpoint.flatMap(LinkAddress.init)?.ipv4
+    return withRoles(now) { DoorChoice.doors($1) }
+      .filter { $0.host != membership.host && ($0.address.ipv4 != own || own == 0x7f00_0001) }
+      .map { ($0.host, Endpoint(ipv4: $0.address.ipv4, port: $0.address.port)) }
+  }
+
+  // MARK: Into the roles
+
+  mutating func handle(_ input: RathenaInput, now: Now, into effects: inout NodeEffects) {
+    run(now, &effects) { $0.handle(input, $1, &$2) }
+    if case .begin = input { worldChanged(isActivated: true, now: now, into: &effects) }
+  }
+
+  mutating func fireRathena(_ timer: Timer, now: Now, into effects: inout NodeEffects) {
+    run(now, &effects) { $0.fire(timer, $1, &$2) }
+  }
+
+  mutating func worldChanged(isActivated: Bool, now: Now, into effects: inout NodeEffects) {
+    let world = (worlds.store.active ?? worlds.store.newestWhole)?.world
+    let isActive = isActivated && worlds.store.active != nil
+    run(now, &effects) { $0.adopt(world, isActive: isActive, $1, &$2) }
+  }
+
+  mutating func directoryChanged(now: Now, into effects: inout NodeEffects) {
+    effects.events.append(.directoryChanged)
+    run(now, &effects) { $0.placementChanged($1, &$2) }
+  }
+
+  mutating func followForRathena(_ event: MembershipEvent, now: Now, into effects: inout NodeEffects) {
+    switch event {
+    case .suspected(let host, _): run(now, &effects) { $0.tell(.suspected(host), $1, &$2) }
+    case .metadataAdopted(let host, _), .revoked(let host): run(now, &effects) { $0.hostChanged(host, $1, &$2) }
+    default: break
+    }
+  }
+
+  /// The steward wants a shard of this host elsewhere, or here after all.
+  mutating func move(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
+    if wish.to == membership.host { waitingWrites.cancelMove(of: wish.shard) }
+    let move = ShardMove(wish.shard, to: wish.to, cause: .planned(reason: wish.reason.rawValue, plan: wish.plan))
+    run(now, &effects) { $0.tell(.move(move), $1, &$2) }
+  }
+
+  mutating func followForRathena(_ event: ShardEvent, now: Now, into effects: inout NodeEffects) {
+    if case .lost(let shard, _, _) = event { waitingWrites.forget(shard) }
+    run(now, &effects) { roles, mesh, effects in
+      switch event {
+      case .acting(.bridge, _): roles.serve(true, mesh, &effects)
+      // After a release, player moves would go unrecorded, and the next bridge would refuse their saves.
+      case .held(.bridge, _, .released), .lost(.bridge, _, _): roles.serve(false, mesh, &effects)
+      // The only bridge keeps serving while copies of its state are replaced, because no other can take over.
+      case .held(.bridge, _, _): if !mesh.otherBridges.isEmpty { roles.serve(false, mesh, &effects) }
+      case .acting(let shard, let epoch): roles.tell(.acting(shard, epoch), mesh, &effects)
+      case .held(let shard, _, _): roles.tell(.held(shard), mesh, &effects)
+      case .lost(let shard, _, _): roles.tell(.lost(shard), mesh, &effects)
+      case .recordLearned(let proven): roles.tellBridge(.ownerChanged(proven.record.shard), mesh, &effects)
+      default: break
+      }
+    }
+  }
+
+  /// True when the event concerns only the roles.
+  mutating func followForRathena(_ event: ChannelEvent, now: Now, into effects: inout NodeEffects) -> Bool {
+    switch event {
+    case .linkUp(let host):
+      linkQueues.linkUp(host)
+      run(now, &effects) { $0.linkUp(host, $1, &$2) }
+    case .linkDown(let host):
+      linkQueues.linkDown(host)
+      run(now, &effects) { $0.linkDown(host, $1, &$2) }
+    case .linkFrame(let host, let carrier, let body) where carrier == .charLink || carrier == .players:
+      body.withUnsafeBytes { receive($0, on: carrier, from: host, now, &effects) }
+      channel.handle(.command(.linkCredit(carrier, body.count, host)), now: now, into: &effects.channel)
+      return true
+    case .linkReady(let host, let carrier) where carrier == .charLink || carrier == .players:
+      linkQueues.flush(carrier, to: host, through: &channel, now: now, into: &effects.channel)
+      return true
+    default: break
+    }
+    return false
+  }
+
+  private mutating func receive(
+    _ bytes: UnsafeRawBufferPointer, on carrier: LinkChannel, from host: HostID, _ now: Now,
+    _ effects: inout NodeEffects
+  ) {
+    guard carrier == .charLink else {
+      return run(now, &effects) { $0.receivePlayerMessage(bytes, from: host, $1, &$2) }
+    }
+    guard let revision = LinkRevision(statedBy: bytes) else {
+      return run(now, &effects) { $0.receiveCharLinkMessage(bytes, from: host, $1, &$2) }
+    }
+    // The hello goes out at once, ahead of any message that depends on it.
+    if linkQueues.raise(host, to: revision) {
+      CharLinkMessage.FromHost.hello(.current).encoded().withUnsafeBytes {
+        send($0, on: .charLink, to: host, now, &effects)
+      }
+    }
+    run(now, &effects) { $0.hostChanged(host, $1, &$2) }
+  }
+
+  /// The view reads the node through a pointer, so the node is not copied. It never reads `rathena`, which `body` changes.
+  private mutating func withRoles<Result>(_ now: Now, _ body: (inout RathenaRoles, any MeshView) -> Result) -> Result {
+    withUnsafeMutablePointer(to: &self) { body(&$0.pointee.rathena, NodeView(node: $0, now: now)) }
+  }
+
+  // MARK: Out of the roles
+
+  private mutating func run(
+    _ now: Now, _ effects: inout NodeEffects, _ body: (inout RathenaRoles, any MeshView, inout RathenaEffects) -> Void
+  ) {
+    withRoles(now) { body(&$0, $1, &effects.rathena) }
+    for command in effects.rathena.commands { obey(command, now, &effects) }
+    effects.rathena.commands.clear()
+  }
+
+  private mutating func obey(_ command: MeshCommand, _ now: Now, _ effects: inout NodeEffects) {
+    switch command {
+    case .move(let move):
+      guard !waitingWrites.postpone(move) else { return }
+      let (reason, plan): (ChangeReason?, UInt64) =
+        switch move.cause {
+        case .planned(let reason, let plan): (ChangeReason(rawValue: reason), plan)
+        case .mapServerEnded: (.mapServer, 0)
+        case .bridgeReturned: (.comeback, 0)
+        }
+      guard let reason else { preconditionFailure("a role has changed the reason of a move") }
+      shards.handle(
+        .command(.move(move.shard, to: move.to, reason: reason, plan: plan, request: 0)), now: now,
+        into: &effects.shards)
+    case .refresh(let shard): shards.handle(.command(.refresh(shard)), now: now, into: &effects.shards)
+    case .ready(let ready): shards.handle(.command(.ready(ready)), now: now, into: &effects.shards)
+    case .wantLink(let host, let isWanted, let forPlayers):
+      want(host, isWanted, by: forPlayers ? .players : .charLink, now: now, &effects)
+    case .report(let host): channel.handle(.command(.report(host, .badMessage)), now: now, into: &effects.channel)
+    case .breakLink(let host):
+      effects.events.append(.rathena(.hostTooSlow(host)))
+      channel.handle(.command(.breakLink(host)), now: now, into: &effects.channel)
+    case .countLostEntry: rathena.countLostEntry()
+    }
+  }
+
+  /// Carries out what the roles have asked for. Returns whether there was anything.
+  mutating func followRathena(now: Now, into effects: inout NodeEffects) -> Bool {
+    var happened = false
+    while effects.rathena.hasMessages {
+      happened = true
+      // A door's report of an intent goes ahead of the packet that it describes.
+      let (up, players, down) = (effects.rathena.toBridge, effects.rathena.toPlayerLinks, effects.rathena.toHosts)
+      (effects.rathena.toBridge, effects.rathena.toPlayerLinks, effects.rathena.toHosts) = ([], [], [])
+      for message in up { if let bridge = rathena.bridge { carry(message, on: .charLink, to: bridge, now, &effects) } }
+      for (host, message) in players { carry(message, on: .players, to: host, now, &effects) }
+      for (host, message) in down { carry(message, on: .charLink, to: host, now, &effects) }
+    }
+    run(now, &effects) { $0.settle($1, &$2) }
+    if writeToShards(now, &effects) { happened = true }
+    effects.deadlines += effects.rathena.deadlines
+    effects.rathena.deadlines.clear()
+    if effects.rathena.actions.isEmpty, !effects.rathena.hasMessages { effects.rathena.buffer.removeAll() }
+    rathena.takeEvents(into: &effects.events)
+    return happened || effects.rathena.hasMessages
+  }
+
+  private mutating func carry(
+    _ message: MessageRange, on carrier: LinkChannel, to host: HostID, _ now: Now, _ effects: inout NodeEffects
+  ) {
+    let bytes = effects.rathena.bytes(of: message)
+    guard host == membership.host else { return send(bytes, on: carrier, to: host, now, &effects) }
+    receive(bytes, on: carrier, from: host, now, &effects)
+  }
+
+  private mutating func send(
+    _ bytes: UnsafeRawBufferPointer, on carrier: LinkChannel, to host: HostID, _ now: Now, _ effects: inout NodeEffects
+  ) {
+    let isSent = linkQueues.send(
+      bytes, on: carrier, to: host, isBridge: host == rathena.bridge, through: &channel, now: now,
+      into: &effects.channel)
+    if !isSent { obey(.breakLink(host), now, &effects) }
+  }
+
+  private mutating func writeToShards(_ now: Now, _ effects: inout NodeEffects) -> Bool {
+    let hasWrites = !effects.rathena.writes.isEmpty
+    for (shard, key, value) in effects.rathena.writes
+    where !waitingWrites.write(key, value, to: shard, in: &shards, now: now, into: &effects.shards) {
+      rathena.countLostEntry()
+    }
+    effects.rathena.writes.clear()
+    let released = waitingWrites.flush(in: &shards, now: now, into: &effects.shards)
+    // Players may have come back in the meantime, so the map host decides again.
+    for move in released ?? [] { run(now, &effects) { $0.tell(.move(move), $1, &$2) } }
+    for _ in 0..<WaitingWrites.takeFailures(from: &effects.shards) { rathena.countLostEntry() }
+    return hasWrites || released != nil
+  }
+}
+
+private struct NodeView<Channel: PeerChannel>: MeshView {
+  let node: UnsafeMutablePointer<Node<Channel>>
+  let now: Now
+
+  var ownHost: HostID { node.pointee.membership.host }
+  var linkedHosts: [HostID] { node.pointee.linkQueues.hosts }
+  var placements: [ShardPlacement] { node.pointee.stewardship.directory.all.map(ShardPlacement.init) }
+
+  /// A node without certificates, as in small simulations, trusts every host.
+  func host(_ id: HostID) -> MeshHost {
+    let revision = id == ownHost ? .current : node.pointee.linkQueues.revision(of: id) ?? .first
+    let (roles, trustClass): (Roles, UInt8) =
+      node.pointee.hosts.map { $0.certified(id).map { ($0.roles, $0.trustClass) } ?? ([], 2) } ?? (.all, 0)
+    return MeshHost(id: id, roles: roles, trustClass: trustClass, revision: revision)
+  }
+
+  func hosts(withRole role: Roles) -> [MeshHost] {
+    (node.pointee.hosts?.admitted ?? []).map(host).filter { $0.roles.contains(role) }
+  }
+
+  func isAlive(_ host: HostID) -> Bool { host == ownHost || node.pointee.membership.status(of: host) == .alive }
+
+  func endpoint(of host: HostID) -> Endpoint? {
+    host == ownHost ? node.pointee.membership.endpoint : node.pointee.membership.member(host)?.endpoint
+  }
+
+  func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.revision(of: host) != nil }
+  func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
+  func placement(of shard: ShardID) -> ShardPlacement? {
+    node.pointee.stewardship.directory[shard].map(ShardPlacement.init)
+  }
+
+  func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? {
+    node.pointee.shards.newestRecord(of: shard).map {
+      (Reign(shard: shard, host: $0.owner.host, epoch: $0.epoch), $0.members.map(\.host))
+    }
+  }
+
+  func mayAct(for shard: ShardID) -> Bool { node.pointee.shards.acts(for: shard, at: now) }
+  func holdsCopy(of shard: ShardID) -> Bool { node.pointee.shards.holds(shard) }
+
+  func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
+    guard case .success(let found) = node.pointee.shards.list(shard, prefix: prefix, after: nil, limit: .max) else {
+      return []
+    }
+    return found.items.map { ($0.key, $0.value) }
+  }
+
+  func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { node.pointee.channel.key(of: host)?.seal(bytes) }
+  func unseal(_ bytes: [UInt8]) -> [UInt8]? { node.pointee.channel.opened(bytes) }
+}
+
+extension ShardPlacement {
+  fileprivate init(_ entry: DirectoryEntry) {
+    self.init(
+      shard: entry.shard, owner: entry.owner.map { Reign(shard: entry.shard, host: $0, epoch: entry.epoch) },
+      members: entry.members, succession: entry.replicas.filter(entry.members.contains))
+  }
+}

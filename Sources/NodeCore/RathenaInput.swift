@@ -1,0 +1,88 @@
+package import RathenaBridge
+package import RathenaDoor
+package import RathenaMapHost
+package import RathenaProtocol
+package import Wire
+
+/// The roles of this node, from its configuration and certificate.
+package struct RathenaDuties: Sendable {
+  package var runsMapServers: Bool = false
+  /// Set on a bridge.
+  package var bridge: MultiplexerSettings?
+  package var isDoor: Bool = false
+  /// The most players at the map door.
+  package var doorLimit: Int = 0
+  package var doors: MapDoorSettings = MapDoorSettings()
+  /// Overrides the client date of the world's build profile.
+  package var clientDate: Int?
+
+  package init() {}
+}
+
+/// Who has connected to a listener of this node.
+package enum RathenaGuest: Hashable, Sendable {
+  case mapServer(ShardID, ProcessNumber)
+  case charClient
+  case player
+}
+
+/// What the shell tells the rAthena roles. Bytes are valid during the call only.
+package enum RathenaInput {
+  /// Comes once, before any other input.
+  case begin(RathenaDuties)
+  case accepted(PlainConnectionID, RathenaGuest, from: Endpoint? = nil)
+  case opened(PlainConnectionID)
+  case received(PlainConnectionID, UnsafeRawBufferPointer)
+  /// Also for a connection that could not be opened.
+  case closed(PlainConnectionID)
+  /// The shard's map-server has ended, and this host is not starting another one.
+  case mapServerGone(ShardID)
+  /// This node is about to stop its map-servers.
+  case ending
+  /// The shard's map-server is to be emptied of players, stopped and replaced.
+  case empty(ShardID)
+  /// Kills the map-server that `drillTarget` has named.
+  case drill(Reign)
+  /// The shell has probed the port of a host's map door.
+  case doorPort(HostID, isOpen: Bool)
+  /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,
+  /// and lost with a link, so the sender repeats it until a reply comes.
+  case request(topic: UInt8, [UInt8])
+  case reply(topic: UInt8, to: HostID, [UInt8])
+}
+
+package enum RathenaEvent: Sendable {
+  case door(DoorEvent)
+  case mapHost(MapHostEvent)
+  case bridge(BridgeEvent)
+  /// The count of state entries that could not be kept has reached a power of two.
+  case notKept(UInt64)
+  /// A host has overrun a queue, so its link is broken off.
+  case hostTooSlow(HostID)
+  /// The count of messages refused for lack of a role has reached a power of two. The host sent the latest.
+  case missingRole(HostID, Roles, count: UInt64)
+  /// From a host with the host role, while this bridge serves.
+  case request(topic: UInt8, from: HostID, [UInt8])
+  case reply(topic: UInt8, [UInt8])
+}
+
+/// The state of the rAthena roles, for status reports.
+package struct RathenaSight {
+  /// The serving bridge, as far as this host knows.
+  package var bridge: HostID?
+  /// This host is the serving bridge.
+  package var isActive: Bool = false
+  package var multiplexer: Multiplexer?
+  package var runsMapServers: Bool = false
+  package var isBridgeReached: Bool = false
+  package var links: [LinkSight] = []
+  /// Reigns of this host without a linked map-server.
+  package var unserved: [Reign] = []
+  /// Saves in the outbox.
+  package var saves: [(reign: Reign, count: Int, bytes: Int)] = []
+  package var savesCounted: SaveOutboxCounters = SaveOutboxCounters()
+  /// Messages refused because the sender's certificate lacks the role.
+  package var roleRefusals: UInt64 = 0
+
+  package init() {}
+}

@@ -1,0 +1,324 @@
+package import RathenaBridge
+package import RathenaDoor
+package import RathenaMapHost
+package import RathenaProtocol
+package import Wire
+import WorldData
+
+/// The three rAthena roles of one node. It tracks which host is the serving bridge and routes each input to its role.
+package struct RathenaRoles {
+  static let bridgeShard: ShardID = .bridge
+  private static let returnTimer: UInt8 = 255
+
+  /// The serving bridge, as far as this host knows.
+  package private(set) var bridge: HostID?
+  package private(set) var duties: RathenaDuties = RathenaDuties()
+
+  private var door: Door = Door()
+  private var mapHost: MapHost
+  private var ownBridge: Bridge?
+  /// The latest bridge that has introduced itself.
+  private var introduced: Reign?
+  /// The key of `AddressAlias`: the salt of the world.
+  private var aliasKey: [UInt8] = []
+  private var events: [RathenaEvent] = []
+  private var lostEntries: UInt64 = 0
+  private var roleRefusals: UInt64 = 0
+
+  init(host: HostID) { mapHost = MapHost(host: host) }
+
+  // MARK: Status
+
+  package var isActive: Bool { ownBridge?.isActive ?? false }
+  package var multiplexer: Multiplexer? { ownBridge?.multiplexer }
+  package var bridgeCounters: MultiplexerCounters? { ownBridge?.multiplexer.counters }
+  package var links: [LinkSight] { mapHost.links.sights }
+  /// Players on this host's map-servers.
+  package var playerCount: Int { links.reduce(0) { $0 + $1.users } }
+  package var guests: [DoorGuest] { door.guests }
+
+  package var sight: RathenaSight {
+    var sight = RathenaSight()
+    (sight.bridge, sight.isActive, sight.multiplexer) = (bridge, isActive, multiplexer)
+    (sight.runsMapServers, sight.isBridgeReached) = (duties.runsMapServers, mapHost.links.isBridgeThere)
+    (sight.links, sight.unserved) = (links, mapHost.links.unserved)
+    (sight.saves, sight.savesCounted) = (mapHost.links.outbox.byReign, mapHost.links.outbox.counters)
+    sight.roleRefusals = roleRefusals
+    return sight
+  }
+
+  /// For diagnostics.
+  package func situation(of account: UInt32) -> [String] {
+    door.situation(of: account) + (isActive ? [multiplexer?.situation(of: account) ?? ""] : [])
+  }
+
+  package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
+    guard let ownBridge else { throw .notBridge }
+    return try ownBridge.drillTarget(shard)
+  }
+
+  // MARK: The shell
+
+  mutating func handle(_ input: RathenaInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch input {
+    case .begin(let duties): begin(duties, mesh, &effects)
+    case .accepted(let id, let guest, let peer):
+      let alias = peer.map { AddressAlias(of: $0, key: aliasKey) }
+      switch guest {
+      case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
+      case .player: door.handle(.player(id, from: alias), in: mesh, into: &effects)
+      // A char-server that knows no map-server would move the character to a town for good.
+      case .charClient where ownBridge?.multiplexer.areMapsAnnounced == false: effects.actions.append(.close(id))
+      case .charClient: door.handle(.charClient(id, from: alias), in: mesh, into: &effects)
+      }
+    case .opened(let id): handle(.opened, on: id, mesh, &effects)
+    case .received(let id, let bytes): handle(.received(bytes), on: id, mesh, &effects)
+    case .closed(let id): handle(.closed, on: id, mesh, &effects)
+    case .mapServerGone(let shard): tell(.mapServerGone(shard), mesh, &effects)
+    case .ending: tell(.ending, mesh, &effects)
+    case .empty(let shard): tell(.replace(shard), mesh, &effects)
+    case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
+    case .doorPort(let host, let isOpen): tellBridge(.doorPort(host, isOpen: isOpen), mesh, &effects)
+    case .request(let topic, let body):
+      precondition(body.count <= CharLinkMessage.requestLimit)
+      if canSendRequest(mesh) { body.withUnsafeBytes { effects.sendToBridge(.request(topic: topic, $0)) } }
+    case .reply(let topic, let host, let body):
+      precondition(body.count <= CharLinkMessage.requestLimit)
+      if mesh.host(host).revision >= .trust {
+        body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
+      }
+    }
+  }
+
+  /// Requests never queue behind saves.
+  func canSendRequest(_ mesh: any MeshView) -> Bool {
+    bridge.map { mesh.host($0).revision >= .trust && !mesh.isCongested($0) } ?? false
+  }
+
+  mutating func seats(standbys: Int, _ mesh: any MeshView) -> [ShardID: MapServerSeat] {
+    mapHost.seats(standbys: standbys, in: mesh)
+  }
+
+  private mutating func begin(_ duties: RathenaDuties, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    self.duties = duties
+    (door.settings.isOpen, door.settings.playerLimit, door.settings.sessions) = (
+      duties.isDoor, duties.doorLimit, duties.doors
+    )
+    if duties.runsMapServers { tell(.begin, mesh, &effects) }
+    guard let settings = duties.bridge, ownBridge == nil else { return }
+    door.settings.announcedAddress = settings.address
+    ownBridge = Bridge(settings: settings)
+    tellBridge(.begin, mesh, &effects)
+    for host in mesh.linkedHosts { effects.send(.probe, to: host) }
+  }
+
+  private mutating func handle(
+    _ input: SocketInput, on id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    if !door.handle(input, on: id, in: mesh, into: &effects), !mapHost.handle(input, on: id, in: mesh, into: &effects) {
+      ownBridge?.handle(input, on: id, in: mesh, into: &effects)
+    }
+    while let (client, question) = door.questions.popLast() {
+      let address = ownBridge?.chooseDoor(
+        for: question.player, on: question.map, servingBridge: bridge, in: mesh, into: &effects)
+      door.handle(.chosen(client, address), in: mesh, into: &effects)
+    }
+  }
+
+  mutating func fire(_ timer: Timer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch RathenaRole(rawValue: timer.room) {
+    case .door: door.handle(.deadline(timer), in: mesh, into: &effects)
+    case .mapHost: tell(.deadline(timer), mesh, &effects)
+    case .bridge where timer.kind == RathenaRoles.returnTimer: if ownBridge == nil { returnBridgeShard(mesh, &effects) }
+    case .bridge: tellBridge(.deadline(timer), mesh, &effects)
+    case nil: break
+    }
+  }
+
+  // MARK: The mesh
+
+  mutating func tell(_ input: MapHostInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    mapHost.handle(input, in: mesh, into: &effects)
+  }
+
+  mutating func tellBridge(_ input: BridgeInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    ownBridge?.handle(input, in: mesh, into: &effects)
+  }
+
+  /// A host that cannot activate any world yet still serves as a door, by the newest world that it has.
+  mutating func adopt(_ world: World?, isActive: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let protocols = GameProtocols(profile: world?.tree?.profile, clientDate: duties.clientDate)
+    door.settings.packets = protocols.client
+    aliasKey = world?.salt ?? []
+    tell(.dialect(protocols.link), mesh, &effects)
+    tellBridge(.dialect(protocols.link), mesh, &effects)
+    guard isActive, ownBridge != nil, let world else { return }
+    let templates = Set((world.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
+    let served = world.shards.map { shard in
+      let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
+      return ServedShard(shard: shard.id, maps: maps, templates: maps.filter(templates.contains))
+    }
+    tellBridge(.world(served), mesh, &effects)
+  }
+
+  mutating func placementChanged(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if ownBridge != nil { for entry in mesh.placements { tellBridge(.ownerChanged(entry.shard), mesh, &effects) } }
+    findBridge(mesh, &effects)
+    door.handle(.placementChanged, in: mesh, into: &effects)
+  }
+
+  /// This host has gained or lost the right to act for the shard `@bridge`.
+  mutating func serve(_ serves: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard ownBridge != nil else { return serves ? returnBridgeShard(mesh, &effects) : () }
+    tellBridge(.serve(serves), mesh, &effects)
+    findBridge(mesh, &effects)
+  }
+
+  mutating func linkUp(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if host == bridge { bridgeReached(host, mesh, &effects) }
+    if ownBridge != nil { effects.send(.probe, to: host) }
+    tellBridge(.linkUp(host), mesh, &effects)
+    door.handle(.linkUp(host), in: mesh, into: &effects)
+  }
+
+  mutating func linkDown(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    tell(.suspected(host), mesh, &effects)
+    door.handle(.linkDown(host), in: mesh, into: &effects)
+    tell(.linkDown(host), mesh, &effects)
+    if host == bridge { bridgeLost(mesh, &effects) }
+    tellBridge(.linkDown(host), mesh, &effects)
+  }
+
+  /// Called when no message between local roles is left.
+  mutating func settle(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    mapHost.settle(in: mesh, into: &effects)
+    ownBridge?.settle(into: &effects)
+  }
+
+  mutating func countLostEntry() {
+    lostEntries &+= 1
+    if lostEntries.nonzeroBitCount == 1 { events.append(.notKept(lostEntries)) }
+  }
+
+  mutating func takeEvents(into taken: inout [NodeEvent]) {
+    for event in door.events { events.append(.door(event)) }
+    for event in mapHost.events {
+      if case .notADoor(let host) = event { countRefusal(host, .door) } else { events.append(.mapHost(event)) }
+    }
+    for event in ownBridge?.events ?? [] {
+      if case .missingRole(let host, let role) = event {
+        countRefusal(host, role)
+      } else {
+        events.append(.bridge(event))
+      }
+    }
+    for event in events { taken.append(.rathena(event)) }
+    door.events.clear()
+    mapHost.events.clear()
+    ownBridge?.events.clear()
+    events.clear()
+  }
+
+  private mutating func countRefusal(_ host: HostID, _ role: Roles) {
+    roleRefusals &+= 1
+    if roleRefusals.nonzeroBitCount == 1 { events.append(.missingRole(host, role, count: roleRefusals)) }
+  }
+
+  // MARK: Messages of other hosts and this one
+
+  mutating func receivePlayerMessage(
+    _ bytes: UnsafeRawBufferPointer, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    switch try? PlayerMessage(bytes) {
+    case nil: effects.commands.append(.report(host))
+    case let message? where message.isFromDoor: tell(.stream(message, from: host), mesh, &effects)
+    case let message?: door.handle(.stream(message, from: host), in: mesh, into: &effects)
+    }
+  }
+
+  mutating func receiveCharLinkMessage(
+    _ bytes: UnsafeRawBufferPointer, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    do throws(WireError) {
+      if CharLinkMessage.isOfBridge(bytes) { return receive(try .init(bytes), from: host, mesh, &effects) }
+      switch try CharLinkMessage.FromHost(bytes) {
+      case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
+      case .request(let topic, let body):
+        guard isActive else { return }
+        guard mesh.host(host).roles.contains(.host) else { return countRefusal(host, .host) }
+        events.append(.request(topic: topic, from: host, [UInt8](body)))
+      default: tellBridge(.message(bytes, from: host), mesh, &effects)
+      }
+    } catch {
+      effects.commands.append(.report(host))
+    }
+  }
+
+  private mutating func receive(
+    _ message: CharLinkMessage.FromBridge, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    if case .reign(let reign) = message, reign.shard == .bridge {
+      guard reign.host == host, mesh.host(host).roles.contains(.bridge), reign.epoch > introduced?.epoch ?? .none else {
+        return
+      }
+      introduced = reign
+      return findBridge(mesh, &effects)
+    }
+    guard host == bridge else { return }
+    switch message {
+    case .verdict(let number, let verdict): door.handle(.verdict(door: number, verdict), in: mesh, into: &effects)
+    case .reign(let reign): door.handle(.reignBegan(reign), in: mesh, into: &effects)
+    case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
+    case .serving:
+      tell(.bridgeClosed(isLost: false), mesh, &effects)
+      bridgeReached(host, mesh, &effects)
+    case .reply(let topic, let body): events.append(.reply(topic: topic, [UInt8](body)))
+    default: tell(.bridge(message), mesh, &effects)
+    }
+  }
+
+  // MARK: The serving bridge
+
+  /// The certificate or the link revision of a host may have changed.
+  mutating func hostChanged(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    tellBridge(.hostChanged(host), mesh, &effects)
+    if host == bridge { door.handle(.bridgeReadsIntents(mesh.host(host).revision >= .trust), in: mesh, into: &effects) }
+  }
+
+  private mutating func findBridge(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    var named = mesh.placement(of: .bridge)?.owner
+    if let introduced, introduced.epoch > named?.epoch ?? .none { named = introduced }
+    // This host may be named before it can act. Until then no bridge serves.
+    let found = isActive ? mesh.ownHost : named?.host == mesh.ownHost ? nil : named?.host
+    guard found != bridge else { return }
+    if let old = bridge {
+      bridgeLost(mesh, &effects)
+      if old != mesh.ownHost { effects.commands.append(.wantLink(old, false, forPlayers: false)) }
+    }
+    bridge = found
+    guard let found, duties.runsMapServers || duties.isDoor else { return }
+    if found != mesh.ownHost { effects.commands.append(.wantLink(found, true, forPlayers: false)) }
+    if found == mesh.ownHost || mesh.isLinked(to: found) { bridgeReached(found, mesh, &effects) }
+  }
+
+  private mutating func bridgeReached(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    tell(.bridgeOpened(host), mesh, &effects)
+    hostChanged(host, mesh, &effects)
+    door.handle(.bridgeOpened, in: mesh, into: &effects)
+  }
+
+  private mutating func bridgeLost(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    tell(.bridgeClosed(isLost: true), mesh, &effects)
+    door.handle(.bridgeClosed, in: mesh, into: &effects)
+  }
+
+  /// This host has taken over the bridge's state but is not a bridge. It gives the shard to the first bridge with a complete
+  /// copy, without the steward, which may have just restarted on the same host.
+  private func returnBridgeShard(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let record = mesh.record(of: .bridge), record.reign.host == mesh.ownHost else { return }
+    effects.schedule(RathenaRoles.returnTimer, for: .bridge, at: mesh.now.monotonic &+ Nanoseconds.milliseconds(200))
+    let bridges = mesh.otherBridges
+    guard let next = record.members.first(where: { bridges.contains($0) && mesh.isAlive($0) }) else { return }
+    effects.commands.append(.move(ShardMove(.bridge, to: next, cause: .bridgeReturned)))
+  }
+}

@@ -1,0 +1,483 @@
+package import RathenaProtocol
+package import Wire
+
+package enum BridgeInput {
+  /// Opens the link to the char-server.
+  case begin
+  /// This host has gained or lost the right to serve.
+  case serve(Bool)
+  case dialect(LinkDialect)
+  case world([ServedShard])
+  /// The register or the steward may name a new owner.
+  case ownerChanged(ShardID)
+  /// An encoded `CharLinkMessage.FromHost`.
+  case message(UnsafeRawBufferPointer, from: HostID)
+  case linkUp(HostID)
+  /// The certificate or the link revision of a host may have changed.
+  case hostChanged(HostID)
+  case linkDown(HostID)
+  /// The shell has probed the port of a host's map door.
+  case doorPort(HostID, isOpen: Bool)
+  /// Kills the map-server that `drillTarget` has named.
+  case drill(Reign)
+  case deadline(Timer)
+}
+
+package enum BridgeEvent: Sendable {
+  case multiplexer(MultiplexerEvent)
+  case active(Bool)
+  case refusedSave(RefusedSave)
+  /// A host has sent a message that its certificate does not allow.
+  case missingRole(HostID, Roles)
+  case doorPort(HostID, isOpen: Bool)
+  /// All players are back, or the time is up.
+  case drilled(Drill)
+}
+
+/// A refused save, for the operator's journal.
+package struct RefusedSave: Sendable {
+  package var reign: Reign
+  package var refusal: FrameRefusal
+  /// As far as the frame names them.
+  package var account: UInt32?
+  package var character: UInt32?
+  package var frame: [UInt8]
+}
+
+/// The bridge role: it admits the messages of hosts to the multiplexer, and connects that to the char-server, the doors and
+/// the state of the shard `@bridge`.
+package struct Bridge {
+  /// Lower kinds belong to the multiplexer.
+  private enum TimerKind: UInt8 { case keepTaken = 100, charServer, drill }
+
+  /// How often progress is written. A restarted bridge receives at most this much twice.
+  private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
+  /// A fighting player leaves after 10 s of quiet, or 30 s at most. After that the map-server is emptied by force, or a town
+  /// with arrivals and unattended shops would never be empty.
+  private static let leavingTime: UInt64 = Nanoseconds.seconds(31)
+
+  private struct Move {
+    let reign: Reign
+    let next: HostID
+    /// When the doors were told.
+    var leavingSince: UInt64?
+    var isEnding: Bool = false
+  }
+
+  package private(set) var multiplexer: Multiplexer
+  package private(set) var isActive: Bool = false
+  /// The owner of this role empties the list.
+  package var events: [BridgeEvent] = []
+
+  private var output: MultiplexerEffects = MultiplexerEffects(buffer: MessageBuffer(capacity: 4 << 10))
+  private var charServer: CharServerLink = CharServerLink()
+  private var streams: HostStreams = HostStreams()
+  private var doors: DoorChoice = DoorChoice()
+  /// What the multiplexer was last told of each host.
+  private var trust: [HostID: HostTrust] = [:]
+  /// Hosts with players at their doors.
+  private var doorHosts: Set<HostID> = []
+  /// Messages that wait until this bridge has heard of their reign, or has a lease again.
+  private var deferred: [HostID: MessageQueue] = [:]
+  private var waitsForLease: Bool = false
+  /// Planned moves whose players have not all left.
+  private var moves: [ShardID: Move] = [:]
+  /// Acknowledged sequences that are not yet in the bridge's state.
+  private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
+  private var isKeepingTaken: Bool = false
+  private var drill: Drill?
+
+  package init(settings: MultiplexerSettings) { multiplexer = Multiplexer(settings: settings) }
+
+  package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
+    switch input {
+    case .begin: charServer.open(&effects)
+    case .serve(true): if !isActive { beginServing(mesh, &effects) }
+    case .serve(false): if isActive { endServing(mesh, &effects) }
+    case .dialect(let dialect): run(.dialect(dialect), mesh, &effects)
+    case .world(let shards):
+      run(.world(shards), mesh, &effects)
+      for served in shards { learnOwner(of: served.shard, mesh, &effects) }
+    case .ownerChanged(let shard): learnOwner(of: shard, mesh, &effects)
+    case .message(let bytes, let host): receive(bytes, from: host, mesh, &effects)
+    case .linkUp(let host): introduce(to: host, mesh, &effects)
+    case .hostChanged(let host): updateTrust(of: mesh.host(host), mesh, &effects)
+    case .linkDown(let host):
+      deferred[host] = nil
+      closeStreams(of: host, mesh, &effects)
+      if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
+    case .doorPort(let host, let isOpen):
+      if doors.note(host, isOpen: isOpen) { events.append(.doorPort(host, isOpen: isOpen)) }
+    case .drill(let reign):
+      guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
+      drill = Drill(reign, in: multiplexer, now: mesh.now)
+      effects.send(.kill(reign.shard, reign.epoch), to: reign.host)
+      effects.schedule(
+        TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
+    case .deadline(let timer): fire(timer, mesh, &effects)
+    }
+  }
+
+  /// Ignores connections of other roles.
+  package mutating func handle(
+    _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
+  ) {
+    guard id == charServer.connection else { return }
+    switch input {
+    case .opened: run(.upstreamOpened, mesh, &effects)
+    case .received(let bytes): run(.upstream(bytes), mesh, &effects)
+    case .closed:
+      let pause = charServer.closed()
+      run(.upstreamClosed, mesh, &effects)
+      effects.schedule(TimerKind.charServer.rawValue, for: .bridge, at: mesh.now.monotonic &+ pause)
+    }
+  }
+
+  /// Called when no message between local roles is left.
+  package mutating func settle(into effects: inout RathenaEffects) {
+    charServer.flush(isLinked: multiplexer.isLinked, &effects)
+  }
+
+  /// The map door for a client of this host's char door. The serving bridge is told which map the client will ask for.
+  package func chooseDoor(
+    for player: PlayerKey, on map: LinkMapName?, servingBridge: HostID?, in mesh: any MeshView,
+    into effects: inout RathenaEffects
+  ) -> LinkAddress? {
+    let door = door(for: player.account, on: map, mesh)
+    guard let map, let servingBridge else { return door?.address }
+    let isExposed = door?.isTrusted == false && mesh.host(servingBridge).revision >= .trust
+    effects.sendToBridge(.chosen(player, map, isExposed: isExposed))
+    return door?.address
+  }
+
+  /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
+  package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
+    guard isActive else { throw .notBridge }
+    guard drill == nil else { throw .underWay }
+    return try Drill.target(shard, in: multiplexer)
+  }
+
+  private mutating func fire(_ timer: Timer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch TimerKind(rawValue: timer.kind) {
+    case .keepTaken:
+      isKeepingTaken = false
+      guard isActive else { return }
+      effects.writes += unkept.sorted { $0.key < $1.key }.map { BridgeState.write($0.value) }
+      unkept.removeAll(keepingCapacity: true)
+    case .charServer: charServer.open(&effects)
+    case .drill: if drill?.start.monotonic == timer.subject { endDrill() }
+    case nil: run(.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token)), mesh, &effects)
+    }
+  }
+
+  private mutating func endDrill() { if let drill = drill.take() { events.append(.drilled(drill)) } }
+
+  // MARK: Serving
+
+  private mutating func beginServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    isActive = true
+    // Restored players and saves may belong to hosts that never speak to this bridge.
+    for host in mesh.hosts(withRole: []) { updateTrust(of: host, mesh, &effects) }
+    for input in BridgeState.restore(from: mesh, &effects) + [.active(true)] { run(input, mesh, &effects) }
+    events.append(.active(true))
+    for host in mesh.linkedHosts {
+      introduce(to: host, mesh, &effects)
+      effects.send(.serving, to: host)
+    }
+  }
+
+  /// The steward names the bridge too, but it often ran on the host that has just failed.
+  private func introduce(to host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard isActive, let reign = mesh.record(of: .bridge)?.reign, reign.host == mesh.ownHost else { return }
+    effects.send(.reign(reign), to: host)
+  }
+
+  private mutating func endServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    isActive = false
+    waitsForLease = false
+    deferred = [:]
+    endDrill()
+    run(.active(false), mesh, &effects)
+    closeStreams(of: nil, mesh, &effects)
+    events.append(.active(false))
+  }
+
+  /// Takes the newer of the steward's word and the register's.
+  private mutating func learnOwner(of shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard shard != .bridge else { return }
+    var owner = mesh.placement(of: shard)?.owner
+    if let recorded = mesh.record(of: shard)?.reign, recorded.epoch >= owner?.epoch ?? .none { owner = recorded }
+    guard let owner, multiplexer.owner(of: shard) != owner else { return }
+    run(.owner(shard, owner), mesh, &effects)
+    replayDeferredMessages(mesh, &effects)
+    // Doors need not wait until the previous owner is declared dead.
+    if isActive { tellDoors(.reign(owner), &effects) }
+  }
+
+  // MARK: Messages of hosts
+
+  private mutating func receive(
+    _ bytes: UnsafeRawBufferPointer, from id: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
+    // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.
+    guard isActive else { return }
+    let host = mesh.host(id)
+    guard isAllowed(message, from: host, mesh, &effects) else { return }
+    if case .begin = message { deferred[id] = nil }
+    // After a stall, messages can arrive before the news that another bridge has taken over.
+    let mayServe = mesh.mayAct(for: .bridge) || mesh.otherBridges.isEmpty
+    let hasNewLease = mayServe && waitsForLease
+    waitsForLease = !mayServe
+    if hasNewLease { replayDeferredMessages(mesh, &effects) }
+    guard mayServe, deferred[id] == nil, knowsReign(of: message, from: id, mesh, &effects) else {
+      if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
+      return
+    }
+    updateTrust(of: host, mesh, &effects)
+    apply(message, from: host, mesh, &effects)
+  }
+
+  private mutating func updateTrust(of host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let current = HostTrust(trustClass: host.trustClass, reportsIntents: host.revision >= .trust)
+    guard trust[host.id] != current else { return }
+    trust[host.id] = current
+    run(.host(host.id, current), mesh, &effects)
+  }
+
+  /// Checks the sender's roles. The multiplexer checks class and ownership. Releasing a stream or a door needs no role.
+  private mutating func isAllowed(
+    _ message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> Bool {
+    switch message {
+    case .begin, .close, .door(_, .closed), .prepare, .hello, .request: return true
+    case .chosen:
+      if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
+      effects.commands.append(.report(host.id))
+      events.append(.missingRole(host.id, .bridge))
+    case .door(let number, _):
+      if host.roles.contains(.door) { return true }
+      effects.send(.verdict(door: number, .refused), to: host.id)
+      events.append(.missingRole(host.id, .door))
+    // A host whose certificate has changed may still hand its shards over.
+    case .gone, .moving, .leaving: return true
+    case .open, .frame, .left, .caughtUp:
+      if host.roles.contains(.host) { return true }
+      if case .open(let number, _, _, _) = message {
+        effects.send(.close(stream: number, isOutdated: false), to: host.id)
+      }
+      events.append(.missingRole(host.id, .host))
+    }
+    return false
+  }
+
+  /// With several voters, an owner may learn of its reign before this bridge does. The register is read in that case.
+  private mutating func knowsReign(
+    of message: CharLinkMessage.FromHost, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> Bool {
+    let reign: Reign
+    switch message {
+    case .open(_, let shard, let epoch, _), .caughtUp(let shard, let epoch):
+      reign = Reign(shard: shard, host: host, epoch: epoch)
+    case .left(let earlier, let epoch, _, _): reign = Reign(shard: earlier.shard, host: host, epoch: epoch)
+    default: return true
+    }
+    if isKnown(reign) { return true }
+    learnOwner(of: reign.shard, mesh, &effects)
+    if isKnown(reign) { return true }
+    effects.commands.append(.refresh(reign.shard))
+    return false
+  }
+
+  /// For the same epoch, a voter may first have heard of a candidate that was not chosen.
+  private func isKnown(_ reign: Reign) -> Bool {
+    reign.epoch == .none || multiplexer.owner(of: reign.shard).map { $0 == reign || $0.epoch > reign.epoch } ?? false
+  }
+
+  private mutating func replayDeferredMessages(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for host in deferred.keys.sorted() {
+      guard var waiting = deferred.removeValue(forKey: host) else { continue }
+      while let message = waiting.first {
+        waiting.removeFirst()
+        message.withUnsafeBytes { receive($0, from: host, mesh, &effects) }
+      }
+    }
+  }
+
+  private mutating func apply(
+    _ message: CharLinkMessage.FromHost, from sender: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    let host = sender.id
+    func reign(_ shard: ShardID, _ epoch: Epoch) -> Reign { Reign(shard: shard, host: host, epoch: epoch) }
+    switch message {
+    case .begin:
+      closeStreams(of: host, mesh, &effects)
+      run(.hostBegins(host), mesh, &effects)
+    case .open(let number, let shard, let epoch, let process):
+      guard let id = streams.open(host, number) else {
+        return effects.send(.close(stream: number, isOutdated: false), to: host)
+      }
+      run(.streamOpened(id, reign(shard, epoch), process: process, door: HostStreams.address(of: id)), mesh, &effects)
+    case .frame(let number, let epoch, let sequence, let bytes):
+      if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
+    case .left(let earlier, let epoch, let sequence, let bytes):
+      guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
+      run(.leftSave(bytes, earlier, sequence: sequence), mesh, &effects)
+    case .caughtUp(let shard, let epoch): run(.caughtUp(reign(shard, epoch)), mesh, &effects)
+    case .close(let number): if let id = streams.close(host, number) { run(.streamClosed(id), mesh, &effects) }
+    case .gone(let shard, let epoch): mapServerEnded(reign(shard, epoch), mesh, &effects)
+    case .moving(let shard, let epoch, let next):
+      guard multiplexer.owner(of: shard) == reign(shard, epoch) else { return }
+      // A move to the owner cancels the move.
+      moves[shard] = next == host ? nil : Move(reign: reign(shard, epoch), next: next)
+      advanceMoves(mesh, &effects)
+    case .leaving(let shard, let epoch):
+      if multiplexer.owner(of: shard) == reign(shard, epoch) { evacuate(reign(shard, epoch), mesh, &effects) }
+    case .door(let number, let report):
+      doorHosts.insert(host)
+      run(.door(DoorID(host: host, number: number), report), mesh, &effects)
+    case .chosen(let player, let map, let isExposed):
+      // A bridge of the first release chooses among all doors, and does not say which.
+      run(
+        .chosen(player, map, isExposed: isExposed || sender.revision < .trust && doors.hasUntrusted(mesh)), mesh,
+        &effects)
+    case .prepare, .hello, .request: break  // not for this role
+    }
+  }
+
+  /// Nil: of all hosts.
+  private mutating func closeStreams(of host: HostID?, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for origin in streams.origins(of: host) {
+      if let id = streams.close(origin.host, origin.number) { run(.streamClosed(id), mesh, &effects) }
+    }
+  }
+
+  private func tellDoors(_ message: CharLinkMessage.FromBridge, _ effects: inout RathenaEffects) {
+    for host in doorHosts.sorted() { effects.send(message, to: host) }
+  }
+
+  // MARK: The multiplexer
+
+  private mutating func run(_ input: MultiplexerInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    multiplexer.handle(input, now: mesh.now, into: &output)
+    let buffer = output.buffer
+    func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(buffer.bytes(of: message)) }
+    for message in output.upstream { charServer.write(bytes(message)) }
+    if output.closesUpstream { charServer.reset() }
+    var exposed: [MultiplexerInput] = []
+    for frame in output.downstream {
+      guard let origin = streams[frame.stream] else { continue }
+      let redirected = redirect(bytes(frame.message), mesh, exposed: &exposed)
+      redirected?.withUnsafeBytes { effects.send(.frame(stream: origin.number, $0), to: origin.host) }
+      if redirected == nil { effects.send(.frame(stream: origin.number, bytes(frame.message)), to: origin.host) }
+    }
+    for (stream, save) in output.comeAlong {
+      guard let origin = streams[stream] else { continue }
+      save.bytes.withUnsafeBytes { effects.send(.comeAlong(stream: origin.number, $0), to: origin.host) }
+    }
+    for taken in output.taken {
+      let owner = multiplexer.owner(of: taken.reign.shard)
+      if owner == taken.reign { unkept[taken.reign.shard] = taken }
+      let keeper = multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host
+      effects.send(.taken(taken.reign, sequence: taken.sequence), to: keeper ?? taken.reign.host)
+    }
+    for save in output.journal {
+      let frame = [UInt8](bytes(save.message))
+      events.append(
+        .refusedSave(
+          RefusedSave(
+            reign: save.reign, refusal: save.refusal, account: save.account, character: save.character, frame: frame)))
+    }
+    for answer in output.doors {
+      effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
+    }
+    for change in output.presence { effects.writes.append(BridgeState.write(change)) }
+    for change in output.logins { BridgeState.write(change, mesh, &effects) }
+    if drill?.follow(output.presence, in: multiplexer, now: mesh.now) == true { endDrill() }
+    for id in output.closedStreams {
+      guard let origin = streams[id] else { continue }
+      effects.send(.close(stream: origin.number, isOutdated: output.events.contains(.outdated(id))), to: origin.host)
+    }
+    for host in output.calledAnew { effects.send(.serving, to: host) }
+    effects.schedule(output.deadlines, for: .bridge)
+    for event in output.events { events.append(.multiplexer(event)) }
+    output.removeAll()
+    for input in exposed { run(input, mesh, &effects) }
+    if !moves.isEmpty { advanceMoves(mesh, &effects) }
+    guard !isKeepingTaken, !unkept.isEmpty else { return }
+    isKeepingTaken = true
+    effects.schedule(TimerKind.keepTaken.rawValue, for: .bridge, at: mesh.now.monotonic &+ Bridge.keepTakenPeriod)
+  }
+
+  /// Puts the address of a door into a 2b06. Only a client whose door cannot read its packets follows that address.
+  private func redirect(_ bytes: UnsafeRawBufferPointer, _ mesh: any MeshView, exposed: inout [MultiplexerInput])
+    -> [UInt8]?
+  {
+    var reader = Reader(bytes)
+    guard (try? reader.u16()) == Command.changeServerAnswer,
+      let answer = try? ChangeServerFrame(Frame(bytes, table: .toMapServer)),
+      let door = door(for: answer.player.account, on: answer.map, mesh)
+    else { return nil }
+    if !door.isTrusted, multiplexer.needsTrustedDoor(account: answer.player.account) {
+      exposed.append(.chosen(answer.player, answer.map, isExposed: true))
+    }
+    var frame = [UInt8](bytes)
+    let place = ChangeServerFrame.addressOffset
+    frame.replaceSubrange(place..<place + 6, with: written(6) { $0.linkAddress(door.address) })
+    return frame
+  }
+
+  /// A standby does not know which accounts are GMs.
+  private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView) -> DoorChoice.Door? {
+    doors.choose(
+      for: account, avoiding: map.flatMap { multiplexer.owner(of: $0) }?.host,
+      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account), mesh)
+  }
+
+  // MARK: Moves
+
+  private mutating func mapServerEnded(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let planned = moves[reign.shard]?.next
+    run(.gone(reign), mesh, &effects)
+    // That may have completed the planned move.
+    guard multiplexer.owner(of: reign.shard) == reign, planned == nil || moves[reign.shard] != nil else { return }
+    let standbys = multiplexer.standbys(of: reign.shard)
+    guard let next = standbys.first(where: { $0 == planned }) ?? standbys.first else { return }
+    effects.send(.successor(reign.shard, reign.epoch, next), to: reign.host)
+    run(.ending(reign), mesh, &effects)
+  }
+
+  /// Players leave once the next map-server is loaded. The owner is told when the last player has left.
+  private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for (shard, move) in moves.sorted(by: { $0.key < $1.key }) {
+      // To an inactive bridge every map-server looks empty.
+      guard multiplexer.isActive, multiplexer.owner(of: shard) == move.reign else {
+        moves[shard] = nil
+        continue
+      }
+      if move.leavingSince == nil, multiplexer.standbys(of: shard).contains(move.next) {
+        moves[shard]?.leavingSince = mesh.now.monotonic
+        tellDoors(.leave(move.reign, atOnce: false), &effects)
+      }
+      guard let since = moves[shard]?.leavingSince else { continue }
+      if !multiplexer.presence.isAnybody(at: move.reign) {
+        moves[shard] = nil
+        effects.send(.empty(shard, move.reign.epoch), to: move.reign.host)
+      } else if !move.isEnding, mesh.now.monotonic &- since >= Bridge.leavingTime {
+        moves[shard]?.isEnding = true
+        effects.send(.stop(shard, move.reign.epoch), to: move.reign.host)
+        evacuate(move.reign, mesh, &effects)
+      }
+    }
+  }
+
+  /// Admits no more players, and makes the remaining players leave at once.
+  private mutating func evacuate(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    tellDoors(.leave(reign, atOnce: true), &effects)
+    run(.ending(reign), mesh, &effects)
+  }
+}
+
+extension MeshView {
+  package var otherBridges: [HostID] { hosts(withRole: .bridge).map(\.id).filter { $0 != ownHost } }
+}

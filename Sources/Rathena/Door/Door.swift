@@ -1,0 +1,313 @@
+package import RathenaProtocol
+package import Wire
+
+package enum DoorInput {
+  case charClient(PlainConnectionID, from: AddressAlias?)
+  case player(PlainConnectionID, from: AddressAlias?)
+  /// Answers one of `questions`. Nil: there is no map door.
+  case chosen(PlainConnectionID, LinkAddress?)
+  /// A map host's message about a player stream.
+  case stream(PlayerMessage, from: HostID)
+  case verdict(door: UInt64, DoorVerdict)
+  /// This reign has begun, so earlier reigns of other hosts have ended.
+  case reignBegan(Reign)
+  /// The players of this reign must leave their map-server.
+  case leave(Reign, atOnce: Bool)
+  case bridgeOpened
+  case bridgeClosed
+  /// Whether the serving bridge understands `DoorReport.intent`.
+  case bridgeReadsIntents(Bool)
+  case linkUp(HostID)
+  case linkDown(HostID)
+  case placementChanged
+  case deadline(Timer)
+}
+
+package enum DoorEvent: Sendable {
+  /// A client was rejected at the char door.
+  case charDoor(CharDoorEnd)
+  /// Of a player at the map door, by account.
+  case mapDoor(UInt32, MapDoorEvent)
+  case mapDoorEnded(UInt32, MapDoorEnd)
+}
+
+/// A player whose socket is at this host's map door.
+package struct DoorGuest: Hashable, Sendable {
+  package var player: PlayerKey
+  /// The reign that serves the player, or did so last.
+  package var reign: Reign?
+  package var place: DoorPlace?
+  package var isServed: Bool
+
+  package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool) {
+    self.player = player
+    self.reign = reign
+    self.place = place
+    self.isServed = isServed
+  }
+}
+
+/// The door role: the client sockets of this host and their streams to map-servers and the char-server.
+package struct Door {
+  package struct Settings: Sendable {
+    /// Whether players may connect to this host.
+    package var isOpen: Bool = false
+    package var playerLimit: Int = 0
+    package var sessions: MapDoorSettings = MapDoorSettings()
+    /// The map-server address that the bridge announces to the char-server.
+    package var announcedAddress: LinkAddress = .virtual
+    /// Nil when client connections cannot be split into packets.
+    package var packets: (received: FrameTable, sent: FrameTable)?
+  }
+
+  /// Clients leave the char door within seconds.
+  private static let charClientLimit: Int = 4_096
+
+  private struct CharSession {
+    var door: CharDoor
+    let alias: AddressAlias?
+    var server: PlainConnectionID?
+  }
+
+  private struct Session {
+    var door: MapDoor
+    let client: PlainConnectionID
+    let alias: AddressAlias?
+    var stream: Stream?
+  }
+
+  private struct Stream {
+    let number: UInt64
+    let reign: Reign
+    /// The link to the owner is not up yet.
+    var isWaiting: Bool
+  }
+
+  private enum Connection {
+    case charClient
+    case charServer(client: PlainConnectionID)
+    case player(session: UInt64)
+  }
+
+  package var settings: Settings = Settings()
+  /// The owner of this role empties both lists.
+  package var events: [DoorEvent] = []
+  /// Clients that have selected a character and need a map door.
+  package var questions: [(client: PlainConnectionID, question: CharDoorQuestion)] = []
+
+  private var connections: [PlainConnectionID: Connection] = [:]
+  private var charSessions: [PlainConnectionID: CharSession] = [:]
+  private var sessions: [UInt64: Session] = [:]
+  private var sessionOfStream: [UInt64: UInt64] = [:]
+  private var wantedLinks: Set<HostID> = []
+  private var isBridgeReached: Bool = false
+  private var bridgeReadsIntents: Bool = false
+  private var lastSession: UInt64 = 0
+  private var lastStream: UInt64 = 0
+  private var lastConnection: UInt64 = RathenaRole.door.connectionBase
+
+  package init() {}
+
+  /// Sorted by account.
+  package var guests: [DoorGuest] {
+    sessions.values.map(\.door).compactMap { door in
+      door.player.map { DoorGuest(player: $0.key, reign: door.reign, place: door.place, isServed: door.isServed) }
+    }.sorted { ($0.player.account, $0.player.character) < ($1.player.account, $1.player.character) }
+  }
+
+  /// For diagnostics.
+  package func situation(of account: UInt32) -> [String] {
+    sessions(where: { $0.door.player?.key.account == account }).compactMap { sessions[$0]?.door.situation }
+  }
+
+  package mutating func handle(_ input: DoorInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
+    switch input {
+    case .charClient(let client, let alias):
+      guard charSessions.count < Door.charClientLimit else { return effects.actions.append(.close(client)) }
+      connections[client] = .charClient
+      charSessions[client] = CharSession(door: CharDoor(mapServers: settings.announcedAddress), alias: alias)
+    case .player(let client, let alias): openSession(client, alias, mesh, &effects)
+    case .chosen(let client, let address): run(.door(address), client, &effects)
+    case .stream(let message, let host): receive(message, from: host, mesh, &effects)
+    case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
+    case .reignBegan(let new):
+      // A host that keeps the shard in the next epoch keeps its map-server.
+      loseStreams(mesh, &effects) {
+        $0.reign.shard == new.shard && $0.reign.epoch < new.epoch && $0.reign.host != new.host
+      }
+    case .leave(let reign, let atOnce):
+      for number in sessions(where: { $0.door.reign == reign }) { run(.move(atOnce: atOnce), number, mesh, &effects) }
+    case .bridgeOpened, .bridgeClosed:
+      isBridgeReached = if case .bridgeOpened = input { true } else { false }
+      for number in sessions.keys.sorted() {
+        run(isBridgeReached ? .bridgeOpened : .bridgeClosed, number, mesh, &effects)
+      }
+    case .bridgeReadsIntents(let reads):
+      defer { bridgeReadsIntents = reads }
+      guard reads, !bridgeReadsIntents, isBridgeReached else { return }
+      for number in sessions(where: { $0.door.isUnreadable }) {
+        effects.sendToBridge(.door(number: number, .intent(.unreadable)))
+      }
+    case .linkUp(let host):
+      for number in sessions(where: { $0.stream?.isWaiting == true && $0.stream?.reign.host == host }) {
+        sessions[number]?.stream?.isWaiting = false
+        guard let stream = sessions[number]?.stream else { continue }
+        effects.send(.open(stream.number, stream.reign.shard, stream.reign.epoch), to: host)
+      }
+    case .linkDown(let host): loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
+    case .placementChanged: if settings.isOpen { wantLinks(mesh, &effects) }
+    case .deadline(let timer): run(.deadline(timer), timer.subject, mesh, &effects)
+    }
+  }
+
+  /// False when the connection belongs to another role.
+  package mutating func handle(
+    _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
+  ) -> Bool {
+    guard let connection = connections[id] else { return false }
+    if case .closed = input { connections[id] = nil }
+    switch (connection, input) {
+    case (.player(let number), .received(let bytes)): run(.client(bytes), number, mesh, &effects)
+    case (.player(let number), .closed): run(.clientClosed, number, mesh, &effects)
+    case (.charClient, .received(let bytes)): run(.client(bytes), id, &effects)
+    case (.charClient, .closed): run(.clientClosed, id, &effects)
+    case (.charServer(let client), .opened): run(.serverOpened, client, &effects)
+    case (.charServer(let client), .received(let bytes)): run(.server(bytes), client, &effects)
+    case (.charServer(let client), .closed): run(.serverClosed, client, &effects)
+    case (.player, .opened), (.charClient, .opened): break
+    }
+    return true
+  }
+
+  // MARK: Char door
+
+  private mutating func run(_ input: CharDoorInput, _ client: PlainConnectionID, _ effects: inout RathenaEffects) {
+    var output = CharDoorEffects(buffer: effects.buffer)
+    charSessions[client]?.door.handle(input, into: &output)
+    if output.opensServer {
+      lastConnection += 1
+      let server = PlainConnectionID(lastConnection)
+      connections[server] = .charServer(client: client)
+      charSessions[client]?.server = server
+      effects.actions += [.greeted(client), .open(server, .charServer(from: charSessions[client]?.alias))]
+    }
+    let server = charSessions[client]?.server
+    if let server { for message in output.toServer { effects.actions.append(.write(server, message)) } }
+    for message in output.toClient { effects.actions.append(.write(client, message)) }
+    if let reason = output.closes {
+      charSessions[client] = nil
+      for case let connection? in [client, server] { effects.actions.append(.close(connection)) }
+      if reason != .clientClosed, reason != .serverClosed { events.append(.charDoor(reason)) }
+    } else if let question = output.asksForDoor {
+      questions.append((client, question))
+    }
+  }
+
+  // MARK: Map door
+
+  private mutating func openSession(
+    _ client: PlainConnectionID, _ alias: AddressAlias?, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard sessions.count < settings.playerLimit else { return effects.actions.append(.close(client)) }
+    // Starting from the clock keeps the numbers apart from those of this host's previous run.
+    lastSession = (lastSession == 0 ? mesh.now.wall : lastSession) &+ 1
+    let door = MapDoor(
+      id: DoorID(host: mesh.ownHost, number: lastSession), packets: settings.packets?.sent,
+      fromClient: settings.packets?.received, settings: settings.sessions)
+    sessions[lastSession] = Session(door: door, client: client, alias: alias)
+    connections[client] = .player(session: lastSession)
+    if !isBridgeReached { run(.bridgeClosed, lastSession, mesh, &effects) }
+  }
+
+  private mutating func run(
+    _ input: MapDoorInput, _ number: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard let index = sessions.index(forKey: number) else { return }
+    let (client, wasKnown) = (sessions.values[index].client, sessions.values[index].door.player != nil)
+    var output = MapDoorEffects(buffer: effects.buffer)
+    sessions.values[index].door.handle(input, now: mesh.now, into: &output)
+    let (player, stream) = (sessions.values[index].door.player, sessions.values[index].stream)
+    if !wasKnown, player != nil { effects.actions.append(.greeted(client)) }
+    for report in output.reports {
+      if case .intent = report, !bridgeReadsIntents { continue }
+      effects.sendToBridge(.door(number: number, report))
+    }
+    for message in output.toClient { effects.actions.append(.write(client, message)) }
+    if let stream { for packets in output.toServer { effects.send(packets, on: stream.number, to: stream.reign.host) } }
+    if output.closesServer { closeStream(of: number, &effects) }
+    if let reign = output.opensServer { openStream(of: number, to: reign, mesh, &effects) }
+    effects.schedule(output.deadlines, for: .door)
+    let account = player?.key.account ?? 0
+    for event in output.events { events.append(.mapDoor(account, event)) }
+    guard let end = output.closesClient else { return }
+    closeStream(of: number, &effects)
+    sessions[number] = nil
+    if end != .clientClosed { effects.actions.append(.close(client)) }
+    events.append(.mapDoorEnded(account, end))
+  }
+
+  private func sessions(where isIncluded: (Session) -> Bool) -> [UInt64] {
+    sessions.compactMap { isIncluded($0.value) ? $0.key : nil }.sorted()
+  }
+
+  // MARK: Streams to map hosts
+
+  private mutating func openStream(
+    of session: UInt64, to reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    lastStream &+= 1
+    let number = sessions[session]?.alias?.stream(counter: lastStream) ?? lastStream
+    let isReachable = reign.host == mesh.ownHost || mesh.isLinked(to: reign.host)
+    sessions[session]?.stream = Stream(number: number, reign: reign, isWaiting: !isReachable)
+    sessionOfStream[number] = session
+    if isReachable {
+      effects.send(.open(number, reign.shard, reign.epoch), to: reign.host)
+    } else if wantedLinks.insert(reign.host).inserted {
+      effects.commands.append(.wantLink(reign.host, true, forPlayers: true))
+    }
+  }
+
+  private mutating func closeStream(of session: UInt64, _ effects: inout RathenaEffects) {
+    guard let stream = sessions[session]?.stream.take() else { return }
+    sessionOfStream[stream.number] = nil
+    if !stream.isWaiting { effects.send(.leave(stream.number), to: stream.reign.host) }
+  }
+
+  private mutating func loseStreams(
+    _ mesh: any MeshView, _ effects: inout RathenaEffects, where isLost: (Stream) -> Bool
+  ) {
+    for number in sessions(where: { $0.stream.map(isLost) ?? false }) {
+      closeStream(of: number, &effects)
+      run(.serverClosed, number, mesh, &effects)
+    }
+  }
+
+  private mutating func receive(
+    _ message: PlayerMessage, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    // Only the host that the stream was opened to may answer on it.
+    guard let number = sessionOfStream[message.stream], let stream = sessions[number]?.stream,
+      stream.number == message.stream, stream.reign.host == host
+    else { return }
+    switch message {
+    case .opened: run(.serverOpened, number, mesh, &effects)
+    case .toClient(_, let bytes): run(.server(bytes), number, mesh, &effects)
+    case .ended:
+      sessionOfStream[stream.number] = nil
+      sessions[number]?.stream = nil
+      run(.serverClosed, number, mesh, &effects)
+    case .open, .toServer, .leave: assertionFailure("a door's message was routed to a door")
+    }
+  }
+
+  /// Keeps links to all hosts that may serve this door's players, so that no player waits for a handshake.
+  private mutating func wantLinks(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    var wanted = Set(mesh.placements.filter { $0.shard != .bridge }.flatMap(\.members))
+    wanted.formUnion(sessions.values.compactMap { $0.stream?.reign.host })
+    wanted.remove(mesh.ownHost)
+    for host in wantedLinks.subtracting(wanted).sorted() + wanted.subtracting(wantedLinks).sorted() {
+      effects.commands.append(.wantLink(host, wanted.contains(host), forPlayers: true))
+    }
+    wantedLinks = wanted
+  }
+}

@@ -1,0 +1,77 @@
+package import RathenaProtocol
+package import Wire
+
+/// Planned moves of this host's shards with players: the next owner loads a map-server, players go over one by one, then the
+/// shard.
+package struct PlannedHandovers: Sendable {
+  /// Until one is begun anew. A stock map-server is ready after two to ten seconds, and a small host loads several of them one
+  /// after the other; then players have `Bridge.leavingTime`.
+  static let limit: UInt64 = Nanoseconds.seconds(300)
+
+  private struct Entry {
+    let wish: ShardMove
+    let epoch: Epoch
+    let token: UInt32
+    /// The bridge that serves now knows of it.
+    var isTold: Bool = true
+  }
+
+  private var entries: [ShardID: Entry] = [:]
+  /// Never used twice: no timer of an earlier move ends a later one.
+  private var lastToken: UInt32 = 0
+
+  package init() {}
+
+  /// Returns the token of its timer; `nil`: it is under way.
+  package mutating func begin(_ wish: ShardMove, _ epoch: Epoch) -> UInt32? {
+    if let entry = entries[wish.shard], entry.epoch == epoch, entry.wish.to == wish.to, entry.isTold { return nil }
+    lastToken &+= 1
+    entries[wish.shard] = Entry(wish: wish, epoch: epoch, token: lastToken)
+    return lastToken
+  }
+
+  /// The next bridge is told when the steward asks again. It may be the same one, which goes on by itself.
+  package mutating func bridgeIsLost() {
+    for shard in entries.keys { entries[shard]?.isTold = false }
+  }
+
+  /// Nobody plays there any more: what is to be done now.
+  package mutating func finish(_ shard: ShardID, _ epoch: Epoch) -> ShardMove? {
+    guard let entry = entries[shard], entry.epoch == epoch else { return nil }
+    entries[shard] = nil
+    return entry.wish
+  }
+
+  /// The next owner has no map-server ready, or somebody does not leave. Players stay where they are: what they win after the
+  /// shard has gone could not be saved. The steward asks again.
+  package mutating func giveUp(_ shard: ShardID, token: UInt32) {
+    if entries[shard]?.token == token { entries[shard] = nil }
+  }
+
+  /// Returns the reign that was to end; `nil`: nothing was under way.
+  @discardableResult
+  mutating func forget(_ shard: ShardID) -> Epoch? { entries.removeValue(forKey: shard)?.epoch }
+}
+
+/// A wait that lasts while saves get on: for players to leave a map-server before it is stopped, for it would send all
+/// their saves at once and lose what the kernel has no room for; and for logs to take the saves before their shards are given away.
+package struct FinalSaves: Sendable {
+  /// Who has not gone by then stays: a shop without a client, or somebody who fights.
+  static let patience: UInt64 = Nanoseconds.milliseconds(500)
+  /// How often it is looked whether somebody has gone.
+  package static let look: UInt64 = Nanoseconds.milliseconds(10)
+
+  private var missing: Int = Int.max
+  private var end: UInt64 = 0
+
+  package init() {}
+
+  /// Whether the wait is over. To be asked again until then.
+  package mutating func haveCome(missing count: Int, now: Now) -> Bool {
+    if count < missing {
+      missing = count
+      end = now.monotonic &+ FinalSaves.patience
+    }
+    return count == 0 || now.monotonic >= end
+  }
+}

@@ -1,0 +1,277 @@
+package import RathenaProtocol
+package import Wire
+
+package enum MapHostInput {
+  /// This host runs map-servers.
+  case begin
+  case dialect(LinkDialect)
+  /// A map-server that the shell has started has opened its char-link.
+  case mapServer(PlainConnectionID, ShardID, ProcessNumber)
+  /// The shard's map-server has ended, and this host is not starting another one.
+  case mapServerGone(ShardID)
+  /// The shard's map-server is to be emptied of players, stopped and replaced.
+  case replace(ShardID)
+  /// This node is about to stop all its map-servers.
+  case ending
+
+  /// This host owns the shard and may act.
+  case acting(ShardID, Epoch)
+  case held(ShardID)
+  case lost(ShardID)
+  /// The steward wants a shard on another host, or on this one after all.
+  case move(ShardMove)
+  /// The owner of the shard is about to give it to this host.
+  case prepare(ShardID, from: HostID)
+  /// The host may have failed.
+  case suspected(HostID)
+
+  case bridgeOpened(HostID)
+  /// `isLost` is false when the same bridge only asks for a fresh start.
+  case bridgeClosed(isLost: Bool)
+  case bridge(CharLinkMessage.FromBridge)
+  /// A door's message about a player stream.
+  case stream(PlayerMessage, from: HostID)
+  case linkDown(HostID)
+  case deadline(Timer)
+}
+
+package enum MapHostEvent: Sendable {
+  case mapServer(ShardID, HostLinkEvent)
+  /// `seats` now includes shards of a host that may have failed.
+  case mayInherit
+  /// The outbox has no room for a save.
+  case outboxFull
+  /// A host without the door role has tried to open a player stream.
+  case notADoor(HostID)
+}
+
+/// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
+/// their shards.
+package struct MapHost {
+  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying }
+
+  package private(set) var links: MapServerLinks
+  private var isRunning: Bool = false
+  private var bridge: HostID?
+  private var players: PlayerServers = PlayerServers()
+  /// Shards whose players wait until the map-server has admitted the players before them.
+  private var crowded: Set<ShardID> = []
+  private var handovers: PlannedHandovers = PlannedHandovers()
+  private var standbys: Standbys = Standbys()
+  /// Reigns for which another host was asked to load a map-server, because this host's is being replaced.
+  private var successors: [ShardID: Epoch] = [:]
+  private var emptying: [ShardID: FinalSaves] = [:]
+  private var lastConnection: UInt64 = RathenaRole.mapHost.connectionBase
+
+  package init(host: HostID) { links = MapServerLinks(host: host) }
+
+  /// The owner of this role empties the list.
+  package var events: [MapHostEvent] {
+    get { links.events }
+    _modify { yield &links.events }
+  }
+
+  /// The shards that need a map-server here: all that this host owns or is about to get, and up to `count` others.
+  package mutating func seats(standbys count: Int, in mesh: any MeshView) -> [ShardID: MapServerSeat] {
+    standbys.seats(
+      beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count, mesh)
+  }
+
+  package mutating func handle(_ input: MapHostInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
+    switch input {
+    case .begin:
+      isRunning = true
+      ping(mesh, &effects)
+    case .dialect(let dialect): links.use(dialect)
+    case .mapServer(let id, let shard, let process): links.open(id, shard, process, into: &effects)
+    case .mapServerGone(let shard): links.mapServerEnded(shard, into: &effects)
+    case .replace(let shard): replace(shard, mesh, &effects)
+    case .ending:
+      for (shard, seat) in links.seats.sorted(by: { $0.key < $1.key }) where links.serves(shard) {
+        effects.sendToBridge(.leaving(shard, seat.reign.epoch))
+      }
+    case .acting(let shard, let epoch) where isRunning:
+      let reign = Reign(shard: shard, host: mesh.ownHost, epoch: epoch)
+      if links.seats[shard]?.reign == reign { return links.resume(shard, into: &effects) }
+      links.begin(reign, saves: mesh.entries(of: shard, prefix: SaveKey.prefix), into: &effects)
+    case .held(let shard): links.hold(shard)
+    case .lost(let shard): links.lose(shard, into: &effects)
+    case .move(let move): begin(move, mesh, &effects)
+    case .prepare(let shard, let host) where isRunning: standbys.prepare(shard, for: host, mesh)
+    case .suspected(let host) where isRunning:
+      if standbys.prepareToInherit(from: host, mesh) { events.append(.mayInherit) }
+    case .bridgeOpened(let host) where isRunning:
+      bridge = host
+      links.bridgeOpened(into: &effects)
+    case .acting, .prepare, .suspected, .bridgeOpened: break
+    case .bridgeClosed(let isLost):
+      if isLost { handovers.bridgeIsLost() }
+      links.bridgeClosed(into: &effects)
+    case .bridge(let message): receive(message, &effects)
+    case .stream(let message, let host): receive(message, from: host, mesh, &effects)
+    case .linkDown(let host): for stream in players.streams where stream.door == host { close(stream, mesh, &effects) }
+    case .deadline(let timer): fire(timer, mesh, &effects)
+    }
+  }
+
+  /// False when the connection belongs to another role.
+  package mutating func handle(
+    _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
+  ) -> Bool {
+    guard let stream = players.stream(on: id) else { return links.handle(input, on: id, into: &effects) }
+    switch input {
+    case .opened: effects.send(.opened(stream.number), to: stream.door)
+    case .received(let bytes):
+      effects.send(.toClient(stream.number, bytes), to: stream.door)
+      if let shard = players.answered(stream) { admitPlayers(to: shard, mesh, &effects) }
+    case .closed:
+      effects.send(.ended(stream.number), to: stream.door)
+      if let shard = players.remove(stream)?.shard { admitPlayers(to: shard, mesh, &effects) }
+    }
+    return true
+  }
+
+  /// Called when no message between local roles is left.
+  package mutating func settle(in mesh: any MeshView, into effects: inout RathenaEffects) {
+    if !crowded.isEmpty {
+      for shard in crowded.sorted() where !links.isCrowded(shard) {
+        crowded.remove(shard)
+        admitPlayers(to: shard, mesh, &effects)
+      }
+    }
+    if links.takeWishToSendMore() {
+      effects.schedule(TimerKind.moreSaves.rawValue, for: .mapHost, at: mesh.now.monotonic)
+    }
+  }
+
+  private mutating func fire(_ timer: Timer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let shard = ShardID(rawValue: timer.subject)
+    switch TimerKind(rawValue: timer.kind) {
+    case .moreSaves:
+      // Saves that overran the link's queue would break the link.
+      guard let bridge, mesh.isCongested(bridge) else { return links.sendMore(into: &effects) }
+      effects.schedule(timer.kind, for: .mapHost, at: mesh.now.monotonic &+ Nanoseconds.milliseconds(10))
+    case .handover: handovers.giveUp(shard, token: timer.token)
+    case .ping: ping(mesh, &effects)
+    case .entrance: admitPlayers(to: shard, mesh, &effects)
+    case .emptying: stopWhenEmpty(shard, mesh, &effects)
+    case nil: assertionFailure("unknown timer \(timer.kind)")
+    }
+  }
+
+  private mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    links.ping(into: &effects)
+    effects.commands.append(.ready(links.loaded.union([.bridge])))
+    effects.schedule(TimerKind.ping.rawValue, for: .mapHost, at: mesh.now.monotonic &+ MapServerKeeper.pingPeriod)
+  }
+
+  private mutating func receive(_ message: CharLinkMessage.FromBridge, _ effects: inout RathenaEffects) {
+    switch message {
+    case .empty(let shard, let epoch):
+      if let move = handovers.finish(shard, epoch) { effects.commands.append(.move(move)) }
+    case .kill(let shard, let epoch):
+      if links.seats[shard]?.reign.epoch == epoch { effects.actions.append(.kill(shard)) }
+    case .stop(let shard, let epoch):
+      if links.seats[shard]?.reign.epoch == epoch { effects.actions.append(.stop(shard)) }
+    case .successor(let shard, let epoch, let next):
+      // The other host's standby is ready sooner than a new process here.
+      guard links.seats[shard]?.reign.epoch == epoch, !links.serves(shard) else { return }
+      handovers.forget(shard)
+      effects.commands.append(.move(ShardMove(shard, to: next, cause: .mapServerEnded)))
+    default: links.receive(message, into: &effects)
+    }
+  }
+
+  // MARK: Players
+
+  private mutating func receive(
+    _ message: PlayerMessage, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    let stream = PlayerStream(door: host, number: message.stream)
+    switch message {
+    case .open(let number, let shard, _):
+      let isDoor = mesh.host(host).roles.contains(.door)
+      if !isDoor { events.append(.notADoor(host)) }
+      // A map-server counts its users in 16 bits.
+      guard isDoor, links.serves(shard), !players.contains(stream), players.count < LinkLimits.players else {
+        return effects.send(.ended(number), to: host)
+      }
+      players.add(stream, to: shard)
+      admitPlayers(to: shard, mesh, &effects)
+    case .toServer(_, let bytes):
+      if let connection = players.connection(of: stream) { effects.write(bytes, to: connection) }
+    case .leave: close(stream, mesh, &effects)
+    case .opened, .toClient, .ended: assertionFailure("a map host's message was routed to a map host")
+    }
+  }
+
+  private mutating func admitPlayers(to shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard !links.isCrowded(shard) else {
+      crowded.insert(shard)
+      return
+    }
+    while let stream = players.next(of: shard, now: mesh.now.monotonic) {
+      lastConnection += 1
+      let connection = PlainConnectionID(lastConnection)
+      effects.actions.append(.open(connection, .mapServer(shard, from: AddressAlias(stream: stream.number))))
+      players.opened(stream, connection, now: mesh.now.monotonic)
+    }
+    guard let moment = players.nextLook(at: shard) else { return }
+    effects.schedule(TimerKind.entrance.rawValue, for: .mapHost, subject: shard.rawValue, at: moment)
+  }
+
+  private mutating func close(_ stream: PlayerStream, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let (connection, shard) = players.remove(stream) else { return }
+    if let connection { effects.actions.append(.close(connection)) }
+    admitPlayers(to: shard, mesh, &effects)
+  }
+
+  // MARK: Handovers
+
+  /// Where this returns without acting, the steward asks again.
+  private mutating func begin(_ move: ShardMove, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let shard = move.shard
+    guard move.to != mesh.ownHost else {
+      if let epoch = handovers.forget(shard) { effects.sendToBridge(.moving(shard, epoch, to: mesh.ownHost)) }
+      return
+    }
+    guard links.serves(shard), let epoch = links.seats[shard]?.reign.epoch else {
+      // Players wait for a standby that is about to serve here, and the next owner may have none.
+      if !links.isBridgeThere || !links.loaded.contains(shard) { effects.commands.append(.move(move)) }
+      return
+    }
+    // Without a bridge the players cannot be handed over, and their unsaved progress would be lost.
+    guard links.isBridgeThere, let token = handovers.begin(move, epoch) else { return }
+    effects.send(.prepare(shard), toPeer: move.to)
+    effects.sendToBridge(.moving(shard, epoch, to: move.to))
+    effects.schedule(
+      TimerKind.handover.rawValue, for: .mapHost, subject: shard.rawValue, token: token,
+      at: mesh.now.monotonic &+ PlannedHandovers.limit)
+  }
+
+  /// The first request makes another host load a map-server. The keeper asks again, and then the players leave: for that
+  /// host, or to wait at their doors for this host's next map-server.
+  private mutating func replace(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard links.isBridgeThere, links.serves(shard), let epoch = links.seats[shard]?.reign.epoch else { return }
+    if successors[shard] != epoch,
+      let next = mesh.placement(of: shard)?.heirs(of: mesh.ownHost).first(where: mesh.isAlive)
+    {
+      successors[shard] = epoch
+      return effects.send(.prepare(shard), toPeer: next)
+    }
+    successors[shard] = nil
+    effects.sendToBridge(.leaving(shard, epoch))
+    emptying[shard] = FinalSaves()
+    stopWhenEmpty(shard, mesh, &effects)
+  }
+
+  private mutating func stopWhenEmpty(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let isEmpty = emptying[shard]?.haveCome(missing: links.playerCount(of: shard), now: mesh.now) else { return }
+    if isEmpty {
+      emptying[shard] = nil
+      return effects.actions.append(.stop(shard))
+    }
+    effects.schedule(
+      TimerKind.emptying.rawValue, for: .mapHost, subject: shard.rawValue, at: mesh.now.monotonic &+ FinalSaves.look)
+  }
+}

@@ -1,0 +1,64 @@
+import RathenaProtocol
+import Wire
+
+/// Why this host runs a map-server for a shard.
+package struct MapServerSeat: Hashable, Sendable {
+  /// The map-server plays. Otherwise it is loaded and stands by.
+  package var isOwner: Bool
+  /// The shard may not act now.
+  package var isHeld: Bool
+}
+
+/// The shards of other hosts for which this host keeps a map-server loaded.
+struct Standbys {
+  /// How long a map-server is kept for a shard whose planned move does not happen.
+  private static let preparedFor: UInt64 = Nanoseconds.seconds(90)
+  /// How long a loaded map-server keeps its place after another host has become first in line. Loading one takes seconds.
+  private static let grace: UInt64 = Nanoseconds.seconds(60)
+  /// Longer than a takeover takes with any profile.
+  private static let headStart: UInt64 = Nanoseconds.seconds(6)
+
+  /// Shards that this host is about to get, with the end of the wait.
+  private var prepared: [ShardID: UInt64] = [:]
+  /// Shards with a standby, with the end of its grace.
+  private var loaded: [ShardID: UInt64] = [:]
+
+  /// Only the owner may ask, because a map-server takes much of a small machine's memory.
+  mutating func prepare(_ shard: ShardID, for owner: HostID, _ mesh: any MeshView) {
+    guard mesh.placement(of: shard)?.owner?.host == owner else { return }
+    prepared = prepared.filter { $0.value > mesh.now.monotonic }
+    if mesh.holdsCopy(of: shard) { prepared[shard] = mesh.now.monotonic &+ Standbys.preparedFor }
+  }
+
+  /// Starts loading while the suspected owner's leases run out. Returns whether there is anything to load.
+  mutating func prepareToInherit(from owner: HostID, _ mesh: any MeshView) -> Bool {
+    let inherited = mesh.placements.filter {
+      $0.owner?.host == owner && $0.heirs(of: owner).first == mesh.ownHost && $0.shard != .bridge
+        && loaded[$0.shard] == nil
+    }
+    for entry in inherited {
+      prepared[entry.shard] = max(prepared[entry.shard] ?? 0, mesh.now.monotonic &+ Standbys.headStart)
+    }
+    return !inherited.isEmpty
+  }
+
+  mutating func seats(beside owned: [ShardID: MapServerSeat], count: Int, _ mesh: any MeshView) -> [ShardID:
+    MapServerSeat]
+  {
+    let (now, standby) = (mesh.now.monotonic, MapServerSeat(isOwner: false, isHeld: false))
+    var seats = owned
+    for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
+    var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
+    for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
+      guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else { continue }
+      let isFirst = entry.heirs(of: owner).first == mesh.ownHost
+      guard let end = isFirst ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
+      // A map-server past its grace stays only while there is room.
+      candidates.append((loaded[entry.shard] == nil ? 1 : end > now ? 0 : 2, entry.shard, end))
+    }
+    let chosen = candidates.sorted { ($0.priority, $0.shard) < ($1.priority, $1.shard) }.prefix(count)
+    loaded = Dictionary(uniqueKeysWithValues: chosen.map { ($0.shard, $0.end) })
+    for candidate in chosen { seats[candidate.shard] = standby }
+    return seats
+  }
+}

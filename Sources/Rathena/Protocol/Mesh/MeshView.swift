@@ -1,0 +1,75 @@
+package import Wire
+
+/// What a role may read of the mesh, at one instant. Valid during the call only.
+package protocol MeshView {
+  var now: Now { get }
+  var ownHost: HostID { get }
+
+  /// A host without a valid certificate has no roles and class 2.
+  func host(_ id: HostID) -> MeshHost
+  /// Admitted hosts with this role, including this host, in ascending order.
+  func hosts(withRole role: Roles) -> [MeshHost]
+  /// This host is always alive.
+  func isAlive(_ host: HostID) -> Bool
+  func endpoint(of host: HostID) -> Endpoint?
+  /// In ascending order.
+  var linkedHosts: [HostID] { get }
+  func isLinked(to host: HostID) -> Bool
+  /// Whether char-link messages for this host are waiting for room on its link.
+  func isCongested(_ host: HostID) -> Bool
+
+  /// The steward's plan for every shard, in ascending order. It grants nothing.
+  var placements: [ShardPlacement] { get }
+  func placement(of shard: ShardID) -> ShardPlacement?
+  /// The newest ownership record known to this host.
+  func record(of shard: ShardID) -> (reign: Reign, members: [HostID])?
+  /// Whether this host owns the shard and its lease is valid.
+  func mayAct(for shard: ShardID) -> Bool
+  func holdsCopy(of shard: ShardID) -> Bool
+  /// Entries of a shard that this host owns, in key order.
+  func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])]
+
+  /// Encrypts for one host. Nil when its key is unknown.
+  func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]?
+  /// Nil unless the bytes were sealed for this host.
+  func unseal(_ bytes: [UInt8]) -> [UInt8]?
+}
+
+/// A host as its certificate and its link describe it.
+package struct MeshHost: Hashable, Sendable {
+  package let id: HostID
+  package let roles: Roles
+  package let trustClass: UInt8
+  /// The messages that the host understands on its current link.
+  package let revision: LinkRevision
+
+  package init(id: HostID, roles: Roles, trustClass: UInt8, revision: LinkRevision) {
+    self.id = id
+    self.roles = roles
+    self.trustClass = trustClass
+    self.revision = revision
+  }
+}
+
+package struct ShardPlacement: Hashable, Sendable {
+  package let shard: ShardID
+  package let owner: Reign?
+  /// Hosts with an up-to-date copy.
+  package let members: [HostID]
+  /// The members in the order in which they would take over. The owner may be among them.
+  package let succession: [HostID]
+
+  package init(shard: ShardID, owner: Reign?, members: [HostID], succession: [HostID]) {
+    self.shard = shard
+    self.owner = owner
+    self.members = members
+    self.succession = succession
+  }
+
+  package func heirs(of owner: HostID) -> [HostID] { succession.filter { $0 != owner } }
+}
+
+extension ShardID {
+  /// The reserved shard `@bridge`. Its owner is the serving bridge.
+  package static let bridge: ShardID = ShardID(rawValue: 0xa396_5a58_68f3_97e2)
+}
