@@ -47,7 +47,7 @@ import Wire
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "")")
   }
 
-  /// Rules of the bridge, each broken on purpose, and a world in which it is seen. `SimulationTests` of the char-link breaks more.
+  /// Rules of the bridge, each broken on purpose, and a world in which it is seen. `GameScenarioTests` breaks more.
   @Test(
     .enabled(if: Sabotage.reachesTheCore),
     arguments: [

@@ -11,12 +11,20 @@ package struct GameSettings: Sendable {
   package var bridges = 1
   /// What is broken on purpose at bridges; without effect unless `MESH_PLANTED_BUGS` is defined.
   package var planted: DoorBugs = []
+  /// Set in a scripted run. Machine 0 is then the only door and runs no map-server.
+  var scenario: GameScenario?
 
   package init() {}
 
-  var players: Int { kind == .crowd ? 300 : 10 }
+  var players: Int { scenario?.players ?? (kind == .crowd ? 300 : 10) }
 
-  func roles(of machine: Int) -> Roles { machine < bridges ? [.host, .door, .bridge] : [.host, .door] }
+  func roles(of machine: Int) -> Roles {
+    if scenario != nil { return machine < bridges ? [.door, .bridge] : .host }
+    return machine < bridges ? [.host, .door, .bridge] : [.host, .door]
+  }
+
+  /// Bridges belong to the operator, and all other machines to volunteers.
+  func trustClass(of machine: Int) -> UInt8 { machine < bridges ? 0 : 1 }
 }
 
 /// What a world of whole nodes has beside them when they serve a game: players, a char-server, map-servers, and the TCP
@@ -74,6 +82,8 @@ final class GamePart {
   enum Role {
     case charServer
     case player(Int)
+    /// A second client of a player's account, which makes one login attempt.
+    case secondClient
     case mapServer(MapServer, machine: Int, life: UInt32)
   }
 

@@ -2,6 +2,7 @@ import MapShard
 import NodeCore
 import RathenaMapHost
 import RathenaProtocol
+import StandIn
 import Wire
 
 /// What can go wrong in a game. Each ends by itself.
@@ -29,6 +30,17 @@ package enum GameFault: Hashable, Sendable {
   case pin(shard: Int, on: Int, for: UInt64)
   /// Of rAthena: all map-servers are replaced.
   case newFiles
+  /// `killHost`, `freezeNode`, `cutOff` and `breakLinks` for the current owner of a shard.
+  case killOwner(shard: Int, for: UInt64)
+  case freezeOwner(shard: Int, for: UInt64)
+  case cutOffOwner(shard: Int, for: UInt64)
+  case breakLinksOfOwner(shard: Int)
+  /// Pins a shard to the next host that runs map-servers.
+  case move(shard: Int, for: UInt64)
+  /// The client closes its connection and logs in again.
+  case logOut(player: Int)
+  /// A second client tries the same account, which ends the session of the first.
+  case secondLogin(player: Int)
 }
 
 extension GameFault: CustomStringConvertible {
@@ -50,6 +62,13 @@ extension GameFault: CustomStringConvertible {
     case .drain(let host, let span): "drain host \(host) for \(seconds(span)) s"
     case .pin(let shard, let host, let span): "pin shard \(shard) on host \(host) for \(seconds(span)) s"
     case .newFiles: "other files of rAthena"
+    case .killOwner(let shard, let span): "kill the owner of shard \(shard) for \(seconds(span)) s"
+    case .freezeOwner(let shard, let span): "freeze the owner of shard \(shard) for \(seconds(span)) s"
+    case .cutOffOwner(let shard, let span): "cut off the owner of shard \(shard) for \(seconds(span)) s"
+    case .breakLinksOfOwner(let shard): "break the links of the owner of shard \(shard)"
+    case .move(let shard, let span): "move shard \(shard) for \(seconds(span)) s"
+    case .logOut(let player): "player \(player) logs out"
+    case .secondLogin(let player): "second login of player \(player)"
     }
   }
 }
@@ -119,6 +138,28 @@ extension Simulation {
     case .newFiles:
       game.edition &+= 1
       game.replacementEnd = time + MapServerKeeper.replacementPause * UInt64(2 + (whole?.shards.count ?? 0))
+    case .killOwner(let shard, let span):
+      if let owner = mapServer(playing: shard)?.machine { apply(.killHost(owner, for: span, losesPower: false), game) }
+    case .freezeOwner(let shard, let span):
+      if let owner = mapServer(playing: shard)?.machine { apply(.freezeNode(owner, for: span), game) }
+    case .cutOffOwner(let shard, let span):
+      if let owner = mapServer(playing: shard)?.machine { apply(.cutOff(owner, for: span), game) }
+    case .breakLinksOfOwner(let shard):
+      if let owner = mapServer(playing: shard)?.machine { apply(.breakLinks(owner), game) }
+    case .move(let shard, let span):
+      guard let owner = mapServer(playing: shard)?.machine else { return }
+      game.ledger.unrest(until: time + span)
+      apply(.pin(shard: shard, on: owner + 1 < machines.count ? owner + 1 : game.settings.bridges, for: span), game)
+    case .logOut(let player):
+      game.ledger.unrest(until: time)
+      logOut(player: player, game)
+    case .secondLogin(let player):
+      game.ledger.unrest(until: time)
+      game.ledger.players[player].secondLoginAt = time
+      var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(player))
+      settings.time = settings.pause
+      settings.seed = time
+      schedule(game.add(Players(settings: settings), .secondClient))
     }
   }
 

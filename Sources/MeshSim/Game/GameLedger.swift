@@ -18,6 +18,7 @@ struct GameLedger {
     /// What he had, and since when.
     var wealth: [(at: UInt64, zeny: UInt32)] = []
     var zeny: UInt32 = 0
+    var secondLoginAt: UInt64?
   }
 
   var players: ContiguousArray<Player>
@@ -68,6 +69,7 @@ struct GameLedger {
   var longestLoss: UInt64 = 0
   var longestGap: UInt64 = 0
   var saves = 0
+  var reentries: [LimboCause: Int] = [:]
 
   init(players: Int) { self.players = ContiguousArray(repeating: Player(), count: players) }
 
@@ -93,6 +95,8 @@ enum GameRule: Int {
   case nobodyLeft = 46
   case standbysReady = 47
   case roomForSaves = 48
+  case honestPlayPasses = 49
+  case protocolKept = 50
 
   var name: String {
     switch self {
@@ -104,6 +108,8 @@ enum GameRule: Int {
     case .nobodyLeft: "who has left is nowhere, and saved as he was"
     case .standbysReady: "every map-server has another one that is loaded"
     case .roomForSaves: "links and logs take the saves of a town"
+    case .honestPlayPasses: "the bridge refuses honest hosts only because of a fault"
+    case .protocolKept: "clients and servers receive only what stock rAthena would send"
     }
   }
 }
@@ -131,7 +137,8 @@ extension Simulation {
       game.ledger.disconnects += 1
       let player = game.ledger.players[index]
       let isExcused = player.door.flatMap { game.ledger.troubles[$0] }.map { $0 + clientPatience > time } ?? false
-      if !isExcused {
+      let isDisplaced = player.secondLoginAt.map { $0 + clientPatience > time } ?? false
+      if !isExcused, !isDisplaced, game.settings.scenario?.doorKnowsClient != false {
         let reason = player.doorEnd.map { "\($0)" } ?? "nothing that a door has said"
         game.ledger.suspect = index
         fail(.socketsKept, "player \(index) is disconnected because of \(reason)", machine: player.door)
@@ -200,12 +207,34 @@ extension Simulation {
     switch event {
     case .hostTooSlow, .notKept, .mapHost(.outboxFull):
       if game.settings.kind == .crowd { fail(.roomForSaves, "\(event)", machine: machine) }
+    case .bridge(.refused(_, let refusal, let command)):
+      checkRefusal(refusal, of: "frame \(String(command, radix: 16))", machine)
+    case .bridge(.leftSaveRefused(_, let refusal, _)): checkRefusal(refusal, of: "a recovered save", machine)
+    case .mapDoor(_, .reentered(let cause, _)): game.ledger.reentries[cause, default: 0] += 1
     default: break
     }
     if case .door(.mapDoorEnded(let account, let end)) = event, account >= Game.firstAccount,
       Int(account - Game.firstAccount) < game.players.count
     {
       game.ledger.players[Int(account - Game.firstAccount)].doorEnd = end
+    }
+  }
+
+  /// Every host is honest, so only the refusals that a fault explains are allowed.
+  private func checkRefusal(_ refusal: FrameRefusal, of subject: String, _ machine: Int) {
+    guard ![.staleReign, .notServing, .notHere, .noRoom].contains(refusal) else { return }
+    fail(.honestPlayPasses, "\(subject) was refused: \(refusal)", machine: machine)
+  }
+
+  /// Scripted runs fail when a fake reports input that would break or confuse the real program.
+  func checkReport(_ report: FlatObject, of part: GamePart, _ game: Game) {
+    guard let scenario = game.settings.scenario else { return }
+    switch report.text("event") {
+    case "redirected" where !scenario.doorKnowsClient: break
+    case "bad frame", "link dropped", "died", "all offline", "repeated storage", "repeated entry",
+      "redirected":
+      fail(.protocolKept, "process \(part.number) reports \(report.line)", machine: part.machine)
+    default: break
     }
   }
 
@@ -289,7 +318,9 @@ extension Simulation {
   }
 
   /// Some time later.
-  func expectNobodyLeft(_ game: Game) {
+  ///
+  /// - Parameter isSaved: false if a crash may have lost the last gains.
+  func expectNobodyLeft(_ game: Game, isSaved: Bool = true) {
     guard violation == nil else { return }
     guard let server = game.charServer?.part as? StockCharServer else {
       return fail(.nobodyLeft, "there is no char-server")
@@ -302,7 +333,7 @@ extension Simulation {
       }
       let saved = character?.zeny ?? 0
       // Something that he won on his way out he has not seen.
-      if saved < player.zeny || saved > player.zeny + Game.largestGain {
+      if isSaved && saved < player.zeny || saved > player.zeny + Game.largestGain {
         return fail(.nobodyLeft, "player \(index) had \(player.zeny) zeny, and \(saved) are saved")
       }
       if server.isPlaying(account: account) { return fail(.nobodyLeft, "player \(index) is online for ever") }

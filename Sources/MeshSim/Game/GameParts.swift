@@ -18,6 +18,16 @@ extension Simulation {
     schedule(part)
   }
 
+  func logOut(player index: Int, _ game: Game) {
+    let part = game.players[index]
+    guard var client = part.part as? Players else { return }
+    var effects = PartEffects()
+    client.logOut(player: 0, now: time + GamePart.clockBegins, into: &effects)
+    part.part = client
+    for step in effects.steps { perform(step, of: part, game) }
+    schedule(part)
+  }
+
   func schedule(_ part: GamePart) {
     guard !part.isFrozen, let deadline = part.part.deadline else { return }
     let at = max(time, part.beginsAt, deadline > GamePart.clockBegins ? deadline - GamePart.clockBegins : 0)
@@ -38,6 +48,7 @@ extension Simulation {
     case .connect(let id, let address): connect(part, id, to: address, game)
     case .close(let id): leave(.part(part.number, id), game)
     case .report(let report):
+      checkReport(report, of: part, game)
       if case .player(let index) = part.role { return heard(report, of: index, game) }
       game.ledger.note("process \(part.number): \(report.line)", at: time)
     case .record(let record): saved(record, game)
@@ -50,6 +61,8 @@ extension Simulation {
     case .charServer: break  // calls nobody
     case .mapServer(let server, let machine, _):
       connect(part, id, to: machine, as: .mapServer(server.shard, server.process), game)
+    case .secondClient:
+      connect(part, id, to: address == Simulation.charDoor ? charDoorMachine(game) : nil, as: .charClient, game)
     case .player(let index):
       if address == Simulation.charDoor {
         game.ledger.players[index].door = nil
@@ -81,7 +94,7 @@ extension Simulation {
       // A node may hear of it before it has read the last words.
       let event = GameEvent.input(.exited(server, exit), machine: Int32(machine), life: life)
       queue.insert(.whole(.game(event)), at: time)
-    case .player: break
+    case .player, .secondClient: break
     }
   }
 

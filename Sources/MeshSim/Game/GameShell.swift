@@ -1,6 +1,7 @@
 import MapShard
 import NodeCore
 import RathenaBridge
+import RathenaDoor
 import RathenaMapHost
 import RathenaProtocol
 import SecureChannel
@@ -43,9 +44,13 @@ extension Simulation {
   func beginGame(on machine: Int, _ process: Process<Channel>, _ game: Game) {
     process.whole.mapServers = HostedMapServers(after: game.lastProcess[machine] ?? ProcessNumber(0))
     var duties = RathenaDuties()
-    duties.runsMapServers = true
-    duties.isDoor = true
+    duties.runsMapServers = game.settings.roles(of: machine).contains(.host)
+    duties.isDoor = game.settings.roles(of: machine).contains(.door)
     duties.doorLimit = 1_000
+    if game.settings.scenario?.doorKnowsClient == false { duties.clientDate = GameScenario.unknownClientDate }
+    #if MESH_PLANTED_BUGS
+      duties.doors.planted = game.settings.planted
+    #endif
     if machine < game.settings.bridges {
       var bridge = MultiplexerSettings(user: "s1", password: "p1")
       #if MESH_PLANTED_BUGS
@@ -183,7 +188,7 @@ extension Simulation {
   // MARK: The supervisor
 
   func wishMapServers(_ machine: Int, _ process: Process<Channel>, _ game: Game) {
-    guard let whole, !process.isLeaving else { return }
+    guard let whole, !process.isLeaving, game.settings.roles(of: machine).contains(.host) else { return }
     let world = whole.document.world
     let seats = process.node.mapServerSeats(standbys: standbys, now: clock(of: machine))
     let wishes = world.shards.compactMap { shard in

@@ -34,9 +34,9 @@ package enum GameSoak {
 
   private static let settling = Nanoseconds.seconds(25)
   private static let faulty = Nanoseconds.seconds(40)
-  private static let calm = Nanoseconds.seconds(45)
+  static let calm = Nanoseconds.seconds(45)
   /// Whoever goes in the middle of a change of map-servers is waited for during 30 s: he may come by another door.
-  private static let leaving = Nanoseconds.seconds(45)
+  static let leaving = Nanoseconds.seconds(45)
 
   /// - Parameter faults: what happens, in a world with three voters and two bridges; `nil`: whatever the seed says.
   package static func run(seed: UInt64, kind: Kind = .game, planted: DoorBugs = [], faults: [GameFault]? = nil)

@@ -12,7 +12,10 @@ package final class SecureDirectory {
   package let directory: HostDirectory
 
   /// `nil` when libsodium or the memory for secrets fails.
-  package init?(count: Int, contributors: Int, seed: UInt64, roles: (Int) -> Roles = { _ in .host }) {
+  package init?(
+    count: Int, contributors: Int, seed: UInt64, roles: (Int) -> Roles = { _ in .host },
+    trustClass: (Int) -> UInt8 = { _ in 1 }
+  ) {
     let entropy = SeededEntropy(seed: seed)
     // 4 MiB: all nodes of a world share one arena.
     guard let arena = SecretArena(regionLimit: 64), let signer = OperatorSigner(arena: arena, entropy: entropy),
@@ -28,8 +31,8 @@ package final class SecureDirectory {
       let begins = HostClock.worldBegins / 1_000_000_000
       var request = CertificateRequest(
         network: network.id, serial: entropy.u64() | 1, notBefore: begins - 86_400, notAfter: begins + 89 * 86_400,
-        roles: roles(number), trustClass: 1, ringSeed: [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 16),
-        key: identity.key, name: "sim-\(number)")
+        roles: roles(number), trustClass: trustClass(number),
+        ringSeed: [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 16), key: identity.key, name: "sim-\(number)")
       request.contributor = contributor
       guard let certificate = try? request.signed(by: signer) else { return nil }
       identities.append(identity)

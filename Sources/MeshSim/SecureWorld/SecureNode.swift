@@ -14,7 +14,8 @@ extension Simulation where Channel == SecureChannel.Channel {
     guard
       let secure = SecureDirectory(
         count: total, contributors: settings.contributors, seed: mix64(settings.seed ^ 0x6b65_7973),
-        roles: { settings.whole?.game?.roles(of: $0) ?? .host })
+        roles: { settings.whole?.game?.roles(of: $0) ?? .host },
+        trustClass: { settings.whole?.game?.trustClass(of: $0) ?? 1 })
     else { return nil }
     var whole: WholeMesh?
     if let wanted = settings.whole {

@@ -1,4 +1,3 @@
-import RathenaBridge
 import RathenaProtocol
 import Wire
 
@@ -88,6 +87,7 @@ extension StockCharServer {
     case Command.characterOffline:
       setOffline(PlayerKey(account: try frame.u32(at: 6), character: try frame.u32(at: 2)))
     case Command.allOffline:
+      effects.report("all offline")
       for (account, presence) in presences where presence.whereabouts == .playing(slot) { presences[account] = nil }
     case Command.userList:
       for (account, presence) in presences where presence.whereabouts == .playing(slot) {
@@ -189,7 +189,7 @@ extension StockCharServer {
       $0.u32(valid?.loginID1 ?? 0)
       $0.u32(valid?.loginID2 ?? 0)
       $0.u32(0)
-      $0.u32(request.isAutotrade ? 0 : 99)  // his group may use commands
+      $0.u32(request.isAutotrade ? 0 : settings.group)
       $0.u8(valid?.isChangingServers == true ? 1 : 0)
       $0.status(of: character)
     }

@@ -1,4 +1,3 @@
-import RathenaBridge
 import RathenaProtocol
 import Wire
 

@@ -1,4 +1,3 @@
-import RathenaBridge
 package import RathenaProtocol
 import Wire
 
@@ -15,6 +14,8 @@ package struct StockCharServer: Part {
     package var start = Place(map: StockCharServer.towns[0], x: 116, y: 73)
     /// Whose map has no map-server chooses one of these.
     package var towns = StockCharServer.towns
+    /// The group of every account. The fake map-server accepts its commands from any group.
+    package var group: UInt32 = 0
 
     package init() {}
   }

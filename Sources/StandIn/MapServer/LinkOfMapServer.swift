@@ -195,7 +195,10 @@ extension StockMapServer {
   private mutating func learnStorage(_ frame: Frame, into effects: inout PartEffects) throws(WireError) {
     let account = try frame.u32(at: 5)
     let kind = try frame.u8(at: 4)
-    guard players[account]?.missingStorage.remove(kind) != nil else { return }
+    guard players[account]?.missingStorage.remove(kind) != nil else {
+      if players[account]?.state == .playing { effects.report("repeated storage", ["account": .number(account)]) }
+      return
+    }
     if kind == StorageKind.inventory.rawValue {
       players[account]?.character.items = try StorageKind.countedItems(in: frame, at: 10)
     }
@@ -321,7 +324,7 @@ extension StockMapServer {
 
   private mutating func crossed(_ answer: ChangeServerFrame, into effects: inout PartEffects) {
     let account = answer.player.account
-    guard let player = players[account], case .crossing(let place, let address) = player.state else { return }
+    guard let player = players[account], case .crossing(let place, _) = player.state else { return }
     players[account] = nil
     guard answer.loginID1 != 0 else {
       effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, answer.player) }
@@ -335,7 +338,7 @@ extension StockMapServer {
       $0.clientMapName(place.map)
       $0.u16(place.x)
       $0.u16(place.y)
-      $0.clientAddress(address)
+      $0.clientAddress(answer.address)
     }
   }
 

@@ -32,6 +32,10 @@ struct Player {
     case disconnected(code: UInt8)
     case refused(code: UInt8)
     case reconnecting
+    /// The client was told to connect to another map-server.
+    case redirected
+    /// The client was let into the game a second time on one connection.
+    case repeatedEntry
   }
 
   private(set) var account: UInt32
@@ -266,11 +270,13 @@ struct Player {
     case ClientPacket.changeServer:
       place = Place(map: try packet.clientMapName(at: 2), x: try packet.u16(at: 18), y: try packet.u16(at: 20))
       if unansweredSince == nil { unansweredSince = now }
+      events.append(.redirected)
       follow(to: try packet.clientAddress(at: 22), as: .entering, from: connection, next, &effects)
     case ClientPacket.refused, ClientPacket.loginRefused:
       refusal = try packet.u8(at: 2)
       hangUp(now, &events, &effects)
     case ClientPacket.entered:
+      if state == .playing { events.append(.repeatedEntry) }
       let (x, y) = try packet.cell(at: 6)
       place?.x = x
       place?.y = y

@@ -112,6 +112,15 @@ package struct Players: Part {
     if players.indices.contains(index) { players[index].say(words, &effects) }
   }
 
+  /// Closes one player's connection, in any state. The player logs in again after `Settings.pause`.
+  package mutating func logOut(player index: Int, now: UInt64, into effects: inout PartEffects) {
+    guard players.indices.contains(index), let connection = players[index].connection else { return }
+    effects.steps.append(.close(connection))
+    _ = players[index].disconnected(now)
+    players[index].nextTry = now + settings.pause
+    report("logged out", index, nil, into: &effects)
+  }
+
   private mutating func start(_ now: UInt64) {
     started = now
     for index in 0..<settings.count {
@@ -203,6 +212,8 @@ package struct Players: Part {
       players[index].nextTry = now + settings.pause
       report("refused", index, nil, ["code": .number(code)], into: &effects)
     case .reconnecting: report("reconnecting", index, nil, into: &effects)
+    case .redirected: report("redirected", index, nil, into: &effects)
+    case .repeatedEntry: report("repeated entry", index, nil, into: &effects)
     }
   }
 

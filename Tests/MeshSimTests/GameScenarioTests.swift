@@ -1,0 +1,114 @@
+import MeshSim
+import RathenaBridge
+import RathenaProtocol
+import TestTier
+import Testing
+import Wire
+
+/// Scripted faults on class 1 map hosts. No player may be stuck, doubled, lost or refused as unauthorised.
+@Suite struct GameScenarioTests {
+  private static let outage: UInt64 = Nanoseconds.seconds(8)
+  private static let seeds: [UInt64] = tier(quick: [1], full: [1, 2, 3, 4])
+
+  /// Every kind of fault on a random shard, in random order, mixed with logouts and second logins.
+  private func churn(seed: UInt64) -> GameScenario {
+    var chance = Chance(seed: seed)
+    var scenario = GameScenario(seed: seed, rounds: [])
+    scenario.players = tier(quick: 12, full: 40)
+    scenario.shards = tier(quick: 3, full: 6)
+    for _ in 0..<tier(quick: 1, full: 3) {
+      func shard() -> Int { chance.below(scenario.shards) }
+      var rounds: [[GameFault]] = [
+        [.killMapServer(shard: shard())], [.stopMapServer(shard: shard())],
+        [.freezeMapServer(shard: shard(), for: Self.outage)], [.killOwner(shard: shard(), for: Self.outage)],
+        [.freezeOwner(shard: shard(), for: Self.outage)], [.cutOffOwner(shard: shard(), for: Self.outage)],
+        [.breakLinksOfOwner(shard: shard())], [.move(shard: shard(), for: Self.outage)],
+        [.killCharServer(for: Self.outage), .killMapServer(shard: shard())],
+      ]
+      while !rounds.isEmpty {
+        let visitors: [GameFault] = [
+          .logOut(player: chance.below(scenario.players)), .secondLogin(player: chance.below(scenario.players)),
+        ]
+        scenario.rounds.append(rounds.remove(at: chance.below(rounds.count)) + visitors)
+      }
+    }
+    return scenario
+  }
+
+  @discardableResult
+  private func expectClean(_ scenario: GameScenario) -> GameScenario.Outcome {
+    let outcome = scenario.run()
+    #expect(outcome.violation == nil, "\(outcome.violation.map { "\($0)" } ?? "")")
+    let bridge = outcome.bridge
+    #expect(bridge.malformed == 0 && bridge.otherBuild == 0 && bridge.limitsHit == 0, "seed \(scenario.seed)")
+    return outcome
+  }
+
+  @Test(arguments: seeds) func theDoorKeepsEveryConnection(seed: UInt64) {
+    let outcome = expectClean(churn(seed: seed))
+    for cause in [LimboCause.lost, .moved, .crossing, .dismissed] {
+      #expect(outcome.reentries[cause, default: 0] > 0, "no re-entry after \(cause), seed \(seed)")
+    }
+    #expect(outcome.bridge.vouched > 0, "seed \(seed)")
+  }
+
+  @Test(arguments: seeds) func clientsOfAnUnknownVersionCrossAndLogInAgain(seed: UInt64) {
+    var scenario = churn(seed: seed)
+    scenario.doorKnowsClient = false
+    let outcome = expectClean(scenario)
+    #expect(outcome.reentries.isEmpty && outcome.disconnects > 0, "seed \(seed)")
+    #expect(outcome.mapChanges > scenario.players * scenario.rounds.count, "seed \(seed)")
+    #expect(outcome.bridge.keptAway > 0 && outcome.bridge.setOffline > 0, "seed \(seed)")
+  }
+
+  @Test func repeatedFailoversDisconnectNoPlayer() {
+    let span = Nanoseconds.seconds(6)
+    let rounds: [[GameFault]] = (0..<tier(quick: 4, full: 100)).map {
+      [$0.isMultiple(of: 3) ? .freezeOwner(shard: 0, for: span) : .killOwner(shard: 0, for: span)]
+    }
+    var scenario = GameScenario(seed: 5, rounds: rounds)
+    scenario.shards = 1
+    scenario.players = tier(quick: 20, full: 50)
+    let outcome = expectClean(scenario)
+    #expect(outcome.disconnects == 0)
+    #expect(outcome.reentries[.lost] == scenario.players * rounds.count)
+  }
+
+  @Test(arguments: [true, false]) func playersWhoLeaveWithoutAMapServerGoOffline(doorKnowsClient: Bool) {
+    var scenario = GameScenario(seed: 1, rounds: [])
+    scenario.doorKnowsClient = doorKnowsClient
+    scenario.endsInLimbo = true
+    #expect(expectClean(scenario).bridge.setOffline > 0)
+  }
+
+  struct Bug: Sendable, CustomTestStringConvertible {
+    let testDescription: String
+    let planted: DoorBugs
+    var faults: [GameFault] = []
+    var endsInLimbo: Bool = false
+  }
+
+  /// `PlantedBridgeBugTests` and `GameTests` cover the other `DoorBugs`.
+  private static let bugs: [Bug] = [
+    Bug(testDescription: "a closed client is not reported", planted: .goneClientNotTold, endsInLimbo: true),
+    Bug(testDescription: "lost players stay online", planted: .lostStayOnline, endsInLimbo: true),
+    Bug(testDescription: "a stop is not recognised", planted: .stopNotSeen, faults: [.stopMapServer(shard: 0)]),
+    Bug(testDescription: "a dismissal is forwarded", planted: .dismissalNotHeld, faults: [.stopMapServer(shard: 0)]),
+    Bug(testDescription: "a re-entry is not hidden", planted: .entryNotHidden),
+    Bug(testDescription: "a crossing is not hidden", planted: .crossingNotHidden),
+  ]
+
+  @Test(.enabled(if: Sabotage.reachesTheCore), arguments: bugs) func plantedBugIsCaught(bug: Bug) {
+    for seed: UInt64 in 1...2 {
+      var scenario = GameScenario(seed: seed, rounds: [bug.faults])
+      scenario.endsInLimbo = bug.endsInLimbo
+      scenario.planted = bug.planted
+      guard let violation = scenario.run().violation else { continue }
+      print("'\(bug.testDescription)' was caught with seed \(seed): \("\(violation)".prefix(200))")
+      scenario.planted = []
+      expectClean(scenario)
+      return
+    }
+    Issue.record("no seed catches the bug")
+  }
+}
