@@ -24,6 +24,10 @@ package final class Lab {
     package var rathena: String?
     /// How its maps are grouped; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
     package var rathenaShards: String?
+    /// Reduces that rAthena to a few maps and scripts.
+    package var rathenaExcerpt: LabExcerpt?
+    /// False: only bridges are doors.
+    package var hasDoorsEverywhere = true
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
     /// All datagrams between nodes go through it.
@@ -129,8 +133,9 @@ package final class Lab {
       joining.append(member)
       requests.append(try control(["init", "--name", member.name, "--dir", member.folder, "--no-input"]).lastLine)
     }
+    let roles = isBridge ? "host,door,bridge" : options.hasDoorsEverywhere ? "host,door" : "host"
     let welcomes = try control(
-      ["admit"] + requests + (options.plays ? ["--roles", isBridge ? "host,door,bridge" : "host,door"] : []) + [
+      ["admit"] + requests + (options.plays ? ["--roles", roles] : []) + [
         "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input",
       ])
     let lines = welcomes.output.split(separator: "\n").filter { $0.hasPrefix("mesh-welcome") }.map(String.init)

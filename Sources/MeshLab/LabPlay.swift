@@ -38,7 +38,9 @@ package final class LabPlay {
     let (folder, binaries, port) = (lab.folder, lab.options.binaries, try lab.homePorts())
     home =
       if let tree = lab.options.rathena {
-        try LabRathena(tree: tree, shards: lab.options.rathenaShards, folder: folder, binaries: binaries, port: port)
+        try LabRathena(
+          tree: tree, shards: lab.options.rathenaShards, excerpt: lab.options.rathenaExcerpt, folder: folder,
+          binaries: binaries, port: port)
       } else {
         try StandInHome(folder: folder, binaries: binaries, port: port)
       }

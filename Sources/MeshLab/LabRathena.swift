@@ -40,7 +40,9 @@ package final class LabRathena: LabHome {
   ///   - tree: a folder in which `make server` has run; nothing in it changes.
   ///   - shards: as `world build --shards` takes it; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
   ///   - port: of the login-server; the next one is the char-server's, and the door's.
-  init(tree: String, shards: String?, folder: String, binaries: String, port: UInt16) throws(LabError) {
+  init(
+    tree: String, shards: String?, excerpt: LabExcerpt?, folder: String, binaries: String, port: UInt16
+  ) throws(LabError) {
     self.folder = folder
     root = folder + "/rathena"
     let shardFile = folder + "/shards.txt"
@@ -64,7 +66,9 @@ package final class LabRathena: LabHome {
     sql = try LabDatabase(folder: folder + "/database")
     try fillDatabase()
     try configure(binaries)
-    try LabFiles.write(LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n", to: shardFile)
+    try excerpt?.apply(to: root)
+    let usualShards = LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n"
+    try LabFiles.write(excerpt?.shardRules ?? usualShards, to: shardFile)
     loginServer = try start("login-server")
     try startCharServer()
   }
@@ -198,6 +202,12 @@ package final class LabRathena: LabHome {
   }
 
   // MARK: Looking
+
+  /// Runs statements in the game's database. Each row is one line, with tabs between its columns.
+  @discardableResult
+  package func query(_ statements: String) throws(LabError) -> [Substring] {
+    try sql.rows(statements, in: LabRathena.database)
+  }
 
   func savedZeny() throws(LabError) -> Int { try saved().zeny }
 

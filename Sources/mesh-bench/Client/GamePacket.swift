@@ -1,0 +1,60 @@
+/// One packet between a game client and a server, including its two-byte id.
+struct GamePacket {
+  enum Field {
+    case u8(Int)
+    case u16(Int)
+    case u32(Int)
+    case u64(Int)
+    /// Padded with zeros to a fixed size.
+    case text(String, size: Int)
+    /// Followed by one zero.
+    case line(String)
+
+    static func name(_ name: String) -> Field { .text(name, size: 24) }
+
+    fileprivate var bytes: [UInt8] {
+      func littleEndian(_ value: Int, _ size: Int) -> [UInt8] {
+        (0..<size).map { UInt8(truncatingIfNeeded: value >> (8 * $0)) }
+      }
+      return switch self {
+      case .u8(let value): littleEndian(value, 1)
+      case .u16(let value): littleEndian(value, 2)
+      case .u32(let value): littleEndian(value, 4)
+      case .u64(let value): littleEndian(value, 8)
+      case .text(let text, let size): Array((Array(text.utf8) + repeatElement(0, count: size)).prefix(size))
+      case .line(let text): Array(text.utf8) + [0]
+      }
+    }
+  }
+
+  let bytes: [UInt8]
+
+  init(bytes: [UInt8]) { self.bytes = bytes }
+
+  /// A packet of fixed length.
+  init(_ id: Int, _ fields: Field...) { bytes = Field.u16(id).bytes + fields.flatMap(\.bytes) }
+
+  /// A packet whose length follows its id.
+  init(variable id: Int, _ fields: Field...) {
+    let body = fields.flatMap(\.bytes)
+    bytes = Field.u16(id).bytes + Field.u16(body.count + 4).bytes + body
+  }
+
+  var id: Int { u16(at: 0) }
+
+  // Bytes beyond the end read as zero.
+  func u8(at offset: Int) -> Int { number(at: offset, size: 1) }
+  func u16(at offset: Int) -> Int { number(at: offset, size: 2) }
+  func u32(at offset: Int) -> Int { number(at: offset, size: 4) }
+
+  /// The zero-terminated text that follows the first occurrence of `marker`.
+  func text(after marker: String) -> String? {
+    bytes.firstRange(of: marker.utf8).map {
+      String(decoding: bytes[$0.upperBound...].prefix { $0 != 0 }, as: UTF8.self)
+    }
+  }
+
+  private func number(at offset: Int, size: Int) -> Int {
+    bytes.dropFirst(offset).prefix(size).reversed().reduce(0) { $0 << 8 | Int($1) }
+  }
+}
