@@ -44,9 +44,11 @@ final class GameClient {
   // MARK: Sessions
 
   func logIn() throws {
+    inbox = []
     try connect(to: loop.loginServer)
     send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
-    let accepted = try receive(0x0ac4)
+    let accepted = try take("the login-server's answer") { $0 }
+    guard accepted.id == 0x0ac4 else { throw LabError("the login of \(user) was refused (\(accepted.u8(at: 2)))") }
     (account, tokens, sex) = (accepted.u32(at: 8), (accepted.u32(at: 4), accepted.u32(at: 12)), accepted.u8(at: 46))
     try selectCharacter()
   }
@@ -104,6 +106,8 @@ final class GameClient {
   /// Waits for any packet that contains `marker`, and returns the text after it.
   @discardableResult
   func hear(_ marker: String) throws -> String { try take("\"\(marker)\"") { $0.text(after: marker) } }
+
+  func hasReceived(_ id: Int) -> Bool { inbox.contains { $0.id == id } }
 
   /// Makes later waits ignore everything received so far.
   func discardInbox() { inbox = [] }
