@@ -207,10 +207,11 @@ extension Simulation {
     switch event {
     case .hostTooSlow, .notKept, .mapHost(.outboxFull):
       if game.settings.kind == .crowd { fail(.roomForSaves, "\(event)", machine: machine) }
-    case .bridge(.refused(_, let refusal, let command)):
+    case .bridge(.multiplexer(.refused(_, let refusal, let command))):
       checkRefusal(refusal, of: "frame \(String(command, radix: 16))", machine)
-    case .bridge(.leftSaveRefused(_, let refusal, _)): checkRefusal(refusal, of: "a recovered save", machine)
-    case .mapDoor(_, .reentered(let cause, _)): game.ledger.reentries[cause, default: 0] += 1
+    case .bridge(.multiplexer(.leftSaveRefused(_, let refusal, _))):
+      checkRefusal(refusal, of: "a recovered save", machine)
+    case .door(.mapDoor(_, .reentered(let cause, _))): game.ledger.reentries[cause, default: 0] += 1
     default: break
     }
     if case .door(.mapDoorEnded(let account, let end)) = event, account >= Game.firstAccount,
