@@ -76,6 +76,7 @@ let package = Package(
   name: "athena-mesh",
   products: [
     .executable(name: "mesh-node", targets: ["mesh-node"]),
+    .executable(name: "mesh-sandbox", targets: ["mesh-sandbox"]),
     .executable(name: "mesh-ctl", targets: ["mesh-ctl"]),
     .executable(name: "mesh-sim", targets: ["mesh-sim"]),
     .executable(name: "mesh-summary", targets: ["mesh-summary"]),
@@ -141,6 +142,7 @@ let package = Package(
       ]),
 
     program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
+    .executableTarget(name: "mesh-sandbox"),
     program("mesh-node", ["MeshNode", "Configuration", "Control"]),
     program(
       "mesh-ctl",
@@ -221,6 +223,8 @@ let package = Package(
 let chosenTests = Context.environment["MESH_TESTS"]?.split(separator: " ").map(String.init)
 if let chosen = isSanitized ? ["WireTests", "EventLoopTests", "SecureChannelTests", "GossipTests"] : chosenTests {
   var wanted = Set(chosen)
+  // The node starts this program.
+  if wanted.contains("mesh-node") { wanted.insert("mesh-sandbox") }
   var count = 0
   while wanted.count > count {
     count = wanted.count

@@ -205,5 +205,20 @@ extension Schema {
       "supervisor.warm_standby", \.supervisor.warmStandbys, .number(.count, 0...64), .live,
       "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves rAthena's startup time at failover and uses about 120 to 300 MB. None is started if that would leave less than a quarter of memory free."
     ),
+    Setting(
+      "supervisor.sandbox", \.supervisor.sandbox, words(SandboxPolicy.self), .restart,
+      "Confines map-servers to the rAthena tree, away from the node's keys, data and control socket and the user's home. Needs Linux 5.13 or later with Landlock. wanted: without kernel support, warn and run them unconfined. required: start none without a complete sandbox. off: no sandbox."
+    ),
+    Setting(
+      "supervisor.sandbox_read", \.supervisor.sandboxReadable, .paths(atMost: 64), .restart,
+      "Further files and folders that sandboxed map-servers may read and execute. The node's keys and data are never included."
+    ),
+    Setting(
+      "supervisor.sandbox_write", \.supervisor.sandboxWritable, .paths(atMost: 64), .restart,
+      "Further files and folders that sandboxed map-servers may write, besides the tree's `log` folder."),
+    Setting(
+      "supervisor.sandbox_sockets", \.supervisor.sandboxSockets, .paths(atMost: 64), .restart,
+      "Further Unix sockets, or folders with sockets, that sandboxed map-servers may connect to. MariaDB's socket is allowed automatically. Before Landlock 9, any entry allows all Unix sockets."
+    ),
   ]
 }

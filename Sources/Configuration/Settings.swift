@@ -121,8 +121,16 @@ package struct Settings: Sendable {
     package var interConfiguration = ""
     /// Map-servers that this host keeps loaded for shards of others.
     package var warmStandbys = 64
+    package var sandbox: SandboxPolicy = .wanted
+    /// Further paths that sandboxed map-servers may read, write or connect to.
+    package var sandboxReadable: [String] = []
+    package var sandboxWritable: [String] = []
+    package var sandboxSockets: [String] = []
   }
 }
+
+/// `supervisor.sandbox`.
+package enum SandboxPolicy: String, CaseIterable, Sendable { case required, wanted, off }
 
 /// `security_level`.
 package enum SecurityLevel: String, CaseIterable, Sendable { case low, medium, high }

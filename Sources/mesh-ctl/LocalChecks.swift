@@ -30,7 +30,7 @@ struct LocalChecks {
       case .keys: KeysCheck(console: console, folder: setup.folder, fixes: fixes).finding()
       case .hardware: HardwareCheck(setup: setup).finding()
       case .config: ConfigCheck(setup: setup).finding()
-      case .clock, .udpOut, .udpIn, .tcpIn, .mtu, .nat: nil
+      case .clock, .udpOut, .udpIn, .tcpIn, .mtu, .nat, .sandbox: nil
       }
     }
   }

@@ -17,8 +17,8 @@ struct ErrorCodesTests {
   }
 
   @Test func everyCheckHasACode() {
-    #expect(Set(DoctorCheck.allCases.map(\.code)).count == 10)
-    #expect(DoctorCheck.allCases.count == 10)
+    #expect(Set(DoctorCheck.allCases.map(\.code)).count == 11)
+    #expect(DoctorCheck.allCases.count == 11)
   }
 
   @Test func placeholdersAreFilled() {

@@ -84,6 +84,24 @@ extension ShellTests {
       }
     }
 
+    @Test(
+      "a sandboxed client gets no answer, even if the kernel lets it connect",
+      .enabled(if: SandboxBench.kernelVersion > 0, "the kernel has no Landlock"))
+    func sandboxedClient() async throws {
+      let folder = ScratchFolder()
+      let path = folder.path + "/control.sock"
+      try await Server.run(path: path) { _ in
+        let bench = SandboxBench()
+        bench.settings.supervisor.sandboxSockets = [bench.folder.path + "/db.sock"]
+        bench.listen(on: bench.folder.path + "/db.sock")
+        let attempts = ["connect \(path)", "ask \(path)"]
+        #expect((try? bench.succeeding(attempts, version: 1)) == [attempts[0]])
+        bench.settings.supervisor.sandbox = .off
+        #expect((try? bench.succeeding(attempts)) == attempts)
+      }
+      withExtendedLifetime(folder) {}
+    }
+
     private final class ThreadHandle {
       private var thread = pthread_t()
       init(_ body: @escaping () -> Void) {

@@ -35,6 +35,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
   let folder: ScratchFolder
   var events: [SupervisorEvent] = []
   var builds: [String] = []
+  var sandboxes: [SandboxStatus] = []
   var started: [MapServer] = []
   var exited: [(server: MapServer, restarts: Bool)] = []
   var trees: [WorldTree] = []
@@ -47,7 +48,8 @@ final class SupervisorBench: LoopClient, SupervisorClient {
   ///   - charLinks: takes the connections of map-servers.
   ///   - isOperators: the machine is the operator's own.
   init(
-    _ folder: ScratchFolder, rathena: String? = nil, charLinks: (any ListenerClient)? = nil, isOperators: Bool = false
+    _ folder: ScratchFolder, rathena: String? = nil, charLinks: (any ListenerClient)? = nil, isOperators: Bool = false,
+    launcher: String? = nil, sandbox: SandboxPolicy = .wanted
   ) throws {
     self.folder = folder
     let loop = try Loop()
@@ -55,11 +57,14 @@ final class SupervisorBench: LoopClient, SupervisorClient {
     listener = try charLinks.map { try loop.listen(on: .loopback(port: 0), limit: 4, client: $0) }
     var settings = Settings()
     settings.supervisor.rathenaDirectory = rathena ?? folder.path + "/ra"
+    settings.supervisor.sandbox = sandbox
+    // The script leaves its notes in the tree.
+    settings.supervisor.sandboxWritable = [folder.path + "/ra"]
     let entropy = try #require(SodiumEntropy())
     supervisor = try #require(
       try Supervisor(
         loop, settings, dataFolder: folder.path, charLinkPort: listener?.local?.port ?? 6_121,
-        isOperators: isOperators, entropy: entropy))
+        isOperators: isOperators, entropy: entropy, sandbox: MapServerSandbox(settings, launcher: launcher)))
     supervisor.client = self
   }
 
@@ -172,6 +177,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
 
   func mapServerIsOutdated(_ server: MapServer) { supervisor.stop(server.shard) }
   func supervisorDid(_ event: SupervisorEvent) {
+    if case .sandbox(let status) = event { return sandboxes.append(status) }
     if case .buildMeasured = event { builds.append(event.sentence) } else { events.append(event) }
   }
   func rathenaTreeRead(_ tree: WorldTree) { trees.append(tree) }

@@ -73,6 +73,14 @@ extension DoctorCheck {
         Checks owner, mode and content of the key files, that the certificate was signed by this network's operator \
         for these keys, and how long it lasts. `--fix` repairs modes.
         """)
+    case .sandbox:
+      ErrorCode.Text(
+        "check: sandbox", "map-servers run in a sandbox", help: "mesh-ctl doctor sandbox", exit: .unhealthy,
+        """
+        The sandbox keeps map-servers away from the node's keys, data and control socket, and from the user's home. It \
+        needs `mesh-sandbox` beside `mesh-node`, and Linux 5.13 or later with Landlock enabled. Without it, map-servers \
+        run unconfined and this check warns. With `supervisor.sandbox: required` they do not start and it fails.
+        """)
     }
   }
 }

@@ -92,6 +92,7 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case checkHardware = "M087"
   case checkDisk = "M088"
   case checkKeys = "M089"
+  case checkSandbox = "M090"
 
   // Shards and their state.
   case mapUnknown = "M100"

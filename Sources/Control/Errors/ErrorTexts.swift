@@ -93,6 +93,7 @@ extension ErrorCode {
     case .checkHardware: DoctorCheck.hardware.text
     case .checkDisk: DoctorCheck.disk.text
     case .checkKeys: DoctorCheck.keys.text
+    case .checkSandbox: DoctorCheck.sandbox.text
 
     // MARK: Shards
     case .mapUnknown: .mapUnknown

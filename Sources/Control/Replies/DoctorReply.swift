@@ -23,11 +23,12 @@ package enum DoctorCheck: String, CaseIterable, Sendable {
   case hardware
   case disk
   case keys
+  case sandbox
 
   /// Whether the node makes this check; the others need no node and are made by `mesh-ctl`.
   package var isMadeByNode: Bool {
     switch self {
-    case .clock, .udpOut, .udpIn, .tcpIn, .mtu, .nat: true
+    case .clock, .udpOut, .udpIn, .tcpIn, .mtu, .nat, .sandbox: true
     case .config, .hardware, .disk, .keys: false
     }
   }
@@ -44,6 +45,7 @@ package enum DoctorCheck: String, CaseIterable, Sendable {
     case .hardware: .checkHardware
     case .disk: .checkDisk
     case .keys: .checkKeys
+    case .sandbox: .checkSandbox
     }
   }
 }

@@ -57,6 +57,10 @@ package final class ControlSocket: ListenerClient {
 
   package func accepted(_ stream: EventLoop.Stream, by listener: Listener) -> (any StreamClient)? {
     guard !isClosing, let peer = try? stream.peerCredentials() else { return nil }
+    guard !peer.mayBeSandboxed else {
+      refusedConnections &+= 1
+      return nil
+    }
     let isPrivileged = peer.user == 0 || peer.user == geteuid() || peer.group == getegid()
     let connection = ControlConnection(
       stream, user: peer.user, isPrivileged: isPrivileged, server: self, now: monotonic)

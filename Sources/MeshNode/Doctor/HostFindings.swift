@@ -17,6 +17,7 @@ extension Shell {
       case .hardware: hardwareFinding()
       case .disk: run.diskFinding ?? Finding(.disk, .fail, "the disk has not answered in time")
       case .keys: keysFinding()
+      case .sandbox: rathena?.supervisor?.sandboxFinding ?? Finding(.sandbox, .skip, "this host runs no map-servers")
       case .udpOut, .udpIn, .tcpIn, .mtu, .nat: nil
       }
     }

@@ -11,7 +11,7 @@ import WorldData
 struct MapServerStart: Sendable {
   enum Outcome: Sendable {
     /// `folder`: the shard's own.
-    case ready(MapServerPlace.Installation, arguments: [String], folder: String)
+    case ready(ChildPlan, SandboxStatus, folder: String)
     case portTaken
     case refused(Fault)
   }
@@ -21,6 +21,7 @@ struct MapServerStart: Sendable {
   let login: MapServerLogin
   let place: MapServerPlace
   let tree: MapServerTree
+  let sandbox: MapServerSandbox
   /// Of the active world, and of the one that follows: what is the host's may already be that one's.
   let wantedTree: WorldTree?
   let nextTree: WorldTree?
@@ -39,8 +40,9 @@ struct MapServerStart: Sendable {
       let view = try TreeView.make(
         of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
         interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
-      let installation = MapServerPlace.Installation(root: view, interConfiguration: rathena.interConfiguration)
-      return .ready(installation, arguments: configuration.arguments, folder: configuration.folder)
+      let (plan, status) = try sandbox.plan(
+        root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
+      return .ready(plan, status, folder: configuration.folder)
     } catch {
       return .refused(error)
     }

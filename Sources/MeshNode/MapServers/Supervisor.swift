@@ -36,6 +36,7 @@ package final class Supervisor {
     let server: MapServer
     let child: Child
     let output: MapServerOutput
+    let sandbox: SandboxStatus
     var exit: MapServerExit?
   }
 
@@ -43,6 +44,8 @@ package final class Supervisor {
   private let loop: Loop
   private let place: MapServerPlace
   private let tree: MapServerTree
+  private let sandbox: MapServerSandbox
+  private var sandboxStatus: SandboxStatus?
   private let isOperators: Bool
   private let entropy: any Entropy
   /// One start is prepared after the other: they share the disk.
@@ -74,7 +77,7 @@ package final class Supervisor {
   ///   - isOperators: this machine is the operator's own, and may use databases on others.
   package init?(
     _ loop: Loop, _ settings: Settings, dataFolder: String, charLinkPort: UInt16, isOperators: Bool,
-    entropy: any Entropy
+    entropy: any Entropy, sandbox: MapServerSandbox
   ) throws(Fault) {
     guard !settings.supervisor.rathenaDirectory.isEmpty else { return nil }
     place = try MapServerPlace(settings.supervisor, dataFolder: dataFolder, charLinkPort: charLinkPort)
@@ -84,15 +87,19 @@ package final class Supervisor {
       lastProcess: try place.lastProcess(wall: SystemClock.wall))
     self.loop = loop
     self.entropy = entropy
+    self.sandbox = sandbox
     self.isOperators = isOperators
     tree = MapServerTree(
       root: settings.supervisor.rathenaDirectory, interConfiguration: settings.supervisor.interConfiguration,
       dataFolder: dataFolder)
     measuring = loop.lane(atOnce: 1, waiting: 1)
-    preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 1)
+    preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
     readTree()
     lookAtOwnFiles()
+    preparing.run({ sandbox.status() }) { [weak self] status in
+      if let status { self?.note(status) }
+    }
   }
 
   /// From the third port of the range plus 10,000, as long as the range, within the ports that there are.
@@ -213,8 +220,8 @@ package final class Supervisor {
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
     let login = MapServerLogin(entropy)
     let start = MapServerStart(
-      server: server, wish: wish, login: login, place: place, tree: tree, wantedTree: wantedTree, nextTree: nextTree,
-      isOperators: isOperators)
+      server: server, wish: wish, login: login, place: place, tree: tree, sandbox: sandbox, wantedTree: wantedTree,
+      nextTree: nextTree, isOperators: isOperators)
     let hasBegun = preparing.run({ start.prepare() }) { [weak self] outcome in
       self?.prepared(server, login, outcome)
     }
@@ -227,21 +234,27 @@ package final class Supervisor {
     tellTree()
     measureBuild()
     switch outcome {
-    case .ready(let rathena, let arguments, let folder):
+    case .ready(let plan, let status, let folder):
+      note(status)
       do throws(UVError) {
-        try start(server, login, rathena, arguments, folder)
+        try start(server, login, plan, status, folder)
         refusals[server.shard] = nil
         handle(.started(server))
       } catch {
         refuse(
           server,
           Fault(
-            .mapServerRefused, ["reason": "\(rathena.programPath): \(error.message)"], at: rathena.programPath))
+            .mapServerRefused, ["reason": "\(plan.executable): \(error.message)"], at: plan.executable))
       }
     case .portTaken: handle(.notStarted(server, .portTaken))
     case .refused(let fault): refuse(server, fault)
     case nil: break
     }
+  }
+
+  private func note(_ status: SandboxStatus) {
+    if status != sandboxStatus { client?.supervisorDid(.sandbox(status)) }
+    sandboxStatus = status
   }
 
   private func refuse(_ server: MapServer, _ fault: Fault) {
@@ -254,12 +267,10 @@ package final class Supervisor {
   }
 
   private func start(
-    _ server: MapServer, _ login: MapServerLogin, _ rathena: MapServerPlace.Installation, _ arguments: [String],
-    _ folder: String
+    _ server: MapServer, _ login: MapServerLogin, _ plan: ChildPlan, _ sandbox: SandboxStatus, _ folder: String
   ) throws(UVError) {
     let output = MapServerOutput(folder + "/output", writing)
-    var plan = ChildPlan(rathena.programPath, arguments)
-    plan.directory = rathena.root
+    var plan = plan
     plan.output = .piped
     plan.errors = .piped
     let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
@@ -269,7 +280,7 @@ package final class Supervisor {
       self?.schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
     }
     output.closed = { [weak self] in self?.reportEnd(server) }
-    running[server.shard] = Running(server: server, child: child, output: output)
+    running[server.shard] = Running(server: server, child: child, output: output, sandbox: sandbox)
     logins[server] = login
   }
 
@@ -362,6 +373,12 @@ package final class Supervisor {
   }
 
   // MARK: Reports
+
+  /// A map-server that still runs unconfined outweighs a later, better start.
+  package var sandboxFinding: Finding {
+    let status = running.values.map(\.sandbox).first { !$0.isComplete } ?? sandboxStatus
+    return status?.finding(isRequired: sandbox.isRequired) ?? Finding(.sandbox, .skip, "the node is still starting")
+  }
 
   package var loadingCount: Int { keeper.loadingCount }
   /// What the last one took to load; 0 before the first.

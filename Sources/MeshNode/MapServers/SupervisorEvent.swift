@@ -22,6 +22,8 @@ package enum SupervisorEvent: Sendable {
   case rulesDiffer(String)
   /// The result of measuring this host's rAthena build.
   case buildMeasured(String, hasProblems: Bool)
+  /// At the start of the node, and when it changes.
+  case sandbox(SandboxStatus)
 
   package var sentence: String {
     switch self {
@@ -40,6 +42,7 @@ package enum SupervisorEvent: Sendable {
     case .rulesDiffer(let difference):
       "map-servers were not reloaded: \(difference). None can start here until you undo the change or publish a new world"
     case .buildMeasured(let text, _): "rAthena build: \(text)"
+    case .sandbox(let status): status.sentence + (status.remedy.map { ". \($0)" } ?? "")
     case .tooMany(let count):
       "\(Plural.of(count, "shard")) without a map-server: a host may have \(MapServerKeeper.limit)"
     }
@@ -77,6 +80,7 @@ extension EventName {
   static let mapServerRenewed = EventName(rawValue: "map-server.renewed")
   static let mapServerRefused = EventName(rawValue: "map-server.refused")
   static let mapServerBuild: EventName = EventName(rawValue: "map-server.build")
+  static let mapServerSandbox: EventName = EventName(rawValue: "map-server.sandbox")
 }
 
 extension Announcement {
@@ -95,6 +99,8 @@ extension Announcement {
       case .otherFiles: (.mapServerRenewed, .notice, .ok, nil)
       case .rulesDiffer: (.mapServerRefused, .warning, .degraded, .worldTree)
       case .buildMeasured(_, let hasProblems): (.mapServerBuild, hasProblems ? .warning : .info, .ok, nil)
+      case .sandbox(let status) where status.isComplete: (.mapServerSandbox, .info, .ok, nil)
+      case .sandbox: (.mapServerSandbox, .warning, .ok, .checkSandbox)
       case .noPort, .tooMany: (.mapServerRefused, .error, .degraded, .mapServerRefused)
       }
     self.init(name: name, level: level, health: health, subject: own, text: event.sentence, code: code)

@@ -65,7 +65,7 @@ final class RathenaHost {
         sockets, on: Endpoint(ipv4: 0x7f00_0001, port: 0), .charLink, limit: MapServerLinks.limit)
       supervisor = try Supervisor(
         loop, settings, dataFolder: settings.node.dataDirectory, charLinkPort: own.port,
-        isOperators: certificate.trustClass == 0, entropy: entropy)
+        isOperators: certificate.trustClass == 0, entropy: entropy, sandbox: MapServerSandbox(settings))
     } else {
       supervisor = nil
     }

@@ -147,6 +147,8 @@ void uvshim_ignore_sigpipe(void);
 int uvshim_forbid_core_dumps(void);
 /// PR_GET_DUMPABLE.
 int uvshim_is_dumpable(void);
+/// 1 if the hard RLIMIT_LOCKS of the process is 0, otherwise 0 or a negative error number. `pid` 0 is the caller.
+int uvshim_forbids_file_locks(int pid);
 /// PR_SET_NO_NEW_PRIVS: neither this process nor its children gain rights by exec.
 int uvshim_forbid_new_privileges(void);
 /// Gives back the pages of code and constants of all loaded objects; those that are needed again come back from the

@@ -16,7 +16,8 @@ struct DoctorCommand: ParsableCommand {
 
   @OptionGroup var global: GlobalOptions
 
-  @Argument(help: ArgumentHelp("One check: config, clock, udp-out, udp-in, tcp-in, mtu, nat, hardware, disk or keys."))
+  @Argument(
+    help: ArgumentHelp("One check: config, clock, udp-out, udp-in, tcp-in, mtu, nat, hardware, disk, keys or sandbox."))
   var check: DoctorCheck?
 
   @Flag(name: .long, help: "Fix file permissions, a missing data folder and a stale socket.")

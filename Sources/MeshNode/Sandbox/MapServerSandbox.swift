@@ -1,0 +1,115 @@
+package import Configuration
+package import Control
+package import EventLoop
+import Glibc
+import KeyStore
+import RathenaTree
+
+/// Decides what a map-server may reach, and starts it through `mesh-sandbox`. Its methods block, so they run on the pool.
+package struct MapServerSandbox: Sendable {
+  /// The first Landlock version that restricts connections to Unix sockets.
+  private static let unixSocketVersion: Int = 9
+  /// Programs, libraries, name resolution, time zones and certificates. Not all of /etc, which holds passwords.
+  private static let systemPaths: [String] =
+    ["/usr", "/bin", "/lib", "/lib64", "/dev/zero", "/dev/random", "/dev/urandom", "/sys/devices/system/cpu"]
+    + ["cpuinfo", "meminfo", "stat"].map { "/proc/" + $0 }
+    + [
+      "ld.so.cache", "ld.so.preload", "localtime", "nsswitch.conf", "hosts", "host.conf", "resolv.conf", "gai.conf",
+      "services", "protocols", "passwd", "group", "ssl/certs", "ssl/openssl.cnf",
+    ].map { "/etc/" + $0 }
+  /// Where distributions put MariaDB's socket. A rule for the folder survives a restart of the database.
+  private static let databaseSockets: [String] = ["/run/mysqld", "/var/lib/mysql", "/tmp/mysql.sock"]
+  private static let inheritedVariables: [String] = [
+    "PATH", "TZ", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "MYSQL_UNIX_PORT",
+  ]
+
+  private let settings: Settings.Supervisor
+  private let launcher: String
+  private let secrets: [String]
+  private let homes: [String]
+  private let environment: [String]
+  private let databaseSocket: String?
+
+  /// - Parameters:
+  ///   - launcher: the path of `mesh-sandbox`; `nil`: beside this program.
+  ///   - variable: looks up the node's environment.
+  package init(
+    _ settings: Settings, launcher: String? = nil,
+    variable: (String) -> String? = { name in getenv(name).map { String(cString: $0) } }
+  ) {
+    self.settings = settings.supervisor
+    self.launcher = launcher ?? ProgramFolder.path + "/mesh-sandbox"
+    let (node, bridge) = (settings.node, settings.bridge)
+    secrets = [
+      node.keysDirectory, node.dataDirectory, node.controlSocketPath, bridge.passwordFile, bridge.databasePasswordFile,
+    ]
+    homes = [variable("HOME"), getpwuid(geteuid())?.pointee.pw_dir.map { String(cString: $0) }].compactMap(\.self)
+    environment = MapServerSandbox.inheritedVariables.compactMap { name in variable(name).map { "\(name)=\($0)" } }
+    databaseSocket = variable("MYSQL_UNIX_PORT")
+  }
+
+  package var isRequired: Bool { settings.sandbox == .required }
+
+  /// What a map-server would get if it started now.
+  package func status() -> SandboxStatus {
+    let inputs = try? MapServerInputs(
+      of: PrivateFile.whole(settings.rathenaDirectory), interConfiguration: settings.interConfiguration)
+    return status(needsSockets: !sockets(for: inputs).isEmpty)
+  }
+
+  /// How to start the map-server of the tree `root`. Throws if the sandbox is required but incomplete.
+  ///
+  /// - Parameters:
+  ///   - view: its working folder (`TreeView`).
+  ///   - folder: holds its generated configuration.
+  package func plan(
+    root: String, view: String, folder: String, arguments: [String]
+  ) throws(Fault) -> (plan: ChildPlan, status: SandboxStatus) {
+    var plan = ChildPlan("\(view)/\(MapServerPlace.program)", arguments)
+    plan.directory = view
+    guard settings.sandbox != .off else { return (plan, .off) }
+    plan.environment = environment
+    let inputs = try MapServerInputs(of: root, interConfiguration: settings.interConfiguration)
+    let status = status(needsSockets: !sockets(for: inputs).isEmpty)
+    if isRequired, let remedy = status.remedy {
+      throw Fault(
+        .mapServerRefused, ["reason": "supervisor.sandbox is required, but \(status.sentence)"], notes: [remedy])
+    }
+    if case .unavailable = status { return (plan, status) }
+    // Core dumps land in the view.
+    let own = ["--read", folder] + (view == root ? [] : ["--create", view])
+    plan.arguments = own + grants(root, inputs) + ["--", plan.executable] + arguments
+    plan.executable = launcher
+    return (plan, status)
+  }
+
+  /// The probe is a child process because a service manager's system call filter kills the caller.
+  private func status(needsSockets: Bool) -> SandboxStatus {
+    guard settings.sandbox != .off else { return .off }
+    let probe = ShortCommand([launcher, "--probe"], environment: environment)
+    let line = String(probe.output.prefix { $0 != "\n" })
+    guard probe.succeeded, let version = Int(line) else { return .unavailable(reason: line.printable(limit: 200)) }
+    return needsSockets && version < MapServerSandbox.unixSocketVersion
+      ? .socketsOpen(landlock: version) : .active(landlock: version)
+  }
+
+  private func sockets(for inputs: MapServerInputs?) -> [String] {
+    let database = databaseSocket.map { [$0] } ?? MapServerSandbox.databaseSockets
+    return settings.sandboxSockets + (inputs?.usesDatabaseSocket == true ? database : [])
+  }
+
+  private func grants(_ root: String, _ inputs: MapServerInputs) -> [String] {
+    let protected = ProtectedPaths(secrets: secrets, homes: homes)
+    func options(_ option: String, _ paths: [String]) -> [String] {
+      Set(paths.flatMap(protected.allowedParts)).sorted().flatMap { [option, $0] }
+    }
+    let program = ProgramFiles.of("\(root)/\(MapServerPlace.program)", environment: environment)
+    // This one file may lie among the keys, since the host's own settings name it.
+    let inter = (try? PrivateFile.whole(settings.interConfiguration)).map { ["--read", $0] } ?? []
+    // The launcher resolves /proc/self, to its own process.
+    return ["--read", "/proc/self"] + inter
+      + options("--read", MapServerSandbox.systemPaths + program + Array(inputs.readable) + settings.sandboxReadable)
+      + options("--write", ["/dev/null"] + [inputs.logFolder].compactMap(\.self) + settings.sandboxWritable)
+      + options("--socket", sockets(for: inputs))
+  }
+}
