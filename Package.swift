@@ -77,6 +77,7 @@ let package = Package(
   products: [
     .executable(name: "mesh-node", targets: ["mesh-node"]),
     .executable(name: "mesh-sandbox", targets: ["mesh-sandbox"]),
+    .executable(name: "mesh-logs", targets: ["mesh-logs"]),
     .executable(name: "mesh-ctl", targets: ["mesh-ctl"]),
     .executable(name: "mesh-sim", targets: ["mesh-sim"]),
     .executable(name: "mesh-summary", targets: ["mesh-summary"]),
@@ -118,9 +119,11 @@ let package = Package(
     // What a program says to a database, and the client of MariaDB.
     shell("Database", ["CMariaDB"]),
     shell("RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database"]),
+    shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",
       [
+        "GameLogs",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
@@ -150,11 +153,13 @@ let package = Package(
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis",
       ]),
+    program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "Wire"]),
     shell(
       "Fuzz",
       [
+        "GameLogs",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge",
         "Configuration", "ScriptAnalysis", "Control", "RathenaTree",
@@ -197,6 +202,7 @@ let package = Package(
       exclude: ["Golden"]
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
+    tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),
     tests("SummaryTests", ["Summary", "Database", "MeshLab", "Control", "mesh-summary"]),
     tests(
@@ -223,8 +229,8 @@ let package = Package(
 let chosenTests = Context.environment["MESH_TESTS"]?.split(separator: " ").map(String.init)
 if let chosen = isSanitized ? ["WireTests", "EventLoopTests", "SecureChannelTests", "GossipTests"] : chosenTests {
   var wanted = Set(chosen)
-  // The node starts this program.
-  if wanted.contains("mesh-node") { wanted.insert("mesh-sandbox") }
+  // The node starts these programs.
+  if wanted.contains("mesh-node") { wanted.formUnion(["mesh-sandbox", "mesh-logs"]) }
   var count = 0
   while wanted.count > count {
     count = wanted.count

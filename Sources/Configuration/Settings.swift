@@ -111,6 +111,10 @@ package struct Settings: Sendable {
     package var databaseUser = ""
     /// A file with the password of `databaseUser`; empty: none set.
     package var databasePasswordFile = ""
+    /// An rAthena inter configuration that names the operator's log database; empty: that of the supervisor's tree.
+    package var logConfiguration: String = ""
+    /// Per host and table; 0: the bridge collects no logs.
+    package var logRowsPerDay: Int = 2_000_000
   }
 
   /// `p2p_settings.supervisor`: this host's map-servers.

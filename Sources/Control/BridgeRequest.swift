@@ -6,6 +6,8 @@ package enum BridgeRequest: Hashable, Sendable {
   case frames
   /// -> `BridgeQueueReply`
   case queue
+  /// -> `GameLogsReply`
+  case logs
   /// Players by account, at most `playersLimit` of them, behind the account `after`. With `map` only those who are on that
   /// map, or on the shard of that name. -> `PlayersReply`
   case players(on: String?, after: UInt32)
@@ -25,7 +27,7 @@ package enum BridgeRequest: Hashable, Sendable {
   package var changesSomething: Bool {
     switch self {
     case .drill, .scheduleDrill: true
-    case .status, .frames, .queue, .players, .player, .drills: false
+    case .status, .frames, .queue, .logs, .players, .player, .drills: false
     }
   }
 
@@ -34,6 +36,7 @@ package enum BridgeRequest: Hashable, Sendable {
     case .status: "bridge.status"
     case .frames: "bridge.frames"
     case .queue: "bridge.queue"
+    case .logs: "bridge.logs"
     case .players: "players"
     case .player: "player"
     case .drill: "drill.run"
@@ -54,7 +57,7 @@ extension BridgeRequest {
 
   var form: Form {
     switch self {
-    case .status, .frames, .queue, .drills: Form()
+    case .status, .frames, .queue, .logs, .drills: Form()
     case .drill(let shard): Form(name: shard)
     case .scheduleDrill(let minute): Form(minute: minute)
     case .players(let map, let after): Form(map: map, after: after == 0 ? nil : after)
@@ -64,7 +67,7 @@ extension BridgeRequest {
 
   static let verbs: Set = [
     "bridge.status", "bridge.frames", "bridge.queue", "players", "player", "drill.run", "drill.history",
-    "drill.schedule",
+    "drill.schedule", "bridge.logs",
   ]
 
   /// `nil` when the verb is none of these.
@@ -73,6 +76,7 @@ extension BridgeRequest {
     case "bridge.status": self = .status
     case "bridge.frames": self = .frames
     case "bridge.queue": self = .queue
+    case "bridge.logs": self = .logs
     case "players":
       self = .players(on: try form.map.map { map throws(Fault) in try Self.word(map, "map") }, after: form.after ?? 0)
     case "player": self = .player(try Self.word(form.name, "name"))

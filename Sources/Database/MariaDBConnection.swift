@@ -30,12 +30,15 @@ package final class MariaDBConnection: DatabaseConnection {
   private var prepared: [String: MariaDBLibrary.Prepared] = [:]
 
   /// - Parameter password: without an end mark.
-  package init(_ server: MariaDBServer, password: UnsafeRawBufferPointer) throws(DatabaseFailure) {
+  /// - Parameter allowsSocket: the host `localhost` means the Unix socket, as it does to rAthena.
+  package init(
+    _ server: MariaDBServer, password: UnsafeRawBufferPointer, allowsSocket: Bool = false
+  ) throws(DatabaseFailure) {
     self.server = server
     library = try MariaDBLibrary()
     guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
     self.session = session
-    setOptions()
+    setOptions(allowsSocket: allowsSocket)
     // With its end mark, wiped afterwards.
     let secret = UnsafeMutablePointer<CChar>.allocate(capacity: password.count + 1)
     defer {
@@ -53,7 +56,7 @@ package final class MariaDBConnection: DatabaseConnection {
     }
   }
 
-  private func setOptions() {
+  private func setOptions(allowsSocket: Bool) {
     func set(_ option: mysql_option, _ number: UInt32) {
       withUnsafePointer(to: number) { _ = library.setOption(session, option, $0) }
     }
@@ -61,7 +64,7 @@ package final class MariaDBConnection: DatabaseConnection {
     set(MYSQL_OPT_READ_TIMEOUT, MariaDBConnection.patience.answer)
     set(MYSQL_OPT_WRITE_TIMEOUT, MariaDBConnection.patience.answer)
     // `localhost` would mean a socket file, whatever the port says.
-    set(MYSQL_OPT_PROTOCOL, MYSQL_PROTOCOL_TCP.rawValue)
+    if !allowsSocket { set(MYSQL_OPT_PROTOCOL, MYSQL_PROTOCOL_TCP.rawValue) }
     // A server may otherwise ask for files of this machine.
     set(MYSQL_OPT_LOCAL_INFILE, 0)
     _ = library.setOption(session, MARIADB_OPT_RESTRICTED_AUTH, MariaDBConnection.logins)

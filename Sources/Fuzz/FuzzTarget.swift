@@ -33,6 +33,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case worldMessage = "world-message"
   case worldText = "world-text"
   case scripts
+  case gameLogs = "game-logs"
   case registerMessage = "register-message"
   case replicaMessage = "replica-message"
   case shardContent = "shard-content"
@@ -72,6 +73,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)
+    case .gameLogs: GameLogsFuzz.run(bytes)
     case .scripts: fuzzScripts(bytes)
     case .registerMessage: fuzzRegisterMessage(bytes)
     case .replicaMessage: fuzzReplicaMessage(bytes)

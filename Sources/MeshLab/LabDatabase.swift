@@ -26,7 +26,7 @@ package final class LabDatabase {
     }
     let account = """
       CREATE USER IF NOT EXISTS '\(LabDatabase.user)'@'%' IDENTIFIED BY '\(LabDatabase.password)';
-      GRANT ALL ON *.* TO '\(LabDatabase.user)'@'%';
+      GRANT ALL ON *.* TO '\(LabDatabase.user)'@'%' WITH GRANT OPTION;
 
       """
     try LabFiles.write(statements + account, to: folder + "/start.sql")

@@ -148,6 +148,7 @@ extension Shell {
     rathena?.sockets.closeAll()
     rathena?.doorPorts?.close()
     endSummaries()
+    gameLogs?.stop()
     for doctor in doctors { doctor.cancel() }
     disk.whenIdle { [unowned self] in
       audit.whenIdle { [unowned self] in

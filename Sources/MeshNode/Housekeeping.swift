@@ -54,6 +54,7 @@ extension Shell {
     keepShards(tick: ticks)
     bringRenewals(tick: ticks)
     keepSummaries(tick: ticks)
+    gameLogs?.tick()
     keepDrills()
     control?.tick(at: now.monotonic)
     keepPlainSockets(at: now.monotonic)

@@ -74,6 +74,7 @@ final class Shell {
   var renewals = PreparedRenewals.Stock()
   /// At the bridge only.
   var summaries: SummaryProcess?
+  var gameLogs: LogForwarding?
   var summaryMemory = SummaryMemory()
   var drillClock = DrillClock()
 

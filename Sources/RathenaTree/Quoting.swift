@@ -1,5 +1,5 @@
 /// Keeps the operator's text literal in printed shell commands and in SQL.
-enum Quoting {
+package enum Quoting {
   static func shell(_ word: String) -> String {
     isPlain(word, or: "_-./:@") ? word : "'" + word.replacing("'", with: "'\\''") + "'"
   }
@@ -12,7 +12,7 @@ enum Quoting {
     }.joined()
   }
 
-  static func sqlName(_ name: String) -> String { "`" + name.replacing("`", with: "``") + "`" }
+  package static func sqlName(_ name: String) -> String { "`" + name.replacing("`", with: "``") + "`" }
 
   /// An SQL identifier between double quotes of the shell.
   static func printedName(_ name: String) -> String { isPlain(name, or: "_") ? name : doubleQuoted(sqlName(name)) }

@@ -39,6 +39,13 @@ extension TreeCheck {
     return try StaticTables(of: root, inter: conf).finding(conf, check: self)
   }
 
+  func account() throws(Fault) -> Finding {
+    guard bridge == nil else {
+      return Finding(.account, .skip, "the mesh's map-servers run on other machines", check: self)
+    }
+    return try AccountCheck(check: self, inter: mapServerInter).finding()
+  }
+
   private var mapServerInter: ServerConfiguration {
     get throws(Fault) {
       try ServerConfiguration(inter: ServerConfiguration.interFile(settings.supervisor.interConfiguration), of: root)
@@ -96,11 +103,11 @@ extension MariaDBServer {
 
 extension MariaDBConnection {
   /// Connects as a map-server with this inter configuration does.
-  convenience init(_ conf: ServerConfiguration) throws(DatabaseFailure) {
-    let bytes = conf["map_server_pw"]?.bytes ?? []
+  convenience init(_ conf: ServerConfiguration, prefix: String = "map_server") throws(DatabaseFailure) {
+    let bytes = conf[prefix + "_pw"]?.bytes ?? []
     let password = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count, alignment: 1)
     defer { password.deallocate() }
     password.copyBytes(from: bytes)
-    try self.init(MariaDBServer(conf), password: UnsafeRawBufferPointer(password))
+    try self.init(MariaDBServer(conf, prefix: prefix), password: UnsafeRawBufferPointer(password), allowsSocket: true)
   }
 }

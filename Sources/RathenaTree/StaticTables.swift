@@ -23,6 +23,7 @@ struct StaticTables {
   private let roulette: Table?
 
   private var tables: [Table] { gameData + (roulette.map { [$0] } ?? []) }
+  var names: [String] { tables.map(\.name) }
   private var rouletteFile: String { Quoting.shell(root + "/sql-files/roulette_default_data.sql") }
   private var dump: String {
     "mariadb-dump DATABASE \(tables.map { Quoting.shell($0.name) }.joined(separator: " ")) > static-tables.sql"

@@ -44,6 +44,7 @@ package struct TreeCheck: Sendable {
 
   private func finding(_ name: TreeCheckName) throws(Fault) -> Finding {
     switch name {
+    case .account: try account()
     case .address: try address()
     case .answer: try answer()
     case .bridge: try bridgeSettings()
@@ -86,18 +87,19 @@ package struct TreeCheck: Sendable {
 
 /// The checks of a tree.
 package enum TreeCheckName: String, CaseIterable, Sendable {
-  case address, answer, bridge, password, `public`, shops, sockets, subnet, syntax, tables, version, web
+  case account, address, answer, bridge, password, `public`, shops, sockets, subnet, syntax, tables, version, web
 
   /// Concerns login- and char-server.
   var isOfHome: Bool {
     switch self {
-    case .address, .answer, .bridge, .password, .subnet, .web: true
+    case .account, .address, .answer, .bridge, .password, .subnet, .web: true
     case .public, .shops, .sockets, .syntax, .tables, .version: false
     }
   }
 
   package var code: ErrorCode {
     switch self {
+    case .account: .checkTreeAccount
     case .address: .checkTreeAddress
     case .answer: .checkTreeAnswer
     case .bridge: .checkTreeBridge

@@ -27,7 +27,10 @@ private let allowedImports: [String: Set<String>] = [
   "Control": ["FoundationEssentials", "Glibc"],
   "Database": ["CMariaDB", "Glibc"],
   "RathenaTree": ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "Glibc"],
+  "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
+  "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
+    "GameLogs",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
@@ -47,6 +50,7 @@ private let allowedImports: [String: Set<String>] = [
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
   ],
   "Fuzz": [
+    "GameLogs",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "Configuration",
     "Control", "ScriptAnalysis", "RathenaTree", "Glibc",

@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 43)
+    #expect(Schema.settings.count == 49)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -50,6 +50,9 @@ import Testing
     ("bridge.database_user", ["root"]), ("bridge.database_password_file", ["keys/db"]),
     ("supervisor.rathena_dir", ["/srv/rathena"]), ("supervisor.inter_config", ["conf/inter.conf"]),
     ("supervisor.warm_standby", ["3"]),
+    ("supervisor.sandbox", ["required", "off"]), ("supervisor.sandbox_read", ["[/opt/a, b]"]),
+    ("supervisor.sandbox_write", ["/var/log/a"]), ("supervisor.sandbox_sockets", ["/run/a"]),
+    ("bridge.log_config", ["conf/logs.conf"]), ("bridge.log_rows_per_day", ["0", "100000000"]),
   ]
 
   /// What `config show` prints can be read again, with and without origins, and gives the same settings.

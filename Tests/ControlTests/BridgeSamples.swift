@@ -168,6 +168,7 @@ enum BridgeSamples {
     switch request {
     case .status: return [away.line()]
     case .frames: return [frames.line()]
+    case .logs: return [GameLogsScreenTests.reply.line()]
     case .queue: return [queue.line()]
     case .players("prontera", _): return [who.line()]
     case .players(let map?, _): return [Fault(.mapUnknown, ["name": map]).line()]

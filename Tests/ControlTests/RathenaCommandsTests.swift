@@ -30,7 +30,7 @@ struct RathenaCommandsTests {
 
   @Test func faultsAreFoundAndMended() async throws {
     let stock = try await run("check", "ra/")
-    #expect(stock.code == 4 && stock.output.hasPrefix("ra: UNHEALTHY  12 checks: 3 failures"), "\(stock.output)")
+    #expect(stock.code == 4 && stock.output.hasPrefix("ra: UNHEALTHY  13 checks: 3 failures"), "\(stock.output)")
     #expect(stock.output.contains("Fix:   mesh-ctl rathena write ra --bridge 127.0.0.1 --char-ip ADDRESS\n"))
     #expect(stock.output.contains("Then:  mesh-ctl rathena check ra\n"))
 

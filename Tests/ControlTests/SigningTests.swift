@@ -183,6 +183,6 @@ struct SigningTests {
     // Without a node its checks are skipped, not passed.
     let (all, _) = try await doctor()
     let checks = JSONLine.decode(DoctorReply.self, from: Array(all.output.utf8))?.checks ?? []
-    #expect(checks.filter { $0.status == .skip }.map(\.name) == ["clock", "udp-out", "udp-in", "tcp-in", "mtu", "nat"])
+    #expect(checks.filter { $0.status == .skip }.map(\.name) == ["clock", "udp-out", "udp-in", "tcp-in", "mtu", "nat", "sandbox"])
   }
 }

@@ -52,7 +52,7 @@ extension ShellTests {
       bench.folder.write(
         "home/ra/conf/map_athena.conf", "import: ../imported.conf\nnpc: \(key)\nnpc: \(home)/letters\n")
       symlink(home + "/shared", bench.tree + "/npc/custom")
-      symlink(home, bench.tree + "/npc/home")
+      symlink(bench.settings.node.keysDirectory, bench.tree + "/npc/keys")
       symlink(home + "/letters", bench.tree + "/letters")
       let attempts = (files + [key, home + "/.ssh/key"]).map { "read " + $0 }
       #expect(try bench.succeeding(attempts) == Array(attempts.prefix(2)))

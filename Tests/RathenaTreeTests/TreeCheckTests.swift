@@ -24,15 +24,15 @@ struct TreeCheckTests {
     let findings = TreeCheck(root: tree.root, machine: .home, bridge: nil, settings: settings).findings()
     #expect(
       findings.map(\.name) == [
-        "address", "answer", "bridge", "password", "public", "shops", "sockets", "subnet", "syntax", "tables",
-        "version", "web",
+        "account", "address", "answer", "bridge", "password", "public", "shops", "sockets", "subnet", "syntax",
+        "tables", "version", "web",
       ])
     let failed = findings.filter { $0.status == .fail }
     #expect(failed.map(\.name) == ["address", "password", "sockets", "subnet"])
     #expect(failed.allSatisfy { $0.fix != nil && $0.recheck == "mesh-ctl rathena check \(tree.root)" })
     #expect(
       findings.map(\.code) == [
-        "M142", "M147", "M146", "M141", "M138", "M145", "M144", "M143", "M139", "M148", "M140", "M149",
+        "M137", "M142", "M147", "M146", "M141", "M138", "M145", "M144", "M143", "M139", "M148", "M140", "M149",
       ])
     #expect(try finding(.password).evidence == ["conf/char_athena.conf:2", "conf/char_athena.conf:3"])
     #expect(try finding(.subnet).evidence[0].hasPrefix("conf/subnet_athena.conf:2"))
@@ -145,6 +145,36 @@ struct TreeCheckTests {
     #expect(refused.fix == "mariadb -e \"GRANT CREATE ON ragnarok.* TO 'stock'@'127.0.0.1'\"")
     #expect(try finding(as: "whole").status == .ok)
     #expect(try Set(database.rows("SHOW TABLES", in: "ragnarok").map(String.init)) == Set(tables))
+  }
+
+  @Test("the printed grants make a user that cannot read passwords", .enabled(if: LabDatabase.isInstalled))
+  func narrowAccount() throws {
+    try tree.write("database/.keep", "")
+    let database = try LabDatabase(folder: tree.root + "/database", statements: "CREATE DATABASE ragnarok;\n")
+    defer { database.stop() }
+    let tables = ["login", "mapreg", "picklog", "vendings", "vending_items", "buyingstores", "buyingstore_items"]
+    try database.rows(tables.map { "CREATE TABLE \($0) (user_pass INT)" }.joined(separator: ";"), in: "ragnarok")
+    try tree.write("conf/log_athena.conf", "sql_logs: yes\nlog_gm_db: picklog\n")
+    func use(map: String, log: String) throws {
+      let lines = [("map_server", map), ("log_db", log)].map { prefix, user in
+        "\(prefix)_ip: 127.0.0.1\n\(prefix)_port: \(database.port)\n\(prefix)_id: \(user)\n"
+          + "\(prefix)_pw: \(user == LabDatabase.user ? LabDatabase.password : "PASSWORD")\n"
+      }
+      try tree.write("conf/import/inter_conf.txt", lines.joined())
+    }
+    func apply(_ finding: Finding) throws {
+      #expect(finding.status == .warn, "\(finding)")
+      try database.rows(finding.evidence.filter { $0.hasSuffix(";") }.joined())
+    }
+    try use(map: LabDatabase.user, log: LabDatabase.user)
+    try apply(finding(.account))
+    try use(map: "ragnarok_map", log: LabDatabase.user)
+    #expect(try finding(.account).sentence.contains("`\(LabDatabase.user)`, which can read the `login` table"))
+    try use(map: "ragnarok_map", log: "ragnarok_map")
+    #expect(try finding(.account).status == .ok && finding(.shops).status == .ok)
+    try database.rows("CREATE TABLE vendings_00000000000000ab (id INT)", in: "ragnarok")
+    try apply(finding(.account))
+    #expect(try finding(.account).status == .ok)
   }
 
   @Test("the bridge's settings are held against those of the char-server")

@@ -122,6 +122,7 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case mapServerEnds = "M131"
 
   // What `rathena check` finds; one code a check, whatever the check's result.
+  case checkTreeAccount = "M137"
   case checkTreePublic = "M138"
   case checkTreeSyntax = "M139"
   case checkTreeVersion = "M140"

@@ -129,6 +129,7 @@ extension ErrorCode {
     case .checkTreeShops: .checkTreeShops
     case .checkTreeBridge: .checkTreeBridge
     case .checkTreeAnswer: .checkTreeAnswer
+    case .checkTreeAccount: .checkTreeAccount
     case .checkTreePublic: .checkTreePublic
     case .checkTreeSyntax: .checkTreeSyntax
     case .checkTreeTables: .checkTreeTables

@@ -35,6 +35,15 @@ extension ErrorCode.Text {
     file that `bridge.passwd_file` names.
     """)
 
+  static let checkTreeAccount: ErrorCode.Text = ErrorCode.Text(
+    "check: account", "home's map-servers cannot read the `login` table",
+    help: "mesh-ctl rathena check --help", exit: .unhealthy,
+    """
+    Stock rAthena gives all servers one database user, so a script with `query_sql` can read and change passwords and \
+    GM levels. The check warns and prints the statements for a user limited to the map-server's own tables. Each shard \
+    has its own shop tables, so repeat the check after a world with new shards has started.
+    """)
+
   static let checkTreeAddress = ErrorCode.Text(
     "check: address", "players reach the char door, and only the bridge reaches the char-server",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,

@@ -39,6 +39,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(BridgeReply.self, "bridge status"), ReplySchema(BridgeFramesReply.self, "bridge frames"),
       ReplySchema(BridgeQueueReply.self, "bridge queue"), ReplySchema(PlayersReply.self, "players", "who"),
       ReplySchema(PlayerReply.self, "player"), ReplySchema(DrillReply.self, "drill run"),
+      ReplySchema(GameLogsReply.self, "bridge logs"),
       ReplySchema(DrillsReply.self, "drill history", "drill schedule"),
       ReplySchema(Fault.self, "every command that fails"),
     ]

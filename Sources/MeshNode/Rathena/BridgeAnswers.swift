@@ -27,6 +27,7 @@ extension Shell {
         }
         return .line(reply.line())
       case .drill(let shard): return try beginDrill(shard, for: connection)
+      case .logs: return .line(gameLogsReply.line())
       case .drills: return .line(drillsReply.line())
       case .scheduleDrill(let minute): return try scheduleDrill(minute)
       }

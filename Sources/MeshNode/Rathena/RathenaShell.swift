@@ -16,6 +16,9 @@ extension Shell {
     guard let rathena else { return }
     rathena.sockets.client = self
     rathena.supervisor?.client = self
+    gameLogs = LogForwarding(
+      loop, settings, own: identity.host, runsMapServers: rathena.supervisor != nil,
+      isBridge: rathena.duties.bridge != nil, node: self)
     if rathena.duties.bridge != nil {
       rathena.doorPorts = DoorPorts(loop) { [unowned self] host, isOpen in
         gather(.rathena(.doorPort(host, isOpen: isOpen)))
@@ -96,6 +99,7 @@ extension Shell {
   func followRathena(_ event: RathenaEvent) {
     guard let rathena else { return }
     rathena.notes.follow(event, at: SystemClock.wall)
+    followGameLogs(event)
     if case .mapHost(.mayInherit) = event { wishMapServers() }
     if case .bridge(.drilled(let drill)) = event { noteDrill(drill) }
     if case .bridge(.refusedSave(let save)) = event {

@@ -11,7 +11,7 @@ struct BridgeCommand: ParsableCommand {
       The bridge is the node that connects all map-servers to the char-server. On other hosts, these commands name \
       the bridge and show local information only.
       """,
-    subcommands: [BridgeStatusCommand.self, BridgeFramesCommand.self, BridgeQueueCommand.self],
+    subcommands: [BridgeStatusCommand.self, BridgeFramesCommand.self, BridgeQueueCommand.self, BridgeLogsCommand.self],
     defaultSubcommand: BridgeStatusCommand.self)
 }
 

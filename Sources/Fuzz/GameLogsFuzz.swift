@@ -1,0 +1,34 @@
+import GameLogs
+import Wire
+
+/// The messages of log forwarding, and the SQL literals made from their values.
+enum GameLogsFuzz {
+  static var seeds: [[UInt8]] {
+    var upload = LogUpload(.forwarding, reason: "é")
+    for table in LogTable.allCases {
+      let values = table.columns.map { $0.defaultValue.isEmpty ? "'" : "-1" }
+      upload.rows[table] = [LogRow(id: 7, localTime: "2026-01-02 03:04:05", unixTime: 1_767_323_045, values: values)]
+    }
+    let delivery = LogDelivery(host: HostID(rawValue: 1), name: "a", upload: upload.bytes)
+    return [upload.bytes, LogReceipt(.collecting).bytes, HelperMessages.framed(delivery.bytes)]
+  }
+
+  static func run(_ bytes: UnsafeRawBufferPointer) {
+    let message = [UInt8](bytes)
+    var framing = HelperMessages()
+    for framed in (try? framing.append(bytes)) ?? [] { keep((try? LogDelivery(framed))?.name ?? "") }
+    if let receipt = try? LogReceipt(message) { precondition((try? LogReceipt(receipt.bytes)) == receipt) }
+    keep((try? LogUpload(message, readsRows: false))?.reason ?? "")
+    guard let upload = try? LogUpload(message) else { return }
+    precondition((try? LogUpload(upload.bytes)) == upload)
+    for (table, rows) in upload.rows {
+      for literal in rows.flatMap({ zip(table.columns, $0.values) }).compactMap({ $0.literal($1) }) {
+        let parts = literal.split(separator: "'", omittingEmptySubsequences: false)
+        let isText =
+          parts.count == 3 && parts[0] == "CONVERT(x" && parts[1].allSatisfy(\.isHexDigit)
+          && parts[2] == " USING utf8mb4)"
+        precondition(isText || Int64(literal) != nil || UInt64(literal) != nil)
+      }
+    }
+  }
+}

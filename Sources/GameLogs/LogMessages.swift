@@ -1,0 +1,207 @@
+import Hashing
+package import Wire
+
+/// One row of a host's log table.
+package struct LogRow: Hashable, Sendable {
+  static let digestSize: Int = 16
+
+  /// In the host's table; above 0.
+  package var id: UInt64
+  /// As the host's database shows it. Part of the row's identity, which a change of time zone must not alter.
+  package var localTime: String
+  package var unixTime: UInt32
+  /// One for each of `LogTable.columns`, not validated yet.
+  package var values: [String]
+
+  package init(id: UInt64, localTime: String, unixTime: UInt32, values: [String]) {
+    (self.id, self.localTime, self.unixTime, self.values) = (id, localTime, unixTime, values)
+  }
+
+  /// With the id, identifies the row even after the host's ids have restarted.
+  var digest: String { LogRow.digest(of: [localTime] + values) }
+
+  /// At least the encoded size.
+  var size: Int { values.reduce(16 + localTime.utf8.count) { $0 + 2 + $1.utf8.count } }
+
+  /// In hexadecimal.
+  static func digest(of values: [String]) -> String {
+    var hash = Blake2b(outputSize: digestSize)
+    for value in values {
+      hash.update(UInt64(value.utf8.count))
+      hash.update(Array(value.utf8))
+    }
+    return SQL.hexadecimal(hash.finish())
+  }
+}
+
+/// From a host to the bridge: its state, and the rows that follow the positions of the last receipt.
+package struct LogUpload: Hashable, Sendable {
+  package static let sizeLimit: Int = 128 << 10
+  /// Of each table.
+  package static let rowLimit: Int = 500
+
+  package enum State: UInt8, Sendable {
+    case forwarding
+    /// The host's map-servers write into the operator's database.
+    case shared
+    /// The host's tree does not log to SQL.
+    case off
+    case failed
+  }
+
+  package var state: State
+  /// Why the state is `off` or `failed`.
+  package var reason: String
+  /// Of the receipt against which the host checked that its database is not the operator's.
+  package var session: UInt64 = 0
+  /// Rows that the bridge has not acknowledged, including those in this message, and the age of the oldest.
+  package var waitingRows: UInt64 = 0
+  package var lagSeconds: UInt64 = 0
+  /// In ascending order of id.
+  package var rows: [LogTable: [LogRow]] = [:]
+
+  package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
+
+  /// - Parameter readsRows: false leaves the rows unread and unchecked.
+  package init(_ bytes: [UInt8], readsRows: Bool = true) throws(WireError) {
+    guard bytes.count <= LogUpload.sizeLimit else { throw .tooLarge }
+    self = try decode(bytes) { reader throws(WireError) in
+      guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
+      var upload = LogUpload(state, reason: try reader.text(atMost: reasonLimit))
+      (upload.session, upload.waitingRows, upload.lagSeconds) = try (reader.u64(), reader.varint(), reader.varint())
+      if !readsRows { _ = try reader.take(reader.remaining) }
+      for table in LogTable.allCases where readsRows {
+        for _ in 0..<(try reader.count(atMost: LogUpload.rowLimit)) {
+          var row = try LogRow(
+            id: reader.varint(), localTime: reader.text(atMost: 32), unixTime: reader.u32(), values: [])
+          guard row.id > upload.rows[table]?.last?.id ?? 0 else { throw .invalid }
+          for column in table.columns { row.values.append(try reader.text(atMost: 4 * column.readLimit)) }
+          upload.rows[table, default: []].append(row)
+        }
+      }
+      return upload
+    }
+  }
+
+  package var bytes: [UInt8] {
+    written(rows.values.joined().reduce(reasonLimit + 64) { $0 + $1.size }) { writer in
+      writer.u8(formatVersion)
+      writer.u8(state.rawValue)
+      writer.reason(reason)
+      writer.u64(session)
+      writer.varint(waitingRows)
+      writer.varint(lagSeconds)
+      for table in LogTable.allCases {
+        writer.varint(UInt64(rows[table]?.count ?? 0))
+        for row in rows[table] ?? [] {
+          writer.varint(row.id)
+          writer.text(row.localTime)
+          writer.u32(row.unixTime)
+          for value in row.values { writer.text(value) }
+        }
+      }
+    }
+  }
+}
+
+/// From the bridge to a host: how far each of its tables has been stored.
+package struct LogReceipt: Hashable, Sendable {
+  package enum State: UInt8, Sendable {
+    case collecting
+    /// The operator does not collect logs.
+    case off
+    case failed
+  }
+
+  package struct Position: Hashable, Sendable {
+    /// Of the last row that was handled; 0 before the first.
+    package var id: UInt64 = 0
+    package var digest: String = ""
+    package var stored: UInt64 = 0
+    /// Rows with a value outside its column's stock type.
+    package var rejected: UInt64 = 0
+    /// Values that the operator's table could not hold unchanged.
+    package var altered: UInt64 = 0
+    /// How many more rows the host may store today.
+    package var allowance: UInt64 = 0
+
+    package init() {}
+  }
+
+  package var state: State
+  package var reason: String
+  /// Identifies the collector's connection to the operator's database.
+  package var session: UInt64 = 0
+  package var positions: [LogTable: Position] = [:]
+
+  package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
+
+  package init(_ bytes: [UInt8]) throws(WireError) {
+    self = try decode(bytes) { reader throws(WireError) in
+      guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
+      var receipt = LogReceipt(state, reason: try reader.text(atMost: reasonLimit))
+      receipt.session = try reader.u64()
+      for table in LogTable.allCases where state == .collecting {
+        var position = Position()
+        (position.id, position.digest) = try (reader.varint(), reader.text(atMost: 2 * LogRow.digestSize))
+        (position.stored, position.rejected) = try (reader.varint(), reader.varint())
+        (position.altered, position.allowance) = try (reader.varint(), reader.varint())
+        receipt.positions[table] = position
+      }
+      return receipt
+    }
+  }
+
+  package var bytes: [UInt8] {
+    written(reasonLimit + 512) { writer in
+      writer.u8(formatVersion)
+      writer.u8(state.rawValue)
+      writer.reason(reason)
+      writer.u64(session)
+      for table in LogTable.allCases where state == .collecting {
+        let position = positions[table] ?? Position()
+        writer.varint(position.id)
+        writer.text(position.digest)
+        for count in [position.stored, position.rejected, position.altered, position.allowance] { writer.varint(count) }
+      }
+    }
+  }
+}
+
+private let formatVersion: UInt8 = 1
+/// In bytes.
+private let reasonLimit: Int = 1_200
+
+private func decode<Message>(
+  _ bytes: [UInt8], _ body: (inout Reader) throws(WireError) -> Message
+) throws(WireError) -> Message {
+  try bytes.withUnsafeBytes { bytes in
+    Result { () throws(WireError) -> Message in
+      var reader = Reader(bytes)
+      guard try reader.u8() == formatVersion else { throw .invalid }
+      let message = try body(&reader)
+      try reader.expectEnd()
+      return message
+    }
+  }.get()
+}
+
+extension Reader {
+  fileprivate mutating func text(atMost limit: Int) throws(WireError) -> String {
+    let bytes = try take(count(atMost: limit))
+    let text = String(decoding: bytes, as: UTF8.self)
+    guard text.utf8.elementsEqual(bytes) else { throw .invalid }
+    return text
+  }
+}
+
+extension Writer {
+  fileprivate mutating func text(_ text: String) {
+    varint(UInt64(text.utf8.count))
+    append(Array(text.utf8))
+  }
+
+  fileprivate mutating func reason(_ reason: String) {
+    text(reason.utf8.count <= reasonLimit ? reason : String(reason.unicodeScalars.prefix(reasonLimit / 4)))
+  }
+}

@@ -1,0 +1,122 @@
+import Database
+
+/// Reads a host's log tables for upload. It writes nothing and keeps nothing on disk: the bridge's receipt says where to
+/// continue.
+package final class LogSource {
+  /// Leaves room for the rest of an upload.
+  private static let bytesPerTable: Int = LogUpload.sizeLimit / 3 - 1_024
+  /// InnoDB may commit rows out of id order, so a row is sent only this long after its id was first seen.
+  private static let settleNanoseconds: UInt64 = 500_000_000
+
+  private struct Horizon {
+    var settled: UInt64 = 0
+    var next: UInt64 = 0
+    var nextSeenAt: UInt64 = 0
+  }
+
+  private let connect: LogConnection.OpenIfUsed
+  private var connection: LogConnection?
+  private var lastReceipt: LogReceipt?
+  private var isShared: Bool = false
+  private var horizons: [LogTable: Horizon] = [:]
+
+  package init(connect: @escaping LogConnection.OpenIfUsed) { self.connect = connect }
+
+  /// - Parameter receipt: the answer to the previous upload. Without one, the upload has the backlog but no rows.
+  package func upload(after receipt: LogReceipt?, now: UInt64) -> LogUpload {
+    let fresh = receipt?.state == .collecting ? receipt : nil
+    lastReceipt = fresh ?? lastReceipt
+    // The server may have closed an idle connection.
+    if let connection, let upload = try? read(connection, sendsRows: fresh != nil, now: now) { return upload }
+    connection = nil
+    do throws(DatabaseFailure) {
+      guard let opened = try connect() else { return LogUpload(.off, reason: "this rAthena tree does not log to SQL") }
+      let upload = try read(opened, sendsRows: fresh != nil, now: now)
+      connection = opened
+      return upload
+    } catch {
+      return LogUpload(.failed, reason: error.description)
+    }
+  }
+
+  private func read(_ connection: LogConnection, sendsRows: Bool, now: UInt64) throws(DatabaseFailure) -> LogUpload {
+    guard let receipt = lastReceipt else { return LogUpload(.forwarding) }
+    if sendsRows { isShared = try isOperators(connection.database, session: receipt.session) }
+    var upload = LogUpload(isShared ? .shared : .forwarding)
+    if sendsRows { upload.session = receipt.session }
+    for table in LogTable.allCases where !isShared {
+      let position = receipt.positions[table] ?? LogReceipt.Position()
+      let highest = try connection.highestID(in: table)
+      let settled = settledID(of: table, highest: highest, now: now)
+      let waiting = try rows(after: position, in: table, connection)
+      guard let first = waiting.first else { continue }
+      upload.waitingRows &+= max(highest, first.row.id) - first.row.id + 1
+      upload.lagSeconds = max(upload.lagSeconds, first.age)
+      guard sendsRows else { continue }
+      var room = LogSource.bytesPerTable
+      for (row, _) in waiting.prefix(Int(min(UInt64(LogUpload.rowLimit), position.allowance))) {
+        room -= row.size
+        guard row.id <= settled, room >= 0 else { break }
+        upload.rows[table, default: []].append(row)
+      }
+    }
+    return upload
+  }
+
+  private func isOperators(_ database: any DatabaseConnection, session: UInt64) throws(DatabaseFailure) -> Bool {
+    if try database.integer("SELECT IS_USED_LOCK(\(SQL.sessionLock(session)))") != 0 { return true }
+    guard try database.rows("SHOW TABLES LIKE 'p2p\\_log\\_origins'").isEmpty else {
+      throw DatabaseFailure(
+        "the log database has the table p2p_log_origins, so it is a copy or replica of the operator's and its rows would "
+          + "be stored twice. In a copy, delete the copied log rows and drop the p2p_log_ tables")
+    }
+    return false
+  }
+
+  private func settledID(of table: LogTable, highest: UInt64, now: UInt64) -> UInt64 {
+    var horizon = horizons[table] ?? Horizon(next: highest, nextSeenAt: now)
+    if now &- horizon.nextSeenAt >= LogSource.settleNanoseconds {
+      horizon = Horizon(settled: horizon.next, next: highest, nextSeenAt: now)
+    }
+    horizons[table] = horizon
+    return horizon.settled
+  }
+
+  /// If the row at `position` is gone or different, the table was emptied, recreated or restored. Reading then starts
+  /// over, and the bridge skips the rows that it has.
+  private func rows(
+    after position: LogReceipt.Position, in table: LogTable, _ connection: LogConnection
+  ) throws(DatabaseFailure) -> [(row: LogRow, age: UInt64)] {
+    if position.id > 0 {
+      let found = try rows(from: position.id, in: table, connection)
+      if let first = found.first?.row, first.id == position.id, first.digest == position.digest {
+        return Array(found.dropFirst())
+      }
+    }
+    return try rows(from: 1, in: table, connection)
+  }
+
+  private func rows(
+    from id: UInt64, in table: LogTable, _ connection: LogConnection
+  ) throws(DatabaseFailure) -> [(row: LogRow, age: UInt64)] {
+    let (key, time) = ("`\(table.idColumn)`", "`\(table.timeColumn)`")
+    let columns = zip(table.columns, try connection.presence(in: table)).map { column, isPresent in
+      isPresent ? "LEFT(`\(column.name)`, \(column.readLimit))" : "NULL"
+    }
+    let found = try connection.database.rows(
+      """
+      SELECT \(key), LEFT(\(time), 19), FLOOR(UNIX_TIMESTAMP(\(time))), TIMESTAMPDIFF(SECOND, \(time), NOW()),
+      \(columns.joined(separator: ", ")) FROM \(connection.name(of: table))
+      WHERE \(key) >= \(id) ORDER BY \(key) LIMIT \(LogUpload.rowLimit + 1)
+      """)
+    return try found.map { cells throws(DatabaseFailure) in
+      guard cells.count == 4 + columns.count, let id = cells[0].flatMap({ UInt64($0) }) else {
+        throw DatabaseFailure("\(table.rawValue) has a row without a numeric id")
+      }
+      let values = zip(table.columns, cells.dropFirst(4)).map { $1 ?? $0.defaultValue }
+      let row = LogRow(
+        id: id, localTime: cells[1] ?? "", unixTime: cells[2].flatMap { UInt32($0) } ?? 0, values: values)
+      return (row, cells[3].flatMap { UInt64($0) } ?? 0)
+    }
+  }
+}

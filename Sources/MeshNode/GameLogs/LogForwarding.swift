@@ -1,0 +1,102 @@
+import Configuration
+import Control
+import EventLoop
+import GameLogs
+import KeyStore
+import Logging
+import Wire
+
+/// What log forwarding needs from its node.
+protocol LogForwardingNode: AnyObject {
+  /// Returns false if no bridge that knows such messages is connected.
+  func sendLogUpload(_ bytes: [UInt8]) -> Bool
+  func sendLogReceipt(_ bytes: [UInt8], to host: HostID)
+  func hostName(_ host: HostID) -> HostName
+  func tell(_ announcement: Announcement)
+}
+
+/// Brings the log rows of hosts with a local database to the operator's (docs/reference/game-logs.md).
+final class LogForwarding {
+  /// A problem is announced when it has lasted this many seconds, so a restart elsewhere causes no warning.
+  private static let patience: Int = 30
+
+  private unowned let node: any LogForwardingNode
+  private let own: HostID
+  private let uploader: LogUploader?
+  private let collector: LogCollector?
+  private var secondsOfTrouble: [HostID: Int] = [:]
+  private var hasStopped: Bool = false
+
+  init(
+    _ loop: Loop, _ settings: Settings, own: HostID, runsMapServers: Bool, isBridge: Bool, node: any LogForwardingNode
+  ) {
+    (self.node, self.own) = (node, own)
+    let (tree, bridge) = (settings.supervisor.rathenaDirectory, settings.bridge)
+    func helper(_ inter: String, _ options: [String] = []) -> LogHelper {
+      let files = ["--rathena=\(tree.isEmpty ? "." : tree)"] + (inter.isEmpty ? [] : ["--inter-config=\(inter)"])
+      return LogHelper(loop, program: ProgramFolder.path + "/mesh-logs", arguments: files + options)
+    }
+    uploader =
+      runsMapServers
+      ? LogUploader(loop, helper(settings.supervisor.interConfiguration)) { [unowned node] in node.sendLogUpload($0) }
+      : nil
+    let collects = bridge.logRowsPerDay > 0 && !(tree.isEmpty && bridge.logConfiguration.isEmpty)
+    let refusal =
+      bridge.logRowsPerDay == 0
+      ? LogReceipt(.off, reason: "the bridge does not collect logs (bridge.log_rows_per_day is 0)")
+      : LogReceipt(.failed, reason: "there is no rAthena tree to name the log database; set bridge.log_config")
+    collector =
+      isBridge
+      ? LogCollector(
+        loop, own: own, collects ? helper(bridge.logConfiguration, ["--collect=\(bridge.logRowsPerDay)"]) : nil,
+        refusal: refusal
+      ) { [unowned node] in node.sendLogReceipt($1, to: $0) } : nil
+  }
+
+  func receivedUpload(_ bytes: [UInt8], from host: HostID) {
+    if !hasStopped { collector?.received(bytes, from: host, named: node.hostName(host).name ?? "") }
+  }
+
+  func receivedReceipt(_ bytes: [UInt8]) { uploader?.received(bytes) }
+
+  /// Once a second.
+  func tick() {
+    guard !hasStopped else { return }
+    uploader?.tick()
+    collector?.tick()
+    // Hosts that are down have their own warnings.
+    for (host, report) in reports(owners: []) where report.state != .silent {
+      let before = secondsOfTrouble[host] ?? 0
+      let isTroubled = report.state.isProblem
+      secondsOfTrouble[host] = isTroubled ? before + 1 : nil
+      guard isTroubled ? before == LogForwarding.patience : before > LogForwarding.patience else { continue }
+      node.tell(
+        Announcement(
+          name: EventName(rawValue: isTroubled ? "game-logs.delayed" : "game-logs.resumed"),
+          level: isTroubled ? .warning : .notice, health: isTroubled ? .degraded : .ok, subject: host,
+          text: report.sentence + (isTroubled ? "; see `mesh-ctl bridge logs`" : "")))
+    }
+  }
+
+  func stop() {
+    hasStopped = true
+    uploader?.stop()
+    collector?.stop()
+  }
+
+  /// - Parameter owners: at the serving bridge, the hosts that own shards and should therefore report.
+  func reply(owners: [HostID]) -> GameLogsReply {
+    GameLogsReply(
+      at: Timestamp(nanoseconds: SystemClock.wall), hosts: reports(owners: owners).map(\.report),
+      refusedUploads: collector?.refusedUploads ?? 0)
+  }
+
+  private func reports(owners: [HostID]) -> [(host: HostID, report: GameLogsReply.Host)] {
+    var all = collector?.progress ?? [:]
+    for owner in owners where all[owner] == nil { all[owner] = LogProgress() }
+    if let uploader { all[own] = uploader.progress }
+    let wall = SystemClock.wall
+    return all.map { (host: $0, report: $1.report(of: node.hostName($0), at: wall)) }
+      .filter { $0.report.state != .silent || $0.host == own || owners.contains($0.host) }
+  }
+}

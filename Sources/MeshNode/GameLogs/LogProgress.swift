@@ -1,0 +1,54 @@
+import Control
+import GameLogs
+
+/// The last upload of one host and the last receipt for it, as reports need them.
+struct LogProgress {
+  /// A longer wait is reported as a problem. Rows normally wait a few seconds.
+  private static let lagLimit: UInt64 = 60
+
+  private var upload: LogUpload?
+  private var uploadedAt: Timestamp?
+  private var receipt: LogReceipt?
+  private var positions: [LogTable: LogReceipt.Position] = [:]
+
+  mutating func note(_ upload: LogUpload, at wall: UInt64) {
+    self.upload = upload
+    self.upload?.rows = [:]
+    uploadedAt = Timestamp(nanoseconds: wall)
+    if upload.state == .off { receipt = nil }
+  }
+
+  mutating func note(_ receipt: LogReceipt) {
+    // A database that accepts connections but no rows alternates between both kinds of receipt.
+    let isStuck = self.receipt?.state == .failed && upload?.waitingRows ?? 0 > 0 && receipt.positions == positions
+    if !isStuck || receipt.state != .collecting { self.receipt = receipt }
+    if receipt.state == .collecting { positions = receipt.positions }
+  }
+
+  func report(of host: HostName, at wall: UInt64) -> GameLogsReply.Host {
+    let (state, reason) = state(at: Timestamp(nanoseconds: wall))
+    func total(_ count: KeyPath<LogReceipt.Position, UInt64>) -> UInt64 {
+      positions.values.reduce(0) { $0 &+ $1[keyPath: count] }
+    }
+    return GameLogsReply.Host(
+      host: host, state: state, reason: reason?.printable(limit: 300), reportedAt: uploadedAt,
+      waitingRows: upload?.waitingRows ?? 0, lagSeconds: upload?.lagSeconds ?? 0, storedRows: total(\.stored),
+      rejectedRows: total(\.rejected), alteredValues: total(\.altered))
+  }
+
+  private func state(at now: Timestamp) -> (GameLogsReply.State, reason: String?) {
+    guard let upload, let uploadedAt, now.seconds(since: uploadedAt) < 3 * Double(LogUploader.longestPauseSeconds)
+    else {
+      return (.silent, "no recent report; the host is down, has just started or runs an older version")
+    }
+    if upload.state == .off { return (.off, upload.reason) }
+    if let receipt, receipt.state == .off { return (.off, receipt.reason) }
+    if upload.state == .failed { return (.failed, upload.reason) }
+    if upload.state == .shared { return (.shared, nil) }
+    if let full = LogTable.allCases.first(where: { positions[$0]?.allowance == 0 }) {
+      return (.limited, "\(full.rawValue) has reached its limit for today (bridge.log_rows_per_day)")
+    }
+    if let receipt, receipt.state == .failed { return (.failed, receipt.reason) }
+    return (upload.lagSeconds > LogProgress.lagLimit ? .behind : .current, nil)
+  }
+}

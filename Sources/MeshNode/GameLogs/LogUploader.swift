@@ -1,0 +1,71 @@
+import EventLoop
+import GameLogs
+import Wire
+
+/// A host's side of log forwarding: passes uploads from `mesh-logs` to the bridge and receipts back, at most once a second.
+/// Any of these messages may be lost or repeated.
+final class LogUploader {
+  static let longestPauseSeconds: UInt64 = 30
+  private static let idlePauseSeconds: UInt64 = 3
+  private static let receiptLimitSeconds: UInt64 = 20
+
+  private(set) var progress: LogProgress = LogProgress()
+  private let loop: Loop
+  private let helper: LogHelper
+  private let send: ([UInt8]) -> Bool
+  private var nextAt: UInt64 = 0
+  private var unanswered: LogUpload?
+  private var receipt: LogReceipt?
+
+  /// - Parameter send: returns false if there is no bridge that accepts uploads.
+  init(_ loop: Loop, _ helper: LogHelper, send: @escaping ([UInt8]) -> Bool) {
+    (self.loop, self.helper, self.send) = (loop, helper, send)
+  }
+
+  /// Once a second.
+  func tick() {
+    helper.tick()
+    guard !helper.isBusy, loop.now.monotonic >= nextAt else { return }
+    if unanswered != nil { progress.note(LogReceipt(.failed, reason: "the bridge does not answer")) }
+    let message = receipt?.bytes ?? []
+    (unanswered, receipt) = (nil, nil)
+    helper.ask(message) { [weak self] answer in
+      switch answer {
+      case .success(let bytes):
+        self?.forward((try? LogUpload(bytes)) ?? LogUpload(.failed, reason: "mesh-logs has sent a malformed upload"))
+      case .failure(let failure): self?.forward(LogUpload(.failed, reason: failure.reason))
+      }
+    }
+  }
+
+  func received(_ bytes: [UInt8]) {
+    guard let upload = unanswered else { return }
+    let receipt = (try? LogReceipt(bytes)) ?? LogReceipt(.failed, reason: "the bridge has sent a malformed receipt")
+    (unanswered, self.receipt) = (nil, receipt)
+    progress.note(receipt)
+    if receipt.state == .off || (upload.state == .shared && upload.session == receipt.session) {
+      pause(LogUploader.longestPauseSeconds)
+    } else {
+      let hasMore = upload.state == .forwarding && (!upload.rows.isEmpty || upload.session != receipt.session)
+      pause(hasMore && receipt.state == .collecting ? 0 : LogUploader.idlePauseSeconds)
+    }
+  }
+
+  func stop() { helper.stop() }
+
+  private func forward(_ upload: LogUpload) {
+    progress.note(upload, at: loop.now.wall)
+    guard upload.state != .off else {
+      helper.stop()
+      return pause(send(upload.bytes) ? LogUploader.longestPauseSeconds : LogUploader.idlePauseSeconds)
+    }
+    unanswered = upload
+    pause(LogUploader.receiptLimitSeconds)
+    guard !send(upload.bytes) else { return }
+    unanswered = nil
+    progress.note(LogReceipt(.failed, reason: "the bridge is unreachable or busy, or runs an older version"))
+    pause(LogUploader.idlePauseSeconds)
+  }
+
+  private func pause(_ seconds: UInt64) { nextAt = loop.now.monotonic &+ seconds * 1_000_000_000 }
+}
