@@ -96,7 +96,7 @@ extension Shell {
         .stateNotWritten, ["file": "the store of \(name(of: host))", "reason": "no space is left"],
         subject: hostName(host))
     }
-    warnings += ownWarnings(now: now) + certificateWarnings(views, now: now)
+    warnings += ownWarnings(now: now) + certificateWarnings(views, now: now) + doorWarnings(views)
     return warnings
   }
 
@@ -138,6 +138,14 @@ extension Shell {
       warnings.append(Warning(.memoryNotLocked, ["reason": "the limit on locked memory is too small"], subject: own))
     }
     return warnings
+  }
+
+  private func doorWarnings(_ views: [MemberView]) -> [Warning] {
+    let hosts = [identity.host] + views.filter { $0.status <= .suspect && $0.host != identity.host }.map(\.host)
+    return hosts.compactMap { identity.roster.certificate(of: $0) }
+      .filter { $0.roles.contains(.door) && $0.trustClass != 0 }.prefix(Shell.warningsOfAKind).map {
+        Warning(.untrustedDoor, ["host": $0.name, "class": "\($0.trustClass)"], subject: hostName($0.hostID))
+      }
   }
 
   private func certificateWarnings(_ views: [MemberView], now: Now) -> [Warning] {

@@ -17,8 +17,6 @@ struct OperatorOptions: ParsableArguments {
 struct RoleList: ExpressibleByArgument {
   var roles: Roles
 
-  init(_ roles: Roles) { self.roles = roles }
-
   init?(argument: String) {
     roles = []
     for word in argument.split(separator: ",") {
@@ -27,8 +25,6 @@ struct RoleList: ExpressibleByArgument {
     }
     guard !roles.isEmpty else { return nil }
   }
-
-  var defaultValueDescription: String { roles.words.joined(separator: ",") }
 }
 
 /// `192.0.2.7`, `192.0.2.7:7000` or `192.0.2.0/24`.

@@ -74,6 +74,21 @@ struct PastesTests {
     #expect(try await run("accept", welcome.welcome, "--dir", "two").code == 0)
   }
 
+  @Test func onlyClassZeroIsADoorByDefault() async throws {
+    try await createNetwork()
+    let line = try await request("a", in: "a")
+    let cases: [(options: [String], roles: [String])] = [
+      ([], ["host"]), (["--class", "2"], ["host"]), (["--class", "0"], ["host", "door"]),
+      (["--roles", "host,door"], ["host", "door"]), (["--class", "0", "--roles", "host"], ["host"]),
+    ]
+    for (options, roles) in cases {
+      let admitted = try await Program.run(
+        ["admit", line, "--passphrase-file", passphrase, "--json", "--days", "1"] + options, in: folder.path)
+      let reply = try #require(JSONLine.decode(AdmitReply.self, from: Array(admitted.output.utf8)))
+      #expect(reply.welcomes.first?.roles == roles, "\(options)")
+    }
+  }
+
   @Test func severalLinesAtOnce() async throws {
     try await createNetwork()
     let lines = [try await request("a", in: "a"), try await request("b", in: "b")]

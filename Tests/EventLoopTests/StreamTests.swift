@@ -98,6 +98,29 @@ extension EventLoopTests {
       }
     }
 
+    @Test("pieces arrive in order when the kernel takes only some of them")
+    func pieces() async throws {
+      try await withLoop { bench in
+        let pair = try Pair(bench)
+        pair.stream.writeLimit = 64 << 20
+        let block = (0..<1_000_003).map { UInt8($0 % 251) }
+        var expected: [UInt8] = []
+        block.withUnsafeBytes { bytes in
+          let pieces = (0..<16).map { UnsafeRawBufferPointer(rebasing: bytes[$0...]) }
+          for piece in pieces { expected += piece }
+          #expect(pair.stream.write(pieces) == .queued)
+          #expect((1..<expected.count).contains(pair.stream.queuedBytes))
+          #expect(pair.stream.write(pieces + pieces + pieces + pieces + pieces) == .refused)
+        }
+        var received: [UInt8] = []
+        pair.farLog.onReceived = { bytes, _ in received += bytes }
+        bench.run { pair.farLog.count == expected.count && pair.log.events.contains("drained") }
+        #expect(received.count == expected.count && memcmp(received, expected, received.count) == 0)
+        #expect(pair.stream.bytesSent == UInt64(expected.count))
+        pair.close()
+      }
+    }
+
     @Test("a write larger than the limit is refused whole, and may begin before the connection stands")
     func writeLimits() async throws {
       try await withLoop { bench in

@@ -48,6 +48,24 @@ extension ShellTests {
       }
     }
 
+    @Test("status warns about a door that is not of class 0", arguments: [UInt8(0), 1])
+    func untrustedDoor(trustClass: UInt8) async throws {
+      try await onOwnThread {
+        let scratch = ScratchFolder()
+        let port = try StartupTests.freePort()
+        let process = try bridge(
+          in: scratch, port: port, "bridge.char_server=127.0.0.1:\(port + 5)", trustClass: trustClass)
+        defer { process.kill() }
+        var status: StatusReply?
+        _ = LabClock.wait(upTo: 20) {
+          status = try? ControlClient(socket: scratch.path + "/n1/data/control.sock", timeout: .seconds(5)).ask(.status)
+          return status != nil
+        }
+        let warnings = try #require(status, "\(process.logTail(lines: 20))").warnings
+        #expect(warnings.count { $0.code == ErrorCode.untrustedDoor.rawValue } == Int(trustClass))
+      }
+    }
+
     @Test("78: a char door at an address that is none of this machine, with the setting that says so")
     func foreignDoor() async throws {
       try await onOwnThread {
@@ -62,9 +80,12 @@ extension ShellTests {
     }
 
     /// The only node of a network of its own: a bridge with `setting`, whose output is in `log`.
-    private func bridge(in scratch: ScratchFolder, port: UInt16, _ setting: String) throws -> LabProcess {
+    private func bridge(in scratch: ScratchFolder, port: UInt16, _ setting: String, trustClass: UInt8 = 0) throws
+      -> LabProcess
+    {
       try TestNetwork().admit(
-        "home", into: scratch.path + "/n1", from: SystemClock.now.wallSeconds - 60, roles: [.host, .bridge, .door])
+        "home", into: scratch.path + "/n1", from: SystemClock.now.wallSeconds - 60, roles: [.host, .bridge, .door],
+        trustClass: trustClass)
       return try LabProcess(
         name: "mesh-node", executable: try StartupTests.binaries() + "/mesh-node",
         arguments: [

@@ -2,8 +2,8 @@ import Control
 import MeshNode
 import NodeCore
 import RathenaBridge
-import RathenaMapHost
 import RathenaDoor
+import RathenaMapHost
 import RathenaProtocol
 import Testing
 import Wire
@@ -97,11 +97,17 @@ struct BridgeReporterTests {
     return sight
   }
 
+  @Test func refusalsForAMissingRoleAreShownOnAnyHost() {
+    var sight = RathenaSight()
+    sight.roleRefusals = 3
+    #expect(Self.reporter(sight, BridgeNotes(at: 0)).status.refused == [RefusalCount(.missingRole, 3)])
+  }
+
   @Test("the bridge tells of all map-servers, and that one is missing")
   func status() throws {
     var notes = BridgeNotes(at: 5_000_000_000)
-    notes.follow(.bridgeActive(true), at: 6_000_000_000)
-    notes.follow(.bridge(.upstreamReady), at: 10_000_000_000)
+    notes.follow(.bridge(.active(true)), at: 6_000_000_000)
+    notes.follow(.bridge(.multiplexer(.upstreamReady)), at: 10_000_000_000)
     let reporter = Self.reporter(try Self.serving(), notes)
     let reply = reporter.status
     #expect(reply.verdict.health == .degraded)
@@ -124,16 +130,16 @@ struct BridgeReporterTests {
     var sight = try Self.serving()
     var effects = MultiplexerEffects(buffer: MessageBuffer())
     sight.multiplexer?.handle(.upstreamClosed, now: Now(monotonic: 0, wall: 0), into: &effects)
-    for event in effects.events { notes.follow(.bridge(event), at: 7_000_000_000) }
+    for event in effects.events { notes.follow(.bridge(.multiplexer(event)), at: 7_000_000_000) }
     // It was never linked, as far as these notes go.
     #expect(notes.charServerSince == 5_000_000_000)
-    notes.follow(.bridge(.upstreamReady), at: 20_000_000_000)
-    notes.follow(.bridge(.upstreamLost), at: 60_000_000_000)
-    notes.follow(.bridge(.upstreamLost), at: 70_000_000_000)
+    notes.follow(.bridge(.multiplexer(.upstreamReady)), at: 20_000_000_000)
+    notes.follow(.bridge(.multiplexer(.upstreamLost)), at: 60_000_000_000)
+    notes.follow(.bridge(.multiplexer(.upstreamLost)), at: 70_000_000_000)
     #expect(Self.reporter(sight, notes).status.verdict.sentence.hasPrefix("the char-server is away for 00:00:40"))
-    notes.follow(.bridge(.upstreamRefused(3)), at: 71_000_000_000)
+    notes.follow(.bridge(.multiplexer(.upstreamRefused(3))), at: 71_000_000_000)
     #expect(Self.reporter(sight, notes).status.verdict.health == .unhealthy)
-    notes.follow(.bridge(.upstreamReady), at: 72_000_000_000)
+    notes.follow(.bridge(.multiplexer(.upstreamReady)), at: 72_000_000_000)
     #expect(notes.trouble == nil && notes.isLinked)
   }
 
@@ -196,8 +202,8 @@ struct BridgeReporterTests {
     ]
     sight.saves = [(Self.reign, 2, 400)]
     var notes = BridgeNotes(at: 0)
-    notes.follow(.mapDoor(Self.player.account, .limbo(.lost, silence: 0)), at: 30_000_000_000)
-    notes.follow(.mapDoor(Self.player.account, .reentered(.lost, after: 5)), at: 31_000_000_000)
+    notes.follow(.door(.mapDoor(Self.player.account, .limbo(.lost, silence: 0))), at: 30_000_000_000)
+    notes.follow(.door(.mapDoor(Self.player.account, .reentered(.lost, after: 5))), at: 31_000_000_000)
     let reporter = Self.reporter(sight, notes, own: Self.other)
     let reply = reporter.status
     #expect(reply.verdict == Verdict(health: .ok, sentence: "home is the bridge; here: 1 map-server, 3 players"))

@@ -28,23 +28,25 @@ final class TestNetwork {
   @discardableResult
   func admit(
     _ name: String, into folder: String, from start: UInt64, lifetime: UInt64 = 7 * 86_400, roles: Roles = [.host],
-    peers: [BootstrapPeer] = []
+    trustClass: UInt8 = 0, peers: [BootstrapPeer] = []
   ) throws -> HostKey {
     guard let identity = Identity(arena: arena, entropy: entropy) else { throw LabError("no memory for keys") }
     let files = KeyFiles(NodeFolder(folder), arena: arena)
     try files.save(identity)
-    try files.save(certificate(for: identity.key, name, from: start, lifetime: lifetime, roles: roles))
+    try files.save(
+      certificate(for: identity.key, name, from: start, lifetime: lifetime, roles: roles, trustClass: trustClass))
     try files.save(peers)
     try files.save(network, replacing: .never)
     return identity.key
   }
 
   func certificate(
-    for key: HostKey, _ name: String, from start: UInt64, lifetime: UInt64 = 7 * 86_400, roles: Roles = [.host]
+    for key: HostKey, _ name: String, from start: UInt64, lifetime: UInt64 = 7 * 86_400, roles: Roles = [.host],
+    trustClass: UInt8 = 0
   ) throws -> Certificate {
     try CertificateRequest(
       network: network.id, serial: entropy.u64() | 1, notBefore: start, notAfter: start + lifetime, roles: roles,
-      trustClass: 0, ringSeed: [UInt8](repeating: 7, count: 16), key: key, name: name
+      trustClass: trustClass, ringSeed: [UInt8](repeating: 7, count: 16), key: key, name: name
     ).signed(by: signer)
   }
 }

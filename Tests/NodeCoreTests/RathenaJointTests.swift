@@ -81,6 +81,57 @@ import WorldData
     #expect(greets(newcomer, [1]) && !greets(newcomer, [0x87, 0x01]))
   }
 
+  @Test func bridgeShardIsTheReservedOne() { #expect(ShardID.bridge == ShardID(reserved: "@bridge")) }
+
+  /// A bridge of the first release bans a host that sends an unknown kind.
+  @Test func newMessagesFollowTheProbeOfEachLink() throws {
+    let (hello, report, request): (UInt8, UInt8, UInt8) = (13, 7, 15)
+    func useNewMessages() -> [UInt8] {
+      [UInt8](arrayLiteral: 0xb2, 0, 1).withUnsafeBytes { own.handle(.rathena(.received(player, $0))) }
+      own.handle(.rathena(.request(topic: 1, [2])))
+      return said()
+    }
+    try nameBridge()
+    own.channelSays(.linkUp(bridge.host))
+    playerComes()
+    #expect(said() == [report])
+    #expect(useNewMessages() == [])
+    own.channelSays(.linkFrame(bridge.host, .charLink, CharLinkMessage.FromBridge.probe.encoded()))
+    #expect(said() == [hello])
+    own.channelSays(.linkFrame(bridge.host, .charLink, CharLinkMessage.FromHost.hello(.current).encoded()))
+    #expect(useNewMessages() == [report, request])
+    // The same host may come back with the older program.
+    own.channelSays(.linkDown(bridge.host), .linkUp(bridge.host))
+    #expect(said() == [report])
+    #expect(useNewMessages() == [])
+  }
+
+  @Test func aBridgeProbesEachLink() {
+    var duties = RathenaDuties()
+    duties.bridge = MultiplexerSettings(user: "s1", password: "p1")
+    bridge.handle(.rathena(.begin(duties)))
+    bridge.script.commands = []
+    bridge.channelSays(.linkUp(own.host))
+    let sent = bridge.script.takeCommands().compactMap {
+      if case .linkFrame(.charLink, let body, own.host, _) = $0 { body } else { nil }
+    }
+    // Kind 0x43 closes a stream, which the first release ignores for an unknown number.
+    #expect(sent == [[0x43, 0xff, 0xff, 0xff, 0xff, 0]])
+  }
+
+  @Test func refusalsForAMissingRoleAreCounted() {
+    own.channelSays(.linkUp(bridge.host))
+    own.events = []
+    for stream: UInt64 in 1...3 {
+      own.channelSays(
+        .linkFrame(bridge.host, .players, PlayerMessage.open(stream, ShardID(rawValue: 1), Epoch(1)).encoded()))
+    }
+    let announced = own.events.compactMap {
+      if case .rathena(.missingRole(bridge.host, .door, let count)) = $0 { count } else { nil }
+    }
+    #expect(own.node.rathena.sight.roleRefusals == 3 && announced == [1, 2])
+  }
+
   /// It waited for a link that was not there, and all that came later waited behind it.
   @Test func whatIsSaidWithoutALinkStandsInNobodysWay() throws {
     own.script.linkRoom = 0

@@ -137,6 +137,8 @@ final class Lab {
   var doubling = 0.0
   /// Sees every datagram when it is sent: what it returns is delivered instead.
   var tap: ((Datagram) -> [Datagram])?
+  /// Splits what arrives over TCP into reads of these sizes.
+  var readSize: (() -> Int)?
   /// Alters what goes through TCP.
   var streamTap: ((_ from: Int, _ bytes: [UInt8]) -> [UInt8])?
   /// Sees everything that a node writes, also on connections of strangers.
@@ -406,7 +408,13 @@ final class Lab {
     switch tcp {
     case .accepted(let connection, let from): handle(.accepted(connection, from: from), node)
     case .connected(let connection): handle(.connected(connection), node)
-    case .received(let connection, let bytes): bytes.withUnsafeBytes { handle(.received(connection, $0), node) }
+    case .received(let connection, let bytes):
+      var rest = bytes[...]
+      while !rest.isEmpty {
+        let read = rest.prefix(readSize?() ?? .max)
+        rest = rest.dropFirst(read.count)
+        read.withUnsafeBytes { handle(.received(connection, $0), node) }
+      }
     case .drained(let connection):
       // Told only when nothing that was written is left.
       let socket = Socket(node: node.index, connection: connection)

@@ -34,6 +34,33 @@ import Wire
     #expect(lab.nodes.allSatisfy { $0.violations == 0 && $0.linkDowns == 0 })
   }
 
+  /// Whole chunks and frames are read in place, and the others through a buffer.
+  @Test(arguments: [3, 700, 20_000, 100_000]) func framesSurviveAnySegmentation(longestRead: Int) throws {
+    var chance = Chance(seed: UInt64(longestRead))
+    let lab = try Lab.mesh(2, seed: 21)
+    let (one, two) = (lab.nodes[0], lab.nodes[1])
+    lab.readSize = { 1 + chance.below(longestRead) }
+    lab.command(.wantLink(two.host, true), one)
+    lab.run(seconds: 1)
+    // The frames wait while the connection is full, so that chunks hold several, and all chunks arrive together.
+    var held: [UInt8] = []
+    lab.streamTap = { node, bytes in
+      if node == one.index { held += bytes }
+      return node == one.index ? [] : bytes
+    }
+    let bodies = (0..<60).map { lab.noise(1 + chance.below($0 % 4 == 0 ? 40_000 : 300)) }
+    for body in bodies { lab.command(.linkFrame(.charLink, body, to: two.host), one) }
+    lab.run(seconds: 1)
+    lab.streamTap = { node, bytes in
+      guard node == one.index else { return bytes }
+      defer { held = [] }
+      return held + bytes
+    }
+    lab.command(.linkFrame(.charLink, [1], to: two.host), one)
+    lab.run(seconds: 1)
+    #expect(two.linkFrames.map(\.body) == bodies + [[1]] && two.linkDowns == 0)
+  }
+
   @Test func creditStopsTheSource() throws {
     let lab = try linked(2)
     let (one, two) = (lab.nodes[0], lab.nodes[1])

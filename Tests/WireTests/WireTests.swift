@@ -152,6 +152,15 @@ struct WireTests {
     #expect(buffer.refused == 1)
   }
 
+  @Test("a message can be prefixed in place, and read while the buffer grows past its usual limit")
+  func unlimitedMessageBuffer() throws {
+    let buffer = MessageBuffer(capacity: 4096, limit: .max)
+    let body = try #require(buffer.append(maximum: 2) { $0.append([3, 4]) })
+    let message = UnsafeRawBufferPointer(buffer.bytes(of: buffer.prepend(2, to: body) { $0.append([1, 2]) }))
+    let copy = try #require(buffer.append(maximum: MessageBuffer.capacityLimit) { $0.append(message) })
+    #expect(Array(buffer.bytes(of: copy)) == [1, 2, 3, 4] && Array(buffer.bytes(of: body)) == [3, 4])
+  }
+
   @Test("deadlines come in order of time, then of insertion")
   func deadlineQueue() {
     var chance = Chance(seed: 7)

@@ -32,6 +32,7 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case auditBroken = "M026"
   case renewalsEnding = "M027"
   case folderCopied = "M028"
+  case untrustedDoor = "M029"
 
   // Joining.
   case noPeerAnswers = "M030"

@@ -33,6 +33,7 @@ extension ErrorCode {
     case .unsafeEnvironment: .unsafeEnvironment
     case .auditBroken: .auditBroken
     case .renewalsEnding: .renewalsEnding
+    case .untrustedDoor: .untrustedDoor
 
     // MARK: Joining
     case .noPeerAnswers: .noPeerAnswers

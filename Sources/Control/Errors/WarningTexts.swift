@@ -76,6 +76,15 @@ extension ErrorCode.Text {
     year.
     """)
 
+  static let untrustedDoor: ErrorCode.Text = ErrorCode.Text(
+    "door on a less trusted host", "{host} is a door of class {class}: it can read and act for the players it carries",
+    help: "mesh-ctl admit LINE --class {class} --roles host", severity: .notice,
+    """
+    A door sees everything that its players send and receive, and can send packets in their name. GMs are sent to \
+    class 0 doors; a GM who has to use another door plays without GM powers. To remove the role, run `mesh-ctl init` \
+    on the host, admit its request line without `door`, run `mesh-ctl accept` there and restart its node.
+    """)
+
   static let certificateExpired = ErrorCode.Text(
     "certificate expired", "the certificate of {host} expired {time} ago", help: "mesh-ctl init --name {host}",
     severity: .unhealthy,

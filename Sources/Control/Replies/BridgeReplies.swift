@@ -184,6 +184,8 @@ package enum RefusalReason: String, Codable, Hashable, Sendable, CaseIterable {
   case otherBuild = "other_build"
   /// Too much waits for the char-server.
   case noRoom = "no_room"
+  /// The sender's certificate lacks the role for the message.
+  case missingRole = "missing_role"
   /// It is no frame of rAthena.
   case malformed
 

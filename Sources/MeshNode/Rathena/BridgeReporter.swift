@@ -111,12 +111,14 @@ package struct BridgeReporter {
   }
 
   private var refused: [RefusalCount] {
-    guard let counters = sight.multiplexer?.counters else { return [] }
-    return [
-      RefusalCount(.staleEpoch, counters.staleReign), RefusalCount(.notServing, counters.notServing),
-      RefusalCount(.playerElsewhere, counters.notHere), RefusalCount(.otherBuild, counters.otherBuild),
-      RefusalCount(.noRoom, counters.noRoom), RefusalCount(.malformed, counters.malformed),
-    ].filter { $0.count > 0 }
+    let roles = sight.roleRefusals > 0 ? [RefusalCount(.missingRole, sight.roleRefusals)] : []
+    guard let counters = sight.multiplexer?.counters else { return roles }
+    return roles
+      + [
+        RefusalCount(.staleEpoch, counters.staleReign), RefusalCount(.notServing, counters.notServing),
+        RefusalCount(.playerElsewhere, counters.notHere), RefusalCount(.otherBuild, counters.otherBuild),
+        RefusalCount(.noRoom, counters.noRoom), RefusalCount(.malformed, counters.malformed),
+      ].filter { $0.count > 0 }
   }
 
   private var waiting: WaitingFrames? {

@@ -263,8 +263,12 @@ package struct Bridge {
     case .gone, .moving, .leaving: return true
     case .open, .frame, .left, .caughtUp:
       if host.roles.contains(.host) { return true }
-      if case .open(let number, _, _, _) = message {
+      // The stream ends, because a later acknowledgement on it would cover the refused frame.
+      switch message {
+      case .open(let number, _, _, _), .frame(let number, _, _, _):
+        if let id = streams.close(host.id, number) { run(.streamClosed(id), mesh, &effects) }
         effects.send(.close(stream: number, isOutdated: false), to: host.id)
+      default: break
       }
       events.append(.missingRole(host.id, .host))
     }

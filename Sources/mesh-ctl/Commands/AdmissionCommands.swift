@@ -50,7 +50,7 @@ struct AdmitCommand: ParsableCommand {
     commandName: "admit", abstract: "Admit hosts: print a welcome line for each request line.",
     discussion: """
         mesh-ctl admit mesh-request1...
-        mesh-ctl admit LINE --class 2 --roles host,door --contributor 2000113 --days 30
+        mesh-ctl admit LINE --class 2 --contributor 2000113 --days 30
 
       Needs the operator key. Only the requesting host can read its welcome line. The line names up to three peers, \
       taken from the local node, or else from --peer and the bootstrap list. Read docs/manual/security.md before \
@@ -69,8 +69,11 @@ struct AdmitCommand: ParsableCommand {
       "Trust class: 0 operator's machine, 1 vetted, 2 volunteer (owns no shards by default).", valueName: "0-2"))
   var trustClass: UInt8 = 1
 
-  @Option(name: .long, help: ArgumentHelp("Roles: host, bridge, observer, home, door.", valueName: "list"))
-  var roles = RoleList([.host, .door])
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "Roles: host, bridge, observer, home, door. (default: host,door in class 0, otherwise host)", valueName: "list"))
+  var roles: RoleList?
 
   @Option(
     name: .long,
@@ -186,8 +189,10 @@ struct AdmitCommand: ParsableCommand {
   }
 
   private func draft(_ request: AdmissionRequest, _ lifetime: UInt64) -> CertificateDraft {
+    // A door can read and act for its players, so only the operator's machines get that role unasked.
+    let roles = roles?.roles ?? (trustClass == 0 ? [.host, .door] : .host)
     var draft = CertificateDraft(
-      key: request.key, name: request.name, roles: roles.roles, trustClass: trustClass, lifetime: lifetime)
+      key: request.key, name: request.name, roles: roles, trustClass: trustClass, lifetime: lifetime)
     draft.capacity = weightCap
     draft.contributor = contributor
     draft.addresses = address.map(\.address)

@@ -1,0 +1,56 @@
+import RathenaProtocol
+import Wire
+
+/// A mesh as a test describes it. Host n is alive at 10.0.0.n:7000, and every host is linked.
+struct FakeMesh: MeshView {
+  var now: Now = Now(monotonic: 1_000_000_000_000, wall: 1_000)
+  let ownHost: HostID = HostID(rawValue: 1)
+  var hosts: [HostID: MeshHost] = [:]
+  var dead: Set<HostID> = []
+  var placements: [ShardPlacement] = []
+
+  @discardableResult
+  mutating func admit(_ number: UInt64, _ roles: Roles, class trustClass: UInt8, revision: LinkRevision = .current)
+    -> HostID
+  {
+    let id = HostID(rawValue: number)
+    hosts[id] = MeshHost(id: id, roles: roles, trustClass: trustClass, revision: revision)
+    return id
+  }
+
+  var linkedHosts: [HostID] { hosts.keys.filter { $0 != ownHost }.sorted() }
+
+  func host(_ id: HostID) -> MeshHost { hosts[id] ?? MeshHost(id: id, roles: [], trustClass: 2, revision: .first) }
+  func hosts(withRole role: Roles) -> [MeshHost] { hosts.keys.sorted().map(host).filter { $0.roles.contains(role) } }
+  func isAlive(_ host: HostID) -> Bool { !dead.contains(host) }
+  func endpoint(of host: HostID) -> Endpoint? { Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000) }
+  func isLinked(to host: HostID) -> Bool { true }
+  func isCongested(_ host: HostID) -> Bool { false }
+  func placement(of shard: ShardID) -> ShardPlacement? { placements.first { $0.shard == shard } }
+  func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? { nil }
+  func mayAct(for shard: ShardID) -> Bool { true }
+  func holdsCopy(of shard: ShardID) -> Bool { true }
+  func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] { [] }
+  func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { bytes }
+  func unseal(_ bytes: [UInt8]) -> [UInt8]? { bytes }
+}
+
+// Each call returns the encoded messages since the last one.
+extension RathenaEffects {
+  mutating func takeToBridge() -> [[UInt8]] {
+    defer { toBridge = [] }
+    return toBridge.map { [UInt8](bytes(of: $0)) }
+  }
+
+  mutating func takeToHosts() -> [[UInt8]] {
+    defer { toHosts = [] }
+    return toHosts.map { [UInt8](bytes(of: $0.message)) }
+  }
+
+  mutating func takeToPlayerLinks() -> [[UInt8]] {
+    defer { toPlayerLinks = [] }
+    return toPlayerLinks.map { [UInt8](bytes(of: $0.message)) }
+  }
+
+  var opened: [PlainConnectionID] { actions.compactMap { if case .open(let id, _) = $0 { id } else { nil } } }
+}
