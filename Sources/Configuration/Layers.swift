@@ -205,7 +205,7 @@ struct Layers<Source: FileSource> {
       var value = try setting.shape.read(assignment.value)
       var spots: [Spot] = []
       if assignment.appends {
-        guard case .texts(let added) = value, case .paths(let limit) = setting.shape else {
+        guard case .texts(let added) = value, let limit = setting.shape.listLimit else {
           return report(
             file,
             Problem(

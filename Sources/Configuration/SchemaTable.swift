@@ -181,6 +181,14 @@ extension Schema {
       "bridge.passwd_file", \.bridge.passwordFile, pathOrNone, .restart,
       "File with mode 0600 that contains only the password for `userid` (rAthena's `passwd`)."),
     Setting(
+      "bridge.player_groups", \.bridge.playerGroups, .groups, .restart,
+      "The rAthena groups (conf/groups.yml) without GM powers. Accounts of all other groups use class 0 doors, and may ban or look up accounts from a volunteer's map."
+    ),
+    Setting(
+      "bridge.custom_frames", \.bridge.customFrames, .frameRules, .restart,
+      "Char-link frames of your own rAthena build that hosts of class 1 and 2 may send. With `account N` or `character N`, the id at byte N must belong to a player on the sender's shard. Class 0 hosts need no rule."
+    ),
+    Setting(
       "bridge.database", \.bridge.database, .database, .restart,
       "Database for the status tables p2p_hosts, p2p_maps and p2p_performance. `sqlite`: a file in `data_dir`. `mariadb://HOST/NAME` or `mariadb://HOST:PORT/NAME`: a server. The mesh does not depend on these tables."
     ),

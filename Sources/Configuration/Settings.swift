@@ -107,6 +107,9 @@ package struct Settings: Sendable {
     package var userID = "s1"
     /// A file with the password to it; empty: none set.
     package var passwordFile = ""
+    package var playerGroups: [String] = ["0", "1", "5"]
+    /// Each is a `CustomFrameRule`.
+    package var customFrames: [String] = []
     package var database = SummaryDatabase.sqlite
     package var databaseUser = ""
     /// A file with the password of `databaseUser`; empty: none set.

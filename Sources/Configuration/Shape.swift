@@ -20,6 +20,17 @@ enum Shape: Sendable {
   case word(mayBeEmpty: Bool, limit: Int)
   case shards
   case database
+  /// Lists like `paths`, of rAthena group ids and of `CustomFrameRule`s.
+  case groups, frameRules
+
+  /// Nil for a single value.
+  var listLimit: Int? {
+    switch self {
+    case .paths(let limit): limit
+    case .groups, .frameRules: 256
+    default: nil
+    }
+  }
 
   /// A text that is not what it should be; the span is made of it where the text stands.
   struct Mistake: Error {
@@ -39,7 +50,7 @@ enum Shape: Sendable {
 
 extension Shape {
   func read(_ node: ValueNode) throws(Mistake) -> Value {
-    if case .paths(let limit) = self { return try readPaths(node, limit: limit) }
+    if let listLimit { return try readList(node, limit: listLimit) }
     guard case .text(let text) = node.kind else {
       let isAddress =
         switch self {
@@ -70,7 +81,7 @@ extension Shape {
     case .endpoint: .text(try readTextual(text, as: HostAndPort.self, .badAddress))
     case .doorOrNone: .text(try readDoor(text))
     case .path(let mayBeEmpty, let limit): .text(try readPath(text, mayBeEmpty: mayBeEmpty, limit: limit))
-    case .paths: .texts([text])
+    case .paths, .groups, .frameRules: .texts([text])
     case .word(let mayBeEmpty, let limit): .text(try readWord(text, mayBeEmpty: mayBeEmpty, limit: limit))
     case .shards: .text(try readShards(text))
     case .database: .text(try readDatabase(text))
@@ -221,17 +232,17 @@ extension Shape {
     return text
   }
 
-  private func readPaths(_ node: ValueNode, limit: Int) throws(Mistake) -> Value {
+  private func readList(_ node: ValueNode, limit: Int) throws(Mistake) -> Value {
     let nodes: [ValueNode]
     if case .list(let list) = node.kind { nodes = list } else { nodes = [node] }
     guard nodes.count <= limit else {
-      throw Mistake(code: .tooLong, text: "\(nodes.count) files are listed, and \(limit) are the most")
+      throw Mistake(code: .tooLong, text: "\(nodes.count) entries are listed, and \(limit) are the most")
     }
     var paths: [String] = []
     for node in nodes {
       do {
         let path = try Shape.path(mayBeEmpty: false, limit: Shape.pathLimit).read(node)
-        if case .text(let text) = path { paths.append(text) }
+        if case .text(let text) = path { paths.append(try readElement(text)) }
       } catch {
         var mistake = error
         mistake.element = node.span
@@ -239,6 +250,15 @@ extension Shape {
       }
     }
     return .texts(paths)
+  }
+
+  private func readElement(_ text: String) throws(Mistake) -> String {
+    switch self {
+    case .groups: return String(try readNumber(text, .count, 0...Int(Int32.max)))
+    case .frameRules where CustomFrameRule(text) == nil:
+      throw Mistake(code: .unknownChoice, text: "`\(Printable.text(text))` is not a frame rule", help: "write \(wanted)")
+    default: return text
+    }
   }
 
   private func readWord(_ text: String, mayBeEmpty: Bool, limit: Int) throws(Mistake) -> String {
@@ -348,6 +368,8 @@ extension Shape {
     case .word(let mayBeEmpty, let limit):
       "up to \(limit) letters, digits, `_`, `-` or `.`" + (mayBeEmpty ? ", or `\"\"` for none" : "")
     case .shards: "`auto N` (N from 1 to \(ShardRule.shardLimit)), `per-map` or the path of a file"
+    case .groups: "a list of group ids, as in `[0, 5]`"
+    case .frameRules: "a list as in `[0x30b0, \"0x30b1 account 4\", \"0x30b2 character 2\"]`"
     case .database: "`sqlite` or `mariadb://HOST/NAME`"
     }
   }

@@ -22,6 +22,8 @@ enum BuildFuzz {
     world.tree?.profile = profile
     world.tree?.rules = rules
     world.tree?.instanceMaps = maps
+    world.tree?.facts.castles[3] = maps.first
+    world.tree?.facts.bonusScripts = [Array("bonus bStr,1;".utf8)]
     guard let document = try? SignedWorld(unsigned: world) else { preconditionFailure("the seed is a valid world") }
     return document.bytes
   }

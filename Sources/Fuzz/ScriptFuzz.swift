@@ -22,8 +22,11 @@ func fuzzScripts(_ bytes: UnsafeRawBufferPointer) {
   let text = [UInt8](bytes)
   func read(_ path: String) -> MapList.Reading {
     if path == "npc/re/scripts_main.conf" { return .found(Array("npc: s".utf8)) }
-    return ["s", "conf/map_athena.conf", "db/instance_db.yml"].contains(path) ? .found(text) : .missing
+    return ["s", "conf/map_athena.conf", "db/instance_db.yml", "db/castle_db.yml"].contains(path)
+      ? .found(text) : .missing
   }
+  let facts = try? GameFacts(isRenewal: true, files: ["db/castle_db.yml"], read: read)
+  precondition(facts?.isValid != false, "facts that were read fit into a world")
   let maps = ["a", "b", "c"].compactMap { MapName($0) }
   guard let scripts = try? LoadedScripts(isRenewal: true, maps: Set(maps), read: read),
     let instances = try? InstanceDatabase(isRenewal: true, read: read)

@@ -158,7 +158,11 @@ package struct RathenaRoles {
       let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
       return ServedShard(shard: shard.id, maps: maps, templates: maps.filter(templates.contains))
     }
-    tellBridge(.world(served), mesh, &effects)
+    let facts = world.tree?.facts ?? GameFacts()
+    let rules = WorldRules(
+      ownersTrustClass: world.settings.ownersTrustClass, castles: facts.castles.compactMapValues { LinkMapName($0.text) },
+      bonusScripts: facts.bonusScripts)
+    tellBridge(.world(served, rules), mesh, &effects)
   }
 
   mutating func placementChanged(_ mesh: any MeshView, _ effects: inout RathenaEffects) {

@@ -86,6 +86,7 @@ package struct WorldTree: Hashable, Sendable {
   package var profile: BuildProfile?
   /// Maps from which instances are made, sorted. Every map-server loads them.
   package var instanceMaps: [MapName] = []
+  package var facts: GameFacts = GameFacts()
 
   package init(listing: TreeListing, charStatusSize: UInt32) {
     self.listing = listing
@@ -93,7 +94,7 @@ package struct WorldTree: Hashable, Sendable {
   }
 
   fileprivate var isValid: Bool {
-    listing.isCanonical && rules?.isCanonical != false && profile?.isValid != false
+    listing.isCanonical && rules?.isCanonical != false && profile?.isValid != false && facts.isValid
       && instanceMaps.count <= World.mapLimit && zip(instanceMaps, instanceMaps.dropFirst()).allSatisfy { $0 < $1 }
   }
 }

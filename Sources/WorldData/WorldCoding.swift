@@ -27,7 +27,8 @@ extension World {
 
   /// The oldest format that holds this world.
   package var format: Int {
-    let treeNeeds2 = tree.map { $0.rules != nil || $0.profile != nil || !$0.instanceMaps.isEmpty } ?? false
+    let treeNeeds2 =
+      tree.map { $0.rules != nil || $0.profile != nil || !$0.instanceMaps.isEmpty || $0.facts != GameFacts() } ?? false
     return treeNeeds2 || shards.contains(where: \.needsOperatorDatabase) ? 2 : 1
   }
 
@@ -43,7 +44,7 @@ extension World {
     var size = 52 + 30 + 1 + voters.count * 16 + 1
     if let tree {
       size += 4 + tree.listing.encodedSizeBound + 12 + tree.instanceMaps.count * (1 + MapName.limit)
-      size += (tree.rules?.encodedSizeBound ?? 0) + (tree.profile?.encodedSizeBound ?? 0)
+      size += (tree.rules?.encodedSizeBound ?? 0) + (tree.profile?.encodedSizeBound ?? 0) + tree.facts.encodedSizeBound
     }
     size += shards.count
     size += maps.reduce(10) { $0 + 1 + $1.name.text.utf8.count + 4 + Digest.size }
@@ -137,6 +138,7 @@ extension WorldTree {
     profile?.write(to: &writer)
     writer.varint(UInt64(instanceMaps.count))
     for map in instanceMaps { writer.shortText(map.text) }
+    facts.write(to: &writer)
   }
 
   fileprivate mutating func readFormat2Fields(_ reader: inout Reader) throws(WireError) {
@@ -146,6 +148,7 @@ extension WorldTree {
       guard let name = MapName(try reader.shortText()) else { throw .invalid }
       instanceMaps.append(name)
     }
+    facts = try GameFacts(&reader)
   }
 }
 

@@ -86,6 +86,7 @@ package struct WorldDifference: Hashable, Sendable {
     compare("format") { "\($0.format)" }
     compare("rules") { $0.tree?.rules.map { String($0.digest.hex.prefix(16)) } }
     compare("instance_maps") { $0.tree?.instanceMaps.map(\.text).joined(separator: " ") }
+    compare("game_facts") { $0.tree.flatMap { $0.facts == GameFacts() ? nil : $0.facts.summary } }
     compare("operator_database") { $0.shards.filter(\.needsOperatorDatabase).map(\.name.text).joined(separator: " ") }
     compare("build") { $0.tree?.profile?.summary }
     if let old = before.tree?.profile, let new = after.tree?.profile { changes += old.changes(to: new) }

@@ -120,7 +120,9 @@ struct WorldBuildCommand: ParsableCommand {
         try WorldBuilder(inputs.list, in: inputs.search)
       }
       let grouping = try grouping(builder, console)
-      let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names)
+      let tree = inputs.tree.map(published)
+      let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
+      let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files)
       let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
         try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
       }
@@ -129,7 +131,7 @@ struct WorldBuildCommand: ParsableCommand {
         network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
         expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
         voters: voters, settings: try console.setup().settings.world,
-        tree: inputs.tree.map(published),
+        tree: tree,
         maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
         shards: shards)
       let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !scriptOptions.ignoreScriptSql)

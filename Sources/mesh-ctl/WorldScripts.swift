@@ -17,17 +17,19 @@ struct WorldScripts {
   /// `nil` for a tree without NPCs, whose maps are grouped by name.
   let grouper: ScriptGrouper?
   private let ties: ScriptTies
+  private let facts: GameFacts
   private let fileCount: Int
   private let notes: [ScriptNote]
 
   /// Returns `nil` without a tree.
-  init?(root: String?, isRenewal: Bool, maps: Set<MapName>) throws(Fault) {
+  init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String]) throws(Fault) {
     guard let root else { return nil }
     let read = TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit).read
     do throws(ScriptFailure) {
       let scripts = try LoadedScripts(isRenewal: isRenewal, maps: maps, read: read)
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(scripts, instances: instances, maps: maps)
+      facts = try GameFacts(isRenewal: isRenewal, files: files, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes
@@ -40,6 +42,7 @@ struct WorldScripts {
   /// Records the instance maps and the shards that need the operator's database. Returns `nil` without scripts.
   func complete(_ world: inout World, marksDatabaseShards: Bool) -> ScriptReport? {
     world.tree?.instanceMaps = ties.instanceMaps
+    world.tree?.facts = facts
     guard fileCount > 0 || !notes.isEmpty else { return nil }
     let groups = world.shards.map { shard in (shard.name, shard.maps.map { world.maps[$0].name }) }
     let review = LayoutReview(ties, shards: Dictionary(uniqueKeysWithValues: groups))

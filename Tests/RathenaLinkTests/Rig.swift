@@ -38,7 +38,17 @@ struct Rig {
   /// Owners say at once that nothing is left of earlier reigns, unless a test does it.
   var ownersCatchUp = true
 
+  /// Hosts are of class 0 unless a test describes them.
+  private var described: Set<HostID> = []
+  var accounts: [UInt32: AccountRecord] = [:]
+
   mutating func handle(_ input: MultiplexerInput) {
+    switch input {
+    case .host(let host, _): described.insert(host)
+    case .owner(_, let reign?), .streamOpened(_, let reign, _, _): describe(reign.host)
+    case .door(let door, _): describe(door.host)
+    default: break
+    }
     multiplexer.handle(input, now: now, into: &effects)
     if ownersCatchUp, case .owner(_, let reign?) = input {
       multiplexer.handle(.caughtUp(reign), now: now, into: &effects)
@@ -62,6 +72,7 @@ struct Rig {
     taken += effects.taken
     presence += effects.presence
     logins += effects.logins
+    for (account, record) in effects.accounts { accounts[account] = record }
     doors += effects.doors
     closedStreams += effects.closedStreams
     calledAnew += effects.calledAnew
@@ -69,6 +80,10 @@ struct Rig {
     timers += effects.deadlines
     if effects.closesUpstream { upstreamCloses += 1 }
     effects.removeAll()
+  }
+
+  private mutating func describe(_ host: HostID) {
+    if !described.contains(host) { handle(.host(host, HostTrust(trustClass: 0))) }
   }
 
   /// Time passes, and what is due happens.

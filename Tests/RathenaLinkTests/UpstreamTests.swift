@@ -345,7 +345,7 @@ struct UpstreamTests {
     rig.connect()
     let list = rig.upstream.first { $0.command == Command.userList }
     #expect(list?.count == 6 + 8_191 * 8)
-    #expect(rig.upstream.count { $0.command == Command.characterOnline } == 809 + 9_000)
+    #expect(rig.upstream.count { $0.command == Command.characterOnline } == 9_000)
   }
 
   @Test("too many map-servers: the last one is sent away")

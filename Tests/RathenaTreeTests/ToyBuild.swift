@@ -44,14 +44,17 @@ struct ToyBuild {
     typedef unsigned short uint16; typedef long time_t;
     enum { TABLE_STORAGE = 3, TABLE_GUILD_STORAGE };
     struct s_point_str { char map[16]; short x, y; };
-    struct mmo_charstatus { int char_id, account_id, party_id, guild_id, name, sex, zeny, hp, base_level; s_point_str last_point, save_point; };
+    struct mmo_charstatus { int char_id, account_id, partner_id, party_id, guild_id, name, sex, zeny, hp, base_level; s_point_str last_point, save_point; };
     struct bonus_script_data { int tick, flag, icon, type; };
-    struct mail_message { int id, send_name, dest_id, title, body, timestamp, zeny; };
+    struct mail_message { int id, send_id, send_name, dest_id, title, body, timestamp, zeny; };
     struct s_storage { char dirty, status; short amount; int lock, id, type; short max_amount, stor_id, state; };
-    struct s_pet { int front[2], pet_id; }; struct s_homunculus { int front[6], hom_id; };
+    struct s_pet { int front[2], pet_id; }; struct s_homunculus { int front[6], hom_id, char_id; };
     struct s_mercenary { int mercenary_id, char_id; }; struct s_elemental { int elemental_id, char_id; };
-    struct party_member { int account_id, char_id; }; struct guild_member { int account_id, char_id; };
-    struct auction_data { int auction_id; }; struct clan { char front[70], connect_member, rest[4201]; };
+    struct party_member { int account_id, char_id, name[12]; }; struct party { int front[8]; party_member member[12]; };
+    struct guild_member { int account_id, char_id; short front[13], position; int name[11]; };
+    struct guild_position { int name[6], mode, rest[2]; }; struct mmo_guild { int front[22]; guild_member member[76]; };
+    struct mail_data { int front[2]; mail_message msg[30]; };
+    struct auction_data { int auction_id, seller_id, seller_name; }; struct clan { char front[70], connect_member, rest[4201]; };
     extern struct Socket { char *wdata, *rdata; int size, rdata_pos; } *sockets;
     #define OUT(fd, at) (*(uint16*)(sockets[fd].wdata + (at)))
     #define IN(fd, at) (*(uint16*)(sockets[fd].rdata + (at)))

@@ -188,6 +188,8 @@ package enum RefusalReason: String, Codable, Hashable, Sendable, CaseIterable {
   case missingRole = "missing_role"
   /// It is no frame of rAthena.
   case malformed
+  /// The host has no right to send it.
+  case unauthorised
 
   /// For people.
   package var words: String { rawValue.replacing("_", with: " ") }
@@ -293,12 +295,15 @@ package struct BridgeFramesReply: Reply, Hashable {
     /// Four hexadecimal digits: `2b01`.
     package var command: String
     package var reason: RefusalReason
+    /// Which rule an unauthorised frame has broken.
+    package var detail: String?
     package var count: UInt64
 
     package init(
       at: Timestamp, host: HostName, shard: String, epoch: UInt64, command: String, reason: RefusalReason,
-      count: UInt64
+      detail: String? = nil, count: UInt64
     ) {
+      self.detail = detail
       self.at = at
       self.host = host
       self.shard = shard

@@ -138,7 +138,7 @@ package struct BridgeScreen {
         .init(terminal.when(refusal.at, today: today)), .init(refusal.host.shown),
         .init(refusal.shard.printable(limit: 31)), .init("\(refusal.epoch)"),
         .init(refusal.command.printable(limit: 8)),
-        .init(terminal.number(refusal.count)), .init(refusal.reason.words),
+        .init(terminal.number(refusal.count)), .init(refusal.detail?.printable(limit: 80) ?? refusal.reason.words),
       ]
     }
     return table

@@ -118,6 +118,7 @@ package struct BridgeReporter {
         RefusalCount(.staleEpoch, counters.staleReign), RefusalCount(.notServing, counters.notServing),
         RefusalCount(.playerElsewhere, counters.notHere), RefusalCount(.otherBuild, counters.otherBuild),
         RefusalCount(.noRoom, counters.noRoom), RefusalCount(.malformed, counters.malformed),
+        RefusalCount(.unauthorised, counters.unauthorised),
       ].filter { $0.count > 0 }
   }
 
@@ -160,7 +161,7 @@ package struct BridgeReporter {
     return BridgeFramesReply.Refusal(
       at: Timestamp(nanoseconds: entry.at), host: hosts(entry.reign.host), shard: shards(entry.reign.shard).name,
       epoch: entry.reign.epoch.rawValue, command: String(repeating: "0", count: 4 - digits.count) + digits,
-      reason: RefusalReason(entry.refusal), count: entry.count)
+      reason: RefusalReason(entry.refusal), detail: entry.refusal.denial?.rawValue, count: entry.count)
   }
 
   // MARK: queue
@@ -226,6 +227,7 @@ extension RefusalReason {
       case .otherBuild: .otherBuild
       case .noRoom: .noRoom
       case .malformed: .malformed
+      case .unauthorised: .unauthorised
       }
   }
 }

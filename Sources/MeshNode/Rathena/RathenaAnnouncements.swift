@@ -155,6 +155,10 @@ struct RathenaAnnouncer {
       Announcement(
         name: .mapServerFault, level: .warning, subject: own,
         text: "a map-server takes \(address) for its own address: it is not told of the others there")
+    case .gmPowersWithheld(let account):
+      Announcement(
+        name: .bridgeRefused, level: .warning, subject: own,
+        text: "GM account \(account) has no powers until its next login, because a volunteer's host knows this one")
     case .refused(_, let refusal, let command):
       Announcement(
         name: .bridgeRefused, level: .debug, subject: own,

@@ -49,6 +49,7 @@ final class RathenaHost {
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
+      duties.bridge?.policy = PolicySettings(settings.bridge)
       duties.bridge?.doorAway = duties.doors.limboLimit
       if let door = settings.bridge.charDoor {
         try RathenaHost.listen(sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: 4_096)
@@ -142,6 +143,16 @@ extension PlainSockets.Port {
     case .charLink: "char-links of this host's map-servers"
     case .charDoor: "bridge.char_door"
     case .mapDoor: "map door, the second port of network.port_range"
+    }
+  }
+}
+
+extension PolicySettings {
+  fileprivate init(_ bridge: Settings.Bridge) {
+    self.init()
+    playerGroups = Set(bridge.playerGroups.compactMap { UInt32($0) })
+    for rule in bridge.customFrames.compactMap(CustomFrameRule.init) {
+      customFrames[rule.command] = .anywhere(account: rule.account, character: rule.character)
     }
   }
 }

@@ -7,7 +7,7 @@ package enum BridgeInput {
   /// This host has gained or lost the right to serve.
   case serve(Bool)
   case dialect(LinkDialect)
-  case world([ServedShard])
+  case world([ServedShard], WorldRules)
   /// The register or the steward may name a new owner.
   case ownerChanged(ShardID)
   /// An encoded `CharLinkMessage.FromHost`.
@@ -95,7 +95,8 @@ package struct Bridge {
     case .serve(true): if !isActive { beginServing(mesh, &effects) }
     case .serve(false): if isActive { endServing(mesh, &effects) }
     case .dialect(let dialect): run(.dialect(dialect), mesh, &effects)
-    case .world(let shards):
+    case .world(let shards, let rules):
+      run(.worldRules(rules), mesh, &effects)
       run(.world(shards), mesh, &effects)
       for served in shards { learnOwner(of: served.shard, mesh, &effects) }
     case .ownerChanged(let shard): learnOwner(of: shard, mesh, &effects)
@@ -396,6 +397,7 @@ package struct Bridge {
       effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
     }
     for change in output.presence { effects.writes.append(BridgeState.write(change)) }
+    for (account, record) in output.accounts { effects.writes.append(BridgeState.write(record, of: account)) }
     for change in output.logins { BridgeState.write(change, mesh, &effects) }
     if drill?.follow(output.presence, in: multiplexer, now: mesh.now) == true { endDrill() }
     for id in output.closedStreams {

@@ -42,12 +42,54 @@ package struct PlayerSight: Hashable, Sendable {
 }
 
 extension Multiplexer {
+  /// A standby logs in, keeps its slot with an equal list of maps and serves nobody.
+  package var isActive: Bool { backend.shards.isActive }
+  /// The char-server has accepted the link.
+  package var isLinked: Bool { backend.upstream.isReady }
+  package var presence: Presence { sessions.presence }
+  package var diary: PlayerDiary { sessions.diary }
+  private var shards: ShardTable { backend.shards }
+  private var characters: SeenCharacters { sessions.characters }
+
+  /// Whom the register names, as far as this bridge has been told.
+  package func owner(of shard: ShardID) -> Reign? { shards[shard].owner }
+
+  package func owner(of map: LinkMapName) -> Reign? { shards.owner(of: map) }
+
+  /// The map-server that plays for a shard.
+  package func server(of shard: ShardID) -> StreamID? { shards[shard].serving }
+
+  /// Hosts with a loaded map-server that waits for this shard, the longest-waiting first.
+  package func standbys(of shard: ShardID) -> [HostID] {
+    let owner = shards[shard].owner
+    return backend.servers.all
+      .filter { $0.phase == .listed && $0.reign.shard == shard && $0.reign.host != owner?.host }.map(\.reign.host)
+  }
+
+  /// Whether the account has GM powers, which only a class 0 door may see.
+  package func needsTrustedDoor(account: UInt32) -> Bool { policy.isGM(account) }
+
+  /// The char-server knows maps, of this bridge or of the other one.
+  package var areMapsAnnounced: Bool {
+    isLinked && (backend.upstream.mapCounts.announced > 0 || !backend.upstream.neighbours.isEmpty)
+  }
+
+  /// What the bridge knows of a player, for debugging.
+  package func situation(of account: UInt32) -> String {
+    let (row, login) = (presence.row(account: account), sessions.logins[account])
+    let holder = (row?.player.character ?? login?.player.key.character).flatMap(sessions.holders.holder)
+    return """
+      bridge: row \(row.map { "\($0.state) at \($0.reign)" } ?? "none"), holder \(holder.map { "\($0)" } ?? "none"), \
+      login \(login != nil), auth \(backend.upstream.isEntering(account)), vouched \(sessions.vouched[account] != nil), \
+      door \(sessions.door(of: account).flatMap { sessions.doors[$0] }.map { "\($0)" } ?? "none")
+      """
+  }
+
   /// By shard, then host. Each shard with an owner has at least one.
   package var mapServers: [MapServerSight] {
     var linked: Set<Reign> = []
     var sights: [MapServerSight] = []
-    for id in streamOrder {
-      guard let stream = streams[id], !stream.isReplaced else { continue }
+    for stream in backend.servers.all where !stream.isReplaced {
       let isOwner = shards[stream.reign.shard].owner == stream.reign
       if isOwner, stream.phase != .fenced { linked.insert(stream.reign) }
       sights.append(
@@ -74,7 +116,7 @@ extension Multiplexer {
   private func lack(of stream: Downstream) -> MapServerSight.Lack? {
     switch stream.phase {
     case .greeted, .listed:
-      if !replay.isComplete || (stream.phase == .greeted && !isLinked) { return .charServer }
+      if !backend.servers.replay.isComplete || (stream.phase == .greeted && !isLinked) { return .charServer }
       return shards[stream.reign.shard].isCaughtUp ? nil : .leftSaves
     case .opened, .loggedIn, .serving, .fenced: return nil
     }
@@ -82,16 +124,16 @@ extension Multiplexer {
 
   /// Maps of the world, those that the char-server has been told, and those for which its list has no room.
   package var mapCounts: (world: Int, announced: Int, leftOut: Int) {
-    (shards.mapCount, upstream.announced?.count ?? 0, upstream.leftOut)
+    (shards.mapCount, backend.upstream.mapCounts.announced, backend.upstream.mapCounts.leftOut)
   }
 
   /// What waits for the char-server; `since` is wall time.
   package var waitingFrames: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
-    (waiting.count, waiting.bytes, waiting.since, waiting.counts)
+    backend.upstream.backlog
   }
 
   /// When the char-server has said something last, monotonic.
-  package var charServerHeard: UInt64? { upstream.phase == .down ? nil : upstream.lastHeard }
+  package var charServerHeard: UInt64? { backend.upstream.lastHeard }
 
   // MARK: Players
 
@@ -134,6 +176,6 @@ extension Multiplexer {
 
   private func sight(of player: PlayerKey, _ row: PresenceRow?) -> PlayerSight {
     PlayerSight(
-      player: player, row: row, door: door(of: player.account)?.host, character: characters[player.character])
+      player: player, row: row, door: sessions.door(of: player.account)?.host, character: characters[player.character])
   }
 }

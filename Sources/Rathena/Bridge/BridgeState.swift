@@ -11,6 +11,7 @@ package import Wire
 /// | "@last/" character 4 | shard 8, host 8, epoch 8: who had him last, while older saves may still come |
 /// | "@castle/" castle 2 | shard 8: where it was conquered last |
 /// | "@guild/" guild 4 | shard 8: where its storage was opened last |
+/// | "@account/" account 4 | an `AccountRecord` |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 package enum BridgeState {
   package static let name: String = "@bridge"
@@ -18,6 +19,7 @@ package enum BridgeState {
   private static let player: [UInt8] = Array("@player/".utf8)
   private static let taken: [UInt8] = Array("@taken/".utf8)
   private static let login: [UInt8] = Array("@login/".utf8)
+  private static let account: [UInt8] = Array("@account/".utf8)
   private static let last: [UInt8] = Array("@last/".utf8)
   private static let castle: [UInt8] = Array("@castle/".utf8)
   private static let guild: [UInt8] = Array("@guild/".utf8)
@@ -42,6 +44,10 @@ package enum BridgeState {
     case .holder(let character, let reign):
       (shard, key(last) { $0.u32(character) }, reign.map { reign in written(24) { $0.reign(reign) } })
     }
+  }
+
+  static func write(_ record: AccountRecord?, of id: UInt32) -> Write {
+    (shard, key(account) { $0.u32(id) }, record?.encoded)
   }
 
   static func write(_ taken: MultiplexerEffects.Taken) -> Write {
@@ -116,6 +122,13 @@ package enum BridgeState {
       return try parse(key.dropFirst(login.count), value) { name, reader throws(WireError) in
         _ = try name.u32()
         return .login(for: try name.hostID(), sealed: [UInt8](try reader.take(value.count)))
+      }
+    }
+    if key.starts(with: account) {
+      return try parse(key.dropFirst(account.count), value) { name, reader throws(WireError) in
+        let record = try AccountRecord(from: &reader)
+        guard try name.u32() == record.player.account else { throw .invalid }
+        return .input(.restoreAccount(record))
       }
     }
     if key.starts(with: last) {

@@ -14,6 +14,9 @@ package struct MultiplexerCounters: Hashable, Sendable {
   package var otherBuild: UInt64 = 0
   package var noRoom: UInt64 = 0
   package var malformed: UInt64 = 0
+  package var unauthorised: UInt64 = 0
+  /// Frames that honest map-servers send about what is no longer theirs.
+  package var droppedUnneeded: UInt64 = 0
   /// Of all refused: saves, which were handed out to be journaled.
   package var savesRefused: UInt64 = 0
   /// Stale final saves that were answered so that the map-server forgets its player.
@@ -51,4 +54,16 @@ package struct MultiplexerCounters: Hashable, Sendable {
   package var limitsHit: UInt64 = 0
 
   package init() {}
+
+  mutating func count(_ refusal: FrameRefusal) {
+    switch refusal {
+    case .staleReign: staleReign &+= 1
+    case .notServing: notServing &+= 1
+    case .notHere: notHere &+= 1
+    case .otherBuild: otherBuild &+= 1
+    case .noRoom: noRoom &+= 1
+    case .malformed: malformed &+= 1
+    case .unauthorised: unauthorised &+= 1
+    }
+  }
 }

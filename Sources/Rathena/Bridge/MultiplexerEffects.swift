@@ -61,6 +61,8 @@ package struct MultiplexerEffects {
   package var journal: [Journal] = []
   /// To be kept where a bridge after this one finds it.
   package var presence: [PresenceChange] = []
+  /// The same of account records; nil erases one.
+  package var accounts: [(account: UInt32, record: AccountRecord?)] = []
   /// The same of what is known of logins. Secrets: for bridges only.
   package var logins: [LoginChange] = []
   /// For map doors.
@@ -85,6 +87,7 @@ package struct MultiplexerEffects {
     taken.clear()
     journal.clear()
     presence.clear()
+    accounts.clear()
     logins.clear()
     doors.clear()
     closesUpstream = false
@@ -109,6 +112,10 @@ package enum FrameRefusal: Hashable, Sendable {
   case noRoom
   /// It is not a frame, or one whose fields do not fit.
   case malformed
+  /// The host has no right to send it.
+  case unauthorised(Denial)
+
+  package var denial: Denial? { if case .unauthorised(let denial) = self { denial } else { nil } }
 }
 
 package enum MultiplexerEvent: Hashable, Sendable {
@@ -137,6 +144,8 @@ package enum MultiplexerEvent: Hashable, Sendable {
   case kickWithoutServer(account: UInt32, reason: UInt8)
   /// An account has arrived at one map-server while another one held it.
   case takenOver(account: UInt32, from: Reign)
+  /// A GM has entered without powers, because a volunteer's host may be using the login.
+  case gmPowersWithheld(account: UInt32)
   case limitHit(MultiplexerLimit)
 }
 

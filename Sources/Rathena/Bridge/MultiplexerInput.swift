@@ -34,6 +34,7 @@ package enum MultiplexerInput {
   case world([ServedShard])
   /// Of the world's rAthena build.
   case dialect(LinkDialect)
+  case worldRules(WorldRules)
   /// Comes before any message of the host. A host that was never described counts as class 2.
   case host(HostID, HostTrust)
   /// What the register says of a shard; nil: nobody owns it.
@@ -51,6 +52,8 @@ package enum MultiplexerInput {
   case restoreCastle(UInt16, ShardID)
   /// The same of where the storage of a guild was last. It counts as open until that host says otherwise.
   case restoreGuildStorage(UInt32, ShardID)
+  /// The same of what the char-server has stated about an account; comes before the rows.
+  case restoreAccount(AccountRecord)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 

@@ -6,6 +6,7 @@ package struct MultiplexerSettings: Sendable {
   /// Inter-server account (`userid`, `passwd` of map_athena.conf); 23 bytes at most.
   package var user: String
   package var password: String
+  package var policy: PolicySettings = PolicySettings()
   /// What the char-server is told; the same for all bridges.
   package var address = LinkAddress.virtual
   /// A char-server that gets 2,047 maps in one 2afa overruns a buffer; 2,040 were seen to be fine.

@@ -57,7 +57,7 @@ extension HostLink {
   private func isVoid(_ bytes: [UInt8]) -> Bool {
     bytes.withUnsafeBytes { bytes in
       guard let frame = try? Frame(bytes, table: .toCharServer), EntryQuestion.all.contains(frame.command),
-        let character = try? RequestKey.of(frame.command)?.ids(in: frame).character
+        let character = try? frame.subject().character
       else { return false }
       return leftMeanwhile.contains(character)
     }

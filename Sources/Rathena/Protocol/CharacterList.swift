@@ -18,7 +18,7 @@ package struct CharacterList: Hashable {
     case Command.askBonusScripts, Command.bonusScripts, Command.saveBonusScripts: kind = Command.bonusScripts
     default: return nil
     }
-    let offset = RequestKey.of(frame.command)?.character ?? (kind == Command.statusChanges ? 8 : 4)
+    let offset = frame.rule?.subject.character ?? (kind == Command.statusChanges ? 8 : 4)
     guard let character = try? frame.u32(at: offset) else { return nil }
     self.character = character
   }

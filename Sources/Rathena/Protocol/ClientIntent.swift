@@ -6,8 +6,10 @@ package import Wire
 /// request, so the volunteer cannot make the request up.
 package enum ClientIntent: Hashable, Sendable {
   case characterSelect
-  /// A GM command. The argument is the rest of the typed line.
-  case command(AccountAction, argument: [UInt8])
+  /// The client opens a vending shop or buying store, which may stay as an `@autotrade` shop.
+  case openShop
+  /// An `@` command. The argument is the rest of the typed line.
+  case command(TypedCommand, argument: [UInt8])
   /// The door cannot split this client's stream into packets, and will report nothing more.
   case unreadable
 
@@ -19,6 +21,8 @@ package enum ClientIntent: Hashable, Sendable {
   private static let restart: UInt16 = 0x00b2
   private static let chat: UInt16 = 0x00f3
   private static let askAccountName: UInt16 = 0x01df
+  private static let openVending: UInt16 = 0x01b2
+  private static let openBuyingStore: UInt16 = 0x0811
 
   /// Nil for any other packet.
   package init?(packet: UnsafeRawBufferPointer) {
@@ -30,6 +34,7 @@ package enum ClientIntent: Hashable, Sendable {
     case ClientIntent.askAccountName:
       guard let account = try? reader.u32() else { return nil }
       self = .command(.accountInfo, argument: Array(String(account).utf8))
+    case ClientIntent.openVending, ClientIntent.openBuyingStore: self = .openShop
     case ClientIntent.chat:
       guard let intent = ClientIntent.command(inChat: packet.dropFirst(4).prefix { $0 != 0 }) else { return nil }
       self = intent
@@ -45,7 +50,7 @@ package enum ClientIntent: Hashable, Sendable {
     rest = rest.dropFirst(3)
     guard let symbol = rest.popFirst(), isPunctuation(symbol) else { return nil }
     let word = rest.prefix { $0 != space }
-    guard let action = AccountAction(command: String(decoding: word, as: UTF8.self)) else { return nil }
+    guard let action = TypedCommand(command: String(decoding: word, as: UTF8.self)) else { return nil }
     return .command(action, argument: Array(rest.dropFirst(word.count).drop { $0 == space }.prefix(argumentLimit)))
   }
 
@@ -58,11 +63,12 @@ package enum ClientIntent: Hashable, Sendable {
     switch try reader.u8() {
     case 1: self = .characterSelect
     case 2:
-      guard let action = AccountAction(rawValue: try reader.u8()) else { throw .invalid }
+      guard let action = TypedCommand(rawValue: try reader.u8()) else { throw .invalid }
       let count = Int(try reader.u8())
       guard count <= ClientIntent.argumentLimit else { throw .invalid }
       self = .command(action, argument: Array(try reader.take(count)))
     case 3: self = .unreadable
+    case 4: self = .openShop
     default: throw .invalid
     }
   }
@@ -74,14 +80,15 @@ package enum ClientIntent: Hashable, Sendable {
       let argument = Array(argument.prefix(ClientIntent.argumentLimit))
       writer.append([2, action.rawValue, UInt8(argument.count)] + argument)
     case .unreadable: writer.u8(3)
+    case .openShop: writer.u8(4)
     }
   }
 }
 
-/// What a GM can do to another account or character through the char-server.
-package enum AccountAction: UInt8, CaseIterable, Hashable, Sendable {
+/// The `@` commands that act on accounts or on the whole server through the char-server.
+package enum TypedCommand: UInt8, CaseIterable, Hashable, Sendable {
   case block = 1
-  case unblock, ban, unban, banCharacter, unbanCharacter, changeSex, vip, accountInfo
+  case unblock, ban, unban, banCharacter, unbanCharacter, accountInfo, partyShareLevel, changeEmail
 
   /// By rAthena's stock command names and aliases.
   package init?(command: String) {
@@ -92,10 +99,22 @@ package enum AccountAction: UInt8, CaseIterable, Hashable, Sendable {
     case "unban", "unbanish": self = .unban
     case "charban", "charbanish", "char_ban": self = .banCharacter
     case "charunban", "charunbanish", "char_unban": self = .unbanCharacter
-    case "changesex", "changecharsex": self = .changeSex
-    case "vip": self = .vip
+    case "partysharelvl": self = .partyShareLevel
+    case "email": self = .changeEmail
     case "accinfo", "accountinfo": self = .accountInfo
     default: return nil
     }
+  }
+
+  /// The part of a typed argument that a map-server sends as the target's name.
+  package func target(in argument: [UInt8]) -> [UInt8] {
+    let space = UInt8(ascii: " ")
+    let name: ArraySlice<UInt8> =
+      switch self {
+      case .ban, .banCharacter: argument.drop { $0 != space }.drop { $0 == space }
+      case .accountInfo: argument.prefix { $0 != space }
+      default: argument[...]
+      }
+    return Array(name.prefix(23))
   }
 }

@@ -1,4 +1,4 @@
-/// Commands of the frames that a bridge must know. The others pass by the key tables (`AnswerRoutes`, `RequestKeys`).
+/// Commands of the frames that a bridge must know. `FrameCatalogue` has all of them.
 package enum Command {
   package static let login: UInt16 = 0x2af8
   package static let loginAnswer: UInt16 = 0x2af9
@@ -16,7 +16,9 @@ package enum Command {
   package static let othersMaps: UInt16 = 0x2b04
   package static let askName: UInt16 = 0x2b08
   package static let nameAnswer: UInt16 = 0x2b09
+  package static let sexChanged: UInt16 = 0x2b0d
   package static let ownAddress: UInt16 = 0x2b13
+  package static let banned: UInt16 = 0x2b14
   package static let saveCooldowns: UInt16 = 0x2b15
   package static let characterOffline: UInt16 = 0x2b17
   package static let allOffline: UInt16 = 0x2b18
@@ -33,6 +35,7 @@ package enum Command {
   package static let keepaliveAnswer: UInt16 = 0x2b24
   package static let authRequest: UInt16 = 0x2b26
   package static let authRefused: UInt16 = 0x2b27
+  package static let vipStatus: UInt16 = 0x2b2b
   package static let askBonusScripts: UInt16 = 0x2b2d
   package static let saveBonusScripts: UInt16 = 0x2b2e
   package static let bonusScripts: UInt16 = 0x2b2f
@@ -45,9 +48,11 @@ package enum Command {
   package static let askGuildStorage: UInt16 = 0x3018
   package static let saveGuildStorage: UInt16 = 0x3019
   package static let createParty: UInt16 = 0x3020
+  package static let askParty: UInt16 = 0x3021
   package static let joinParty: UInt16 = 0x3022
   package static let partyMessage: UInt16 = 0x3027
   package static let createGuild: UInt16 = 0x3030
+  package static let askGuild: UInt16 = 0x3031
   package static let joinGuild: UInt16 = 0x3032
   package static let guildMessage: UInt16 = 0x3037
   package static let askCastles: UInt16 = 0x3040
@@ -56,6 +61,7 @@ package enum Command {
   package static let sendMail: UInt16 = 0x304d
   package static let openAuction: UInt16 = 0x3051
   package static let bid: UInt16 = 0x3055
+  package static let returnBoundItems: UInt16 = 0x3056
   package static let askQuests: UInt16 = 0x3060
   package static let saveQuests: UInt16 = 0x3061
   package static let askAchievements: UInt16 = 0x3062
@@ -73,6 +79,16 @@ package enum Command {
   package static let guildStorage: UInt16 = 0x3818
   package static let guildStorageSaved: UInt16 = 0x3819
   package static let partyInfo: UInt16 = 0x3821
+  package static let partyLeft: UInt16 = 0x3824
+  package static let partyDisbanded: UInt16 = 0x3826
+  package static let guildInfo: UInt16 = 0x3831
+  package static let guildLeft: UInt16 = 0x3834
+  package static let guildDisbanded: UInt16 = 0x3836
+  package static let guildMemberChanged: UInt16 = 0x383a
+  package static let guildPositionChanged: UInt16 = 0x383b
+  package static let guildMasterChanged: UInt16 = 0x3843
+  package static let inbox: UInt16 = 0x3848
+  package static let boundItemsRemoved: UInt16 = 0x3856
   package static let attachment: UInt16 = 0x384a
   package static let boundItems: UInt16 = 0x3857
   package static let quests: UInt16 = 0x3860
@@ -92,12 +108,12 @@ package enum Command {
     }
   }
 
-  /// Whether a frame waits while the char-server or the bridge is away: of the rest nobody could say afterwards to whom an answer
-  /// belongs. A map-server asks for castles once, and tells only once who has conquered one. What is taken out of a mail
-  /// is gone from it, also when its receiver has left by then. Who wanted a guild's storage has walked on.
-  package static func mayWait(_ command: UInt16) -> Bool {
-    if command == takeAttachment || command == askGuildStorage { return false }
-    return RequestKey.of(command) != nil || command == authRequest || isOfCastles(command)
+  /// Whether a frame waits while the char-server or the bridge is away.
+  package static func mayWait(_ command: UInt16) -> Bool { FrameCatalogue.request(command)?.outage ?? .drop != .drop }
+
+  /// The command of bytes that may not be a whole frame; 0 when there is none.
+  package static func of(_ bytes: UnsafeRawBufferPointer) -> UInt16 {
+    bytes.count < 2 ? 0 : UInt16(bytes[0]) | UInt16(bytes[1]) << 8
   }
 
   package static func isOfCastles(_ command: UInt16) -> Bool { command == askCastles || command == saveCastle }

@@ -18,7 +18,7 @@ package struct EntryQuestions<Asker> {
 
   package mutating func note(_ frame: Frame, of asker: Asker) {
     guard EntryQuestion.all.contains(frame.command), questions.count < EntryQuestion.limit,
-      let ids = try? RequestKey.of(frame.command)?.ids(in: frame)
+      let ids = try? frame.subject()
     else { return }
     questions.append(
       Question(
@@ -29,7 +29,8 @@ package struct EntryQuestions<Asker> {
   /// False when nobody has asked, or has been answered already.
   @discardableResult
   package mutating func end(by answer: Frame) -> Bool {
-    guard let command = EntryQuestion.answers[answer.command], let route = AnswerRoutes.route(of: answer.command) else {
+    guard let command = EntryQuestion.answers[answer.command], let route = FrameCatalogue.route(of: answer.command)
+    else {
       return false
     }
     let table = command == Command.askStorage ? try? answer.u8(at: 4) : nil

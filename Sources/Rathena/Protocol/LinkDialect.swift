@@ -5,6 +5,7 @@ package struct LinkDialect: Sendable {
   package let character: CharacterLayout
   package let mail: MailLayout
   package let bonusScript: BonusScriptLayout
+  package let guild: GuildLayout
 
   /// Upstream rAthena with default options. Used for worlds without a build profile.
   package static let stock: LinkDialect = LinkDialect()
@@ -22,6 +23,7 @@ package struct LinkDialect: Sendable {
     character = CharacterLayout(measured)
     mail = MailLayout(measured)
     bonusScript = BonusScriptLayout(measured)
+    guild = GuildLayout(measured)
   }
 }
 
@@ -34,6 +36,7 @@ package struct CharacterLayout: Sendable {
   let isMeasured: Bool
   package let party: Int
   package let guild: Int
+  package let clan: Int
   package let name: Int
   package let sex: Int
   package let lastPoint: Int
@@ -45,6 +48,7 @@ package struct CharacterLayout: Sendable {
     isMeasured = measured["mmo_charstatus.save_point"] != nil
     party = measured["mmo_charstatus.party_id"] ?? 100
     guild = measured["mmo_charstatus.guild_id"] ?? 104
+    clan = measured["mmo_charstatus.clan_id"] ?? 124
     name = measured["mmo_charstatus.name"] ?? 169
     sex = measured["mmo_charstatus.sex"] ?? 229
     lastPoint = measured["mmo_charstatus.last_point"] ?? 238
@@ -55,6 +59,8 @@ package struct CharacterLayout: Sendable {
 
 /// Field offsets in `mail_message`. The defaults hold for clients since 2015-05-13.
 package struct MailLayout: Sendable {
+  /// Nil when the build has not been measured.
+  package let size: Int?
   package let senderName: Int
   package let receiver: Int
   let title: Int
@@ -64,6 +70,7 @@ package struct MailLayout: Sendable {
   let zeny: Int
 
   package init(_ measured: [String: Int]) {
+    size = measured["mail_message"]
     senderName = measured["mail_message.send_name"] ?? 8
     receiver = measured["mail_message.dest_id"] ?? 32
     title = measured["mail_message.title"] ?? 60
@@ -83,5 +90,20 @@ package struct BonusScriptLayout: Sendable {
     size = measured["bonus_script_data"] ?? 528
     duration = measured["bonus_script_data.tick"] ?? 512
     icon = measured["bonus_script_data.icon"] ?? 522
+  }
+}
+
+/// Field offsets in `mmo_guild` that depend on the build's limits.
+package struct GuildLayout: Sendable {
+  /// The members end here.
+  package let positions: Int
+  package let notice: Int
+  package var positionCount: Int { max(0, notice - positions) / GuildLayout.positionSize }
+
+  package static let positionSize: Int = 36
+
+  init(_ measured: [String: Int]) {
+    positions = measured["mmo_guild.position"] ?? 6_168
+    notice = measured["mmo_guild.mes1"] ?? 6_888
   }
 }

@@ -13,18 +13,19 @@ package struct SaveKind: Hashable, Sendable {
 
   /// Of `s_storage.stor_id` in a 308b.
   package static let storageNumberOffset = 31
-  /// Questions that bring a mercenary, an elemental, a pet or a homunculus: of two answers he would have two.
-  private static let summons: Set<UInt16> = [0x3070, 0x3071, 0x307c, 0x307d, 0x3081, 0x3091]
 
   /// Nil for what must all be kept and replaces nothing: changes of the registry, and what is neither save nor summons.
   package init?(_ frame: Frame) {
-    guard let key = RequestKey.of(frame.command), key.isSave || SaveKind.summons.contains(frame.command),
-      frame.command != Command.saveRegistry, let ids = try? key.ids(in: frame)
-    else { return nil }
+    guard frame.command != Command.saveRegistry, let ids = try? frame.subject() else { return nil }
+    switch frame.rule?.outage {
+    case .save(let partOffset, let thingOffset):
+      thing = thingOffset.flatMap { try? frame.u32(at: $0) } ?? 0
+      part = partOffset.flatMap { try? frame.u8(at: $0) } ?? 0
+    case .waitOnce: (thing, part) = (0, 0)
+    case .wait, .drop, nil: return nil
+    }
     command = frame.command
     subject = ids.character ?? ids.account ?? 0
-    thing = key.thing.flatMap { try? frame.u32(at: $0) } ?? 0
-    part = key.part.flatMap { try? frame.u8(at: $0) } ?? 0
     storage = frame.command == Command.saveStorage ? (try? frame.u8(at: SaveKind.storageNumberOffset)) ?? 0 : 0
     if frame.command == Command.saveCharacter { isFinal = (try? SaveFrame(frame))?.isFinal ?? false }
   }
@@ -41,5 +42,5 @@ package struct SaveKind: Hashable, Sendable {
   }
 
   /// Frames that the outbox of a host keeps until the char-server has them.
-  package static func isKept(_ command: UInt16) -> Bool { RequestKey.of(command)?.isSave ?? false }
+  package static func isKept(_ command: UInt16) -> Bool { FrameCatalogue.request(command)?.isSave ?? false }
 }

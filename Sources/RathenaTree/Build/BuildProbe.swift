@@ -7,7 +7,7 @@ import WorldData
 /// Measures an rAthena build with its own compiler and options. Blocks for seconds unless the result is cached.
 package struct BuildProbe: Sendable {
   /// Raise it whenever the same sources may give other tables, also after a change to the shipped ones.
-  static let revision: UInt8 = 1
+  static let revision: UInt8 = 2
   private static let cacheSlots: UInt64 = 64
 
   /// The compiler's answers. A part is `nil` when it could not be measured.

@@ -87,6 +87,13 @@ package struct BuildProblem: Hashable, Sendable {
     )
   }
 
+  static func unknownGroupLayout(_ details: [String]) -> BuildProblem {
+    BuildProblem(
+      .warning, "unknown layout of parties, guilds, mail or companions", details: details,
+      consequence: "The bridge refuses these features on hosts of class 1 and 2.",
+      remedy: "Restore upstream's layout of these structs, or set map_settings.owners_trust_class to 0.")
+  }
+
   static func unknownClanLayout(_ details: [String]) -> BuildProblem {
     BuildProblem(
       .warning, "unknown layout of clans", details: details,

@@ -42,6 +42,7 @@ package struct BuildReport: Sendable {
       profile.layout = layout.values
       report(layout.deviations, as: BuildProblem.unknownLayout)
       report(layout.clanDeviations, as: BuildProblem.unknownClanLayout)
+      report(layout.authorisationDeviations, as: BuildProblem.unknownGroupLayout)
     }
     addLink(measurement.link, overrides, to: &profile)
     let obstacle = BuildReport.shield(in: tree) ?? BuildReport.oldClient(profile, measurement.client)

@@ -13,9 +13,10 @@ struct LayoutProbe: Codable, Sendable {
   /// A field that older trees lack, and structs that travel whole, which must be equal on all hosts.
   private static let optional: [String] = [
     "mmo_charstatus.last_point_instanceid", "item", "s_storage", "s_pet", "s_homunculus", "s_mercenary", "s_elemental",
-    "party", "mmo_guild", "guild_member", "status_change_data", "quest", "achievement", "auction_data",
+    "party", "mmo_guild", "status_change_data", "quest", "achievement", "auction_data",
+    "mmo_charstatus.clan_id", "mmo_guild.position", "mmo_guild.mes1",
   ]
-  /// RathenaLink has these built in.
+  /// The bridge has these built in.
   private static let fixed: [String: Int] = [
     "NAME_LENGTH": 24, "MAP_NAME_LENGTH_EXT": 16, "TABLE_STORAGE": 3, "TABLE_GUILD_STORAGE": 4, "time_t": 8,
     "mmo_charstatus.char_id": 0, "mmo_charstatus.account_id": 4, "s_point_str.x": 16, "s_point_str.y": 18,
@@ -27,6 +28,13 @@ struct LayoutProbe: Codable, Sendable {
   ]
   /// Built in too, but a deviation costs only the initial count of online clan members.
   private static let clan: [String: Int] = ["clan": 4_272, "clan.connect_member": 70]
+  /// Built in too, but needed only to authorise the frames of volunteers.
+  private static let authorisation: [String: Int] = [
+    "mmo_charstatus.partner_id": 8, "party.member": 32, "party_member": 56, "party_member.name": 8,
+    "mmo_guild.member": 88, "guild_member": 80, "guild_member.position": 34,
+    "guild_member.name": 36, "guild_position": 36, "guild_position.mode": 24, "mail_data.msg": 8,
+    "mail_message.send_id": 4, "s_homunculus.char_id": 28, "auction_data.seller_id": 4, "auction_data.seller_name": 8,
+  ]
 
   private static func keys(_ type: String, _ fields: String) -> [String] {
     [type] + fields.split(separator: " ").map { "\(type).\($0)" }
@@ -56,6 +64,7 @@ struct LayoutProbe: Codable, Sendable {
     var asked: [String: ConstantQueries.Query] = [:]
     for key in [
       LayoutProbe.required, LayoutProbe.optional, Array(LayoutProbe.fixed.keys), Array(LayoutProbe.clan.keys),
+      Array(LayoutProbe.authorisation.keys),
     ].joined() {
       let parts = key.split(separator: ".")
       let expression = parts.count == 1 ? "sizeof(\(key))" : "__builtin_offsetof(struct \(parts[0]), \(parts[1]))"
@@ -75,6 +84,8 @@ struct LayoutProbe: Codable, Sendable {
   }
 
   var clanDeviations: [String] { deviations(from: LayoutProbe.clan) }
+
+  var authorisationDeviations: [String] { deviations(from: LayoutProbe.authorisation) }
 
   private func deviations(from expected: [String: Int]) -> [String] {
     expected.filter { values[$0.key] != $0.value }.map {

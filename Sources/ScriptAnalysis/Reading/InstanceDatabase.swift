@@ -13,10 +13,11 @@ package struct InstanceDatabase {
   private var instances: [String: Instance] = [:]
   /// A map-server rejects an entry that names a map it has not loaded, even if a later entry replaces that map.
   private var named: Set<MapName> = []
-  private var source: ScriptSource = ScriptSource()
 
   package init(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
-    try include("db/instance_db.yml", mode: isRenewal ? "Renewal" : "Prerenewal", depth: 0, read)
+    for item in try YAMLDatabase("db/instance_db.yml", isRenewal: isRenewal, read: read).items {
+      for entry in item.entries { take(entry, of: item.id, in: item.file) }
+    }
   }
 
   /// The maps that a map-server needs to create every instance, sorted.
@@ -26,26 +27,6 @@ package struct InstanceDatabase {
 
   var mapsByName: [String: Set<MapName>] {
     Dictionary(instances.values.map { ($0.name, $0.additional.union($0.entrance.map { [$0] } ?? [])) }) { $0.union($1) }
-  }
-
-  private mutating func include(_ path: String, mode: String, depth: Int, _ read: TreeReader) throws(ScriptFailure) {
-    guard let bytes = try source.bytes(of: path, depth: depth, read) else { return }
-    let entries = YAMLOutline(bytes).entries
-    func items(_ path: [String]) -> [ArraySlice<YAMLOutline.Entry>] {
-      entries.filter { $0.path.starts(with: path + ["-"]) }.split { $0.path.count == path.count + 1 }
-    }
-    if entries.contains(where: { $0.path == ["Header", "Clear"] && $0.value.lowercased() == "true" }) {
-      (instances, named) = ([:], [])
-    }
-    for item in items(["Body"]) {
-      guard let id = item.first(where: { $0.path == ["Body", "-", "Id"] })?.value else { continue }
-      for entry in item { take(entry, of: id, in: path) }
-    }
-    for item in items(["Footer", "Imports"]) {
-      func value(_ key: String) -> String? { item.first { $0.path.last == key }?.value }
-      guard let file = value("Path"), value("Mode") ?? mode == mode else { continue }
-      try include(file, mode: mode, depth: depth + 1, read)
-    }
   }
 
   private mutating func take(_ entry: YAMLOutline.Entry, of id: String, in file: String) {

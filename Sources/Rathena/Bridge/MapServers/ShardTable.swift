@@ -1,0 +1,217 @@
+import RathenaProtocol
+import Wire
+
+/// What world and register say of the shards.
+struct ShardTable {
+  struct Entry {
+    var maps: [LinkMapName] = []
+    var owner: Reign?
+    /// The owner's map-server is gone; the reign counts for nothing until another one is let in.
+    var isGone = false
+    /// This bridge knows of players of the shard, or has had a list of them: a further list adopts nobody.
+    var isKnown = false
+    /// Its players are those of another bridge's table, or of a process before (its host was away for a moment), and no
+    /// map-server has said yet who of them is there.
+    var isUnlisted = false
+    /// Its players are of the table of another bridge, and the saves that its host keeps of them may still be coming.
+    var awaitsResending = false
+    /// Last sequence that was handled, of `owner`.
+    var handled: UInt64 = 0
+    /// A save of `owner` had no room: until its host begins anew nothing more is taken of it, so that none is left out.
+    var isFull = false
+    /// The map-server that speaks for `owner`.
+    var serving: StreamID?
+    /// Since when.
+    var servingSince: UInt64 = 0
+    /// That one has said that it stops (2b18).
+    var isStopping = false
+    /// The process that has served last.
+    var lastProcess: ProcessNumber?
+    /// A planned move takes this reign's last players away, or another host is to go on for its map-server that is gone: until
+    /// when nobody else is let in.
+    var ending: (reign: Reign, until: UInt64)?
+    /// Final saves of its map-servers so far.
+    var finalSaves: UInt64 = 0
+    /// When the char-server has answered one last, monotonic.
+    var finalSaveAnsweredAt: UInt64?
+    /// Of each host, the youngest map-server that has begun a link for the shard.
+    var youngest: [HostID: ProcessNumber] = [:]
+    /// The owner's host has handed in all that was left of earlier reigns.
+    var isCaughtUp = false
+    /// Earlier reigns, rising by epoch: what was handled of them.
+    fileprivate(set) var past: [(reign: Reign, handled: UInt64)] = []
+
+    func isEnding(_ reign: Reign, at time: UInt64) -> Bool {
+      ending.map { $0.reign == reign && time < $0.until } ?? false
+    }
+  }
+
+  /// This bridge serves. A standby bridge keeps its slot at the char-server with an equal list of maps.
+  var isActive: Bool = false
+  private(set) var entries: [ShardID: Entry] = [:]
+  private var shardOfMap: [LinkMapName: ShardID] = [:]
+  private var templates: Set<LinkMapName> = []
+  private var called: Set<HostID> = []
+  /// Changes with everything that `union` depends on.
+  private(set) var version: UInt64 = 1
+
+  subscript(shard: ShardID) -> Entry { entries[shard] ?? Entry() }
+
+  mutating func update(_ shard: ShardID, _ body: (inout Entry) -> Void) {
+    body(&entries[shard, default: Entry()])
+  }
+
+  /// A new owner, or a map-server that is gone or back.
+  mutating func change(_ shard: ShardID, _ body: (inout Entry) -> Void) {
+    version &+= 1
+    update(shard, body)
+  }
+
+  /// The reign may speak for its shard now.
+  func isCurrent(_ reign: Reign) -> Bool {
+    guard isActive, let entry = entries[reign.shard] else { return false }
+    return entry.owner == reign && !entry.isGone
+  }
+
+  /// A map-server follows its host from reign to reign: a standby into the first one, an owner into the next.
+  func reignToday(_ reign: Reign) -> Reign {
+    guard let owner = entries[reign.shard]?.owner, owner.host == reign.host, owner.epoch > reign.epoch else {
+      return reign
+    }
+    return owner
+  }
+
+  func servingStream(of reign: Reign) -> StreamID? {
+    entries[reign.shard].flatMap { $0.owner == reign ? $0.serving : nil }
+  }
+
+  /// The register names the reign, and no earlier save can come that its players would enter without. A map-server is not
+  /// let in while the shard goes to another host, because players would lose what they gain there.
+  func awaitsMapServer(of reign: Reign, at time: UInt64) -> Bool {
+    let entry = self[reign.shard]
+    return isActive && entry.owner == reign && entry.isCaughtUp && !(entry.isGone && entry.isEnding(reign, at: time))
+  }
+
+  /// The reign whose map-server plays this map, and is not known to stop.
+  func readyReign(of map: LinkMapName, at time: UInt64) -> Reign? {
+    guard let reign = owner(of: map), isCurrent(reign) else { return nil }
+    let entry = self[reign.shard]
+    return entry.serving != nil && !entry.isStopping && !entry.isEnding(reign, at: time) ? reign : nil
+  }
+
+  /// False for an owner that is known already, or older than the known one.
+  mutating func setOwner(of shard: ShardID, to reign: Reign?) -> Bool {
+    let (old, handled) = (self[shard].owner, self[shard].handled)
+    guard old != reign, reign.map({ $0.epoch >= old?.epoch ?? .none }) ?? true else { return false }
+    // An earlier bridge may have told how far this reign has got.
+    let known = reign.flatMap { takePast($0) } ?? 0
+    change(shard) {
+      $0.owner = reign
+      $0.handled = known
+      guard old?.host != reign?.host else { return }
+      ($0.isGone, $0.isCaughtUp, $0.isFull) = (false, false, false)
+      if old != nil { $0.serving = nil }
+    }
+    if let old { setHandled(handled, of: old) }
+    return true
+  }
+
+  /// Twice as many as a register holds. Hosts may name any shard.
+  static let limit = 16_384
+
+  func hasRoom(for shard: ShardID) -> Bool { entries[shard] != nil || entries.count < ShardTable.limit }
+
+  /// More owners than a shard has while saves of the first are still on their way.
+  static let pastLimit = 16
+
+  /// What is known of a reign's sequence.
+  enum Handled: Equatable {
+    case through(UInt64)
+    /// Too long ago: it is not remembered.
+    case forgotten
+    /// The register has not named it yet, as far as this bridge knows.
+    case unheardOf
+  }
+
+  func handled(of reign: Reign) -> Handled {
+    guard let entry = entries[reign.shard] else { return .unheardOf }
+    if entry.owner == reign { return .through(entry.handled) }
+    if let known = entry.past.first(where: { $0.reign == reign }) { return .through(known.handled) }
+    guard let latest = entry.owner ?? entry.past.last?.reign, reign.epoch < latest.epoch else { return .unheardOf }
+    // One of which this bridge has not heard in its time: it began later.
+    let isFull = entry.past.count >= ShardTable.pastLimit
+    return isFull && reign.epoch < (entry.past.first?.reign.epoch ?? .none) ? .forgotten : .through(0)
+  }
+
+  mutating func setHandled(_ sequence: UInt64, of reign: Reign) {
+    update(reign.shard) { entry in
+      if entry.owner == reign { return entry.handled = max(entry.handled, sequence) }
+      if let place = entry.past.firstIndex(where: { $0.reign == reign }) {
+        return entry.past[place].handled = max(entry.past[place].handled, sequence)
+      }
+      let place = entry.past.firstIndex { $0.reign.epoch > reign.epoch } ?? entry.past.count
+      entry.past.insert((reign, sequence), at: place)
+      if entry.past.count > ShardTable.pastLimit { entry.past.removeFirst() }
+    }
+  }
+
+  /// What was told of a reign before the register named it.
+  private mutating func takePast(_ reign: Reign) -> UInt64? {
+    guard let place = entries[reign.shard]?.past.firstIndex(where: { $0.reign == reign }) else { return nil }
+    return entries[reign.shard]?.past.remove(at: place).handled
+  }
+
+  /// Hosts whose saves had no room, each once until it begins anew.
+  mutating func callFullHosts() -> [HostID] {
+    let hosts = Set(entries.values.lazy.filter(\.isFull).compactMap(\.owner?.host)).subtracting(called)
+    called.formUnion(hosts)
+    return hosts.sorted()
+  }
+
+  mutating func makeRoom(for host: HostID) {
+    called.remove(host)
+    for (shard, entry) in entries where entry.isFull && entry.owner?.host == host { entries[shard]?.isFull = false }
+  }
+
+  /// Another bridge goes on counting.
+  mutating func forgetHandled() {
+    called = []
+    for shard in entries.keys {
+      entries[shard]?.handled = 0
+      entries[shard]?.past = []
+      entries[shard]?.isCaughtUp = false
+      entries[shard]?.isFull = false
+    }
+  }
+
+  /// Shards that are in the world no more keep their owner, but have no maps.
+  mutating func adopt(_ world: [ServedShard]) {
+    for shard in entries.keys { entries[shard]?.maps = [] }
+    shardOfMap = [:]
+    templates = Set(world.flatMap(\.templates))
+    version &+= 1
+    for served in world {
+      update(served.shard) { $0.maps = served.maps }
+      for map in served.maps { shardOfMap[map] = served.shard }
+    }
+  }
+
+  /// There is a shard whose owner is not known, or not there, or has not handed in everything of the reigns before.
+  var oweSaves: Bool {
+    entries.values.contains { !$0.maps.isEmpty && ($0.owner == nil || $0.serving == nil || !$0.isCaughtUp) }
+  }
+
+  var mapCount: Int { shardOfMap.count }
+  func hasMap(_ map: LinkMapName) -> Bool { shard(of: map) != nil }
+
+  func isTemplate(_ map: LinkMapName) -> Bool { map.isTemplate || templates.contains(map) }
+
+  func shard(of map: LinkMapName) -> ShardID? { shardOfMap[map] }
+
+  func owner(of map: LinkMapName) -> Reign? { shard(of: map).flatMap { entries[$0]?.owner } }
+
+  /// Maps that players can be sent to: those of all shards with an owner whose map-server is not gone for good.
+  var union: [LinkMapName] {
+    entries.sorted { $0.key < $1.key }.flatMap { $0.value.owner != nil && !$0.value.isGone ? $0.value.maps : [] }
+  }
+}

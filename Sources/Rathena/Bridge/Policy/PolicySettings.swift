@@ -1,0 +1,60 @@
+package import RathenaProtocol
+
+/// What the operator's configuration says about the rights of hosts.
+package struct PolicySettings: Sendable {
+  /// rAthena groups without GM powers. Stock has players (0), super players (1) and VIPs (5).
+  package var playerGroups: Set<UInt32> = [0, 1, 5]
+  /// Frames of the operator's own build that volunteers may send, and where each names a visitor. `.nobody` lets the
+  /// frame pass whatever it contains.
+  package var customFrames: [UInt16: Subject] = [:]
+
+  package init() {}
+}
+
+/// What the world says about the rights of hosts.
+package struct WorldRules: Sendable {
+  /// The highest class that may run map-servers.
+  package var ownersTrustClass: UInt8
+  /// The map of each castle.
+  package var castles: [UInt16: LinkMapName]
+  /// Texts that the game's own items and scripts give to `bonus_script`.
+  package var bonusScripts: Set<[UInt8]>
+
+  /// - Parameter castles: empty for upstream's, in a world that does not list them.
+  package init(ownersTrustClass: UInt8 = 1, castles: [UInt16: LinkMapName] = [:], bonusScripts: Set<[UInt8]> = []) {
+    self.ownersTrustClass = ownersTrustClass
+    self.castles = castles.isEmpty ? WorldRules.stockCastles : castles
+    self.bonusScripts = bonusScripts
+  }
+
+  private static let stockCastles: [UInt16: LinkMapName] = {
+    func realms(_ prefixes: String...) -> [String] { prefixes.flatMap { prefix in (1...5).map { "\(prefix)\($0)" } } }
+    let maps: [String] =
+      realms("aldeg_cas0", "gefg_cas0", "payg_cas0", "prtg_cas0")
+      + ["nguild_alde", "nguild_gef", "nguild_pay", "nguild_prt"]
+      + realms("schg_cas0", "arug_cas0", "te_aldecas", "te_prtcas0")
+    return maps.enumerated().reduce(into: [:]) { $0[UInt16($1.offset)] = LinkMapName($1.element) }
+  }()
+}
+
+/// Why a host has no right to send a frame.
+package enum Denial: String, CaseIterable, Hashable, Sendable {
+  case trustClass = "the host's class may not run map-servers"
+  case operatorOnly = "only class 0 hosts may send this frame"
+  case customFrame = "no rule in bridge.custom_frames allows this frame"
+  case notVisitor = "the player is not a visitor of this shard"
+  case wrongIdentity = "the frame uses another player's name or id"
+  case notMember = "no visitor has the required role in this party or guild"
+  case notOwner = "no visitor owns this companion or mail"
+  case badValue = "a field has a value that is not allowed"
+  case noGMCommand = "no class 0 door saw a GM type this command"
+  case notRequested = "the player's door saw no such request"
+  case tooFrequent = "the host has sent too many announcements"
+  case notExpected = "the player is not on the way to this shard"
+  case noShop = "the player has opened no shop"
+  case noLogin = "the player has no login"
+  case notMarried = "the characters are not married"
+  case storageNotOpen = "this shard has not opened the guild's storage"
+  case foreignCastle = "the castle is on another shard"
+  case bonusScript = "a bonus script contains code; the script was removed"
+}

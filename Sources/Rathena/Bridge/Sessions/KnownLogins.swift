@@ -1,0 +1,95 @@
+package import RathenaProtocol
+package import Wire
+
+/// What a player's ordinary login has told: enough to announce him to another map-server without his client.
+package struct KnownLogin: Hashable, Sendable {
+  package let player: DoorPlayer
+  package let loginID2: UInt32
+  /// As a map-server says it in a 2b05.
+  package let sex: UInt8
+  /// As it stands in 2b26.
+  package let clientAddress: UInt32
+  package let group: UInt32
+  /// Where he wakes up when he dies. Nil for a build whose data are not known so far.
+  package internal(set) var savePoint: DoorPlace?
+
+  package init(
+    player: DoorPlayer, loginID2: UInt32, sex: UInt8, clientAddress: UInt32, group: UInt32, savePoint: DoorPlace?
+  ) {
+    self.player = player
+    self.loginID2 = loginID2
+    self.sex = sex
+    self.clientAddress = clientAddress
+    self.group = group
+    self.savePoint = savePoint
+  }
+
+  /// Of the longest one as bytes.
+  package static let sizeLimit = 45
+
+  /// - Throws: `trailing` when more follows.
+  package init(from reader: inout Reader) throws(WireError) {
+    player = try reader.doorPlayer()
+    loginID2 = try reader.u32()
+    sex = try reader.u8()
+    clientAddress = try reader.u32()
+    group = try reader.u32()
+    savePoint = reader.isAtEnd ? nil : try reader.doorPlace()
+    guard reader.isAtEnd else { throw .trailing }
+  }
+
+  package func write(into writer: inout Writer) {
+    writer.doorPlayer(player)
+    writer.u32(loginID2)
+    writer.u8(sex)
+    writer.u32(clientAddress)
+    writer.u32(group)
+    if let savePoint { writer.doorPlace(savePoint) }
+  }
+}
+
+/// By account; of those who are in the game or at a door.
+struct KnownLogins {
+  private var logins: [UInt32: KnownLogin] = [:]
+  /// Whose doors are out of reach, and may hold them still.
+  private var kept: Set<UInt32> = []
+
+  subscript(account: UInt32) -> KnownLogin? { logins[account] }
+
+  /// False when there is no room: he plays, but cannot be re-entered.
+  mutating func set(_ login: KnownLogin) -> Bool {
+    let account = login.player.key.account
+    guard logins[account] != nil || logins.count < Presence.limit else { return false }
+    logins[account] = login
+    return true
+  }
+
+  /// Nil for who is kept, or not known.
+  mutating func remove(account: UInt32) -> KnownLogin? {
+    kept.contains(account) ? nil : logins.removeValue(forKey: account)
+  }
+
+  mutating func keep(account: UInt32) { if logins[account] != nil { kept.insert(account) } }
+  mutating func endKeeping(account: UInt32) { kept.remove(account) }
+}
+
+extension KnownLogin {
+  /// An `@autotrade` shop has no client.
+  var isShop: Bool { player.loginID1 == 0 && loginID2 == 0 }
+
+  /// 2b05. The group and the login ids are those that the char-server has stated, whatever a map-server says.
+  func changeServerFrame(to place: DoorPlace, _ address: LinkAddress) -> [UInt8] {
+    written(53) {
+      $0.command(Command.changeServer)
+      $0.u32(player.key.account)
+      $0.u32(player.loginID1)
+      $0.u32(loginID2)
+      $0.u32(player.key.character)
+      $0.doorPlace(place)
+      $0.linkAddress(address)
+      $0.u8(sex)
+      $0.u32(clientAddress)
+      $0.u32(group)
+    }
+  }
+}

@@ -1,0 +1,120 @@
+import RathenaProtocol
+import Wire
+
+/// What has passed last of the characters in the game: enough to let them onto another map-server while the char-server is
+/// away.
+struct KeptCharacters {
+  /// A struct of rAthena without the zeros at its end, which it mostly consists of.
+  struct Struct {
+    let bytes: [UInt8]
+    let size: Int
+
+    init(_ source: UnsafeRawBufferPointer) {
+      size = source.count
+      bytes = [UInt8](source.withoutZerosAtEnd())
+    }
+
+    var whole: [UInt8] { bytes + [UInt8](repeating: 0, count: size - bytes.count) }
+
+    /// The whole `mmo_charstatus`, with another last point.
+    func moved(to place: DoorPlace, layout: CharacterLayout) -> [UInt8] {
+      var whole = whole
+      whole.overwrite(at: layout.lastPoint) { $0.doorPlace(place) }
+      return whole
+    }
+  }
+
+  private struct Character {
+    var status: Struct?
+    /// `s_storage` by table and number.
+    var storages: [UInt16: Struct] = [:]
+    /// By `CharacterList.kind`: what follows command and length.
+    var lists: [UInt16: Struct] = [:]
+    /// Nil: more than is kept, or not as expected.
+    var variables: ScriptVariables? = ScriptVariables()
+
+    var size: Int {
+      storages.values.reduce(status?.bytes.count ?? 0) { $0 + $1.bytes.count }
+        + lists.values.reduce(0) { $0 + $1.bytes.count }
+    }
+
+    /// Inventory, cart and storage, which a map-server asks for when somebody enters.
+    var isComplete: Bool {
+      status != nil && variables?.isComplete ?? false
+        && (1...3).allSatisfy { storages[UInt16($0) << 8] != nil }
+    }
+  }
+
+  /// Of structs; a character has a few KB.
+  static let limit = 256 << 20
+  private static let storageNumber = 18
+
+  private var characters: [PlayerKey: Character] = [:]
+  /// By character: lists name no account, and one is saved when he is in no presence table any more.
+  private var players: [UInt32: PlayerKey] = [:]
+  private var size = 0
+
+  func isComplete(_ player: PlayerKey) -> Bool { characters[player]?.isComplete ?? false }
+
+  func status(of player: PlayerKey) -> Struct? { characters[player]?.status }
+
+  func storage(of player: PlayerKey, table: UInt8, number: UInt8) -> Struct? {
+    characters[player]?.storages[UInt16(table) << 8 | UInt16(number)]
+  }
+
+  func variables(of player: PlayerKey) -> ScriptVariables? { characters[player]?.variables }
+
+  func content(of list: CharacterList) -> Struct? {
+    players[list.character].flatMap { characters[$0]?.lists[list.kind] }
+  }
+
+  /// An answer or a save. Of somebody who is not kept otherwise nothing is begun.
+  mutating func noteList(_ frame: Frame) {
+    guard let list = CharacterList(frame), let player = players[list.character],
+      let bytes = try? frame.bytes(at: 4, count: frame.count - 4)
+    else { return }
+    update(player) { $0.lists[list.kind] = Struct(bytes) }
+  }
+
+  /// 2afd and 2b01. Nil: the layout is unknown, so the character cannot be placed on another map.
+  mutating func note(_ player: PlayerKey, _ status: CharStatus?) {
+    let bytes = try? status?.bytes
+    update(player) { $0.status = bytes.map(Struct.init) }
+  }
+
+  /// 388a and 308b: everything from `start` on is the struct.
+  mutating func noteStorage(_ player: PlayerKey, table: UInt8, _ frame: Frame, from start: Int) {
+    guard let bytes = try? frame.bytes(at: start, count: frame.count - start),
+      bytes.count > KeptCharacters.storageNumber
+    else { return }
+    update(player) { $0.storages[UInt16(table) << 8 | UInt16(bytes[KeptCharacters.storageNumber])] = Struct(bytes) }
+  }
+
+  /// 3804 and 3004.
+  mutating func noteVariables(
+    _ player: PlayerKey, _ body: (inout ScriptVariables) throws(WireError) -> Void
+  ) {
+    guard var variables = characters[player, default: Character()].variables else { return }
+    characters[player, default: Character()].variables = nil
+    do throws(WireError) {
+      try body(&variables)
+      characters[player]?.variables = variables
+    } catch {}
+  }
+
+  mutating func forget(_ player: PlayerKey) {
+    if let character = characters.removeValue(forKey: player) { size -= character.size }
+    players[player.character] = nil
+  }
+
+  /// Beyond the limit nothing new is kept, and who is not kept whole waits for the char-server.
+  private mutating func update(_ player: PlayerKey, _ body: (inout Character) -> Void) {
+    var character = characters.removeValue(forKey: player) ?? Character()
+    size -= character.size
+    body(&character)
+    guard size + character.size <= KeptCharacters.limit else { return }
+    size += character.size
+    characters[player] = character
+    players[player.character] = player
+  }
+}

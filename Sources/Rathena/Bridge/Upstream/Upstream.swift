@@ -1,0 +1,374 @@
+import RathenaProtocol
+import Wire
+
+/// The link to the char-server, with all frames that the char-server does not yet surely have.
+///
+/// The char-server handles its link frame by frame, so an answer proves that it has everything sent before the request.
+/// Saves are kept until then, and sent again if the link breaks.
+struct Upstream {
+  /// What was unanswered when the link broke.
+  struct Loss {
+    let requests: [ExpectedAnswers.Entry]
+    /// About entering players. They must be asked again.
+    let questions: [(frame: [UInt8], stream: StreamID)]
+    let neighbours: [ServerMapsFrame]
+  }
+
+  private enum Phase {
+    case down
+    /// 2af8 is sent.
+    case loggingIn
+    /// 2afa is sent.
+    case listing
+    case ready
+  }
+
+  /// The state of one connection.
+  private struct Link {
+    var phase: Phase = .down
+    /// Tells timers of an earlier connection apart.
+    var life: UInt32 = 0
+    var lastHeard: UInt64 = 0
+    var announced: [LinkMapName]?
+    /// `ShardTable.version` of the announced maps.
+    var announcedVersion: UInt64 = 0
+    var announcedUsers: UInt16?
+    var leftOut: Int = 0
+    var endedServing: UInt64 = 0
+  }
+
+  private struct Asker {
+    let stream: StreamID
+    /// Some questions get no answer when there is nothing to tell. This later request's answer ends them.
+    let request: UInt64
+  }
+
+  /// A char-server that is there answers at once.
+  private static let answerTime: UInt64 = Nanoseconds.milliseconds(250)
+
+  private let settings: MultiplexerSettings
+  private var link: Link = Link()
+  private var expected: ExpectedAnswers = ExpectedAnswers()
+  private var waiting: WaitingFrames = WaitingFrames()
+  private var sent: WaitingFrames = WaitingFrames()
+  private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
+  /// Real map-servers, or the other bridge, in the char-server's second slot.
+  private(set) var neighbours: [ServerMapsFrame] = []
+
+  init(settings: MultiplexerSettings) { self.settings = settings }
+
+  var isReady: Bool { link.phase == .ready }
+  var hasBacklog: Bool { !waiting.isEmpty }
+  /// Nil while there is no connection.
+  var connection: UInt32? { link.phase == .down ? nil : link.life }
+  var lastHeard: UInt64? { link.phase == .down ? nil : link.lastHeard }
+  var mapCounts: (announced: Int, leftOut: Int) { (link.announced?.count ?? 0, link.leftOut) }
+  var backlog: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
+    (waiting.count, waiting.bytes, waiting.since, waiting.counts)
+  }
+
+  func isNeighbour(_ address: LinkAddress?) -> Bool { neighbours.contains { $0.address == address } }
+  func isUnproven(_ kind: SaveKind) -> Bool { waiting.contains(kind) || sent.contains(kind) }
+  func isEntering(_ account: UInt32, at stream: StreamID? = nil) -> Bool {
+    expected.hasAuth(account: account, stream: stream)
+  }
+
+  // MARK: Connection
+
+  mutating func open(_ step: inout Step) {
+    assert(link.phase == .down, "the previous connection is closed first")
+    link = Link(phase: .loggingIn, life: link.life &+ 1, lastHeard: step.time)
+    step.counters.upstreamLogins &+= 1
+    step.sendUp(upTo: LoginFrame.size) {
+      $0.loginFrame(user: settings.user, password: settings.password, address: settings.address)
+    }
+    step.schedule(.keepalive, after: settings.keepalive, token: link.life)
+  }
+
+  /// Nil when there was no connection.
+  mutating func close() -> Loss? {
+    guard link.phase != .down else { return nil }
+    let loss = Loss(
+      requests: expected.takeAll(), questions: entryQuestions.takeAll().map { ($0.bytes, $0.asker.stream) },
+      neighbours: neighbours)
+    link = Link(life: link.life)
+    neighbours = []
+    waiting.putBack(sent)
+    sent.removeAll()
+    return loss
+  }
+
+  mutating func heard(at time: UInt64) { link.lastHeard = time }
+
+  var isLoggingIn: Bool { link.phase == .loggingIn }
+
+  mutating func loginAccepted() { link.phase = .listing }
+
+  /// Each map list is answered. True for the first answer of a connection.
+  mutating func mapListAccepted() -> Bool {
+    guard link.phase == .listing else { return false }
+    link.phase = .ready
+    return true
+  }
+
+  /// Handles a keepalive, proof or leftovers timer. False when the char-server has been silent for too long.
+  mutating func isAlive(after timer: MultiplexerTimer, isActive: Bool, _ step: inout Step) -> Bool {
+    switch timer {
+    case .keepalive:
+      guard step.time &- link.lastHeard < settings.silence else { return false }
+      if isReady { ping(&step) }
+      step.schedule(.keepalive, after: settings.keepalive, token: link.life)
+    case .proof: if let first = sent.first?.proof, first.request > expected.asked { ping(&step) }
+    case .leftovers: return isActive || link.lastHeard > link.endedServing
+    default: break
+    }
+    return true
+  }
+
+  /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
+  /// So the connection is reset unless the char-server answers.
+  mutating func stopServing(_ step: inout Step) {
+    waiting.removeAll()
+    sent.removeAll()
+    entryQuestions = EntryQuestions()
+    guard isReady, !settings.breaks(.leftoversArrive) else { return }
+    ping(&step)
+    link.endedServing = step.time
+    step.schedule(.leftovers, after: Upstream.answerTime, token: link.life)
+  }
+
+  private mutating func ping(_ step: inout Step) {
+    guard expect(ExpectedAnswers.Entry(.keepalive), &step) else { return }
+    step.sendUp(upTo: 2) { $0.command(Command.keepalive) }
+  }
+
+  /// The char-server has two slots; a repeated list replaces the earlier one.
+  mutating func meet(_ server: ServerMapsFrame) {
+    neighbours = (neighbours.filter { $0.address != server.address } + [server]).suffix(2)
+  }
+
+  mutating func part(from address: LinkAddress) -> ServerMapsFrame? {
+    neighbours.firstIndex { $0.address == address }.map { neighbours.remove(at: $0) }
+  }
+
+  // MARK: What the char-server is told of the mesh
+
+  /// Announces the union of all served maps when it has changed, but never more than the char-server survives.
+  mutating func announceMaps(of shards: ShardTable, _ step: inout Step) {
+    guard link.phase == .listing || isReady, link.announcedVersion != shards.version else { return }
+    link.announcedVersion = shards.version
+    let all = shards.union
+    let maps = Array(all.prefix(settings.mapLimit))
+    if all.count - maps.count != link.leftOut {
+      link.leftOut = all.count - maps.count
+      step.report(.mapsLeftOut(link.leftOut))
+    }
+    guard maps != link.announced else { return }
+    link.announced = maps
+    step.counters.unionsSent &+= 1
+    step.sendUp(upTo: Frame.variableHeader + maps.count * LinkMapName.size) { $0.mapListFrame(maps) }
+  }
+
+  /// The char-server takes whoever is not in the list as offline. Players beyond its capacity follow one by one.
+  func announce(_ players: [PlayerKey], _ step: inout Step) {
+    let listed = players.prefix(UserListFrame.capacity)
+    step.sendUp(upTo: 6 + listed.count * 8) { $0.userListFrame(listed) }
+    for player in players { setOnline(player, &step) }
+  }
+
+  mutating func announce(userCount: UInt16, _ step: inout Step) {
+    guard isReady, link.announcedUsers != userCount else { return }
+    link.announcedUsers = userCount
+    step.sendUp(upTo: 4) { $0.userCountFrame(userCount) }
+  }
+
+  func setOnline(_ player: PlayerKey, _ step: inout Step) {
+    if isReady { step.sendUp(upTo: 10) { $0.characterFrame(Command.characterOnline, player) } }
+  }
+
+  mutating func setOffline(_ player: PlayerKey, of reign: Reign, _ step: inout Step) {
+    step.counters.setOffline &+= 1
+    let bytes = written(10) { $0.characterFrame(Command.characterOffline, player) }
+    if hasBacklog {
+      // Behind the player's waiting saves, which could set the player online again.
+      _ = bytes.asFrame(.toCharServer) { enqueue($0, stream: nil, reign: reign, &step) }
+    } else if isReady {
+      step.sendUp(upTo: bytes.count) { $0.append(bytes) }
+    }
+  }
+
+  // MARK: Frames
+
+  /// Sends a frame, or keeps it while the char-server is away. A frame that may not wait is dropped then. False when
+  /// there is no room to keep it. `stream` is nil for a save that was left of an earlier reign.
+  mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, shards: ShardTable, _ step: inout Step) -> Bool
+  {
+    if isReady, waiting.isEmpty, hasRoomToSend {
+      pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
+    } else if isReady || Command.mayWait(frame.command) {
+      guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
+      step.counters.keptAway &+= 1
+    } else {
+      step.counters.droppedAway &+= 1
+    }
+    return true
+  }
+
+  private mutating func enqueue(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> Bool {
+    let isKept = waiting.append(frame, stream: stream, reigns: [reign], at: step.now.wall, limit: settings.waitingLimit)
+    if !isKept { step.hitLimit(.waitingFrames) }
+    return isKept
+  }
+
+  /// A stalled char-server is not sent frames without limit.
+  private var hasRoomToSend: Bool { sent.frameBytes < settings.waitingLimit && sent.count < WaitingFrames.countLimit }
+
+  /// Sends one slice of the backlog.
+  mutating func flush(presence: Presence, servers: MapServers, shards: inout ShardTable, _ step: inout Step) {
+    guard isReady else { return }
+    var size = 0
+    while size < settings.flushSlice, hasRoomToSend, let entry = waiting.popFirst() {
+      size += entry.frame.frameSize
+      try? entry.frame.unpacked(table: step.dialect.toCharServer) { frame in
+        guard isStillMeant(frame, from: entry.stream.flatMap { servers[$0] }, presence: presence) else { return }
+        pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
+        if let player = returnedPlayer(after: frame, presence: presence) { setOnline(player, &step) }
+      }
+      for reign in entry.reigns { acknowledge(reign, shards: shards, &step) }
+    }
+    if waiting.isEmpty {
+      step.wakesDoors = true
+      step.effects.calledAnew += shards.callFullHosts()
+    } else if hasRoomToSend {
+      step.schedule(.flush, after: 0, token: link.life)
+    }
+  }
+
+  /// A question about a player is void once the player has left that map-server: the next one would get the answer.
+  private func isStillMeant(_ frame: Frame, from server: Downstream?, presence: Presence) -> Bool {
+    if frame.command == Command.authRequest { return server != nil }
+    guard let rule = frame.rule, rule.subject.place == .here, !rule.isSave, frame.command != Command.characterOffline
+    else { return true }
+    guard let server, let ids = try? frame.subject() else { return false }
+    return presence.isHere(ids, at: server.reign)
+  }
+
+  /// The player whom this frame sets offline, if that player is in the game again by now.
+  private func returnedPlayer(after frame: Frame, presence: Presence) -> PlayerKey? {
+    let isFinalSave = frame.command == Command.saveCharacter && (try? SaveFrame(frame))?.isFinal == true
+    guard isFinalSave || frame.command == Command.characterOffline, let account = try? frame.subject().account,
+      let row = presence.row(account: account), row.state == .playing || row.state == .crossing
+    else { return nil }
+    return row.player
+  }
+
+  private mutating func pass(_ frame: Frame, stream: StreamID?, reigns: [Reign], shards: ShardTable, _ step: inout Step)
+  {
+    let next = expected.asked + 1
+    send(frame, stream: stream, reign: reigns[0], &step)
+    if let stream { entryQuestions.note(frame, of: Asker(stream: stream, request: next)) }
+    guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) else { return }
+    var handled: UInt64 = 0
+    if waiting.count(of: reigns[0]) == 0, case .through(let sequence) = shards.handled(of: reigns[0]) {
+      handled = sequence
+    }
+    if sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
+    // A final save is a request itself. Other saves are proven by the next request.
+    let proof = WaitingFrames.Proof(request: max(expected.asked, next), handled: handled)
+    // The caller has checked `hasRoomToSend`, so the limit is exceeded by one frame at most.
+    _ = sent.append(frame, stream: stream, reigns: reigns, at: step.now.wall, limit: .max, proof: proof)
+  }
+
+  /// Sends a frame now, past the backlog, and notes the answer to expect.
+  mutating func send(_ frame: Frame, stream: StreamID?, reign: Reign?, door: DoorID? = nil, _ step: inout Step) {
+    var entry = ExpectedAnswers.Entry(.keepalive, stream: stream, reign: reign, door: door)
+    switch frame.command {
+    case Command.authRequest:
+      guard let request = try? AuthRequestFrame(frame) else { return }
+      (entry.kind, entry.player, entry.request) = (.auth, request.player, request)
+    case Command.saveCharacter where (try? SaveFrame(frame))?.isFinal == true:
+      guard let save = try? SaveFrame(frame) else { return }
+      (entry.kind, entry.player) = (.finalSave, save.player)
+    case Command.changeServer:
+      guard let change = try? ChangeServerFrame(frame) else { return }
+      (entry.kind, entry.player, entry.address) = (.changeServer, change.player, change.address)
+    case Command.sendMail: entry.kind = .mail
+    case Command.askGuildStorage:
+      (entry.kind, entry.player) = (.guildStorage, PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0))
+    default:
+      if frame.command == Command.characterOffline, let ids = try? frame.subject(), let account = ids.account,
+        let character = ids.character
+      {
+        expected.withdrawAuth(PlayerKey(account: account, character: character), stream: stream)
+      }
+      guard let kind = frame.rule?.reply else { return step.sendUp(upTo: frame.count) { $0.append(frame.bytes) } }
+      entry.kind = kind
+      if kind == .name { entry.player = PlayerKey(account: 0, character: (try? frame.u32(at: 2)) ?? 0) }
+    }
+    guard expect(entry, &step) else { return }
+    let (wall, layout) = (step.now.wall, step.dialect.mail)
+    step.sendUp(upTo: frame.count) {
+      if entry.kind == .mail {
+        ReturnedAttachment.write(frame, wall: wall, layout: layout, into: &$0)
+      } else if entry.kind == .changeServer, !isNeighbour(entry.address) {
+        // The char-server knows the mesh under one address.
+        $0.frame(frame, address: settings.address, at: ChangeServerFrame.addressOffset)
+      } else {
+        $0.append(frame.bytes)
+      }
+    }
+  }
+
+  private mutating func expect(_ entry: ExpectedAnswers.Entry, _ step: inout Step) -> Bool {
+    let isNoted = expected.append(entry)
+    if !isNoted { step.hitLimit(.expectedAnswers) }
+    return isNoted
+  }
+
+  /// The player's saves that the char-server does not surely have, for the outbox of the player's next host.
+  mutating func unprovenSaves(of player: PlayerKey, goingTo reign: Reign) -> [PackedFrame] {
+    sent.goesAlong(player, to: reign) + waiting.goesAlong(player, to: reign)
+  }
+
+  // MARK: Answers
+
+  mutating func endQuestion(answeredBy frame: Frame) { entryQuestions.end(by: frame) }
+
+  /// The request that an answer is for. Requests before it will never be answered.
+  mutating func request(
+    answeredBy kind: AnswerKind, account: UInt32? = nil, character: UInt32? = nil, _ step: inout Step
+  ) -> ExpectedAnswers.Entry? {
+    guard let (entry, givenUp) = expected.take(kind, account: account, character: character) else { return nil }
+    step.counters.unanswered &+= UInt64(givenUp)
+    return entry
+  }
+
+  /// Tells the host to forget everything up to the last handled sequence, once the char-server has all of it.
+  func acknowledge(_ reign: Reign, shards: ShardTable, _ step: inout Step) {
+    guard waiting.count(of: reign) == 0, sent.count(of: reign) == 0,
+      case .through(let sequence) = shards.handled(of: reign)
+    else { return }
+    step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
+  }
+
+  /// Releases the saves that the latest answers have proven. True when that has made room to send the backlog.
+  mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
+    entryQuestions.end { [settled = expected.settled] in $0.request > settled }
+    let hadRoom = hasRoomToSend
+    var proven: [Reign: UInt64] = [:]
+    while let entry = sent.popFirst(provenBy: expected.settled) {
+      proven[entry.reign] = max(proven[entry.reign] ?? 0, entry.proof?.handled ?? 0)
+      for reign in entry.reigns.dropFirst() { proven[reign] = proven[reign] ?? 0 }
+    }
+    guard !proven.isEmpty else { return false }
+    for (reign, sequence) in proven.sorted(by: { ($0.key.shard, $0.key.epoch) < ($1.key.shard, $1.key.epoch) }) {
+      if sent.count(of: reign) == 0 {
+        acknowledge(reign, shards: shards, &step)
+      } else if sequence > 0 {
+        step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
+      }
+    }
+    if !sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
+    return !hadRoom
+  }
+}

@@ -1,0 +1,160 @@
+import DequeModule
+import RathenaProtocol
+import Wire
+
+/// Frames that the char-server does not have yet, or not surely, in order. Of the saves of one kind of one character only the
+/// newest is kept (what it replaces would be overwritten anyway); of final saves and registry changes all are.
+struct WaitingFrames {
+  struct Entry: Equatable {
+    let frame: PackedFrame
+    /// Nil for what no map-server waits for.
+    let stream: StreamID?
+    /// Whose map-server has made it, and then others who are through with their own only when the char-server has it: those to
+    /// whose map-servers the character has come with it (`goesAlong`), and whose saves it replaces.
+    fileprivate(set) var reigns: [Reign]
+    var reign: Reign { reigns[0] }
+    /// Whose save it is; nil for what no outbox keeps.
+    fileprivate let character: UInt32?
+    /// The same of a pet's or a homunculus' save, which names no character.
+    fileprivate let account: UInt32?
+    /// Wall time since when it waits.
+    let at: UInt64
+    fileprivate let save: SaveKind?
+    /// Nil for what has not been sent.
+    var proof: Proof?
+    /// Of those that it has replaced after they were sent: they are on their way all the same.
+    fileprivate var replacedBytes = 0
+    fileprivate var frameBytes: Int { frame.frameSize + replacedBytes }
+  }
+
+  /// TCP does not say what a process has read; an answer does.
+  struct Proof: Equatable {
+    /// When this request is answered, the char-server has worked off the frame (`ExpectedAnswers.settled`).
+    let request: UInt64
+    /// Everything of the reign up to this sequence was sent before.
+    let handled: UInt64
+  }
+
+  /// Small frames cost more than their bytes.
+  static let countLimit = 131_072
+
+  /// Nil where an entry has been replaced.
+  private var entries: Deque<Entry?> = []
+  /// How many entries have left the front. Places in `newest` count from the first of those.
+  private var popped: Int = 0
+  private var newest: [SaveKind: Int] = [:]
+  /// As they are kept.
+  private(set) var bytes = 0
+  /// As the char-server gets them.
+  private(set) var frameBytes = 0
+  private(set) var count = 0
+  private(set) var counts: [Reign: Int] = [:]
+
+  func count(of reign: Reign) -> Int { counts[reign] ?? 0 }
+
+  func contains(_ kind: SaveKind) -> Bool { newest[kind] != nil }
+
+  var isEmpty: Bool { count == 0 }
+
+  /// Wall time since when the first one waits.
+  var since: UInt64? { first?.at }
+
+  var first: Entry? { entries.lazy.compactMap(\.self).first }
+
+  /// False when `limit` bytes would be exceeded: the frame is not kept.
+  mutating func append(
+    _ frame: Frame, stream: StreamID?, reigns: [Reign], at wall: UInt64, limit: Int, proof: Proof? = nil
+  ) -> Bool {
+    let kind = SaveKind(frame)
+    let old = kind.flatMap { newest[$0.replaced] }.flatMap { entries[$0 - popped] }
+    let packed = PackedFrame(frame)
+    guard bytes - (old?.frame.bytes.count ?? 0) + packed.bytes.count <= limit,
+      old != nil || count < WaitingFrames.countLimit
+    else { return false }
+    let ids = SaveKind.isKept(frame.command) ? try? frame.subject() : nil
+    append(
+      Entry(
+        frame: packed, stream: stream, reigns: reigns, character: ids?.character,
+        account: ids?.character == nil ? ids?.account : nil, at: wall, save: kind, proof: proof))
+    return true
+  }
+
+  /// The character's saves, in order, when he comes to a map-server of `reign` with them: it too is only through with its
+  /// own when the char-server has these.
+  mutating func goesAlong(_ player: PlayerKey, to reign: Reign) -> [PackedFrame] {
+    var frames: [PackedFrame] = []
+    for place in entries.indices {
+      guard let entry = entries[place], entry.character == player.character || entry.account == player.account else {
+        continue
+      }
+      frames.append(entry.frame)
+      guard !entry.reigns.contains(reign) else { continue }
+      entries[place]?.reigns.append(reign)
+      counts[reign, default: 0] += 1
+    }
+    return frames
+  }
+
+  private mutating func append(_ entry: Entry) {
+    var entry = entry
+    if let old = entry.save.flatMap({ newest.removeValue(forKey: $0.replaced) }), let replaced = entries[old - popped] {
+      entries[old - popped] = nil
+      discount(replaced)
+      if entry.proof != nil { entry.replacedBytes = replaced.frameBytes }
+      // Whoever made that one is through with it when the char-server has this one.
+      for reign in replaced.reigns where !entry.reigns.contains(reign) { entry.reigns.append(reign) }
+    }
+    if entries.count > 2 * count + 1_024 { closeUp() }
+    if let kind = entry.save, !kind.isFinal { newest[kind] = popped + entries.count }
+    entries.append(entry)
+    bytes += entry.frame.bytes.count
+    frameBytes += entry.frameBytes
+    count += 1
+    for reign in entry.reigns { counts[reign, default: 0] += 1 }
+  }
+
+  mutating func popFirst() -> Entry? {
+    while let entry = entries.popFirst() {
+      popped += 1
+      guard let entry else { continue }
+      if let kind = entry.save { newest[kind] = nil }
+      discount(entry)
+      return entry
+    }
+    removeAll()
+    return nil
+  }
+
+  /// The first one, if the answer to this request shows that the char-server has it.
+  mutating func popFirst(provenBy request: UInt64) -> Entry? {
+    guard let proof = first?.proof, proof.request <= request else { return nil }
+    return popFirst()
+  }
+
+  /// What went through a link that is lost waits again, in front of what has not been sent.
+  mutating func putBack(_ sent: WaitingFrames) {
+    let rest = entries
+    self = sent
+    for case let entry? in rest { append(entry) }
+  }
+
+  mutating func removeAll() { self = WaitingFrames() }
+
+  private mutating func discount(_ entry: Entry) {
+    bytes -= entry.frame.bytes.count
+    frameBytes -= entry.frameBytes
+    count -= 1
+    for reign in entry.reigns {
+      if let left = counts[reign] { counts[reign] = left > 1 ? left - 1 : nil }
+    }
+  }
+
+  /// Takes out the places of what was replaced or is gone.
+  private mutating func closeUp() {
+    entries.removeAll { $0 == nil }
+    popped = 0
+    for (place, entry) in entries.enumerated() {
+      if let kind = entry?.save, !kind.isFinal { newest[kind] = place }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package import WorldData
+
+extension GameFacts {
+  private static let command: [UInt8] = Array("bonus_script".utf8)
+
+  /// - Parameter files: all files of the game. Scripts and YAML databases among them are searched for bonus scripts.
+  package init(isRenewal: Bool, files: [String], read: TreeReader) throws(ScriptFailure) {
+    self.init()
+    for item in try YAMLDatabase("db/castle_db.yml", isRenewal: isRenewal, read: read).items {
+      let map = item.entries.first { $0.path == ["Body", "-", "Map"] }.flatMap { MapName($0.value.before(".gat")) }
+      if let id = UInt16(item.id), let map { castles[id] = map }
+    }
+    guard isValid else { throw ScriptFailure(file: "db/castle_db.yml", reason: "more than \(Self.limit) castles") }
+    var source = ScriptSource()
+    for file in files where file.hasSuffix(".yml") || file.hasSuffix(".txt") && !file.hasPrefix("conf/") {
+      bonusScripts.formUnion(GameFacts.bonusScripts(in: try source.bytes(of: file, read) ?? []))
+      guard isValid else { throw ScriptFailure(file: file, reason: "more than \(Self.limit) different bonus scripts") }
+    }
+  }
+
+  /// The string literals that are the whole first argument of a `bonus_script` call.
+  static func bonusScripts(in bytes: [UInt8]) -> [[UInt8]] {
+    let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
+    var found: [[UInt8]] = []
+    for start in starts(ofCommandIn: bytes) {
+      var rest = bytes[(start + command.count)...].drop { " \t(".utf8.contains($0) }
+      guard rest.popFirst() == quote else { continue }
+      var text: [UInt8] = []
+      while let byte = rest.popFirst(), byte != quote, text.count <= textLimit {
+        text.append(byte == backslash ? rest.popFirst() ?? byte : byte)
+      }
+      let next = rest.first { !" \t".utf8.contains($0) }
+      if text.count <= textLimit, next == UInt8(ascii: ",") { found.append(text) }
+    }
+    return found
+  }
+
+  /// A tree has tens of megabytes, so this compares one byte per position and uses no generic search.
+  private static func starts(ofCommandIn bytes: [UInt8]) -> [Int] {
+    bytes.withUnsafeBufferPointer { buffer in
+      guard let base = buffer.baseAddress else { return [] }
+      var (starts, index): ([Int], Int) = ([], 0)
+      let last = buffer.count - command.count
+      while index <= last {
+        if base[index + 5] == 0x5f, base[index] == 0x62, buffer[index...].starts(with: command) { starts.append(index) }
+        index += 1
+      }
+      return starts
+    }
+  }
+}

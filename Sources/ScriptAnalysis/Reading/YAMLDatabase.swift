@@ -1,0 +1,34 @@
+/// One of rAthena's YAML databases with its imports, in the order in which a map-server reads them.
+struct YAMLDatabase {
+  struct Item {
+    let id: String
+    let file: String
+    let entries: ArraySlice<YAMLOutline.Entry>
+  }
+
+  /// Since the last file that clears the database. A later item with the same id changes the earlier one.
+  private(set) var items: [Item] = []
+  private var source: ScriptSource = ScriptSource()
+
+  init(_ path: String, isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
+    try include(path, mode: isRenewal ? "Renewal" : "Prerenewal", depth: 0, read)
+  }
+
+  private mutating func include(_ path: String, mode: String, depth: Int, _ read: TreeReader) throws(ScriptFailure) {
+    guard let bytes = try source.bytes(of: path, depth: depth, read) else { return }
+    let entries = YAMLOutline(bytes).entries
+    func sequence(_ path: [String]) -> [ArraySlice<YAMLOutline.Entry>] {
+      entries.filter { $0.path.starts(with: path + ["-"]) }.split { $0.path.count == path.count + 1 }
+    }
+    if entries.contains(where: { $0.path == ["Header", "Clear"] && $0.value.lowercased() == "true" }) { items = [] }
+    for item in sequence(["Body"]) {
+      guard let id = item.first(where: { $0.path == ["Body", "-", "Id"] })?.value else { continue }
+      items.append(Item(id: id, file: path, entries: item))
+    }
+    for item in sequence(["Footer", "Imports"]) {
+      func value(_ key: String) -> String? { item.first { $0.path.last == key }?.value }
+      guard let file = value("Path"), value("Mode") ?? mode == mode else { continue }
+      try include(file, mode: mode, depth: depth + 1, read)
+    }
+  }
+}
