@@ -43,12 +43,9 @@ struct OutboxRig {
 
   private mutating func collect() {
     func bytes(_ message: MessageRange) -> [UInt8] { [UInt8](effects.buffer.bytes(of: message)) }
-    for change in effects.log {
-      switch change {
-      case .put(_, let key, let value): log[bytes(key)] = bytes(value)
-      case .erase(_, let key):
-        #expect(log.removeValue(forKey: bytes(key)) != nil)
-      }
+    for (_, key, value) in effects.log {
+      #expect(value != nil || log[key] != nil)
+      log[key] = value
     }
     for sent in effects.toBridge {
       switch sent {

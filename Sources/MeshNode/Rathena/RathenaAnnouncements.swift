@@ -94,7 +94,7 @@ struct RathenaAnnouncer {
       Announcement(
         name: .mapServerFault, level: .info, subject: own,
         text: "the map-server of \(shards(shard)) links anew: the bridge was lost while it started")
-    case .heldFull, .bufferFull:
+    case .heldFull:
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: own,
         text: "something that the map-server of \(shards(shard)) said was dropped: too much waits for the bridge")
@@ -223,7 +223,6 @@ extension CharDoorEnd {
     case .wrongFirstPacket: "its first packet is not that of a client, and would kill a stock char-server"
     case .tooMuch: "it sent more than a client does"
     case .noDoor: "no host has an open map door"
-    case .bufferFull: "too much at once"
     }
   }
 }
@@ -239,7 +238,6 @@ extension MapDoorEnd {
     case .lostTooOften: "its map-servers closed too often"
     case .limboTooLong: "nobody has served its map for too long"
     case .tooMuch: "it sent more than is kept while it waits"
-    case .bufferFull: "too much at once"
     }
   }
 }

@@ -24,9 +24,7 @@ package enum BridgeState {
   private static let castle: [UInt8] = Array("@castle/".utf8)
   private static let guild: [UInt8] = Array("@guild/".utf8)
 
-  typealias Write = (shard: ShardID, key: [UInt8], value: [UInt8]?)
-
-  static func write(_ change: MultiplexerEffects.PresenceChange) -> Write {
+  static func write(_ change: MultiplexerEffects.PresenceChange) -> StateWrite {
     switch change {
     case .removed(let account): (shard, key(player) { $0.u32(account) }, nil)
     case .set(let row):
@@ -46,11 +44,11 @@ package enum BridgeState {
     }
   }
 
-  static func write(_ record: AccountRecord?, of id: UInt32) -> Write {
+  static func write(_ record: AccountRecord?, of id: UInt32) -> StateWrite {
     (shard, key(account) { $0.u32(id) }, record?.encoded)
   }
 
-  static func write(_ taken: MultiplexerEffects.Taken) -> Write {
+  static func write(_ taken: MultiplexerEffects.Taken) -> StateWrite {
     (
       shard, key(BridgeState.taken) { $0.shardID(taken.reign.shard) },
       written(24) {

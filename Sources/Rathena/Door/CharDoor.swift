@@ -155,13 +155,13 @@ package struct CharDoor {
   }
 
   private mutating func pass(toServer bytes: UnsafeRawBufferPointer, into effects: inout CharDoorEffects) {
-    guard let message = effects.buffer.append(bytes) else { return end(.bufferFull, into: &effects) }
+    guard let message = effects.buffer.append(bytes) else { return }
     counters.toServer &+= UInt64(bytes.count)
     effects.toServer.append(message)
   }
 
   private mutating func pass(toClient bytes: UnsafeRawBufferPointer, into effects: inout CharDoorEffects) {
-    guard let message = effects.buffer.append(bytes) else { return end(.bufferFull, into: &effects) }
+    guard let message = effects.buffer.append(bytes) else { return }
     counters.toClient &+= UInt64(bytes.count)
     effects.toClient.append(message)
   }

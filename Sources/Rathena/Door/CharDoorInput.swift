@@ -52,7 +52,6 @@ package enum CharDoorEnd: Hashable, Sendable {
   /// More than a client sends before the char-server is there, or more came from the char-server than is held.
   case tooMuch
   case noDoor
-  case bufferFull
 }
 
 package struct CharDoorCounters: Hashable, Sendable {

@@ -4,15 +4,14 @@ package import Wire
 /// One player's connection at a map door: his socket stays here for his whole stay, whatever becomes of the map-servers
 /// that serve him.
 ///
-/// A pure value for one connection. This file has the state and what ends it; what passes is in `MapDoorPackets`, how he
-/// comes onto another map-server in `MapDoorLimbo`. `docs/internals/re-entry.md` draws the states.
+/// A pure value for one connection. `docs/internals/re-entry.md` draws the states.
 package struct MapDoor {
   /// What a client may say before a map-server is there for the first time.
-  package static let earlyLimit = 8_192
+  package static let earlyLimit: Int = 8_192
   /// What a map-server says before it lets a player in: a few bytes.
-  package static let heldLimit = 1_024
+  package static let heldLimit: Int = 1_024
 
-  enum Phase: Hashable {
+  private enum Phase: Hashable {
     /// Its first packet is not whole yet.
     case greeting
     /// The bridge is asked.
@@ -28,44 +27,44 @@ package struct MapDoor {
 
   package let id: DoorID
   package let settings: MapDoorSettings
-  package internal(set) var counters = MapDoorCounters()
+  package private(set) var counters: MapDoorCounters = MapDoorCounters()
   /// Known since the first packet.
-  package internal(set) var player: DoorPlayer?
+  package private(set) var player: DoorPlayer?
   /// Whose map-server serves him, did so last, or is being reached.
-  package internal(set) var reign: Reign?
+  package private(set) var reign: Reign?
 
-  var phase = Phase.greeting
-  var ofClient: FrameCutter
-  var ofServer: FrameCutter
+  private var phase: Phase = .greeting
+  private var ofClient: FrameCutter
+  private var ofServer: FrameCutter
   /// Whose bytes pass as they come, because nobody can cut them.
-  var isClientRaw: Bool
-  var isServerRaw: Bool
+  private var isClientRaw: Bool
+  private var isServerRaw: Bool
 
   /// As it came; each map-server gets it.
-  var first: [UInt8] = []
-  var early: [UInt8] = []
+  private var first: [UInt8] = []
+  private var early: [UInt8] = []
   /// The client has been let into the game.
-  var isIn = false
+  private var isIn: Bool = false
   /// It has been told that it may go.
-  var isLeaving = false
+  private var isLeaving: Bool = false
   /// It loads a map. What it says of the world before that is void, and a map-server answers nothing until it is there.
-  var isLoading = false
+  private var isLoading: Bool = false
   /// The map-server runs its login steps for a player who was already in the game.
-  var isRepeatingLogin = false
-  var lastHeard: UInt64 = 0
-  var serverLastHeard: UInt64 = 0
+  private var isRepeatingLogin: Bool = false
+  private var lastHeard: UInt64 = 0
+  private var serverLastHeard: UInt64 = 0
   /// When the client asked for the time; nil: the map-server has said something since.
-  var unansweredSince: UInt64?
-  var standing = Standing()
+  private var unansweredSince: UInt64?
+  private var standing: Standing = Standing()
   /// While there is no map-server.
-  var limbo: Limbo?
-  var isBridgeAway = false
+  private var limbo: Limbo?
+  private var isBridgeAway: Bool = false
   /// Since when he is to leave his map-server.
-  var movesSince: UInt64?
-  var losses = (since: UInt64(0), count: 0)
-  var intentBudget: IntentBudget = IntentBudget()
+  private var movesSince: UInt64?
+  private var losses: (since: UInt64, count: Int) = (0, 0)
+  private var intentBudget: IntentBudget = IntentBudget()
   /// Timers of earlier lives are late.
-  var life: UInt32 = 0
+  private var life: UInt32 = 0
 
   /// - Parameter packets: of the client's version (`FrameTable.client`). Without them bytes pass as they come, and he is never
   ///   re-entered. `fromClient` has the lengths of the client's packets where they differ.
@@ -106,6 +105,10 @@ package struct MapDoor {
     }
   }
 
+  /// Where he stands, by the packets that have passed.
+  package var place: DoorPlace? { standing.place }
+  package var isServed: Bool { phase == .playing }
+
   /// The player is known, but the client's packets cannot be told apart.
   var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
 
@@ -114,7 +117,7 @@ package struct MapDoor {
     "door \(phase) at \(reign.map { "\($0)" } ?? "no map-server"), in \(isIn), loads \(isLoading), leaves \(isLeaving), limbo \(limbo.map { "\($0)" } ?? "none")"
   }
 
-  mutating func end(_ reason: MapDoorEnd, into effects: inout MapDoorEffects) {
+  private mutating func end(_ reason: MapDoorEnd, into effects: inout MapDoorEffects) {
     guard phase != .ended else { return }
     if phase == .opening || phase == .entering || phase == .playing { effects.closesServer = true }
     phase = .ended
@@ -125,23 +128,445 @@ package struct MapDoor {
   }
 
   /// One message for the client or the map-server with all that `body` writes; none when it writes nothing.
-  mutating func write(
+  private mutating func write(
     _ side: WritableKeyPath<MapDoorEffects, [MessageRange]>, upTo maximum: Int, into effects: inout MapDoorEffects,
     _ body: (inout MapDoor, inout Writer, inout MapDoorEffects) -> Void
   ) {
     let buffer = effects.buffer
-    var hasRoom = false
-    let message = buffer.append(maximum: maximum) { writer in
-      hasRoom = true
-      body(&self, &writer, &effects)
+    if let message = buffer.append(maximum: maximum, { body(&self, &$0, &effects) }) {
+      effects[keyPath: side].append(message)
     }
-    if let message { effects[keyPath: side].append(message) }
-    if !hasRoom { end(.bufferFull, into: &effects) }
+  }
+
+  // MARK: Packets of the client
+
+  private mutating func receiveOfClient(
+    _ bytes: UnsafeRawBufferPointer, now: Now, into effects: inout MapDoorEffects
+  ) {
+    lastHeard = now.monotonic
+    switch phase {
+    case .greeting: greet(bytes, now: now, into: &effects)
+    case .playing,
+      .entering where !isIn:
+      write(\.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
+        door.cutOfClient(bytes, into: &effects) { door, packet, _ in
+          guard door.mayPass(packet, now: now) else { return }
+          if door.isClientRaw { writer.append(packet) } else { ClientPacket.pass(packet, into: &writer) }
+        }
+        door.counters.toServer &+= UInt64(writer.count)
+      }
+      leaveSilentServer(now: now, into: &effects)
+    case _ where isIn:
+      // An answer is never longer than its question.
+      write(\.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
+        door.cutOfClient(bytes, into: &effects) { door, packet, _ in
+          door.answerInLimbo(packet, now: now, into: &writer)
+        }
+        door.counters.toClient &+= UInt64(writer.count)
+      }
+    default: cutOfClient(bytes, into: &effects) { door, packet, effects in door.keep(packet, into: &effects) }
+    }
+  }
+
+  /// Whole packets; bytes as they are where nobody can cut them.
+  private mutating func cutOfClient(
+    _ bytes: UnsafeRawBufferPointer, into effects: inout MapDoorEffects,
+    _ body: (inout MapDoor, UnsafeRawBufferPointer, inout MapDoorEffects) -> Void
+  ) {
+    guard !isClientRaw else { return body(&self, bytes, &effects) }
+    // Out of the state while its packets are handled, so that it is not copied.
+    var cutter = ofClient
+    ofClient = FrameCutter(table: cutter.table)
+    do {
+      try cutter.cut(bytes) { packet in
+        reportIntent(in: packet, into: &effects)
+        body(&self, packet, &effects)
+      }
+      ofClient = cutter
+    } catch {
+      guard phase != .ended else { return }
+      isClientRaw = true
+      noteFault(error, into: &effects)
+      // Nobody could find the end of his limbo.
+      guard limbo == nil || !isIn else { return end(.serverLost, into: &effects) }
+      cutter.remainder.withUnsafeBytes { body(&self, $0, &effects) }
+    }
+  }
+
+  private mutating func reportIntent(in packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
+    guard player != nil, phase != .ended, let intent = ClientIntent(packet: packet) else { return }
+    if intentBudget.take(at: lastHeard) {
+      effects.reports.append(.intent(intent))
+    } else {
+      counters.intentsDropped &+= 1
+    }
+  }
+
+  private mutating func noteFault(_ fault: FrameFault, into effects: inout MapDoorEffects) {
+    counters.unknownPackets &+= 1
+    effects.events.append(.opaque(fault))
+  }
+
+  private mutating func greet(_ bytes: UnsafeRawBufferPointer, now: Now, into effects: inout MapDoorEffects) {
+    let begun = ofClient.remainder
+    let command = (begun + bytes.prefix(2)).withUnsafeBytes(ClientPacket.command)
+    if !isClientRaw, let command, command != ClientPacket.enter {
+      // A client of another version than this door was told, or an obfuscated one.
+      (isClientRaw, isServerRaw) = (true, true)
+      first = begun
+      noteFault(.unknown(command), into: &effects)
+    }
+    cutOfClient(bytes, into: &effects) { door, packet, effects in
+      guard door.phase == .greeting else { return door.keep(packet, into: &effects) }
+      door.first.append(contentsOf: packet)
+      // Of an unknown version a part may have come. If it is something else, the bridge knows no such player.
+      guard let player = door.first.withUnsafeBytes({ try? ClientPacket.player(inFirst: $0) }) else { return }
+      door.player = player
+      door.beginToEnter(player, now: now, into: &effects)
+    }
+  }
+
+  /// Until his first map-server is there.
+  private mutating func keep(_ packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
+    guard early.count + packet.count <= MapDoor.earlyLimit else { return end(.tooMuch, into: &effects) }
+    early.append(contentsOf: packet)
+  }
+
+  private mutating func mayPass(_ packet: UnsafeRawBufferPointer, now: Now) -> Bool {
+    guard !isClientRaw, let command = ClientPacket.command(of: packet) else { return true }
+    standing.noteOfClient(command, now: now)
+    // He was told that he may go, and plays on.
+    if command != ClientPacket.askTick, command != ClientPacket.ping { isLeaving = false }
+    guard isLoading else {
+      if command == ClientPacket.askTick, unansweredSince == nil { unansweredSince = now.monotonic }
+      return true
+    }
+    switch command {
+    case ClientPacket.loadEnd: isLoading = false
+    case ClientPacket.askTick, ClientPacket.ping: break
+    default:
+      // Its ids are those of the world before.
+      counters.packetsDropped &+= 1
+      return false
+    }
+    return true
+  }
+
+  /// A client that hears nothing for half a minute gives up.
+  private mutating func answerInLimbo(_ packet: UnsafeRawBufferPointer, now: Now, into writer: inout Writer) {
+    switch ClientPacket.command(of: packet) {
+    case ClientPacket.askTick: writer.tickPacket(standing.tick(now))
+    // The client's reply to the map-server's ping needs no answer.
+    case ClientPacket.ping: return
+    default:
+      counters.packetsDropped &+= 1
+      return
+    }
+    counters.ticksAnswered &+= 1
+  }
+
+  // MARK: Packets of the map-server
+
+  private mutating func receiveOfServer(
+    _ bytes: UnsafeRawBufferPointer, now: Now, into effects: inout MapDoorEffects
+  ) {
+    guard phase == .entering || phase == .playing else { return }
+    limbo?.hasHeardServer = true
+    serverLastHeard = now.monotonic
+    unansweredSince = nil
+    // A re-entry adds 0091 and 007f to what it has held.
+    let room = ofServer.remainder.count + bytes.count + (limbo?.held.count ?? 0) + 28
+    write(\.toClient, upTo: room, into: &effects) { door, writer, effects in
+      door.cutOfServer(bytes, now: now, into: &writer, &effects)
+      door.counters.toClient &+= UInt64(writer.count)
+    }
+  }
+
+  private mutating func cutOfServer(
+    _ bytes: UnsafeRawBufferPointer, now: Now, into writer: inout Writer, _ effects: inout MapDoorEffects
+  ) {
+    guard !isServerRaw else { return writer.append(bytes) }
+    var cutter = ofServer
+    let table = cutter.table
+    ofServer = FrameCutter(table: table)
+    do {
+      try cutter.cut(bytes) { bytes in
+        // An earlier packet may have ended this map-server's time.
+        guard phase == .entering || phase == .playing, let packet = try? Frame(bytes, table: table) else { return }
+        if isIn, phase == .entering, !settings.breaks(.entryNotHidden) {
+          return receiveBeforeEntry(packet, now: now, into: &writer, &effects)
+        }
+        if pass(packet, now: now, into: &effects) { writer.append(bytes) }
+      }
+      if phase == .entering || phase == .playing { ofServer = cutter }
+    } catch {
+      guard phase == .entering || phase == .playing else { return }
+      if isIn, phase == .entering { return end(.serverLost, into: &effects) }
+      isServerRaw = true
+      noteFault(error, into: &effects)
+      if phase == .entering { enterWorld(now: now, into: &effects) }
+      cutter.remainder.withUnsafeBytes { writer.append($0) }
+    }
+  }
+
+  /// False for what the client does not get.
+  private mutating func pass(_ packet: Frame, now: Now, into effects: inout MapDoorEffects) -> Bool {
+    try? standing.note(packet, account: player?.key.account ?? 0, now: now)
+    switch packet.command {
+    case ClientPacket.accepted where phase == .entering: enterWorld(now: now, into: &effects)
+    case ClientPacket.mapChange: isLoading = true
+    case ClientPacket.initialStatus: isRepeatingLogin = false
+    case ClientPacket.openWindow where isRepeatingLogin: return (try? packet.u8(at: 2)) != ClientPacket.attendanceWindow
+    case ClientPacket.quitAnswer: if (try? packet.u16(at: 2)) == 0 { isLeaving = true }
+    case ClientPacket.charSelectAnswer: isLeaving = true
+    case ClientPacket.otherServer where canReturn(now) && !settings.breaks(.crossingNotHidden):
+      guard let place = try? DoorPlace(map: packet.clientMapName(at: 2), x: packet.u16(at: 18), y: packet.u16(at: 20))
+      else { return true }
+      effects.closesServer = true
+      beginLimbo(.crossing, place: place, now: now, into: &effects)
+      return false
+    case ClientPacket.dismissal where canReturn(now) && !settings.breaks(.dismissalNotHeld):
+      effects.closesServer = true
+      beginLimbo(.dismissed, dismissal: [UInt8](packet.bytes), now: now, into: &effects)
+      return false
+    default: break
+    }
+    return true
+  }
+
+  // MARK: Entering a map-server
+
+  private mutating func beginToEnter(_ player: DoorPlayer, now: Now, into effects: inout MapDoorEffects) {
+    let until = now.monotonic &+ settings.enterLimit
+    let limbo = Limbo(cause: nil, since: now.monotonic, until: until, question: .enter(player), dismissal: [])
+    begin(limbo, into: &effects)
+  }
+
+  private mutating func begin(_ limbo: Limbo, into effects: inout MapDoorEffects) {
+    self.limbo = limbo
+    life &+= 1
+    arm(.limit, at: limbo.until, into: &effects)
+    ask(into: &effects)
+  }
+
+  /// Time in which nobody could have let him in does not count. A newcomer gives up by himself.
+  private mutating func waitAnew(_ now: Now) {
+    if isIn { limbo?.until = now.monotonic &+ settings.limboLimit }
+  }
+
+  /// He is in the game, and a replacement would not be noticed by him.
+  private func canReturn(_ now: Now) -> Bool {
+    phase == .playing && isIn && !isClientRaw && !isServerRaw && !isLeaving && standing.map != nil
+      && now.monotonic &- lastHeard < settings.silence
+  }
+
+  private mutating func beginLimbo(
+    _ cause: LimboCause, place: DoorPlace? = nil, dismissal: [UInt8] = [], now: Now, into effects: inout MapDoorEffects
+  ) {
+    guard let player, let reign, let place = place ?? standing.place else { return end(.serverLost, into: &effects) }
+    let isDead = cause != .crossing && standing.isDead
+    let question = DoorReport.reenter(player, from: reign, place: place, isDead: isDead, cause: cause)
+    counters.limbos &+= 1
+    movesSince = nil
+    unansweredSince = nil
+    effects.events.append(.limbo(cause, silence: now.monotonic &- serverLastHeard))
+    let until = now.monotonic &+ settings.limboLimit
+    begin(
+      Limbo(cause: cause, since: now.monotonic, until: until, question: question, dismissal: dismissal), into: &effects)
+  }
+
+  private mutating func ask(into effects: inout MapDoorEffects) {
+    guard let limbo else { return }
+    phase = .asking
+    effects.reports.append(limbo.question)
+  }
+
+  private mutating func receive(_ verdict: DoorVerdict, now: Now, into effects: inout MapDoorEffects) {
+    switch verdict {
+    case .refused: sendAway(.refused, into: &effects)
+    case .route(let reign, let map):
+      guard phase == .asking else { return }
+      self.reign = reign
+      limbo?.map = map
+      // Whoever closed it, that is settled. If this map-server fails too, he has simply lost it.
+      limbo?.dismissal = []
+      if case .reenter(let player, let from, let place, let isDead, _)? = limbo?.question {
+        limbo?.question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
+      }
+      limbo?.hasHeardServer = false
+      limbo?.held = []
+      // What he was to leave he has left.
+      movesSince = nil
+      phase = .opening
+      effects.opensServer = reign
+    case .notYet, .outage:
+      guard phase == .asking else { return }
+      if verdict == .outage { waitAnew(now) }
+      if isIn { ask(into: &effects) } else { end(.limboTooLong, into: &effects) }
+    }
+  }
+
+  /// He hears what his map-server had to say last.
+  private mutating func sendAway(_ reason: MapDoorEnd, into effects: inout MapDoorEffects) {
+    if let dismissal = limbo?.dismissal, !dismissal.isEmpty {
+      write(\.toClient, upTo: dismissal.count, into: &effects) { _, writer, _ in writer.append(dismissal) }
+    }
+    end(reason, into: &effects)
+  }
+
+  private mutating func openServer(now: Now, into effects: inout MapDoorEffects) {
+    guard phase == .opening else { return }
+    phase = .entering
+    ofServer = FrameCutter(table: ofServer.table)
+    let bytes = isIn ? first : first + early
+    write(\.toServer, upTo: bytes.count, into: &effects) { door, writer, _ in
+      writer.append(bytes)
+      door.counters.toServer &+= UInt64(bytes.count)
+    }
+    // Nobody will see him being let in.
+    if isServerRaw { enterWorld(now: now, into: &effects) }
+  }
+
+  private mutating func loseServer(now: Now, into effects: inout MapDoorEffects) {
+    switch phase {
+    case .opening, .entering:
+      // A map-server that has answered a newcomer has used up his login.
+      guard isIn || limbo?.hasHeardServer == false else { return end(.serverLost, into: &effects) }
+      pause(now: now, into: &effects)
+    case .playing:
+      if isLeaving { return end(.left, into: &effects) }
+      guard canReturn(now) else {
+        let isSilent = now.monotonic &- lastHeard >= settings.silence
+        return end(isSilent ? .silent : .serverLost, into: &effects)
+      }
+      if now.monotonic &- losses.since >= settings.lossSpan { losses = (now.monotonic, 0) }
+      losses.count += 1
+      guard losses.count <= settings.lossLimit else { return end(.lostTooOften, into: &effects) }
+      beginLimbo(.lost, now: now, into: &effects)
+    case .greeting, .asking, .pausing, .ended: break
+    }
+  }
+
+  /// It hangs, or the way to it does. A client would give up too.
+  private mutating func leaveSilentServer(now: Now, into effects: inout MapDoorEffects) {
+    guard let since = unansweredSince, now.monotonic &- since >= settings.serverSilence, canReturn(now) else { return }
+    effects.closesServer = true
+    loseServer(now: now, into: &effects)
+  }
+
+  private mutating func pause(now: Now, into effects: inout MapDoorEffects) {
+    phase = .pausing
+    let pauses = limbo?.pauses ?? 0
+    limbo?.pauses = pauses + 1
+    arm(.pause, at: now.monotonic &+ settings.pause << min(pauses, 4), into: &effects)
+  }
+
+  /// The map-server that is being entered, until it has let him in.
+  private mutating func receiveBeforeEntry(
+    _ packet: Frame, now: Now, into writer: inout Writer, _ effects: inout MapDoorEffects
+  ) {
+    switch packet.command {
+    case ClientPacket.accountID: break
+    case ClientPacket.dismissal:
+      // The one before it has not let go of him, or the login is used up: the bridge makes another.
+      effects.closesServer = true
+      pause(now: now, into: &effects)
+    case ClientPacket.accepted:
+      guard let map = limbo?.map, let held = limbo?.held else { return }
+      try? standing.note(packet, account: player?.key.account ?? 0, now: now)
+      standing.map = map
+      // What a client gets at every change of map, and the time of another machine.
+      writer.mapChangePacket(DoorPlace(map: map, x: standing.x, y: standing.y))
+      writer.tickPacket(standing.tick(now))
+      writer.append(held)
+      enterWorld(now: now, into: &effects)
+    default:
+      guard let held = limbo?.held, held.count + packet.count <= MapDoor.heldLimit else {
+        return end(.tooMuch, into: &effects)
+      }
+      limbo?.held.append(contentsOf: packet.bytes)
+    }
+  }
+
+  private mutating func enterWorld(now: Now, into effects: inout MapDoorEffects) {
+    phase = .playing
+    isRepeatingLogin = isIn
+    isIn = true
+    isLoading = true
+    if standing.map == nil { standing.map = limbo?.map }
+    if let limbo, let cause = limbo.cause {
+      counters.reentries &+= 1
+      effects.events.append(.reentered(cause, after: now.monotonic &- limbo.since))
+    }
+    limbo = nil
+    early = []
+    if movesSince != nil { leaveServer(now: now, into: &effects) }
+  }
+
+  /// For a planned move. One who fights would be kept by his map-server after he has left it.
+  private mutating func leaveServer(isUrgent: Bool = false, now: Now, into effects: inout MapDoorEffects) {
+    guard let since = movesSince else { return }
+    guard canReturn(now) else {
+      // As when a stock server stops: he is saved, and logs in again.
+      if isUrgent, phase == .playing { end(isLeaving ? .left : .serverLost, into: &effects) }
+      return
+    }
+    if !isUrgent, let fight = standing.lastFight, now.monotonic &- fight < settings.quiet,
+      now.monotonic &- since < settings.moveLimit
+    {
+      effects.events.append(.movePostponed)
+      return arm(.move, at: fight &+ settings.quiet, into: &effects)
+    }
+    effects.closesServer = true
+    beginLimbo(.moved, now: now, into: &effects)
+  }
+
+  private mutating func arm(_ timer: MapDoorTimer, at: UInt64, into effects: inout MapDoorEffects) {
+    effects.deadlines.append(
+      Deadline(at: at, timer: Timer(kind: timer.rawValue, subject: id.number, token: life)))
+  }
+
+  private mutating func fire(_ timer: Timer, now: Now, into effects: inout MapDoorEffects) {
+    guard timer.token == life else { return }
+    switch MapDoorTimer(rawValue: timer.kind) {
+    case .limit where limbo != nil: endLimbo(now: now, into: &effects)
+    case .pause where phase == .pausing: ask(into: &effects)
+    case .move: leaveServer(now: now, into: &effects)
+    default: break
+    }
+  }
+
+  private mutating func endLimbo(now: Now, into effects: inout MapDoorEffects) {
+    if isBridgeAway { waitAnew(now) }
+    guard let until = limbo?.until, now.monotonic < until else { return sendAway(.limboTooLong, into: &effects) }
+    // A client that plays asks for the time.
+    if isIn, now.monotonic &- lastHeard >= settings.silence { return end(.silent, into: &effects) }
+    arm(.limit, at: until, into: &effects)
   }
 }
 
-extension MapDoor {
-  /// Where he stands, by the packets that have passed.
-  package var place: DoorPlace? { standing.place }
-  package var isServed: Bool { phase == .playing }
+/// A player's time without a map-server.
+private struct Limbo {
+  /// Nil for one who comes for the first time.
+  let cause: LimboCause?
+  let since: UInt64
+  /// When it has lasted too long.
+  var until: UInt64
+  /// To be put again to a bridge that has not heard it.
+  var question: DoorReport
+  /// 0081 as it came: he gets it if he was meant.
+  var dismissal: [UInt8]
+  var pauses: UInt64 = 0
+  /// Where the bridge lets him come back.
+  var map: LinkMapName?
+  /// The map-server that is being entered has said something.
+  var hasHeardServer: Bool = false
+  /// What it says before it lets him in.
+  var held: [UInt8] = []
+}
+
+private enum MapDoorTimer: UInt8 {
+  case limit = 1
+  case pause = 2
+  case move = 3
 }

@@ -82,7 +82,6 @@ package enum MapDoorEnd: Hashable, Sendable {
   case limboTooLong
   /// More than is kept while he waits.
   case tooMuch
-  case bufferFull
 }
 
 /// Settings of a map door. Times in nanoseconds.

@@ -50,19 +50,10 @@ package struct HostLink {
   var users = LinkUsers()
   /// Players of all map-servers, as it was told last.
   var worldCount: UInt32 = 0
-  var held: [[UInt8]] = []
-  var heldBytes = 0
-  /// Characters whose questions in `held` are void.
-  var leftMeanwhile: Set<UInt32> = []
-  /// 2b05 of players who wait for its answer, by account. A map-server asks once, and keeps a player whose answer is lost with
-  /// the bridge for a minute.
-  var leaving: [UInt32: [UInt8]] = [:]
+  var held: HeldFrames = HeldFrames()
+  var transfers: OpenTransfers = OpenTransfers()
   /// Whose final save has no 2b21 yet, by account. Until it comes, or for a minute, a map-server does not let him in again.
   var loggingOut: [UInt32: PlayerKey] = [:]
-  /// 2b26 of players who come in, and what is asked of them then: a map-server does not ask again either.
-  var entering: [UInt32: [UInt8]] = [:]
-  /// Whose 2b26 was repeated after a break: the answer may come twice.
-  var askedAgain: Set<UInt32> = []
   /// It has been let in before, so something of it may have been lost with a link.
   var isBack = false
   var arrivals = Arrivals()
@@ -117,11 +108,9 @@ package struct HostLink {
   mutating func end() {
     state = .gone
     bridge = .away
-    held = []
-    heldBytes = 0
-    leaving = [:]
+    held = HeldFrames()
+    transfers = OpenTransfers()
     loggingOut = [:]
-    entering = [:]
     questions = EntryQuestions()
     awaitsClans = false
     castles = []
@@ -136,20 +125,13 @@ package struct HostLink {
   // MARK: messages
 
   mutating func sendToBridge(_ bytes: UnsafeRawBufferPointer, sequence: UInt64, into effects: inout HostLinkEffects) {
-    guard let message = effects.buffer.append(bytes) else { return countFullBuffer(into: &effects) }
     counters.toBridge &+= 1
-    effects.toBridge.append(HostLinkEffects.ToBridge(message: message, sequence: sequence))
+    effects.toBridge.append(HostLinkEffects.ToBridge(message: effects.buffer.store(bytes), sequence: sequence))
   }
 
   mutating func sendToMapServer(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
-    guard let message = effects.buffer.append(bytes) else { return countFullBuffer(into: &effects) }
     counters.toMapServer &+= 1
-    effects.toMapServer.append(message)
-  }
-
-  mutating func countFullBuffer(into effects: inout HostLinkEffects) {
-    counters.bufferFull &+= 1
-    effects.events.append(.bufferFull)
+    effects.toMapServer.append(effects.buffer.store(bytes))
   }
 
   mutating func nextSequence() -> UInt64 {

@@ -14,13 +14,8 @@ extension HostLink {
     guard bridge != .away else { return }
     bridge = .away
     guard !awaitsClans else { return closeMapServer(.beginsAnew, into: &effects) }
-    let unanswered =
-      entering.sorted { $0.key < $1.key }.map(\.value) + questions.takeAll().map(\.bytes)
-      + leaving.sorted { $0.key < $1.key }.map(\.value)
-    askedAgain = Set(entering.keys)
-    entering = [:]
-    leaving = [:]
-    for frame in unanswered { passAgain(frame, into: &effects) }
+    let (entering, leaving) = transfers.takeAll()
+    for frame in entering + questions.takeAll().map(\.bytes) + leaving { passAgain(frame, into: &effects) }
   }
 
   /// The outbox has them. Their answers may have been lost with a link, or wait for a char-server that is away.
@@ -43,10 +38,8 @@ extension HostLink {
   mutating func resume(into effects: inout HostLinkEffects) {
     guard bridge == .resending else { return }
     bridge = .there
-    let frames = held.filter { !isVoid($0) }
-    leftMeanwhile = []
-    held = []
-    heldBytes = 0
+    let frames = held.frames.filter { !isVoid($0) }
+    held = HeldFrames()
     if !castles.isEmpty { castles.withUnsafeBytes { sendToBridge($0, sequence: 0, into: &effects) } }
     answerAboutGuildStorages(into: &effects)
     answerFinalSaves(into: &effects)
@@ -59,7 +52,7 @@ extension HostLink {
       guard let frame = try? Frame(bytes, table: .toCharServer), EntryQuestion.all.contains(frame.command),
         let character = try? frame.subject().character
       else { return false }
-      return leftMeanwhile.contains(character)
+      return held.hasDeparted(character)
     }
   }
 
@@ -99,11 +92,10 @@ extension HostLink {
   /// A stock map-server answers the number of players that it knows already, and answers nothing else at once.
   mutating func ping(into effects: inout HostLinkEffects) {
     guard state == .serving else { return }
-    let message = effects.buffer.append(maximum: 6) {
+    let message = effects.buffer.store(maximum: 6) {
       $0.command(Command.worldCount)
       $0.u32(worldCount)
     }
-    guard let message else { return countFullBuffer(into: &effects) }
     pings += 1
     counters.toMapServer &+= 1
     effects.toMapServer.append(message)
@@ -168,22 +160,8 @@ extension HostLink {
       return true
     case Command.authAccepted, Command.authRefused:
       let account = (try? answer.u32(at: answer.command == Command.authAccepted ? 4 : 2)) ?? 0
-      if let place = held.firstIndex(where: { HostLink.isAuthRequest($0, of: account) }) {
-        heldBytes -= held.remove(at: place).count
-        askedAgain.remove(account)
-        return true
-      }
-      return entering.removeValue(forKey: account) != nil || askedAgain.remove(account) == nil
+      return transfers.endEntry(of: account, wasHeld: held.removeAuthRequest(of: account))
     default: return !StorageReceipt.isRepeated(by: answer)
-    }
-  }
-
-  private static func isAuthRequest(_ bytes: [UInt8], of account: UInt32) -> Bool {
-    bytes.withUnsafeBytes { bytes in
-      guard let frame = try? Frame(bytes, table: .toCharServer), frame.command == Command.authRequest else {
-        return false
-      }
-      return (try? frame.u32(at: 2)) == account
     }
   }
 
@@ -197,7 +175,7 @@ extension HostLink {
     case Command.clans: awaitsClans = false
     case Command.authAccepted:
       guard let accepted = try? AuthAcceptedFrame(frame) else { return }
-      leftMeanwhile.remove(accepted.player.character)
+      held.noteReturn(of: accepted.player.character)
       // A second 2afd for somebody who is in changes nothing there.
       let isNew = !users.contains(accepted.player.account)
       guard users.insert(accepted.player) else {
@@ -207,7 +185,7 @@ extension HostLink {
       if isNew { arrivals.begin(accepted.player, nextPing: pings + 1) }
     case Command.changeServerAnswer:
       guard let answer = try? ChangeServerFrame(frame) else { return }
-      leaving[answer.player.account] = nil
+      transfers.endChange(of: answer.player.account)
       guard answer.loginID1 != 0 else { return }
       users.remove(account: answer.player.account)
       questions.forget(answer.player)

@@ -79,8 +79,6 @@ package enum HostLinkEvent: Hashable, Sendable {
   case guildStorageNotOpened
   /// The map-server has not run `EntryScript`. Saves are corrected, but the player respawns at the place of entry.
   case savePointNotRestored
-  /// The buffer of the call was full.
-  case bufferFull
 }
 
 /// What a link has counted since it began.
@@ -99,7 +97,6 @@ package struct HostLinkCounters: Hashable, Sendable {
   package var swallowed: UInt64 = 0
   package var malformed: UInt64 = 0
   package var usersNotListed: UInt64 = 0
-  package var bufferFull: UInt64 = 0
 
   package init() {}
 }

@@ -34,10 +34,7 @@ extension HostLink {
       }
       // Also while the bridge is there: an answer that is lost with it would cost the link.
       counters.answeredHere &+= 1
-      guard let message = effects.buffer.append(maximum: 2, { $0.command(Command.keepaliveAnswer) }) else {
-        return countFullBuffer(into: &effects)
-      }
-      effects.toMapServer.append(message)
+      effects.toMapServer.append(effects.buffer.store(maximum: 2) { $0.command(Command.keepaliveAnswer) })
     case Command.ownAddress: break
     case Command.login:
       login = [UInt8](frame.bytes)
@@ -91,7 +88,7 @@ extension HostLink {
       let sequence = nextSequence()
       let isSent = bridge == .there
       counters.saves &+= 1
-      guard let message = effects.buffer.append(frame.bytes) else { return countFullBuffer(into: &effects) }
+      let message = effects.buffer.store(frame.bytes)
       effects.saves.append(HostLinkEffects.Save(message: message, sequence: sequence, isSent: isSent))
       StorageReceipt.answer(to: frame)?.withUnsafeBytes { sendToMapServer($0, into: &effects) }
       guard isSent else { return }
@@ -111,14 +108,12 @@ extension HostLink {
       counters.droppedAway &+= 1
       return
     }
-    guard heldBytes + frame.count <= HostLink.heldLimit else {
+    guard held.append(frame) else {
       counters.heldFull &+= 1
       effects.events.append(.heldFull)
       return
     }
     counters.held &+= 1
-    heldBytes += frame.count
-    held.append([UInt8](frame.bytes))
   }
 
   /// Notes questions for quests and achievements, without which a map-server lets him play. Saved before the answer, such a list
@@ -139,9 +134,7 @@ extension HostLink {
       counters.malformed &+= 1
       return
     }
-    guard let message = effects.buffer.append(maximum: frame.frameSize, { frame.write(into: &$0) }) else {
-      return countFullBuffer(into: &effects)
-    }
+    let message = effects.buffer.store(maximum: frame.frameSize) { frame.write(into: &$0) }
     counters.saves &+= 1
     effects.saves.append(HostLinkEffects.Save(message: message, sequence: nextSequence(), isSent: true))
   }
@@ -153,13 +146,7 @@ extension HostLink {
     {
       mailReaders.insert(character)
     }
-    guard let account = try? frame.u32(at: 2) else { return }
-    if frame.command == Command.changeServer, leaving.count < LinkLimits.players {
-      leaving[account] = [UInt8](frame.bytes)
-    }
-    if frame.command == Command.authRequest, entering.count < LinkLimits.players {
-      entering[account] = [UInt8](frame.bytes)
-    }
+    transfers.note(frame)
   }
 
   /// He has left: an answer would meet him when he has come again, and has played.
@@ -167,7 +154,7 @@ extension HostLink {
     questions.forget(player)
     arrivals.end(player.account)
     mailReaders.remove(player.character)
-    if !held.isEmpty, leftMeanwhile.count < LinkLimits.players { leftMeanwhile.insert(player.character) }
+    held.noteDeparture(of: player.character)
   }
 
   private mutating func noteLeaving(_ frame: Frame) {
@@ -180,8 +167,7 @@ extension HostLink {
     case Command.characterOffline:
       guard let account = try? frame.u32(at: 6) else { return }
       users.remove(account: account)
-      leaving[account] = nil
-      entering[account] = nil
+      transfers.forget(account)
       if let character = try? frame.u32(at: 2) {
         forgetQuestions(of: PlayerKey(account: account, character: character))
       }

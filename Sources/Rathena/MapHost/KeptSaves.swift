@@ -1,3 +1,4 @@
+import DequeModule
 import RathenaProtocol
 import Wire
 
@@ -10,7 +11,7 @@ struct KeptSaves {
     fileprivate let kind: SaveKind?
   }
 
-  private var entries: [Entry] = []
+  private var entries: Deque<Entry> = []
   /// Unsent ones, by kind.
   private var replaceable: [SaveKind: UInt64] = [:]
   private(set) var bytes = 0

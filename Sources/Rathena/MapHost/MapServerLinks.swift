@@ -277,13 +277,7 @@ package struct MapServerLinks {
     var said = SaveOutboxEffects(buffer: effects.buffer)
     outbox.handle(input, into: &said)
     var resent: [Reign] = []
-    for change in said.log {
-      switch change {
-      case .put(let shard, let key, let value):
-        effects.writes.append((shard, [UInt8](effects.bytes(of: key)), [UInt8](effects.bytes(of: value))))
-      case .erase(let shard, let key): effects.writes.append((shard, [UInt8](effects.bytes(of: key)), nil))
-      }
-    }
+    effects.writes += said.log
     for message in said.toBridge {
       switch message {
       case .left(let reign, let epoch, let sequence, let frame):

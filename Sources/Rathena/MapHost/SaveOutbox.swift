@@ -1,3 +1,4 @@
+import DequeModule
 package import RathenaProtocol
 import Wire
 
@@ -10,7 +11,7 @@ package struct SaveOutbox {
   package static let bytesLimit = 64 << 20
   /// A shard's state has at most 100,000 keys, which others use as well.
   package static let countLimit = 65_536
-  /// How much goes out in one call; the buffer of a call holds 8 MiB.
+  /// How much goes out in one call.
   package static let slice = 2 << 20
 
   private enum Job: Hashable {
@@ -31,7 +32,7 @@ package struct SaveOutbox {
   private var kept: [Reign: KeptSaves] = [:]
   private var owned: [ShardID: Reign] = [:]
   private var isBridgeThere = false
-  private var jobs: [Job] = []
+  private var jobs: Deque<Job> = []
 
   package init(bytesLimit: Int = SaveOutbox.bytesLimit, slice: Int = SaveOutbox.slice) {
     self.bytesLimit = bytesLimit
@@ -63,7 +64,7 @@ package struct SaveOutbox {
     case .taken(let reign, let sequence): return take(reign, through: sequence, into: &effects)
     case .bridgeOpened:
       isBridgeThere = true
-      jobs = owned.values.sorted { $0.shard < $1.shard }.map { .left($0) }
+      jobs = Deque(owned.values.sorted { $0.shard < $1.shard }.map { .left($0) })
     case .bridgeClosed: closeBridge(into: &effects)
     case .resend(let reign): if isBridgeThere, owned[reign.shard] == reign { jobs.append(.kept(reign)) }
     case .stopped(let reign):
@@ -147,14 +148,7 @@ package struct SaveOutbox {
       counters.replaced &+= 1
       erase(SaveKey(reign, old), into: &effects)
     }
-    guard let name = write(key, into: &effects),
-      let value = packed.bytes.withUnsafeBytes({ effects.buffer.append($0) })
-    else {
-      // Not logged, but kept here.
-      effects.isFull = true
-      return
-    }
-    effects.log.append(.put(reign.shard, key: name, value: value))
+    effects.log.append((reign.shard, written(SaveKey.size) { key.write(into: &$0) }, packed.bytes))
   }
 
   private mutating func take(_ reign: Reign, through sequence: UInt64, into effects: inout SaveOutboxEffects) {
@@ -183,12 +177,11 @@ package struct SaveOutbox {
         continue
       }
       // `next` gives none that was replaced.
-      guard let frame = entry.frame, sent < slice,
-        let message = effects.buffer.append(maximum: frame.frameSize, { frame.write(into: &$0) })
-      else {
+      guard let frame = entry.frame, sent < slice else {
         effects.hasMore = true
         return
       }
+      let message = effects.buffer.store(maximum: frame.frameSize) { frame.write(into: &$0) }
       sent += message.count
       kept[reign]?.sent(entry)
       switch job {
@@ -222,16 +215,7 @@ package struct SaveOutbox {
     sortedReigns.filter { $0.shard == reign.shard && $0.epoch < reign.epoch }
   }
 
-  private mutating func erase(_ key: SaveKey, into effects: inout SaveOutboxEffects) {
-    guard let name = write(key, into: &effects) else {
-      // It stays in the log, where its sequence is known as handled.
-      effects.isFull = true
-      return
-    }
-    effects.log.append(.erase(key.reign.shard, key: name))
-  }
-
-  private func write(_ key: SaveKey, into effects: inout SaveOutboxEffects) -> MessageRange? {
-    effects.buffer.append(maximum: SaveKey.size) { key.write(into: &$0) }
+  private func erase(_ key: SaveKey, into effects: inout SaveOutboxEffects) {
+    effects.log.append((key.reign.shard, written(SaveKey.size) { key.write(into: &$0) }, nil))
   }
 }

@@ -29,12 +29,6 @@ package enum SaveOutboxInput {
 
 /// What a call into the outbox wants done. The caller empties it after each call.
 package struct SaveOutboxEffects {
-  /// Changes of a shard's state, class *normal*.
-  package enum Log: Sendable {
-    case put(ShardID, key: MessageRange, value: MessageRange)
-    case erase(ShardID, key: MessageRange)
-  }
-
   package enum ToBridge: Sendable {
     /// For the multiplexer's `leftSave`. `by`: the epoch in which this host hands it in.
     case left(Reign, by: Epoch, sequence: UInt64, MessageRange)
@@ -47,7 +41,7 @@ package struct SaveOutboxEffects {
   }
 
   package let buffer: MessageBuffer
-  package var log: [Log] = []
+  package var log: [StateWrite] = []
   package var toBridge: [ToBridge] = []
   /// There is more than one call may send: `more` is awaited.
   package var hasMore = false

@@ -50,6 +50,9 @@ package struct ShardMove: Hashable, Sendable {
   }
 }
 
+/// A change of a shard's state. No value: the entry is erased.
+package typealias StateWrite = (shard: ShardID, key: [UInt8], value: [UInt8]?)
+
 /// What a role asks of the rest of the node.
 package enum MeshCommand {
   case move(ShardMove)
@@ -107,8 +110,7 @@ package struct RathenaEffects {
   /// Char-link messages for other hosts or this one.
   package var toHosts: [(host: HostID, message: MessageRange)] = []
   package var toPlayerLinks: [(host: HostID, message: MessageRange)] = []
-  /// Changes of shard state. No value: the entry is erased.
-  package var writes: [(shard: ShardID, key: [UInt8], value: [UInt8]?)] = []
+  package var writes: [StateWrite] = []
   package var commands: [MeshCommand] = []
   package var deadlines: [Deadline] = []
 
@@ -162,10 +164,19 @@ package struct RathenaEffects {
   }
 
   private func encode(_ message: some MeshMessage) -> MessageRange {
-    guard let range = buffer.append(maximum: message.sizeLimit, { message.write(into: &$0) }) else {
-      preconditionFailure("a message exceeds its own size limit")
-    }
-    return range
+    buffer.store(maximum: message.sizeLimit) { message.write(into: &$0) }
+  }
+}
+
+extension MessageBuffer {
+  /// `append` for a buffer without a limit, such as that of `RathenaEffects`. The message must not be empty.
+  package func store(maximum: Int, _ body: (inout Writer) -> Void) -> MessageRange {
+    guard let message = append(maximum: maximum, body) else { preconditionFailure("a message is empty or too large") }
+    return message
+  }
+
+  package func store(_ bytes: UnsafeRawBufferPointer) -> MessageRange {
+    store(maximum: bytes.count) { $0.append(bytes) }
   }
 }
 
