@@ -70,6 +70,7 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
 }
 
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let rathenaModules: [Target.Dependency] = ["Wire", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge"]
 let roleDependencies: [Target.Dependency] = ["Wire", "RathenaProtocol", deque]
 
 let package = Package(
@@ -187,7 +188,14 @@ let package = Package(
     tests("ScriptAnalysisTests", ["ScriptAnalysis", "WorldData"]),
     tests("WorldDataTests", ["WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
-    tests("RathenaLinkTests", ["RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "Wire", "CZlib"]),
+    // Rigs and frames that the suites of the roles share, through `@testable import`.
+    .target(
+      name: "RathenaTestSupport", dependencies: rathenaModules + ["CZlib"], path: "Tests/RathenaTestSupport",
+      swiftSettings: strict + plantedBugs + [.unsafeFlags(["-Onone", "-enable-testing"])]),
+    tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
+    tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport"]),
+    tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport"]),
+    tests("RathenaBridgeTests", rathenaModules + ["RathenaTestSupport"]),
     tests("StandInTests", ["StandInLoop", "StandIn", "RathenaProtocol", "WorldData", "EventLoop", "Wire", "CZlib"]),
     tests("ShardSimTests", ["ShardSim", "MapShard", "Wire"]),
     tests(

@@ -1,0 +1,186 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// A serving bridge on host 1, linked to its char-server. Host 2 owns shard 2.
+private struct BridgeRig {
+  static let owner: HostID = HostID(rawValue: 2)
+  static let reign: Reign = Made.reign(2, host: 2)
+
+  var mesh: FakeMesh = FakeMesh()
+  var bridge: Bridge = Bridge(settings: MultiplexerSettings(user: "s1", password: "p1"))
+  var effects: RathenaEffects = RathenaEffects()
+  private var sequence: UInt64 = 0
+
+  init(serves: Bool = true, rules: WorldRules = WorldRules(), _ admit: (inout FakeMesh) -> Void = { _ in }) {
+    mesh.admit(1, .bridge, class: 0)
+    mesh.admit(2, .host, class: 0)
+    admit(&mesh)
+    mesh.placements = [
+      ShardPlacement(shard: BridgeRig.reign.shard, owner: BridgeRig.reign, members: [], succession: [])
+    ]
+    handle(.begin)
+    handle(.world([ServedShard(shard: BridgeRig.reign.shard, maps: [Made.map("map2"), Made.map("in2")])], rules))
+    handle(.serve(serves))
+    charServer(.opened)
+    down([UInt8](hex: "f92a 00") + Made.storageTable + Made.welcome + Made.fameLists)
+    _ = effects.takeToHosts()
+  }
+
+  var missingRoles: [Roles] {
+    bridge.events.compactMap { if case .missingRole(_, let role) = $0 { role } else { nil } }
+  }
+
+  mutating func handle(_ input: BridgeInput) { bridge.handle(input, in: mesh, into: &effects) }
+
+  mutating func charServer(_ input: SocketInput) {
+    bridge.handle(input, on: effects.opened[0], in: mesh, into: &effects)
+  }
+
+  mutating func down(_ bytes: [UInt8]) { bytes.withUnsafeBytes { charServer(.received($0)) } }
+
+  mutating func receive(_ message: CharLinkMessage.FromHost, from host: HostID = owner) {
+    message.encoded().withUnsafeBytes { handle(.message($0, from: host)) }
+  }
+
+  mutating func up(_ frame: [UInt8]) {
+    sequence += 1
+    frame.withUnsafeBytes { receive(.frame(stream: 1, BridgeRig.reign.epoch, sequence: sequence, $0)) }
+  }
+
+  mutating func startMapServer() {
+    receive(.caughtUp(BridgeRig.reign.shard, BridgeRig.reign.epoch))
+    receive(.open(stream: 1, BridgeRig.reign.shard, BridgeRig.reign.epoch, ProcessNumber(1)))
+    up(Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_000)))
+    up(Made.mapList(["map2", "in2"]))
+  }
+
+  mutating func enter(_ player: PlayerKey, group: UInt8) {
+    var accepted = Made.authAccepted(player)
+    accepted[20] = group
+    up(Made.authRequest(player))
+    down(accepted)
+  }
+
+  /// The host of the door that the char door would name, and whether the serving bridge is told that it is exposed.
+  mutating func choice(for player: PlayerKey) -> (host: UInt32?, isExposed: Bool) {
+    let map = Made.map("map2")
+    let address = bridge.chooseDoor(for: player, on: map, servingBridge: mesh.ownHost, in: mesh, into: &effects)
+    let exposed = CharLinkMessage.FromHost.chosen(player, map, isExposed: true).encoded()
+    return (address.map { $0.ipv4 & 0xff }, effects.takeToBridge() == [exposed])
+  }
+
+  /// The host of the door in the 2b06 for a player who crosses to another map.
+  mutating func crossingDoor(for player: PlayerKey) -> UInt8? {
+    let request = Made.changeServer(player, map: "in2", address: .virtual)
+    up(request)
+    _ = effects.takeToHosts()
+    down(Made.changeAnswer(request))
+    let frames = effects.takeToHosts().map { Array($0.dropFirst(5)) }
+    return frames.first { $0.count > 2 && $0.command == Command.changeServerAnswer }?[
+      ChangeServerFrame.addressOffset + 3]
+  }
+}
+
+@Suite struct BridgeRoleTests {
+  private let players: [PlayerKey] = (1...16).map(Made.player)
+
+  /// A class 0 door on host 3, and class 1 and 2 doors on hosts 4 and 5.
+  private func doors(_ mesh: inout FakeMesh) {
+    for number: UInt8 in 0...2 { mesh.admit(UInt64(3 + number), .door, class: number) }
+  }
+
+  @Test func doorReportsNeedTheDoorRole() {
+    var rig = BridgeRig { $0.admit(3, .door, class: 1) }
+    rig.receive(.door(number: 9, .holds(Made.doorPlayer(1))))
+    #expect(rig.missingRoles == [.door])
+    #expect(rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.verdict(door: 9, .refused).encoded()])
+    rig.receive(.door(number: 9, .enter(Made.doorPlayer(1))), from: HostID(rawValue: 3))
+    #expect(rig.missingRoles == [.door])
+  }
+
+  @Test(arguments: [Roles.door, .observer, .bridge, []])
+  func streamsNeedTheHostRole(roles: Roles) {
+    var rig = BridgeRig { $0.admit(2, roles, class: 0) }
+    rig.startMapServer()
+    #expect(rig.bridge.multiplexer.server(of: BridgeRig.reign.shard) == nil)
+    #expect(Set(rig.missingRoles) == [.host])
+    #expect(
+      Set(rig.effects.takeToHosts()) == [CharLinkMessage.FromBridge.close(stream: 1, isOutdated: false).encoded()])
+  }
+
+  @Test(arguments: [UInt8(1), 2], [UInt8(1), 2])
+  func classTwoServesOnlyWhereTheWorldAllowsIt(trustClass: UInt8, allowed: UInt8) {
+    // The certificate changes after the bridge has begun to serve.
+    var rig = BridgeRig(rules: WorldRules(ownersTrustClass: allowed))
+    rig.mesh.admit(2, .host, class: trustClass)
+    rig.startMapServer()
+    #expect((rig.bridge.multiplexer.server(of: BridgeRig.reign.shard) != nil) == (trustClass <= allowed))
+  }
+
+  @Test func onlyTheOwnersStreamServes() {
+    var rig = BridgeRig { $0.admit(3, .host, class: 0) }
+    let other = HostID(rawValue: 3)
+    rig.receive(.caughtUp(BridgeRig.reign.shard, .none), from: other)
+    rig.receive(.open(stream: 1, BridgeRig.reign.shard, .none, ProcessNumber(1)), from: other)
+    for frame in [Made.login(Made.door(3)), Made.mapList(["map2", "in2"])] {
+      frame.withUnsafeBytes { rig.receive(.frame(stream: 1, .none, sequence: 0, $0), from: other) }
+    }
+    #expect(rig.bridge.multiplexer.server(of: BridgeRig.reign.shard) == nil)
+    rig.startMapServer()
+    #expect(rig.bridge.multiplexer.server(of: BridgeRig.reign.shard) != nil)
+  }
+
+  @Test func losingTheHostRoleEndsTheStream() {
+    var rig = BridgeRig()
+    rig.startMapServer()
+    rig.enter(players[0], group: 0)
+    rig.mesh.admit(2, .door, class: 0)
+    rig.up(Made.save(players[0]))
+    #expect(rig.bridge.multiplexer.server(of: BridgeRig.reign.shard) == nil && rig.missingRoles == [.host])
+  }
+
+  @Test func onlyBridgesReportChoices() {
+    var rig = BridgeRig()
+    rig.receive(.chosen(players[0], Made.map("map2"), isExposed: false))
+    #expect(rig.missingRoles == [.bridge])
+    #expect(rig.effects.commands.contains { if case .report(BridgeRig.owner) = $0 { true } else { false } })
+  }
+
+  @Test func playersUseEveryDoorAndNoOtherHost() {
+    var rig = BridgeRig(doors)
+    let choices = players.map { rig.choice(for: $0) }
+    #expect(Set(choices.map(\.host)) == [3, 4, 5])
+    #expect(choices.allSatisfy { $0.isExposed == ($0.host != 3) })
+  }
+
+  @Test func gameMastersUseClassZeroDoors() {
+    var rig = BridgeRig(doors)
+    rig.startMapServer()
+    for player in players { rig.enter(player, group: 99) }
+    #expect(Set(players.map { rig.choice(for: $0).host }) == [3])
+    #expect(Set(players.map { rig.crossingDoor(for: $0) }) == [3])
+  }
+
+  @Test func aStandbyUsesClassZeroDoorsThenItsOwnThenAny() {
+    var rig = BridgeRig(serves: false, doors)
+    #expect(players.allSatisfy { rig.choice(for: $0) == (3, false) })
+    rig.handle(.doorPort(HostID(rawValue: 3), isOpen: false))
+    #expect(players.allSatisfy { [4, 5].contains(rig.choice(for: $0).host) && rig.choice(for: $0).isExposed })
+    rig.mesh.admit(1, [.bridge, .door], class: 1)
+    #expect(players.allSatisfy { rig.choice(for: $0) == (1, true) })
+    rig.mesh.dead = Set(rig.mesh.hosts.keys)
+    #expect(rig.choice(for: players[0]).host == nil)
+  }
+
+  @Test func anOldBridgeIsNotToldOfExposure() {
+    var rig = BridgeRig(serves: false) { $0.admit(4, .door, class: 1) }
+    let (old, map) = (rig.mesh.admit(6, .bridge, class: 0, revision: .first), Made.map("map2"))
+    _ = rig.bridge.chooseDoor(for: players[0], on: map, servingBridge: old, in: rig.mesh, into: &rig.effects)
+    #expect(
+      rig.effects.takeToBridge() == [CharLinkMessage.FromHost.chosen(players[0], map, isExposed: false).encoded()])
+  }
+}

@@ -1,0 +1,103 @@
+import RathenaDoor
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// A door with one player on a map-server of host 2.
+private struct DoorRig {
+  static let client: PlainConnectionID = PlainConnectionID(PlainConnectionID.acceptedBit | 1)
+  static let owner: HostID = HostID(rawValue: 2)
+  /// The wall clock of `FakeMesh`, plus one.
+  static let number: UInt64 = 1_001
+
+  var mesh: FakeMesh = FakeMesh()
+  var door: Door = Door()
+  var effects: RathenaEffects = RathenaEffects()
+
+  init(readsIntents: Bool = true, packets: FrameTable? = FrameTable.client(date: 2021_11_03)) {
+    door.settings.playerLimit = 1
+    door.settings.packets = packets.map { ($0, $0) }
+    handle(.bridgeReadsIntents(readsIntents))
+    handle(.bridgeOpened)
+    handle(.player(DoorRig.client, from: nil))
+    client(MapDoorRig.first)
+    handle(.verdict(door: DoorRig.number, .route(Made.reign(1, host: 2), map: Made.map("prontera"))))
+    handle(.stream(.opened(1), from: DoorRig.owner))
+    (MapDoorRig.accountID + MapDoorRig.accepted).withUnsafeBytes {
+      handle(.stream(.toClient(1, $0), from: DoorRig.owner))
+    }
+    client(MapDoorRig.loadEnd)
+    _ = effects.takeToPlayerLinks()
+  }
+
+  mutating func handle(_ input: DoorInput) { door.handle(input, in: mesh, into: &effects) }
+
+  mutating func client(_ bytes: [UInt8]) {
+    #expect(bytes.withUnsafeBytes { door.handle(.received($0), on: DoorRig.client, in: mesh, into: &effects) })
+  }
+
+  mutating func takeIntents() -> [ClientIntent] {
+    effects.takeToBridge().compactMap { message in
+      message.withUnsafeBytes {
+        if case .door(DoorRig.number, .intent(let intent))? = try? CharLinkMessage.FromHost($0) { intent } else { nil }
+      }
+    }
+  }
+}
+
+@Suite struct DoorRoleTests {
+  private let characterSelect: [UInt8] = [0xb2, 0, 1]
+  private let unknownPacket: [UInt8] = [0xff, 0xff]
+
+  @Test func anIntentIsReportedWhenItsPacketIsForwarded() {
+    var rig = DoorRig()
+    rig.client(MapDoorRig.askTick + characterSelect.prefix(2))
+    #expect(rig.takeIntents() == [])
+    _ = rig.effects.takeToPlayerLinks()
+    rig.client([1])
+    #expect(rig.takeIntents() == [.characterSelect])
+    #expect(
+      rig.effects.takeToPlayerLinks() == [characterSelect.withUnsafeBytes { PlayerMessage.toServer(1, $0).encoded() }])
+  }
+
+  @Test func intentsAreRateLimited() {
+    var rig = DoorRig()
+    let flood = Array(repeatElement(characterSelect, count: 100).joined())
+    rig.client(flood)
+    #expect(rig.takeIntents().count == 16)
+    rig.mesh.now.monotonic += Nanoseconds.seconds(1)
+    rig.client(flood)
+    #expect(rig.takeIntents().count == 4)
+  }
+
+  @Test func anUnreadableClientIsReportedOnceToEachBridge() {
+    var rig = DoorRig()
+    rig.client(unknownPacket)
+    rig.client(unknownPacket + characterSelect)
+    #expect(rig.takeIntents() == [.unreadable])
+    rig.handle(.bridgeClosed)
+    rig.handle(.bridgeOpened)
+    #expect(rig.takeIntents() == [.unreadable])
+    var opaque = DoorRig(packets: nil)
+    #expect(opaque.takeIntents() == [.unreadable])
+  }
+
+  @Test func intentsWaitForABridgeThatReadsThem() {
+    var rig = DoorRig(readsIntents: false)
+    rig.client(characterSelect + unknownPacket)
+    #expect(rig.takeIntents() == [])
+    for _ in 1...2 { rig.handle(.bridgeReadsIntents(true)) }
+    #expect(rig.takeIntents() == [.unreadable])
+  }
+
+  @Test func onlyTheChosenHostAnswersOnAStream() {
+    var rig = DoorRig()
+    for (host, writes) in [(HostID(rawValue: 3), 0), (DoorRig.owner, 1)] {
+      rig.effects.actions = []
+      MapDoorRig.tick(5).withUnsafeBytes { rig.handle(.stream(.toClient(1, $0), from: host)) }
+      #expect(rig.effects.actions.count == writes)
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import RathenaMapHost
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+@Suite("The host's link: players who come and go at the wrong moment")
+struct ArrivalTests {
+  private let player = Made.player(1)
+  private let keepalive = [UInt8](hex: "232b")
+
+  /// The first steps of an entry, with a ping under way at each.
+  private func entered(steps: Int) -> HostLinkRig {
+    var rig = HostLinkRig.serving()
+    rig.up(Made.authRequest(player))
+    rig.handle(.ping)
+    rig.down(Made.authAccepted(player))
+    rig.up(keepalive)
+    if steps > 0 { rig.up(Made.askRegistry(player)) }
+    for scope: UInt8 in 1...3 where steps > scope {
+      rig.handle(.ping)
+      rig.down(Made.registry(player, scope: scope, isText: false, ("QUEST", Made.number(7))))
+      rig.up(keepalive)
+    }
+    if steps > 4 { rig.up(Made.askStorage(player, table: 1)) }
+    #expect(rig.link.userCount == 1)
+    rig.forget()
+    return rig
+  }
+
+  @Test(
+    "whom a map-server has forgotten without a word is set offline; who waits for an answer is not", arguments: 0...5)
+  func forgotten(steps: Int) {
+    var rig = entered(steps: steps)
+    for _ in 1...2 {
+      rig.handle(.ping)
+      rig.up(keepalive)
+    }
+    #expect(rig.toBridge.map(\.bytes) == (steps == 0 || steps == 4 ? [Made.offline(player)] : []))
+  }
+
+  @Test("a save before the variables does not hide that the map-server has dropped the player")
+  func savedBeforeVariables() {
+    var rig = entered(steps: 3)
+    rig.up(Made.save(player))
+    rig.down(Made.registry(player, scope: 3, isText: false, ("QUEST", Made.number(7))))
+    rig.handle(.ping)
+    rig.up(keepalive)
+    #expect(rig.toBridge.last?.bytes == Made.offline(player))
+  }
+
+  @Test("the hourly list of users does not take out who is just coming in")
+  func list() {
+    var rig = entered(steps: 1)
+    rig.up(Made.users([]))
+    #expect(rig.link.userCount == 1)
+  }
+
+  @Test("status changes are not saved before they have come")
+  func statusChanges() {
+    var rig = entered(steps: 5)
+    let save = [UInt8](hex: "1c2b 0e00 81841e00 f1490200 0000")
+    rig.up([UInt8](hex: "fc2a 81841e00 f1490200") + save)
+    #expect(rig.saves.isEmpty)
+    rig.down([0x1d] + save.dropFirst())
+    rig.up(save)
+    #expect(rig.saves.map(\.bytes) == [save])
+  }
+
+  @Test("a crowd comes in by and by, and who does not get on keeps nobody out")
+  func crowd() {
+    var rig = HostLinkRig.serving()
+    for number: UInt32 in 1...48 { rig.up(Made.authRequest(Made.player(number))) }
+    #expect(rig.link.isCrowded)
+    rig.up(Made.offline(player))
+    #expect(!rig.link.isCrowded)
+    rig.up(Made.authRequest(player))
+    rig.handle(.ping)
+    #expect(!rig.link.isCrowded)
+  }
+
+  /// Without it a map-server turned him away for a minute.
+  @Test("a final save is answered once, also when the char-server's answer does not come", arguments: [false, true])
+  func finalSave(isAnswered: Bool) {
+    var rig = entered(steps: 5)
+    rig.up(Made.save(player, final: true))
+    if isAnswered { rig.down(Made.saveAnswer(player)) }
+    for _ in 1...2 { rig.handle(.ping) }
+    #expect(rig.toMapServer.count { $0 == Made.saveAnswer(player) } == 1)
+  }
+
+  @Test("final saves that are cut off are told")
+  func cutOff() {
+    var rig = entered(steps: 5)
+    rig.up(Made.save(Made.player(2), final: true) + Made.save(player, final: true).dropLast())
+    rig.handle(.mapServerClosed)
+    #expect(rig.events == [.finalSavesCutOff(players: 1)])
+  }
+}
