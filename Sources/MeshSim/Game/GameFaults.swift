@@ -124,6 +124,7 @@ extension Simulation {
       apply(.restart(host))
     case .freezeNode(let host, let span):
       game.ledger.trouble(until: time + span, at: host)
+      game.ledger.nodeFreezes.append(time..<time + span)
       apply(.freeze(host, for: span))
     case .cutOff(let host, let span):
       game.ledger.trouble(until: time + span, at: host)

@@ -32,6 +32,8 @@ struct GameLedger {
   var isLossyUntil: UInt64 = 0
   /// Of a map-server, which saves nobody meanwhile.
   var longestFreeze: UInt64 = 0
+  /// A frozen node passes on neither saves nor what its players have gained.
+  var nodeFreezes: [Range<UInt64>] = []
   /// By machine: until then it may have no link. One that is stopped then can leave its saves with nobody.
   var breaks: [Int: UInt64] = [:]
   /// By machine.
@@ -169,7 +171,8 @@ extension Simulation {
     game.ledger.longestLoss = max(game.ledger.longestLoss, last.at - first.at)
     // What waits for the bridge is kept by the copies of its shard, and goes when all of them are down at once.
     guard !(whole?.ledger.shards.contains { $0.allDownAt ?? 0 >= first.at } ?? false) else { return }
-    if last.at - first.at > longestLoss + game.ledger.longestFreeze || game.ledger.isLossyUntil < first.at {
+    let frozen = game.ledger.nodeFreezes.map { UInt64($0.clamped(to: first.at..<last.at).count) }.max() ?? 0
+    if last.at - first.at > longestLoss + game.ledger.longestFreeze + frozen || game.ledger.isLossyUntil < first.at {
       game.ledger.suspect = index
       fail(
         .savesKept,
