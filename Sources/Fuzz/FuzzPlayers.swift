@@ -133,6 +133,7 @@ struct FuzzBridge {
         ServedShard(shard: home.shard, maps: [FuzzPlayers.map]),
         ServedShard(shard: stranger.shard, maps: [FuzzPlayers.strangersMap]),
       ]))
+    for host in [home.host, stranger.host] { handle(.host(host, HostTrust(trustClass: 1))) }
     handle(.active(true))
     handle(.upstreamOpened)
     // Taken; how storages are called; welcome to a server; no fame yet.
@@ -163,7 +164,7 @@ struct FuzzBridge {
   }
 
   /// Bytes of the char-server.
-  private mutating func say(_ bytes: [UInt8]) { bytes.withUnsafeBytes { _ = handle(.upstream($0)) } }
+  mutating func say(_ bytes: [UInt8]) { bytes.withUnsafeBytes { _ = handle(.upstream($0)) } }
 
   /// A frame of a map-server; what the char-server hears of it.
   mutating func hear(_ frame: [UInt8], from reign: Reign) -> [[UInt8]] {

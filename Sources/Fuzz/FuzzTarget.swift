@@ -40,6 +40,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case stewardMessage = "steward-message"
   case linkMessage = "link-message"
   case mapServerFrames = "map-server-frames"
+  case authorisation
   case mapDoor = "map-door"
 
   package func run(_ bytes: UnsafeRawBufferPointer) {
@@ -81,6 +82,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .stewardMessage: fuzzStewardMessage(bytes)
     case .linkMessage: fuzzLinkMessage(bytes)
     case .mapServerFrames: fuzzMapServerFrames(bytes)
+    case .authorisation: fuzzAuthorisation(bytes)
     case .mapDoor: fuzzMapDoor(bytes)
     }
   }

@@ -11,7 +11,9 @@ import Testing
     let committed = try String(contentsOf: page, encoding: .utf8)
     let introduction = try #require(committed.range(of: marker).map { committed[..<$0.upperBound] })
     let text = introduction + tables
-    guard ProcessInfo.processInfo.environment["MESH_WRITE_PAGES"] != "1" else { return try Data(text.utf8).write(to: page) }
+    guard ProcessInfo.processInfo.environment["MESH_WRITE_PAGES"] != "1" else {
+      return try Data(text.utf8).write(to: page)
+    }
     #expect(committed == text, "run MESH_WRITE_PAGES=1 bootstrap/test FramePageTests")
   }
 
@@ -19,7 +21,9 @@ import Testing
     let requests = FrameCatalogue.requests.map {
       row($0.command, $0.name, words($0.size), words($0.subject), words($0.outage), words($0.authority))
     }
-    let answers = FrameCatalogue.answers.map { row($0.command, $0.name, $0.length.map(String.init) ?? "variable", words($0.route)) }
+    let answers = FrameCatalogue.answers.map {
+      row($0.command, $0.name, $0.length.map(String.init) ?? "variable", words($0.route))
+    }
     return """
 
       ## From map-servers

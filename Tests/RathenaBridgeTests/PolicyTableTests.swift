@@ -48,7 +48,8 @@ import Wire
   }
 
   static let samples: [Sample] = [
-    plain(.anyHost, 0x2af8), plain(.anyHost, 0x2afa, size: 4), plain(.anyHost, 0x2afe), plain(.anyHost, 0x2aff, size: 6),
+    plain(.anyHost, 0x2af8), plain(.anyHost, 0x2afa, size: 4), plain(.anyHost, 0x2afe),
+    plain(.anyHost, 0x2aff, size: 6),
     plain(.anyHost, 0x2b08), plain(.anyHost, 0x2b13), plain(.anyHost, 0x2b18), plain(.anyHost, 0x2b1a),
     plain(.anyHost, 0x2b23), plain(.anyHost, 0x3000, size: 20), plain(.anyHost, 0x3002),
     plain(.anyHost, 0x3003, size: 40), plain(.anyHost, 0x3021), plain(.anyHost, 0x3031),
@@ -72,7 +73,8 @@ import Wire
     own(0x2b19, account: [6], character: [2]), own(0x2b1c, size: 14, account: [4], character: [8]),
     own(0x2b2d, character: [2]), own(0x2b2e, size: 9, character: [4]),
     own(0x3001, size: 60, name: 8), own(0x3004, size: 14, account: [4], character: [8]),
-    own(0x3005, account: [2], character: [6]), own(0x3006, account: [2], character: [6]), own(0x3009, size: 35, name: 11),
+    own(0x3005, account: [2], character: [6]), own(0x3006, account: [2], character: [6]),
+    own(0x3009, size: 35, name: 11),
     own(0x3018, account: [2], things: [6]), own(0x3019, size: 80, things: [8]),
     own(0x3020, size: 86, account: [30], character: [34], name: 38),
     own(0x3022, size: 64, account: [8], character: [12], things: [4], name: 16), own(0x3023, things: [2]),
@@ -89,7 +91,8 @@ import Wire
     own(0x3048, character: [2]), own(0x3049, things: [2]), own(0x304a, character: [2]),
     own(0x304b, character: [2], things: [6]), own(0x304c, character: [2]),
     own(0x304d, size: 1_100, account: [4], character: [12], name: 16), own(0x304e, character: [2]),
-    own(0x3050, size: 40, character: [4]), own(0x3051, size: 240, character: [8], name: 12), own(0x3052, character: [2]),
+    own(0x3050, size: 40, character: [4]), own(0x3051, size: 240, character: [8], name: 12),
+    own(0x3052, character: [2]),
     own(0x3053, character: [2]), own(0x3055, size: 40, character: [4], name: 16),
     own(0x3060, character: [2]), own(0x3061, size: 8, character: [4]), own(0x3062, character: [2]),
     own(0x3063, size: 8, character: [4]), own(0x3064, character: [2], name: 16),
@@ -134,7 +137,8 @@ import Wire
     #expect(rig.send(sample.make(.victim)) == (isFenced ? .refused(.notHere) : .passed))
   }
 
-  @Test(arguments: samples, [1, 2] as [UInt8]) func volunteersActOnlyForTheirVisitors(sample: Sample, trustClass: UInt8) {
+  @Test(arguments: samples, [1, 2] as [UInt8]) func volunteersActOnlyForTheirVisitors(sample: Sample, trustClass: UInt8)
+  {
     var rig = stage(class: trustClass, ownersClass: 2, for: sample)
     let expected: Rig.Fate =
       switch sample.right {
@@ -158,7 +162,9 @@ import Wire
     #expect(rig.multiplexer.refusals.entries.map(\.refusal) == [.unauthorised(.trustClass)])
     for sample in Self.samples {
       rig.send(sample.make(.visitor))
-      sample.make(.visitor).withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: UInt64(sample.command))) }
+      sample.make(.visitor).withUnsafeBytes {
+        rig.handle(.leftSave($0, Rig.reign(2), sequence: UInt64(sample.command)))
+      }
     }
     #expect(rig.upstream.isEmpty && rig.downstream.isEmpty)
   }

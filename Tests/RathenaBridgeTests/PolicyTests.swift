@@ -190,10 +190,11 @@ extension [UInt8] {
     rig.login(visitor, group: 99)
     for frame in visitor.possessions { rig.down(frame) }
     let record = try #require(rig.accounts[visitor.account])
-    try record.encoded.withUnsafeBytes {
+    let decoded = try record.encoded.withUnsafeBytes {
       var reader = Reader($0)
-      #expect(try AccountRecord(from: &reader) == record)
+      return try AccountRecord(from: &reader)
     }
+    #expect(decoded == record)
   }
 
   @Test func playersFromABridgeWithoutRecordsKeepTheirCompanions() {
@@ -221,7 +222,8 @@ extension [UInt8] {
 @Suite struct BonusScriptTests {
   static func save(_ texts: [String], command: UInt16 = 0x2b2e) -> [UInt8] {
     let fields = Dictionary(uniqueKeysWithValues: texts.enumerated().map { (9 + 528 * $0.offset, $0.element) })
-    return Made.frame(command, size: 9 + 528 * texts.count, [4: visitor.character], u8: [8: UInt8(texts.count)], text: fields)
+    return Made.frame(
+      command, size: 9 + 528 * texts.count, [4: visitor.character], u8: [8: UInt8(texts.count)], text: fields)
   }
 
   @Test(arguments: [
@@ -485,7 +487,8 @@ extension [UInt8] {
     var party = victim.party()
     party.overwrite(at: 4) { $0.u32(visitor.character) }
     rig.down(party)
-    #expect(rig.takeDownstream(StreamID(2)) == [Made.frame(0x3821, size: 12, [4: visitor.character, 8: victim.things])])
+    #expect(
+      rig.takeDownstream(StreamID(2)) == [Made.frame(0x3821, size: 12, [4: visitor.character, 8: victim.things])])
   }
 
   @Test func aRosterArrivesAheadOfItsMember() {
