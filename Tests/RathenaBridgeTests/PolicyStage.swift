@@ -2,6 +2,8 @@ import RathenaBridge
 import RathenaProtocol
 import Wire
 
+@testable import RathenaTestSupport
+
 extension Made {
   /// A frame of zeros with these fields. A variable one needs its size.
   static func frame(

@@ -3,6 +3,8 @@ import RathenaProtocol
 import Testing
 import Wire
 
+@testable import RathenaTestSupport
+
 /// Every frame of the catalogue from every class. A new row needs one line in `samples`.
 @Suite struct PolicyTableTests {
   enum Right {

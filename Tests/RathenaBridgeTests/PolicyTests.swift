@@ -3,6 +3,8 @@ import RathenaProtocol
 import Testing
 import Wire
 
+@testable import RathenaTestSupport
+
 private let (visitor, victim, other) = (Person.visitor, Person.victim, Person.other)
 
 private func typed(_ command: TypedCommand, _ argument: String) -> ClientIntent {

@@ -19,6 +19,8 @@ import WorldData
     world.tree?.profile = profile
     world.tree?.rules = TreeListing([.init(path: "conf/import/battle_conf.txt", check: 1)])
     world.tree?.instanceMaps = [.of("1@tower"), .of("2@tower")]
+    world.tree?.facts.castles = [0: .of("aldeg_cas01"), 1: .of("aldeg_cas02")]
+    world.tree?.facts.bonusScripts = [[1], [2, 3]]
     world.shards[0].needsOperatorDatabase = true
   }
 
@@ -28,7 +30,7 @@ import WorldData
     #expect(try world.inFormat1 == old && Made.signed(old).bytes.starts(with: "MW1".utf8))
     #expect(
       WorldDifference(from: old, to: world).changes.map(\.what) == [
-        "tree", "format", "rules", "instance_maps", "operator_database", "build",
+        "tree", "format", "rules", "instance_maps", "game_facts", "operator_database", "build",
       ])
   }
 
