@@ -104,15 +104,16 @@ let package = Package(
     shell("ScriptAnalysis", ["WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
+    room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),
     room("RathenaDoor", roleDependencies, path: "Sources/Rathena/Door"),
     room("RathenaMapHost", roleDependencies, path: "Sources/Rathena/MapHost"),
-    room("RathenaBridge", roleDependencies, path: "Sources/Rathena/Bridge"),
+    room("RathenaBridge", roleDependencies + ["RathenaFirewall"], path: "Sources/Rathena/Bridge"),
     room("ShardSim", ["Wire", "Hashing", "MapShard"]),
     room(
       "NodeCore",
       [
         "Wire", deque, "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
-        "RathenaMapHost", "RathenaBridge",
+        "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
       ]),
     shell("Configuration", []),
     shell("Control", []),
@@ -126,7 +127,7 @@ let package = Package(
       [
         "GameLogs",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
-        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
       ]),
     shell("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite"]),
@@ -162,7 +163,7 @@ let package = Package(
       [
         "GameLogs",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
-        "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+        "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "Control", "RathenaTree",
       ]),
     .target(name: "CFlood"),
@@ -196,6 +197,7 @@ let package = Package(
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaBridgeTests", rathenaModules + ["RathenaTestSupport"]),
+    tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests("StandInTests", ["StandInLoop", "StandIn", "RathenaProtocol", "WorldData", "EventLoop", "Wire", "CZlib"]),
     tests("ShardSimTests", ["ShardSim", "MapShard", "Wire"]),
     tests(
@@ -227,7 +229,8 @@ let package = Package(
       [
         "MeshNode", "MeshLab", "Control", "Configuration", "KeyStore", "EventLoop", "NodeCore", "SecureChannel",
         "Gossip",
-        "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "WorldData",
+        "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
+        "RathenaTree", "WorldData",
         "Hashing", "Wire",
       ]),
   ]

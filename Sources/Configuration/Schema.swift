@@ -108,8 +108,15 @@ package enum Schema {
       case .medium: (Span(days: 30), .wanted)
       case .high: (Span(days: 7), .required)
       }
+    let (hard, duplicates): (FirewallOptions.Response, FirewallOptions.Response) =
+      switch level {
+      case .low: (.alert, .log)
+      case .medium: (.hold, .alert)
+      case .high: (.quarantine, .hold)
+      }
     return [
       (root + ".security.certificate_lifetime", lifetime.value), (root + ".security.locked_memory", memory.value),
+      (root + ".firewall.on_hard_limit", hard.value), (root + ".firewall.on_duplicate", duplicates.value),
     ]
   }
 

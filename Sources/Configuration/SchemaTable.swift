@@ -9,6 +9,7 @@ extension Schema {
     (root + ".node", "Files and logs of this node"),
     (root + ".bridge", "The node beside the char-server"),
     (root + ".supervisor", "Map-servers on this host"),
+    (root + ".firewall", "Limits on what hosts may create; read by bridges"),
   ]
 
   private static func seconds(_ range: ClosedRange<Int>) -> Shape {
@@ -18,6 +19,7 @@ extension Schema {
   private static func words<Choice: CaseIterable & RawRepresentable>(_ choice: Choice.Type) -> Shape
   where Choice.RawValue == String { .choice(choice.allCases.map(\.rawValue)) }
 
+  private static let amount: Shape = .number(.count, 0...1_000_000_000_000_000)
   private static let path = Shape.path(mayBeEmpty: false, limit: Shape.pathLimit)
   private static let pathOrNone = Shape.path(mayBeEmpty: true, limit: Shape.pathLimit)
 
@@ -28,7 +30,7 @@ extension Schema {
       "Whether this host takes part in the mesh. With `no`, mesh-node reports that the mesh is disabled and exits."),
     Setting(
       "security_level", \.securityLevel, words(SecurityLevel.self), .restart, meshWide: true,
-      "A preset for the `security` section. Certificates last 90 days at low, 30 at medium and 7 at high. High also requires locked memory for keys. The level does not change what an admitted host may do."
+      "A preset for the `security` section and the firewall's responses. Certificates last 90 days at low, 30 at medium and 7 at high. High also requires locked memory for keys. A host that exceeds a hard limit causes an alert at low, has its saves held at medium and is quarantined at high."
     ),
 
     // MARK: Security
@@ -235,6 +237,47 @@ extension Schema {
     Setting(
       "supervisor.sandbox_sockets", \.supervisor.sandboxSockets, .paths(atMost: 64), .restart,
       "Further Unix sockets, or folders with sockets, that sandboxed map-servers may connect to. MariaDB's socket is allowed automatically. Before Landlock 9, any entry allows all Unix sockets."
+    ),
+
+    // MARK: Firewall
+    Setting(
+      "firewall.on_hard_limit", \.firewall.onHardLimit, words(FirewallOptions.Response.self), .live,
+      "Response to an exceeded hard limit or an impossible value. Hosts of class 0 cause at most an alert. Defaults to the `security_level` preset."
+    ),
+    Setting(
+      "firewall.on_duplicate", \.firewall.onDuplicate, words(FirewallOptions.Response.self), .live,
+      "Response to an item whose unique id exists twice. Defaults to the `security_level` preset."),
+    Setting(
+      "firewall.on_rate_limit", \.firewall.onRateLimit, words(FirewallOptions.Response.self), .live,
+      "Response to an exceeded hourly limit. Keep `alert` until `mesh-ctl firewall status` has shown what your players earn."
+    ),
+    Setting(
+      "firewall.hard_zeny", \.firewall.hardZeny, amount, .live,
+      "Hard limit on the zeny that one host may create in 10 minutes. Trades, mail and bank transfers do not count; sales to NPCs do. 0: no limit."),
+    Setting(
+      "firewall.hard_cash", \.firewall.hardCash, amount, .live,
+      "Hard limit on the cash and Kafra points that one host may create in 10 minutes. 0: no limit."),
+    Setting(
+      "firewall.hourly_zeny", \.firewall.hourlyZeny, amount, .live,
+      "Zeny that one host may create in an hour. 0: no limit."),
+    Setting(
+      "firewall.hourly_cash", \.firewall.hourlyCash, amount, .live,
+      "Cash and Kafra points that one host may create in an hour. 0: no limit."),
+    Setting(
+      "firewall.hourly_experience", \.firewall.hourlyExperience, amount, .live,
+      "Base and job experience that one host may award in an hour. 0: no limit."),
+    Setting(
+      "firewall.hourly_levels", \.firewall.hourlyLevels, amount, .live,
+      "Base levels that one host may award in an hour. 0: no limit."),
+    Setting(
+      "firewall.hourly_items", \.firewall.hourlyItems, amount, .live,
+      "Items that one host may create in an hour, including purchases from NPCs. 0: no limit."),
+    Setting(
+      "firewall.settle_time", \.firewall.settleTime, seconds(60...86400), .live,
+      "Longest wait for the other side of a trade to be saved. Keep it at three times rAthena's `autosave_time`."),
+    Setting(
+      "firewall.history_gb", \.firewall.historyBytes, .number(.gigabytes, 1_000_000...1_000_000_000_000), .live,
+      "Disk space for the saves that `mesh-ctl char restore` uses. Beyond it, the characters that have been away longest lose their history."
     ),
   ]
 }

@@ -33,6 +33,8 @@ package enum ControlRequest: Hashable, Sendable {
   case word(OperatorRequest)
   /// The bridge to the char-server, and players; see `BridgeRequest`.
   case bridge(BridgeRequest)
+  /// The firewall and the history of characters; see `FirewallRequest`.
+  case firewall(FirewallRequest)
 
   /// Raised when an old node would misunderstand a request. Additions do not raise it.
   package static let version = 1
@@ -52,6 +54,7 @@ package enum ControlRequest: Hashable, Sendable {
     case .world(let request): request.changesSomething
     case .word(let request): request.changesSomething
     case .bridge(let request): request.changesSomething
+    case .firewall(let request): request.changesSomething
     }
   }
 
@@ -71,6 +74,7 @@ package enum ControlRequest: Hashable, Sendable {
     case .world(let request): request.verb
     case .word(let request): request.verb
     case .bridge(let request): request.verb
+    case .firewall(let request): request.verb
     }
   }
 }
@@ -151,6 +155,8 @@ extension ControlRequest {
       return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request.form))
     case .bridge(let request):
       return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request.form))
+    case .firewall(let request):
+      return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request.form))
     case .world(let request):
       form.version = request.version
       form.file = request.file
@@ -205,6 +211,9 @@ extension ControlRequest {
         let request = try BridgeRequest(verb: head.request, try BridgeRequest.Form(from: decoder))
       {
         return .bridge(request)
+      }
+      if let verb = FirewallRequest.Verb(rawValue: head.request) {
+        return .firewall(try FirewallRequest(verb, try FirewallRequest.Form(from: decoder)))
       }
       let form = try Form(from: decoder)
       if let request = try ControlRequest(verb: head.request, form) { return request }

@@ -29,6 +29,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case mapObject = "map-object"
   case world
   case rathenaBuild = "rathena-build"
+  case firewall
   case worldBundle = "world-bundle"
   case worldMessage = "world-message"
   case worldText = "world-text"
@@ -71,6 +72,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .mapObject: fuzzMapObject(bytes)
     case .world: fuzzWorld(bytes)
     case .rathenaBuild: BuildFuzz.run(bytes)
+    case .firewall: FirewallFuzz.run(bytes)
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)

@@ -153,6 +153,7 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .move(let wish)?: keep(wish.plan)
   case .order(let order)?: precondition(order.count == UncleanOrder.size, "an order has one size")
   case .look?: break
+  case .quarantined(let hosts)?: keep(hosts.count)
   case .sight(let sight)?: keep(sight.hosts.count + sight.shards.count)
   case nil: break
   }

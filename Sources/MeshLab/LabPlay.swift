@@ -67,7 +67,8 @@ package final class LabPlay {
   /// So many players log in, walk, and say something after each step, until `stopPlayers`. Returns when all are in the
   /// game.
   package func startPlayers(
-    _ count: Int, saying words: [String] = [], interval milliseconds: Int = 100, within seconds: Double = 30
+    _ count: Int, saying words: [String] = [], interval milliseconds: Int = 100, repeats: Bool = true,
+    within seconds: Double = 30
   ) throws(LabError) {
     let logins = try nextLogins()
     playersCount = count
@@ -76,7 +77,7 @@ package final class LabPlay {
       arguments: [
         "player", "--char", "127.0.0.1:\(home.doorPort)", "--count", "\(count)", "--interval", "\(milliseconds)",
         "--no-positions", "--json",
-      ] + logins + words.flatMap { ["--say", $0] } + (words.isEmpty ? [] : ["--again"]),
+      ] + logins + words.flatMap { ["--say", $0] } + (words.isEmpty || !repeats ? [] : ["--again"]),
       logPath: playersLog)
     guard LabClock.wait(upTo: seconds, for: { report.entered >= count }) else {
       throw LabError("\(report.entered) of \(count) players are in the game: \(players?.logTail(lines: 5) ?? "")")

@@ -42,6 +42,14 @@ extension Shell: ControlAnswering {
     case .bridge(let bridge) where bridge.changesSomething:
       return audited(request, connection) { (answer(bridge, for: connection), Change(.done)) }
     case .bridge(let request): return answer(request, for: connection)
+    case .firewall(let firewall) where firewall.changesSomething:
+      announce(request, by: connection.user, "asked for")
+      write(Change(.begun, target: firewall.target), request, by: connection.user)
+      return answer(firewall, for: connection) { [weak self] fault in
+        let change = fault.map { Change($0, target: firewall.target) } ?? Change(.done, target: firewall.target)
+        self?.write(change, request, by: connection.user)
+      }
+    case .firewall(let request): return answer(request, for: connection) { _ in }
     }
   }
 
@@ -102,6 +110,7 @@ extension Shell: ControlAnswering {
   private func write(_ change: Change, _ request: ControlRequest, by user: UInt32) {
     var reason: String?
     if case .revoke(_, let words) = request, !words.isEmpty { reason = words }
+    if case .firewall(let firewall) = request { reason = firewall.reason }
     if case .word(let word) = request { reason = word.reason }
     if case .shards(.restore(let restore)) = request, !restore.reason.isEmpty { reason = restore.reason }
     audit.append(

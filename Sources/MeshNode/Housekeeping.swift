@@ -1,3 +1,4 @@
+import Configuration
 import Control
 import EventLoop
 import Gossip
@@ -56,6 +57,7 @@ extension Shell {
     keepSummaries(tick: ticks)
     gameLogs?.tick()
     keepDrills()
+    rathena?.firewall?.tick(settings.firewall)
     control?.tick(at: now.monotonic)
     keepPlainSockets(at: now.monotonic)
     links.tellDrained()

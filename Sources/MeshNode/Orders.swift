@@ -86,7 +86,7 @@ extension Shell {
     guard steward == identity.host else { throw Fault(.notSteward, ["steward": name(of: steward)]) }
   }
 
-  private func host(named text: String) throws(Fault) -> HostID {
+  func host(named text: String) throws(Fault) -> HostID {
     if let id = HostID(text), identity.roster.certificate(of: id) != nil { return id }
     let found = identity.roster.hosts.filter { name(of: $0) == text }
     guard let host = found.first, found.count == 1 else {

@@ -29,7 +29,8 @@ extension Shell {
     return StatusReply(
       at: Timestamp(nanoseconds: now.wall), network: networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards,
-      warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + voterWarnings)
+      warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + voterWarnings
+        + (rathena?.firewall?.warnings ?? []))
   }
 
   /// What this host tells others about where it is.

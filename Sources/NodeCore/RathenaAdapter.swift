@@ -165,6 +165,16 @@ extension Node {
       effects.events.append(.rathena(.hostTooSlow(host)))
       channel.handle(.command(.breakLink(host)), now: now, into: &effects.channel)
     case .countLostEntry: rathena.countLostEntry()
+    case .announceQuarantines: announceQuarantines(now: now, into: &effects)
+    }
+  }
+
+  /// The serving bridge tells the voters which hosts must own nothing. It repeats this with each report.
+  mutating func announceQuarantines(now: Now, into effects: inout NodeEffects) {
+    guard let hosts = rathena.quarantined else { return }
+    stewardship.noteQuarantined(hosts)
+    for voter in stewardship.voters where linkQueues.revision(of: voter) ?? .first >= .trust {
+      send(.quarantined(hosts), to: voter, now: now, into: &effects)
     }
   }
 

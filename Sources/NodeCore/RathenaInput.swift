@@ -1,5 +1,6 @@
 package import RathenaBridge
 package import RathenaDoor
+package import RathenaFirewall
 package import RathenaMapHost
 package import RathenaProtocol
 package import Wire
@@ -43,6 +44,7 @@ package enum RathenaInput {
   case empty(ShardID)
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
+  case firewall(FirewallInput)
   /// The shell has probed the port of a host's map door.
   case doorPort(HostID, isOpen: Bool)
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,

@@ -1,5 +1,6 @@
 package import RathenaBridge
 package import RathenaDoor
+import RathenaFirewall
 package import RathenaMapHost
 package import RathenaProtocol
 package import Wire
@@ -32,6 +33,8 @@ package struct RathenaRoles {
   package var isActive: Bool { ownBridge?.isActive ?? false }
   package var multiplexer: Multiplexer? { ownBridge?.multiplexer }
   package var bridgeCounters: MultiplexerCounters? { ownBridge?.multiplexer.counters }
+  /// Nil unless this host is the serving bridge.
+  var quarantined: [HostID]? { isActive ? ownBridge?.multiplexer.firewall.quarantined.keys.sorted() : nil }
   package var links: [LinkSight] { mapHost.links.sights }
   /// Players on this host's map-servers.
   package var playerCount: Int { links.reduce(0) { $0 + $1.users } }
@@ -78,6 +81,7 @@ package struct RathenaRoles {
     case .ending: tell(.ending, mesh, &effects)
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
+    case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
     case .doorPort(let host, let isOpen): tellBridge(.doorPort(host, isOpen: isOpen), mesh, &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)

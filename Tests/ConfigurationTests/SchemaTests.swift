@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 49)
+    #expect(Schema.settings.count == 61)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -23,6 +23,10 @@ import Testing
 
   /// A value of each setting that is not its default.
   static let others: [(path: String, texts: [String])] = [
+    ("firewall.on_hard_limit", ["hold"]), ("firewall.on_duplicate", ["log"]), ("firewall.on_rate_limit", ["quarantine"]),
+    ("firewall.hard_zeny", ["0"]), ("firewall.hard_cash", ["5"]), ("firewall.hourly_zeny", ["9000000000"]),
+    ("firewall.hourly_cash", ["5"]), ("firewall.hourly_experience", ["5"]), ("firewall.hourly_levels", ["5"]),
+    ("firewall.hourly_items", ["5"]), ("firewall.settle_time", ["1h"]), ("firewall.history_gb", ["10"]),
     ("enable", ["no"]), ("security_level", ["low", "medium"]),
     ("security.certificate_lifetime", ["90d", "1h", "5400s"]),
     ("security.locked_memory", ["wanted"]), ("host_requirements.min_cpu_cores", ["0", "1024"]),

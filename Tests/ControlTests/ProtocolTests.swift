@@ -26,6 +26,13 @@ struct RequestsTests {
     .bridge(.players(on: "prontera", after: .max)), .bridge(.player("Ayla")),
     .bridge(.drill(shard: nil)), .bridge(.drill(shard: "prt")), .bridge(.drills), .bridge(.scheduleDrill(minute: 270)),
     .bridge(.scheduleDrill(minute: nil)),
+    .firewall(.status), .firewall(.list(host: "n2", includesClosed: true, after: 4)), .firewall(.show(id: 4)),
+    .firewall(.history(character: "Ayla")), .firewall(.diff(character: "Ayla", from: 1, to: 2)),
+    .firewall(.touched(host: "n2", since: Timestamp(seconds: 1_800_000_000), after: 7)),
+    .firewall(.change(.drop(id: 4), plan: nil, reason: nil)),
+    .firewall(.change(.releaseHost("n2"), plan: "ab", reason: "honest")),
+    .firewall(.change(.release(id: 4, overwrites: true, disconnects: false), plan: "ab", reason: "honest")),
+    .firewall(.change(.restore(character: "Ayla", version: 3, disconnects: true), plan: "ab", reason: "minted")),
   ]
 
   @Test func everyRequestComesBackFromItsLine() throws {
@@ -82,7 +89,7 @@ struct RequestsTests {
         == [
           "leave", "revoke", "reload", "renew", "world-publish", "world-activate", "state.put", "state.delete",
           "drain", "undrain", "pin", "unpin", "state.restore", "drill.run",
-          "drill.run", "drill.schedule", "drill.schedule",
+          "drill.run", "drill.schedule", "drill.schedule", "firewall.release", "firewall.release", "char.restore",
         ])
   }
 }

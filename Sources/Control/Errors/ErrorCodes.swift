@@ -141,6 +141,16 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case playerUnknown = "M150"
   case drillRefused = "M151"
 
+  // The firewall.
+  case hostQuarantined = "M170"
+  case savesHeld = "M171"
+  case firewallAlert = "M172"
+  case firewallBlind = "M173"
+  case firewallRefused = "M174"
+  case characterOnline = "M175"
+  case characterUnknown = "M176"
+  case incidentUnknown = "M177"
+
   /// How bad a warning with this code makes the verdict.
   package enum Severity: Int, Comparable, Sendable {
     case notice, degraded, unhealthy

@@ -139,6 +139,16 @@ extension ErrorCode {
     // MARK: Players
     case .playerUnknown: .playerUnknown
     case .drillRefused: .drillRefused
+
+    // MARK: The firewall
+    case .hostQuarantined: .hostQuarantined
+    case .savesHeld: .savesHeld
+    case .firewallAlert: .firewallAlert
+    case .firewallBlind: .firewallBlind
+    case .firewallRefused: .firewallRefused
+    case .characterOnline: .characterOnline
+    case .characterUnknown: .characterUnknown
+    case .incidentUnknown: .incidentUnknown
     }
   }
 }

@@ -41,6 +41,11 @@ package struct ReplySchema: Sendable {
       ReplySchema(PlayerReply.self, "player"), ReplySchema(DrillReply.self, "drill run"),
       ReplySchema(GameLogsReply.self, "bridge logs"),
       ReplySchema(DrillsReply.self, "drill history", "drill schedule"),
+      ReplySchema(FirewallReply.self, "firewall status"),
+      ReplySchema(IncidentsReply.self, "firewall list", "firewall show"),
+      ReplySchema(FirewallChangeReply.self, "firewall release", "firewall drop", "char restore"),
+      ReplySchema(CharacterHistoryReply.self, "char history"), ReplySchema(CharacterDiffReply.self, "char diff"),
+      ReplySchema(TouchedReply.self, "char touched"),
       ReplySchema(Fault.self, "every command that fails"),
     ]
   }

@@ -56,6 +56,8 @@ struct RathenaAnnouncer {
     case .door(.mapDoorEnded(let account, let end)): announcement(of: end, account)
     // Told with its figures by `noteDrill`.
     case .bridge(.drilled): nil
+    // Told by `FirewallDesk`.
+    case .bridge(.firewall): nil
     case .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .request, .reply: nil
     case .missingRole(let host, let role, let count):
       Announcement(

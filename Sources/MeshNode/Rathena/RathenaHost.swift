@@ -19,6 +19,7 @@ final class RathenaHost {
   /// At a bridge only.
   let refusedSaves: RefusedSaves?
   let drills: DrillBook?
+  let firewall: FirewallDesk?
   /// Of other hosts, while this bridge serves.
   var doorPorts: DoorPorts?
   let duties: RathenaDuties
@@ -71,6 +72,7 @@ final class RathenaHost {
       supervisor = nil
     }
     drills = isBridge ? try DrillBook(loop, folder: settings.node.dataDirectory) : nil
+    firewall = isBridge ? try FirewallDesk(loop, folder: settings.node.dataDirectory) : nil
     refusedSaves = isBridge ? RefusedSaves(loop, folder: settings.node.dataDirectory) : nil
     self.sockets = sockets
     self.duties = duties

@@ -31,6 +31,7 @@ extension Shell {
           text: "refused saves are not journaled: \(fault.sentence)", code: .stateNotWritten))
     }
     gather(.rathena(.begin(rathena.duties)))
+    rathena.firewall?.begin(self, settings.firewall)
   }
 
   func perform(_ action: RathenaEffects.Action, _ buffer: MessageBuffer) {
@@ -98,6 +99,7 @@ extension Shell {
 
   func followRathena(_ event: RathenaEvent) {
     guard let rathena else { return }
+    if case .bridge(.firewall(let effect)) = event { return rathena.firewall?.follow(effect) ?? () }
     rathena.notes.follow(event, at: SystemClock.wall)
     followGameLogs(event)
     if case .mapHost(.mayInherit) = event { wishMapServers() }

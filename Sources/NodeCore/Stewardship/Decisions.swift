@@ -76,7 +76,7 @@ extension Node {
       weight: certificate.capacity > 0 ? min(certificate.capacity, Int(report.weight)) : Int(report.weight),
       resources: report.resources)
     placed.resources.uptimePerMille = stewardship.uptimes[host] ?? 1_000
-    placed.isDraining = report.isDraining || stewardship.orders.drained.contains(host)
+    placed.isDraining = report.isDraining || stewardship.orders.drained.contains(host) || stewardship.quarantined.contains(host)
     placed.hasActiveWorld = report.world == stewardship.world?.version
     placed.isImpaired = stewardship.impaired.contains(host)
     let isSuspect = membership.status(of: host) == .suspect

@@ -11,6 +11,7 @@ package enum StewardMessage: Sendable {
     case order = 131
     case look = 132
     case sight = 133
+    case quarantined = 134
   }
 
   case report(HostReport)
@@ -22,6 +23,8 @@ package enum StewardMessage: Sendable {
   /// {kind 132}: a host asks the steward what it sees, because a person asks that host.
   case look
   case sight(StewardSight)
+  /// {kind 134, count 2, hosts 8 each}: from the serving bridge, and only over links of revision `trust` or later.
+  case quarantined([HostID])
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -47,6 +50,10 @@ package enum StewardMessage: Sendable {
     case .order: self = .order(Array(try reader.take(UncleanOrder.size)))
     case .look: self = .look
     case .sight: self = .sight(try StewardSight(&reader))
+    case .quarantined:
+      let count = Int(try reader.u16())
+      guard count <= PlacementView.hostsLimit else { throw .tooLarge }
+      self = .quarantined(try (0..<count).map { _ throws(WireError) in try reader.hostID() })
     case nil: throw .invalid
     }
     try reader.expectEnd()
@@ -62,6 +69,7 @@ package enum StewardMessage: Sendable {
       case .order(let order): 1 + order.count
       case .look: 1
       case .sight(let sight): sight.size
+      case .quarantined(let hosts): 3 + 8 * hosts.count
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
       var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
@@ -74,6 +82,10 @@ package enum StewardMessage: Sendable {
         writer.append(order)
       case .look: writer.u8(Kind.look.rawValue)
       case .sight(let sight): sight.write(into: &writer)
+      case .quarantined(let hosts):
+        writer.u8(Kind.quarantined.rawValue)
+        writer.u16(UInt16(min(hosts.count, PlacementView.hostsLimit)))
+        for host in hosts.prefix(PlacementView.hostsLimit) { writer.hostID(host) }
       }
       count = writer.overflowed ? 0 : writer.count
     }

@@ -17,6 +17,8 @@ package struct Stewardship {
   package internal(set) var directory = Directory()
   /// What the operator wants, kept by the shell of the steward's node.
   package internal(set) var orders = StewardOrders()
+  /// By the serving bridge's firewall. They are drained.
+  private(set) var quarantined: Set<HostID> = []
   var residence = ReliefRules.residence
   /// Of hosts that were not always there, in thousandths, as this host has seen it.
   var uptimes: [HostID: Int] = [:]
@@ -95,6 +97,11 @@ package struct Stewardship {
   /// steward that knows of more; none can talk it into fewer.
   package static func minimum(replication: Int, holders: Int, told: Int) -> Int {
     max(1, min(replication, max(holders, told)))
+  }
+
+  mutating func noteQuarantined(_ hosts: [HostID]) {
+    if Set(hosts) != quarantined { isDue = true }
+    quarantined = Set(hosts)
   }
 
   func minimum(told: Int) -> Int {
@@ -255,6 +262,7 @@ extension Node {
 
   mutating func sendReports(now: Now, into effects: inout NodeEffects) {
     guard var report = stewardship.own, let world = stewardship.world else { return }
+    announceQuarantines(now: now, into: &effects)
     report.world = world.version
     report.directory = stewardship.directory.mark
     report.store = shards.store
@@ -343,6 +351,11 @@ extension Node {
       // Nobody makes this host send on what is not meant for it.
       guard StewardMessage.target(of: order)?.1 == membership.host else { return }
       carry(order, now: now, into: &effects)
+    case .quarantined(let quarantined):
+      guard hosts?.certified(sender.host)?.roles.contains(.bridge) ?? false else {
+        return channel.handle(.command(.report(sender.host, .badMessage)), now: now, into: &effects.channel)
+      }
+      stewardship.noteQuarantined(quarantined)
     case .look: showSight(to: sender.host, now: now, into: &effects)
     case .sight(let sight): see(sight, of: sender.host, now: now, into: &effects)
     }

@@ -1,3 +1,4 @@
+package import RathenaFirewall
 package import RathenaProtocol
 package import Wire
 
@@ -20,6 +21,7 @@ package enum BridgeInput {
   case doorPort(HostID, isOpen: Bool)
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
+  case firewall(FirewallInput)
   case deadline(Timer)
 }
 
@@ -32,6 +34,7 @@ package enum BridgeEvent: Sendable {
   case doorPort(HostID, isOpen: Bool)
   /// All players are back, or the time is up.
   case drilled(Drill)
+  case firewall(FirewallEffect)
 }
 
 /// A refused save, for the operator's journal.
@@ -115,6 +118,7 @@ package struct Bridge {
       effects.send(.kill(reign.shard, reign.epoch), to: reign.host)
       effects.schedule(
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
+    case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -406,6 +410,13 @@ package struct Bridge {
     }
     for host in output.calledAnew { effects.send(.serving, to: host) }
     effects.schedule(output.deadlines, for: .bridge)
+    for effect in output.firewall {
+      if case .quarantine(let host, let since) = effect {
+        effects.writes.append(BridgeState.write(quarantineOf: host, since: since))
+        effects.commands.append(.announceQuarantines)
+      }
+      events.append(.firewall(effect))
+    }
     for event in output.events { events.append(.multiplexer(event)) }
     output.removeAll()
     for input in exposed { run(input, mesh, &effects) }
@@ -437,7 +448,8 @@ package struct Bridge {
   private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView) -> DoorChoice.Door? {
     doors.choose(
       for: account, avoiding: map.flatMap { multiplexer.owner(of: $0) }?.host,
-      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account), mesh)
+      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account),
+      barring: Set(multiplexer.firewall.quarantined.keys), mesh)
   }
 
   // MARK: Moves

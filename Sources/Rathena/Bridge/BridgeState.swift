@@ -1,3 +1,4 @@
+import RathenaFirewall
 import RathenaProtocol
 package import Wire
 
@@ -12,6 +13,7 @@ package import Wire
 /// | "@castle/" castle 2 | shard 8: where it was conquered last |
 /// | "@guild/" guild 4 | shard 8: where its storage was opened last |
 /// | "@account/" account 4 | an `AccountRecord` |
+/// | "@quarantine/" host 8 | since when, in Unix nanoseconds 8 |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 package enum BridgeState {
   package static let name: String = "@bridge"
@@ -23,6 +25,7 @@ package enum BridgeState {
   private static let last: [UInt8] = Array("@last/".utf8)
   private static let castle: [UInt8] = Array("@castle/".utf8)
   private static let guild: [UInt8] = Array("@guild/".utf8)
+  private static let quarantine: [UInt8] = Array("@quarantine/".utf8)
 
   static func write(_ change: MultiplexerEffects.PresenceChange) -> StateWrite {
     switch change {
@@ -57,6 +60,10 @@ package enum BridgeState {
         $0.u64(taken.sequence)
       }
     )
+  }
+
+  static func write(quarantineOf host: HostID, since: UInt64?) -> StateWrite {
+    (shard, key(quarantine) { $0.hostID(host) }, since.map { since in written(8) { $0.u64(since) } })
   }
 
   /// A login's ids identify the player, and any host may hold a copy of this state. So each bridge gets its own sealed entry.
@@ -142,6 +149,11 @@ package enum BridgeState {
     if key.starts(with: guild) {
       return try parse(key.dropFirst(guild.count), value) { name, reader throws(WireError) in
         .input(.restoreGuildStorage(try name.u32(), try reader.shardID()))
+      }
+    }
+    if key.starts(with: quarantine) {
+      return try parse(key.dropFirst(quarantine.count), value) { name, reader throws(WireError) in
+        .input(.firewall(.inherit(try name.hostID(), since: try reader.u64())))
       }
     }
     guard key.starts(with: taken) else { throw .invalid }

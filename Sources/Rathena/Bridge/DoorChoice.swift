@@ -33,8 +33,10 @@ package struct DoorChoice {
   func hasUntrusted(_ mesh: any MeshView) -> Bool { mesh.hosts(withRole: .door).contains { $0.trustClass != 0 } }
 
   /// With `needsTrust`, the choice is a class 0 door, else this host's door, else any.
-  func choose(for account: UInt32, avoiding owner: HostID?, needsTrust: Bool, _ mesh: any MeshView) -> Door? {
-    var doors = DoorChoice.doors(mesh)
+  func choose(
+    for account: UInt32, avoiding owner: HostID?, needsTrust: Bool, barring barred: Set<HostID>, _ mesh: any MeshView
+  ) -> Door? {
+    var doors = DoorChoice.doors(mesh).filter { !barred.contains($0.host) }
     @discardableResult func prefer(_ isPreferred: (Door) -> Bool) -> Bool {
       let preferred = doors.filter(isPreferred)
       if !preferred.isEmpty { doors = preferred }

@@ -1,3 +1,4 @@
+package import RathenaFirewall
 import RathenaProtocol
 package import Wire
 
@@ -18,6 +19,7 @@ package struct Multiplexer {
   private var chat: Chat = Chat()
   private var guildStorages: GuildStorages = GuildStorages()
   private var castles: Castles = Castles()
+  private var gate: FirewallGate = FirewallGate()
 
   package init(settings: MultiplexerSettings) {
     self.settings = settings
@@ -26,12 +28,16 @@ package struct Multiplexer {
     policy = Policy(settings: settings.policy)
   }
 
+  package var firewall: Firewall { gate.firewall }
+
   private var scene: Scene { Scene(sessions: sessions, backend: backend, guildStorages: guildStorages) }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
     let answeredDoors = effects.doors.count
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
+    let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
+    gate.advance(&sessions, &backend, &step)
     if step.wakesMapServers { settleMapServers(&step) }
     sessions.answerDoors(&backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
@@ -39,13 +45,14 @@ package struct Multiplexer {
       policy.noteRoute(of: answer.door, to: reign.host, sessions: sessions, &step)
     }
     askForRosters(&step)
+    gate.observe(since: mark, after: input, sessions, backend, &step)
     counters = step.counters
     effects = step.effects
   }
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .frame, .upstream, .leftSave, .door, .chosen: break
+    case .frame, .upstream, .leftSave, .door, .chosen, .firewall: break
     default: step.wakesMapServers = true
     }
     switch input {
@@ -100,6 +107,7 @@ package struct Multiplexer {
       guard backend.servers[id] != nil else { return }
       backend.servers.close(id, shards: &backend.shards, &step)
       announceUserCount(&step)
+    case .firewall(let input): gate.obey(input, &sessions, &backend, &step)
     case .deadline(let timer): fire(timer, &step)
     }
   }
@@ -368,6 +376,19 @@ package struct Multiplexer {
 
   /// Sends a frame to the char-server, or keeps it for later. `stream` is nil for a recovered save.
   private mutating func take(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
+    switch gate.inspect(frame, from: stream, in: reign, policy, backend.shards, &step) {
+    case .pass: return submit(frame, stream: stream, reign: reign, &step)
+    case .replace(let bytes):
+      return bytes.asFrame(.toCharServer) { submit($0, stream: stream, reign: reign, &step) } ?? .malformed
+    case .refund: if let stream { refund(frame, to: stream, &step) }
+    case .withhold: break
+    case .noRoom: return .noRoom
+    case nil: return .malformed
+    }
+    return nil
+  }
+
+  private mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
     if SaveKind.isKept(frame.command), let character = try? frame.subject().character {
       sessions.noteHolder(of: character, reign, &step)
       backend.cache.learn(save: frame, layout: dialect.character)
@@ -628,6 +649,7 @@ package struct Multiplexer {
   // MARK: Frames of the char-server
 
   private mutating func receive(_ frame: Frame, _ step: inout Step) {
+    if gate.takes(answer: frame, &sessions, &backend, &step) { return }
     // A frame that the operator's build has added names no known receiver.
     let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)
     if route == .bridge { return receiveHandshake(frame, &step) }

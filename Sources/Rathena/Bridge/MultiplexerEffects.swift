@@ -1,3 +1,4 @@
+package import RathenaFirewall
 package import RathenaProtocol
 package import Wire
 
@@ -74,6 +75,7 @@ package struct MultiplexerEffects {
   package var closedStreams: [StreamID] = []
   /// Hosts whose saves had no room, and have it now: they are to begin anew (`hostBegins`).
   package var calledAnew: [HostID] = []
+  package var firewall: [FirewallEffect] = []
   package var deadlines: [Deadline] = []
   package var events: [MultiplexerEvent] = []
 
@@ -93,6 +95,7 @@ package struct MultiplexerEffects {
     closesUpstream = false
     closedStreams.clear()
     calledAnew.clear()
+    firewall.clear()
     deadlines.clear()
     events.clear()
   }

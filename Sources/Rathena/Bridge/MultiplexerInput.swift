@@ -1,3 +1,4 @@
+package import RathenaFirewall
 package import RathenaProtocol
 package import Wire
 
@@ -89,5 +90,6 @@ package enum MultiplexerInput {
   /// The link is gone. Its players are still where they were (see `gone` and `owner`).
   case streamClosed(StreamID)
 
+  case firewall(FirewallInput)
   case deadline(Timer)
 }

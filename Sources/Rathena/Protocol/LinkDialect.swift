@@ -6,6 +6,8 @@ package struct LinkDialect: Sendable {
   package let mail: MailLayout
   package let bonusScript: BonusScriptLayout
   package let guild: GuildLayout
+  /// Struct sizes and field offsets by C++ name, as far as they were measured.
+  package let measured: [String: Int]
 
   /// Upstream rAthena with default options. Used for worlds without a build profile.
   package static let stock: LinkDialect = LinkDialect()
@@ -19,7 +21,7 @@ package struct LinkDialect: Sendable {
   ) {
     self.toCharServer = FrameTable.toCharServer.overridden(by: toCharServer)
     self.toMapServer = FrameTable.toMapServer.overridden(by: toMapServer)
-    let measured = layout.filter { (0..<FrameTable.largest).contains($0.value) }
+    measured = layout.filter { (0..<FrameTable.largest).contains($0.value) }
     character = CharacterLayout(measured)
     mail = MailLayout(measured)
     bonusScript = BonusScriptLayout(measured)

@@ -16,6 +16,10 @@ struct LayoutProbe: Codable, Sendable {
     "party", "mmo_guild", "status_change_data", "quest", "achievement", "auction_data",
     "mmo_charstatus.clan_id", "mmo_guild.position", "mmo_guild.mes1",
   ]
+  /// The firewall reads these, and reports a layout as unknown without them.
+  private static let firewall: [String] =
+    keys("mmo_charstatus", "base_exp job_exp class_ job_level uniqueitem_counter")
+    + keys("item", "nameid amount equip refine favorite unique_id equipSwitch") + ["s_storage.u", "auction_data.item"]
   /// The bridge has these built in.
   private static let fixed: [String: Int] = [
     "NAME_LENGTH": 24, "MAP_NAME_LENGTH_EXT": 16, "TABLE_STORAGE": 3, "TABLE_GUILD_STORAGE": 4, "time_t": 8,
@@ -65,6 +69,7 @@ struct LayoutProbe: Codable, Sendable {
     for key in [
       LayoutProbe.required, LayoutProbe.optional, Array(LayoutProbe.fixed.keys), Array(LayoutProbe.clan.keys),
       Array(LayoutProbe.authorisation.keys),
+      LayoutProbe.firewall,
     ].joined() {
       let parts = key.split(separator: ".")
       let expression = parts.count == 1 ? "sizeof(\(key))" : "__builtin_offsetof(struct \(parts[0]), \(parts[1]))"

@@ -67,6 +67,8 @@ package enum MeshCommand {
   case breakLink(HostID)
   /// A state entry could not be written or read.
   case countLostEntry
+  /// The firewall's set of quarantined hosts has changed.
+  case announceQuarantines
 }
 
 /// The output of the three roles in one turn, in order.

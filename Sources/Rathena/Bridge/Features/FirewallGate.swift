@@ -1,0 +1,159 @@
+import RathenaFirewall
+import RathenaProtocol
+import Wire
+
+/// Connects the firewall and the operator's character editor to the multiplexer.
+struct FirewallGate {
+  /// Where the effects of one input begin.
+  struct Mark {
+    fileprivate let downstream: Int
+    fileprivate let presence: Int
+    fileprivate let comeAlong: Int
+
+    init(_ effects: MultiplexerEffects) {
+      (downstream, presence, comeAlong) = (effects.downstream.count, effects.presence.count, effects.comeAlong.count)
+    }
+  }
+
+  private(set) var firewall: Firewall = Firewall()
+  private var editor: CharacterEditor = CharacterEditor()
+  /// Final saves that the char-server does not get, so the bridge ends these sessions itself.
+  private var withheldFinals: [(player: PlayerKey, stream: StreamID?, reign: Reign)] = []
+
+  // MARK: - Frames
+
+  /// Nil for a malformed frame. `stream` is nil for a save that the shard's present owner has recovered.
+  mutating func inspect(
+    _ frame: Frame, from stream: StreamID?, in reign: Reign, _ policy: Policy, _ shards: ShardTable, _ step: inout Step
+  ) -> FirewallVerdict? {
+    guard Firewall.inspects(frame.command) else { return .pass }
+    let sender = stream == nil ? shards[reign.shard].owner?.host ?? reign.host : reign.host
+    let isRelayed = sender != reign.host && policy.isVolunteer(sender)
+    let origin = Origin(reign, isTrusted: !isRelayed && !policy.isVolunteer(reign.host), isRelayed: isRelayed)
+    let verdict = try? firewall.inspect(frame, from: origin, now: step.now, into: &step.effects.firewall)
+    if case .withhold = verdict, frame.command == Command.saveCharacter, let save = try? SaveFrame(frame), save.isFinal
+    {
+      withheldFinals.append((save.player, stream, reign))
+    }
+    return verdict
+  }
+
+  /// True if the char-server's frame answers the editor, and is for no map-server.
+  mutating func takes(answer frame: Frame, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step)
+    -> Bool
+  {
+    guard !editor.isIdle, let output = editor.receive(frame, situation(of: editor.player, sessions, backend)) else {
+      return false
+    }
+    carryOut(output, &sessions, &backend, &step)
+    return true
+  }
+
+  /// Follows what an input has sent to map-servers and changed in the presence table, and delays acknowledgements.
+  mutating func observe(
+    since mark: Mark, after input: MultiplexerInput, _ sessions: Sessions, _ backend: Backend, _ step: inout Step
+  ) {
+    switch input {
+    case .dialect(let dialect): firewall.use(dialect.measured)
+    case .active(false): firewall.standBy(now: step.now, into: &step.effects.firewall)
+    case .active(true): for row in sessions.presence.sorted { follow(row.player.account, sessions.presence, &step) }
+    default: break
+    }
+    for index in mark.downstream..<step.effects.downstream.count {
+      let message = step.effects.downstream[index]
+      let bytes = UnsafeRawBufferPointer(step.effects.buffer.bytes(of: message.message))
+      guard Firewall.isHandOut(Command.of(bytes)), let host = backend.servers[message.stream]?.reign.host,
+        let frame = try? Frame(bytes, table: .toMapServer)
+      else { continue }
+      // An answer that is too short to read hands out nothing.
+      try? firewall.handOut(frame, to: host, now: step.now, into: &step.effects.firewall)
+    }
+    for index in mark.comeAlong..<step.effects.comeAlong.count {
+      let save = step.effects.comeAlong[index].save
+      firewall.expectReplay(PackedStruct(written(save.frameSize) { save.write(into: &$0) }))
+    }
+    for index in mark.presence..<step.effects.presence.count {
+      switch step.effects.presence[index] {
+      case .set(let row): follow(row.player.account, sessions.presence, &step)
+      case .removed(let account): follow(account, sessions.presence, &step)
+      default: break
+      }
+    }
+    if firewall.isAwaitingDisk { step.effects.taken.removeAll { firewall.delays($0.sequence, of: $0.reign) } }
+  }
+
+  private mutating func follow(_ account: UInt32, _ presence: Presence, _ step: inout Step) {
+    guard let row = presence.row(account: account) else {
+      return firewall.end(account: account, now: step.now, into: &step.effects.firewall)
+    }
+    if row.state != .crossing { firewall.adopt(row.player, at: row.reign.host) }
+  }
+
+  // MARK: - Orders
+
+  mutating func obey(_ input: FirewallInput, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+    switch input {
+    case .settings(let settings): firewall.settings = settings
+    case .tick: firewall.tick(now: step.now, into: &step.effects.firewall)
+    case .resume(let holds): firewall.resume(holds)
+    case .stored(let write):
+      step.effects.taken += firewall.stored(through: write).map {
+        MultiplexerEffects.Taken(reign: $0.reign, sequence: $0.sequence)
+      }
+    case .full(let hosts): step.effects.calledAnew += firewall.setFull(hosts)
+    case .inherit(let host, let since): firewall.inherit(host, since: since)
+    case .lift(let host): firewall.lift(host, into: &step.effects.firewall)
+    case .edit(let command):
+      var player = editor.player
+      if case .load(let wanted, _, _) = command { player = wanted }
+      carryOut(
+        editor.obey(command, situation(of: player, sessions, backend), now: step.now), &sessions, &backend, &step)
+    }
+  }
+
+  /// After each input: ends the sessions of withheld final saves, and lets an edit go on.
+  mutating func advance(_ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+    while let (player, stream, reign) = withheldFinals.popLast() {
+      if let stream { step.answer(stream, upTo: 10) { $0.saveAnswerFrame(player) } }
+      backend.upstream.setOffline(player, of: reign, &step)
+      sessions.left(player.account, &backend, &step)
+    }
+    guard !editor.isIdle else { return }
+    let isLinked = backend.shards.isActive && backend.upstream.isReady
+    let output =
+      isLinked ? editor.poll(situation(of: editor.player, sessions, backend), now: step.now) : editor.linkLost()
+    carryOut(output, &sessions, &backend, &step)
+  }
+
+  private func situation(of player: PlayerKey?, _ sessions: Sessions, _ backend: Backend) -> CharacterEditor.Situation {
+    let isOnline = (player?.account).map {
+      sessions.presence.row(account: $0) != nil || sessions.door(of: $0) != nil || backend.upstream.isEntering($0)
+    }
+    return CharacterEditor.Situation(
+      isLinkIdle: backend.shards.isActive && backend.upstream.isReady && !backend.upstream.hasBacklog,
+      isOnline: isOnline ?? false)
+  }
+
+  private mutating func carryOut(
+    _ output: CharacterEditor.Output, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    if output.disconnects, let account = editor.player?.account {
+      let stream = sessions.presence.row(account: account).flatMap { backend.shards.servingStream(of: $0.reign) }
+      if let stream { step.kick(account, from: stream) }
+      // The door would bring the player back.
+      if stream == nil || sessions.door(of: account) != nil {
+        _ = sessions.kickUnserved(account, reason: KickReason.someoneElseLoggedIn, &backend, &step)
+      }
+    }
+    for bytes in output.frames {
+      // The editor takes all other answers itself, so only a mail's is expected.
+      guard bytes.withUnsafeBytes(Command.of) == Command.sendMail else {
+        step.sendUp(upTo: bytes.count) { $0.append(bytes) }
+        continue
+      }
+      bytes.asFrame(.toCharServer) { backend.upstream.send($0, stream: nil, reign: nil, &step) }
+    }
+    if case .loaded(let state) = output.outcome { firewall.forget(account: state.player.account) }
+    if let outcome = output.outcome { step.effects.firewall.append(.edit(outcome)) }
+  }
+}
