@@ -55,7 +55,7 @@ enum FuzzPlayers {
 
   /// Of a map-server, about a player who is not on it.
   static var frames: [[UInt8]] {
-    let list = written(12) { $0.userListFrame([player.key]) }
+    let list = written(14) { $0.userListFrame([player.key]) }
     let offline = written(10) { $0.characterFrame(Command.characterOffline, player.key) }
     let castles = written(6) {
       $0.command(Command.askCastles)

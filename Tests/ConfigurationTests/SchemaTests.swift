@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 61)
+    #expect(Schema.settings.count == 63)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -57,6 +57,7 @@ import Testing
     ("supervisor.sandbox", ["required", "off"]), ("supervisor.sandbox_read", ["[/opt/a, b]"]),
     ("supervisor.sandbox_write", ["/var/log/a"]), ("supervisor.sandbox_sockets", ["/run/a"]),
     ("bridge.log_config", ["conf/logs.conf"]), ("bridge.log_rows_per_day", ["0", "100000000"]),
+    ("bridge.player_groups", ["[0, 7]", "[]"]), ("bridge.custom_frames", ["[0x30b0, \"0x30b1 account 4\"]"]),
   ]
 
   /// What `config show` prints can be read again, with and without origins, and gives the same settings.

@@ -17,7 +17,7 @@ struct BuildProbeTests {
     #expect((0xf01...0xf06).map { profile.toClient[$0] } == [26, 26, -1, 14, -1, 9])
     #expect(profile.fromClient[0x436] == 23 && profile.fromClient[0xf01] == 4)
     #expect(profile.toClient[0x02f7] == 47 && profile.toClient[0x2af8] == nil)
-    #expect(profile.layout["mmo_charstatus"] == 76 && profile.layout["mmo_charstatus.save_point"] == 56)
+    #expect(profile.layout["mmo_charstatus"] == 80 && profile.layout["mmo_charstatus.save_point"] == 60)
     #expect(profile.layout["mmo_charstatus.last_point_instanceid"] == nil)
     #expect(profile.hasLinkLengths && profile.toCharServer.isEmpty && profile.toMapServer.isEmpty)
   }
