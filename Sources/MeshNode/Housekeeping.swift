@@ -55,7 +55,7 @@ extension Shell {
     keepShards(tick: ticks)
     bringRenewals(tick: ticks)
     keepSummaries(tick: ticks)
-    gameLogs?.tick()
+    gameLogs?.tick(hasWorld: activeWorld() != nil)
     keepDrills()
     rathena?.firewall?.tick(settings.firewall)
     control?.tick(at: now.monotonic)

@@ -20,7 +20,7 @@ struct AccountCheck {
   let inter: ServerConfiguration
 
   func finding() throws(Fault) -> Finding {
-    let readOnly = try StaticTables(of: check.root, inter: inter).names
+    let readOnly = try StaticTables(of: check.root, inter: inter).names + ["p2p_hosts", "p2p_maps"]
     let logs = try LogDatabase(of: check.root, interConfiguration: check.settings.supervisor.interConfiguration)
     do throws(DatabaseFailure) {
       let database = try MariaDBConnection(inter)
@@ -36,13 +36,15 @@ struct AccountCheck {
       let logNames = Set(AccountCheck.logTables.map { logs?.tableName($0) ?? $1 })
       let logTables = usesLogs ? try existingTables(of: "log_db").filter(logNames.contains) : []
       let writable = Set(
-        AccountCheck.mapTables.map { inter[$0]?.value ?? $1 } + ShopTables(inter).all + ["p2p_players"])
+        AccountCheck.mapTables.map { inter[$0]?.value ?? $1 } + ShopTables(inter).all)
       var lines = [
         "Scripts can run any SQL as this user. As a database administrator, create a narrow one:",
         "CREATE USER \(user) IDENTIFIED BY 'PASSWORD';",
         "GRANT CREATE ON \(Quoting.sqlName(MariaDBServer(inter).database)).* TO \(user);",
       ]
-      lines += tables.filter { writable.contains($0) || AccountCheck.isShardTable($0) }.map { grant(on: $0, to: user) }
+      lines += tables.filter { writable.contains($0) || AccountCheck.isCreatedAtStart($0) }.map {
+        grant(on: $0, to: user)
+      }
       lines += tables.filter(readOnly.contains).map { grant("SELECT", on: $0, to: user) }
       lines += logTables.map { grant("INSERT", on: $0, of: "log_db", to: user) }
       lines.append(
@@ -74,20 +76,21 @@ struct AccountCheck {
   /// A narrow user creates the shop tables of a new shard, but needs a grant to use them.
   private func shopAccess(_ tables: [String], _ database: MariaDBConnection, _ user: String) -> Finding {
     let closed = tables.filter {
-      AccountCheck.isShardTable($0) && (try? database.rows("SELECT 1 FROM \(Quoting.sqlName($0)) LIMIT 0")) == nil
+      AccountCheck.isCreatedAtStart($0) && (try? database.rows("SELECT 1 FROM \(Quoting.sqlName($0)) LIMIT 0")) == nil
     }
     guard !closed.isEmpty else {
       return Finding(.account, .ok, "the map-servers' database user cannot read the `login` table", check: check)
     }
     return Finding(
-      .account, .warn, "the map-servers' database user cannot use \(Plural.of(closed.count, "shop table"))",
+      .account, .warn, "the map-servers' database user cannot use \(Plural.of(closed.count, "new table"))",
       evidence: closed.map { grant(on: $0, to: user) }, check: check)
   }
 
-  /// Such as `vendings_` and a shard's id.
-  private static func isShardTable(_ table: String) -> Bool {
-    ["vendings_", "vending_items_", "buyingstores_", "buying_items_"].contains(String(table.dropLast(16)))
-      && table.suffix(16).allSatisfy(\.isHexDigit)
+  /// A shard's shop tables, such as `vendings_` and the shard's id, and the table of the mesh's script.
+  private static func isCreatedAtStart(_ table: String) -> Bool {
+    table == "p2p_players"
+      || ["vendings_", "vending_items_", "buyingstores_", "buying_items_"].contains(String(table.dropLast(16)))
+        && table.suffix(16).allSatisfy(\.isHexDigit)
   }
 
   private func grant(

@@ -25,8 +25,11 @@ package struct MapServerInputs: Sendable {
     }
     let dataFolder = rules.map.configuration?["db_path"]?.value ?? "db"
     for path in ["map-server", "conf", "db", "npc", dataFolder] { try follow(TreePath.resolved(path, in: root)) }
+    let packetFiles = (try? ServerConfiguration("conf/packet_athena.conf", of: root, dialect: .plain))?.files ?? []
+    let hostFiles = packetFiles + (rules.map.configuration?.managedScripts ?? [])
     // Files only: a script list could otherwise name any folder, whereas a file must match the world's checksum.
-    for path in rules.referencedPaths where !TreePath.isInside(path) || !readable.contains(topEntry(of: path)) {
+    for path in rules.referencedPaths.union(hostFiles)
+    where !TreePath.isInside(path) || !readable.contains(topEntry(of: path)) {
       guard let file = try? PrivateFile.whole(TreePath.resolved(path, in: root)) else { continue }
       if MapServerInputs.kind(of: file) == S_IFREG { readable.insert(file) }
     }

@@ -58,6 +58,18 @@ extension ShellTests {
       #expect(try bench.succeeding(attempts) == Array(attempts.prefix(2)))
     }
 
+    @Test("the script of `rathena write` and imports of the packet configuration may lie outside the tree")
+    func hostFiles() throws {
+      let bench = SandboxBench()
+      let files = ["home/mesh/mesh.txt", "home/packets.conf"].map { bench.folder.write($0, "") }
+      bench.folder.write(
+        "home/ra/conf/map_athena.conf",
+        "// athena-mesh: written by `mesh-ctl rathena write`, begin\nnpc: \(files[0])\n// athena-mesh: end\n")
+      bench.folder.write("home/ra/conf/packet_athena.conf", "import: \(files[1])\n")
+      let attempts = files.map { "read " + $0 }
+      #expect(try bench.succeeding(attempts) == attempts)
+    }
+
     @Test("settings allow further paths, but never keys or password files")
     func furtherPaths() throws {
       let bench = SandboxBench()

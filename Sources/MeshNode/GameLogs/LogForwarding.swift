@@ -59,9 +59,9 @@ final class LogForwarding {
 
   func receivedReceipt(_ bytes: [UInt8]) { uploader?.received(bytes) }
 
-  /// Once a second.
-  func tick() {
-    guard !hasStopped else { return }
+  /// Once a second. Without a world there is no bridge to send to.
+  func tick(hasWorld: Bool) {
+    guard !hasStopped, hasWorld else { return }
     uploader?.tick()
     collector?.tick()
     // Hosts that are down have their own warnings.

@@ -57,7 +57,8 @@ final class LogUploader {
     progress.note(upload, at: loop.now.wall)
     guard upload.state != .off else {
       helper.stop()
-      return pause(send(upload.bytes) ? LogUploader.longestPauseSeconds : LogUploader.idlePauseSeconds)
+      _ = send(upload.bytes)
+      return pause(LogUploader.longestPauseSeconds)
     }
     unanswered = upload
     pause(LogUploader.receiptLimitSeconds)
