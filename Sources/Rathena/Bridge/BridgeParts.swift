@@ -1,0 +1,107 @@
+import RathenaFirewall
+import RathenaProtocol
+import Wire
+
+/// The parts that frames of both directions use, and the operations that span several of them.
+struct BridgeParts {
+  let settings: MultiplexerSettings
+  var backend: Backend
+  var sessions: Sessions
+  var policy: Policy
+  var chat: Chat = Chat()
+  var guildStorages: GuildStorages = GuildStorages()
+  var gate: FirewallGate = FirewallGate()
+
+  init(settings: MultiplexerSettings) {
+    self.settings = settings
+    backend = Backend(servers: MapServers(settings: settings), upstream: Upstream(settings: settings))
+    sessions = Sessions(settings: settings)
+    policy = Policy(settings: settings.policy)
+  }
+
+  var scene: Scene { Scene(sessions: sessions, backend: backend, guildStorages: guildStorages) }
+  var presence: Presence { sessions.presence }
+  var isActive: Bool { backend.shards.isActive }
+  var isLinked: Bool { backend.upstream.isReady }
+
+  func owner(of shard: ShardID) -> Reign? { backend.shards[shard].owner }
+
+  /// Sends a frame to the char-server, or keeps it for later. `stream` is nil for a recovered save.
+  mutating func take(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
+    switch gate.inspect(frame, from: stream, in: reign, policy, backend.shards, &step) {
+    case .pass: return submit(frame, stream: stream, reign: reign, &step)
+    case .replace(let bytes):
+      return bytes.asFrame(.toCharServer) { submit($0, stream: stream, reign: reign, &step) } ?? .malformed
+    case .refund: if let stream { refund(frame, to: stream, &step) }
+    case .withhold: break
+    case .noRoom: return .noRoom
+    case nil: return .malformed
+    }
+    return nil
+  }
+
+  private mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
+    if SaveKind.isKept(frame.command), let character = try? frame.subject().character {
+      sessions.noteHolder(of: character, reign, &step)
+      backend.cache.learn(save: frame, layout: step.dialect.character)
+    }
+    return backend.upstream.submit(frame, stream: stream, reign: reign, shards: backend.shards, &step) ? nil : .noRoom
+  }
+
+  /// Answers a request while the char-server is away. False when the request has to wait.
+  mutating func answerFromCache(_ frame: Frame, from stream: Downstream, _ step: inout Step) throws(WireError)
+    -> Bool
+  {
+    if frame.command == Command.changeServer {
+      // The map-server would drop the player after a minute without an answer, so the player waits at the door instead.
+      let change = try ChangeServerFrame(frame)
+      guard backend.shards.hasMap(change.map), let row = presence.row(account: change.player.account) else {
+        return false
+      }
+      step.answer(stream.id, upTo: ChangeServerFrame.answerSize) { $0.changeGrantedFrame(frame) }
+      sessions.beginCrossing(row, to: change.map, &backend, &step)
+      return true
+    }
+    guard let answers = try backend.cache.answers(to: frame) else { return false }
+    for answer in answers { step.send(answer, to: stream.id) }
+    step.counters.answeredHere &+= 1
+    return true
+  }
+
+  func refund(_ frame: Frame, to stream: StreamID, _ step: inout Step) {
+    if let failure = Refund.answer(to: frame) { step.answer(stream, upTo: failure.count) { $0.append(failure) } }
+  }
+
+  mutating func refuseCrossing(
+    of player: PlayerKey, _ address: LinkAddress, _ stream: StreamID, _ step: inout Step
+  ) {
+    step.send(to: stream, upTo: ChangeServerFrame.answerSize) { $0.changeRefusedFrame(player, address) }
+    sessions.crossingRefused(player.account)
+  }
+
+  mutating func flush(_ step: inout Step) {
+    backend.upstream.flush(presence: presence, servers: backend.servers, shards: &backend.shards, &step)
+  }
+
+  mutating func announceUsers(_ step: inout Step) {
+    guard isActive, isLinked else { return }
+    backend.upstream.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
+    announceUserCount(&step)
+  }
+
+  mutating func announceUserCount(_ step: inout Step) {
+    if isActive { backend.upstream.announce(userCount: backend.servers.users, &step) }
+  }
+
+  /// The requests go ahead of any backlog: a roster must reach a map-server before an entering member's variables do.
+  mutating func askForRosters(_ step: inout Step) {
+    guard isLinked else { return }
+    for request in policy.takeRequests() { step.sendUp(upTo: request.count) { $0.append(request) } }
+  }
+
+  mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
+    backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
+      policy.deliver(entry: $0, to: stream, in: scene, &step)
+    }
+  }
+}

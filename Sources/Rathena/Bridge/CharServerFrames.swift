@@ -1,0 +1,277 @@
+import RathenaProtocol
+import Wire
+
+/// Cuts the char-server's byte stream into frames and routes each to the map-servers that may read it.
+struct CharServerFrames {
+  private var cutter: FrameCutter = FrameCutter(table: .toMapServer)
+
+  mutating func receiveUpstream(
+    _ bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
+  ) {
+    guard let connection = parts.backend.upstream.connection else { return }
+    parts.backend.upstream.heard(at: step.time)
+    // Taken out of the state while its frames are handled, so that it is not copied.
+    var cutter = cutter
+    self.cutter = FrameCutter(table: .toMapServer)
+    cutter.table = step.dialect.toMapServer
+    do {
+      try cutter.cut(bytes) { bytes in
+        // An earlier frame may have ended the connection.
+        guard parts.backend.upstream.connection == connection,
+          let frame = try? Frame(bytes, table: step.dialect.toMapServer)
+        else { return }
+        receive(frame, &hosts, &parts, &step)
+      }
+    } catch {
+      return giveUpUpstream(.upstreamFault(error), &parts, &step)
+    }
+    guard parts.backend.upstream.connection == connection else { return }
+    self.cutter = cutter
+    if parts.backend.upstream.releaseProven(shards: parts.backend.shards, &step) { parts.flush(&step) }
+  }
+
+  mutating func giveUpUpstream(_ event: MultiplexerEvent, _ parts: inout BridgeParts, _ step: inout Step) {
+    step.report(event)
+    step.effects.closesUpstream = true
+    closeUpstream(&parts, &step)
+  }
+
+  /// Requests without a key are dropped on both sides. Map-servers, players and the backlog are kept.
+  mutating func closeUpstream(_ parts: inout BridgeParts, _ step: inout Step) {
+    guard let loss = parts.backend.upstream.close() else { return }
+    cutter = FrameCutter(table: .toMapServer)
+    step.counters.unanswered &+= UInt64(loss.requests.count)
+    for entry in loss.requests { giveUp(entry, &parts, &step) }
+    for (question, id) in loss.questions {
+      guard let stream = parts.backend.servers[id] else { continue }
+      question.asFrame(.toCharServer) { frame in
+        guard (try? parts.answerFromCache(frame, from: stream, &step)) != true else { return }
+        _ = parts.take(frame, stream: id, reign: stream.reign, &step)
+      }
+    }
+    parts.sessions.forgetAnnouncements()
+    parts.chat.charServerLost()
+    parts.policy.charServerLost()
+    for neighbour in loss.neighbours { parts.backend.servers.forget(neighbour, &step) }
+    step.report(.upstreamLost)
+  }
+
+  /// A map-server would wait a minute for a lost answer. It sends the player away instead, and the door brings the player back.
+  private func giveUp(_ entry: ExpectedAnswers.Entry, _ parts: inout BridgeParts, _ step: inout Step) {
+    if entry.kind == .guildStorage { parts.guildStorages.end(entry, by: nil, servers: parts.backend.servers) }
+    guard let stream = entry.stream.flatMap({ parts.backend.servers[$0] }) else { return }
+    if let request = entry.request, !entry.isWithdrawn {
+      step.answer(stream.id, upTo: 19) { $0.authRefusedFrame(request) }
+    } else if entry.kind == .changeServer, let address = entry.address {
+      step.counters.answeredHere &+= 1
+      parts.refuseCrossing(of: entry.player, address, stream.id, &step)
+    } else if entry.kind == .clans, stream.phase == .listed, !step.effects.closedStreams.contains(stream.id) {
+      // A map-server asks for clans once per link.
+      step.effects.closedStreams.append(stream.id)
+    }
+  }
+
+  private mutating func receive(
+    _ frame: Frame, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
+  ) {
+    if parts.gate.takes(answer: frame, &parts.sessions, &parts.backend, &step) { return }
+    // A frame that the operator's build has added names no known receiver.
+    let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)
+    if route == .bridge { return receiveHandshake(frame, &parts, &step) }
+    guard parts.isActive else {
+      if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
+      if frame.command == Command.keepaliveAnswer { _ = parts.backend.upstream.request(answeredBy: .keepalive, &step) }
+      return
+    }
+    parts.backend.upstream.endQuestion(answeredBy: frame)
+    switch route {
+    case .account(let offset):
+      let row = (try? frame.u32(at: offset)).flatMap { parts.presence.row(account: $0) }
+      if let row { parts.backend.cache.learn(answer: frame, about: row.player, layout: step.dialect.character) }
+      forward(frame, toPlayer: row, &parts, &step)
+    case .character(let offset):
+      parts.backend.cache.learn(answer: frame, about: nil, layout: step.dialect.character)
+      forward(
+        frame, toPlayer: (try? frame.u32(at: offset)).flatMap { parts.presence.row(character: $0) }, &parts, &step)
+    case .asker(.auth): receiveEntry(frame, &parts, &step)
+    case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
+    case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
+    case .asker(let kind): receiveAnswer(frame, kind, &parts, &step)
+    case .senderName(let offset):
+      forward(frame, to: (try? frame.bytes(at: offset, count: 24)).flatMap(parts.chat.stream), &parts, &step)
+    case .everyone(let audience):
+      parts.sessions.noteDismissal(by: frame)
+      if frame.command == Command.famePoints { parts.backend.servers.replay.applyFamePoints(frame) }
+      let readers = parts.policy.publish(frame, to: audience, in: parts.scene, &step)
+      if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: readers, &step) }
+      if case .roster = audience { hosts.retryParked(&parts, &step) }
+    case .bridge: break
+    }
+  }
+
+  private mutating func receiveHandshake(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    step.wakesMapServers = true
+    switch frame.command {
+    case Command.loginAnswer where parts.backend.upstream.isLoggingIn:
+      // After a refusal the char-server leaves the socket open.
+      let result = (try? frame.u8(at: 2)) ?? .max
+      guard result == 0 else { return giveUpUpstream(.upstreamRefused(result), &parts, &step) }
+      parts.backend.upstream.loginAccepted()
+      parts.backend.upstream.announceMaps(of: parts.backend.shards, &step)
+    case Command.welcome:
+      let result = (try? frame.u8(at: 4)) ?? .max
+      guard result == 0 else { return giveUpUpstream(.upstreamRefused(result), &parts, &step) }
+      parts.backend.servers.replay.keepWelcome(frame)
+      guard parts.backend.upstream.mapListAccepted() else { return }
+      step.report(.upstreamReady)
+      parts.announceUsers(&step)
+      parts.askForRosters(&step)
+      parts.flush(&step)
+    case Command.storageTable: parts.backend.servers.replay.keepStorageTable(frame)
+    case Command.fameLists:
+      guard parts.backend.servers.replay.keepFameLists(frame) else { return }
+      step.send(to: parts.backend.servers.serving, upTo: frame.count) { $0.append(frame.bytes) }
+    case Command.othersMaps:
+      // The other bridge announces the same address.
+      guard let other = try? ServerMapsFrame(frame), other.address != parts.settings.address else { return }
+      parts.backend.upstream.meet(other)
+      parts.backend.servers.introduce(other, &step)
+    case Command.serverGone:
+      guard let other = (try? ServerMapsFrame(frame)).flatMap({ parts.backend.upstream.part(from: $0.address) }) else {
+        return
+      }
+      parts.backend.servers.forget(other, &step)
+    default: break
+    }
+  }
+
+  private func forward(_ frame: Frame, to stream: StreamID?, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard let stream = parts.backend.servers.linked(stream) else {
+      step.counters.withoutReceiver &+= 1
+      return
+    }
+    step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
+  }
+
+  private func forward(_ frame: Frame, toPlayer row: PresenceRow?, _ parts: inout BridgeParts, _ step: inout Step) {
+    let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
+    parts.policy.learn(answer: frame, for: row?.player, &step)
+    switch frame.command {
+    case Command.kick:
+      guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
+      guard stream != nil else {
+        if parts.sessions.kickUnserved(account, reason: reason, &parts.backend, &step) { break } else { return }
+      }
+      // No map-server has a player whose client vanished during a crossing, so none would answer the kick.
+      parts.sessions.abandonCrossing(of: account, &parts.backend, &step)
+    case Command.attachment where stream == nil:
+      ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) {
+        parts.backend.upstream.send($0, stream: nil, reign: nil, &step)
+      }
+    case Command.vipStatus:
+      guard let stream, let row, let bytes = parts.policy.withoutGroup(frame, for: row.player.account) else { break }
+      return step.send(bytes, to: stream)
+    // 3056 has one of two answers.
+    case Command.boundItemsRemoved: _ = parts.backend.upstream.request(answeredBy: .boundItems, &step)
+    default: break
+    }
+    forward(frame, to: stream, &parts, &step)
+  }
+
+  private func receiveAnswer(_ frame: Frame, _ kind: AnswerKind, _ parts: inout BridgeParts, _ step: inout Step) {
+    if kind == .clans {
+      parts.chat.learn(clans: frame)
+      parts.backend.servers.replay.clans = [UInt8](frame.bytes)
+    }
+    parts.policy.learn(answer: frame, for: nil, &step)
+    let character = kind == .name ? try? frame.u32(at: 2) : nil
+    let entry = parts.backend.upstream.request(answeredBy: kind, character: character, &step)
+    if let entry,
+      kind == .keepalive
+        || kind == .guildStorage && !parts.guildStorages.end(entry, by: frame, servers: parts.backend.servers)
+    {
+      return
+    }
+    forward(frame, to: entry?.stream, &parts, &step)
+  }
+
+  /// 2afd and 2b27.
+  private func receiveEntry(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    let isAccepted = frame.command == Command.authAccepted
+    guard let account = try? frame.u32(at: isAccepted ? 4 : 2),
+      let entry = parts.backend.upstream.request(answeredBy: .auth, account: account, &step)
+    else { return forward(frame, to: nil, &parts, &step) }
+    guard isAccepted, let accepted = try? AuthAcceptedFrame(frame) else {
+      forward(frame, to: entry.stream, &parts, &step)
+      return parts.sessions.entryRefused(account, &parts.backend, &step)
+    }
+    if let request = entry.request, request.isAutotrade, let reign = entry.reign,
+      !isShop(accepted, of: reign.shard, parts.backend.shards, step.dialect)
+    {
+      step.counters.answeredHere &+= 1
+      if let stream = parts.backend.servers.linked(entry.stream) {
+        step.send(to: stream, upTo: 19) { $0.authRefusedFrame(request) }
+      }
+      // The char-server has set the character online.
+      guard parts.presence.row(account: account) == nil, !parts.backend.upstream.isEntering(account) else { return }
+      return parts.backend.upstream.setOffline(request.player, of: reign, &step)
+    }
+    if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }) {
+      parts.deliver(entry: frame, to: stream, &step)
+    } else {
+      step.counters.withoutReceiver &+= 1
+    }
+    parts.backend.cache.learnSize(of: accepted)
+    parts.sessions.entryAccepted(accepted, entry, &parts.backend, &step)
+  }
+
+  /// The char-server hands out any character as a shop, under whatever account the request names.
+  private func isShop(_ accepted: AuthAcceptedFrame, of shard: ShardID, _ shards: ShardTable, _ dialect: LinkDialect)
+    -> Bool
+  {
+    guard (try? accepted.status.account) == accepted.player.account else { return false }
+    // Without a build profile the last map is still at upstream's offset in all supported versions.
+    let map = try? (accepted.status.verified(dialect.character) ?? accepted.status).lastMap
+    return map.map { shards.shard(of: $0) == shard } ?? true
+  }
+
+  /// 2b06.
+  private func receiveCrossing(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard let answer = try? ChangeServerFrame(frame),
+      let entry = parts.backend.upstream.request(
+        answeredBy: .changeServer, account: answer.player.account, character: answer.player.character, &step)
+    else { return forward(frame, to: nil, &parts, &step) }
+    if let door = entry.door {
+      return parts.sessions.announcementAnswered(answer, of: door, shards: parts.backend.shards, &step)
+    }
+    if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }), let address = entry.address {
+      var bytes = written(frame.count) { $0.frame(frame, address: address, at: ChangeServerFrame.addressOffset) }
+      if parts.policy.isVolunteer(stream.reign.host) { bytes.overwrite(at: 10) { $0.u32(0) } }
+      step.send(bytes, to: stream.id)
+    } else {
+      step.counters.withoutReceiver &+= 1
+    }
+    guard answer.loginID1 != 0 else { return parts.sessions.crossingRefused(answer.player.account) }
+    guard let row = parts.presence.row(account: answer.player.account),
+      row.reign == entry.reign.map(parts.backend.shards.reignToday)
+    else { return }
+    if parts.backend.upstream.isNeighbour(entry.address) {
+      parts.sessions.left(row.player.account, &parts.backend, &step)
+    } else {
+      parts.sessions.beginCrossing(row, to: answer.map, &parts.backend, &step)
+    }
+  }
+
+  /// 2b21. The map-server may have a new link by now.
+  private func receiveFinalSave(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard let account = try? frame.u32(at: 2), let character = try? frame.u32(at: 6),
+      let entry = parts.backend.upstream.request(answeredBy: .finalSave, account: account, character: character, &step),
+      let reign = entry.reign
+    else { return forward(frame, to: nil, &parts, &step) }
+    let receiver =
+      parts.backend.servers.linked(entry.stream)
+      ?? parts.backend.shards.servingStream(of: parts.backend.shards.reignToday(reign))
+    if receiver != nil || entry.stream != nil { forward(frame, to: receiver, &parts, &step) }
+    parts.sessions.finalSaveStored(of: entry.player, from: reign, &parts.backend, &step)
+  }
+}

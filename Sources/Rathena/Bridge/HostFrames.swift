@@ -1,0 +1,311 @@
+import RathenaProtocol
+import Wire
+
+/// Takes the frames of map-servers, live or recovered, through sequencing and authorisation to the char-server.
+struct HostFrames {
+  private var parked: ParkedFrames = ParkedFrames()
+  private var castles: Castles = Castles()
+  private var refusals: Refusals = Refusals()
+
+  var lastRefusals: LastRefusals { refusals.last }
+
+  mutating func stopServing() { (parked, castles) = (ParkedFrames(), Castles()) }
+
+  mutating func restore(castle: UInt16, conqueredIn shard: ShardID) { castles.restore(castle, conqueredIn: shard) }
+
+  mutating func refuseForClass(_ stream: Downstream, _ step: inout Step) {
+    step.effects.closedStreams.append(stream.id)
+    refusals.count(.unauthorised(.trustClass), command: Command.login, of: stream.reign, from: stream.id, &step)
+  }
+
+  mutating func receive(
+    _ bytes: UnsafeRawBufferPointer, from id: StreamID, epoch: Epoch, sequence: UInt64, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) {
+    guard let stream = parts.backend.servers[id] else {
+      step.counters.framesWithoutStream &+= 1
+      return
+    }
+    let (reign, shard) = (stream.reign, stream.reign.shard)
+    // A frame that the char-server cannot cut would cost every shard the link.
+    guard let frame = try? Frame(bytes, table: step.dialect.toCharServer) else {
+      return refusals.count(.malformed, command: Command.of(bytes), of: reign, from: id, &step)
+    }
+    if sequence == 0, Command.isNumbered(frame.command) {
+      return refusals.refuse(frame, from: stream, .malformed, &parts, &step)
+    }
+    // Only the owner's frames are counted: others would have their sequence taken for the owner's.
+    let isCounted = sequence > 0 && isInReign(stream, epoch, parts.backend.shards)
+    if isCounted, !isDue(sequence, of: reign, &parts, &step) { return }
+    if let refusal = process(
+      frame, from: stream, epoch: epoch, until: step.time &+ ParkedFrames.patience, &parts, &step)
+    {
+      if refusal == .noRoom, isCounted { return leaveOut(shard, &parts, &step) }
+      refusals.refuse(frame, from: stream, refusal, &parts, &step)
+    } else if frame.command == Command.userList, sequence > 0, let users = try? UserListFrame(frame).players {
+      parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
+    }
+    guard isCounted else { return }
+    if !SaveKind.isKept(frame.command) { parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step) }
+    parts.backend.shards.setHandled(sequence, of: reign)
+    parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+  }
+
+  /// Handles a save that an owner had received before it ended, handed in by the shard's present owner.
+  mutating func recover(
+    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, _ parts: inout BridgeParts, _ step: inout Step
+  ) {
+    let handled = parts.backend.shards.handled(of: reign)
+    guard parts.isActive, handled != .unheardOf else {
+      step.counters.leftSavesEarly &+= 1
+      return
+    }
+    guard isDue(sequence, of: reign, &parts, &step) else { return }
+    let sender = Sender(reign: reign, host: parts.owner(of: reign.shard)?.host ?? reign.host, stream: nil)
+    let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isKept($0.command) ? $0 : nil }
+    var refusal: FrameRefusal? = .malformed
+    if let frame { refusal = handled == .forgotten ? .staleReign : authorise(frame, from: sender, &parts, &step) }
+    if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }
+    if let refusal {
+      step.counters.leftSavesRefused &+= 1
+      step.report(.leftSaveRefused(reign, refusal, sequence: sequence))
+      refusals.count(refusal, command: Command.of(bytes), of: reign, from: nil, &step)
+      if let frame { refusals.journal(frame, of: reign, from: nil, refusal, &step) }
+    } else {
+      step.counters.leftSavesPassed &+= 1
+    }
+    // Nothing is known of a forgotten reign, but its host is to forget the save too.
+    guard handled != .forgotten else {
+      return step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
+    }
+    parts.backend.shards.setHandled(sequence, of: reign)
+    parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+  }
+
+  private func isInReign(_ stream: Downstream, _ epoch: Epoch, _ shards: ShardTable) -> Bool {
+    stream.reign.epoch == epoch && shards.isCurrent(stream.reign) && stream.phase != .fenced
+  }
+
+  /// False for a frame that has been handled before, and for those behind one that had no room.
+  private func isDue(_ sequence: UInt64, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    if case .through(let handled) = parts.backend.shards.handled(of: reign), sequence <= handled {
+      step.counters.repeated &+= 1
+      parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+      return false
+    }
+    let isFull = parts.backend.shards[reign.shard].isFull
+    if isFull { step.counters.noRoom &+= 1 }
+    return !isFull
+  }
+
+  /// The host keeps a frame that had no room, and hands it in again with all that came after it.
+  private mutating func leaveOut(_ shard: ShardID, _ parts: inout BridgeParts, _ step: inout Step) {
+    step.counters.noRoom &+= 1
+    parts.backend.shards.update(shard) { $0.isFull = true }
+  }
+
+  /// - Parameter deadline: until when the frame may wait for its evidence.
+  private mutating func process(
+    _ frame: Frame, from stream: Downstream, epoch: Epoch, until deadline: UInt64, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) -> FrameRefusal? {
+    let isHandshake = try? parts.backend.servers.receiveHandshake(
+      frame, from: stream, shards: parts.backend.shards, isCharServerAway: !parts.isLinked, &step)
+    guard isHandshake == false else { return isHandshake == nil ? .malformed : nil }
+    // A warm standby asks for clans before it is let in, and for castles at a host of an older release.
+    let isPreparing =
+      (stream.phase == .loggedIn || stream.phase == .listed)
+      && (frame.command == Command.askClans || frame.command == Command.askCastles)
+    guard isPreparing || isInReign(stream, epoch, parts.backend.shards) || parts.settings.breaks(.nobodyFenced) else {
+      return .staleReign
+    }
+    guard isPreparing || stream.phase == .serving else { return .notServing }
+    if frame.command == Command.changeServer, let account = try? frame.subject().account {
+      parts.sessions.takeBack(account, to: stream.reign, parts.backend, &step)
+    }
+    let sender = Sender(reign: stream.reign, host: stream.reign.host, stream: stream.id)
+    return authorise(frame, from: sender, until: deadline, &parts, &step)
+  }
+
+  private mutating func authorise(
+    _ frame: Frame, from sender: Sender, until deadline: UInt64 = 0, _ parts: inout BridgeParts, _ step: inout Step
+  ) -> FrameRefusal? {
+    let verdict = try? parts.policy.authorise(frame, from: sender, in: parts.scene, &step)
+    switch verdict {
+    case nil: return .malformed
+    case .refuse(let refusal): return refusal
+    case .pass: return carryOut(frame, from: sender, &parts, &step)
+    case .passCorrected(let bytes, let denial):
+      refusals.count(.unauthorised(denial), command: frame.command, of: sender.reign, from: sender.stream, &step)
+      return bytes.asFrame(step.dialect.toCharServer) { carryOut($0, from: sender, &parts, &step) } ?? .malformed
+    case .wait(_, needsCharServer: true) where !parts.isLinked:
+      step.counters.droppedAway &+= 1
+      if let stream = sender.stream { parts.refund(frame, to: stream, &step) }
+    case .wait(let denial, _):
+      guard step.time < deadline, let stream = sender.stream,
+        parked.park(frame, from: stream, epoch: sender.reign.epoch, until: deadline)
+      else { return .unauthorised(denial) }
+      if deadline == step.time &+ ParkedFrames.patience { step.schedule(.parked, after: ParkedFrames.patience) }
+    case .drop: step.counters.droppedUnneeded &+= 1
+    }
+    return nil
+  }
+
+  mutating func retryParked(_ parts: inout BridgeParts, _ step: inout Step) {
+    for entry in parked.takeAll() {
+      guard let stream = parts.backend.servers[entry.stream] else { continue }
+      entry.frame.asFrame(step.dialect.toCharServer) { frame in
+        if let refusal = process(frame, from: stream, epoch: entry.epoch, until: entry.deadline, &parts, &step) {
+          refusals.refuse(frame, from: stream, refusal, &parts, &step)
+        }
+      }
+    }
+  }
+
+  /// Acts on an authorised frame.
+  private mutating func carryOut(_ frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step)
+    -> FrameRefusal?
+  {
+    do throws(WireError) {
+      switch frame.command {
+      case Command.saveCharacter: return try save(frame, from: sender, &parts, &step)
+      case Command.saveGuildStorage:
+        guard parts.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
+      case Command.saveCastle:
+        guard try castles.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
+      default:
+        guard let stream = sender.stream.flatMap({ parts.backend.servers[$0] }), !SaveKind.isKept(frame.command) else {
+          break
+        }
+        return try carryOut(request: frame, from: stream, &parts, &step)
+      }
+    } catch {
+      return .malformed
+    }
+    return parts.take(frame, stream: sender.stream, reign: sender.reign, &step)
+  }
+
+  private mutating func carryOut(
+    request frame: Frame, from stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step
+  ) throws(WireError)
+    -> FrameRefusal?
+  {
+    if !parts.isLinked, try parts.answerFromCache(frame, from: stream, &step) { return nil }
+    let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
+    switch frame.command {
+    case Command.userCount:
+      let limit = isVolunteer ? parts.presence.all.count { $0.reign == stream.reign } : .max
+      parts.backend.servers.setUsers(min(try frame.u16(at: 2), UInt16(clamping: limit)), of: stream.id)
+      parts.announceUserCount(&step)
+    case Command.userList:
+      parts.sessions.receive(
+        users: try UserListFrame(frame).players, from: stream, mayAdopt: !isVolunteer, &parts.backend, &step)
+    case Command.allOffline: parts.sessions.setAllOffline(at: stream.reign, &parts.backend, &step)
+    case Command.authRequest: return try enter(frame, at: stream, &parts, &step)
+    case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &parts, &step)
+    case Command.changeServer, Command.backToCharSelect:
+      return try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer).asFrame(step.dialect.toCharServer) {
+        parts.take($0, stream: stream.id, reign: stream.reign, &step)
+      } ?? .malformed
+    case Command.characterOffline:
+      let ids = try frame.subject()
+      if let refusal = parts.take(frame, stream: stream.id, reign: stream.reign, &step) { return refusal }
+      if let account = ids.account, parts.presence.isHere(ids, at: stream.reign) {
+        parts.sessions.left(account, &parts.backend, &step)
+      }
+    default:
+      let isForCharServer = try parts.chat.receive(frame, from: stream.id, &step) {
+        [policy = parts.policy, scene = parts.scene] command in
+        guard case .everyone(let audience) = FrameCatalogue.route(of: command) else { return [] }
+        return policy.readers(of: frame, audience, in: scene)
+      }
+      if isForCharServer { return parts.take(frame, stream: stream.id, reign: stream.reign, &step) }
+    }
+    return nil
+  }
+
+  private mutating func save(_ frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step)
+    throws(WireError) -> FrameRefusal?
+  {
+    let save = try SaveFrame(frame)
+    if sender.stream == nil, !save.isFinal, parts.presence.row(of: PlayerIDs(save.player)) == nil {
+      // The char-server surely writes the save of an offline character only when it is a final one.
+      var bytes = [UInt8](frame.bytes)
+      bytes[SaveFrame.finalOffset] = 1
+      return bytes.asFrame(.toCharServer) { parts.take($0, stream: nil, reign: sender.reign, &step) } ?? .malformed
+    }
+    if let refusal = parts.take(frame, stream: sender.stream, reign: sender.reign, &step) { return refusal }
+    parts.policy.learn(save: frame, from: sender.stream, &step)
+    if sender.stream != nil {
+      parts.sessions.saved(save, at: sender.reign, shards: &parts.backend.shards, &step)
+    } else if save.isFinal {
+      parts.sessions.recoveredFinalSave(of: save.player.account, &step)
+    }
+    return nil
+  }
+
+  /// 2b26.
+  private mutating func enter(_ frame: Frame, at stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
+    throws(WireError)
+    -> FrameRefusal?
+  {
+    let request = try AuthRequestFrame(frame)
+    // For a shop the char-server checks nothing, and would hand out a player who is elsewhere.
+    if request.isAutotrade, let row = parts.presence.row(account: request.player.account), row.reign != stream.reign {
+      return .notHere
+    }
+    guard let entry = parts.sessions.admit(request, to: stream, cache: parts.backend.cache, &step) else {
+      return parts.take(frame, stream: stream.id, reign: stream.reign, &step)
+    }
+    step.counters.answeredHere &+= 1
+    entry.asFrame(.toMapServer) { parts.deliver(entry: $0, to: stream, &step) }
+    // Should this bridge die, the next one refuses saves from before the entry. So the new host keeps them too.
+    for save in parts.backend.upstream.unprovenSaves(of: request.player, goingTo: stream.reign) {
+      step.effects.comeAlong.append((stream.id, save.notFinal))
+    }
+    return nil
+  }
+
+  /// A 2b05 or 2b02 with the login ids and the group that the char-server has stated.
+  private func withStatedLogin(_ frame: Frame, _ sessions: Sessions, isVolunteer: Bool) throws(WireError) -> [UInt8] {
+    let ids = try frame.subject()
+    var bytes = [UInt8](frame.bytes)
+    guard let login = ids.account.flatMap({ sessions.logins[$0] }), ids.names(login.player.key) else {
+      if isVolunteer, frame.command == Command.changeServer { bytes.overwrite(at: 49) { $0.u32(0) } }
+      return bytes
+    }
+    if frame.command == Command.changeServer {
+      let change = try ChangeServerFrame(frame)
+      return login.changeServerFrame(to: DoorPlace(map: change.map, x: change.x, y: change.y), change.address)
+    }
+    bytes.overwrite(at: 6) {
+      $0.u32(login.player.loginID1)
+      $0.u32(login.loginID2)
+    }
+    return bytes
+  }
+
+  /// 3018: a player wants the storage, or the host says that it is closed.
+  private mutating func openGuildStorage(
+    _ frame: Frame, at stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step
+  ) throws(WireError)
+    -> FrameRefusal?
+  {
+    let (account, guild) = (try frame.u32(at: 2), try frame.u32(at: 6))
+    guard account != GuildStorageFrames.nobody else {
+      parts.guildStorages.close(guild, at: stream.reign.shard)
+      return nil
+    }
+    guard let player = parts.presence.row(account: account)?.player else { return .notHere }
+    if let obstacle = parts.guildStorages.obstacle(toOpening: guild, parts.backend, &step) {
+      step.counters.answeredHere &+= 1
+      if let name = parts.policy.accounts.record(of: PlayerIDs(player))?.name, !name.isEmpty {
+        step.whisper(obstacle, from: "Guild storage", to: name, at: stream.id)
+      }
+      return nil
+    }
+    if let refusal = parts.take(frame, stream: stream.id, reign: stream.reign, &step) { return refusal }
+    parts.guildStorages.asked(for: guild, by: stream, &step)
+    return nil
+  }
+}

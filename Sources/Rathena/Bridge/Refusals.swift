@@ -1,0 +1,60 @@
+import RathenaProtocol
+import Wire
+
+/// Records refused frames and answers their senders.
+struct Refusals {
+  private(set) var last: LastRefusals = LastRefusals()
+
+  /// Counts a refusal, and answers where an honest map-server would otherwise wait or lose a player's items.
+  mutating func refuse(
+    _ frame: Frame, from stream: Downstream, _ refusal: FrameRefusal, _ parts: inout BridgeParts, _ step: inout Step
+  ) {
+    count(refusal, command: frame.command, of: stream.reign, from: stream.id, &step)
+    journal(frame, of: stream.reign, from: stream.id, refusal, &step)
+    guard refusal != .malformed else { return }
+    switch frame.command {
+    // The host reigns anew, and would not say "closed" a second time without being asked.
+    case Command.askGuildStorage where refusal == .staleReign && stream.phase == .serving:
+      step.effects.calledAnew.append(stream.reign.host)
+    case Command.changeServer:
+      if let change = try? ChangeServerFrame(frame) {
+        parts.refuseCrossing(of: change.player, change.address, stream.id, &step)
+      }
+    case Command.authRequest where refusal == .notHere || refusal.denial != nil:
+      if let request = try? AuthRequestFrame(frame) {
+        step.answer(stream.id, upTo: 19) { $0.authRefusedFrame(request) }
+      }
+    case Command.saveCharacter where refusal == .staleReign || refusal == .notHere || refusal.denial != nil:
+      guard let save = try? SaveFrame(frame) else { return }
+      if save.isFinal, !parts.settings.breaks(.staleFinalsUnanswered) {
+        step.counters.staleFinalsAnswered &+= 1
+        step.answer(stream.id, upTo: 10) { $0.saveAnswerFrame(save.player) }
+      } else if !save.isFinal, refusal == .notHere {
+        step.kick(save.player.account, from: stream.id)
+      }
+    default: if refusal.denial != nil { parts.refund(frame, to: stream.id, &step) }
+    }
+  }
+
+  mutating func count(
+    _ refusal: FrameRefusal, command: UInt16, of reign: Reign, from stream: StreamID?, _ step: inout Step
+  ) {
+    if let stream { step.report(.refused(stream, refusal, command: command)) }
+    last.note(reign, refusal, command: command, at: step.now.wall)
+    step.counters.count(refusal)
+  }
+
+  /// Hands a refused save to the caller, who keeps it for the operator.
+  func journal(
+    _ frame: Frame, of reign: Reign, from stream: StreamID?, _ refusal: FrameRefusal, _ step: inout Step
+  ) {
+    guard SaveKind.isKept(frame.command) else { return }
+    step.counters.savesRefused &+= 1
+    guard let message = step.effects.buffer.append(frame.bytes) else { return step.hitLimit(.buffer) }
+    let ids = try? frame.subject()
+    step.effects.journal.append(
+      MultiplexerEffects.Journal(
+        stream: stream, reign: reign, refusal: refusal, account: ids?.account, character: ids?.character,
+        message: message))
+  }
+}
