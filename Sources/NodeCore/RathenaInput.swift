@@ -63,8 +63,6 @@ package enum RathenaEvent: Sendable {
   case hostTooSlow(HostID)
   /// The count of messages refused for lack of a role has reached a power of two. The host sent the latest.
   case missingRole(HostID, Roles, count: UInt64)
-  /// From a host with the host role, while this bridge serves.
-  case request(topic: UInt8, from: HostID, [UInt8])
   case reply(topic: UInt8, [UInt8])
 }
 

@@ -164,7 +164,8 @@ package struct RathenaRoles {
     }
     let facts = world.tree?.facts ?? GameFacts()
     let rules = WorldRules(
-      ownersTrustClass: world.settings.ownersTrustClass, castles: facts.castles.compactMapValues { LinkMapName($0.text) },
+      ownersTrustClass: world.settings.ownersTrustClass,
+      castles: facts.castles.compactMapValues { LinkMapName($0.text) },
       bonusScripts: facts.bonusScripts)
     tellBridge(.world(served, rules), mesh, &effects)
   }
@@ -251,10 +252,6 @@ package struct RathenaRoles {
       if CharLinkMessage.isOfBridge(bytes) { return receive(try .init(bytes), from: host, mesh, &effects) }
       switch try CharLinkMessage.FromHost(bytes) {
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
-      case .request(let topic, let body):
-        guard isActive else { return }
-        guard mesh.host(host).roles.contains(.host) else { return countRefusal(host, .host) }
-        events.append(.request(topic: topic, from: host, [UInt8](body)))
       default: tellBridge(.message(bytes, from: host), mesh, &effects)
       }
     } catch {

@@ -143,6 +143,15 @@ private struct BridgeRig {
     #expect(rig.bridge.multiplexer.server(of: BridgeRig.reign.shard) == nil && rig.missingRoles == [.host])
   }
 
+  @Test func requestsNeedTheHostRole() {
+    var rig = BridgeRig(doors)
+    for host in [BridgeRig.owner, HostID(rawValue: 3)] {
+      [UInt8(5)].withUnsafeBytes { rig.receive(.request(topic: 1, $0), from: host) }
+    }
+    let senders = rig.bridge.events.compactMap { if case .request(1, let host, [5]) = $0 { host } else { nil } }
+    #expect(senders == [BridgeRig.owner] && rig.missingRoles == [.host])
+  }
+
   @Test func onlyBridgesReportChoices() {
     var rig = BridgeRig()
     rig.receive(.chosen(players[0], Made.map("map2"), isExposed: false))

@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import RathenaBridge
 import Wire
 import WorldData
 
@@ -20,7 +21,9 @@ extension Shell: LogForwardingNode {
   }
 
   func followGameLogs(_ event: RathenaEvent) {
-    if case .request(Shell.logTopic, let host, let bytes) = event { gameLogs?.receivedUpload(bytes, from: host) }
+    if case .bridge(.request(Shell.logTopic, let host, let bytes)) = event {
+      gameLogs?.receivedUpload(bytes, from: host)
+    }
     if case .reply(Shell.logTopic, let bytes) = event { gameLogs?.receivedReceipt(bytes) }
   }
 

@@ -58,7 +58,9 @@ struct RathenaAnnouncer {
     case .bridge(.drilled): nil
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
-    case .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .request, .reply: nil
+    case .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .bridge(.request),
+      .reply:
+      nil
     case .missingRole(let host, let role, let count):
       Announcement(
         name: .roleRefused, level: .warning, subject: host,

@@ -31,6 +31,8 @@ package enum BridgeEvent: Sendable {
   case refusedSave(RefusedSave)
   /// A host has sent a message that its certificate does not allow.
   case missingRole(HostID, Roles)
+  /// For the shell, from a host with the host role.
+  case request(topic: UInt8, from: HostID, [UInt8])
   case doorPort(HostID, isOpen: Bool)
   /// All players are back, or the time is up.
   case drilled(Drill)
@@ -229,6 +231,9 @@ package struct Bridge {
     guard isActive else { return }
     let host = mesh.host(id)
     guard isAllowed(message, from: host, mesh, &effects) else { return }
+    if case .request(let topic, let body) = message {
+      return events.append(.request(topic: topic, from: id, [UInt8](body)))
+    }
     if case .begin = message { deferred[id] = nil }
     // After a stall, messages can arrive before the news that another bridge has taken over.
     let mayServe = mesh.mayAct(for: .bridge) || mesh.otherBridges.isEmpty
@@ -255,7 +260,7 @@ package struct Bridge {
     _ message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Bool {
     switch message {
-    case .begin, .close, .door(_, .closed), .prepare, .hello, .request: return true
+    case .begin, .close, .door(_, .closed), .prepare, .hello: return true
     case .chosen:
       if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
       effects.commands.append(.report(host.id))
@@ -266,7 +271,7 @@ package struct Bridge {
       events.append(.missingRole(host.id, .door))
     // A host whose certificate has changed may still hand its shards over.
     case .gone, .moving, .leaving: return true
-    case .open, .frame, .left, .caughtUp:
+    case .open, .frame, .left, .caughtUp, .request:
       if host.roles.contains(.host) { return true }
       // The stream ends, because a later acknowledgement on it would cover the refused frame.
       switch message {
@@ -350,7 +355,7 @@ package struct Bridge {
       run(
         .chosen(player, map, isExposed: isExposed || sender.revision < .trust && doors.hasUntrusted(mesh)), mesh,
         &effects)
-    case .prepare, .hello, .request: break  // not for this role
+    case .prepare, .hello, .request: break  // handled earlier
     }
   }
 
