@@ -81,6 +81,12 @@ import Wire
     #expect(expectClean(scenario).bridge.setOffline > 0)
   }
 
+  @Test func aBannedPlayerIsDisconnected() {
+    var scenario = GameScenario(seed: 1, rounds: [[.ban(player: 0)]])
+    scenario.shards = 1
+    #expect(expectClean(scenario).disconnects == 1)
+  }
+
   struct Bug: Sendable, CustomTestStringConvertible {
     let testDescription: String
     let planted: DoorBugs

@@ -41,6 +41,8 @@ package enum GameFault: Hashable, Sendable {
   case logOut(player: Int)
   /// A second client tries the same account, which ends the session of the first.
   case secondLogin(player: Int)
+  /// A brief ban of the player's account.
+  case ban(player: Int)
 }
 
 extension GameFault: CustomStringConvertible {
@@ -67,6 +69,7 @@ extension GameFault: CustomStringConvertible {
     case .cutOffOwner(let shard, let span): "cut off the owner of shard \(shard) for \(seconds(span)) s"
     case .breakLinksOfOwner(let shard): "break the links of the owner of shard \(shard)"
     case .move(let shard, let span): "move shard \(shard) for \(seconds(span)) s"
+    case .ban(let player): "ban player \(player)"
     case .logOut(let player): "player \(player) logs out"
     case .secondLogin(let player): "second login of player \(player)"
     }
@@ -153,10 +156,19 @@ extension Simulation {
       apply(.pin(shard: shard, on: owner + 1 < machines.count ? owner + 1 : game.settings.bridges, for: span), game)
     case .logOut(let player):
       game.ledger.unrest(until: time)
-      logOut(player: player, game)
+      direct(game.players[player], game) { (client: inout Players, effects) in
+        client.logOut(player: 0, now: time + GamePart.clockBegins, into: &effects)
+      }
+    case .ban(let player):
+      guard let charServer = game.charServer else { return }
+      game.ledger.unrest(until: time)
+      game.ledger.players[player].expelledAt = time
+      direct(charServer, game) { (server: inout StockCharServer, effects) in
+        server.announceBan(of: Game.firstAccount + UInt32(player), into: &effects)
+      }
     case .secondLogin(let player):
       game.ledger.unrest(until: time)
-      game.ledger.players[player].secondLoginAt = time
+      game.ledger.players[player].expelledAt = time
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(player))
       settings.time = settings.pause
       settings.seed = time

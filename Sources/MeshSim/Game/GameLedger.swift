@@ -18,7 +18,8 @@ struct GameLedger {
     /// What he had, and since when.
     var wealth: [(at: UInt64, zeny: UInt32)] = []
     var zeny: UInt32 = 0
-    var secondLoginAt: UInt64?
+    /// By a second login or a ban.
+    var expelledAt: UInt64?
   }
 
   var players: ContiguousArray<Player>
@@ -139,8 +140,8 @@ extension Simulation {
       game.ledger.disconnects += 1
       let player = game.ledger.players[index]
       let isExcused = player.door.flatMap { game.ledger.troubles[$0] }.map { $0 + clientPatience > time } ?? false
-      let isDisplaced = player.secondLoginAt.map { $0 + clientPatience > time } ?? false
-      if !isExcused, !isDisplaced, game.settings.scenario?.doorKnowsClient != false {
+      let isExpelled = player.expelledAt.map { $0 + clientPatience > time } ?? false
+      if !isExcused, !isExpelled, game.settings.scenario?.doorKnowsClient != false {
         let reason = player.doorEnd.map { "\($0)" } ?? "nothing that a door has said"
         game.ledger.suspect = index
         fail(.socketsKept, "player \(index) is disconnected because of \(reason)", machine: player.door)

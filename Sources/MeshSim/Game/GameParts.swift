@@ -18,12 +18,12 @@ extension Simulation {
     schedule(part)
   }
 
-  func logOut(player index: Int, _ game: Game) {
-    let part = game.players[index]
-    guard var client = part.part as? Players else { return }
+  /// Makes a fake act by itself, as its user or operator would.
+  func direct<Fake: Part>(_ part: GamePart, _ game: Game, _ action: (inout Fake, inout PartEffects) -> Void) {
+    guard var fake = part.part as? Fake else { preconditionFailure("process \(part.number) is no \(Fake.self)") }
     var effects = PartEffects()
-    client.logOut(player: 0, now: time + GamePart.clockBegins, into: &effects)
-    part.part = client
+    action(&fake, &effects)
+    part.part = fake
     for step in effects.steps { perform(step, of: part, game) }
     schedule(part)
   }

@@ -106,6 +106,17 @@ package struct StockCharServer: Part {
     if case .playing = presences[account]?.whereabouts { true } else { false }
   }
 
+  /// Tells the map-servers that an account is banned. The ban has expired by the account's next login.
+  package func announceBan(of account: UInt32, into effects: inout PartEffects) {
+    sendToMapServers(11, into: &effects) {
+      $0.command(Command.banned)
+      $0.u32(account)
+      $0.u8(1)
+      $0.u32(0)
+    }
+    if case .playing(let slot) = presences[account]?.whereabouts { kick(account, at: slot, into: &effects) }
+  }
+
   /// Of a player, for whoever looks for a mistake.
   package func situation(of account: UInt32) -> String? { presences[account].map { "\($0.whereabouts)" } }
 

@@ -35,6 +35,9 @@ extension StockMapServer {
     case Command.saveAnswer:
       let account = try frame.u32(at: 2)
       if players[account]?.state == .saving { players[account] = nil }
+    case Command.banned:
+      // The client gets no refusal packet, so the closed connection looks like a crash.
+      disconnect(try frame.u32(at: 2), code: 0, now, into: &effects)
     case Command.kick:
       let code = StockMapServer.code(ofKick: try frame.u8(at: 6))
       let account = try frame.u32(at: 2)
