@@ -8,6 +8,8 @@ enum TrustScene: String, CaseIterable, ExpressibleByArgument {
   case bank, castle, pet, homunculus, mercenary, clan, friends, marriage, quests
   case bonusScript = "bonus-script"
   case whispers, sessions, gm, autotrade
+  /// Last, because it leaves a host in quarantine.
+  case mint
 
   func play(on stage: TrustStage) throws {
     let (economy, social, character) = (
@@ -33,6 +35,7 @@ enum TrustScene: String, CaseIterable, ExpressibleByArgument {
     case .quests: try character.quests()
     case .bonusScript: try character.bonusScript()
     case .sessions: try character.sessions()
+    case .mint: try MintScene(stage: stage).play()
     case .gm: try character.gameMaster()
     }
   }

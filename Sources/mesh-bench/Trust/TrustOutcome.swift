@@ -3,45 +3,60 @@ import MeshLab
 
 /// Plays one scene and records what the mesh objected to meanwhile.
 struct TrustOutcome {
-  static let head: String = "| scene | checks | frames passed | frames refused | result |\n|---|---|---|---|---|"
+  /// The bridge's and the firewall's running totals.
+  private struct Totals {
+    let frames: BridgeFramesReply
+    let incidents: [Incident]
+    let checkedSaves: UInt64
+
+    init(_ stage: TrustStage) throws {
+      frames = try stage.ask(.bridge(.frames))
+      incidents = try (stage.ask(.firewall(.list(host: nil, includesClosed: true, after: 0))) as IncidentsReply)
+        .incidents
+      checkedSaves = try (stage.ask(.firewall(.status)) as FirewallReply).checked
+    }
+
+    var passed: UInt64 { frames.bridge?.up ?? 0 }
+    var refused: UInt64 { frames.refused.reduce(0) { $0 + $1.count } }
+  }
+
+  static let head: String = """
+    | scene | checks | frames passed | frames refused | saves checked | firewall incidents | result |
+    |---|---|---|---|---|---|---|
+    """
 
   private(set) var problems: [String] = []
-  private let scene: TrustScene
-  private let checks: Int
-  private let passed: UInt64
-  private let refused: UInt64
+  private let cells: [String]
 
   init(playing scene: TrustScene, on stage: TrustStage) throws {
-    self.scene = scene
     try stage.awaitVolunteers()
-    let (before, checksBefore) = (try stage.frames(), stage.checks)
-    do { try scene.play(on: stage) } catch { problems.append("\(error)") }
-    checks = stage.checks - checksBefore
-    // The final saves belong to the scene.
-    stage.loop.removeAllClients()
-    do { try stage.expect("SELECT COUNT(*) FROM `char` WHERE online <> 0", is: 0) } catch {
+    let (before, checks) = (try Totals(stage), stage.checks)
+    do {
+      try scene.play(on: stage)
+      // The final saves belong to the scene.
+      stage.loop.removeAllClients()
+      try stage.expect("SELECT COUNT(*) FROM `char` WHERE online <> 0", is: 0)
+    } catch {
+      stage.loop.removeAllClients()
       problems.append("\(error)")
     }
-    let after = try stage.frames()
-    passed = (after.bridge?.up ?? 0) - (before.bridge?.up ?? 0)
-    refused = after.refused.reduce(0) { $0 + $1.count } - before.refused.reduce(0) { $0 + $1.count }
-    if refused > 0 {
-      let frames = after.latest.filter { !before.latest.contains($0) }
-      problems.append(
-        "refused: " + frames.map { "\($0.command) of \($0.shard) (\($0.reason.words))" }.joined(separator: ", "))
+    let after = try Totals(stage)
+    let incidents = after.incidents.dropFirst(before.incidents.count)
+    cells = [
+      scene.rawValue, "\(stage.checks - checks)", "\(after.passed - before.passed)",
+      "\(after.refused - before.refused)",
+      "\(after.checkedSaves - before.checkedSaves)", "\(incidents.count)",
+    ]
+    if after.checkedSaves == before.checkedSaves { problems.append("the firewall checked no save") }
+    guard scene != .mint else { return }
+    for refusal in after.frames.latest where !before.frames.latest.contains(refusal) {
+      problems.append("refused \(refusal.command) from \(refusal.shard): \(refusal.reason.words)")
     }
+    if after.refused > before.refused, problems.isEmpty { problems.append("frames were refused") }
+    problems += incidents.map { "\($0.response) by \($0.rule): \($0.evidence.joined(separator: " "))" }
   }
 
   var row: String {
-    "| \(scene.rawValue) | \(checks) | \(passed) | \(refused) | \(problems.isEmpty ? "ok" : problems.joined(separator: "; ")) |"
-  }
-}
-
-extension TrustStage {
-  fileprivate func frames() throws -> BridgeFramesReply {
-    guard let reply: BridgeFramesReply = lab.ask(home, .bridge(.frames), within: GameLoop.patience) else {
-      throw LabError("the bridge does not report its frames")
-    }
-    return reply
+    "| " + (cells + [problems.isEmpty ? "ok" : problems.joined(separator: "; ")]).joined(separator: " | ") + " |"
   }
 }

@@ -69,6 +69,13 @@ final class TrustStage {
     }
   }
 
+  func ask<Answer: Reply>(_ request: ControlRequest) throws -> Answer {
+    guard let answer: Answer = lab.ask(home, request, within: GameLoop.patience) else {
+      throw LabError("home does not answer \(request)")
+    }
+    return answer
+  }
+
   // MARK: Players
 
   /// Prepares a character that no scene has used, and logs it in.
