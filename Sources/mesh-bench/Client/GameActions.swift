@@ -40,8 +40,7 @@ extension GameClient {
 
   /// Opens the mailbox, reads a mail and takes its attachments.
   func collectMail(_ id: Int, hasZeny: Bool = true) throws {
-    send(GamePacket(0x0ac1, .u64(0), .u64(0), .u64(0)))
-    try receive(0x0ac2) { $0.bytes.contains(GamePacket(0, .u64(id)).bytes.dropFirst(2)) }
+    try openMailbox(containing: id)
     send(GamePacket(0x09ea, .u8(0), .u64(id)))
     if hasZeny {
       send(GamePacket(0x09f1, .u64(id), .u8(0)))
@@ -51,7 +50,16 @@ extension GameClient {
     try receive(0x09f4)
   }
 
-  func deleteMail(_ id: Int) { send(GamePacket(0x09f5, .u8(0), .u64(id))) }
+  func deleteMail(_ id: Int) throws {
+    try openMailbox(containing: id)
+    send(GamePacket(0x09f5, .u8(0), .u64(id)))
+  }
+
+  private func openMailbox(containing id: Int) throws {
+    discardInbox()
+    send(GamePacket(0x0ac1, .u64(0), .u64(0), .u64(0)))
+    try receive(0x0ac2) { $0.bytes.contains(GamePacket(0, .u64(id)).bytes.dropFirst(2)) }
+  }
 
   func createParty(_ name: String) throws {
     send(GamePacket(0x01e8, .name(name), .u8(0), .u8(0)))

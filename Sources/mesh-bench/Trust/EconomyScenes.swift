@@ -31,7 +31,7 @@ struct EconomyScenes {
     let online = try mail("Online")
     try reader.collectMail(online)
     try stage.expect("SELECT status, zeny FROM mail WHERE id = \(online)", is: "2 0")
-    reader.deleteMail(online)
+    try reader.deleteMail(online)
     try stage.expect("SELECT COUNT(*) FROM mail WHERE id = \(online)", is: 0)
 
     try stage.npc(sender, "gift \(reader.character)")

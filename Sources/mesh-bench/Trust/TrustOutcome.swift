@@ -50,7 +50,7 @@ struct TrustOutcome {
     if after.checkedSaves == before.checkedSaves { problems.append("the firewall checked no save") }
     guard scene != .mint else { return }
     for refusal in after.frames.latest where !before.frames.latest.contains(refusal) {
-      problems.append("refused \(refusal.command) from \(refusal.shard): \(refusal.reason.words)")
+      problems.append("refused \(refusal.command) from \(refusal.shard): \(refusal.detail ?? refusal.reason.words)")
     }
     if after.refused > before.refused, problems.isEmpty { problems.append("frames were refused") }
     problems += incidents.map { "\($0.response) by \($0.rule): \($0.evidence.joined(separator: " "))" }
