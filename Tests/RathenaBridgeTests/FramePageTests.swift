@@ -131,7 +131,6 @@ import Testing
     case .everyone(.members(let kind, _, _)): "Class 0, and hosts of \(kind) members"
     case .everyone(.roster(.party)): "Class 0, and hosts of party members"
     case .everyone(.roster(.guild)): "Class 0, and hosts of guild members; others get it without members and notice"
-    case .everyone(.clan): "Class 0, and hosts of clan members"
     case .everyone(.character), .everyone(.named): "Class 0, and the receiver's host"
     case .everyone(.staff): "Class 0, and hosts of GMs"
     }

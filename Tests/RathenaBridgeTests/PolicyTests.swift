@@ -107,7 +107,7 @@ extension [UInt8] {
   @Test func aHostCannotCatchAPlayerWhoGoesElsewhere() {
     var rig = Rig.trustStage()
     rig.handle(.chosen(visitor.key, Made.map("map1")))
-    #expect(rig.send(Made.authRequest(visitor.key)) == .denied(.notExpected))
+    #expect(rig.send(Made.authRequest(visitor.key)) == .refused(.notHere))
   }
 
   @Test func aNewBridgeDoesNotBelieveAVolunteersUsers() {
@@ -463,7 +463,6 @@ extension [UInt8] {
       Made.frame(0x3849, [2: visitor.character]), Made.frame(0x3803, size: 40),
     ] { #expect(rig.readers(of: frame) == [1, 2], "\(String(frame.command, radix: 16))") }
     #expect(rig.readers(of: Made.frame(0x3800, size: 20)) == [1, 2, 3])
-    #expect(rig.readers(of: Made.frame(0x38a1, size: 20, [4: 2])) == [1])
   }
 
   @Test func relayedChatReachesOnlyMembers() {
@@ -476,6 +475,15 @@ extension [UInt8] {
     #expect(rig.downstream.keys.sorted() == [StreamID(2)])
     let forged = Made.frame(0x3037, size: 40, [4: other.things, 8: visitor.account], text: [12: "Otto : hi"])
     #expect(rig.send(forged) == .denied(.wrongIdentity))
+  }
+
+  @Test func clanChatReachesAMemberWhoHasNotBeenSavedSinceJoining() {
+    var rig = Rig.trustStage()
+    rig.login(other, at: 1)
+    rig.login(visitor)
+    rig.forget()
+    rig.send(Made.frame(0x30a1, size: 40, [4: 1, 8: other.account], text: [12: "Otto : hi"]), from: 1)
+    #expect(rig.downstream[StreamID(2)]?.map(\.command) == [0x38a1])
   }
 
   @Test func othersGetThePublicPartOfAGuildAndNothingOfAParty() throws {

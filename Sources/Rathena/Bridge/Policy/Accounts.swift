@@ -23,7 +23,6 @@ package struct AccountRecord: Hashable, Sendable {
   /// Empty until known.
   var name: [UInt8] = []
   var partner: UInt32 = 0
-  var clan: UInt32 = 0
   var isGM: Bool = false
   /// The character may come back as an `@autotrade` shop.
   var hasShop: Bool = false
@@ -41,7 +40,7 @@ package struct AccountRecord: Hashable, Sendable {
     guard flags < 16, let exposure = Exposure(rawValue: try reader.u8()) else { throw .invalid }
     (isGM, hasShop, isInherited, self.exposure) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0, exposure)
     if flags & 8 != 0 { shard = try reader.shardID() }
-    (partner, clan) = (try reader.u32(), try reader.u32())
+    partner = try reader.u32()
     name = Array(try reader.take(Int(try reader.u8())))
     while !reader.isAtEnd {
       guard let kind = Possession.Kind(rawValue: try reader.u8()) else { throw .invalid }
@@ -51,14 +50,13 @@ package struct AccountRecord: Hashable, Sendable {
   }
 
   package var encoded: [UInt8] {
-    written(27 + name.count + 5 * possessions.count) {
+    written(23 + name.count + 5 * possessions.count) {
       $0.u32(player.account)
       $0.u32(player.character)
       $0.u8([isGM, hasShop, isInherited, shard != nil].reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
       $0.u8(exposure.rawValue)
       if let shard { $0.shardID(shard) }
       $0.u32(partner)
-      $0.u32(clan)
       $0.u8(UInt8(name.count))
       $0.append(name)
       for possession in possessions {

@@ -8,6 +8,8 @@ struct Judgement {
     case granted([Cost])
     case denied(Denial)
     case dropped
+    /// Refused, but an honest map-server that was stalled sends the same.
+    case playerElsewhere
     /// The evidence may still come: a door's report, or this roster.
     case undecided(Denial, Group?)
   }
@@ -193,7 +195,7 @@ struct Judgement {
         scene.sessions.chosen[request.player].flatMap(shards.shard),
       ]
       // A new bridge knows neither; the char-server still checks the number.
-      return grant(if: destinations.contains(shard) || destinations == [nil, nil], .notExpected)
+      return destinations.contains(shard) || destinations == [nil, nil] ? .granted([]) : .playerElsewhere
     case .knownLogin:
       let login = subject.account.flatMap { scene.sessions.logins[$0] }
       guard frame.command == Command.changeServer else { return grant(if: login?.isShop == false, .noLogin) }
@@ -228,7 +230,7 @@ extension Judgement.Outcome {
     switch self {
     case .denied(.badValue): 0
     case .denied(.notVisitor): 1
-    case .denied: 2
+    case .denied, .playerElsewhere: 2
     case .dropped: 3
     case .undecided, .granted: 4
     }

@@ -93,6 +93,7 @@ struct Policy {
       return verdict
     case .denied(let denial): return .refuse(.unauthorised(denial))
     case .dropped: return .drop
+    case .playerElsewhere: return .refuse(.notHere)
     case .undecided(let denial, let group):
       if let group { rosters.want(group) }
       return .wait(denial, needsCharServer: group != nil)
@@ -155,7 +156,7 @@ struct Policy {
     guard let ids = try? frame.subject(), let saved = Identity(frame, from: 13, step.dialect.character) else { return }
     accounts.update(ids, &step) {
       if $0.name.isEmpty { $0.name = saved.name }
-      ($0.partner, $0.clan) = (saved.partner, saved.clan)
+      $0.partner = saved.partner
     }
     // After a change of bridge, this is the first sign of the groups that are in the game.
     for group in saved.groups where hasVolunteers && rosters[group] == nil { rosters.want(group) }
@@ -277,7 +278,7 @@ struct Policy {
     let old = accounts.record(of: PlayerIDs(accepted.player))
     var record = (accepted.isChangingServers ? old : nil) ?? AccountRecord(accepted.player)
     record.shard = stream.reign.shard
-    if let identity { (record.name, record.partner, record.clan) = (identity.name, identity.partner, identity.clan) }
+    if let identity { (record.name, record.partner) = (identity.name, identity.partner) }
     guard accepted.loginID1 != 0 || accepted.loginID2 != 0 else {
       // A shop's entry has no group.
       (record.hasShop, record.isGM) = (true, isGM(accepted.player.account))
@@ -323,9 +324,6 @@ struct Policy {
       let roster = (try? frame.u32(at: offset)).flatMap { rosters[Group(kind: kind, id: $0)] }
       let subject = named.flatMap { try? frame.u32(at: $0) }.flatMap { presence.row(character: $0)?.player }
       players = (roster?.members.map(\.player) ?? []) + (subject.map { [$0] } ?? [])
-    case .clan(let offset):
-      let clan = try? frame.u32(at: offset)
-      players = presence.all.map(\.player).filter { accounts[$0.account]?.clan == clan }
     case .staff: players = presence.all.map(\.player).filter { isGM($0.account) }
     case .character(let offset):
       players = (try? frame.u32(at: offset)).flatMap { presence.row(character: $0) }.map { [$0.player] } ?? []

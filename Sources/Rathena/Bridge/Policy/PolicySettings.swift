@@ -50,7 +50,6 @@ package enum Denial: String, CaseIterable, Hashable, Sendable {
   case noGMCommand = "no class 0 door saw a GM type this command"
   case notRequested = "the player's door saw no such request"
   case tooFrequent = "the host has sent too many announcements"
-  case notExpected = "the player is not on the way to this shard"
   case noShop = "the player has opened no shop"
   case noLogin = "the player has no login"
   case notMarried = "the characters are not married"

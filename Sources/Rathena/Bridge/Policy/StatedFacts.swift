@@ -7,17 +7,15 @@ struct Identity {
 
   let name: [UInt8]
   let partner: UInt32
-  let clan: UInt32
   let groups: [Group]
 
   /// Nil when the struct at `start` is too short.
   init?(_ frame: Frame, from start: Int, _ layout: CharacterLayout) {
     guard let name = try? frame.name(at: start + layout.name),
       let partner = try? frame.u32(at: start + Identity.partnerOffset),
-      let clan = try? frame.u32(at: start + layout.clan),
       let party = try? frame.u32(at: start + layout.party), let guild = try? frame.u32(at: start + layout.guild)
     else { return nil }
-    (self.name, self.partner, self.clan) = (name, partner, clan)
+    (self.name, self.partner) = (name, partner)
     groups = [Group(kind: .party, id: party), Group(kind: .guild, id: guild)].filter { $0.id != 0 }
   }
 }

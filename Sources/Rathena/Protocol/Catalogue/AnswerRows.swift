@@ -100,7 +100,8 @@ extension FrameCatalogue {
     AnswerRule(0x3892, "Homunculus saved", 7, to: .account(at: 2)),
     AnswerRule(0x3893, "Homunculus deleted", 3, to: .asker(.homunculusDeleted)),
     AnswerRule(0x38a0, "Clans", nil, to: .asker(.clans)),
-    AnswerRule(0x38a1, "Clan chat", nil, to: .everyone(.clan(at: 4))),
+    // Any host can put a visitor into any clan, and the bridge would hear of that only with the next save.
+    AnswerRule(0x38a1, "Clan chat", nil, to: .everyone(.all)),
     AnswerRule(0x38a2, "Clan members online", 8, to: .everyone(.all)),
   ]
 }

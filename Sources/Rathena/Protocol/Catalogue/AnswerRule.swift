@@ -35,7 +35,6 @@ package enum Audience: Hashable, Sendable {
   case members(GroupKind, at: Int, character: Int? = nil)
   /// The same hosts get the member list. Others get a guild's public data, and nothing of a party.
   case roster(GroupKind)
-  case clan(at: Int)
   case character(at: Int)
   case named(at: Int)
   /// Hosts with a GM.
