@@ -196,7 +196,7 @@ let package = Package(
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport"]),
-    tests("RathenaBridgeTests", rathenaModules + ["RathenaTestSupport"]),
+    tests("RathenaBridgeTests", rathenaModules + ["RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests("StandInTests", ["StandInLoop", "StandIn", "RathenaProtocol", "WorldData", "EventLoop", "Wire", "CZlib"]),
     tests("ShardSimTests", ["ShardSim", "MapShard", "Wire"]),

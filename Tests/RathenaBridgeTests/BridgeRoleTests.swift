@@ -1,4 +1,5 @@
 import RathenaBridge
+import RathenaFirewall
 import RathenaProtocol
 import Testing
 import Wire
@@ -87,6 +88,14 @@ private struct BridgeRig {
 
 @Suite struct BridgeRoleTests {
   private let players: [PlayerKey] = (1...16).map(Made.player)
+
+  @Test func quarantinedHostIsNoDoorUntilReleased() {
+    var rig = BridgeRig { for host in 3...4 as ClosedRange<UInt64> { $0.admit(host, .door, class: 1) } }
+    rig.handle(.firewall(.inherit(HostID(rawValue: 3), since: 1)))
+    #expect(Set(players.map { rig.choice(for: $0).host }) == [4])
+    rig.handle(.firewall(.lift(HostID(rawValue: 3))))
+    #expect(Set(players.map { rig.choice(for: $0).host }) == [3, 4])
+  }
 
   /// A class 0 door on host 3, and class 1 and 2 doors on hosts 4 and 5.
   private func doors(_ mesh: inout FakeMesh) {
