@@ -73,7 +73,8 @@ package struct CharacterEdit: Sendable {
       }
     }
     mails = Parcel.mails(zeny: zeny + excess, items: items, to: present.player.character, wall: wall, layout)
-    if !mails.isEmpty { notes.append("\(zeny + excess) zeny and \(items.count) item stacks were sent by mail") }
+    if zeny + excess > 0 { notes.append("\(zeny + excess) zeny did not fit and went by mail") }
+    if !items.isEmpty { notes.append("the items went by mail, because their container has changed since") }
   }
 
   /// Returns the zeny that the character cannot carry.
