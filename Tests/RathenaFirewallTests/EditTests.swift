@@ -87,6 +87,20 @@ struct EditTests {
     #expect(throws: EditFailure.otherBuild) { try CharacterEdit(restoring: foreign, over: present.state, .stock) }
   }
 
+  @Test("a storage that is loaded late completes the entry, and nothing that the host saved does")
+  func lateStorage() throws {
+    var (rig, player) = (Rig(), Player(1))
+    try rig.enter(player)
+    var (minted, loaded) = (box([Item(id: 607)]), box([Item(id: 501)]))
+    (minted[18], loaded[18]) = (1, 2)
+    try rig.send(frame(0x308b, [3] + player.ids + minted))
+    try rig.handOut(frame(0x388a, [3] + bytes(player.key.account) + [1] + loaded))
+    rig.end(player)
+    let records = rig.versions.enumerated().flatMap { HistoryFile.Record($1, number: UInt32($0 + 1)).encoded }
+    let entry = (HistoryFile.header(name: []) + records).withUnsafeBytes(HistoryFile.init)?.state(ofVersion: 1)
+    #expect(entry.map { player.state.differences(to: $0, .stock).map(\.field) } == ["storage 2: all items"])
+  }
+
   @Test("the editor writes nothing to a character that is or comes online")
   func refusesOnline() throws {
     let player = Player(1)

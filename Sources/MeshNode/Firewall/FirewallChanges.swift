@@ -71,7 +71,7 @@ final class FirewallChanges {
       let queries = HistoryQueries(folder: folder, layout: layout)
       let character = try queries.find(text)
       let target = try character.state(version)
-      let newest = character.file.records.last { $0.entry.kind != .held }?.state ?? target
+      let newest = character.newest?.state ?? target
       var expected = target
       expected.fill(from: newest)
       let time = Timestamp(nanoseconds: character.file.records.first { $0.number == version }?.entry.at ?? 0)

@@ -10,6 +10,9 @@ struct HistoryQueries {
     let name: CharacterName
     let file: HistoryFile
 
+    /// The last version that the char-server had, ignoring entries of a single storage.
+    var newest: HistoryFile.Record? { file.records.last { $0.entry.kind != .held && $0.state?.status != nil } }
+
     func state(_ version: UInt32) throws(Fault) -> CharacterState {
       guard let state = file.state(ofVersion: version) else {
         throw Fault(.characterUnknown, ["what": "version \(version) of \(name.shown)"])
@@ -63,7 +66,7 @@ struct HistoryQueries {
 
   func diff(of text: String, from: UInt32, to: UInt32?) throws -> CharacterDiffReply {
     let character = try find(text)
-    let to = to ?? character.file.records.last { $0.entry.kind != .held }?.number ?? from
+    let to = to ?? character.newest?.number ?? from
     let changes = try character.state(from).differences(to: character.state(to), layout)
     return CharacterDiffReply(subject: character.name, from: from, to: to, changes: changes.map(FieldChange.init))
   }

@@ -241,10 +241,15 @@ package struct Firewall {
   ) {
     state.sessions.update(account) { [layout = state.layout] session in
       guard session.host == host else { return }
-      if session.unrecorded == .save { session.record(at: now.wall, into: &effects) }
+      let known = session.state
       guard body(&session) else { return }
-      session.unrecorded = .entry
       session.countPurse(layout)
+      // A restore trusts entries, so an entry must not contain anything that the host has saved.
+      guard session.isPristine else {
+        let parts = session.state.parts(missingIn: known)
+        return effects.append(.version(CharacterVersion(.entry, at: now.wall, host: host, state: parts)))
+      }
+      session.unrecorded = .entry
       if session.state.isComplete { session.record(at: now.wall, into: &effects) }
     }
   }

@@ -61,6 +61,7 @@ struct Inspection {
     var isReplay = false
     state.sessions.update(player.account) { session in
       if session.unrecorded == .entry { session.record(at: now.wall, into: &effects) }
+      session.isPristine = false
       if session.endedAt != nil { session.endedAt = now.monotonic }
       guard !session.replays.isEmpty, let index = session.replays.firstIndex(of: PackedStruct(frame.bytes)) else {
         return
@@ -196,6 +197,8 @@ struct Inspection {
   private mutating func saveStorage(of player: PlayerKey) throws(WireError) -> FirewallVerdict {
     let packed = try frame.packed(from: SaveFrames.storageStart)
     let key = StorageKey(table: try frame.u8(at: 4), of: packed)
+    // The char-server writes no other table.
+    guard (1...3).contains(key.table) else { return .pass }
     state.sessions.update(player.account) { $0.noteSave(of: key) }
     guard let session = state.sessions[player.account] else { preconditionFailure("`open` made the session") }
     let old = session.state.storages[key]

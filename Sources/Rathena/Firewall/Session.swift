@@ -21,6 +21,8 @@ struct Session {
   /// The last save was final or preceded a change of map-server, so nothing is unsaved.
   var isClosed: Bool = false
   var endedAt: UInt64?
+  /// All of `state` comes from the char-server.
+  var isPristine: Bool
   var isSavedSinceRequest: Bool = false
   /// The kind of version that `state` is, if the history lacks it.
   var unrecorded: CharacterVersion.Kind?
@@ -37,6 +39,7 @@ struct Session {
     self.host = host
     state = CharacterState(player: player)
     self.mayLackBaseline = mayLackBaseline
+    isPristine = !mayLackBaseline
     savedAt = serial
     itemsSavedAt = serial
   }

@@ -57,6 +57,15 @@ package struct CharacterState: Hashable, Sendable {
 
   var isComplete: Bool { status != nil && balances.isComplete && StorageKey.usual.allSatisfy { storages[$0] != nil } }
 
+  func parts(missingIn other: CharacterState) -> CharacterState {
+    var parts = CharacterState(player: player)
+    parts.storages = storages.filter { other.storages[$0.key] == nil }
+    for variable in Balances.Variable.allCases where other.balances[variable] == nil {
+      parts.balances[variable] = balances[variable]
+    }
+    return parts
+  }
+
   /// Takes the parts that this state lacks.
   package mutating func fill(from other: CharacterState) {
     status = status ?? other.status

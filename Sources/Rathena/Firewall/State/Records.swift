@@ -101,7 +101,7 @@ extension CharacterState {
     self.init(player: PlayerKey(account: try reader.u32(), character: try reader.u32()))
     status = try reader.packed()
     let count = Int(try reader.u8())
-    guard count <= CharacterState.storageLimit else { throw .tooLarge }
+    guard count <= CharacterState.storageLimit + StorageKey.usual.count else { throw .tooLarge }
     for _ in 0..<count {
       let key = StorageKey(table: try reader.u8(), number: try reader.u8())
       storages[key] = try reader.packed()
