@@ -249,7 +249,7 @@ extension Schema {
       "Response to an item whose unique id exists twice. Defaults to the `security_level` preset."),
     Setting(
       "firewall.on_rate_limit", \.firewall.onRateLimit, words(FirewallOptions.Response.self), .live,
-      "Response to an exceeded hourly limit. Keep `alert` until `mesh-ctl firewall status` has shown what your players earn."
+      "Response to an exceeded hourly limit or to script mail for another host. Keep `alert` until `mesh-ctl firewall status` has shown what your players earn."
     ),
     Setting(
       "firewall.hard_zeny", \.firewall.hardZeny, amount, .live,

@@ -193,10 +193,11 @@ struct ResponseTests {
   }
 
   @Test(
-    "script mail counts as created, and is held when its receiver is elsewhere",
+    "script mail counts as created, and gets the rate response when its receiver is elsewhere",
     arguments: [Response.alert, .quarantine])
   func scriptMail(response: Response) throws {
-    var (rig, here) = (Rig(response), Player(1))
+    var (rig, here) = (Rig(.quarantine), Player(1))
+    rig.firewall.settings.rateResponse = response
     try rig.enter(here)
     #expect(try rig.send(mail(from: 0, to: here.key.character, zeny: 70)) == .pass)
     #expect(try rig.send(mail(from: 0, to: 9, zeny: 0)) == .pass && rig.findings.isEmpty)

@@ -32,8 +32,9 @@ package struct FirewallSettings: Hashable, Sendable {
   package static let hardMinutes: Int = 10
   package static let rateMinutes: Int = 60
 
-  /// For `hardLimits`, impossible values and script mail to other hosts' players.
+  /// For `hardLimits` and impossible values.
   package var hardResponse: Response = .alert
+  /// For `rateLimits` and script mail to other hosts' players.
   package var rateResponse: Response = .alert
   package var duplicateResponse: Response = .alert
   /// Per `hardMinutes`.

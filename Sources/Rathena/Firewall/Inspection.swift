@@ -327,9 +327,9 @@ struct Inspection {
     {
       state.attachments[host]?.remove(at: index)
     } else if !origin.isTrusted, state.sessions.session(ofCharacter: receiver)?.host != host {
-      // The script may be honest, so this never quarantines.
+      // Honest event scripts do this too, so it is observed like a rate and never quarantines.
       let finding = FirewallFinding(
-        host: host, rule: .scriptMail, response: min(.hold, settings.hardResponse), player: player,
+        host: host, rule: .scriptMail, response: min(.hold, settings.rateResponse), player: player,
         evidence: [
           "a script mailed \(zeny) zeny and \(known.count) item stacks to character \(receiver), which is not at this host"
         ])

@@ -48,12 +48,14 @@ struct TrustOutcome {
       "\(after.checkedSaves - before.checkedSaves)", "\(incidents.count)",
     ]
     if after.checkedSaves == before.checkedSaves { problems.append("the firewall checked no save") }
-    guard scene != .mint else { return }
     for refusal in after.frames.latest where !before.frames.latest.contains(refusal) {
       problems.append("refused \(refusal.command) from \(refusal.shard): \(refusal.detail ?? refusal.reason.words)")
     }
     if after.refused > before.refused, problems.isEmpty { problems.append("frames were refused") }
-    problems += incidents.map { "\($0.response) by \($0.rule): \($0.evidence.joined(separator: " "))" }
+    guard scene != .mint else { return }
+    // Script mail to another shard passes, with an alert.
+    let objections = incidents.filter { $0.rule != "script_mail" || $0.response != "alert" }
+    problems += objections.map { "\($0.response) by \($0.rule): \($0.evidence.joined(separator: " "))" }
   }
 
   var row: String {
