@@ -198,7 +198,9 @@ let package = Package(
     tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaBridgeTests", rathenaModules + ["RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
-    tests("StandInTests", ["StandInLoop", "StandIn", "RathenaProtocol", "WorldData", "EventLoop", "Wire", "CZlib"]),
+    tests(
+      "StandInTests",
+      ["StandInLoop", "StandIn", "RathenaProtocol", "RathenaTestSupport", "WorldData", "EventLoop", "Wire"]),
     tests("ShardSimTests", ["ShardSim", "MapShard", "Wire"]),
     tests(
       "NodeCoreTests",

@@ -3,6 +3,8 @@ import StandIn
 import Testing
 import Wire
 
+@testable import RathenaTestSupport
+
 /// The limits and faults of a stock char-server.
 @Suite("The char-server's limits")
 struct CharServerTests {

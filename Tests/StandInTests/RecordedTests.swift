@@ -4,6 +4,8 @@ import StandIn
 import Testing
 import Wire
 
+@testable import RathenaTestSupport
+
 /// Stand-ins in the place of each server of the recorded session: they hear what that one heard.
 @Suite("Stand-ins in a recorded session", .enabled(if: Capture.isThere, Capture.absence))
 struct RecordedTests {

@@ -1,1 +1,0 @@
-../RathenaLinkTests/Capture.swift
