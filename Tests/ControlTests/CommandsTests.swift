@@ -203,7 +203,7 @@ struct ExitCodesTests {
     for (code, command) in commands where seen.insert(command).inserted {
       var words = command.split(separator: " ").map(String.init)
       guard words.removeFirst() == "mesh-ctl", words.first != "lab" else { continue }
-      words = words.map { $0 == "{host}" ? "prt-1" : $0 == "{command}" ? "admit" : $0 }
+      words = words.map { ["{host}": "prt-1", "{command}": "admit", "{class}": "1"][$0] ?? $0 }
       if words.last == "--help" {
         // An unknown command with --help shows the help of what is above it.
         let outcome = try await Program.run(words)

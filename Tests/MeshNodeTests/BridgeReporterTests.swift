@@ -44,6 +44,7 @@ struct BridgeReporterTests {
     func map(_ name: String) throws -> LinkMapName { try #require(LinkMapName(name)) }
     let maps = [try map("prontera"), try map("prt_in")]
     handle(.world([ServedShard(shard: prontera, maps: maps), ServedShard(shard: payon, maps: [try map("payon")])]))
+    for host in [home, other] { handle(.host(host, HostTrust(trustClass: 0))) }
     handle(.active(true))
     handle(.upstreamOpened)
     down([0xf9, 0x2a, 0, 0x8c, 0x38, 8, 0, 1, 2, 3, 4])

@@ -176,8 +176,9 @@ struct RecordedTests {
     #expect(connections == [6_121, 5_321, 5_322, 5_321].map(PlayWorld.address))
     #expect(
       events == [
-        "entered prontera 0", "map changed prontera 0", "position prontera 0", "map changed geffen 1234",
-        "position geffen 0", "map changed payon 1234", "map changed prontera 1234", "disconnected prontera 0",
+        "entered prontera 0", "map changed prontera 0", "position prontera 0", "redirected  0",
+        "map changed geffen 1234", "position geffen 0", "map changed payon 1234", "redirected  0",
+        "map changed prontera 1234", "disconnected prontera 0",
       ])
     #expect(players.characters[0].zeny == 1_234 && players.characters[0].items == 3)
   }
