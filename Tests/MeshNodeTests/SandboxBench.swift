@@ -46,6 +46,7 @@ final class SandboxBench {
   let tree: String
   let shard: String
   var settings: Settings = Settings()
+  var isOperators = false
   private var listeners: [Int32] = []
 
   /// Both paths are relative to the scratch folder, whose `home` is the user's home.
@@ -91,7 +92,7 @@ final class SandboxBench {
     let variables = [
       "HOME": folder.path + "/home", "TZ": "UTC", "TOKEN": "secret", "MYSQL_UNIX_PORT": folder.path + "/db.sock",
     ]
-    return MapServerSandbox(settings, launcher: launcher) { variables[$0] }
+    return MapServerSandbox(settings, isOperators: isOperators, launcher: launcher) { variables[$0] }
   }
 
   /// Those of `attempts`, such as `read /a/file`, that succeed.

@@ -108,6 +108,25 @@ extension ShellTests {
       #expect(try bench.succeeding(["tcp loopback", "read \(neighbour)"]) == ["tcp loopback"])
     }
 
+    @Test("only the operator's own script with further commands runs unconfined, and not if the sandbox is required")
+    func customWrapper() throws {
+      let bench = SandboxBench()
+      let program = bench.folder.write("home/bin/server", SandboxBench.program, mode: 0o755)
+      let attempt = "read " + bench.folder.write("home/other", "")
+      func isConfined(_ commands: String) throws -> Bool {
+        bench.folder.write("home/ra/map-server", "#!/bin/sh\n\(commands)\nexec '\(program)' \"$@\"\n", mode: 0o755)
+        let succeeded = try bench.succeeding(["tcp loopback", attempt])
+        #expect(succeeded.contains("tcp loopback"))
+        return !succeeded.contains(attempt)
+      }
+      #expect(try isConfined("ulimit -c 0"))
+      bench.isOperators = true
+      #expect(try isConfined("# a comment") && !isConfined("ulimit -c 0"))
+      #expect(bench.sandbox(launcher: SandboxBench.launcher).status().finding(isRequired: false).status == .warn)
+      bench.settings.supervisor.sandbox = .required
+      #expect(try isConfined("ulimit -c 0"))
+    }
+
     @Test("a sandboxed map-server dies with its parent")
     func parentDeath() throws {
       let folder = ScratchFolder()

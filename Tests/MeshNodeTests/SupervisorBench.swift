@@ -3,9 +3,9 @@ import Control
 import EventLoop
 import Glibc
 import MeshNode
-import RathenaMapHost
 import RathenaBridge
 import RathenaDoor
+import RathenaMapHost
 import RathenaProtocol
 import RathenaTree
 import SecureChannel
@@ -64,7 +64,8 @@ final class SupervisorBench: LoopClient, SupervisorClient {
     supervisor = try #require(
       try Supervisor(
         loop, settings, dataFolder: folder.path, charLinkPort: listener?.local?.port ?? 6_121,
-        isOperators: isOperators, entropy: entropy, sandbox: MapServerSandbox(settings, launcher: launcher)))
+        isOperators: isOperators, entropy: entropy,
+        sandbox: MapServerSandbox(settings, isOperators: isOperators, launcher: launcher)))
     supervisor.client = self
   }
 

@@ -67,7 +67,8 @@ final class RathenaHost {
         sockets, on: Endpoint(ipv4: 0x7f00_0001, port: 0), .charLink, limit: MapServerLinks.limit)
       supervisor = try Supervisor(
         loop, settings, dataFolder: settings.node.dataDirectory, charLinkPort: own.port,
-        isOperators: certificate.trustClass == 0, entropy: entropy, sandbox: MapServerSandbox(settings))
+        isOperators: certificate.trustClass == 0, entropy: entropy,
+        sandbox: MapServerSandbox(settings, isOperators: certificate.trustClass == 0))
     } else {
       supervisor = nil
     }

@@ -24,6 +24,7 @@ package struct MapServerSandbox: Sendable {
   ]
 
   private let settings: Settings.Supervisor
+  private let isOperators: Bool
   private let launcher: String
   private let secrets: [String]
   private let homes: [String]
@@ -31,13 +32,15 @@ package struct MapServerSandbox: Sendable {
   private let databaseSocket: String?
 
   /// - Parameters:
+  ///   - isOperators: this host has trust class 0.
   ///   - launcher: the path of `mesh-sandbox`; `nil`: beside this program.
   ///   - variable: looks up the node's environment.
   package init(
-    _ settings: Settings, launcher: String? = nil,
+    _ settings: Settings, isOperators: Bool, launcher: String? = nil,
     variable: (String) -> String? = { name in getenv(name).map { String(cString: $0) } }
   ) {
     self.settings = settings.supervisor
+    self.isOperators = isOperators
     self.launcher = launcher ?? ProgramFolder.path + "/mesh-sandbox"
     let (node, bridge) = (settings.node, settings.bridge)
     secrets = [
@@ -52,9 +55,8 @@ package struct MapServerSandbox: Sendable {
 
   /// What a map-server would get if it started now.
   package func status() -> SandboxStatus {
-    let inputs = try? MapServerInputs(
-      of: PrivateFile.whole(settings.rathenaDirectory), interConfiguration: settings.interConfiguration)
-    return status(needsSockets: !sockets(for: inputs).isEmpty)
+    let root = (try? PrivateFile.whole(settings.rathenaDirectory)) ?? settings.rathenaDirectory
+    return status(of: root, try? MapServerInputs(of: root, interConfiguration: settings.interConfiguration))
   }
 
   /// How to start the map-server of the tree `root`. Throws if the sandbox is required but incomplete.
@@ -68,9 +70,10 @@ package struct MapServerSandbox: Sendable {
     var plan = ChildPlan("\(view)/\(MapServerPlace.program)", arguments)
     plan.directory = view
     guard settings.sandbox != .off else { return (plan, .off) }
-    plan.environment = environment
     let inputs = try MapServerInputs(of: root, interConfiguration: settings.interConfiguration)
-    let status = status(needsSockets: !sockets(for: inputs).isEmpty)
+    let status = status(of: root, inputs)
+    if status == .customWrapper { return (plan, status) }
+    plan.environment = environment
     if isRequired, let remedy = status.remedy {
       throw Fault(
         .mapServerRefused, ["reason": "supervisor.sandbox is required, but \(status.sentence)"], notes: [remedy])
@@ -84,12 +87,16 @@ package struct MapServerSandbox: Sendable {
   }
 
   /// The probe is a child process because a service manager's system call filter kills the caller.
-  private func status(needsSockets: Bool) -> SandboxStatus {
+  private func status(of root: String, _ inputs: MapServerInputs?) -> SandboxStatus {
     guard settings.sandbox != .off else { return .off }
+    // An upgrade must not stop the operator's own map-servers. On other hosts the script may be somebody else's.
+    if isOperators, !isRequired, ProgramFiles.isCustomWrapper("\(root)/\(MapServerPlace.program)") {
+      return .customWrapper
+    }
     let probe = ShortCommand([launcher, "--probe"], environment: environment)
     let line = String(probe.output.prefix { $0 != "\n" })
     guard probe.succeeded, let version = Int(line) else { return .unavailable(reason: line.printable(limit: 200)) }
-    return needsSockets && version < MapServerSandbox.unixSocketVersion
+    return !sockets(for: inputs).isEmpty && version < MapServerSandbox.unixSocketVersion
       ? .socketsOpen(landlock: version) : .active(landlock: version)
   }
 

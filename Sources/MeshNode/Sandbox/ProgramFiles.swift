@@ -18,6 +18,12 @@ enum ProgramFiles {
     return [program, binary] + libraries
   }
 
+  /// Whether `program` is a script with more than an `exec` line, so that the files it uses are unknown.
+  static func isCustomWrapper(_ program: String) -> Bool {
+    script(at: program)?.split(separator: "\n").map { $0.drop(while: \.isWhitespace) }
+      .contains { !$0.isEmpty && !$0.hasPrefix("#") && !$0.hasPrefix("exec ") } ?? false
+  }
+
   private static func script(at path: String) -> String? {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }

@@ -6,6 +6,8 @@ package enum SandboxStatus: Hashable, Sendable {
   /// A map-server needs a Unix socket, and this kernel cannot limit it to that one.
   case socketsOpen(landlock: Int)
   case unavailable(reason: String)
+  /// The operator's own `map-server` is a script whose needs are unknown.
+  case customWrapper
   case off
 
   package var isComplete: Bool { if case .active = self { true } else { false } }
@@ -17,6 +19,7 @@ package enum SandboxStatus: Hashable, Sendable {
       "sandboxed map-servers can connect to any Unix socket of this user, because they need one and Landlock "
         + "\(version) cannot restrict them"
     case .unavailable(let reason): "the map-server sandbox is unavailable (\(reason))"
+    case .customWrapper: "map-servers run without a sandbox, because `map-server` is a script that may need other files"
     case .off: "the map-server sandbox is switched off"
     }
   }
@@ -31,6 +34,9 @@ package enum SandboxStatus: Hashable, Sendable {
     case .unavailable:
       "Install mesh-sandbox beside mesh-node and use Linux 5.13 or later with `landlock` in /sys/kernel/security/lsm "
         + "(boot option lsm=). A container must allow the landlock_* system calls. Then restart the node."
+    case .customWrapper:
+      "List the script's files in supervisor.sandbox_read and sandbox_write, set supervisor.sandbox to required, and "
+        + "restart the node."
     case .off: "Set supervisor.sandbox to wanted and restart the node."
     }
   }
@@ -41,7 +47,7 @@ package enum SandboxStatus: Hashable, Sendable {
     let effect: [String] =
       switch self {
       case _ where isRequired: ["No map-server starts, because supervisor.sandbox is required."]
-      case .unavailable, .off: ["Map-servers can read this node's keys and this user's files."]
+      case .unavailable, .customWrapper, .off: ["Map-servers can read this node's keys and this user's files."]
       case .active, .socketsOpen: []
       }
     return Finding(
