@@ -35,7 +35,9 @@ import Wire
 
   /// 880016: the bridge dies during an entry. 910264: a replica stops while the only voter is down.
   /// 910583: a door loses power during a crossing. 1200308: a map-server freezes, and then its node.
-  @Test(arguments: [880_016, 910_264, 910_583, 1_200_308] as [UInt64]) func overlappingFaultsAreSurvived(seed: UInt64) {
+  /// 1300431: four links deliver their backlog after a long partition.
+  @Test(arguments: [880_016, 910_264, 910_583, 1_200_308, 1_300_431] as [UInt64])
+  func overlappingFaultsAreSurvived(seed: UInt64) {
     let result = GameSoak.run(seed: seed)
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }

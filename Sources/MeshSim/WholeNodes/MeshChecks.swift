@@ -59,6 +59,12 @@ extension Simulation {
   /// second.
   private var turnsLimit: Int { max(3_000, 300 * (whole?.game?.settings.players ?? 0)) }
 
+  /// The backlog of a healed partition arrives as hundreds of writes, which a real node reads at once. An answer takes
+  /// longer than this window, so message loops are still counted.
+  func noteRead(by process: Process<Channel>) {
+    if time < process.whole.readEnds { process.whole.turns -= 1 } else { process.whole.readEnds = time + 100_000 }
+  }
+
   /// Once a second.
   func checkCalm(_ machine: Int, _ process: Process<Channel>) {
     if process.whole.turns > turnsLimit { fail(.init(.calm, "\(process.whole.turns) turns in a second"), machine) }

@@ -107,6 +107,8 @@ struct WholeProcess {
   var ticks: UInt64 = 0
   /// Turns since the last tick.
   var turns = 0
+  /// Stream data that arrives before this time belongs to the same read, and is not counted in `turns`.
+  var readEnds: UInt64 = 0
   var loads = OwnedLoads()
   /// Until when shards that were released may wait for somebody to take them, in world time; 0: it is not leaving.
   var releaseEnd: UInt64 = 0

@@ -87,6 +87,7 @@ extension Simulation {
     case .accepted(let from): handle(.accepted(id, from: from), on: machine, process)
     case .connected: handle(.connected(id), on: machine, process)
     case .received(let bytes):
+      noteRead(by: process)
       bytes.withUnsafeBytes { handle(.received(id, $0), on: machine, process) }
     case .drained: handle(.drained(id), on: machine, process)
     case .closed:
