@@ -36,7 +36,7 @@ def read_events(path: Path) -> Results:
     """Counts test functions in the event stream of Swift Testing."""
     functions: set[str] = set()
     ended: set[str] = set()
-    failed: set[str] = set()
+    failed: dict[str, str] = {}
     skipped: list[str] = []
     # After a crash the last line is incomplete.
     for line in path.read_text(errors="replace").split("\n")[:-1]:
@@ -49,10 +49,12 @@ def read_events(path: Path) -> Results:
         elif kind == "issueRecorded" and not payload["issue"]["isKnown"]:
             # An issue recorded on a test's own thread has a source location but no test.
             place = payload["issue"].get("sourceLocation", {})
-            failed.add(test or f"{place.get('fileID')}:{place.get('line')}")
+            cause = " ".join(message["text"] for message in payload["messages"])
+            failed.setdefault(test or f"{place.get('fileID')}:{place.get('line')}", cause[:600])
         elif kind == "testSkipped" and test in functions:
             skipped.append(" ".join(message["text"] for message in payload["messages"]))
-    return Results(len((ended & functions) - failed), sorted(failed), skipped)
+    failures = [f"{test}: {cause}" for test, cause in sorted(failed.items())]
+    return Results(len((ended & functions) - failed.keys()), failures, skipped)
 
 
 def read_step(logs: Path, step: str, status: int) -> Results:

@@ -16,14 +16,15 @@ package final class LabDatabase {
   ///   - statements: SQL that runs at each start, before anybody is let in.
   package init(folder: String, statements: String = "") throws(LabError) {
     self.folder = folder
-    port = try Lab.freePorts(1)[0]
     let installation = try LabProcess(
       name: "mariadb-install-db", executable: "/usr/bin/mariadb-install-db",
-      arguments: options + ["--auth-root-authentication-method=normal", "--skip-test-db", "--skip-name-resolve"],
+      arguments: LabDatabase.options(in: folder)
+        + ["--auth-root-authentication-method=normal", "--skip-test-db", "--skip-name-resolve"],
       logPath: folder + "/install.log")
     guard installation.waitForEnding(within: 60) == .exited(0) else {
       throw LabError("no database could be made: \(installation.logTail())")
     }
+    port = try Lab.freePorts(1)[0]
     let account = """
       CREATE USER IF NOT EXISTS '\(LabDatabase.user)'@'%' IDENTIFIED BY '\(LabDatabase.password)';
       GRANT ALL ON *.* TO '\(LabDatabase.user)'@'%' WITH GRANT OPTION;
@@ -33,17 +34,18 @@ package final class LabDatabase {
     try start()
   }
 
-  private var options: [String] {
+  /// A starting server deletes every temporary table in its `tmpdir`, so servers must not share that folder.
+  private static func options(in folder: String) -> [String] {
     [
       "--no-defaults", "--datadir=\(folder)/data", "--innodb-log-file-size=4M", "--innodb-buffer-pool-size=16M",
-      "--innodb-data-file-path=ibdata1:2M:autoextend",
+      "--innodb-data-file-path=ibdata1:2M:autoextend", "--tmpdir=\(folder)",
     ] + (geteuid() == 0 ? ["--user=root"] : [])
   }
 
   package func start() throws(LabError) {
     process = try LabProcess(
       name: "mariadbd", executable: LabDatabase.server,
-      arguments: options + [
+      arguments: LabDatabase.options(in: folder) + [
         "--bind-address=127.0.0.1", "--port=\(port)", "--socket=\(folder)/socket", "--pid-file=\(folder)/pid",
         "--init-file=\(folder)/start.sql", "--performance-schema=off", "--skip-name-resolve",
         "--innodb-flush-log-at-trx-commit=0",
