@@ -1,0 +1,2 @@
+#include <custom/mesh/rathena/extension.hpp>
+#include <custom/mesh/rathena/atcommand_access.hpp>

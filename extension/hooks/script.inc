@@ -1,0 +1,1 @@
+#include <custom/mesh/rathena/script_access.hpp>

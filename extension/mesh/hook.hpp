@@ -1,0 +1,53 @@
+// Puts a closure in front of a plain function pointer.
+#pragma once
+
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+#include <functional>
+#include <utility>
+
+namespace mesh {
+
+template <typename Function>
+class Hook;
+
+template <typename Result, typename... Arguments>
+class Hook<Result (*)(Arguments...)> {
+ public:
+  using Function = Result (*)(Arguments...);
+  using Wrapper = std::function<Result(Function original, Arguments...)>;
+
+  /// Returns a function that calls `wrapper` with `original` and its own arguments. The result may be wrapped again.
+  static Function wrap(Function original, Wrapper wrapper) {
+    if (used_ == capacity) {
+      std::fputs("athena-mesh: too many wrapped functions; raise Hook::capacity\n", stderr);
+      std::abort();
+    }
+    slots()[used_] = {original, std::move(wrapper)};
+    return entry(used_++, std::make_index_sequence<capacity>());
+  }
+
+ private:
+  static constexpr std::size_t capacity = 128;
+
+  static std::array<std::pair<Function, Wrapper>, capacity>& slots() {
+    static std::array<std::pair<Function, Wrapper>, capacity> all;
+    return all;
+  }
+
+  template <std::size_t index>
+  static Result call(Arguments... arguments) {
+    return slots()[index].second(slots()[index].first, arguments...);
+  }
+
+  template <std::size_t... indexes>
+  static Function entry(std::size_t index, std::index_sequence<indexes...>) {
+    static constexpr Function entries[] = {&call<indexes>...};
+    return entries[index];
+  }
+
+  static inline std::size_t used_ = 0;
+};
+
+}  // namespace mesh

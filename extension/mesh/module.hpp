@@ -1,0 +1,127 @@
+// The interface between the extension's main loop and the modules that each keep one kind of state.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "codec.hpp"
+#include "reports.hpp"
+#include "store.hpp"
+
+namespace mesh {
+
+/// The time that a module may spend in one slice of its scan.
+class Budget {
+ public:
+  explicit Budget(std::chrono::microseconds length) : end_(std::chrono::steady_clock::now() + length) {}
+
+  /// Reads the clock, so ask once per few dozen objects.
+  bool spent() const { return std::chrono::steady_clock::now() >= end_; }
+
+ private:
+  std::chrono::steady_clock::time_point end_;
+};
+
+/// Every module sees every phase, in this order.
+enum class Phase {
+  /// The records have arrived. OnInterIfInit has run; castle data and OnAgitInit may still be outstanding.
+  early,
+  /// From here on the start-up events have run, and all phases follow without a timer or packet between them.
+  variables,
+  instances,
+  maps,
+  npcs,
+  monsters,
+  items,
+  scripts,
+  players,
+  done,
+};
+
+/// Applies the records of an earlier map-server. Records stay in the store until they are dropped or erased.
+class Restoration {
+ public:
+  Restoration(Store& store, Reports& reports, bool has_earlier_state, bool is_partial)
+      : store_(store), reports_(reports), has_earlier_state_(has_earlier_state), is_partial_(is_partial) {}
+
+  /// False on the first start of a shard.
+  bool has_earlier_state() const { return has_earlier_state_; }
+  /// Only bosses and variables were sent, so the absence of another record means nothing.
+  bool is_partial() const { return is_partial_; }
+
+  /// Calls `apply(key, reader)` for each record of a type, in key order. If `apply` throws `BadRecord`, the record is
+  /// dropped, so validate everything before changing the game. `apply` may change the store.
+  template <typename Apply>
+  void each(RecordType type, Apply apply) {
+    for (const Key& key : store_.keys(type)) one(key, apply);
+  }
+
+  /// Like `each`, for one record. Returns whether the record exists and was applied.
+  template <typename Apply>
+  bool one(const Key& key, Apply apply) {
+    const std::string* stored = store_.find(key);
+    if (stored == nullptr) return false;
+    const std::string value = *stored;
+    try {
+      require((key.map + key.name).find('\0') == std::string::npos, "the key contains a NUL");
+      apply(key, Reader(value));
+    } catch (const BadRecord& error) {
+      drop(key, error.what());
+      return false;
+    }
+    ++applied_;
+    return true;
+  }
+
+  void drop(const Key& key, const std::string& reason) {
+    reports_.add("Dropped " + key.description() + ": " + reason);
+    store_.erase(key);
+    ++dropped_;
+  }
+
+  std::uint32_t applied() const { return applied_; }
+  std::uint32_t dropped() const { return dropped_; }
+
+ private:
+  Store& store_;
+  Reports& reports_;
+  bool has_earlier_state_;
+  bool is_partial_;
+  std::uint32_t applied_ = 0;
+  std::uint32_t dropped_ = 0;
+};
+
+/// Modules exist only in a map-server that a node started. Except for `install` and the reload calls, the methods run
+/// between two rounds of timers and packets, never inside a script or another rAthena function.
+class Module {
+ public:
+  virtual ~Module() = default;
+
+  /// Before databases and scripts are loaded. Wrap script commands and `@` commands here.
+  virtual void install() {}
+
+  /// After OnInit and before any timer. Note what the scripts alone produce, and wrap timers here.
+  virtual void baseline() {}
+
+  /// A standby's timers were all postponed by this time. Postpone ticks that rAthena stores elsewhere likewise.
+  virtual void postpone(std::int64_t /*milliseconds*/) {}
+
+  /// Runs once per process for each phase, also when there is no earlier state.
+  virtual void restore(Phase, Restoration&) {}
+
+  /// Every 100 ms after the restore: record a slice of the changes that hold no value, such as places and HP.
+  virtual void scan(const Budget&) {}
+
+  /// Record every change of value since the last call. Runs every 100 ms and before any batch that carries value.
+  virtual void checkpoint() {}
+
+  /// Before a planned exit and after a last `checkpoint`: record everything exactly.
+  virtual void seal() {}
+
+  /// Around `@reloadscript` and similar commands, which free NPCs and monsters. No other method runs in between.
+  virtual void before_reload() {}
+  virtual void after_reload() {}
+};
+
+}  // namespace mesh

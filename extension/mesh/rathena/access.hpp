@@ -1,0 +1,16 @@
+// What is private to script.cpp or atcommand.cpp. script_access.hpp and atcommand_access.hpp define these functions.
+#pragma once
+
+#include <common/cbasetypes.hpp>
+#include <map/atcommand.hpp>
+#include <map/script.hpp>
+
+namespace mesh {
+
+using ScriptCommand = int32 (*)(script_state*);
+
+/// Where rAthena keeps a command's function, or null for an unknown name.
+ScriptCommand* script_command_slot(const char* name);
+AtCommandFunc* at_command_slot(const char* name);
+
+}  // namespace mesh

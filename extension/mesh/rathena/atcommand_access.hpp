@@ -1,0 +1,22 @@
+// Compiled as part of atcommand.cpp.
+#pragma once
+
+#include "access.hpp"
+
+namespace mesh {
+
+void on_at_commands_loading();
+
+AtCommandFunc* at_command_slot(const char* name) {
+  AtCommandInfo* command = get_atcommandinfo_byname(name);
+  return command != nullptr ? &command->func : nullptr;
+}
+
+/// The table of `@` commands is the only place in src/custom that is evaluated during start-up, before scripts load.
+inline AtCommandInfo& start_before_entry() {
+  static AtCommandInfo entry;
+  on_at_commands_loading();
+  return entry;
+}
+
+}  // namespace mesh

@@ -1,0 +1,17 @@
+// Compiled as part of script.cpp.
+#pragma once
+
+#include "access.hpp"
+
+namespace mesh {
+
+ScriptCommand* script_command_slot(const char* name) {
+  // The last definition of a name wins.
+  ScriptCommand* slot = nullptr;
+  for (script_function* command = buildin_func; command->func != nullptr; ++command) {
+    if (strcmp(command->name, name) == 0) slot = &command->func;
+  }
+  return slot;
+}
+
+}  // namespace mesh
