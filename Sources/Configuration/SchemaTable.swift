@@ -102,6 +102,10 @@ extension Schema {
       "Highest trust class that may own shards: 0 the operator's machines, 1 vetted hosts, 2 any volunteer. Other hosts can still hold replicas and run doors."
     ),
     Setting(
+      "map_settings.address_trust_class", \.maps.addressTrustClass, .number(.count, 0...2), .restart, meshWide: true,
+      "Highest trust class whose map-servers learn the real addresses of this door's players. Other map-servers, and all without the extension, see an alias."
+    ),
+    Setting(
       "map_settings.shards", \.maps.shards, .shards, .world, meshWide: true,
       "How maps are grouped into shards, the units of ownership and failover. `auto N`: automatic grouping into N shards. `per-map`: one shard per map. Otherwise the path of a file with lines `shard NAME: map map …`."
     ),

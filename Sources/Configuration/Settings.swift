@@ -57,6 +57,8 @@ package struct Settings: Sendable {
     package var holdLimit = Span(seconds: 120)
     /// Hosts up to this trust class may own shards.
     package var ownersTrustClass = 1
+    /// Hosts up to this trust class are told their players' addresses.
+    package var addressTrustClass: Int = 0
     package var shards = ShardRule.automatic(shards: 64)
   }
 

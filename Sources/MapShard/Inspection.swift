@@ -8,6 +8,9 @@ extension ShardHost {
     return replicas[index].others.allSatisfy { !$0.countsForPromises || isPromised($0, at: moment.monotonic) }
   }
 
+  /// Whether the newest record known here names this host, whether it may act or not.
+  package func owns(_ shard: ShardID) -> Bool { index(of: shard).map(isOwner) ?? false }
+
   /// An entry that is held in memory, committed or not.
   package func entry(_ shard: ShardID, at sequence: UInt64) -> Entry? {
     index(of: shard).flatMap { replicas[$0].log[sequence] }

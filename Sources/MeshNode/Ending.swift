@@ -83,7 +83,7 @@ extension Shell {
   /// Players are saved while their shards are still owned here: nobody else's word would count.
   func stopMapServers() {
     guard ending.phase == .leaving else { return }
-    guard ending.finalSaves.haveCome(missing: node.rathena.playerCount, now: loop.now) else {
+    guard ending.finalSaves.haveCome(missing: node.rathena.playersToEvacuate, now: loop.now) else {
       return schedule(ShellTimer.finalSaves, in: FinalSaves.look)
     }
     rathena?.supervisor?.stopAll { [unowned self] in releaseShards() }

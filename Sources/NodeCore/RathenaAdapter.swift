@@ -218,16 +218,27 @@ extension Node {
 
   private mutating func writeToShards(_ now: Now, _ effects: inout NodeEffects) -> Bool {
     let hasWrites = !effects.rathena.writes.isEmpty
-    for (shard, key, value) in effects.rathena.writes
-    where !waitingWrites.write(key, value, to: shard, in: &shards, now: now, into: &effects.shards) {
-      rathena.countLostEntry()
+    var barriers = effects.rathena.barriers[...]
+    for (index, write) in effects.rathena.writes.enumerated() {
+      let barrier = barriers.first?.write == index ? barriers.removeFirst().number : nil
+      waitingWrites.write(write, barrier: barrier, in: &shards, now: now, into: &effects.shards)
     }
     effects.rathena.writes.clear()
+    effects.rathena.barriers.clear()
     let released = waitingWrites.flush(in: &shards, now: now, into: &effects.shards)
     // Players may have come back in the meantime, so the map host decides again.
     for move in released ?? [] { run(now, &effects) { $0.tell(.move(move), $1, &$2) } }
-    for _ in 0..<WaitingWrites.takeFailures(from: &effects.shards) { rathena.countLostEntry() }
-    return hasWrites || released != nil
+    let outcomes = waitingWrites.takeOutcomes(from: &effects.shards)
+    for outcome in outcomes {
+      switch outcome {
+      case .logged(let shard, let barrier): run(now, &effects) { $0.tell(.logged(shard, barrier: barrier), $1, &$2) }
+      case .dropped(let shard): run(now, &effects) { $0.tell(.writesDropped(shard), $1, &$2) }
+      case .failed(let shard):
+        rathena.countLostEntry()
+        run(now, &effects) { $0.tell(.writeFailed(shard), $1, &$2) }
+      }
+    }
+    return hasWrites || released != nil || !outcomes.isEmpty
   }
 }
 

@@ -13,6 +13,8 @@ package struct RathenaDuties: Sendable {
   package var isDoor: Bool = false
   /// The most players at the map door.
   package var doorLimit: Int = 0
+  /// Hosts up to this trust class are told their players' addresses.
+  package var addressTrustClass: UInt8 = 0
   package var doors: MapDoorSettings = MapDoorSettings()
   /// Overrides the client date of the world's build profile.
   package var clientDate: Int?
@@ -37,7 +39,7 @@ package enum RathenaInput {
   /// Also for a connection that could not be opened.
   case closed(PlainConnectionID)
   /// The shard's map-server has ended, and this host is not starting another one.
-  case mapServerGone(ShardID)
+  case mapServerGone(ShardID, hasCrashed: Bool = false)
   /// This node is about to stop its map-servers.
   case ending
   /// The shard's map-server is to be emptied of players, stopped and replaced.

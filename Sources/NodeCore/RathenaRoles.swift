@@ -36,8 +36,8 @@ package struct RathenaRoles {
   /// Nil unless this host is the serving bridge.
   var quarantined: [HostID]? { isActive ? ownBridge?.multiplexer.firewall.quarantined.keys.sorted() : nil }
   package var links: [LinkSight] { mapHost.links.sights }
-  /// Players on this host's map-servers.
-  package var playerCount: Int { links.reduce(0) { $0 + $1.users } }
+  /// Players who must leave this host's map-servers before those are stopped.
+  package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }
   package var guests: [DoorGuest] { door.guests }
 
   package var sight: RathenaSight {
@@ -49,6 +49,9 @@ package struct RathenaRoles {
     sight.roleRefusals = roleRefusals
     return sight
   }
+
+  /// Nil unless this host owns the shard.
+  package func mapState(of shard: ShardID, now: Now) -> MapStateSight? { mapHost.links.mapState(of: shard, now: now) }
 
   /// For diagnostics.
   package func situation(of account: UInt32) -> [String] {
@@ -69,7 +72,8 @@ package struct RathenaRoles {
       let alias = peer.map { AddressAlias(of: $0, key: aliasKey) }
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
-      case .player: door.handle(.player(id, from: alias), in: mesh, into: &effects)
+      case .player:
+        door.handle(.player(id, from: alias, address: peer.flatMap(LinkAddress.init)?.ipv4), in: mesh, into: &effects)
       // A char-server that knows no map-server would move the character to a town for good.
       case .charClient where ownBridge?.multiplexer.areMapsAnnounced == false: effects.actions.append(.close(id))
       case .charClient: door.handle(.charClient(id, from: alias), in: mesh, into: &effects)
@@ -77,7 +81,7 @@ package struct RathenaRoles {
     case .opened(let id): handle(.opened, on: id, mesh, &effects)
     case .received(let id, let bytes): handle(.received(bytes), on: id, mesh, &effects)
     case .closed(let id): handle(.closed, on: id, mesh, &effects)
-    case .mapServerGone(let shard): tell(.mapServerGone(shard), mesh, &effects)
+    case .mapServerGone(let shard, let hasCrashed): tell(.mapServerGone(shard, hasCrashed: hasCrashed), mesh, &effects)
     case .ending: tell(.ending, mesh, &effects)
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
@@ -108,13 +112,17 @@ package struct RathenaRoles {
     (door.settings.isOpen, door.settings.playerLimit, door.settings.sessions) = (
       duties.isDoor, duties.doorLimit, duties.doors
     )
+    door.settings.addressTrustClass = duties.addressTrustClass
     if duties.runsMapServers { tell(.begin, mesh, &effects) }
+    defer { if probes { for host in mesh.linkedHosts { effects.send(.probe, to: host) } } }
     guard let settings = duties.bridge, ownBridge == nil else { return }
     door.settings.announcedAddress = settings.address
     ownBridge = Bridge(settings: settings)
     tellBridge(.begin, mesh, &effects)
-    for host in mesh.linkedHosts { effects.send(.probe, to: host) }
   }
+
+  /// Each role needs to know what its peers understand.
+  private var probes: Bool { ownBridge != nil || duties.runsMapServers || duties.isDoor }
 
   private mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
@@ -156,8 +164,9 @@ package struct RathenaRoles {
     aliasKey = world?.salt ?? []
     tell(.dialect(protocols.link), mesh, &effects)
     tellBridge(.dialect(protocols.link), mesh, &effects)
+    let templates = Set((world?.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
+    tell(.templates(templates), mesh, &effects)
     guard isActive, ownBridge != nil, let world else { return }
-    let templates = Set((world.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
     let served = world.shards.map { shard in
       let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
       return ServedShard(shard: shard.id, maps: maps, templates: maps.filter(templates.contains))
@@ -185,7 +194,7 @@ package struct RathenaRoles {
 
   mutating func linkUp(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     if host == bridge { bridgeReached(host, mesh, &effects) }
-    if ownBridge != nil { effects.send(.probe, to: host) }
+    if probes { effects.send(.probe, to: host) }
     tellBridge(.linkUp(host), mesh, &effects)
     door.handle(.linkUp(host), in: mesh, into: &effects)
   }
@@ -287,7 +296,10 @@ package struct RathenaRoles {
   /// The certificate or the link revision of a host may have changed.
   mutating func hostChanged(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     tellBridge(.hostChanged(host), mesh, &effects)
-    if host == bridge { door.handle(.bridgeReadsIntents(mesh.host(host).revision >= .trust), in: mesh, into: &effects) }
+    guard host == bridge else { return }
+    let revision = mesh.host(host).revision
+    door.handle(.bridgeReadsIntents(revision >= .trust), in: mesh, into: &effects)
+    tell(.bridgeUnderstands(revision), mesh, &effects)
   }
 
   private mutating func findBridge(_ mesh: any MeshView, _ effects: inout RathenaEffects) {

@@ -6,21 +6,37 @@ import Wire
 /// State writes of the rAthena roles for which a shard's log has no room yet. A log takes 1 MiB at a time, which is about a
 /// hundred saves.
 struct WaitingWrites {
-  /// Marks these writes among the replies of the shards.
-  private static let request: UInt64 = .max
+  enum Outcome: Equatable {
+    case logged(ShardID, barrier: UInt64)
+    /// The log has no room for a write, or its store has failed.
+    case failed(ShardID)
+    /// The shard was held, and has dropped writes that were not acknowledged yet.
+    case dropped(ShardID)
+  }
+
+  /// Request numbers from here on mark these writes among the replies of the shards.
+  private static let firstRequest: UInt64 = 0xff << 56
 
   private struct Queue {
-    var requests: Deque<WriteRequest> = []
+    var requests: Deque<(request: WriteRequest, barrier: UInt64?)> = []
     var bytes: Int = 0
     /// Follows the last write, because the next owner would not have the waiting ones.
     var move: ShardMove?
   }
 
   private var queues: [ShardID: Queue] = [:]
+  private var unanswered: [UInt64: (shard: ShardID, barrier: UInt64?)] = [:]
+  private var lastRequest: UInt64 = WaitingWrites.firstRequest
+  private var outcomes: [Outcome] = []
 
-  var count: Int { queues.values.reduce(0) { $0 + $1.requests.count } }
+  /// Writes that wait for room, and barriers that wait for the replicas.
+  var count: Int { queues.values.reduce(0) { $0 + $1.requests.count } + unanswered.values.count { $0.barrier != nil } }
 
-  mutating func forget(_ shard: ShardID) { queues[shard] = nil }
+  mutating func forget(_ shard: ShardID) {
+    queues[shard] = nil
+    unanswered = unanswered.filter { $0.value.shard != shard }
+  }
+
   mutating func cancelMove(of shard: ShardID) { queues[shard]?.move = nil }
 
   /// False when no write waits, so the shard can move at once.
@@ -29,17 +45,16 @@ struct WaitingWrites {
     return queues[move.shard] != nil
   }
 
-  /// False when the write is lost for lack of room.
+  /// The acknowledgement of a write with a barrier becomes an outcome.
   mutating func write(
-    _ key: [UInt8], _ value: [UInt8]?, to shard: ShardID, in shards: inout ShardHost, now: Now,
-    into effects: inout ShardEffects
-  ) -> Bool {
+    _ write: StateWrite, barrier: UInt64?, in shards: inout ShardHost, now: Now, into effects: inout ShardEffects
+  ) {
+    let (shard, key, value) = write
     let request = WriteRequest(entryClass: .normal, change: value == nil ? .delete : .put, key: key, value: value ?? [])
-    if queues[shard] == nil, offer(request, shard, &shards, now, &effects) { return true }
-    guard queues[shard]?.bytes ?? 0 < LinkQueues.bridgeLimit else { return false }
-    queues[shard, default: Queue()].requests.append(request)
+    if queues[shard] == nil, offer(request, barrier, shard, &shards, now, &effects) { return }
+    guard queues[shard]?.bytes ?? 0 < LinkQueues.bridgeLimit else { return outcomes.append(.failed(shard)) }
+    queues[shard, default: Queue()].requests.append((request, barrier))
     queues[shard]?.bytes += request.key.count + request.value.count
-    return true
   }
 
   /// Writes as much as the logs take. Returns the moves that no longer wait, or nil when nothing was written.
@@ -47,7 +62,9 @@ struct WaitingWrites {
     guard !queues.isEmpty else { return nil }
     var released: [ShardMove]?
     for shard in queues.keys.sorted() {
-      while let request = queues[shard]?.requests.first, offer(request, shard, &shards, now, &effects) {
+      while let (request, barrier) = queues[shard]?.requests.first,
+        offer(request, barrier, shard, &shards, now, &effects)
+      {
         queues[shard]?.requests.removeFirst()
         queues[shard]?.bytes -= request.key.count + request.value.count
         released = released ?? []
@@ -59,28 +76,40 @@ struct WaitingWrites {
     return released
   }
 
-  /// Removes the replies to these writes and counts the lost ones. Held and lost shards have events of their own.
-  static func takeFailures(from effects: inout ShardEffects) -> Int {
-    guard effects.replies.contains(where: { $0.request == request }) else { return 0 }
-    defer { effects.replies.removeAll { $0.request == request } }
-    return effects.replies.count {
-      switch $0.reply {
-      case .refused(.held), .refused(.notOwner): false
-      case .refused: $0.request == request
-      default: false
+  /// Removes the replies to these writes.
+  mutating func takeOutcomes(from effects: inout ShardEffects) -> [Outcome] {
+    for (request, reply) in effects.replies where request > WaitingWrites.firstRequest {
+      guard let (shard, barrier) = unanswered.removeValue(forKey: request) else { continue }
+      switch reply {
+      // The shard is lost, and what waits for the barrier must never be sent.
+      case .refused(.notOwner): break
+      case .refused(.held): if !outcomes.contains(.dropped(shard)) { outcomes.append(.dropped(shard)) }
+      case .refused: outcomes.append(.failed(shard))
+      default: if let barrier { outcomes.append(.logged(shard, barrier: barrier)) }
       }
     }
+    if !effects.replies.isEmpty { effects.replies.removeAll { $0.request > WaitingWrites.firstRequest } }
+    defer { outcomes = [] }
+    return outcomes
   }
 
-  private func offer(
-    _ request: WriteRequest, _ shard: ShardID, _ shards: inout ShardHost, _ now: Now, _ effects: inout ShardEffects
+  private mutating func offer(
+    _ request: WriteRequest, _ barrier: UInt64?, _ shard: ShardID, _ shards: inout ShardHost, _ now: Now,
+    _ effects: inout ShardEffects
   ) -> Bool {
+    // The next owner has read the state already, so a forwarded write would come too late.
+    guard shards.owns(shard) else { return true }
     switch shards.refusal(of: request, to: shard) {
     case .busy: return false
     // A bridge that serves again starts from its shard's state, so no older write may follow.
     case .held where shard != .bridge: return false
-    default: shards.handle(.command(.write(shard, request, request: WaitingWrites.request)), now: now, into: &effects)
+    // The shard would queue the write, and drop it if its replicas stay silent.
+    case nil where shard != .bridge && !shards.acts(for: shard, at: now): return false
+    default: break
     }
+    lastRequest += 1
+    unanswered[lastRequest] = (shard, barrier)
+    shards.handle(.command(.write(shard, request, request: lastRequest)), now: now, into: &effects)
     return true
   }
 }

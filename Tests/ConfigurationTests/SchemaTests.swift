@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 63)
+    #expect(Schema.settings.count == 64)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -36,6 +36,7 @@ import Testing
     ("map_settings.min_replication", ["1", "3"]), ("map_settings.check_interval", ["10s", "1d", "10001ms"]),
     ("map_settings.failover_timeout", ["10s", "1h", "3500ms"]), ("map_settings.replication_factor", ["2", "7"]),
     ("map_settings.min_hosts", ["4096"]), ("map_settings.max_maps_per_host", ["100000"]),
+    ("map_settings.address_trust_class", ["1", "2"]),
     ("map_settings.hold_limit", ["1001ms"]), ("map_settings.owners_trust_class", ["0", "2"]),
     ("map_settings.shards", ["per-map", "auto 1200", "conf/shards.txt", "\"a, b.txt\""]),
     ("network.port_range", ["1-2", "65534-65535"]), ("network.max_connections", ["1", "65535"]),

@@ -171,7 +171,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
 
   func mapServerStarted(_ server: MapServer) { started.append(server) }
 
-  func mapServerExited(_ server: MapServer, restarts: Bool) {
+  func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool) {
     exited.append((server, restarts))
     wake()
   }

@@ -40,12 +40,21 @@ struct MapServerStart: Sendable {
       let view = try TreeView.make(
         of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
         interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
-      let (plan, status) = try sandbox.plan(
+      var (plan, status) = try sandbox.plan(
         root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
+      plan.environment = MapServerStart.announcingExtension(in: plan.environment)
       return .ready(plan, status, folder: configuration.folder)
     } catch {
       return .refused(error)
     }
+  }
+
+  /// Nil stands for the node's own environment.
+  private static func announcingExtension(in environment: [String]?) -> [String] {
+    let own = sequence(first: environ) { $0 + 1 }.lazy.prefix { $0.pointee != nil }.compactMap(\.pointee)
+    let prefix = ExtensionState.variable + "="
+    return (environment ?? own.map { String(cString: $0) }).filter { !$0.hasPrefix(prefix) }
+      + [prefix + String(ExtensionState.version)]
   }
 
   private static func checkProgram(_ path: String) throws(Fault) {

@@ -13,7 +13,7 @@ package protocol SupervisorClient: AnyObject {
   /// A process has begun; its char-link follows within seconds.
   func mapServerStarted(_ server: MapServer)
   /// It has ended. `restarts`: another one of the shard will be started here; otherwise there will be none.
-  func mapServerExited(_ server: MapServer, restarts: Bool)
+  func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool)
   /// There are other files: players are to leave it, then `stop`.
   func mapServerIsOutdated(_ server: MapServer)
   func supervisorDid(_ event: SupervisorEvent)
@@ -203,7 +203,7 @@ package final class Supervisor {
         shard: name(server.shard), server, exit, stop: stop, restart: restart, lastLines: lines)
       ends[server.shard] = event.sentence
       client?.supervisorDid(event)
-      client?.mapServerExited(server, restarts: restart != nil)
+      client?.mapServerExited(server, restarts: restart != nil, hasCrashed: exit.isCrash(after: stop))
     case .tooMany(let count): client?.supervisorDid(.tooMany(count))
     case .noPort(let shard): client?.supervisorDid(.noPort(shard: name(shard)))
     case .allStopped:

@@ -1,6 +1,7 @@
 package import EventLoop
 package import NodeCore
 import RathenaBridge
+import RathenaMapHost
 package import RathenaProtocol
 package import Wire
 
@@ -106,6 +107,8 @@ package final class PlainSockets {
     stream.tag = connection.rawValue
     stream.writeLimit =
       port == .charDoor || port == .mapDoor ? PlainSockets.clientBacklog : PlainSockets.serverBacklog
+    // A promoted map-server gets all of its shard's records at once.
+    if port == .charLink { stream.writeLimit += MapJournal.bytesLimit }
     guests[connection] = Guest(stream: stream, port: port, isKnown: port != .charLink, since: loop.now.monotonic)
   }
 

@@ -39,6 +39,7 @@ struct RathenaAnnouncer {
     case .bridge(.active(false)):
       Announcement(name: .bridgeStandby, level: .notice, subject: own, text: "this host is the bridge no longer")
     case .mapHost(.mapServer(let shard, let event)): announcement(of: event, shard)
+    case .mapHost(.mapState(let shard, let event)): Announcement(event, shard: shards(shard), own: own)
     case .bridge(.multiplexer(let event)): announcement(of: event)
     case .door(.charDoor(let end)):
       Announcement(

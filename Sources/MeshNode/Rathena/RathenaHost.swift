@@ -46,6 +46,7 @@ final class RathenaHost {
     duties.isDoor = isDoor
     duties.doorLimit = settings.network.maximumConnections
     duties.doors.limboLimit = settings.maps.holdLimit.nanoseconds
+    duties.addressTrustClass = UInt8(settings.maps.addressTrustClass)
     duties.clientDate = settings.bridge.clientDate
     if isBridge {
       duties.bridge = MultiplexerSettings(

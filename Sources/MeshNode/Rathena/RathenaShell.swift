@@ -146,7 +146,9 @@ extension Shell: PlainSocketsClient {
 extension Shell: SupervisorClient {
   func mapServerStarted(_ server: MapServer) {}
 
-  func mapServerExited(_ server: MapServer, restarts: Bool) { gather(.rathena(.mapServerGone(server.shard))) }
+  func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool) {
+    gather(.rathena(.mapServerGone(server.shard, hasCrashed: hasCrashed)))
+  }
 
   func mapServerIsOutdated(_ server: MapServer) { gather(.rathena(.empty(server.shard))) }
 

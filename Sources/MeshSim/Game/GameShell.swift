@@ -203,7 +203,7 @@ extension Simulation {
 
   /// Players are saved while their shards are still owned here.
   func stopMapServers(on machine: Int, _ process: Process<Channel>, _ game: Game) {
-    let players = process.node.rathena.playerCount
+    let players = process.node.rathena.playersToEvacuate
     if process.whole.mapServers?.finalSaves.haveCome(missing: players, now: clock(of: machine)) ?? true {
       return keep(.stopAll, machine, process, game)
     }
@@ -248,7 +248,8 @@ extension Simulation {
     }
     for event in wanted.events {
       switch event {
-      case .exited(let server, _, _, _): handle(.rathena(.mapServerGone(server.shard)), on: machine, process)
+      case .exited(let server, let exit, let stop, _):
+        handle(.rathena(.mapServerGone(server.shard, hasCrashed: exit.isCrash(after: stop))), on: machine, process)
       case .allStopped: releaseShards(on: machine, process)
       case .started, .stopping, .tooMany, .noPort: break
       }

@@ -77,6 +77,7 @@ package struct Bridge {
   private var output: MultiplexerEffects = MultiplexerEffects(buffer: MessageBuffer(capacity: 4 << 10))
   private var charServer: CharServerLink = CharServerLink()
   private var streams: HostStreams = HostStreams()
+  private var histories: [HostID: SaveHistory] = [:]
   private var doors: DoorChoice = DoorChoice()
   /// What the multiplexer was last told of each host.
   private var trust: [HostID: HostTrust] = [:]
@@ -109,7 +110,7 @@ package struct Bridge {
     case .linkUp(let host): introduce(to: host, mesh, &effects)
     case .hostChanged(let host): updateTrust(of: mesh.host(host), mesh, &effects)
     case .linkDown(let host):
-      deferred[host] = nil
+      (deferred[host], histories[host]) = (nil, nil)
       closeStreams(of: host, mesh, &effects)
       if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
     case .doorPort(let host, let isOpen):
@@ -202,7 +203,7 @@ package struct Bridge {
   private mutating func endServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isActive = false
     waitsForLease = false
-    deferred = [:]
+    (deferred, histories) = ([:], [:])
     endDrill()
     run(.active(false), mesh, &effects)
     closeStreams(of: nil, mesh, &effects)
@@ -233,6 +234,19 @@ package struct Bridge {
     guard isAllowed(message, from: host, mesh, &effects) else { return }
     if case .request(let topic, let body) = message {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
+    }
+    if case .update(let stream, let epoch, let sequence, let update) = message {
+      guard let frame = try? histories[id, default: SaveHistory()].decode(update) else {
+        // The host starts over. A later acknowledgement on the stream would cover the lost save.
+        guard streams[id, stream] != nil || deferred[id] != nil else { return }
+        deferred[id] = nil
+        closeStreams(of: id, mesh, &effects)
+        return effects.send(.serving, to: id)
+      }
+      let whole = frame.withUnsafeBytes {
+        CharLinkMessage.FromHost.frame(stream: stream, epoch, sequence: sequence, $0).encoded()
+      }
+      return whole.withUnsafeBytes { receive($0, from: id, mesh, &effects) }
     }
     if case .begin = message { deferred[id] = nil }
     // After a stall, messages can arrive before the news that another bridge has taken over.
@@ -271,11 +285,11 @@ package struct Bridge {
       events.append(.missingRole(host.id, .door))
     // A host whose certificate has changed may still hand its shards over.
     case .gone, .moving, .leaving: return true
-    case .open, .frame, .left, .caughtUp, .request:
+    case .open, .frame, .update, .extended, .left, .caughtUp, .request:
       if host.roles.contains(.host) { return true }
       // The stream ends, because a later acknowledgement on it would cover the refused frame.
       switch message {
-      case .open(let number, _, _, _), .frame(let number, _, _, _):
+      case .open(let number, _, _, _), .frame(let number, _, _, _), .update(let number, _, _, _):
         if let id = streams.close(host.id, number) { run(.streamClosed(id), mesh, &effects) }
         effects.send(.close(stream: number, isOutdated: false), to: host.id)
       default: break
@@ -334,6 +348,8 @@ package struct Bridge {
       run(.streamOpened(id, reign(shard, epoch), process: process, door: HostStreams.address(of: id)), mesh, &effects)
     case .frame(let number, let epoch, let sequence, let bytes):
       if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
+    case .extended(let number, let isLogged):
+      if let id = streams[host, number] { run(.streamExtended(id, isLogged: isLogged), mesh, &effects) }
     case .left(let earlier, let epoch, let sequence, let bytes):
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
       run(.leftSave(bytes, earlier, sequence: sequence), mesh, &effects)
@@ -355,7 +371,7 @@ package struct Bridge {
       run(
         .chosen(player, map, isExposed: isExposed || sender.revision < .trust && doors.hasUntrusted(mesh)), mesh,
         &effects)
-    case .prepare, .hello, .request: break  // handled earlier
+    case .prepare, .hello, .request, .update: break  // handled earlier
     }
   }
 
@@ -378,6 +394,9 @@ package struct Bridge {
     func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(buffer.bytes(of: message)) }
     for message in output.upstream { charServer.write(bytes(message)) }
     if output.closesUpstream { charServer.reset() }
+    for origin in output.distrusted.compactMap({ streams[$0] }) {
+      effects.send(.distrust(stream: origin.number), to: origin.host)
+    }
     var exposed: [MultiplexerInput] = []
     for frame in output.downstream {
       guard let origin = streams[frame.stream] else { continue }
@@ -470,12 +489,17 @@ package struct Bridge {
     run(.ending(reign), mesh, &effects)
   }
 
-  /// Players leave once the next map-server is loaded. The owner is told when the last player has left.
+  /// Players leave once the next map-server is loaded, and the owner is told when the last player has left. A map-server with
+  /// the extension is stopped instead, with its players in it.
   private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     for (shard, move) in moves.sorted(by: { $0.key < $1.key }) {
       // To an inactive bridge every map-server looks empty.
       guard multiplexer.isActive, multiplexer.owner(of: shard) == move.reign else {
         moves[shard] = nil
+        continue
+      }
+      if multiplexer.hasExtension(shard), move.leavingSince == nil {
+        advanceStop(move, mesh, &effects)
         continue
       }
       if move.leavingSince == nil, multiplexer.standbys(of: shard).contains(move.next) {
@@ -494,9 +518,21 @@ package struct Bridge {
     }
   }
 
-  /// Admits no more players, and makes the remaining players leave at once.
+  private mutating func advanceStop(_ move: Move, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let (shard, epoch) = (move.reign.shard, move.reign.epoch)
+    if move.isEnding, multiplexer.isMapServerGone(shard) {
+      moves[shard] = nil
+      effects.send(.empty(shard, epoch), to: move.reign.host)
+    } else if !move.isEnding, multiplexer.standbys(of: shard).contains(move.next) {
+      moves[shard]?.isEnding = true
+      effects.send(.stop(shard, epoch), to: move.reign.host)
+      evacuate(move.reign, mesh, &effects)
+    }
+  }
+
+  /// Admits no more players. Without the extension, the remaining players leave at once.
   private mutating func evacuate(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    tellDoors(.leave(reign, atOnce: true), &effects)
+    if !multiplexer.hasExtension(reign.shard) { tellDoors(.leave(reign, atOnce: true), &effects) }
     run(.ending(reign), mesh, &effects)
   }
 }

@@ -56,6 +56,12 @@ extension Multiplexer {
   /// Whom the register names, as far as this bridge has been told.
   package func owner(of shard: ShardID) -> Reign? { shards[shard].owner }
 
+  /// Whether the shard's map-server has the extension, or its last one had.
+  func hasExtension(_ shard: ShardID) -> Bool { shards[shard].lastServer?.hasExtension ?? false }
+
+  /// Whether the shard's map-server has ended, and none has been admitted since.
+  func isMapServerGone(_ shard: ShardID) -> Bool { shards[shard].isGone }
+
   package func owner(of map: LinkMapName) -> Reign? { shards.owner(of: map) }
 
   /// The map-server that plays for a shard.

@@ -46,7 +46,10 @@ struct HostFrames {
       parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
     }
     guard isCounted else { return }
-    if !SaveKind.isKept(frame.command) { parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step) }
+    if !SaveKind.isKept(frame.command) {
+      parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step)
+      parts.backend.shards.witness(sequence, of: reign)
+    }
     parts.backend.shards.setHandled(sequence, of: reign)
     parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
   }
@@ -62,9 +65,13 @@ struct HostFrames {
     }
     guard isDue(sequence, of: reign, &parts, &step) else { return }
     let sender = Sender(reign: reign, host: parts.owner(of: reign.shard)?.host ?? reign.host, stream: nil)
-    let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isKept($0.command) ? $0 : nil }
+    let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isRecoverable($0.command) ? $0 : nil }
     var refusal: FrameRefusal? = .malformed
-    if let frame { refusal = handled == .forgotten ? .staleReign : authorise(frame, from: sender, &parts, &step) }
+    if let frame {
+      // A repeated save does no harm, but a repeated mail would duplicate its attachments.
+      let mayRepeat = !SaveKind.isKept(frame.command) && !parts.backend.shards.isWitnessed(sequence, of: reign)
+      refusal = handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &parts, &step)
+    }
     if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }
     if let refusal {
       step.counters.leftSavesRefused &+= 1

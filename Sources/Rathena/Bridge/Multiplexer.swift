@@ -83,6 +83,8 @@ package struct Multiplexer {
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)
+    case .streamExtended(let id, let isLogged):
+      parts.backend.servers.noteExtension(of: id, isLogged: isLogged, shards: &parts.backend.shards)
     case .frame(let bytes, let id, let epoch, let sequence):
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &parts, &step)
     case .leftSave(let bytes, let reign, let sequence):
@@ -165,8 +167,9 @@ package struct Multiplexer {
   }
 
   private mutating func settleMapServers(_ step: inout Step) {
-    parts.backend.servers.settle(shards: &parts.backend.shards, upstream: parts.backend.upstream, &step) {
-      stream, step in
+    parts.backend.servers.settle(
+      shards: &parts.backend.shards, upstream: parts.backend.upstream, quarantined: firewall.quarantined, &step
+    ) { stream, step in
       parts.guildStorages.askHost(of: stream, &step)
     }
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }

@@ -73,6 +73,8 @@ package struct MultiplexerEffects {
   package var closesUpstream = false
   /// Streams whose map-server is to be cut off, so that it begins its char-link anew.
   package var closedStreams: [StreamID] = []
+  /// Map-servers that are about to be admitted, and must restore only bosses and variables.
+  package var distrusted: [StreamID] = []
   /// Hosts whose saves had no room, and have it now: they are to begin anew (`hostBegins`).
   package var calledAnew: [HostID] = []
   package var firewall: [FirewallEffect] = []
@@ -86,6 +88,7 @@ package struct MultiplexerEffects {
     upstream.clear()
     downstream.clear()
     comeAlong.clear()
+    distrusted.clear()
     taken.clear()
     journal.clear()
     presence.clear()

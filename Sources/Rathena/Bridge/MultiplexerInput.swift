@@ -76,6 +76,8 @@ package enum MultiplexerInput {
   /// A map-server of a host has begun its char-link, for its host's reign or as a warm standby before it. `door` is where
   /// clients of its shard are sent. It follows its host into later reigns.
   case streamOpened(StreamID, Reign, process: ProcessNumber, door: LinkAddress)
+  /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state.
+  case streamExtended(StreamID, isLogged: Bool)
   /// One whole frame, sent in that reign. `sequence` rises within a reign; whatever is not above the last one has been
   /// handled before. 0: not numbered (`Command.isNumbered`).
   case frame(UnsafeRawBufferPointer, StreamID, Epoch, sequence: UInt64)

@@ -3,7 +3,8 @@ package import Wire
 
 package enum DoorInput {
   case charClient(PlainConnectionID, from: AddressAlias?)
-  case player(PlainConnectionID, from: AddressAlias?)
+  /// `address` is the IPv4 address behind the alias.
+  case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil)
   /// Answers one of `questions`. Nil: there is no map door.
   case chosen(PlainConnectionID, LinkAddress?)
   /// A map host's message about a player stream.
@@ -53,6 +54,8 @@ package struct Door {
     /// Whether players may connect to this host.
     package var isOpen: Bool = false
     package var playerLimit: Int = 0
+    /// Hosts up to this trust class are told their players' addresses.
+    package var addressTrustClass: UInt8 = 0
     package var sessions: MapDoorSettings = MapDoorSettings()
     /// The map-server address that the bridge announces to the char-server.
     package var announcedAddress: LinkAddress = .virtual
@@ -73,6 +76,7 @@ package struct Door {
     var door: MapDoor
     let client: PlainConnectionID
     let alias: AddressAlias?
+    let address: UInt32?
     var stream: Stream?
   }
 
@@ -126,7 +130,7 @@ package struct Door {
       guard charSessions.count < Door.charClientLimit else { return effects.actions.append(.close(client)) }
       connections[client] = .charClient
       charSessions[client] = CharSession(door: CharDoor(mapServers: settings.announcedAddress), alias: alias)
-    case .player(let client, let alias): openSession(client, alias, mesh, &effects)
+    case .player(let client, let alias, let address): openSession(client, alias, address, mesh, &effects)
     case .chosen(let client, let address): run(.door(address), client, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
     case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
@@ -206,7 +210,8 @@ package struct Door {
   // MARK: Map door
 
   private mutating func openSession(
-    _ client: PlainConnectionID, _ alias: AddressAlias?, _ mesh: any MeshView, _ effects: inout RathenaEffects
+    _ client: PlainConnectionID, _ alias: AddressAlias?, _ address: UInt32?, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
   ) {
     guard sessions.count < settings.playerLimit else { return effects.actions.append(.close(client)) }
     // Starting from the clock keeps the numbers apart from those of this host's previous run.
@@ -214,7 +219,7 @@ package struct Door {
     let door = MapDoor(
       id: DoorID(host: mesh.ownHost, number: lastSession), packets: settings.packets?.sent,
       fromClient: settings.packets?.received, settings: settings.sessions)
-    sessions[lastSession] = Session(door: door, client: client, alias: alias)
+    sessions[lastSession] = Session(door: door, client: client, alias: alias, address: address)
     connections[client] = .player(session: lastSession)
     if !isBridgeReached { run(.bridgeClosed, lastSession, mesh, &effects) }
   }
@@ -290,13 +295,20 @@ package struct Door {
       stream.number == message.stream, stream.reign.host == host
     else { return }
     switch message {
-    case .opened: run(.serverOpened, number, mesh, &effects)
+    case .opened:
+      let owner = mesh.host(host)
+      if let address = sessions[number]?.address, owner.revision >= .mapState,
+        owner.trustClass <= settings.addressTrustClass
+      {
+        effects.send(.address(stream.number, address), to: host)
+      }
+      run(.serverOpened, number, mesh, &effects)
     case .toClient(_, let bytes): run(.server(bytes), number, mesh, &effects)
     case .ended:
       sessionOfStream[stream.number] = nil
       sessions[number]?.stream = nil
       run(.serverClosed, number, mesh, &effects)
-    case .open, .toServer, .leave: assertionFailure("a door's message was routed to a door")
+    case .open, .toServer, .leave, .address: assertionFailure("a door's message was routed to a door")
     }
   }
 

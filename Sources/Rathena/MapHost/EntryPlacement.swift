@@ -33,9 +33,12 @@ package struct EntryPlacement {
   /// - Parameters:
   ///   - frame: the char-server's 2afd.
   ///   - layout: of the character in the frame.
+  ///   - templates: of instances, besides those named like `1@tower`.
   ///   - isLoaded: whether the map-server has a map.
   /// - Returns: a frame of the same length.
-  mutating func entry(_ frame: Frame, layout: CharacterLayout, isLoaded: (LinkMapName) -> Bool) -> [UInt8]? {
+  mutating func entry(
+    _ frame: Frame, layout: CharacterLayout, templates: Set<LinkMapName> = [], isLoaded: (LinkMapName) -> Bool
+  ) -> [UInt8]? {
     guard let accepted = try? AuthAcceptedFrame(frame) else { return nil }
     entries.set(nil, for: accepted.player.character)
     let isShop = accepted.loginID1 == 0 && accepted.loginID2 == 0
@@ -49,7 +52,9 @@ package struct EntryPlacement {
     bytes.overwrite(at: start + layout.savePoint + EntryPlacement.markOffset) { $0.u8(EntryPlacement.mark) }
     let redirect: EntryScript.Redirect
     if accepted.isChangingServers || instance == 0 {
-      redirect = accepted.isChangingServers ? .never : .ifNoSave
+      // The extension moves a player from the template into the restored instance.
+      let isTemplate = destination.map.isTemplate || templates.contains(destination.map)
+      redirect = !accepted.isChangingServers ? .ifNoSave : isTemplate ? .ifOn(destination.map) : .never
       bytes.overwrite(at: start + layout.lastPoint) { $0.linkText(EntryPlacement.unknownMap, size: LinkMapName.size) }
     } else {
       // The map-server needs the last point to reconnect the player to the instance.

@@ -35,6 +35,8 @@ package struct HostLink {
   package var dialect = LinkDialect.stock
   /// Belongs to the map-server's process: the next link of the same process takes it over.
   package var placement = EntryPlacement()
+  /// Maps that are copied into instances, besides those named like `1@tower`.
+  var templates: Set<LinkMapName> = []
   var loadedMaps: Set<LinkMapName> = []
 
   var bridge = Bridge.away

@@ -84,7 +84,7 @@ extension HostLink {
   private mutating func deliver(_ frame: Frame, into effects: inout HostLinkEffects) {
     guard frame.command == Command.authAccepted,
       let entry = placement.entry(
-        frame, layout: dialect.character, isLoaded: { [loadedMaps] in loadedMaps.contains($0) })
+        frame, layout: dialect.character, templates: templates, isLoaded: { [loadedMaps] in loadedMaps.contains($0) })
     else { return sendToMapServer(frame.bytes, into: &effects) }
     entry.withUnsafeBytes { sendToMapServer($0, into: &effects) }
   }

@@ -43,6 +43,8 @@ package struct HostLinkEffects {
   /// Frames for the bridge, in order, in the link's reign.
   package var toBridge: [ToBridge] = []
   package var saves: [Save] = []
+  /// Mail among `toBridge`.
+  package var mails: [Save] = []
   /// Behind `toBridge`: the outbox sends what it keeps of this reign (`resend`), then `resent` is awaited.
   package var asksForSaves = false
   package var toMapServer: [MessageRange] = []
@@ -55,6 +57,7 @@ package struct HostLinkEffects {
     buffer.removeAll()
     toBridge.clear()
     saves.clear()
+    mails.clear()
     asksForSaves = false
     toMapServer.clear()
     closesMapServer = false

@@ -98,7 +98,9 @@ extension HostLink {
     }
     if bridge == .there {
       keepUntilAnswered(frame)
-      return sendToBridge(frame.bytes, sequence: nextSequence(), into: &effects)
+      sendToBridge(frame.bytes, sequence: nextSequence(), into: &effects)
+      guard frame.command == Command.sendMail, let sent = effects.toBridge.last else { return }
+      return effects.mails.append(HostLinkEffects.Save(message: sent.message, sequence: sent.sequence, isSent: true))
     }
     if let refund = Refund.answer(to: frame) {
       counters.answeredHere &+= 1

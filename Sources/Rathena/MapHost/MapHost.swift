@@ -5,10 +5,12 @@ package enum MapHostInput {
   /// This host runs map-servers.
   case begin
   case dialect(LinkDialect)
+  /// Maps that are copied into instances.
+  case templates(Set<LinkMapName>)
   /// A map-server that the shell has started has opened its char-link.
   case mapServer(PlainConnectionID, ShardID, ProcessNumber)
   /// The shard's map-server has ended, and this host is not starting another one.
-  case mapServerGone(ShardID)
+  case mapServerGone(ShardID, hasCrashed: Bool = false)
   /// The shard's map-server is to be emptied of players, stopped and replaced.
   case replace(ShardID)
   /// This node is about to stop all its map-servers.
@@ -18,6 +20,12 @@ package enum MapHostInput {
   case acting(ShardID, Epoch)
   case held(ShardID)
   case lost(ShardID)
+  /// The shard's replicas have all writes up to this barrier.
+  case logged(ShardID, barrier: UInt64)
+  /// The shard's log has refused a write.
+  case writeFailed(ShardID)
+  /// The shard is held, and its log has dropped unacknowledged writes.
+  case writesDropped(ShardID)
   /// The steward wants a shard on another host, or on this one after all.
   case move(ShardMove)
   /// The owner of the shard is about to give it to this host.
@@ -26,6 +34,7 @@ package enum MapHostInput {
   case suspected(HostID)
 
   case bridgeOpened(HostID)
+  case bridgeUnderstands(LinkRevision)
   /// `isLost` is false when the same bridge only asks for a fresh start.
   case bridgeClosed(isLost: Bool)
   case bridge(CharLinkMessage.FromBridge)
@@ -37,6 +46,7 @@ package enum MapHostInput {
 
 package enum MapHostEvent: Sendable {
   case mapServer(ShardID, HostLinkEvent)
+  case mapState(ShardID, MapStateEvent)
   /// `seats` now includes shards of a host that may have failed.
   case mayInherit
   /// The outbox has no room for a save.
@@ -83,8 +93,9 @@ package struct MapHost {
       isRunning = true
       ping(mesh, &effects)
     case .dialect(let dialect): links.use(dialect)
-    case .mapServer(let id, let shard, let process): links.open(id, shard, process, into: &effects)
-    case .mapServerGone(let shard): links.mapServerEnded(shard, into: &effects)
+    case .templates(let templates): links.use(templates: templates)
+    case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
+    case .mapServerGone(let shard, let hasCrashed): links.mapServerEnded(shard, hasCrashed: hasCrashed, mesh, &effects)
     case .replace(let shard): replace(shard, mesh, &effects)
     case .ending:
       for (shard, seat) in links.seats.sorted(by: { $0.key < $1.key }) where links.serves(shard) {
@@ -92,22 +103,26 @@ package struct MapHost {
       }
     case .acting(let shard, let epoch) where isRunning:
       let reign = Reign(shard: shard, host: mesh.ownHost, epoch: epoch)
-      if links.seats[shard]?.reign == reign { return links.resume(shard, into: &effects) }
-      links.begin(reign, saves: mesh.entries(of: shard, prefix: SaveKey.prefix), into: &effects)
+      if links.seats[shard]?.reign == reign { return links.resume(shard, mesh, &effects) }
+      links.begin(reign, mesh, &effects)
     case .held(let shard): links.hold(shard)
-    case .lost(let shard): links.lose(shard, into: &effects)
+    case .lost(let shard): links.lose(shard, mesh, &effects)
+    case .logged(let shard, let barrier): links.logged(shard, through: barrier, mesh, &effects)
+    case .writeFailed(let shard): links.logged(shard, through: nil, mesh, &effects)
+    case .writesDropped(let shard): links.rewrite(shard, mesh, &effects)
     case .move(let move): begin(move, mesh, &effects)
     case .prepare(let shard, let host) where isRunning: standbys.prepare(shard, for: host, mesh)
     case .suspected(let host) where isRunning:
       if standbys.prepareToInherit(from: host, mesh) { events.append(.mayInherit) }
     case .bridgeOpened(let host) where isRunning:
       bridge = host
-      links.bridgeOpened(into: &effects)
+      links.bridgeOpened(host, mesh, &effects)
+    case .bridgeUnderstands(let revision): links.bridgeUnderstands(revision, &effects)
     case .acting, .prepare, .suspected, .bridgeOpened: break
     case .bridgeClosed(let isLost):
       if isLost { handovers.bridgeIsLost() }
-      links.bridgeClosed(into: &effects)
-    case .bridge(let message): receive(message, &effects)
+      links.bridgeClosed(mesh, &effects)
+    case .bridge(let message): receive(message, mesh, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
     case .linkDown(let host): for stream in players.streams where stream.door == host { close(stream, mesh, &effects) }
     case .deadline(let timer): fire(timer, mesh, &effects)
@@ -118,7 +133,7 @@ package struct MapHost {
   package mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> Bool {
-    guard let stream = players.stream(on: id) else { return links.handle(input, on: id, into: &effects) }
+    guard let stream = players.stream(on: id) else { return links.handle(input, on: id, mesh, &effects) }
     switch input {
     case .opened: effects.send(.opened(stream.number), to: stream.door)
     case .received(let bytes):
@@ -149,7 +164,7 @@ package struct MapHost {
     switch TimerKind(rawValue: timer.kind) {
     case .moreSaves:
       // Saves that overran the link's queue would break the link.
-      guard let bridge, mesh.isCongested(bridge) else { return links.sendMore(into: &effects) }
+      guard let bridge, mesh.isCongested(bridge) || links.isWaitingForLog else { return links.sendMore(mesh, &effects) }
       effects.schedule(timer.kind, for: .mapHost, at: mesh.now.monotonic &+ Nanoseconds.milliseconds(10))
     case .handover: handovers.giveUp(shard, token: timer.token)
     case .ping: ping(mesh, &effects)
@@ -160,12 +175,14 @@ package struct MapHost {
   }
 
   private mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    links.ping(into: &effects)
+    links.ping(mesh, &effects)
     effects.commands.append(.ready(links.loaded.union([.bridge])))
     effects.schedule(TimerKind.ping.rawValue, for: .mapHost, at: mesh.now.monotonic &+ MapServerKeeper.pingPeriod)
   }
 
-  private mutating func receive(_ message: CharLinkMessage.FromBridge, _ effects: inout RathenaEffects) {
+  private mutating func receive(
+    _ message: CharLinkMessage.FromBridge, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
     switch message {
     case .empty(let shard, let epoch):
       if let move = handovers.finish(shard, epoch) { effects.commands.append(.move(move)) }
@@ -178,7 +195,7 @@ package struct MapHost {
       guard links.seats[shard]?.reign.epoch == epoch, !links.serves(shard) else { return }
       handovers.forget(shard)
       effects.commands.append(.move(ShardMove(shard, to: next, cause: .mapServerEnded)))
-    default: links.receive(message, into: &effects)
+    default: links.receive(message, mesh, &effects)
     }
   }
 
@@ -200,6 +217,9 @@ package struct MapHost {
       admitPlayers(to: shard, mesh, &effects)
     case .toServer(_, let bytes):
       if let connection = players.connection(of: stream) { effects.write(bytes, to: connection) }
+    case .address(let number, let address):
+      guard let shard = players.shard(of: stream), let alias = AddressAlias(stream: number) else { return }
+      links.tell(address: address, of: alias, to: shard, &effects)
     case .leave: close(stream, mesh, &effects)
     case .opened, .toClient, .ended: assertionFailure("a map host's message was routed to a map host")
     }
@@ -266,7 +286,9 @@ package struct MapHost {
   }
 
   private mutating func stopWhenEmpty(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    guard let isEmpty = emptying[shard]?.haveCome(missing: links.playerCount(of: shard), now: mesh.now) else { return }
+    guard let isEmpty = emptying[shard]?.haveCome(missing: links.playersToEvacuate(from: shard), now: mesh.now) else {
+      return
+    }
     if isEmpty {
       emptying[shard] = nil
       return effects.actions.append(.stop(shard))

@@ -59,6 +59,15 @@ package enum MapServerNews: Hashable, Sendable {
 package enum MapServerExit: Hashable, Sendable {
   case code(Int32)
   case signal(Int32)
+
+  /// Whether the process has failed by itself or hung, rather than being stopped or killed.
+  ///
+  /// - Parameter stop: why this node has stopped the process, if it has.
+  package func isCrash(after stop: MapServerStop?) -> Bool {
+    guard stop == nil else { return stop == .silent }
+    // SIGHUP, SIGINT, SIGKILL and SIGTERM come from outside.
+    return self != .code(0) && ![1, 2, 9, 15].map(MapServerExit.signal).contains(self)
+  }
 }
 
 package enum MapServerObstacle: Hashable, Sendable {

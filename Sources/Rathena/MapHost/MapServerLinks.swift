@@ -1,5 +1,5 @@
 package import RathenaProtocol
-import Wire
+package import Wire
 
 /// The char-links of this host's map-servers, and the saves that wait for the char-server. Each map-server speaks with a
 /// `HostLink`; what it has to say goes to the bridge.
@@ -11,11 +11,16 @@ package struct MapServerLinks {
 
   private struct Entry {
     var link: HostLink
+    var extensionLink: ExtensionLink = ExtensionLink()
     let process: ProcessNumber
     /// Of its stream at the bridge.
     let number: UInt32
     /// Came while its shard was held. The shell stops reading then, so that this is one read or two.
     var waiting: [[UInt8]] = []
+    /// The bridge has said that the shard's map state cannot be relied on.
+    var isDistrusted: Bool = false
+
+    var hasExtension: Bool { extensionLink.state == .active }
   }
 
   /// What this host has of a shard.
@@ -34,10 +39,14 @@ package struct MapServerLinks {
   private let host: HostID
   private var entries: [PlainConnectionID: Entry] = [:]
   private(set) var seats: [ShardID: Seat] = [:]
+  /// One for each seat.
+  private var states: [ShardID: MapState] = [:]
+  private var outlet: BridgeOutlet = BridgeOutlet()
   package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
   private var unlinked: [ShardID: (process: ProcessNumber, open: OpenGuildStorages, placement: EntryPlacement)] = [:]
   private var dialect: LinkDialect = .stock
+  private var templates: Set<LinkMapName> = []
   private var lastNumber: UInt32 = 0
   /// The outbox has more to send than fits into one turn.
   private var hasMoreSaves: Bool = false
@@ -45,12 +54,16 @@ package struct MapServerLinks {
   init(host: HostID) { self.host = host }
 
   package var sights: [LinkSight] {
-    entries.sorted { ($0.value.link.reign.shard, $0.key) < ($1.value.link.reign.shard, $1.key) }.map(\.value.link).map {
+    entries.sorted { ($0.value.link.reign.shard, $0.key) < ($1.value.link.reign.shard, $1.key) }.map(\.value).map {
       LinkSight(
-        reign: $0.reign, state: $0.state, isOwner: seats[$0.reign.shard] != nil, users: $0.userCount,
-        counters: $0.counters)
+        reign: $0.link.reign, state: $0.link.state, isOwner: seats[$0.link.reign.shard] != nil,
+        users: $0.link.userCount,
+        counters: $0.link.counters, extensionState: $0.extensionLink.state ?? .absent)
     }
   }
+
+  /// Nil unless this host owns the shard.
+  package func mapState(of shard: ShardID, now: Now) -> MapStateSight? { states[shard]?.sight(now: now) }
 
   /// Reigns of this host without a linked map-server.
   package var unserved: [Reign] {
@@ -65,8 +78,14 @@ package struct MapServerLinks {
     for id in entries.keys.sorted() { entries[id]?.link.dialect = dialect }
   }
 
+  mutating func use(templates: Set<LinkMapName>) {
+    self.templates = templates
+    for id in entries.keys.sorted() { entries[id]?.link.templates = templates }
+  }
+
   mutating func open(
-    _ id: PlainConnectionID, _ shard: ShardID, _ process: ProcessNumber, into effects: inout RathenaEffects
+    _ id: PlainConnectionID, _ shard: ShardID, _ process: ProcessNumber, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
   ) {
     guard entries.count < MapServerLinks.limit, entries[id] == nil else {
       effects.actions.append(.close(id))
@@ -78,97 +97,162 @@ package struct MapServerLinks {
     let reign = seats[shard]?.reign ?? Reign(shard: shard, host: host, epoch: .none)
     let sequence = links(of: shard).compactMap { entries[$0]?.link }.filter { $0.reign == reign }.map(\.sequence).max()
     var link = HostLink(reign: reign, after: max(sequence ?? 0, seats[shard]?.sequence ?? 0))
-    link.dialect = dialect
+    (link.dialect, link.templates) = (dialect, templates)
     if let left = unlinked.removeValue(forKey: shard), left.process == process {
       link.inherit(left.open)
       link.placement = left.placement
     }
     entries[id] = Entry(link: link, process: process, number: lastNumber)
-    if isBridgeThere { openStream(id, into: &effects) }
+    if isBridgeThere { openStream(id, mesh, &effects) }
   }
 
   /// False when the connection is no char-link.
-  mutating func handle(_ input: SocketInput, on id: PlainConnectionID, into effects: inout RathenaEffects) -> Bool {
+  mutating func handle(
+    _ input: SocketInput, on id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> Bool {
     guard entries[id] != nil else { return false }
-    if case .received(let bytes) = input { receive(id, bytes, into: &effects) }
-    if case .closed = input { close(id, into: &effects) }
+    switch input {
+    case .received(let bytes) where mayPass(id) && entries[id]?.waiting.isEmpty == true: read(bytes, id, mesh, &effects)
+    case .received(let bytes):
+      if entries[id]?.waiting.isEmpty ?? false { effects.actions.append(.read(id, false)) }
+      entries[id]?.waiting.append([UInt8](bytes))
+    case .closed: close(id, mesh, &effects)
+    case .opened: break
+    }
     return true
   }
 
-  private mutating func receive(
-    _ id: PlainConnectionID, _ bytes: UnsafeRawBufferPointer, into effects: inout RathenaEffects
+  private mutating func read(
+    _ bytes: UnsafeRawBufferPointer, _ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    guard mayPass(id) else {
-      if entries[id]?.waiting.isEmpty ?? false { effects.actions.append(.read(id, false)) }
-      entries[id]?.waiting.append([UInt8](bytes))
-      return
+    guard entries[id]?.extensionLink.isStock == false, let shard = entries[id]?.link.reign.shard else {
+      return handle(.mapServer(bytes), id, mesh, &effects)
     }
-    handle(.mapServer(bytes), id, into: &effects)
+    for output in entries[id]?.extensionLink.receive(bytes) ?? [] {
+      switch output {
+      case .announced(.absent): break
+      case .announced(.active): describeExtension(id, &effects)
+      case .announced(.mismatch(let version)): events.append(.mapState(shard, .versionMismatch(version)))
+      case .batch(let batch): batch.link.withUnsafeBytes { handle(.mapServer($0), id, batch: batch, mesh, &effects) }
+      case .restored(let applied, let dropped, let microseconds):
+        states[shard]?.noteRestored(applied: applied, dropped: dropped, microseconds: microseconds, now: mesh.now)
+      case .report(let text): states[shard]?.noteReport(text)
+      case .fault(let error):
+        events.append(.mapState(shard, .fault(error)))
+        effects.actions.append(.close(id))
+      }
+    }
+    takeEvents(of: shard)
   }
 
-  private mutating func close(_ id: PlainConnectionID, into effects: inout RathenaEffects) {
-    guard let number = entries[id]?.number else { return }
-    if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), into: &effects) }
-    handle(.mapServerClosed, id, into: &effects)
-    if let entry = entries[id], seats[entry.link.reign.shard] != nil {
-      unlinked[entry.link.reign.shard] = (entry.process, entry.link.guildStorages, entry.link.placement)
+  private mutating func close(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let number = entries[id]?.number, let shard = entries[id]?.link.reign.shard else { return }
+    if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), mesh, &effects) }
+    handle(.mapServerClosed, id, mesh, &effects)
+    if let entry = entries[id], seats[shard] != nil {
+      unlinked[shard] = (entry.process, entry.link.guildStorages, entry.link.placement)
     }
-    if let link = entries.removeValue(forKey: id)?.link, let seat = seats[link.reign.shard], seat.reign == link.reign {
-      seats[link.reign.shard]?.sequence = max(seat.sequence, link.sequence)
+    if let link = entries.removeValue(forKey: id)?.link, let seat = seats[shard], seat.reign == link.reign {
+      seats[shard]?.sequence = max(seat.sequence, link.sequence)
     }
-    if isBridgeThere { effects.sendToBridge(.close(stream: number)) }
+    if isBridgeThere { send(.close(stream: number), of: shard, &effects) }
   }
 
-  mutating func mapServerEnded(_ shard: ShardID, into effects: inout RathenaEffects) {
+  mutating func mapServerEnded(
+    _ shard: ShardID, hasCrashed: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
     guard let reign = seats[shard]?.reign else { return }
-    handle(.ended(reign), into: &effects)
+    states[shard]?.mapServerEnded(hasCrashed: hasCrashed, now: mesh.now, &effects)
+    handle(.ended(reign), mesh, &effects)
     seats[shard]?.isGone = true
-    if isBridgeThere, !outbox.handsIn(reign) { effects.sendToBridge(.gone(shard, reign.epoch)) }
+    if isBridgeThere, !outbox.handsIn(reign) { send(.gone(shard, reign.epoch), of: shard, &effects) }
   }
 
-  /// A standby speaks of nobody; who serves does so while its shard may act.
+  /// A standby speaks of nobody; who serves does so while its shard may act, and its log keeps up.
   private func mayPass(_ id: PlainConnectionID) -> Bool {
     guard entries[id]?.link.state == .serving, let shard = entries[id]?.link.reign.shard else { return true }
-    return seats[shard]?.mayAct ?? false
+    return seats[shard]?.mayAct ?? false && !outlet.isFull(shard)
+  }
+
+  /// Tells the shard's extension which player connects from an alias.
+  func tell(address: UInt32, of alias: AddressAlias, to shard: ShardID, _ effects: inout RathenaEffects) {
+    for id in links(of: shard) where entries[id]?.hasExtension == true && entries[id]?.link.state == .serving {
+      effects.write(ExtensionMessage.address(alias: alias.endpoint.ipv4, real: address), to: id)
+    }
   }
 
   // MARK: Shards
 
-  /// This host owns the shard in this reign and may act. `saves`: what the shard's state has under `SaveKey.prefix`.
-  mutating func begin(_ reign: Reign, saves: [(key: [UInt8], value: [UInt8])], into effects: inout RathenaEffects) {
-    seats[reign.shard] = Seat(reign: reign, mayAct: true)
-    for save in saves {
-      save.key.withUnsafeBytes { key in
-        save.value.withUnsafeBytes { handle(.logged(reign.shard, key: key, value: $0), into: &effects) }
+  /// This host owns the shard in this reign and may act.
+  mutating func begin(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let shard = reign.shard
+    seats[shard] = Seat(reign: reign, mayAct: true)
+    if states[shard] != nil {
+      rewrite(shard, mesh, &effects)
+    } else {
+      states[shard] = MapState(reign)
+      for save in states[shard]?.recover(mesh, &effects) ?? [] {
+        save.key.withUnsafeBytes { key in
+          save.value.withUnsafeBytes { handle(.logged(shard, key: key, value: $0), mesh, &effects) }
+        }
       }
     }
-    for id in links(of: reign.shard) { handle(.reign(reign), id, into: &effects) }
-    handle(.owner(reign), into: &effects)
-    resume(reign.shard, into: &effects)
+    for id in links(of: shard) { handle(.reign(reign), id, mesh, &effects) }
+    handle(.owner(reign), mesh, &effects)
+    resume(shard, mesh, &effects)
+  }
+
+  /// The shard's log may lack the latest writes.
+  mutating func rewrite(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if let reign = seats[shard]?.reign { states[shard]?.rewrite(in: reign, now: mesh.now, &effects) }
   }
 
   mutating func hold(_ shard: ShardID) { seats[shard]?.mayAct = false }
 
-  mutating func resume(_ shard: ShardID, into effects: inout RathenaEffects) {
-    guard seats[shard] != nil else { return }
+  mutating func resume(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     seats[shard]?.mayAct = true
-    for id in links(of: shard) {
+    readWaiting(of: shard, mesh, &effects)
+  }
+
+  private mutating func readWaiting(of shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard seats[shard] != nil else { return }
+    for id in links(of: shard) where mayPass(id) {
       guard let waiting = entries[id]?.waiting, !waiting.isEmpty else { continue }
       entries[id]?.waiting = []
-      for bytes in waiting { bytes.withUnsafeBytes { handle(.mapServer($0), id, into: &effects) } }
+      for bytes in waiting { bytes.withUnsafeBytes { read($0, id, mesh, &effects) } }
       effects.actions.append(.read(id, true))
     }
   }
 
   /// Another host has the shard: whoever played for it here has no say any more.
-  mutating func lose(_ shard: ShardID, into effects: inout RathenaEffects) {
+  mutating func lose(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard seats.removeValue(forKey: shard) != nil else { return }
-    unlinked[shard] = nil
-    handle(.lost(shard), into: &effects)
+    (unlinked[shard], states[shard]) = (nil, nil)
+    outlet.abandon(shard, into: &effects)
+    handle(.lost(shard), mesh, &effects)
     for id in links(of: shard) {
       entries[id]?.waiting = []
       if entries[id]?.link.state == .serving { effects.actions.append(.close(id)) }
     }
+  }
+
+  /// The shard's replicas have everything up to the barrier. Nil: the log has refused a write.
+  mutating func logged(
+    _ shard: ShardID, through barrier: UInt64?, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard let wasLogged = states[shard]?.isLogged else { return }
+    if let barrier { states[shard]?.acknowledge(barrier, now: mesh.now) } else { states[shard]?.writeFailed(&effects) }
+    // Characters matter more than map state, so their saves go on. The bridge hears first that the state is outdated.
+    if states[shard]?.isLogged != wasLogged { for id in links(of: shard) { describeExtension(id, &effects) } }
+    outlet.release(shard, through: barrier ?? .max, into: &effects)
+    takeEvents(of: shard)
+    readWaiting(of: shard, mesh, &effects)
+  }
+
+  private mutating func takeEvents(of shard: ShardID) {
+    guard let taken = states[shard]?.events, !taken.isEmpty else { return }
+    events += taken.map { .mapState(shard, $0) }
+    states[shard]?.events = []
   }
 
   /// Shards that this host could serve at once.
@@ -186,58 +270,88 @@ package struct MapServerLinks {
     entries.values.contains { $0.link.reign.shard == shard && $0.link.isCrowded }
   }
 
-  func playerCount(of shard: ShardID) -> Int {
-    links(of: shard).reduce(0) { $0 + (entries[$1]?.link.userCount ?? 0) }
+  /// Players who must leave before their map-server is stopped. The extension saves its players when it is stopped.
+  package func playersToEvacuate(from shard: ShardID? = nil) -> Int {
+    entries.values.reduce(0) {
+      $0 + ($1.hasExtension || $1.link.reign.shard != shard ?? $1.link.reign.shard ? 0 : $1.link.userCount)
+    }
   }
 
   /// Those that serve are asked for a sign of life. A frozen one is not: it would have a heap to answer.
-  mutating func ping(into effects: inout RathenaEffects) {
-    for id in entries.keys.sorted() where mayPass(id) { handle(.ping, id, into: &effects) }
+  mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for id in entries.keys.sorted() where mayPass(id) { handle(.ping, id, mesh, &effects) }
+    for shard in seats.keys.sorted() where seats[shard]?.mayAct == true { states[shard]?.tick(now: mesh.now, &effects) }
   }
 
   private func links(of shard: ShardID) -> [PlainConnectionID] {
     entries.filter { $0.value.link.reign.shard == shard }.keys.sorted()
   }
 
+  /// Whether every replica's host can read what was added to the log's format since the first release.
+  private func areReplicasCurrent(_ shard: ShardID, _ mesh: any MeshView) -> Bool {
+    mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .mapState } ?? false
+  }
+
   // MARK: The bridge
 
-  mutating func bridgeOpened(into effects: inout RathenaEffects) {
+  mutating func bridgeOpened(_ bridge: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard !isBridgeThere else { return }
     isBridgeThere = true
+    outlet.reset(isRemote: bridge != host)
+    outlet.revision = mesh.host(bridge).revision
     effects.sendToBridge(.begin)
-    handle(.bridgeOpened, into: &effects)
-    for id in entries.keys.sorted() { openStream(id, into: &effects) }
+    handle(.bridgeOpened, mesh, &effects)
+    for id in entries.keys.sorted() { openStream(id, mesh, &effects) }
   }
 
-  mutating func bridgeClosed(into effects: inout RathenaEffects) {
+  mutating func bridgeClosed(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard isBridgeThere else { return }
     isBridgeThere = false
-    for id in entries.keys.sorted() { handle(.bridgeClosed, id, into: &effects) }
-    handle(.bridgeClosed, into: &effects)
+    outlet.reset()
+    for id in entries.keys.sorted() { handle(.bridgeClosed, id, mesh, &effects) }
+    handle(.bridgeClosed, mesh, &effects)
+    for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }
   }
 
-  private mutating func openStream(_ id: PlainConnectionID, into effects: inout RathenaEffects) {
+  mutating func bridgeUnderstands(_ revision: LinkRevision, _ effects: inout RathenaEffects) {
+    guard isBridgeThere, revision != outlet.revision else { return }
+    outlet.revision = revision
+    for id in entries.keys.sorted() { describeExtension(id, &effects) }
+  }
+
+  private mutating func openStream(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard let (reign, process, number) = entries[id].map({ ($0.link.reign, $0.process, $0.number) }),
       entries[id]?.link.state != .gone
     else { return }
     effects.sendToBridge(.open(stream: number, reign.shard, reign.epoch, process))
-    handle(.bridgeOpened, id, into: &effects)
+    describeExtension(id, &effects)
+    handle(.bridgeOpened, id, mesh, &effects)
   }
 
-  mutating func receive(_ message: CharLinkMessage.FromBridge, into effects: inout RathenaEffects) {
+  private func describeExtension(_ id: PlainConnectionID, _ effects: inout RathenaEffects) {
+    guard outlet.revision >= .mapState, let entry = entries[id], entry.hasExtension else { return }
+    effects.sendToBridge(.extended(stream: entry.number, isLogged: states[entry.link.reign.shard]?.isLogged ?? true))
+  }
+
+  private mutating func send(_ message: CharLinkMessage.FromHost, of shard: ShardID, _ effects: inout RathenaEffects) {
+    outlet.send(message, of: shard, after: states[shard]?.barrier, into: &effects)
+  }
+
+  mutating func receive(_ message: CharLinkMessage.FromBridge, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch message {
     case .frame(let stream, let bytes):
-      if let id = connection(stream) { handle(.bridge(bytes), id, into: &effects) }
+      if let id = connection(stream) { handle(.bridge(bytes), id, mesh, &effects) }
     case .comeAlong(let stream, let save):
-      if let id = connection(stream) { handle(.comeAlong(save), id, into: &effects) }
+      if let id = connection(stream) { handle(.comeAlong(save), id, mesh, &effects) }
     case .taken(let reign, let sequence):
       for id in links(of: reign.shard) where entries[id]?.link.reign == reign {
-        handle(.taken(sequence), id, into: &effects)
+        handle(.taken(sequence), id, mesh, &effects)
       }
-      handle(.taken(reign, sequence: sequence), into: &effects)
+      handle(.taken(reign, sequence: sequence), mesh, &effects)
     case .close(let stream, let isOutdated):
       guard let id = connection(stream) else { return }
       effects.actions.append(isOutdated ? .outdated(id) : .close(id))
+    case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
     case .verdict, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply: break  // of doors and moves
     }
   }
@@ -246,23 +360,73 @@ package struct MapServerLinks {
 
   // MARK: Cores
 
-  private mutating func handle(_ input: HostLinkInput, _ id: PlainConnectionID, into effects: inout RathenaEffects) {
+  /// - Parameter batch: the extension's batch that the input's bytes belong to.
+  private mutating func handle(
+    _ input: HostLinkInput, _ id: PlainConnectionID, batch: ExtensionLink.Batch? = nil, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) {
     var said = HostLinkEffects(buffer: effects.buffer)
+    let sequenceBefore = entries[id]?.link.sequence ?? 0
     entries[id]?.link.handle(input, into: &said)
     // Not the entry itself: a second reference would copy its tables at the next change.
-    guard let reign = entries[id]?.link.reign, let number = entries[id]?.number else { return }
+    guard let reign = entries[id]?.link.reign, let number = entries[id]?.number, let process = entries[id]?.process,
+      let hasExtension = entries[id]?.hasExtension
+    else { return }
+    let shard = reign.shard
+    if said.events.contains(.serving) { promote(id, mesh, &effects) }
+    let isRestored = entries[id]?.link.state == .serving && states[shard]?.isRestored(into: process) == true
+    log(said, of: reign, batch: isRestored ? batch : nil, after: sequenceBefore, mesh, &effects)
     for frame in said.toBridge {
-      effects.sendToBridge(
-        .frame(stream: number, reign.epoch, sequence: frame.sequence, effects.bytes(of: frame.message)))
+      send(
+        .frame(stream: number, reign.epoch, sequence: frame.sequence, effects.bytes(of: frame.message)), of: shard,
+        &effects)
     }
-    for message in said.toMapServer { effects.actions.append(.write(id, message)) }
-    for event in said.events { events.append(.mapServer(reign.shard, event)) }
+    for message in said.toMapServer {
+      if hasExtension {
+        effects.write(ExtensionMessage.link(effects.bytes(of: message)), to: id)
+      } else {
+        effects.actions.append(.write(id, message))
+      }
+    }
+    for event in said.events { events.append(.mapServer(shard, event)) }
     if said.closesMapServer { effects.actions.append(.close(id)) }
-    for save in said.saves {
-      handle(
-        .frame(effects.bytes(of: save.message), reign, sequence: save.sequence, isSent: save.isSent), into: &effects)
+    if said.asksForSaves { handle(.resend(reign), mesh, &effects) }
+  }
+
+  /// The map-server is about to be admitted.
+  private mutating func promote(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let entry = entries[id] else { return }
+    let shard = entry.link.reign.shard
+    if entry.hasExtension {
+      let messages = states[shard]?.restore(
+        into: entry.process, isDistrusted: entry.isDistrusted, now: mesh.now, &effects)
+      for message in messages ?? [] { effects.write(message, to: id) }
+    } else {
+      states[shard]?.discard(&effects)
     }
-    if said.asksForSaves { handle(.resend(reign), into: &effects) }
+    takeEvents(of: shard)
+  }
+
+  private mutating func log(
+    _ said: HostLinkEffects, of reign: Reign, batch: ExtensionLink.Batch?, after sequence: UInt64, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) {
+    guard !said.saves.isEmpty || !said.mails.isEmpty || batch != nil else { return }
+    let isCurrent = (!said.saves.isEmpty || !said.mails.isEmpty) && areReplicasCurrent(reign.shard, mesh)
+    // A batch has its sender's save, so the mail must outlive this host as well.
+    let mails = batch != nil && isCurrent && outlet.revision >= .mapState ? said.mails : []
+    var kept = SaveOutboxEffects(buffer: effects.buffer)
+    for save in mails.isEmpty ? said.saves : (said.saves + mails).sorted(by: { $0.sequence < $1.sequence }) {
+      outbox.handle(
+        .frame(effects.bytes(of: save.message), reign, sequence: save.sequence, isSent: save.isSent), into: &kept)
+    }
+    if kept.isFull { events.append(.outboxFull) }
+    if let batch {
+      states[reign.shard]?.log(
+        batch, outbox: kept.log, savesAfter: sequence, asDifferences: isCurrent, now: mesh.now, &effects)
+    } else {
+      states[reign.shard]?.log(kept.log, asDifferences: isCurrent, &effects)
+    }
   }
 
   mutating func takeWishToSendMore() -> Bool {
@@ -270,31 +434,35 @@ package struct MapServerLinks {
     return hasMoreSaves
   }
 
-  /// More was to be sent than fits into one turn.
-  mutating func sendMore(into effects: inout RathenaEffects) { handle(.more, into: &effects) }
+  /// Messages wait for a log, so more saves would only pile up behind them.
+  var isWaitingForLog: Bool { outlet.isWaiting }
 
-  private mutating func handle(_ input: SaveOutboxInput, into effects: inout RathenaEffects) {
+  /// More was to be sent than fits into one turn.
+  mutating func sendMore(_ mesh: any MeshView, _ effects: inout RathenaEffects) { handle(.more, mesh, &effects) }
+
+  private mutating func handle(_ input: SaveOutboxInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     var said = SaveOutboxEffects(buffer: effects.buffer)
     outbox.handle(input, into: &said)
     var resent: [Reign] = []
-    effects.writes += said.log
+    for write in said.log { states[write.shard]?.log([write], asDifferences: false, &effects) }
     for message in said.toBridge {
       switch message {
       case .left(let reign, let epoch, let sequence, let frame):
-        effects.sendToBridge(.left(reign, by: epoch, sequence: sequence, effects.bytes(of: frame)))
+        send(.left(reign, by: epoch, sequence: sequence, effects.bytes(of: frame)), of: reign.shard, &effects)
       case .caughtUp(let reign):
-        effects.sendToBridge(.caughtUp(reign.shard, reign.epoch))
-        if seats[reign.shard]?.isGone == true { effects.sendToBridge(.gone(reign.shard, reign.epoch)) }
+        send(.caughtUp(reign.shard, reign.epoch), of: reign.shard, &effects)
+        if seats[reign.shard]?.isGone == true { send(.gone(reign.shard, reign.epoch), of: reign.shard, &effects) }
       case .kept(let reign, let sequence, let frame):
         guard let stream = resending(reign) else { continue }
-        effects.sendToBridge(.frame(stream: stream.number, reign.epoch, sequence: sequence, effects.bytes(of: frame)))
+        send(
+          .frame(stream: stream.number, reign.epoch, sequence: sequence, effects.bytes(of: frame)), of: reign.shard,
+          &effects)
       case .resent(let reign): resent.append(reign)
       }
     }
-    if said.isFull { events.append(.outboxFull) }
     if said.hasMore { hasMoreSaves = true }
     for reign in resent {
-      if let stream = resending(reign) { handle(.resent, stream.id, into: &effects) }
+      if let stream = resending(reign) { handle(.resent, stream.id, mesh, &effects) }
     }
   }
 
@@ -302,23 +470,5 @@ package struct MapServerLinks {
   private func resending(_ reign: Reign) -> (id: PlainConnectionID, number: UInt32)? {
     entries.filter { $0.value.link.reign == reign && $0.value.link.isResending }
       .max { $0.value.process < $1.value.process }.map { ($0.key, $0.value.number) }
-  }
-}
-
-/// The char-link of one map-server, for status reports.
-package struct LinkSight: Hashable, Sendable {
-  package var reign: Reign
-  package var state: HostLink.State
-  /// This host owns the shard. Otherwise the map-server stands by.
-  package var isOwner: Bool
-  package var users: Int
-  package var counters: HostLinkCounters
-
-  package init(reign: Reign, state: HostLink.State, isOwner: Bool, users: Int, counters: HostLinkCounters) {
-    self.reign = reign
-    self.state = state
-    self.isOwner = isOwner
-    self.users = users
-    self.counters = counters
   }
 }

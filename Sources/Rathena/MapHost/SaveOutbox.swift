@@ -85,7 +85,7 @@ package struct SaveOutbox {
     guard let key = try? SaveKey(key, shard: shard),
       let frame = try? PackedFrame(stored: value, table: .toCharServer),
       let (command, kind) = try? frame.unpacked(table: .toCharServer, { ($0.command, SaveKind($0)) }),
-      SaveKind.isKept(command)
+      SaveKind.isRecoverable(command)
     else {
       counters.malformed &+= 1
       return
@@ -128,7 +128,7 @@ package struct SaveOutbox {
     _ bytes: UnsafeRawBufferPointer, _ reign: Reign, _ sequence: UInt64, isSent: Bool,
     into effects: inout SaveOutboxEffects
   ) {
-    guard let frame = try? Frame(bytes, table: .toCharServer), SaveKind.isKept(frame.command) else { return }
+    guard let frame = try? Frame(bytes, table: .toCharServer), SaveKind.isRecoverable(frame.command) else { return }
     guard owned[reign.shard] == reign, sequence > kept[reign]?.last ?? 0 else {
       counters.outOfPlace &+= 1
       return
@@ -188,6 +188,9 @@ package struct SaveOutbox {
       case .left:
         counters.handedIn &+= 1
         effects.toBridge.append(.left(reign, by: job.reign.epoch, sequence: entry.sequence, message))
+      // The bridge checks recovered mail for repetition, which it cannot do for a live frame.
+      case .kept where frame.bytes.withUnsafeBytes(Command.of) == Command.sendMail:
+        effects.toBridge.append(.left(reign, by: reign.epoch, sequence: entry.sequence, message))
       case .kept:
         counters.resent &+= 1
         effects.toBridge.append(.kept(reign, sequence: entry.sequence, message))

@@ -29,6 +29,7 @@ struct Downstream {
   let door: LinkAddress
   fileprivate(set) var phase: Phase = .opened
   fileprivate(set) var users: UInt16 = 0
+  fileprivate(set) var hasExtension: Bool = false
   /// A newer link has taken its place for good.
   fileprivate(set) var isReplaced: Bool = false
   /// From its 2af8.
@@ -69,6 +70,14 @@ struct MapServers {
   func linked(_ id: StreamID?) -> StreamID? { id.flatMap { streams[$0]?.id } }
 
   mutating func setUsers(_ count: UInt16, of id: StreamID) { streams[id]?.users = count }
+
+  mutating func noteExtension(of id: StreamID, isLogged: Bool, shards: inout ShardTable) {
+    streams[id]?.hasExtension = true
+    guard let stream = streams[id], shards.servingStream(of: stream.reign) == id else { return }
+    shards.update(stream.reign.shard) {
+      $0.lastServer = ShardTable.LastServer(host: stream.reign.host, hasExtension: true, isLogged: isLogged)
+    }
+  }
 
   /// Those that have stopped serving since the last call.
   mutating func takeWithdrawn() -> [StreamID] {
@@ -164,9 +173,10 @@ struct MapServers {
 
   /// Fences the map-servers whose reign is over, and lets in those whose reign has begun.
   ///
-  /// - Parameter beforeWelcome: sends what a map-server's host must know before it resumes.
+  /// `beforeWelcome` sends what a map-server's host must know before it resumes.
   mutating func settle(
-    shards: inout ShardTable, upstream: Upstream, _ step: inout Step, beforeWelcome: (Downstream, inout Step) -> Void
+    shards: inout ShardTable, upstream: Upstream, quarantined: [HostID: UInt64], _ step: inout Step,
+    beforeWelcome: (Downstream, inout Step) -> Void
   ) {
     for id in serving {
       guard let stream = streams[id], !shards.isCurrent(stream.reign) else { continue }
@@ -185,6 +195,11 @@ struct MapServers {
         }
         step.send(replay.storageTable, to: id)
       case .listed where replay.isComplete && shards.awaitsMapServer(of: stream.reign, at: step.time):
+        if stream.hasExtension, let last = shards[stream.reign.shard].lastServer, last.host != stream.reign.host,
+          !last.isLogged || quarantined[last.host] != nil
+        {
+          step.effects.distrusted.append(id)
+        }
         letIn(stream, shards: &shards, &step)
         beforeWelcome(stream, &step)
         welcome(stream, neighbours: upstream.neighbours, &step)
@@ -212,6 +227,8 @@ struct MapServers {
       $0.servingSince = step.time
       if let last = $0.lastProcess, last != stream.process { $0.isUnlisted = true }
       $0.lastProcess = stream.process
+      $0.lastServer = ShardTable.LastServer(
+        host: stream.reign.host, hasExtension: stream.hasExtension, isLogged: stream.hasExtension)
       $0.ending = nil
     }
     step.wakesDoors = true

@@ -3,6 +3,14 @@ import Wire
 
 /// What world and register say of the shards.
 struct ShardTable {
+  /// The map-server that serves a shard, or did so last.
+  struct LastServer {
+    let host: HostID
+    let hasExtension: Bool
+    /// The shard's log has that map-server's state.
+    let isLogged: Bool
+  }
+
   struct Entry {
     var maps: [LinkMapName] = []
     var owner: Reign?
@@ -27,6 +35,10 @@ struct ShardTable {
     var isStopping = false
     /// The process that has served last.
     var lastProcess: ProcessNumber?
+    /// Nil until this bridge has admitted one.
+    var lastServer: LastServer?
+    /// For the latest reigns, the sequence from which on no other bridge can have received a frame.
+    fileprivate var witnessed: [(reign: Reign, from: UInt64)] = []
     /// A planned move takes this reign's last players away, or another host is to go on for its map-server that is gone: until
     /// when nobody else is let in.
     var ending: (reign: Reign, until: UInt64)?
@@ -94,9 +106,29 @@ struct ShardTable {
 
   /// The reign whose map-server plays this map, and is not known to stop.
   func readyReign(of map: LinkMapName, at time: UInt64) -> Reign? {
-    guard let reign = owner(of: map), isCurrent(reign) else { return nil }
+    shard(of: map).flatMap { readyReign(of: $0, at: time) }
+  }
+
+  func readyReign(of shard: ShardID, at time: UInt64) -> Reign? {
+    guard let reign = entries[shard]?.owner, isCurrent(reign) else { return nil }
     let entry = self[reign.shard]
     return entry.serving != nil && !entry.isStopping && !entry.isEnding(reign, at: time) ? reign : nil
+  }
+
+  /// Where a player who has lost a map-server of `shard` enters again.
+  ///
+  /// Dead players return to the save point, as after a logout. So do players in an instance, unless the extension restores it.
+  /// The client knows an instance by the name of its template.
+  func destination(from place: DoorPlace, in shard: ShardID, isDead: Bool, _ savePoint: DoorPlace?)
+    -> (place: DoorPlace, shard: ShardID?)
+  {
+    if !isDead, hasMap(place.map) {
+      guard isTemplate(place.map) else { return (place, self.shard(of: place.map)) }
+      // A new bridge waits for the shard's next map-server to know.
+      if !self[shard].maps.isEmpty, self[shard].lastServer?.hasExtension != false { return (place, shard) }
+    }
+    let goal = savePoint ?? place
+    return (goal, self.shard(of: goal.map))
   }
 
   /// False for an owner that is known already, or older than the known one.
@@ -155,6 +187,17 @@ struct ShardTable {
     }
   }
 
+  /// A host resends its saves before any other frame. So this frame, which is no save, and all later ones are new.
+  mutating func witness(_ sequence: UInt64, of reign: Reign) {
+    guard entries[reign.shard]?.witnessed.last?.reign != reign else { return }
+    update(reign.shard) { $0.witnessed = $0.witnessed.suffix(ShardTable.pastLimit) + [(reign, sequence)] }
+  }
+
+  /// Whether an unhandled frame has certainly not reached the char-server through another bridge.
+  func isWitnessed(_ sequence: UInt64, of reign: Reign) -> Bool {
+    self[reign.shard].witnessed.contains { $0.reign == reign && $0.from < sequence }
+  }
+
   /// What was told of a reign before the register named it.
   private mutating func takePast(_ reign: Reign) -> UInt64? {
     guard let place = entries[reign.shard]?.past.firstIndex(where: { $0.reign == reign }) else { return nil }
@@ -179,6 +222,8 @@ struct ShardTable {
     for shard in entries.keys {
       entries[shard]?.handled = 0
       entries[shard]?.past = []
+      entries[shard]?.witnessed = []
+      entries[shard]?.lastServer = nil
       entries[shard]?.isCaughtUp = false
       entries[shard]?.isFull = false
     }

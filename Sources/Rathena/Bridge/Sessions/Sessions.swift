@@ -470,11 +470,9 @@ struct Sessions {
         guard isDismissingAll(from, at: request.since, backend.shards) else { return }
         doors.update(door) { $0.isStranded = true }
       }
-      // Dead players return to the save point, as after a logout. So do players in an instance, which ends with its
-      // map-server; the client knows an instance by the name of its template.
-      let stays = !isDead && backend.shards.hasMap(place.map) && !backend.shards.isTemplate(place.map)
-      let goal = stays ? place : login.savePoint ?? place
-      guard hasLetGo(of: player.key, from, backend), let reign = backend.shards.readyReign(of: goal.map, at: step.time)
+      let (goal, shard) = backend.shards.destination(from: place, in: from.shard, isDead: isDead, login.savePoint)
+      guard hasLetGo(of: player.key, from, backend), let shard,
+        let reign = backend.shards.readyReign(of: shard, at: step.time)
       else { return }
       if cause == .moved, reign == backend.shards.reignToday(from) {
         // The shard is about to have another owner, and the char-server takes seconds for the final saves of a full town.
@@ -522,7 +520,10 @@ struct Sessions {
     }
     // The request must follow all waiting saves.
     guard !backend.upstream.hasBacklog else { return }
-    doors.update(door) { $0.request?.isAnnounced = true }
+    doors.update(door) {
+      $0.request?.isAnnounced = true
+      $0.request?.shard = reign.shard
+    }
     step.counters.announced &+= 1
     login.changeServerFrame(to: place, settings.address).asFrame(.toCharServer) {
       backend.upstream.send($0, stream: nil, reign: reign, door: door, &step)
@@ -537,7 +538,8 @@ struct Sessions {
     guard doors[door]?.request?.isAnnounced == true else { return }
     let isGranted = answer.loginID1 != 0
     if isGranted { doors.update(door) { $0.isOnHisWay = true } }
-    guard isGranted, let reign = shards.readyReign(of: answer.map, at: step.time) else {
+    guard isGranted, let shard = doors[door]?.request?.shard, let reign = shards.readyReign(of: shard, at: step.time)
+    else {
       return doors.update(door) { $0.request?.isAnnounced = false }
     }
     route(answer.player, to: reign, map: answer.map, door, &step)

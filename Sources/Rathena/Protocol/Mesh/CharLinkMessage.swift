@@ -33,6 +33,11 @@ package enum CharLinkMessage {
     case hello(LinkRevision)
     /// For the bridge's shell. Needs `LinkRevision.trust`.
     case request(topic: UInt8, UnsafeRawBufferPointer)
+    /// A `frame` that is a save, as a difference. Needs `LinkRevision.mapState`.
+    case update(stream: UInt32, Epoch, sequence: UInt64, SaveUpdate)
+    /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state. Needs
+    /// `LinkRevision.mapState`.
+    case extended(stream: UInt32, isLogged: Bool)
   }
 
   package enum FromBridge: MeshMessage {
@@ -62,6 +67,8 @@ package enum CharLinkMessage {
     case serving
     /// Answers a `request`.
     case reply(topic: UInt8, UnsafeRawBufferPointer)
+    /// The shard's map state may be forged or outdated. Precedes the admission of a map-server that is `extended`.
+    case distrust(stream: UInt32)
 
     /// Asks for a `hello`. Hosts of the first release ignore it, because they have no such stream.
     package static var probe: FromBridge { .close(stream: .max, isOutdated: false) }
@@ -86,6 +93,8 @@ package enum CharLinkMessage {
     case hello = 13
     case chosenExposed = 14
     case request = 15
+    case update = 16
+    case extended = 17
     case frameDown = 0x41
     case taken = 0x42
     case closeDown = 0x43
@@ -100,10 +109,11 @@ package enum CharLinkMessage {
     case stop = 0x4c
     case comeAlong = 0x4d
     case reply = 0x4e
+    case distrust = 0x4f
   }
 
   /// Fields in front of a frame of the char-link take no more.
-  fileprivate static let fieldsLimit: Int = 16 + max(DoorReport.sizeLimit, DoorVerdict.sizeLimit)
+  fileprivate static let fieldsLimit: Int = 16 + max(24, DoorReport.sizeLimit, DoorVerdict.sizeLimit)
 
   /// Who sent it, by its first byte: a node that is host and bridge gets both.
   package static func isOfBridge(_ bytes: UnsafeRawBufferPointer) -> Bool { (bytes.first ?? 0) & 0x40 != 0 }
@@ -132,7 +142,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let first: LinkRevision = LinkRevision(rawValue: 0)
   /// Adds `hello`, `request`, `reply`, exposed choices and the intents of clients.
   package static let trust: LinkRevision = LinkRevision(rawValue: 1)
-  package static let current: LinkRevision = trust
+  /// Adds the extension's messages, players' addresses, and saves as differences on links and in logs.
+  package static let mapState: LinkRevision = LinkRevision(rawValue: 2)
+  package static let current: LinkRevision = mapState
 
   package let rawValue: UInt16
 
@@ -175,6 +187,13 @@ extension CharLinkMessage.FromHost {
       self = try .chosen(player, reader.linkMapName(), isExposed: kind == .chosenExposed)
     case .hello: self = try .hello(LinkRevision(rawValue: reader.u16()))
     case .request: self = try .request(topic: reader.u8(), reader.requestBody())
+    case .update:
+      self = try .update(
+        stream: reader.u32(), reader.epoch(), sequence: reader.u64(),
+        SaveUpdate(
+          series: SaveSeries(character: reader.u32(), part: reader.u8()), number: reader.u32(), base: reader.u32(),
+          difference: reader.rest()))
+    case .extended: self = try .extended(stream: reader.u32(), isLogged: reader.u8() != 0)
     default: throw .invalid
     }
     try reader.expectEnd()
@@ -184,6 +203,7 @@ extension CharLinkMessage.FromHost {
     switch self {
     case .frame(_, _, _, let body), .left(_, _, _, let body), .request(_, let body):
       CharLinkMessage.fieldsLimit + body.count
+    case .update(_, _, _, let update): CharLinkMessage.fieldsLimit + update.difference.count
     default: CharLinkMessage.fieldsLimit
     }
   }
@@ -229,6 +249,16 @@ extension CharLinkMessage.FromHost {
       writer.start(.request)
       writer.u8(topic)
       writer.append(body)
+    case .update(let stream, let epoch, let sequence, let update):
+      writer.start(.update, stream)
+      for field in [epoch.rawValue, sequence] { writer.u64(field) }
+      writer.u32(update.series.character)
+      writer.u8(update.series.part)
+      for field in [update.number, update.base] { writer.u32(field) }
+      writer.append(update.difference)
+    case .extended(let stream, let isLogged):
+      writer.start(.extended, stream)
+      writer.u8(isLogged ? 1 : 0)
     }
   }
 }
@@ -250,6 +280,7 @@ extension CharLinkMessage.FromBridge {
     case .kill: self = try .kill(reader.shardID(), reader.epoch())
     case .stop: self = try .stop(reader.shardID(), reader.epoch())
     case .successor: self = try .successor(reader.shardID(), reader.epoch(), reader.hostID())
+    case .distrust: self = try .distrust(stream: reader.u32())
     case .reply: self = try .reply(topic: reader.u8(), reader.requestBody())
     default: throw .invalid
     }
@@ -287,6 +318,7 @@ extension CharLinkMessage.FromBridge {
     case .kill(let shard, let epoch): writer.start(.kill, shard, epoch)
     case .stop(let shard, let epoch): writer.start(.stop, shard, epoch)
     case .serving: writer.start(.serving)
+    case .distrust(let stream): writer.start(.distrust, stream)
     case .successor(let shard, let epoch, let host):
       writer.start(.successor, shard, epoch)
       writer.hostID(host)

@@ -21,6 +21,8 @@ package enum PlayerMessage: MeshMessage {
   case open(UInt64, ShardID, Epoch)
   case toServer(UInt64, UnsafeRawBufferPointer)
   case leave(UInt64)
+  /// The player's IPv4 address, ahead of the first packet. Needs `LinkRevision.mapState`.
+  case address(UInt64, UInt32)
   case opened(UInt64)
   case toClient(UInt64, UnsafeRawBufferPointer)
   /// The map-server has closed, or there is none.
@@ -35,6 +37,7 @@ package enum PlayerMessage: MeshMessage {
       let bytes = try reader.take(reader.remaining)
       self = kind == 2 ? .toServer(stream, bytes) : .toClient(stream, bytes)
     case 3: self = .leave(stream)
+    case 4: self = .address(stream, try reader.u32())
     case 0x41: self = .opened(stream)
     case 0x43: self = .ended(stream)
     default: throw .invalid
@@ -53,6 +56,7 @@ package enum PlayerMessage: MeshMessage {
     writer.u8(kind)
     writer.u64(stream)
     if let body { writer.append(body) }
+    if case .address(_, let address) = self { writer.u32(address) }
     guard case .open(_, let shard, let epoch) = self else { return }
     writer.shardID(shard)
     writer.u64(epoch.rawValue)
@@ -63,6 +67,7 @@ package enum PlayerMessage: MeshMessage {
     case .open(let stream, _, _): (1, stream, nil)
     case .toServer(let stream, let bytes): (2, stream, bytes)
     case .leave(let stream): (3, stream, nil)
+    case .address(let stream, _): (4, stream, nil)
     case .opened(let stream): (0x41, stream, nil)
     case .toClient(let stream, let bytes): (0x42, stream, bytes)
     case .ended(let stream): (0x43, stream, nil)

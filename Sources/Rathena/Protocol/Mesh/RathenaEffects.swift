@@ -113,6 +113,8 @@ package struct RathenaEffects {
   package var toHosts: [(host: HostID, message: MessageRange)] = []
   package var toPlayerLinks: [(host: HostID, message: MessageRange)] = []
   package var writes: [StateWrite] = []
+  /// Writes, by their index, whose acknowledgement the map host awaits.
+  package var barriers: [(write: Int, number: UInt64)] = []
   package var commands: [MeshCommand] = []
   package var deadlines: [Deadline] = []
 
@@ -126,6 +128,10 @@ package struct RathenaEffects {
 
   package mutating func write(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID) {
     if let message = buffer.append(bytes) { actions.append(.write(connection, message)) }
+  }
+
+  package mutating func write(_ message: ExtensionMessage, to connection: PlainConnectionID) {
+    actions.append(.write(connection, encode(message)))
   }
 
   package mutating func sendToBridge(_ message: CharLinkMessage.FromHost) { toBridge.append(encode(message)) }

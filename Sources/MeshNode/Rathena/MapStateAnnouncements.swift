@@ -1,0 +1,73 @@
+import Control
+import Logging
+import RathenaMapHost
+import RathenaProtocol
+import Wire
+
+extension EventName {
+  static let mapStateRestored: EventName = EventName(rawValue: "map-state.restored")
+  static let mapStateDropped: EventName = EventName(rawValue: "map-state.dropped")
+  static let mapStateLog: EventName = EventName(rawValue: "map-state.log")
+  static let extensionFault: EventName = EventName(rawValue: "extension.fault")
+}
+
+extension Announcement {
+  init(_ event: MapStateEvent, shard: String, own: HostID) {
+    let (name, level, text): (EventName, Logger.Level, String) =
+      switch event {
+      case .restored(let restore):
+        (
+          .mapStateRestored, restore.dropped > 0 ? .warning : .info,
+          "restored \(Plural.of(restore.applied, "record")) of \(shard) in \(restore.microseconds / 1_000) ms; "
+            + "dropped \(restore.dropped)"
+        )
+      case .reduced(let reason, let dropped):
+        (
+          .mapStateDropped, .warning,
+          "only bosses and variables of \(shard) are restored, and \(Plural.of(dropped, "record")) dropped: \(reason.words)"
+        )
+      case .report(let text):
+        (
+          .mapStateDropped, .warning,
+          "the extension of \(shard) reports: \(String(decoding: text, as: UTF8.self).printable(limit: 300))"
+        )
+      case .versionMismatch(let version):
+        (
+          .extensionFault, .error,
+          "the map-server of \(shard) has version \(version) of the extension, but this node needs version "
+            + "\(ExtensionState.version), so map state is not kept. Run mesh-ctl rathena write --extension and rebuild"
+        )
+      case .fault(let error):
+        (.extensionFault, .error, "the extension of \(shard) sent a bad message (\(error)); its link is closed")
+      case .full(let dropped):
+        (
+          .mapStateDropped, .warning,
+          "\(Plural.of(dropped, "record")) of \(shard) not kept: a shard's map state is limited to "
+            + "\(MapJournal.recordLimit) records and \(MapJournal.bytesLimit >> 20) MiB"
+        )
+      case .logged(true): (.mapStateLog, .notice, "the log of \(shard) takes its map state again")
+      case .logged(false):
+        (
+          .mapStateLog, .error,
+          "the log of \(shard) has refused map state, so a failover would restore only bosses and variables. "
+            + "Check this host's disk"
+        )
+      case .discarded(let records):
+        (
+          .mapStateDropped, .warning,
+          "the map-server of \(shard) has no extension, so \(Plural.of(records, "record")) of map state are discarded"
+        )
+      }
+    self.init(name: name, level: level, subject: own, text: text)
+  }
+}
+
+extension RestoreReduction {
+  var words: String {
+    switch self {
+    case .crashes: "two map-servers in a row crashed within a minute of a restore"
+    case .damaged: "the stored state is incomplete"
+    case .distrusted: "the previous owner is quarantined, had no extension, or could not write its log"
+    }
+  }
+}

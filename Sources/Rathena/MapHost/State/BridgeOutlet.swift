@@ -1,0 +1,87 @@
+import DequeModule
+import RathenaProtocol
+import Wire
+
+/// The way from this host's map-servers to the bridge.
+///
+/// A save must not reach the char-server before the replicas have the map state that goes with it: a successor would
+/// restore an item that a player already owns. So a shard's messages wait, in order, for the log to acknowledge each batch.
+struct BridgeOutlet {
+  /// With this much waiting, the shard's map-server is not read.
+  private static let waitingLimit: Int = 8 << 20
+
+  private struct Gate {
+    var messages: MessageQueue = MessageQueue()
+    /// For each message.
+    var barriers: Deque<(barrier: UInt64, size: Int)> = []
+    var bytes: Int = 0
+  }
+
+  /// What the bridge understands. A link starts at the first revision.
+  var revision: LinkRevision = .first
+  private var isRemote: Bool = false
+  private var gates: [ShardID: Gate] = [:]
+  private var history: SaveHistory = SaveHistory()
+
+  var isWaiting: Bool { !gates.isEmpty }
+
+  func isFull(_ shard: ShardID) -> Bool { !gates.isEmpty && gates[shard]?.bytes ?? 0 >= BridgeOutlet.waitingLimit }
+
+  /// A link to a bridge begins or ends. Waiting messages are dropped, as if they had been lost with the link.
+  mutating func reset(isRemote: Bool = false) {
+    self = BridgeOutlet()
+    self.isRemote = isRemote
+  }
+
+  /// - Parameter barrier: the shard's latest barrier, if the log has not acknowledged it.
+  mutating func send(
+    _ message: CharLinkMessage.FromHost, of shard: ShardID, after barrier: UInt64?, into effects: inout RathenaEffects
+  ) {
+    guard let barrier else { return pass(message, &effects) }
+    let bytes = message.encoded()
+    // `isFull` and the outbox's limits bound the queue.
+    _ = bytes.withUnsafeBytes { gates[shard, default: Gate()].messages.append($0, limit: .max) }
+    gates[shard]?.barriers.append((barrier, bytes.count))
+    gates[shard]?.bytes += bytes.count
+  }
+
+  mutating func release(_ shard: ShardID, through barrier: UInt64, into effects: inout RathenaEffects) {
+    drain(shard, through: barrier, &effects) { _ in true }
+  }
+
+  /// The shard is lost, and the waiting batches may never count. Only the handshakes and ends of links are still sent.
+  mutating func abandon(_ shard: ShardID, into effects: inout RathenaEffects) {
+    drain(shard, through: .max, &effects) { message in
+      switch message {
+      case .close, .frame(_, _, sequence: 0, _): true
+      default: false
+      }
+    }
+  }
+
+  private mutating func drain(
+    _ shard: ShardID, through barrier: UInt64, _ effects: inout RathenaEffects,
+    where isSent: (CharLinkMessage.FromHost) -> Bool
+  ) {
+    guard var gate = gates.removeValue(forKey: shard) else { return }
+    while let next = gate.barriers.first, next.barrier <= barrier, let bytes = gate.messages.first {
+      gate.barriers.removeFirst()
+      gate.messages.removeFirst()
+      gate.bytes -= next.size
+      bytes.withUnsafeBytes {
+        guard let message = try? CharLinkMessage.FromHost($0) else { preconditionFailure("own messages decode") }
+        if isSent(message) { pass(message, &effects) }
+      }
+    }
+    if !gate.barriers.isEmpty { gates[shard] = gate }
+  }
+
+  private mutating func pass(_ message: CharLinkMessage.FromHost, _ effects: inout RathenaEffects) {
+    if isRemote, revision >= .mapState, case .frame(let stream, let epoch, let sequence, let frame) = message,
+      history.encode(frame, send: { effects.sendToBridge(.update(stream: stream, epoch, sequence: sequence, $0)) })
+    {
+      return
+    }
+    effects.sendToBridge(message)
+  }
+}

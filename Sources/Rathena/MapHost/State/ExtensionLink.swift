@@ -1,0 +1,85 @@
+import RathenaProtocol
+import Wire
+
+/// Reads a map-server's char-link: finds the extension's announcement, and collects its messages into batches.
+struct ExtensionLink {
+  static let batchLimit: Int = 64 << 20
+
+  /// Everything up to a commit.
+  struct Batch {
+    var link: [UInt8] = []
+    var changes: [MapRecordChange] = []
+    var replacesAll: Bool = false
+  }
+
+  enum Output {
+    /// The login frame has shown whether the map-server has the extension.
+    case announced(ExtensionState)
+    case batch(Batch)
+    case restored(applied: UInt32, dropped: UInt32, microseconds: UInt32)
+    case report([UInt8])
+    /// The link must be closed.
+    case fault(WireError)
+  }
+
+  /// Nil until the login frame is complete.
+  private(set) var state: ExtensionState?
+  private var login: [UInt8] = []
+  private var cutter: ExtensionCutter = ExtensionCutter()
+  private var batch: Batch = Batch()
+  private var batchSize: Int = 0
+  private var hasFailed: Bool = false
+
+  /// The bytes are stock frames, which need not pass through `receive`.
+  var isStock: Bool { state != nil && state != .active }
+
+  mutating func receive(_ bytes: UnsafeRawBufferPointer) -> [Output] {
+    assert(!isStock, "a stock link needs no unwrapping")
+    guard state == nil else { return unwrap(bytes) }
+    login += bytes
+    let isLogin = login.withUnsafeBytes { $0.count < 2 || Command.of($0) == Command.login }
+    guard !isLogin || login.count >= ExtensionState.loginSize else { return [] }
+    var received = login
+    login = []
+    let found = isLogin ? ExtensionState(login: received) : .absent
+    state = found
+    if found != .absent { for index in ExtensionState.place { received[index] = 0 } }
+    guard found == .active else { return [.announced(found), .batch(Batch(link: received))] }
+    return [.announced(found), .batch(Batch(link: Array(received.prefix(ExtensionState.loginSize))))]
+      + received[ExtensionState.loginSize...].withUnsafeBytes { unwrap($0) }
+  }
+
+  private mutating func unwrap(_ bytes: UnsafeRawBufferPointer) -> [Output] {
+    guard !hasFailed else { return [] }
+    var outputs: [Output] = []
+    var cutter = cutter
+    do {
+      try cutter.cut(bytes) { message throws(WireError) in
+        if let output = try take(message) { outputs.append(output) }
+      }
+    } catch {
+      (hasFailed, batch) = (true, Batch())
+      outputs.append(.fault(error))
+    }
+    self.cutter = cutter
+    return outputs
+  }
+
+  private mutating func take(_ message: ExtensionMessage) throws(WireError) -> Output? {
+    batchSize += message.sizeLimit
+    guard batchSize <= ExtensionLink.batchLimit else { throw .tooLarge }
+    switch message {
+    case .link(let bytes): batch.link += bytes
+    case .change(let change): batch.changes.append(change)
+    case .commit(let replacesAll):
+      defer { (batch, batchSize) = (Batch(), 0) }
+      batch.replacesAll = replacesAll
+      return .batch(batch)
+    case .restored(let applied, let dropped, let microseconds):
+      return .restored(applied: applied, dropped: dropped, microseconds: microseconds)
+    case .report(let text): return .report(text)
+    case .restore, .address: throw .invalid
+    }
+    return nil
+  }
+}

@@ -1,0 +1,214 @@
+import DequeModule
+import RathenaProtocol
+import Wire
+
+/// What the owner of a shard writes into the shard's log for its map-server: saves and map records, in one order.
+struct MapState {
+  /// A crash within this time of a restore is blamed on the state.
+  private static let probation: UInt64 = Nanoseconds.seconds(60)
+  private static let crashLimit: UInt8 = 2
+  private static let reportLimit: Int = 20
+
+  /// The owner of this value empties the list.
+  var events: [MapStateEvent] = []
+  /// False from a failed write until the whole state has been written again.
+  private(set) var isLogged: Bool = true
+
+  private var reign: Reign
+  private var journal: MapJournal = MapJournal()
+  private var saves: LoggedSaves = LoggedSaves()
+  private var isDamaged: Bool = false
+  private var needsRewrite: Bool = false
+  /// Batches that the log has not acknowledged.
+  private var unacknowledged: Deque<(barrier: UInt64, since: UInt64)> = []
+  private var lastBarrier: UInt64 = 0
+  private var lastLag: UInt64 = 0
+  /// The map-server that has received the records, and when.
+  private var restoredInto: (process: ProcessNumber, time: UInt64)?
+  private var reduction: RestoreReduction?
+  private var lastRestore: RestoreSight?
+  private var reports: [[UInt8]] = []
+
+  init(_ reign: Reign) { self.reign = reign }
+
+  /// What the map-server says next must wait for this barrier.
+  var barrier: UInt64? { unacknowledged.last?.barrier }
+
+  func sight(now: Now) -> MapStateSight {
+    MapStateSight(
+      records: journal.all(), bytes: journal.bytes, isLogged: isLogged,
+      lag: unacknowledged.first.map { now.monotonic &- $0.since } ?? lastLag, lastRestore: lastRestore, reports: reports
+    )
+  }
+
+  // MARK: A new reign
+
+  /// Reads what earlier owners have left, and returns their saves for the outbox, in key order.
+  mutating func recover(_ mesh: any MeshView, _ effects: inout RathenaEffects) -> [(key: [UInt8], value: [UInt8])] {
+    func stored(_ prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] { mesh.entries(of: reign.shard, prefix: prefix) }
+    let recovery = journal.recover(from: stored(JournalEntry.prefix))
+    let expanded = saves.recover(
+      differences: stored(LoggedSaves.differencePrefix), bases: stored(LoggedSaves.basePrefix))
+    for _ in 0..<expanded.unreadable { effects.commands.append(.countLostEntry) }
+    isDamaged = recovery.isDamaged
+    var kept: [(key: [UInt8], value: [UInt8])] = []
+    for save in (stored(SaveKey.prefix) + expanded.saves).sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+      let key = save.key.withUnsafeBytes { try? SaveKey($0, shard: reign.shard) }
+      if let key, let torn = recovery.torn, key.reign.epoch == torn.epoch, key.sequence > torn.savesAfter {
+        write(saves.translate((save.key, nil), asDifference: false), &effects)
+      } else {
+        kept.append(save)
+      }
+    }
+    // The marker of a torn batch goes after its saves.
+    write((expanded.erased + recovery.erased).map { ($0, nil) }, &effects)
+    return kept
+  }
+
+  /// Writes all records anew, in the same reign or this host's next one.
+  mutating func rewrite(in reign: Reign, now: Now, _ effects: inout RathenaEffects) {
+    self.reign = reign
+    write(saves.retireAll(), &effects)
+    guard journal.hasState else { return }
+    needsRewrite = false
+    commit(nil, now: now, &effects)
+  }
+
+  // MARK: Map-servers
+
+  /// The messages that precede the admission of a map-server with the extension.
+  mutating func restore(into process: ProcessNumber, isDistrusted: Bool, now: Now, _ effects: inout RathenaEffects)
+    -> [ExtensionMessage]
+  {
+    // A map-server that has only reconnected has the newest state itself.
+    guard restoredInto?.process != process else { return [.restore(hasState: true, isReduced: false)] }
+    restoredInto = (process, now.monotonic)
+    reports = []
+    reduction =
+      journal.crashes >= MapState.crashLimit ? .crashes : isDamaged ? .damaged : isDistrusted ? .distrusted : nil
+    if !journal.hasState { reduction = nil }
+    isDamaged = false
+    if let reduction {
+      let before = journal.count
+      _ = journal.apply(journal.all { $0.type?.isEssential == true }, replacesAll: true)
+      events.append(.reduced(reduction, dropped: before - journal.count))
+      commit(nil, now: now, &effects)
+    }
+    return journal.all().map { .change($0) } + [.restore(hasState: journal.hasState, isReduced: reduction != nil)]
+  }
+
+  func isRestored(into process: ProcessNumber) -> Bool { restoredInto?.process == process }
+
+  mutating func noteRestored(applied: UInt32, dropped: UInt32, microseconds: UInt32, now: Now) {
+    let sight = RestoreSight(
+      time: now.wall, applied: Int(applied), dropped: Int(dropped), microseconds: Int(microseconds),
+      reduction: reduction)
+    lastRestore = sight
+    events.append(.restored(sight))
+  }
+
+  /// Later reports are left to the map-server's own output.
+  mutating func noteReport(_ text: [UInt8]) {
+    guard reports.count < MapState.reportLimit else { return }
+    reports.append(text)
+    events.append(.report(text))
+  }
+
+  /// A map-server without the extension serves the shard.
+  mutating func discard(_ effects: inout RathenaEffects) {
+    guard journal.hasState else { return }
+    events.append(.discarded(records: journal.count))
+    write(journal.clear().map { ($0, nil) }, &effects)
+    (restoredInto, lastRestore, reports, needsRewrite, isLogged) = (nil, nil, [], false, true)
+  }
+
+  mutating func mapServerEnded(hasCrashed: Bool, now: Now, _ effects: inout RathenaEffects) {
+    write(saves.retireAll(), &effects)
+    guard let restored = restoredInto.take(), hasCrashed, now.monotonic &- restored.time < MapState.probation else {
+      return
+    }
+    journal.crashes = min(journal.crashes, MapState.crashLimit - 1) + 1
+    commit([], now: now, &effects)
+  }
+
+  /// Called every few seconds while the shard may act.
+  mutating func tick(now: Now, _ effects: inout RathenaEffects) {
+    if needsRewrite {
+      needsRewrite = false
+      commit(nil, now: now, &effects)
+    }
+    guard journal.crashes > 0, let restored = restoredInto, now.monotonic &- restored.time >= MapState.probation else {
+      return
+    }
+    journal.crashes = 0
+    commit([], now: now, &effects)
+  }
+
+  // MARK: Writing
+
+  /// Logs writes of the outbox that belong to no batch.
+  mutating func log(_ outbox: [StateWrite], asDifferences: Bool, _ effects: inout RathenaEffects) {
+    for entry in outbox { write(saves.translate((entry.key, entry.value), asDifference: asDifferences), &effects) }
+  }
+
+  /// Logs a batch, so that a successor finds all of it or nothing.
+  ///
+  /// - Parameters:
+  ///   - batch: its records.
+  ///   - outbox: the outbox's writes for its saves.
+  ///   - savesAfter: the link's last sequence before the batch.
+  ///   - asDifferences: see `LoggedSaves.translate`.
+  ///   - now: the time.
+  ///   - effects: gets the writes and the barrier.
+  mutating func log(
+    _ batch: ExtensionLink.Batch, outbox: [StateWrite], savesAfter: UInt64, asDifferences: Bool, now: Now,
+    _ effects: inout RathenaEffects
+  ) {
+    let (changes, dropped) = journal.apply(batch.changes, replacesAll: batch.replacesAll)
+    if dropped > 0 { events.append(.full(dropped: dropped)) }
+    let saveCount = outbox.count { $0.value != nil }
+    guard !needsRewrite, !changes.isEmpty || batch.replacesAll || saveCount > 1 else {
+      return log(outbox, asDifferences: asDifferences, &effects)
+    }
+    let writes = outbox.flatMap { saves.translate(($0.key, $0.value), asDifference: asDifferences) }
+    commit(
+      batch.replacesAll ? nil : changes, with: writes, savesAfter: saveCount > 0 ? savesAfter : nil, now: now, &effects)
+  }
+
+  /// - Parameter changes: nil for all records.
+  private mutating func commit(
+    _ changes: [MapRecordChange]?, with saves: [LoggedSaves.Write] = [], savesAfter: UInt64? = nil, now: Now,
+    _ effects: inout RathenaEffects
+  ) {
+    guard !needsRewrite else { return }
+    let transaction = journal.write(changes, epoch: reign.epoch, savesAfter: savesAfter)
+    write(transaction.parts.map { ($0.key, $0.value) } + saves.filter { $0.value != nil }, &effects)
+    write([(transaction.commit.key, transaction.commit.value)], &effects)
+    lastBarrier += 1
+    effects.barriers.append((effects.writes.count - 1, lastBarrier))
+    unacknowledged.append((lastBarrier, now.monotonic))
+    // A save that this batch replaces is needed until the batch counts.
+    write(saves.filter { $0.value == nil } + transaction.erased.map { ($0, nil) }, &effects)
+  }
+
+  private func write(_ writes: [LoggedSaves.Write], _ effects: inout RathenaEffects) {
+    for (key, value) in writes { effects.writes.append((reign.shard, key, value)) }
+  }
+
+  mutating func acknowledge(_ barrier: UInt64, now: Now) {
+    while let first = unacknowledged.first, first.barrier <= barrier {
+      unacknowledged.removeFirst()
+      lastLag = now.monotonic &- first.since
+      if !isLogged { events.append(.logged(true)) }
+      isLogged = true
+    }
+  }
+
+  /// The log has refused a write, so the journal may have a gap, and a save may lack its base.
+  mutating func writeFailed(_ effects: inout RathenaEffects) {
+    write(saves.retireAll(), &effects)
+    guard journal.hasState else { return }
+    if isLogged { events.append(.logged(false)) }
+    (isLogged, needsRewrite, unacknowledged) = (false, true, [])
+  }
+}
