@@ -6,6 +6,8 @@
 // Scripts and the world
 
 // Monsters and ground items
+#include "monsters.hpp"
+#include "wars.hpp"
 
 // Players and shops
 
@@ -16,6 +18,8 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   // Scripts and the world
 
   // Monsters and ground items
+  modules.push_back(std::make_unique<Monsters>());
+  modules.push_back(std::make_unique<Wars>());
 
   // Players and shops
 
