@@ -13,4 +13,9 @@ func fuzzRathenaConfiguration(_ bytes: UnsafeRawBufferPointer) {
   precondition(RuleText.withUnixLineEnds(content)?.last ?? 0x0a == 0x0a)
   precondition(!SavedText.normalized(bytes).contains(0x0d))
   keep(RuleText.paths(after: "Path:", in: content).count)
+  keep(ExtensionSources.version(in: content) ?? 0)
+  if let hook = try? HookFile(content, at: "hook"), hook.block == nil {
+    let installed = try? HookFile(hook.content(with: ["line"]), at: "hook")
+    precondition(installed?.block == ["line"] && installed?.content(with: nil) == content)
+  }
 }

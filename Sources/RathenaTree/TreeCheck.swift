@@ -22,8 +22,14 @@ package struct TreeCheck: Sendable {
   /// Where the bridge is when it has a machine of its own.
   let bridge: String?
   let settings: Settings
+  /// The sources that an installed extension is compared with.
+  let extensionFolder: String
 
-  package init(root: String, machine: Machine, bridge: String?, settings: Settings) {
+  package init(
+    root: String, machine: Machine, bridge: String?, settings: Settings,
+    extensionFolder: String = ExtensionSources.shippedFolder
+  ) {
+    self.extensionFolder = extensionFolder
     self.root = root
     self.machine = machine
     self.bridge = bridge == TreeCheck.here ? nil : bridge
@@ -48,6 +54,7 @@ package struct TreeCheck: Sendable {
     case .address: try address()
     case .answer: try answer()
     case .bridge: try bridgeSettings()
+    case .extension: try ExtensionCheck(self).finding()
     case .password: try password()
     case .public: try PlayerAddressCheck.finding(self)
     case .syntax: try SyntaxCheck.finding(self)
@@ -87,13 +94,14 @@ package struct TreeCheck: Sendable {
 
 /// The checks of a tree.
 package enum TreeCheckName: String, CaseIterable, Sendable {
-  case account, address, answer, bridge, password, `public`, shops, sockets, subnet, syntax, tables, version, web
+  case account, address, answer, bridge, `extension`, password, `public`, shops, sockets, subnet, syntax, tables
+  case version, web
 
   /// Concerns login- and char-server.
   var isOfHome: Bool {
     switch self {
     case .account, .address, .answer, .bridge, .password, .subnet, .web: true
-    case .public, .shops, .sockets, .syntax, .tables, .version: false
+    case .extension, .public, .shops, .sockets, .syntax, .tables, .version: false
     }
   }
 
@@ -103,6 +111,7 @@ package enum TreeCheckName: String, CaseIterable, Sendable {
     case .address: .checkTreeAddress
     case .answer: .checkTreeAnswer
     case .bridge: .checkTreeBridge
+    case .extension: .checkTreeExtension
     case .password: .checkTreePassword
     case .public: .checkTreePublic
     case .syntax: .checkTreeSyntax

@@ -30,7 +30,7 @@ struct RathenaCommandsTests {
 
   @Test func faultsAreFoundAndMended() async throws {
     let stock = try await run("check", "ra/")
-    #expect(stock.code == 4 && stock.output.hasPrefix("ra: UNHEALTHY  13 checks: 3 failures"), "\(stock.output)")
+    #expect(stock.code == 4 && stock.output.hasPrefix("ra: UNHEALTHY  14 checks: 3 failures"), "\(stock.output)")
     #expect(stock.output.contains("Fix:   mesh-ctl rathena write ra --bridge 127.0.0.1 --char-ip ADDRESS\n"))
     #expect(stock.output.contains("Then:  mesh-ctl rathena check ra\n"))
 
@@ -60,6 +60,25 @@ struct RathenaCommandsTests {
     #expect(later.code == 0 && later.output.hasPrefix("nothing to change\n"), "\(later.output)")
     #expect(try await run("write", "ra", "--remove", "-y").code == 0)
     #expect(try await run("check", "ra").code == 4)
+  }
+
+  @Test func theExtensionIsInstalledAndRemoved() async throws {
+    for name in ["atcommand.inc", "atcommand_def.inc", "script.inc", "script_def.inc"] {
+      try put("src/custom/" + name, "// mine")
+    }
+    func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: "\(folder.path)/ra/\(path)") }
+    #expect(try await run("write", "ra", "--extension").code == 64 && !exists("src/custom/mesh"))
+    let written = try await run("write", "ra", "--extension", "-y")
+    #expect(written.code == 0 && written.output.contains("make server"), "\(written.errors)")
+    #expect(exists("src/custom/mesh/version.hpp") && !exists("conf/import"))
+    #expect(try await run("check", "ra", "--plain").output.contains("has not been rebuilt"))
+
+    #expect(try await run("write", "ra", "--map-host", "--extension", "-y").code == 0 && exists("conf/import"))
+    #expect(try await run("write", "ra", "--extension", "--remove", "-y").code == 0 && !exists("src/custom/mesh"))
+    #expect(try await run("write", "ra", "--map-host").output.hasPrefix("nothing to change"), "the settings stay")
+    #expect(try await run("write", "ra", "--extension", "-y").code == 0)
+    #expect(try await run("write", "ra", "--remove", "-y").code == 0 && !exists("src/custom/mesh"))
+    #expect(try String(contentsOfFile: folder.path + "/ra/src/custom/script.inc", encoding: .utf8) == "// mine")
   }
 
   @Test func optionsThatDoNotFitAreUsage() async throws {

@@ -24,21 +24,22 @@ struct TreeCheckTests {
     let findings = TreeCheck(root: tree.root, machine: .home, bridge: nil, settings: settings).findings()
     #expect(
       findings.map(\.name) == [
-        "account", "address", "answer", "bridge", "password", "public", "shops", "sockets", "subnet", "syntax",
-        "tables", "version", "web",
+        "account", "address", "answer", "bridge", "extension", "password", "public", "shops", "sockets", "subnet",
+        "syntax", "tables", "version", "web",
       ])
     let failed = findings.filter { $0.status == .fail }
     #expect(failed.map(\.name) == ["address", "password", "sockets", "subnet"])
     #expect(failed.allSatisfy { $0.fix != nil && $0.recheck == "mesh-ctl rathena check \(tree.root)" })
     #expect(
       findings.map(\.code) == [
-        "M137", "M142", "M147", "M146", "M141", "M138", "M145", "M144", "M143", "M139", "M148", "M140", "M149",
+        "M137", "M142", "M147", "M146", "M136", "M141", "M138", "M145", "M144", "M143", "M139", "M148", "M140",
+        "M149",
       ])
     #expect(try finding(.password).evidence == ["conf/char_athena.conf:2", "conf/char_athena.conf:3"])
     #expect(try finding(.subnet).evidence[0].hasPrefix("conf/subnet_athena.conf:2"))
     // A map host has no char-server, and may not be told about one.
     let host = TreeCheck(root: tree.root, machine: .mapHost, bridge: nil, settings: settings).findings()
-    #expect(host.map(\.name) == ["public", "shops", "sockets", "syntax", "tables", "version"])
+    #expect(host.map(\.name) == ["extension", "public", "shops", "sockets", "syntax", "tables", "version"])
   }
 
   @Test("what `write` writes mends what it can mend")

@@ -121,8 +121,13 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   // Map-servers.
   case mapServerRefused = "M130"
   case mapServerEnds = "M131"
+  case extensionFiles = "M132"
+  case extensionVersion = "M133"
+  case extensionMissing = "M134"
+  case mapStateLost = "M135"
 
   // What `rathena check` finds; one code a check, whatever the check's result.
+  case checkTreeExtension = "M136"
   case checkTreeAccount = "M137"
   case checkTreePublic = "M138"
   case checkTreeSyntax = "M139"

@@ -122,6 +122,11 @@ extension ErrorCode {
     // MARK: rAthena
     case .mapServerRefused: .mapServerRefused
     case .mapServerEnds: .mapServerEnds
+    case .extensionFiles: .extensionFiles
+    case .extensionVersion: .extensionVersion
+    case .extensionMissing: .extensionMissing
+    case .mapStateLost: .mapStateLost
+    case .checkTreeExtension: .checkTreeExtension
     case .checkTreeVersion: .checkTreeVersion
     case .checkTreePassword: .checkTreePassword
     case .checkTreeAddress: .checkTreeAddress

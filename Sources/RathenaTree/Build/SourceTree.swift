@@ -75,7 +75,7 @@ struct SourceTree {
     var found: String?
     func visit(_ path: String) -> Bool {
       guard SourceTree.isSource(path) else { return false }
-      let isUsed = program == "map" || !path.hasSuffix(".inc")
+      let isUsed = program == "map" || !(path.hasSuffix(".inc") || path.hasPrefix(InstalledExtension.folder + "/"))
       if !path.hasSuffix("/"), isUsed, found == nil, modified(path) ?? 0 > linked { found = path }
       return path.hasSuffix("/")
     }

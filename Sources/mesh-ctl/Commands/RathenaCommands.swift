@@ -10,7 +10,7 @@ struct RathenaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rathena", abstract: "Checks and configures an rAthena tree for the mesh.",
     discussion: """
-      rAthena's source code is never changed. See docs/manual/rathena.md.
+      Of rAthena's sources, only `write --extension` changes anything, and only in src/custom. See docs/manual/rathena.md.
 
         mesh-ctl rathena check /srv/rathena
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4
@@ -76,14 +76,15 @@ struct RathenaCheckCommand: ParsableCommand {
 
 struct RathenaWriteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "write", abstract: "Writes the settings that the mesh needs to conf/import.",
+    commandName: "write", abstract: "Writes the settings that the mesh needs, or installs its map-server extension.",
     discussion: """
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4 --password-file mesh/keys/char-link
         mesh-ctl rathena write /srv/rathena --map-host --database 127.0.0.1/ragnarok --database-password-file secret
+        mesh-ctl rathena write /srv/rathena --extension
         mesh-ctl rathena write /srv/rathena --remove
 
       Shows the changes and asks for confirmation. Your own lines are kept, and so are the options of earlier runs \
-      that you do not repeat.
+      that you do not repeat. Settings go to conf/import. Without other options, --extension changes only src/custom.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -121,8 +122,18 @@ struct RathenaWriteCommand: ParsableCommand {
       valueName: "file"))
   var script: String?
 
-  @Flag(name: .long, help: "Remove everything that this command has written.")
+  @Flag(
+    name: .customLong("extension"),
+    help: "Install or upgrade the map-server extension, which preserves map state across failovers.")
+  var hasExtension: Bool = false
+
+  @Flag(name: .long, help: "Remove everything that this command has written; with --extension, only the extension.")
   var remove = false
+
+  private var changesSettings: Bool {
+    let hasSettings = tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
+    return !hasExtension || hasSettings && !remove
+  }
 
   func validate() throws {
     guard [charIP, database?.host, database?.name, databaseUser, script].allSatisfy({ $0.map(Self.isValue) ?? true })
@@ -150,17 +161,20 @@ struct RathenaWriteCommand: ParsableCommand {
           known ?? madeUp ?? "", try known == nil ? wholeNew(passwordFile) : PrivateFile.whole(passwordFile)
         )
       }
-      let plan = try ImportPlan(wishes, root: tree.folder)
+      let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
+      let sources = try extensionPlan()
+      let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
+      let rebuild = sources?.steps ?? []
       var reply = RathenaReply(
-        written: false,
-        files: plan.files.map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) },
-        steps: plan.steps)
-      if !plan.files.isEmpty, !order.dryRun,
+        written: false, files: settings + (sources?.files ?? []),
+        steps: (plan?.steps ?? []).filter { !rebuild.contains($0) } + rebuild)
+      if !reply.files.isEmpty, !order.dryRun,
         try order.confirm(String(reply.changes.dropLast()), command: "rathena write", console)
       {
         // First: a password harms nobody while no server knows it.
         if let madeUp, let passwordFile { try keep(madeUp, in: passwordFile) }
-        try plan.write()
+        try plan?.write()
+        try sources?.write()
         reply.written = true
       }
       console.show(
@@ -168,6 +182,12 @@ struct RathenaWriteCommand: ParsableCommand {
         verdict: reply.written ? "written\n" : "nothing written\n")
       return .ok
     }
+  }
+
+  private func extensionPlan() throws(Fault) -> ExtensionPlan? {
+    let folder = ExtensionSources.shippedFolder
+    if remove { return try ExtensionPlan(removingFrom: tree.folder, sources: try? ExtensionSources(folder: folder)) }
+    return hasExtension ? try ExtensionPlan(installing: ExtensionSources(folder: folder), in: tree.folder) : nil
   }
 
   private func wishes() throws(Fault) -> ImportPlan.Wishes {

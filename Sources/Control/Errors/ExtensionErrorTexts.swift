@@ -1,0 +1,46 @@
+/// The map-server extension and the state that it preserves.
+extension ErrorCode.Text {
+  static let extensionFiles: ErrorCode.Text = ErrorCode.Text(
+    "extension files cannot be changed", "{reason}", help: "mesh-ctl rathena write --help", exit: .badInput,
+    """
+    `mesh-ctl rathena write --extension` copies the package's `extension` folder to src/custom/mesh and adds a marked \
+    block to some files in src/custom. If the sources are missing, a marker is damaged or one of your files is in the \
+    way, the command changes nothing. Fix the named file and repeat the command.
+    """)
+
+  static let extensionVersion: ErrorCode.Text = ErrorCode.Text(
+    "extension version mismatch", "the map-server has extension version {found}, but this node needs {needed}",
+    help: "mesh-ctl rathena write --help",
+    """
+    The map-server was built with the extension of another release. It runs as a stock map-server, so a failover or \
+    move resets its map state. On this host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
+    `mesh-ctl reload`.
+    """)
+
+  static let extensionMissing: ErrorCode.Text = ErrorCode.Text(
+    "map-server lacks the extension", "this host's map-server lacks the extension that saved the state of {shards}",
+    help: "mesh-ctl rathena write --help",
+    """
+    Another host runs these shards with the extension. If this host takes over, bosses, ground items, instances and \
+    script state are reset. On this host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
+    `mesh-ctl reload`. The warning is expected while you install the extension one host at a time.
+    """)
+
+  static let mapStateLost: ErrorCode.Text = ErrorCode.Text(
+    "map state not fully preserved", "the map state of {shard} is incomplete: {reason}", help: "mesh-ctl map {shard}",
+    """
+    Records that are damaged, exceed a limit or no longer match the scripts are dropped; that is normal after a new \
+    world. After two crashes soon after a restore, only bosses and variables are restored. `mesh-ctl map` on the \
+    shard's owner shows the last restore and the extension's reports.
+    """)
+
+  static let checkTreeExtension: ErrorCode.Text = ErrorCode.Text(
+    "check: extension", "the map-server is built with this release's extension",
+    help: "mesh-ctl rathena write --help", exit: .unhealthy,
+    """
+    The extension preserves bosses, ground items, instances, shops and script state across failovers and moves. The \
+    check compares src/custom with this release's sources and reads the version from the built map-server. A missing \
+    or outdated extension is a warning; a protocol version that the node cannot use is a failure. Install or upgrade \
+    with `mesh-ctl rathena write DIR --extension`, then rebuild.
+    """)
+}

@@ -1,0 +1,79 @@
+import Control
+import KeyStore
+
+/// The `extension` finding: whether the tree's map-server was built with this release's extension.
+struct ExtensionCheck {
+  private static let consequence: String =
+    "Without the extension, every failover or move resets bosses, ground items, instances and script state."
+
+  private let check: TreeCheck
+  private let tree: SourceTree
+  private let install: String
+
+  init(_ check: TreeCheck) {
+    self.check = check
+    tree = SourceTree(root: check.root)
+    install = "mesh-ctl rathena write \(Quoting.shell(check.root)) --extension"
+  }
+
+  func finding() throws(Fault) -> Finding {
+    let built = try ExtensionSources.builtVersion(in: check.root)
+    let installed = try InstalledExtension(root: check.root, hookNames: [])
+    let isCurrent = installed.isPresent ? try matchesRelease() : false
+    let rebuild = ExtensionPlan.rebuildCommand(check.root)
+    if let built, built != ExtensionSources.protocolVersion {
+      return finding(
+        .fail, "map-server has extension version \(built), but this release needs \(ExtensionSources.protocolVersion)",
+        ["The node does not use the extension.", ExtensionCheck.consequence],
+        fix: isCurrent ? rebuild : "\(install) && \(rebuild)")
+    }
+    guard installed.isPresent else { return findingWithoutSources(isBuilt: built != nil) }
+    guard isCurrent else {
+      return finding(
+        .warn, "the extension in src/custom is outdated or edited",
+        [built == nil ? ExtensionCheck.consequence : "The built map-server still works with this release."],
+        fix: "\(install) && \(rebuild)")
+    }
+    guard built != nil else {
+      return finding(
+        .warn, "the extension is installed, but map-server has not been rebuilt", [ExtensionCheck.consequence],
+        fix: rebuild)
+    }
+    if let source = sourceNewerThanProgram(installed) {
+      return finding(
+        .warn, "the extension was updated, but map-server has not been rebuilt", ["\(source) is newer than map-server"],
+        fix: rebuild)
+    }
+    return finding(.ok, active)
+  }
+
+  private var active: String { "the extension is active (version \(ExtensionSources.protocolVersion))" }
+
+  private func findingWithoutSources(isBuilt: Bool) -> Finding {
+    if isBuilt {
+      // A host may have received only the program.
+      guard tree.has(ClientProbe.mainUnit) else { return finding(.ok, active) }
+      return finding(
+        .warn, "map-server has the extension, but src/custom does not", ["The next build drops the extension."],
+        fix: install)
+    }
+    guard tree.has("map-server") else { return finding(.skip, "this tree has no map-server") }
+    return finding(.warn, "the extension is not installed", [ExtensionCheck.consequence], fix: install)
+  }
+
+  private func matchesRelease() throws(Fault) -> Bool {
+    try ExtensionPlan(installing: ExtensionSources(folder: check.extensionFolder), in: check.root).files.isEmpty
+  }
+
+  private func sourceNewerThanProgram(_ installed: InstalledExtension) -> String? {
+    let linked = tree.modified("map-server") ?? 0
+    let sources = installed.files.keys.filter { installed.origin(of: $0, shipped: nil) == .installed }
+    return sources.sorted().map { "\(InstalledExtension.folder)/\($0)" }.first { tree.modified($0) ?? 0 > linked }
+  }
+
+  private func finding(_ status: Finding.Status, _ sentence: String, _ evidence: [String] = [], fix: String? = nil)
+    -> Finding
+  {
+    Finding(.extension, status, sentence, evidence: evidence, fix: fix, check: check)
+  }
+}

@@ -1,0 +1,161 @@
+package import Control
+import Glibc
+import KeyStore
+
+/// The changes to a tree's `src/custom` that install, upgrade or remove the extension.
+package struct ExtensionPlan: Sendable {
+  private struct Change: Sendable {
+    /// Relative to the tree.
+    let path: String
+    /// `nil` deletes the file.
+    let content: [UInt8]?
+    /// What the plan shows.
+    let lines: [String]
+  }
+
+  /// What is left for the operator to do, a line each.
+  package private(set) var steps: [String] = []
+  private let root: String
+  /// In an order that lets a repeated command finish an interrupted one.
+  private var changes: [Change] = []
+
+  package init(installing sources: ExtensionSources, in root: String) throws(Fault) {
+    self.root = root
+    try TreeFiles.requireTree(root)
+    let installed = try InstalledExtension(root: root, hookNames: Set(sources.hooks.keys))
+    try planFiles(installed, wanted: sources.files, shipped: sources.files)
+    let manifest = InstalledExtension.manifest(of: sources.files)
+    if installed.manifest.map(InstalledExtension.checksum) != InstalledExtension.checksum(manifest) {
+      let verb = installed.manifest == nil ? "add" : "replace"
+      changes.append(Change(path: ExtensionPlan.manifestPath, content: manifest, lines: [verb]))
+    }
+    // Older Makefiles do not look into subfolders of src/custom, so only a newer hook file makes them recompile.
+    try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: !changes.isEmpty)
+    addRebuildSteps()
+  }
+
+  /// - Parameter sources: if available, they identify the files of an interrupted installation.
+  package init(removingFrom root: String, sources: ExtensionSources?) throws(Fault) {
+    self.root = root
+    try TreeFiles.requireTree(root)
+    let hookNames = PrivateFile.exists("\(root)/\(InstalledExtension.folder)") ? sources?.hooks.keys : nil
+    let installed = try InstalledExtension(root: root, hookNames: hookNames.map(Set.init) ?? [])
+    try planHooks(installed, wanted: [:], shipped: sources?.hooks ?? [:], touchesAll: false)
+    try planFiles(installed, wanted: [:], shipped: sources?.files ?? [:])
+    if installed.manifest != nil {
+      changes.append(Change(path: ExtensionPlan.manifestPath, content: nil, lines: ["delete"]))
+    }
+    addRebuildSteps()
+  }
+
+  /// The extension's own files are only counted.
+  package var files: [RathenaReply.File] {
+    let verbs = ["add", "replace", "delete"]
+    let counts = verbs.compactMap { verb -> String? in
+      let count = changes.count { $0.lines == [verb] }
+      return count == 0 ? nil : "\(verb) \(Plural.of(count, "file"))"
+    }
+    let others = changes.filter { change in !verbs.contains { change.lines == [$0] } }
+    return (counts.isEmpty ? [] : [RathenaReply.File(file: "\(root)/\(InstalledExtension.folder)", lines: counts)])
+      + others.map { RathenaReply.File(file: "\(root)/\($0.path)", lines: $0.lines) }
+  }
+
+  package func write() throws(Fault) {
+    for change in changes {
+      let place = "\(root)/\(change.path)"
+      if let content = change.content {
+        try TreeWriter.write(content, to: place, mode: 0o644)
+        continue
+      }
+      guard unlink(place) == 0 || errno == ENOENT else { throw TreeWriter.failure(place) }
+      // Only empty folders can be removed.
+      var folder = PrivateFile.folder(of: change.path)
+      while folder != InstalledExtension.customFolder, rmdir("\(root)/\(folder)") == 0 {
+        folder = PrivateFile.folder(of: folder)
+      }
+    }
+  }
+
+  static func rebuildCommand(_ root: String) -> String {
+    let tree = SourceTree(root: root)
+    let cmake = tree.has("src/map/Makefile") ? nil : tree.folders.first { tree.has($0 + "/CMakeCache.txt") }
+    let isConfigured = tree.has("Makefile")
+    let build =
+      cmake.map { "cmake --build \(Quoting.shell($0))" } ?? (isConfigured ? "" : "./configure && ") + "make server"
+    return "cd \(Quoting.shell(root)) && \(build)"
+  }
+
+  private static let manifestPath: String = "\(InstalledExtension.folder)/\(InstalledExtension.manifestName)"
+
+  private mutating func addRebuildSteps() {
+    guard !changes.isEmpty else { return }
+    steps.append("Rebuild the map-server:  \(ExtensionPlan.rebuildCommand(root))")
+    steps.append("If the mesh runs map-servers here, restart them one at a time with:  mesh-ctl reload")
+  }
+
+  private mutating func planFiles(
+    _ installed: InstalledExtension, wanted: [String: [UInt8]], shipped: [String: [UInt8]]
+  ) throws(Fault) {
+    for name in Set(installed.files.keys).union(wanted.keys).sorted() {
+      let (path, old, new) = ("\(InstalledExtension.folder)/\(name)", installed.files[name], wanted[name])
+      guard old.map(InstalledExtension.checksum) != new.map(InstalledExtension.checksum) else { continue }
+      let origin = old == nil ? .installed : installed.origin(of: name, shipped: shipped[name])
+      if origin == .operators {
+        guard new != nil else { continue }
+        throw Fault(
+          .extensionFiles, ["reason": "\(root)/\(path) exists and was not installed by this command"],
+          at: "\(root)/\(path)", notes: ["Move the file out of \(InstalledExtension.folder)."])
+      }
+      try refuseLinks(in: path)
+      if origin == .edited {
+        var copy = path + ".edited"
+        while PrivateFile.exists("\(root)/\(copy)") { copy += "~" }
+        changes.append(Change(path: copy, content: old, lines: ["keep your edited \(name)"]))
+      }
+      changes.append(Change(path: path, content: new, lines: [old == nil ? "add" : new == nil ? "delete" : "replace"]))
+    }
+  }
+
+  /// Writing or deleting through a link would change files outside the tree.
+  private func refuseLinks(in path: String) throws(Fault) {
+    for part in sequence(first: path, next: PrivateFile.folder(of:)).prefix(while: {
+      $0 != InstalledExtension.customFolder
+    }) {
+      var status = stat()
+      guard lstat("\(root)/\(part)", &status) == 0, status.st_mode & S_IFMT == S_IFLNK else { continue }
+      throw Fault(
+        .extensionFiles, ["reason": "\(root)/\(part) is a symbolic link"], at: "\(root)/\(part)",
+        notes: ["Remove the link."])
+    }
+  }
+
+  private mutating func planHooks(
+    _ installed: InstalledExtension, wanted: [String: [String]], shipped: [String: [String]], touchesAll: Bool
+  ) throws(Fault) {
+    for name in Set(installed.hooks.keys).union(wanted.keys).sorted() {
+      let path = "\(InstalledExtension.customFolder)/\(name)"
+      guard let file = installed.hooks[name] else {
+        throw Fault(
+          .extensionFiles, ["reason": "\(root)/\(path) is missing"], at: "\(root)/\(path)",
+          notes: ["The extension needs the complete sources of an rAthena from January 2023 or later."])
+      }
+      try refuseUnmarkedLines(of: shipped[name] ?? [], in: file, at: "\(root)/\(path)")
+      let (old, new) = (file.block ?? [], wanted[name] ?? [])
+      guard file.block != wanted[name] || touchesAll && wanted[name] != nil else { continue }
+      let difference =
+        old.filter { !new.contains($0) }.map { "- " + $0 } + new.filter { !old.contains($0) }.map { "+ " + $0 }
+      let lines =
+        difference.isEmpty ? ["rewrite, so that make recompiles"] : difference.map { $0.printable(limit: 200) }
+      changes.append(Change(path: path, content: file.content(with: wanted[name]), lines: lines))
+    }
+  }
+
+  /// If both markers were deleted, a second block or a removal would break the build.
+  private func refuseUnmarkedLines(of hook: [String], in file: HookFile, at place: String) throws(Fault) {
+    let distinctive = Set(hook.map(HookFile.trimmed).filter { $0.contains("mesh") && !$0.hasPrefix("//") })
+    guard let line = file.otherLines.first(where: { distinctive.contains($0.text) }) else { return }
+    throw Fault(
+      .extensionFiles, ["reason": "\(place) has a line of the extension outside the markers"],
+      at: "\(place):\(line.number)", evidence: [line.text], notes: ["Delete the extension's lines by hand."])
+  }
+}

@@ -1,0 +1,75 @@
+package import Control
+import Glibc
+import KeyStore
+
+/// The map-server extension as this release ships it.
+package struct ExtensionSources: Sendable {
+  /// The protocol version that the node of this release speaks.
+  package static let protocolVersion: Int = 1
+  private static let versionPrefix: String = "athena-mesh-extension/"
+
+  /// The files for `src/custom/mesh`, by their path in that folder.
+  private(set) var files: [String: [UInt8]] = [:]
+  /// The lines for files of `src/custom`, by file name.
+  private(set) var hooks: [String: [String]] = [:]
+
+  /// `extension` beside the package's `bin`, or in the checkout whose build folder holds this program.
+  package static var shippedFolder: String {
+    let package = PrivateFile.folder(of: ProgramFolder.path)
+    let parents = sequence(first: package, next: PrivateFile.folder(of:)).prefix(4)
+    let isPackage = PrivateFile.exists(package + "/extension")
+    let checkout = parents.first { PrivateFile.exists($0 + "/Sources/mesh-ctl") }
+    return (isPackage ? package : checkout ?? package) + "/extension"
+  }
+
+  package init(folder: String) throws(Fault) {
+    try FolderWalk.read(["hooks", "mesh"], of: folder, wants: { !PrivateFile.name(of: $0).hasPrefix(".") }) {
+      path, content throws(Fault) in
+      if path.hasPrefix("mesh/") {
+        files[String(path.dropFirst("mesh/".count))] = content
+      } else {
+        hooks[String(path.dropFirst("hooks/".count))] = HookFile.lines(of: content[...]).map(\.text)
+      }
+    }
+    let advice = "Copy the `extension` folder of this release's package next to its `bin` folder."
+    guard let version = files["version.hpp"].flatMap({ ExtensionSources.version(in: $0) }), !hooks.isEmpty else {
+      throw Fault(.extensionFiles, ["reason": "the extension's sources are not in \(folder)"], notes: [advice])
+    }
+    guard version == ExtensionSources.protocolVersion else {
+      let reason =
+        "\(folder) has protocol version \(version), but this release needs \(ExtensionSources.protocolVersion)"
+      throw Fault(.extensionFiles, ["reason": reason], notes: [advice])
+    }
+  }
+
+  /// The protocol version of the extension in a tree's map-server; `nil` without the extension or the program.
+  package static func builtVersion(in root: String) throws(Fault) -> Int? {
+    let path = root + "/map-server"
+    func failure() -> Fault {
+      Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
+    }
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+    guard descriptor >= 0 else { if errno == ENOENT { return nil } else { throw failure() } }
+    defer { close(descriptor) }
+    // The program can have hundreds of megabytes. Pieces overlap by more than the length of the text.
+    let (step, overlap) = (1 << 20, 64)
+    var piece = [UInt8](repeating: 0, count: step + overlap)
+    for offset in stride(from: 0, to: lseek(descriptor, 0, SEEK_END), by: step) {
+      let count = pread(descriptor, &piece, piece.count, offset)
+      guard count >= 0 else { throw failure() }
+      if let version = version(in: Array(piece[..<count]), before: step) { return version }
+    }
+    return nil
+  }
+
+  /// The protocol version that a source file or a program names.
+  package static func version(in content: [UInt8], before end: Int = .max) -> Int? {
+    var start = 0
+    while let found = RuleText.offset(of: versionPrefix, in: content, from: start), found < end {
+      start = found + versionPrefix.utf8.count
+      let digits = content[start...].prefix(4).prefix { (0x30...0x39).contains($0) }
+      if let version = Int(String(decoding: digits, as: UTF8.self)) { return version }
+    }
+    return nil
+  }
+}
