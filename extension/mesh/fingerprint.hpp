@@ -28,6 +28,11 @@ class Fingerprint {
     return *this;
   }
 
+  /// The memory from `first` up to `end`, which are members of one struct.
+  Fingerprint& add_span(const void* first, const void* end) {
+    return add_bytes(first, static_cast<const char*>(end) - static_cast<const char*>(first));
+  }
+
   Fingerprint& add_text(const char* text) { return add_bytes(text, std::strlen(text)); }
 
   std::uint64_t value() const { return value_; }

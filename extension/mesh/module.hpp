@@ -6,6 +6,7 @@
 #include <string>
 
 #include "codec.hpp"
+#include "frame.hpp"
 #include "reports.hpp"
 #include "store.hpp"
 
@@ -92,8 +93,8 @@ class Restoration {
   std::uint32_t dropped_ = 0;
 };
 
-/// Modules exist only in a map-server that a node started. Except for `install` and the reload calls, the methods run
-/// between two rounds of timers and packets, never inside a script or another rAthena function.
+/// Modules exist only in a map-server that a node started. Except for `install`, `sent_frame` and the reload calls, the
+/// methods run between timers and packets, never inside a script or another rAthena function.
 class Module {
  public:
   virtual ~Module() = default;
@@ -119,9 +120,19 @@ class Module {
   /// Before a planned exit and after a last `checkpoint`: record everything exactly.
   virtual void seal() {}
 
-  /// Around `@reloadscript` and similar commands, which free NPCs and monsters. No other method runs in between.
+  /// Around `@reloadscript`, which frees all NPCs and monsters and runs OnInit again. No scan runs in between.
   virtual void before_reload() {}
   virtual void after_reload() {}
+
+  /// Around rAthena's handling of a frame from the char-server, at any stage.
+  virtual void before_frame(Frame&) {}
+  virtual void after_frame(const Frame&) {}
+
+  /// rAthena has just written a frame to the char-link, possibly deep inside another function. Send no frame from here.
+  virtual void sent_frame(Frame&) {}
+
+  /// The link was lost, and frames may have been lost with it. A `checkpoint` follows.
+  virtual void reconnected() {}
 };
 
 }  // namespace mesh

@@ -13,7 +13,7 @@ enum class Stage {
   standby,
   restoring,
   playing,
-  /// rAthena is freeing the world, and nothing more is recorded.
+  /// The last batch is written, and nothing more is recorded.
   stopping,
 };
 
@@ -56,6 +56,13 @@ inline map_data* find_map(const std::string& name) {
   const int16 id = index != 0 ? map_mapindex2mapid(index) : -1;
   map_data* found = id >= 0 ? map_getmapdata(id) : nullptr;
   return found != nullptr && found->cell != nullptr ? found : nullptr;
+}
+
+/// Also finds a player who is entering or leaving.
+inline map_session_data* find_player(std::uint32_t account) {
+  if (map_session_data* sd = map_id2sd(account)) return sd;
+  const auth_node* node = chrif_search(account);
+  return node != nullptr ? node->sd : nullptr;
 }
 
 inline map_data& require_map(const std::string& name) {

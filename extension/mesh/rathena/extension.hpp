@@ -1,13 +1,39 @@
-// The extension's entry point.
+// The extension's entry point. Without ATHENA_MESH_EXTENSION it does nothing.
 #pragma once
 
 #include "../version.hpp"
-#include "item_codec.hpp"
-#include "modules.hpp"
-#include "wrap.hpp"
+#include "runtime.hpp"
 
 namespace mesh {
 
-void on_at_commands_loading() {}
+/// Under a node of another version: tells the node so on each connection, and otherwise runs as a stock map-server.
+inline void announce_mismatch() {
+  wrap_timer("check_connect_char_server", [](TimerFunc original, int32 tid, t_tick tick, int32 id, intptr_t data) {
+    const int32 result = original(tid, tick, id, data);
+    if (Link::has_new_connection()) Link::announce(false);
+    return result;
+  });
+}
+
+/// Runs early in start-up, and again for each `@reloadatcommand`.
+void on_at_commands_loading() {
+  const char* wanted = getenv("ATHENA_MESH_EXTENSION");
+  if (wanted == nullptr) return;
+  // Timers with this tick run before all others, which the first time is just after OnInit.
+  const t_tick at_once = 0;
+  static bool has_started = false;
+  if (std::exchange(has_started, true)) {
+    add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return at_command_wrappers.apply(), 0; }, 0, 0);
+  } else if (wanted != std::to_string(protocol_version)) {
+    ShowError("%s is inactive: the node needs version %.10s. Install the extension again.\n", version_marker, wanted);
+    add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return announce_mismatch(), 0; }, 0, 0);
+  } else {
+    ShowStatus("%s is active.\n", version_marker);
+    // Never destroyed, because rAthena may call into it while exiting.
+    static Runtime* const runtime = new Runtime();
+    runtime->install();
+    add_timer(at_once, [](int32, t_tick, int32, intptr_t) -> int32 { runtime->run(); }, 0, 0);
+  }
+}
 
 }  // namespace mesh

@@ -1,7 +1,8 @@
 // The list of modules. Within a phase or a checkpoint they run in this order.
 #pragma once
 
-#include "context.hpp"
+#include "clock_events.hpp"
+#include "standby_sql.hpp"
 
 // Scripts and the world
 
@@ -10,11 +11,15 @@
 #include "wars.hpp"
 
 // Players and shops
+#include "character_saves.hpp"
 
 namespace mesh {
 
 inline std::vector<std::unique_ptr<Module>> make_modules() {
   std::vector<std::unique_ptr<Module>> modules;
+  modules.push_back(std::make_unique<StandbySql>());
+  modules.push_back(std::make_unique<ClockEvents>());
+
   // Scripts and the world
 
   // Monsters and ground items
@@ -22,6 +27,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<Wars>());
 
   // Players and shops
+  modules.push_back(std::make_unique<CharacterSaves>());
 
   return modules;
 }

@@ -7,8 +7,13 @@
 
 /// rAthena's list of timer names, which timer.cpp exports without a declaration.
 extern struct timer_func_list* tfl_root;
+/// script.hpp's macros for results need this function, which script.cpp exports without a declaration.
+script_data* push_val2(script_stack* stack, c_op type, int64 value, reg_db* owner);
 
 namespace mesh {
+
+/// Sets the result of a wrapped script command.
+inline void push_result(script_state* st, int64 value) { push_val2(st->stack, C_INT, value, nullptr); }
 
 /// Call from `Module::install`, with `[](ScriptCommand original, script_state* st) { ... }`. Each alias of a command is
 /// a separate name. Returns false if this rAthena has no such command.

@@ -1,0 +1,77 @@
+// One frame of rAthena's char-link.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace mesh {
+
+/// The commands that the extension acts on. docs/reference/frames.md names all of them.
+namespace command {
+enum : std::uint16_t {
+  login = 0x2af8,
+  entry_accepted = 0x2afd,
+  user_count = 0x2b00,
+  save_character = 0x2b01,
+  return_to_selection = 0x2b02,
+  change_map_server = 0x2b05,
+  save_statuses = 0x2b1c,
+  statuses = 0x2b1d,
+  keepalive_answer = 0x2b24,
+  save_bonus_scripts = 0x2b2e,
+  save_guild_storage = 0x3019,
+  load_guild = 0x3031,
+  load_castles = 0x3040,
+  save_quests = 0x3061,
+  save_items = 0x308b,
+  guild = 0x3831,
+  castles = 0x3840,
+  quests_saved = 0x3861,
+  items = 0x388a,
+  items_saved = 0x388b,
+};
+}
+
+/// A view of a frame's bytes. Reads beyond the end give zero, and writes beyond it do nothing.
+class Frame {
+ public:
+  Frame(std::uint8_t* data, std::size_t size) : data_(data), size_(size) {}
+
+  std::uint8_t* data() const { return data_; }
+  std::size_t size() const { return size_; }
+  std::uint16_t command() const { return u16(0); }
+
+  std::uint8_t u8(std::size_t offset) const { return offset < size_ ? data_[offset] : 0; }
+  std::uint16_t u16(std::size_t offset) const { return static_cast<std::uint16_t>(u8(offset) | u8(offset + 1) << 8); }
+  std::uint32_t u32(std::size_t offset) const { return u16(offset) | std::uint32_t{u16(offset + 2)} << 16; }
+
+  void set(std::size_t offset, std::uint32_t value, std::size_t width) {
+    if (offset > size_ || width > size_ - offset) return;
+    for (std::size_t index = 0; index < width; ++index) data_[offset + index] = (value >> 8 * index) & 0xff;
+  }
+
+  /// An outgoing frame that is truncated to nothing is not sent.
+  void truncate(std::size_t size) {
+    if (size < size_) size_ = size;
+  }
+
+  /// Whether an outgoing frame needs a checkpoint in its batch. Only the handshake, queries, chat and presence do not.
+  bool carries_value() const {
+    switch (command()) {
+      case 0x2afa: case 0x2afc: case 0x2afe: case 0x2aff: case 0x2b08: case 0x2b0a: case 0x2b13: case 0x2b19:
+      case 0x2b1a: case 0x2b23: case 0x2b26: case 0x2b2d: case 0x3000: case 0x3001: case 0x3002: case 0x3003:
+      case 0x3005: case 0x3009: case 0x3021: case 0x3025: case 0x3027: case 0x3031: case 0x3035: case 0x3037:
+      case 0x3040: case 0x3048: case 0x304e: case 0x3050: case 0x3060: case 0x3062: case 0x3071: case 0x307d:
+      case 0x3081: case 0x308a: case 0x3091: case 0x30a0: case 0x30a1: case 0x30a2: case 0x30a3:
+        return false;
+      default:
+        return true;
+    }
+  }
+
+ private:
+  std::uint8_t* data_;
+  std::size_t size_;
+};
+
+}  // namespace mesh

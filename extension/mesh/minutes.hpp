@@ -1,0 +1,20 @@
+// Decides which minutes still need their clock events.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+namespace mesh {
+
+/// A longer gap is an outage, after which only the current minute counts, as after a restart.
+inline constexpr std::int64_t longest_catch_up = 5;
+
+/// Both arguments count minutes since 1970. `last` is the latest one whose events have run, or 0.
+inline std::vector<std::int64_t> due_minutes(std::int64_t last, std::int64_t now) {
+  if (now - last > longest_catch_up || last - now > longest_catch_up) return {now};
+  std::vector<std::int64_t> due;
+  for (std::int64_t minute = last + 1; minute <= now; ++minute) due.push_back(minute);
+  return due;
+}
+
+}  // namespace mesh

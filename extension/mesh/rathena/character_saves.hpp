@@ -1,0 +1,240 @@
+// Saves a character as soon as something valuable changes. It replaces rAthena's autosave.
+#pragma once
+
+#include "../fingerprint.hpp"
+#include "wrap.hpp"
+
+namespace mesh {
+
+class CharacterSaves : public Module {
+ public:
+  void baseline() override {
+    // The autosave timer starts its own successor, so skipping one run ends it.
+    wrap_timer("pc_autosave", [](TimerFunc, int32, t_tick, int32, intptr_t) { return 0; });
+  }
+
+  void before_frame(Frame& frame) override {
+    if (!is_receipt(frame)) return;
+    if (const map_session_data* sd = map_id2sd(account_of_receipt(frame))) {
+      unsaved_ = {sd->storage.dirty, sd->premiumStorage.dirty, sd->save_quest};
+    }
+  }
+
+  void after_frame(const Frame& frame) override {
+    if (frame.command() == command::entry_accepted) {
+      const map_session_data* sd = find_player(frame.u32(4));
+      if (sd != nullptr && !sd->state.active) saved_[frame.u32(4)] = {summary(*sd), details(*sd)};
+    } else if (frame.command() == command::items) {
+      note_items(frame.u32(5), frame, 10, false);
+    } else if (is_receipt(frame)) {
+      // A receipt makes rAthena mark everything as saved, even changes made since the save.
+      if (map_session_data* sd = map_id2sd(account_of_receipt(frame))) {
+        std::tie(sd->storage.dirty, sd->premiumStorage.dirty, sd->save_quest) = unsaved_;
+      }
+    }
+  }
+
+  /// Notes what is saved, whether this module or rAthena began the save.
+  void sent_frame(Frame& frame) override {
+    switch (frame.command()) {
+      case command::save_character:
+        return note_character(frame.u32(4));
+      case command::save_items:
+        return note_items(frame.u32(5), frame, 13, true);
+      case command::save_guild_storage:
+        return note_guild_storage(frame.u32(4), frame.u32(8));
+      case command::save_quests:
+        if (map_session_data* sd = map_charid2sd(frame.u32(4))) sd->save_quest = false;
+        return;
+      case command::save_bonus_scripts:
+        if (omits_bonus_scripts_) frame.truncate(0);
+        return;
+    }
+  }
+
+  void checkpoint() override {
+    each_character([&](map_session_data& sd, Saved& saved) {
+      const bool has_new_summary = summary(sd) != saved.summary;
+      const int parts = has_new_summary || was_notified(sd) ? changed_containers(sd, saved) : 0;
+      if (parts != 0 || has_new_summary || has_unsaved_flag(sd, saved)) save(sd, saved, parts);
+    });
+    previous_second_ = last_tick;
+  }
+
+  /// Each character has a turn every five seconds, for places, HP and changes that `checkpoint` cannot see.
+  void scan(const Budget&) override {
+    turn_ = (turn_ + 1) % turns;
+    for (auto& [account, saved] : saved_) {
+      map_session_data* sd = account % turns == turn_ ? map_id2sd(account) : nullptr;
+      if (sd != nullptr && sd->state.pc_loaded) save_if_different(*sd, saved);
+    }
+  }
+
+  void seal() override {
+    each_character([&](map_session_data& sd, Saved& saved) {
+      // A pet's loot is saved nowhere, so the owner gets it, as at a logout.
+      if (sd.pd != nullptr) pet_lootitem_drop(*sd.pd, &sd);
+      save_if_different(sd, saved);
+    });
+  }
+
+  /// Containers have 48 kB each, so only those that changed since the entry are sent again.
+  void reconnected() override {
+    each_character([&](map_session_data& sd, Saved& saved) {
+      sd.storage.dirty |= saved.has_saved_storage;
+      sd.save_quest |= sd.num_quests > 0;
+      sd.achievement_data.save |= sd.achievement_data.count > 0;
+      save(sd, saved, changed_containers(sd, saved) | saved.saved_containers);
+    });
+  }
+
+ private:
+  static constexpr std::uint32_t turns = 50;
+
+  /// Fingerprints of what the char-server has.
+  struct Saved {
+    std::uint64_t summary = 0;
+    std::uint64_t details = 0;
+    std::uint64_t inventory = 0;
+    std::uint64_t cart = 0;
+    std::uint64_t guild_storage = 0;
+    int saved_containers = 0;
+    bool has_saved_storage = false;
+    bool has_bonus_scripts = false;
+  };
+
+  template <typename Visit>
+  void each_character(Visit visit) {
+    for (auto entry = saved_.begin(); entry != saved_.end();) {
+      map_session_data* sd = map_id2sd(entry->first);
+      if (sd != nullptr && sd->state.active && sd->state.pc_loaded) visit(*sd, entry->second);
+      entry = sd == nullptr && chrif_search(entry->first) == nullptr ? saved_.erase(entry) : std::next(entry);
+    }
+  }
+
+  /// What is valuable and lies in a few cache lines, and the totals that follow the containers.
+  static std::uint64_t summary(const map_session_data& sd) {
+    const mmo_charstatus& status = sd.status;
+    Fingerprint print;
+    print.add_span(&status.char_id, &status.hp).add_span(&status.party_id, &status.weapon);
+    print.add_span(&status.base_level, &status.mapip).add_bytes(&status.save_point, sizeof status.save_point);
+    print.add(sd.mapindex).add(sd.weight).add(sd.cart_weight).add(sd.cart_num).add(sd.bonus_script.count);
+    if (sd.state.vending) print.add_bytes(sd.vending, sd.vend_num * sizeof sd.vending[0]);
+    if (sd.state.buyingstore) print.add_bytes(&sd.buyingstore, sizeof sd.buyingstore);
+    if (sd.pd != nullptr) print.add(sd.pd->pet.intimate).add(sd.pd->pet.equip).add(sd.pd->pet.class_);
+    if (sd.hd != nullptr) {
+      const s_homunculus& data = sd.hd->homunculus;
+      print.add(data.exp).add(data.level).add(data.intimacy).add(data.skillpts).add(data.class_).add(data.vaporize);
+    }
+    return print.value();
+  }
+
+  /// Everything else that a save contains.
+  static std::uint64_t details(const map_session_data& sd) {
+    Fingerprint print;
+    print.add_bytes(&sd.status, sizeof sd.status).add(block(sd).x).add(block(sd).y).add(sd.sc.option);
+    print.add(sd.battle_status.hp).add(sd.battle_status.sp).add(sd.battle_status.ap);
+    if (sd.pd != nullptr) print.add_bytes(&sd.pd->pet, sizeof sd.pd->pet);
+    if (sd.hd != nullptr) print.add_bytes(&sd.hd->homunculus, sizeof sd.hd->homunculus).add(sd.hd->battle_status.hp);
+    return print.value();
+  }
+
+  static std::uint64_t contents(const item* items, int count) {
+    Fingerprint print;
+    for (int slot = 0; slot < count; ++slot) {
+      if (items[slot].nameid != 0) print.add(slot).add_bytes(&items[slot], sizeof(item));
+    }
+    return print.value();
+  }
+
+  /// rAthena tells the client of each change to its items, so a client that was sent nothing has none.
+  bool was_notified(const map_session_data& sd) const {
+    const socket_data* socket = sd.fd > 0 ? session[sd.fd] : nullptr;
+    return socket != nullptr && (socket->wdata_size > 0 || socket->wdata_tick >= previous_second_ || socket->flag.eof);
+  }
+
+  static int changed_containers(const map_session_data& sd, const Saved& saved) {
+    const std::uint64_t cart = contents(sd.cart.u.items_cart, sd.cart_num > 0 || saved.cart != empty() ? MAX_CART : 0);
+    return (contents(sd.inventory.u.items_inventory, MAX_INVENTORY) != saved.inventory ? CSAVE_INVENTORY : 0) |
+           (cart != saved.cart ? CSAVE_CART : 0);
+  }
+
+  static std::uint64_t empty() { return Fingerprint().value(); }
+
+  static bool has_unsaved_flag(const map_session_data& sd, const Saved& saved) {
+    if (sd.vars_dirty || sd.storage.dirty || sd.premiumStorage.dirty || sd.save_quest) return true;
+    if (sd.achievement_data.save && sd.achievement_data.count > 0) return true;
+    // A guild storage stays marked for as long as it is open.
+    const s_storage* shared = sd.state.storage_flag == 2 ? guild2storage2(sd.status.guild_id) : nullptr;
+    return shared != nullptr && shared->dirty &&
+           contents(shared->u.items_guild, MAX_GUILD_STORAGE) != saved.guild_storage;
+  }
+
+  void save_if_different(map_session_data& sd, Saved& saved) {
+    const int parts = changed_containers(sd, saved);
+    // Saves hold the time that these have left.
+    const bool is_counting_down = sd.bonus_script.count > 0 || sd.md != nullptr || sd.ed != nullptr;
+    if (parts != 0 || is_counting_down || details(sd) != saved.details) save(sd, saved, parts);
+  }
+
+  void save(map_session_data& sd, const Saved& saved, int parts) {
+    omits_bonus_scripts_ = sd.bonus_script.count == 0 && !saved.has_bonus_scripts;
+    chrif_save(&sd, parts);
+    omits_bonus_scripts_ = false;
+  }
+
+  void note_character(std::uint32_t account) {
+    const map_session_data* sd = map_id2sd(account);
+    const auto entry = saved_.find(account);
+    if (sd == nullptr || entry == saved_.end()) return;
+    entry->second.summary = summary(*sd);
+    entry->second.details = details(*sd);
+    entry->second.has_bonus_scripts = sd->bonus_script.count > 0;
+  }
+
+  void note_items(std::uint32_t account, const Frame& frame, std::size_t start, bool is_save) {
+    map_session_data* sd = map_id2sd(account);
+    const auto entry = saved_.find(account);
+    if (sd == nullptr || entry == saved_.end() || frame.size() != start + sizeof(s_storage)) return;
+    Saved& saved = entry->second;
+    const auto* items = reinterpret_cast<const item*>(frame.data() + start + offsetof(s_storage, u));
+    const int table = frame.u8(4);
+    if (table == TABLE_INVENTORY) {
+      saved.inventory = contents(items, MAX_INVENTORY);
+      if (is_save) saved.saved_containers |= CSAVE_INVENTORY;
+    } else if (table == TABLE_CART) {
+      saved.cart = contents(items, MAX_CART);
+      if (is_save) saved.saved_containers |= CSAVE_CART;
+    } else if (table == TABLE_STORAGE && is_save) {
+      const bool is_premium = frame.u8(start + offsetof(s_storage, stor_id)) != 0;
+      (is_premium ? sd->premiumStorage : sd->storage).dirty = false;
+      saved.has_saved_storage |= !is_premium;
+    }
+  }
+
+  void note_guild_storage(std::uint32_t account, int32 guild) {
+    const s_storage* shared = guild2storage2(guild);
+    const auto entry = saved_.find(account);
+    if (shared == nullptr || entry == saved_.end()) return;
+    entry->second.guild_storage = contents(shared->u.items_guild, MAX_GUILD_STORAGE);
+  }
+
+  static bool is_receipt(const Frame& frame) {
+    return frame.command() == command::items_saved || frame.command() == command::quests_saved;
+  }
+
+  static std::uint32_t account_of_receipt(const Frame& frame) {
+    if (frame.command() == command::items_saved) return frame.u32(2);
+    const map_session_data* sd = map_charid2sd(frame.u32(2));
+    return sd != nullptr ? sd->status.account_id : 0;
+  }
+
+  /// By account.
+  std::unordered_map<std::uint32_t, Saved> saved_;
+  std::tuple<bool, bool, bool> unsaved_;
+  std::time_t previous_second_ = 0;
+  std::uint32_t turn_ = 0;
+  bool omits_bonus_scripts_ = false;
+};
+
+}  // namespace mesh

@@ -1,0 +1,342 @@
+// The map-server's main loop under a node: standby, restore, checkpoints and the planned exit.
+#pragma once
+
+#include <unistd.h>
+
+#include <csignal>
+
+#include "../start_up.hpp"
+#include "addresses.hpp"
+#include "link.hpp"
+#include "modules.hpp"
+#include "wrap.hpp"
+
+namespace mesh {
+
+class Runtime : private Link::Listener {
+ public:
+  Runtime() : link_(*this), modules_(make_modules()) {
+    auto addresses = std::make_unique<Addresses>();
+    addresses_ = addresses.get();
+    modules_.push_back(std::move(addresses));
+  }
+
+  /// Before databases and scripts are loaded.
+  void install() {
+    struct sigaction action {};
+    action.sa_handler = &on_stop_signal;
+    sigaction(SIGTERM, &action, nullptr);
+    sigaction(SIGINT, &action, nullptr);
+    for (auto& module : modules_) module->install();
+    wrap_at_commands();
+  }
+
+  /// Replaces rAthena's loop, so that the extension acts only between a round of timers and a round of packets.
+  [[noreturn]] void run() {
+    connect_ = timer_function("check_connect_char_server");
+    if (connect_ == nullptr) {
+      ShowFatalError("athena-mesh: this rAthena has no timer check_connect_char_server. Remove the extension.\n");
+      exit(EXIT_FAILURE);
+    }
+    frozen_at_ = gettick_nocache();
+    for (auto& module : modules_) module->baseline();
+    at_command_wrappers.apply();
+    stage = Stage::standby;
+    while (!should_stop_ && global_core->is_running()) {
+      t_tick pause = playing() ? do_timer(gettick_nocache()) : stand_by();
+      if (Link::has_new_connection()) attach();
+      commit();
+      link_.flush();
+      if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
+      do_sockets(link_.outbox().waiting().empty() ? pause : 1);
+    }
+    stop();
+  }
+
+ private:
+  static constexpr t_tick checkpoint_interval = 100;
+  static constexpr t_tick connect_interval = 1000;
+  /// The char-server answers within milliseconds. If it is down, the game must go on without the castles.
+  static constexpr t_tick longest_start_up = 2000;
+  static constexpr std::chrono::microseconds slice{250};
+  /// The node kills a map-server that takes 10 s to stop.
+  static constexpr std::chrono::seconds longest_exit{8};
+  /// Beyond this backlog, changes wait in the game, where later ones replace them.
+  static constexpr std::size_t congested = 8 << 20;
+  /// The protocol allows 64 MiB, and the records need up to 18 MiB of that.
+  static constexpr std::size_t most_frame_bytes = 45 << 20;
+
+  static void on_stop_signal(int) {
+    if (!has_played_) _exit(EXIT_SUCCESS);
+    should_stop_ = 1;
+  }
+
+  void wrap_at_commands() {
+    using Player = map_session_data*;
+    wrap_at_command("mapexit", [](AtCommandFunc, int32, Player, const char*, const char*) {
+      should_stop_ = 1;
+      return 0;
+    });
+    wrap_at_command("reloadscript",
+                    [this](AtCommandFunc original, int32 fd, Player sd, const char* name, const char* text) {
+                      return reload([&] { return original(fd, sd, name, text); });
+                    });
+    wrap_at_command("reload", [this](AtCommandFunc original, int32 fd, Player sd, const char* name, const char* text) {
+      const auto run = [&] { return original(fd, sd, name, text); };
+      // The command accepts any part of a word, and no other word that it knows shares two letters with this one.
+      const bool names_scripts = strcasecmp(text, "script") == 0 || (strlen(text) >= 2 && strstr("script", text));
+      return names_scripts && pc_can_use_command(sd, "script", COMMAND_ATCOMMAND) ? reload(run) : run();
+    });
+  }
+
+  template <typename Command>
+  int32 reload(Command run) {
+    for (auto& module : modules_) module->before_reload();
+    const int32 result = run();
+    for (auto& module : modules_) module->after_reload();
+    return result;
+  }
+
+  /// One round without timers. Returns how long to wait for packets.
+  t_tick stand_by() {
+    const t_tick now = gettick_nocache();
+    if (now >= next_connect_) {
+      next_connect_ = now + connect_interval;
+      connect_(INVALID_TIMER, now, 0, 0);
+    }
+    if (stage == Stage::standby) return connect_interval;
+    if (!can_checkpoint() || (!questions_.all_answered() && now < start_up_deadline_)) return checkpoint_interval;
+    if (!questions_.all_answered()) report("Restored the state before the castles arrived from the char-server");
+    finish_restore();
+    return 1;
+  }
+
+  /// Moves all timers by the time spent frozen, which keeps their order.
+  void postpone_timers() {
+    const t_tick now = gettick_nocache();
+    const t_tick frozen = now - std::exchange(frozen_at_, now);
+    if (frozen <= 0) return;
+    for (int32 id = 0; const TimerData* timer = get_timer(id); ++id) const_cast<TimerData*>(timer)->tick += frozen;
+    for (auto& module : modules_) module->postpone(frozen);
+  }
+
+  void attach() {
+    link_.attach();
+    has_restore_ = false;
+    held_entries_.clear();
+    if (stage == Stage::standby) records = {};
+  }
+
+  void on_message(const Message& message) override {
+    if (message.kind == MessageKind::link) {
+      // The bytes are in rAthena's read buffer, which modules may edit.
+      Frame frame(reinterpret_cast<std::uint8_t*>(const_cast<char*>(message.payload.data())), message.payload.size());
+      receive(frame);
+    } else if (message.kind == MessageKind::put) {
+      if (stage == Stage::standby) records.load(message.key, message.payload);
+    } else if (message.kind == MessageKind::restore) {
+      begin_restore(static_cast<std::uint8_t>(message.payload.front()));
+    } else if (message.kind == MessageKind::address) {
+      addresses_->learn(read_little_endian(message.payload), read_little_endian(message.payload.substr(4)));
+    }
+  }
+
+  void receive(Frame& frame) {
+    if (!playing()) {
+      if (frame.command() == command::entry_accepted) {
+        const std::uint32_t account = frame.u32(4);
+        if (chrif_search(account) != nullptr) held_entries_[account].assign(frame.data(), frame.data() + frame.size());
+        return;
+      }
+      // Start-up events may start timers, which must not be moved by the time before them. Keepalives start none.
+      if (frame.command() != command::user_count && frame.command() != command::keepalive_answer) postpone_timers();
+      questions_.answered(frame);
+    }
+    for (auto& module : modules_) module->before_frame(frame);
+    link_.deliver(frame);
+    for (auto& module : modules_) module->after_frame(frame);
+  }
+
+  void on_sent_frame(Frame& frame) override {
+    if (!playing()) questions_.asked(frame);
+    for (auto& module : modules_) module->sent_frame(frame);
+    if (frame.size() == 0) return;
+    const std::string_view bytes(reinterpret_cast<const char*>(frame.data()), frame.size());
+    if (playing() && frame.carries_value() && !can_checkpoint()) return hold(bytes);
+    needs_checkpoint_ |= frame.carries_value();
+    if (frame.carries_value()) add_held_frames();
+    add_frame(bytes);
+  }
+
+  /// During a reconnection a frame with value must wait for the saves that belong to it.
+  void hold(std::string_view frame) {
+    held_bytes_ += frame.size();
+    if (held_bytes_ > congested) return report("Dropped a frame: 8 MiB were waiting for the link to the node");
+    held_frames_.emplace_back(frame);
+  }
+
+  void add_held_frames() {
+    for (const std::string& frame : std::exchange(held_frames_, {})) add_frame(frame);
+    held_bytes_ = 0;
+  }
+
+  void add_frame(std::string_view frame) {
+    if (link_.outbox().batch_size() > most_frame_bytes) {
+      report("Split a batch with more than 45 MiB of saves; a crash at this moment could keep only a part");
+      link_.outbox().add(MessageKind::commit, std::string(1, '\0'));
+    }
+    link_.outbox().add(MessageKind::link, frame);
+  }
+
+  void begin_restore(std::uint8_t flags) {
+    has_restore_ = true;
+    if (stage == Stage::standby) {
+      postpone_timers();
+      stage = Stage::restoring;
+      start_up_deadline_ = gettick_nocache() + longest_start_up;
+      restoration_.emplace(records, reports, (flags & 1) != 0, (flags & 2) != 0);
+      run_phase(Phase::early);
+      return;
+    }
+    replaces_all_ = true;
+    if (playing()) send_restored(0, 0, {});
+  }
+
+  void run_phase(Phase phase) {
+    const auto start = std::chrono::steady_clock::now();
+    for (auto& module : modules_) module->restore(phase, *restoration_);
+    restore_time_ += std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - start);
+  }
+
+  void finish_restore() {
+    postpone_timers();
+    for (const Phase phase : {Phase::variables, Phase::instances, Phase::maps, Phase::npcs, Phase::monsters,
+                              Phase::items, Phase::scripts, Phase::players, Phase::done}) {
+      run_phase(phase);
+    }
+    send_restored(restoration_->applied(), restoration_->dropped(), restore_time_);
+    stage = Stage::playing;
+    has_played_ = 1;
+    for (auto& [account, bytes] : std::exchange(held_entries_, {})) {
+      Frame frame(bytes.data(), bytes.size());
+      receive(frame);
+    }
+  }
+
+  void send_restored(std::uint32_t applied, std::uint32_t dropped, std::chrono::microseconds time) {
+    link_.outbox().add(MessageKind::restored, little_endian(applied) + little_endian(dropped) +
+                                                  little_endian(static_cast<std::uint32_t>(time.count())));
+  }
+
+  bool can_checkpoint() const { return has_restore_ && link_.is_open() && chrif_isconnected(); }
+
+  /// Ends the batch, with a checkpoint if one is due or a frame needs it. Only the main loop writes to the socket, so
+  /// the saves of rAthena's crash handler never leave the process.
+  void commit() {
+    if (!link_.is_open()) return;
+    const t_tick now = gettick_nocache();
+    const bool is_due = now >= next_checkpoint_;
+    if (is_due) next_checkpoint_ = now + checkpoint_interval;
+    const bool scans = is_due && link_.outbox().waiting().size() < congested;
+    if (playing() && can_checkpoint() && (scans || needs_checkpoint_ || replaces_all_)) {
+      if (scans) {
+        for (auto& module : modules_) module->scan(Budget(slice));
+      }
+      checkpoint();
+      end_batch(add_records());
+    } else {
+      end_batch(false);
+    }
+  }
+
+  void checkpoint() {
+    add_held_frames();
+    if (replaces_all_) {
+      for (auto& module : modules_) module->reconnected();
+    }
+    for (auto& module : modules_) module->checkpoint();
+  }
+
+  /// Returns whether the records replace all others.
+  bool add_records() {
+    const auto add = [&](const Key& key, const std::string* value) {
+      link_.outbox().add(value ? MessageKind::put : MessageKind::erase, key.encoded(),
+                         value ? std::string_view(*value) : std::string_view());
+    };
+    if (replaces_all_) {
+      records.take_all(add);
+    } else {
+      records.take_changes(add);
+    }
+    return std::exchange(replaces_all_, false);
+  }
+
+  void end_batch(bool replaces_all) {
+    needs_checkpoint_ = false;
+    if (stage >= Stage::playing && has_restore_) add_reports();
+    if (link_.outbox().batch_size() == 0 && !replaces_all) return;
+    link_.outbox().add(MessageKind::commit, std::string(1, replaces_all ? 1 : 0));
+  }
+
+  /// A lasting fault would repeat its warning with every scan.
+  void add_reports() {
+    const t_tick now = gettick_nocache();
+    if (now < next_reports_ && playing()) return;
+    const Store::Refusals refused = records.take_refusals();
+    if (refused.count > 0) report("Did not keep " + std::to_string(refused.count) + " records: " + refused.first);
+    for (const std::string& line : reports.take()) {
+      ShowWarning("athena-mesh: %s\n", line.c_str());
+      link_.outbox().add(MessageKind::report, line);
+      next_reports_ = now + 10000;
+    }
+  }
+
+  [[noreturn]] void stop() {
+    if (playing()) {
+      const Budget budget(longest_exit);
+      if (can_checkpoint()) seal();
+      if (!can_checkpoint() || !link_.drain(budget)) ShowError("athena-mesh: the node did not get the final state.\n");
+      if (const TimerFunc save_variables = timer_function("script_autosave_mapreg")) save_variables(0, gettick(), 0, 0);
+      flush_fifos();
+      link_.finish(budget);
+    }
+    ShowStatus("athena-mesh: stopped without logging players out.\n");
+    fflush(nullptr);
+    _exit(EXIT_SUCCESS);
+  }
+
+  void seal() {
+    checkpoint();
+    for (auto& module : modules_) module->seal();
+    stage = Stage::stopping;
+    end_batch(add_records());
+  }
+
+  static inline volatile std::sig_atomic_t has_played_ = 0;
+  static inline volatile std::sig_atomic_t should_stop_ = 0;
+
+  Link link_;
+  std::vector<std::unique_ptr<Module>> modules_;
+  Addresses* addresses_ = nullptr;
+  TimerFunc connect_ = nullptr;
+  t_tick frozen_at_ = 0;
+  t_tick next_connect_ = 0;
+  t_tick next_checkpoint_ = 0;
+  t_tick next_reports_ = 0;
+
+  StartUpQuestions questions_;
+  t_tick start_up_deadline_ = 0;
+  std::optional<Restoration> restoration_;
+  std::chrono::microseconds restore_time_{0};
+  /// Entries that the char-server accepted before the state was restored, by account.
+  std::map<std::uint32_t, std::vector<std::uint8_t>> held_entries_;
+
+  /// Whether `restore` has arrived on this connection.
+  bool has_restore_ = false;
+  bool replaces_all_ = false;
+  bool needs_checkpoint_ = false;
+  std::vector<std::string> held_frames_;
+  std::size_t held_bytes_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,27 @@
+// Decides which of a script's SQL statements may run on a standby.
+#pragma once
+
+#include <cctype>
+#include <string>
+#include <string_view>
+
+namespace mesh {
+
+/// True for queries, session settings and `CREATE TABLE IF NOT EXISTS`.
+inline bool is_harmless_sql(std::string_view statement) {
+  std::string start;
+  for (std::size_t index = 0; index < statement.size() && start.size() < 32; ++index) {
+    const auto character = static_cast<unsigned char>(statement[index]);
+    if (std::isalpha(character)) {
+      start.push_back(static_cast<char>(std::tolower(character)));
+    } else if (!start.empty() && start.back() != ' ') {
+      start.push_back(' ');
+    }
+  }
+  for (const char* words : {"select ", "show ", "describe ", "explain ", "set names ", "create table if not exists "}) {
+    if (start.rfind(words, 0) == 0) return true;
+  }
+  return false;
+}
+
+}  // namespace mesh
