@@ -12,6 +12,8 @@
 
 // Players and shops
 #include "character_saves.hpp"
+#include "players.hpp"
+#include "shops.hpp"
 
 namespace mesh {
 
@@ -28,6 +30,8 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
 
   // Players and shops
   modules.push_back(std::make_unique<CharacterSaves>());
+  modules.push_back(std::make_unique<Players>());
+  modules.push_back(std::make_unique<Shops>());
 
   return modules;
 }

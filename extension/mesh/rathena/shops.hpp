@@ -1,0 +1,133 @@
+// Keeps a record for each open shop, and reopens the shops on the next map-server.
+#pragma once
+
+#include <charconv>
+
+#include "players.hpp"
+#include "shop.hpp"
+
+namespace mesh {
+
+class Shops : public Module {
+ public:
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase == Phase::early && restoration.has_earlier_state() && !restoration.is_partial()) clear_tables();
+    if (phase != Phase::players) return;
+    restoration.each(RecordType::shop, [&](const Key& key, const Reader& value) {
+      std::uint32_t character = 0;
+      std::from_chars(key.name.data(), key.name.data() + key.name.size(), character);
+      require(character != 0 && key == key_of(character), "the key is not a character's id");
+      Shop shop(character, value);
+      if (shop.is_autotrade()) {
+        require(battle_config.feature_autotrade, "feature.autotrade is off");
+        to_enter_.push_back(character);
+      }
+      closed_.emplace(character, std::move(shop));
+    });
+    claim_deadline_ = gettick() + longest_absence;
+  }
+
+  void after_frame(const Frame& frame) override {
+    if (frame.command() == command::entry_accepted) {
+      const map_session_data* sd = find_player(frame.u32(4));
+      const auto shop = sd != nullptr && !sd->state.active ? closed_.find(sd->status.char_id) : closed_.end();
+      if (shop == closed_.end() || (shop->second.belongs_to(*sd) && (sd->state.autotrade || frame.u8(24) != 0))) return;
+      // A new login ends a shop, as on one map-server.
+      records.erase(key_of(shop->first));
+      closed_.erase(shop);
+    } else if (frame.command() == command::items) {
+      // rAthena has started a timer that looks for the shop in the tables, and would log the character out.
+      map_session_data* sd = map_id2sd(frame.u32(5));
+      if (sd == nullptr || sd->autotrade_tid == INVALID_TIMER || closed_.count(sd->status.char_id) == 0) return;
+      delete_timer(std::exchange(sd->autotrade_tid, INVALID_TIMER), pc_autotrade_timer);
+    }
+  }
+
+  void scan(const Budget& budget) override {
+    request_entries();
+    const bool has_expired = gettick() >= claim_deadline_;
+    for (auto shop = closed_.begin(); shop != closed_.end();) {
+      map_session_data* sd = map_charid2sd(shop->first);
+      const bool is_ready = sd != nullptr && sd->state.pc_loaded && block(*sd).prev != nullptr;
+      if (!is_ready && !has_expired) {
+        ++shop;
+        continue;
+      }
+      if (!is_ready || !shop->second.open(*sd)) give_up(shop->first, sd, is_ready || shop->second.is_autotrade());
+      shop = closed_.erase(shop);
+      if (budget.spent()) return;
+    }
+  }
+
+  void checkpoint() override {
+    ++round_;
+    record_all(vending_getdb());
+    record_all(buyingstore_getdb());
+    for (auto shop = open_.begin(); shop != open_.end();) {
+      const bool has_closed = shop->second.round != round_;
+      if (has_closed) records.erase(key_of(shop->first));
+      shop = has_closed ? open_.erase(shop) : std::next(shop);
+    }
+  }
+
+ private:
+  /// Each entry loads 140 kB, and players with a client should not wait behind hundreds of them.
+  static constexpr int entries_per_scan = 8;
+
+  struct Recorded {
+    std::uint64_t fingerprint = 0;
+    std::uint64_t round = 0;
+  };
+
+  static Key key_of(std::uint32_t character) { return {RecordType::shop, "", std::to_string(character)}; }
+
+  /// The rows may be from another time or absent, and rAthena would open them when the char-server admits it.
+  static void clear_tables() {
+    for (const char* table : {vendings_table, buyingstores_table}) {
+      if (Sql_Query(mmysql_handle, "DELETE FROM `%s`", table) == SQL_ERROR) Sql_ShowDebug(mmysql_handle);
+    }
+  }
+
+  void request_entries() {
+    for (int count = 0; count < entries_per_scan && !to_enter_.empty(); ++count, to_enter_.pop_front()) {
+      const auto shop = closed_.find(to_enter_.front());
+      if (shop == closed_.end()) continue;
+      const std::uint32_t account = shop->second.account();
+      const bool is_in_use =
+          map_id2bl(account) != nullptr || chrif_search(account) != nullptr || map_charid2sd(shop->first) != nullptr;
+      if (!is_in_use) shop->second.request_entry();
+    }
+  }
+
+  static void give_up(std::uint32_t character, map_session_data* sd, bool is_unexpected) {
+    if (is_unexpected) report("Could not reopen the shop of character " + std::to_string(character));
+    if (sd != nullptr && Shop::is_open(*sd)) return;
+    records.erase(key_of(character));
+    if (sd != nullptr && sd->state.autotrade) map_quit(sd);
+  }
+
+  void record_all(DBMap* owners) {
+    DBIterator* iterator = db_iterator(owners);
+    for (void* entry = dbi_first(iterator); dbi_exists(iterator); entry = dbi_next(iterator)) {
+      const map_session_data& sd = *static_cast<const map_session_data*>(entry);
+      if (!Shop::is_open(sd)) continue;
+      Recorded& recorded = open_[sd.status.char_id];
+      recorded.round = round_;
+      const std::uint64_t fingerprint = Shop::fingerprint(sd);
+      if (std::exchange(recorded.fingerprint, fingerprint) != fingerprint) {
+        records.put(key_of(sd.status.char_id), Shop::encode(sd));
+      }
+    }
+    dbi_destroy(iterator);
+  }
+
+  /// Restored shops whose owner has not returned yet, by character.
+  std::map<std::uint32_t, Shop> closed_;
+  std::deque<std::uint32_t> to_enter_;
+  t_tick claim_deadline_ = 0;
+  /// By character.
+  std::unordered_map<std::uint32_t, Recorded> open_;
+  std::uint64_t round_ = 0;
+};
+
+}  // namespace mesh
