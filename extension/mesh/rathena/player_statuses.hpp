@@ -99,7 +99,7 @@ template <typename Visit>
 void each_player_status(status_change& statuses, Visit visit) {
   first_valid(
       statuses,
-      [&](auto& all) -> decltype(all.begin(), void()) {
+      [&](auto& all) -> std::void_t<decltype(all.begin())> {
         for (const auto& [type, entry] : all) visit(type, entry);
       },
       [&](auto& all) {

@@ -1,0 +1,60 @@
+// Treats bytes as everything that the extension parses without rAthena. Shared by the fuzzer and the unit tests.
+#pragma once
+
+#include <cstdlib>
+
+#include "../mesh/message.hpp"
+#include "../mesh/module.hpp"
+#include "../mesh/sql_statement.hpp"
+
+namespace fuzz {
+
+inline void expect(bool condition) {
+  if (!condition) std::abort();
+}
+
+/// Reads each field in every way, and checks that what is read survives being written again.
+inline void read_fields(const mesh::Reader& value, int depth) {
+  for (std::uint32_t field = 1; field <= 4; ++field) {
+    try {
+      const auto integer = value.integer(field);
+      const auto number = value.number(field);
+      const mesh::Writer again = mesh::Writer().integer(1, integer).number(2, number);
+      expect(mesh::Reader(again.bytes()).integer(1) == integer && mesh::Reader(again.bytes()).number(2) == number);
+      expect(value.time(field) >= 0 && value.integer<std::int16_t>(field, -9, 9) >= -9);
+    } catch (const mesh::BadRecord&) {
+    }
+    try {
+      for (const mesh::Reader& nested : value.messages(field, depth < 3 ? 4 : 0)) read_fields(nested, depth + 1);
+      expect(value.text(field, 24).size() <= 24);
+    } catch (const mesh::BadRecord&) {
+    }
+  }
+}
+
+inline void parse(std::string_view bytes) {
+  mesh::is_harmless_sql(bytes);
+  mesh::Store store;
+  store.load({mesh::RecordType::boss, "", "whole input"}, bytes);
+  try {
+    while (const auto message = mesh::Message::take(bytes)) {
+      if (message->kind == mesh::MessageKind::put) store.load(message->key, message->payload);
+    }
+  } catch (const mesh::BadMessage&) {
+  }
+  mesh::Reports reports;
+  mesh::Restoration restoration(store, reports, true, false);
+  for (int type = 0; type <= 13; ++type) {
+    restoration.each(static_cast<mesh::RecordType>(type),
+                     [](const mesh::Key&, const mesh::Reader& value) { read_fields(value, 0); });
+  }
+  for (const std::string& line : reports.take()) expect(line.size() <= mesh::Reports::longest);
+  store.take_all([](const mesh::Key& key, const std::string* value) {
+    const std::string encoded = key.encoded();
+    std::string_view rest = encoded;
+    expect(mesh::Key::take(rest) == key && rest.empty());
+    mesh::Outbox().add(mesh::MessageKind::put, encoded, *value);
+  });
+}
+
+}  // namespace fuzz

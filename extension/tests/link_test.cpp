@@ -1,0 +1,119 @@
+// Messages, frames and the decisions that the main loop takes from them.
+#include <set>
+
+#include "../mesh/message.hpp"
+#include "../mesh/minutes.hpp"
+#include "../mesh/player_key.hpp"
+#include "../mesh/sql_statement.hpp"
+#include "../mesh/start_up.hpp"
+#include "check.hpp"
+
+using namespace mesh;
+using namespace std::string_literals;
+
+namespace {
+
+std::string message(int kind, const std::string& payload) {
+  return static_cast<char>(kind) + little_endian(static_cast<std::uint32_t>(payload.size())) + payload;
+}
+
+struct OwnedFrame {
+  std::vector<std::uint8_t> bytes;
+  operator Frame() { return {bytes.data(), bytes.size()}; }
+};
+
+}  // namespace
+
+TEST(a_message_is_taken_only_when_complete) {
+  const std::string bytes = message(1, "\x03\x02pr\x01xvalue") + message(4, "\x01");
+  for (std::size_t length = 0; length < 16; ++length) {
+    std::string_view part = std::string_view(bytes).substr(0, length);
+    CHECK(!Message::take(part) && part.size() == length);
+  }
+  std::string_view rest = bytes;
+  const auto put = Message::take(rest);
+  CHECK(put && put->key == Key{RecordType::ground_item, "pr", "x"} && put->payload == "value");
+  CHECK(Message::take(rest)->kind == MessageKind::restore && rest.empty());
+}
+
+TEST(malformed_messages_end_the_link) {
+  for (const std::string& bytes :
+       {message(0, "x"), message(1, ""), message(1, "\x01\x05pr"), message(1, "\x01\x00"s), message(2, "\x01\x00\x00"s),
+        message(3, "\x00"s), message(4, ""), message(7, "1234567"), message(8, ""), "\x00\x01\x01\x01\x00"s}) {
+    std::string_view rest = bytes;
+    CHECK_THROWS(Message::take(rest));
+  }
+}
+
+TEST(the_outbox_keeps_its_order_through_partial_writes) {
+  Outbox outbox;
+  std::string expected = "login", written;
+  outbox.add_login(expected);
+  for (std::size_t round = 0; round < 200; ++round) {
+    const std::string payload(round, static_cast<char>(round));
+    outbox.add(MessageKind::link, payload, "!");
+    expected += message(0, payload + "!");
+    const std::string_view part = outbox.waiting().substr(0, round * 7 % 150);
+    written += part;
+    outbox.mark_sent(part.size());
+  }
+  CHECK(written + std::string(outbox.waiting()) == expected && outbox.batch_size() == expected.size() - 5);
+  outbox.add(MessageKind::commit, "\x00"s);
+  CHECK(outbox.batch_size() == 0);
+}
+
+TEST(frames_are_never_read_or_written_beyond_their_end) {
+  OwnedFrame owned{{0x01, 0x2b, 0xff}};
+  Frame frame = owned;
+  frame.set(2, 0, 4);
+  frame.set(SIZE_MAX, 0, 2);
+  CHECK(frame.command() == command::save_character && frame.u32(2) == 0xff);
+}
+
+TEST(saves_mail_and_unknown_frames_need_a_checkpoint) {
+  const auto carries_value = [](int code) {
+    return Frame(OwnedFrame{{static_cast<std::uint8_t>(code), static_cast<std::uint8_t>(code >> 8)}}).carries_value();
+  };
+  for (const int code : {0x2b01, 0x2b05, 0x3004, 0x3019, 0x3041, 0x304a, 0x304d, 0x3051, 0x308b, 0x30f0}) {
+    CHECK(carries_value(code));
+  }
+  for (const int code : {0x2afa, 0x2b23, 0x2b26, 0x3001, 0x3040, 0x308a}) CHECK(!carries_value(code));
+}
+
+TEST(start_up_waits_for_the_castles_and_their_guilds) {
+  StartUpQuestions questions;
+  questions.asked(OwnedFrame{{0x40, 0x30, 4, 0}});
+  CHECK(!questions.all_answered());
+  questions.answered(OwnedFrame{{0x40, 0x38, 4, 0}});
+  questions.asked(OwnedFrame{{0x31, 0x30, 7, 0, 0, 0}});
+  questions.answered(OwnedFrame{{0x31, 0x38, 8, 0, 6, 0, 0, 0}});
+  CHECK(!questions.all_answered());
+  questions.answered(OwnedFrame{{0x31, 0x38, 8, 0, 7, 0, 0, 0}});
+  CHECK(questions.all_answered());
+}
+
+TEST(each_minute_is_due_once) {
+  using Minutes = std::vector<std::int64_t>;
+  CHECK(due_minutes(0, 1000) == Minutes{1000});
+  CHECK(due_minutes(1000, 1000).empty());
+  CHECK(due_minutes(1000, 1002) == Minutes{1001, 1002});
+  CHECK(due_minutes(1001, 1000).empty());
+  CHECK(due_minutes(1000, 1006) == Minutes{1006});
+  CHECK(due_minutes(9000, 1000) == Minutes{1000});
+}
+
+TEST(a_standby_may_read_but_not_write) {
+  for (const char* statement : {"SELECT 1", " (select*from t)", "CREATE  TABLE IF NOT EXISTS `a` LIKE `b`"}) {
+    CHECK(is_harmless_sql(statement));
+  }
+  for (const char* statement : {"", "DELETE FROM t", "INSERT INTO t SELECT 1", "CREATE TABLE t (a INT)", "selected()"}) {
+    CHECK(!is_harmless_sql(statement));
+  }
+}
+
+TEST(a_player_key_depends_on_the_login_but_reveals_only_eight_bits) {
+  std::set<Key> keys;
+  for (std::uint32_t login = 0; login < 5000; ++login) keys.insert(player_key(2000001, 150001, login));
+  CHECK(keys.size() == 256);
+  CHECK(keys.count(player_key(2000001, 150002, 1)) == 0 && keys.count(player_key(2000002, 150001, 1)) == 0);
+}
