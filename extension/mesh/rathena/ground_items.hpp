@@ -92,7 +92,7 @@ class GroundItems {
 
   void add(const flooritem_data& item) {
     const block_list& place = block(item);
-    Key key{RecordType::ground_item, map_getmapdata(place.m)->name, ""};
+    Key key{RecordType::ground_item, place_of(place.m), ""};
     do {
       key.name = std::to_string(++last_serial_);
     } while (records.contains(key));
@@ -125,7 +125,7 @@ class GroundItems {
   void create(const Key& key, const Reader& value) {
     const std::int64_t end_time = value.time(Field::end_time);
     if (end_time <= unix_now()) return records.erase(key);
-    const map_data& map = require_map(key.map);
+    const map_data& map = require_place(key.map);
     struct item content = decode_item(value.message(Field::item));
     const auto x = value.number<int16>(Field::x, 0, map.xs - 1);
     const auto y = value.number<int16>(Field::y, 0, map.ys - 1);
@@ -139,8 +139,8 @@ class GroundItems {
     const std::array rights{read_right(Field::first), read_right(Field::second), read_right(Field::third)};
 
     constexpr int32 ignore_trade_restrictions = 4;
-    const int32 id = map_addflooritem(&content, content.amount, map.m, x, y, 0, 0, 0, ignore_trade_restrictions, dropper,
-                                      false, DIR_CENTER);
+    const int32 id = map_addflooritem(&content, content.amount, map.m, x, y, 0, 0, 0, ignore_trade_restrictions,
+                                      dropper, false, DIR_CENTER);
     require(id != 0, "there is no free id for an item");
     flooritem_data& item = *reinterpret_cast<flooritem_data*>(map_id2bl(id));
     item.subx = cell_x;

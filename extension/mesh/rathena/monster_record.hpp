@@ -4,6 +4,7 @@
 #include "item_codec.hpp"
 #include "monster_effects.hpp"
 #include "monster_stats.hpp"
+#include "places.hpp"
 
 namespace mesh {
 
@@ -140,7 +141,7 @@ class MonsterEncoder {
     if (line_ == nullptr) return;
     value_.integer(field::center_x, monster_.centerX - static_cast<int16>(line_->x));
     value_.integer(field::center_y, monster_.centerY - static_cast<int16>(line_->y));
-    if (is_alive(monster_) && place.m != line_->m) value_.text(field::other_map, map_getmapdata(place.m)->name);
+    if (is_alive(monster_) && place.m != line_->m) value_.text(field::other_map, place_of(place.m));
   }
 
   void tomb() {
@@ -148,7 +149,7 @@ class MonsterEncoder {
     if (stone == nullptr || stone->subtype != NPCTYPE_TOMB) return;
     const block_list& place = block(*stone);
     Writer tomb;
-    tomb.text(1, map_getmapdata(place.m)->name).number(2, place.x).number(3, place.y).number(4, stone->ud.dir);
+    tomb.text(1, place_of(place.m)).number(2, place.x).number(3, place.y).number(4, stone->ud.dir);
     tomb.text(5, stone->u.tomb.killer_name).number(6, std::int64_t{stone->u.tomb.kill_time} * 1000);
     tomb.number(7, timer_deadline(stone->u.tomb.spawn_timer));
     value_.message(monster_field::tomb, tomb);
@@ -276,6 +277,15 @@ struct MonsterRecord {
   std::optional<Walk> walk;
 
  private:
+  static const map_data& read_map(const Reader& value, std::uint32_t field) {
+    return require_place(value.text(field, Key::longest_name));
+  }
+
+  /// The names of an instance's NPCs differ between processes.
+  static std::string read_event(const Reader& value, std::uint32_t field) {
+    return renames.apply(value.text(field, EVENT_NAME_LENGTH - 1));
+  }
+
   static Place read_place(const Reader& value, const map_data& map, std::uint32_t x_field) {
     return {map.m, value.number<int16>(x_field, 0, map.xs - 1), value.number<int16>(x_field + 1, 0, map.ys - 1)};
   }
@@ -286,9 +296,10 @@ struct MonsterRecord {
     const auto kind_id = value.number<int16>(field::kind);
     require(mobdb_checkid(kind_id) != 0, "the monster is not in the monster database");
     kind = mob_db.find(kind_id);
-    name = value.has(field::name) ? value.text(field::name, NAME_LENGTH - 1) : line != nullptr ? line->name : kind->jname;
+    name = line != nullptr ? line->name : kind->jname;
+    if (value.has(field::name)) name = value.text(field::name, NAME_LENGTH - 1);
     const bool is_away = line != nullptr && value.has(field::other_map);
-    place = read_place(value, is_away ? require_map(value.text(field::other_map, MAP_NAME_LENGTH)) : home, field::x);
+    place = read_place(value, is_away ? read_map(value, field::other_map) : home, field::x);
     level = value.has(field::level) ? value.number<int32>(field::level, 0, UINT16_MAX) : kind->lv;
     size = value.number<uint32>(field::size, 0, SZ_BIG);
     ai = static_cast<mob_ai>(value.number(field::ai, 0, AI_MAX - 1));
@@ -300,7 +311,7 @@ struct MonsterRecord {
   }
 
   void read_tomb(const Reader& value) {
-    tomb = Tomb{read_place(value, require_map(value.text(1, MAP_NAME_LENGTH)), 2),
+    tomb = Tomb{read_place(value, read_map(value, 1), 2),
                 value.number<uint8>(4, 0, DIR_MAX - 1), value.text(5, NAME_LENGTH - 1), value.time(6), value.time(7)};
   }
 
@@ -328,12 +339,12 @@ struct MonsterRecord {
     namespace field = monster_field;
     const map_data& map = *map_getmapdata(place.map);
     if (line == nullptr) {
-      event = value.text(field::event, EVENT_NAME_LENGTH - 1);
+      event = read_event(value, field::event);
       require(!value.flag(field::event_had_npc) || npc_name2id(npc_of_event(event).c_str()) != nullptr,
               "the NPC of its event no longer exists");
       master = value.number<int32>(field::master);
     }
-    idle_event = value.text(field::idle_event, EVENT_NAME_LENGTH - 1);
+    idle_event = read_event(value, field::idle_event);
     title = value.text(field::title, NAME_LENGTH - 1);
     end_time = value.time(field::end_time);
     team = value.integer<int32>(field::team);
@@ -351,7 +362,7 @@ struct MonsterRecord {
     }
     if (value.has(field::walk)) {
       const Reader goal = value.message(field::walk);
-      walk = Walk{read_place(goal, map, 1), goal.text(3, EVENT_NAME_LENGTH - 1)};
+      walk = Walk{read_place(goal, map, 1), read_event(goal, 3)};
     }
   }
 };

@@ -31,7 +31,6 @@ class MonsterRestorer {
   }
 
   void build(Restoration& restoration) {
-    remove_instance_monsters();
     for (const Planned& planned : std::exchange(line_monsters_, {})) build(planned, 0);
     for (int16 map : std::exchange(dynamic_maps_, {})) {
       add_timer(gettick() + battle_config.mob_remove_delay, remove_unvisited, map, 0);
@@ -40,7 +39,7 @@ class MonsterRestorer {
     std::vector<Planned> slaves;
     for (const Key& key : std::exchange(script_keys_, {})) {
       restoration.one(key, [&](const Key&, const Reader& value) {
-        Planned planned{key, MonsterRecord(value, require_map(key.map), nullptr), nullptr, 0};
+        Planned planned{key, MonsterRecord(value, map_of(key), nullptr), nullptr, 0};
         if (planned.record.master == 0) {
           build(planned, 0);
         } else {
@@ -58,7 +57,7 @@ class MonsterRestorer {
     if (summons_.empty()) return;
     for (Planned& planned : std::exchange(summons_, {})) {
       const map_session_data* master = map_id2sd(planned.record.master);
-      const map_data* map = find_map(planned.key.map);
+      const map_data* map = find_place(planned.key.map);
       if (gettick() > summons_deadline_ || map == nullptr || map->m != planned.record.place.map) {
         records.erase(planned.key);
       } else if (master != nullptr && block(*master).prev != nullptr) {
@@ -86,6 +85,13 @@ class MonsterRestorer {
     std::size_t slot;
   };
 
+  /// A record under another spelling of the map's name would never be erased.
+  static const map_data& map_of(const Key& key) {
+    const map_data& map = require_place(key.map);
+    require(place_of(map) == key.map, "the map is not loaded");
+    return map;
+  }
+
   /// Returns 0 for a damaged record, which is reported when it is applied.
   static int32 recorded_id(const Key& key) {
     try {
@@ -104,7 +110,7 @@ class MonsterRestorer {
   }
 
   void plan_line_monster(const Key& key, const Reader& value) {
-    const map_data& map = require_map(key.map);
+    const map_data& map = map_of(key);
     const std::size_t separator = std::min(key.name.rfind('/'), key.name.size());
     SpawnLine* line = tracker_.lines_of(map).find(key.name.substr(0, separator));
     require(line != nullptr && separator < key.name.size(), "its spawn line no longer exists");
@@ -137,14 +143,6 @@ class MonsterRestorer {
     for (int32 id : ids) {
       mob_data* slave = map_id2md(id);
       if (slave != nullptr && slave->master_id != 0 && !map_blid_exists(slave->master_id)) remove(*slave);
-    }
-  }
-
-  /// Restoring an instance may have run its OnInstanceInit.
-  void remove_instance_monsters() {
-    for (int32 id : tracker_.discover()) {
-      mob_data* monster = map_id2md(id);
-      if (monster != nullptr && map_getmapdata(block(*monster).m)->instance_id != 0) remove(*monster);
     }
   }
 

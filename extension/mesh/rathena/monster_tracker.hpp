@@ -1,7 +1,7 @@
 // Keeps the records of monsters up to date.
 //
-// rAthena hands out ids in order, so the ids since the last checkpoint reveal every new monster. A checkpoint then looks
-// only at the valuable monsters of maps where something can have happened. All others are visited in slices.
+// rAthena hands out ids in order, so the ids since the last checkpoint reveal every new monster. A checkpoint then
+// looks only at the valuable monsters of maps where something can have happened. The rest are visited in slices.
 #pragma once
 
 #include "monster_changes.hpp"
@@ -156,7 +156,9 @@ class MonsterTracker {
   struct Area {
     int16 map = 0;
     int32 instance_id = 0;
+    /// The name in keys, and the name in this process. They differ for an instance map.
     std::string name;
+    std::string own_name;
     SpawnLines lines;
     std::unordered_set<int32> members;
     /// The members whose death or loot is valuable, with the fingerprint of that value.
@@ -223,12 +225,13 @@ class MonsterTracker {
   Area& area_of(int16 map) {
     const map_data& data = *map_getmapdata(map);
     Area& area = areas_[map];
-    if (area.name == data.name) return area;
+    if (!area.name.empty() && area.instance_id == data.instance_id && area.own_name == data.name) return area;
     // The map is new, or an instance has taken the place of another.
     for (int32 id : std::vector<int32>(area.members.begin(), area.members.end())) forget(id);
     area.map = map;
     area.instance_id = data.instance_id;
-    area.name = data.name;
+    area.own_name = data.name;
+    area.name = place_of(data);
     return area;
   }
 

@@ -12,7 +12,7 @@ class Monsters : public Module {
   void install() override {
     for (const char* name : {"killmonster", "killmonsterall", "maprespawnguildid"}) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        if (const map_data* map = find_map(script_getstr(st, 2))) tracker_.note_activity(map->m);
+        if (const map_data* map = map_named(script_getstr(st, 2))) tracker_.note_activity(map->m);
         return original(st);
       });
     }

@@ -1,5 +1,5 @@
-// The module for the three kinds of War of Emperium. It keeps whether a war runs; castles' monsters, NPCs, walls and map
-// flags have their own records.
+// The module for the three kinds of War of Emperium. It keeps whether a war runs; castles' monsters, NPCs, walls and
+// map flags have their own records.
 #pragma once
 
 #include "../war.hpp"
