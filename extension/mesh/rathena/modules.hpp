@@ -5,6 +5,7 @@
 #include "standby_sql.hpp"
 
 // Scripts and the world
+#include "scripts.hpp"
 
 // Monsters and ground items
 #include "monsters.hpp"
@@ -23,6 +24,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<ClockEvents>());
 
   // Scripts and the world
+  modules.push_back(std::make_unique<Scripts>());
 
   // Monsters and ground items
   modules.push_back(std::make_unique<Monsters>());

@@ -1,0 +1,265 @@
+// The stack of a script that waits in `sleep`, as a list of frames from the NPC's own code to the innermost call.
+//
+// A frame's fields: 1 the function's name, absent for the NPC's code; 2 the code's checksum; 3 the position after the
+// call; 4 the computed values that enclosing calls have on the stack; 5 `.@` variables; 6 the next frame's arguments.
+#pragma once
+
+#include "compiled_script.hpp"
+
+namespace mesh {
+
+inline constexpr std::size_t most_script_frames = 32;
+
+/// A value on the stack. Fields: 1 the kind; 2 an integer; 3 a text or a variable; 4 whose variable it is.
+struct StackValue {
+  enum Kind : std::uint8_t { nothing, integer, text, variable };
+
+  Kind kind = nothing;
+  int64 number = 0;
+  std::string content = {};
+  /// 0 for the running frame; otherwise 1 + twice the number of a calling frame, plus 1 for its `.` variables.
+  std::size_t owner = 0;
+};
+
+class StackWriter {
+ public:
+  StackWriter(const script_state& st, const script_code& root, CompiledScripts& scripts)
+      : st_(st), root_(root), scripts_(scripts) {}
+
+  /// Throws `BadRecord` for a stack that a record cannot describe.
+  Writer encode() {
+    Writer frames;
+    const script_stack& stack = *st_.stack;
+    for (int32 index = 0; index < stack.sp; ++index) {
+      const script_data& entry = stack.stack_data[index];
+      if (entry.type != C_RETINFO) continue;
+      const script_retinfo& caller = *entry.u.ri;
+      Writer frame = encode_frame(*caller.script, caller.pos, caller.scope, caller.defsp, index - caller.nargs);
+      callers_.push_back(entry.ref);
+      require(callers_.size() < most_script_frames, "its calls are nested too deeply");
+      for (int32 argument = index - caller.nargs; argument < index; ++argument) {
+        frame.message(6, encode_value(stack.stack_data[argument]));
+      }
+      frames.message(1, frame);
+    }
+    return frames.message(1, encode_frame(*st_.script, st_.pos, stack.scope, stack.defsp, st_.start));
+  }
+
+ private:
+  /// The frame's entries lie between `base` and `end`. Results of finished calls may precede the pending ones.
+  Writer encode_frame(const script_code& code, int32 position, const reg_db& scope, int32 base, int32 end) {
+    require(!callers_.empty() || &code == &root_, "it does not belong to the NPC");
+    Writer frame;
+    if (&code != &root_) frame.text(1, scripts_.function_name(code));
+    CompiledScript& compiled = scripts_.of(code);
+    frame.number(2, compiled.checksum()).number(3, position);
+    const std::vector<Instruction>& pending = compiled.require_call(position).pending;
+    int32 index = end - static_cast<int32>(pending.size());
+    require(index >= base, "its stack does not match its code");
+    for (const Instruction& expected : pending) {
+      const script_data& entry = st_.stack->stack_data[index++];
+      require((expected.kind == Instruction::Kind::arguments) == (entry.type == C_ARG),
+              "its stack does not match its code");
+      if (expected.kind == Instruction::Kind::computed) frame.message(4, encode_value(entry));
+    }
+    std::map<std::string, std::string> variables;
+    each_entry(scope.vars, [&](DBKey key, DBData*) {
+      variables[Variable{key.i64}.spelled()] = ScriptValue::read(scope.vars, {key.i64}).encode();
+    });
+    for (const auto& [name, value] : variables) frame.message(5, Writer().text(1, name).text(2, value));
+    return frame;
+  }
+
+  Writer encode_value(const script_data& entry) const {
+    Writer value;
+    if (entry.type == C_NOP) return value;
+    if (entry.type == C_INT) return value.number(1, StackValue::integer).integer(2, entry.u.num);
+    if (data_isstring(&entry)) return value.number(1, StackValue::text).text(3, entry.u.str);
+    require(entry.type == C_NAME, "it passes a label to a function");
+    const Variable variable{entry.u.num};
+    require(strchr(".$'", variable.name()[0]) != nullptr, "it refers to a player's variable");
+    return value.number(1, StackValue::variable).text(3, variable.spelled()).number(4, owner_of(entry.ref));
+  }
+
+  std::size_t owner_of(const reg_db* scope) const {
+    if (scope == nullptr) return 0;
+    // An exact match comes first, because `callsub` allocates only one scope.
+    for (const std::size_t offset : {0, 1}) {
+      for (std::size_t frame = 0; frame < callers_.size(); ++frame) {
+        if (scope == callers_[frame] + offset) return 1 + 2 * frame + offset;
+      }
+    }
+    throw BadRecord("it holds a reference to a variable of another NPC or instance");
+  }
+
+  const script_state& st_;
+  const script_code& root_;
+  CompiledScripts& scripts_;
+  std::vector<const reg_db*> callers_;
+};
+
+/// Checks a recorded stack against the compiled code, and then builds it.
+class StackPlan {
+ public:
+  StackPlan(const Reader& value, script_code& root, CompiledScripts& scripts) {
+    const std::vector<Reader> frames = value.messages(1, most_script_frames);
+    require(!frames.empty(), "the stack is empty");
+    for (const Reader& frame : frames) {
+      const std::string function = frame.text(1, Key::longest_name);
+      auto* code = function.empty() ? &root
+                                    : static_cast<script_code*>(strdb_get(script_get_userfunc_db(), function.c_str()));
+      require(code != nullptr, "the function no longer exists");
+      CompiledScript& compiled = scripts.of(*code);
+      require(compiled.checksum() == frame.number(2), "the script has been edited");
+      require(frames_.empty() ? code == &root : calls(frames_.back(), *code, function), "the frames do not fit together");
+      const auto position = frame.number<int32>(3);
+      add_frame(frame, {code, position, &compiled.require_call(position)}, frames_.size() + 1 == frames.size());
+    }
+  }
+
+  /// Returns a script that stands at its `sleep` command, and has no timer yet.
+  script_state* build(int32 npc_id) const {
+    script_state* st = script_alloc_state(frames_.front().code, 0, 0, npc_id);
+    script_stack& stack = *st->stack;
+    std::vector<reg_db*> callers;
+    for (const Frame& frame : frames_) {
+      st->script = frame.code;
+      st->pos = frame.position;
+      reg_db& own = frame.code->local;
+      if (own.vars == nullptr) own.vars = i64db_alloc(DB_OPT_RELEASE_DATA);
+      if (own.arrays == nullptr) own.arrays = idb_alloc(DB_OPT_BASE);
+      stack.scope.arrays = idb_alloc(DB_OPT_BASE);
+      for (const auto& [variable, value] : frame.variables) value.write(stack.scope, variable);
+      auto computed = frame.computed.begin();
+      for (const Instruction& entry : frame.call->pending) {
+        if (entry.kind == Instruction::Kind::computed) {
+          push(stack, *computed++, callers);
+        } else {
+          push(stack, entry, *frame.code);
+        }
+      }
+      if (&frame != &frames_.back()) enter_callee(stack, frame, callers);
+    }
+    st->start = stack.sp;
+    push(stack, frames_.back().call->command, *st->script);
+    push(stack, C_ARG);
+    // `sleep` reads its argument only when it begins.
+    push(stack, C_INT).u.num = 1;
+    st->end = stack.sp;
+    return st;
+  }
+
+  /// Calls `visit(name, code)` for each function on the stack.
+  template <typename Visit>
+  void each_function(CompiledScripts& scripts, Visit visit) const {
+    for (const Frame& frame : frames_) {
+      if (frame.code != frames_.front().code) visit(scripts.function_name(*frame.code), *frame.code);
+    }
+  }
+
+ private:
+  struct Frame {
+    script_code* code;
+    int32 position;
+    const CallSite* call;
+    std::vector<StackValue> computed = {};
+    std::vector<StackValue> arguments = {};
+    std::vector<std::pair<Variable, ScriptValue>> variables = {};
+  };
+
+  static bool is_command(const CallSite& call, const char* name) {
+    return !call.arguments.empty() && strcmpi(get_str(static_cast<int32>(call.command.operand)), name) == 0;
+  }
+
+  static bool calls(const Frame& caller, const script_code& callee, const std::string& function) {
+    if (is_command(*caller.call, "callsub")) return caller.code == &callee;
+    if (!is_command(*caller.call, "callfunc") || function.empty()) return false;
+    const Instruction& name = caller.call->arguments.front();
+    return name.kind != Instruction::Kind::text ||
+           function == reinterpret_cast<const char*>(caller.code->script_buf + name.operand);
+  }
+
+  void add_frame(const Reader& value, Frame frame, bool is_innermost) {
+    const CallSite& call = *frame.call;
+    require(is_innermost ? is_command(call, "sleep") : !call.arguments.empty(), "the script cannot wait there");
+    const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
+    const auto computed = static_cast<std::size_t>(std::count_if(call.pending.begin(), call.pending.end(), is_computed));
+    const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
+    for (const Reader& entry : value.messages(4, computed)) frame.computed.push_back(decode(entry, frames_.size()));
+    for (const Reader& entry : value.messages(6, arguments)) frame.arguments.push_back(decode(entry, frames_.size() + 1));
+    require(frame.computed.size() == computed && frame.arguments.size() == arguments,
+            "the stack does not match the code");
+    for (const Reader& entry : value.messages(5, Store::longest_value)) {
+      const Variable variable = Variable::parse(entry.text(1, Key::longest_name), ".@");
+      frame.variables.emplace_back(variable, ScriptValue::decode(entry.message(2), variable));
+    }
+    frames_.push_back(std::move(frame));
+  }
+
+  static StackValue decode(const Reader& entry, std::size_t callers) {
+    StackValue value{static_cast<StackValue::Kind>(entry.number(1, 0, StackValue::variable)), entry.integer(2),
+                     entry.text(3, Store::longest_value), entry.number<std::size_t>(4, 0, 2 * callers)};
+    if (value.kind == StackValue::text) value.content = renames.apply(value.content);
+    if (value.kind != StackValue::variable) return value;
+    // No command's name begins with one of these characters.
+    require(value.content.find_first_of(value.owner != 0 ? "." : ".$'") == 0, "the variable's name is invalid");
+    require(value.owner == 0 || begins_with(value.content, ".@") == (value.owner % 2 == 1),
+            "the variable's name is invalid");
+    value.number = Variable::parse(value.content, {}).uid;
+    return value;
+  }
+
+  static script_data& push(script_stack& stack, c_op type) {
+    if (stack.sp == stack.sp_max) {
+      stack.sp_max *= 2;
+      RECREATE(stack.stack_data, script_data, stack.sp_max);
+      std::fill(stack.stack_data + stack.sp, stack.stack_data + stack.sp_max, script_data{});
+    }
+    return stack.stack_data[stack.sp++] = {type, {}, nullptr};
+  }
+
+  static void push(script_stack& stack, const Instruction& literal, const script_code& code) {
+    using Kind = Instruction::Kind;
+    if (literal.kind == Kind::text) {
+      push(stack, C_CONSTSTR).u.str = reinterpret_cast<char*>(code.script_buf + literal.operand);
+      return;
+    }
+    const c_op type = literal.kind == Kind::name      ? C_NAME
+                      : literal.kind == Kind::integer ? C_INT
+                      : literal.kind == Kind::label   ? C_POS
+                                                      : C_ARG;
+    push(stack, type).u.num = literal.operand;
+  }
+
+  static void push(script_stack& stack, const StackValue& value, const std::vector<reg_db*>& callers) {
+    constexpr c_op types[] = {C_NOP, C_INT, C_STR, C_NAME};
+    script_data& entry = push(stack, types[value.kind]);
+    if (value.kind == StackValue::text) {
+      entry.u.str = aStrdup(value.content.c_str());
+    } else {
+      entry.u.num = value.number;
+    }
+    if (value.kind == StackValue::variable && value.owner != 0) {
+      entry.ref = callers[(value.owner - 1) / 2] + (value.owner - 1) % 2;
+    }
+  }
+
+  static void enter_callee(script_stack& stack, const Frame& caller, std::vector<reg_db*>& callers) {
+    reg_db* scopes = nullptr;
+    CREATE(scopes, reg_db, 2);
+    scopes[0] = stack.scope;
+    scopes[1] = caller.code->local;
+    callers.push_back(scopes);
+    for (const StackValue& argument : caller.arguments) push(stack, argument, callers);
+    script_data& entry = push(stack, C_RETINFO);
+    entry.ref = scopes;
+    CREATE(entry.u.ri, script_retinfo, 1);
+    *entry.u.ri = {stack.scope, caller.code, caller.position, static_cast<int32>(caller.arguments.size()), stack.defsp};
+    stack.defsp = stack.sp;
+    stack.scope = {i64db_alloc(DB_OPT_RELEASE_DATA), nullptr};
+  }
+
+  std::vector<Frame> frames_;
+};
+
+}  // namespace mesh
