@@ -1,9 +1,11 @@
 // Messages, frames and the decisions that the main loop takes from them.
 #include <set>
 
+#include "../mesh/item_news.hpp"
 #include "../mesh/message.hpp"
 #include "../mesh/minutes.hpp"
 #include "../mesh/player_key.hpp"
+#include "../mesh/roster.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/start_up.hpp"
 #include "check.hpp"
@@ -78,6 +80,20 @@ TEST(saves_mail_and_unknown_frames_need_a_checkpoint) {
     CHECK(carries_value(code));
   }
   for (const int code : {0x2afa, 0x2b23, 0x2b26, 0x3001, 0x3040, 0x308a}) CHECK(!carries_value(code));
+}
+
+TEST(a_weight_packet_is_item_news_and_an_hp_packet_is_not) {
+  const std::uint8_t packets[] = {0xb0, 0, 5, 0, 40, 0, 0, 0, 0xb0, 0, 24, 0, 0, 0, 0, 0};
+  CHECK(has_item_news(packets, sizeof packets));
+  for (std::size_t size = 0; size <= 8; ++size) CHECK(!has_item_news(packets, size));
+}
+
+TEST(a_roster_holds_one_value_per_account) {
+  Roster<int> roster;
+  for (const std::uint32_t account : {5, 1, 9, 5}) roster.put(account, roster.find(account) != nullptr ? 2 : 1);
+  roster.erase(1);
+  roster.erase(7);
+  CHECK(std::vector<Roster<int>::Entry>(roster.begin(), roster.end()) == std::vector<Roster<int>::Entry>{{5, 2}, {9, 1}});
 }
 
 TEST(start_up_waits_for_the_castles_and_their_guilds) {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "../fingerprint.hpp"
+#include "../item_news.hpp"
+#include "../roster.hpp"
 #include "wrap.hpp"
 
 namespace mesh {
@@ -23,7 +25,9 @@ class CharacterSaves : public Module {
   void after_frame(const Frame& frame) override {
     if (frame.command() == command::entry_accepted) {
       const map_session_data* sd = find_player(frame.u32(4));
-      if (sd != nullptr && !sd->state.active) saved_[frame.u32(4)] = {summary(*sd), details(*sd)};
+      if (sd == nullptr || sd->state.active) return;
+      saved_.put(frame.u32(4), {summary(*sd), details(*sd)});
+      watch_client(sd->fd);
     } else if (frame.command() == command::items) {
       note_items(frame.u32(5), frame, 10, false);
     } else if (is_receipt(frame)) {
@@ -55,10 +59,9 @@ class CharacterSaves : public Module {
   void checkpoint() override {
     each_character([&](map_session_data& sd, Saved& saved) {
       const bool has_new_summary = summary(sd) != saved.summary;
-      const int parts = has_new_summary || was_notified(sd) ? changed_containers(sd, saved) : 0;
+      const int parts = take_item_news(sd) || has_new_summary ? changed_containers(sd, saved) : 0;
       if (parts != 0 || has_new_summary || has_unsaved_flag(sd, saved)) save(sd, saved, parts);
     });
-    previous_second_ = last_tick;
   }
 
   /// Each character has a turn every five seconds, for places, HP and changes that `checkpoint` cannot see.
@@ -90,6 +93,7 @@ class CharacterSaves : public Module {
 
  private:
   static constexpr std::uint32_t turns = 50;
+  static constexpr std::size_t prefetch_distance = 3;
 
   /// Fingerprints of what the char-server has.
   struct Saved {
@@ -105,10 +109,30 @@ class CharacterSaves : public Module {
 
   template <typename Visit>
   void each_character(Visit visit) {
-    for (auto entry = saved_.begin(); entry != saved_.end();) {
-      map_session_data* sd = map_id2sd(entry->first);
-      if (sd != nullptr && sd->state.active && sd->state.pc_loaded) visit(*sd, entry->second);
-      entry = sd == nullptr && chrif_search(entry->first) == nullptr ? saved_.erase(entry) : std::next(entry);
+    std::vector<std::uint32_t> gone;
+    loaded_.clear();
+    for (auto& [account, saved] : saved_) {
+      if (map_session_data* sd = map_id2sd(account)) {
+        loaded_.emplace_back(sd, &saved);
+      } else if (chrif_search(account) == nullptr) {
+        gone.push_back(account);
+      }
+    }
+    for (std::size_t index = 0; index < loaded_.size(); ++index) {
+      if (index + prefetch_distance < loaded_.size()) prefetch(*loaded_[index + prefetch_distance].first);
+      const auto [sd, saved] = loaded_[index];
+      if (sd->state.active && sd->state.pc_loaded) visit(*sd, *saved);
+    }
+    for (const std::uint32_t account : gone) saved_.erase(account);
+  }
+
+  /// A character takes over 200 kB, and a checkpoint spends most of its time waiting for a few lines of that.
+  static void prefetch(const map_session_data& sd) {
+    for (const void* member : std::initializer_list<const void*>{
+             &sd.state, &sd.fd, &sd.status, &sd.status.party_id, &sd.status.base_level, &sd.status.save_point,
+             &sd.weight, &sd.cart_weight, &sd.bonus_script, &sd.pd, &sd.vars_dirty, &sd.storage, &sd.premiumStorage,
+             &sd.save_quest, &sd.achievement_data}) {
+      __builtin_prefetch(member);
     }
   }
 
@@ -147,10 +171,23 @@ class CharacterSaves : public Module {
     return print.value();
   }
 
-  /// rAthena tells the client of each change to its items, so a client that was sent nothing has none.
-  bool was_notified(const map_session_data& sd) const {
-    const socket_data* socket = sd.fd > 0 ? session[sd.fd] : nullptr;
-    return socket != nullptr && (socket->wdata_size > 0 || socket->wdata_tick >= previous_second_ || socket->flag.eof);
+  /// Comparing all items in every checkpoint would cost more than everything else together. rAthena tells the client
+  /// of each change, so items are compared only after such a packet, or when the summary differs.
+  static void watch_client(int32 fd) {
+    if (fd <= 0 || !session_isValid(fd) || session[fd]->func_send == &send_to_client) return;
+    stock_send_ = std::exchange(session[fd]->func_send, &send_to_client);
+    has_item_news_[fd] = true;
+  }
+
+  static int32 send_to_client(int32 fd) {
+    if (!has_item_news_[fd]) has_item_news_[fd] = has_item_news(session[fd]->wdata, session[fd]->wdata_size);
+    return stock_send_(fd);
+  }
+
+  /// Without a client there are no packets. The stock of an `@autotrade` shop is part of the summary.
+  static bool take_item_news(const map_session_data& sd) {
+    if (sd.fd <= 0) return !sd.state.autotrade;
+    return std::exchange(has_item_news_[sd.fd], false);
   }
 
   static int changed_containers(const map_session_data& sd, const Saved& saved) {
@@ -185,18 +222,18 @@ class CharacterSaves : public Module {
 
   void note_character(std::uint32_t account) {
     const map_session_data* sd = map_id2sd(account);
-    const auto entry = saved_.find(account);
-    if (sd == nullptr || entry == saved_.end()) return;
-    entry->second.summary = summary(*sd);
-    entry->second.details = details(*sd);
-    entry->second.has_bonus_scripts = sd->bonus_script.count > 0;
+    Saved* saved = saved_.find(account);
+    if (sd == nullptr || saved == nullptr) return;
+    saved->summary = summary(*sd);
+    saved->details = details(*sd);
+    saved->has_bonus_scripts = sd->bonus_script.count > 0;
   }
 
   void note_items(std::uint32_t account, const Frame& frame, std::size_t start, bool is_save) {
     map_session_data* sd = map_id2sd(account);
-    const auto entry = saved_.find(account);
-    if (sd == nullptr || entry == saved_.end() || frame.size() != start + sizeof(s_storage)) return;
-    Saved& saved = entry->second;
+    Saved* found = saved_.find(account);
+    if (sd == nullptr || found == nullptr || frame.size() != start + sizeof(s_storage)) return;
+    Saved& saved = *found;
     const auto* items = reinterpret_cast<const item*>(frame.data() + start + offsetof(s_storage, u));
     const int table = frame.u8(4);
     if (table == TABLE_INVENTORY) {
@@ -214,9 +251,9 @@ class CharacterSaves : public Module {
 
   void note_guild_storage(std::uint32_t account, int32 guild) {
     const s_storage* shared = guild2storage2(guild);
-    const auto entry = saved_.find(account);
-    if (shared == nullptr || entry == saved_.end()) return;
-    entry->second.guild_storage = contents(shared->u.items_guild, MAX_GUILD_STORAGE);
+    Saved* saved = saved_.find(account);
+    if (shared == nullptr || saved == nullptr) return;
+    saved->guild_storage = contents(shared->u.items_guild, MAX_GUILD_STORAGE);
   }
 
   static bool is_receipt(const Frame& frame) {
@@ -229,10 +266,13 @@ class CharacterSaves : public Module {
     return sd != nullptr ? sd->status.account_id : 0;
   }
 
-  /// By account.
-  std::unordered_map<std::uint32_t, Saved> saved_;
+  static inline SendFunc stock_send_ = nullptr;
+  /// By socket.
+  static inline std::array<bool, MAXCONN> has_item_news_{};
+
+  Roster<Saved> saved_;
+  std::vector<std::pair<map_session_data*, Saved*>> loaded_;
   std::tuple<bool, bool, bool> unsaved_;
-  std::time_t previous_second_ = 0;
   std::uint32_t turn_ = 0;
   bool omits_bonus_scripts_ = false;
 };

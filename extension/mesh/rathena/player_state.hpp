@@ -1,6 +1,7 @@
 // What a player has in the map-server beyond the character's save: the value of a player record.
 #pragma once
 
+#include "../fingerprint.hpp"
 #include "player_statuses.hpp"
 
 namespace mesh {
@@ -33,6 +34,13 @@ class PlayerState {
       value.integer(instance_owner, found->second->owner_id);
     }
     return value;
+  }
+
+  /// A cheap sign that a status change or a cooldown has begun or ended. Casting a skill moves `canact_tick`.
+  static std::uint64_t counts(const map_session_data& sd) {
+    const std::size_t statuses = first_valid(
+        sd.sc, [](auto& all) -> decltype(all.size()) { return all.size(); }, [](auto& all) { return all.count; });
+    return Fingerprint().add(statuses, sd.ud.canact_tick, sd.spiritball).value();
   }
 
   /// Throws `BadRecord`.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../player_key.hpp"
+#include "../roster.hpp"
 #include "player_state.hpp"
 
 namespace mesh {
@@ -24,9 +25,9 @@ class Players : public Module {
   void before_frame(Frame& frame) override {
     if (frame.command() != command::statuses) return;
     map_session_data* sd = map_id2sd(frame.u32(4));
-    const auto entry = present_.find(frame.u32(4));
-    if (sd == nullptr || entry == present_.end() || sd->state.pc_loaded) return;
-    Presence& presence = entry->second;
+    const Presence* found = present_.find(frame.u32(4));
+    if (sd == nullptr || found == nullptr || sd->state.pc_loaded) return;
+    const Presence& presence = *found;
     if (const auto state = unclaimed_.extract(presence.key); state && presence.is_returning) {
       state.mapped().apply(*sd);
       // The char-server's list is from the last logout.
@@ -36,7 +37,7 @@ class Players : public Module {
     if (presence.is_returning) {
       for (const _sp value : {SP_ZENY, SP_BASELEVEL, SP_JOBLEVEL, SP_HP, SP_SP}) clif_updatestatus(*sd, value);
     }
-    changed_.push_back(entry->first);
+    changed_.push_back(frame.u32(4));
   }
 
   void after_frame(const Frame& frame) override {
@@ -45,7 +46,7 @@ class Players : public Module {
     if (sd == nullptr || sd->state.active) return;
     forget(frame.u32(4));
     const bool is_changing_servers = frame.u8(24) != 0;
-    const Presence& presence = present_[frame.u32(4)] = {key_of(*sd), is_changing_servers || sd->state.autotrade != 0};
+    const Presence& presence = present_.put(frame.u32(4), {key_of(*sd), is_changing_servers || sd->state.autotrade});
     const auto state = unclaimed_.find(presence.key);
     if (state != unclaimed_.end() && presence.is_returning) state->second.return_to_instance(*sd);
   }
@@ -62,8 +63,11 @@ class Players : public Module {
 
   void scan(const Budget&) override {
     turn_ = (turn_ + 1) % turns;
-    for (const auto& entry : present_) {
-      if (entry.first % turns == turn_) changed_.push_back(entry.first);
+    for (const auto& [account, presence] : present_) {
+      // Counts are compared five times a second, and whole records once in two seconds.
+      if (account % 2 != turn_ % 2) continue;
+      const map_session_data* sd = account % turns != turn_ ? map_id2sd(account) : nullptr;
+      if (sd == nullptr || PlayerState::counts(*sd) != presence.counts) changed_.push_back(account);
     }
     if (unclaimed_.empty() || gettick() < claim_deadline_) return;
     for (const auto& entry : std::exchange(unclaimed_, {})) records.erase(entry.first);
@@ -83,8 +87,7 @@ class Players : public Module {
   }
 
  private:
-  /// Each record is brought up to date once a second.
-  static constexpr std::uint32_t turns = 10;
+  static constexpr std::uint32_t turns = 20;
   static constexpr std::size_t status_count = 12;
   static constexpr std::size_t status_list = 14;
 
@@ -92,6 +95,7 @@ class Players : public Module {
     Key key;
     /// False for a new login.
     bool is_returning = false;
+    std::uint64_t counts = 0;
   };
 
   /// A shop without a client re-enters without its login.
@@ -100,8 +104,8 @@ class Players : public Module {
   }
 
   void record(std::uint32_t account) {
-    const auto entry = present_.find(account);
-    if (entry == present_.end()) return;
+    Presence* presence = present_.find(account);
+    if (presence == nullptr) return;
     map_session_data* sd = map_id2sd(account);
     if (sd == nullptr) {
       const auth_node* node = chrif_search(account);
@@ -109,7 +113,8 @@ class Players : public Module {
       return;
     }
     if (!sd->state.pc_loaded) return;
-    Key& key = entry->second.key;
+    presence->counts = PlayerState::counts(*sd);
+    Key& key = presence->key;
     if (sd->state.autotrade && !(key == key_of(*sd))) records.erase(std::exchange(key, key_of(*sd)));
     // A dead player re-enters at the save point, as after a logout.
     if (pc_isdead(sd) || sd->battle_status.hp == 0) return records.erase(key);
@@ -118,8 +123,9 @@ class Players : public Module {
 
   /// An entry that failed before it claimed its record leaves the record for the next attempt.
   void forget(std::uint32_t account) {
-    const auto entry = present_.extract(account);
-    if (entry && unclaimed_.count(entry.mapped().key) == 0) records.erase(entry.mapped().key);
+    const Presence* presence = present_.find(account);
+    if (presence != nullptr && unclaimed_.count(presence->key) == 0) records.erase(presence->key);
+    present_.erase(account);
   }
 
   void remove_statuses_that_end_at_logout(Frame& frame) const {
@@ -141,8 +147,7 @@ class Players : public Module {
   StatusRules rules_;
   std::map<Key, PlayerState> unclaimed_;
   t_tick claim_deadline_ = 0;
-  /// By account.
-  std::unordered_map<std::uint32_t, Presence> present_;
+  Roster<Presence> present_;
   std::vector<std::uint32_t> changed_;
   std::uint32_t turn_ = 0;
   bool is_sealing_ = false;

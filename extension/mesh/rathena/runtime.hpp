@@ -45,6 +45,7 @@ class Runtime : private Link::Listener {
     while (!should_stop_ && global_core->is_running()) {
       t_tick pause = playing() ? do_timer(gettick_nocache()) : stand_by();
       if (Link::has_new_connection()) attach();
+      send_to_clients();
       commit();
       link_.flush();
       if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
@@ -95,6 +96,15 @@ class Runtime : private Link::Listener {
     const int32 result = run();
     for (auto& module : modules_) module->after_reload();
     return result;
+  }
+
+  /// rAthena would do this next. Doing it first lets a checkpoint see which clients were told of changes.
+  static void send_to_clients() {
+#ifdef SEND_SHORTLIST
+    send_shortlist_do_sends();
+#else
+    flush_fifos();
+#endif
   }
 
   /// One round without timers. Returns how long to wait for packets.
@@ -306,6 +316,7 @@ class Runtime : private Link::Listener {
   }
 
   void seal() {
+    flush_fifos();
     checkpoint();
     for (auto& module : modules_) module->seal();
     stage = Stage::stopping;
