@@ -116,7 +116,7 @@ class Instances {
     for (const auto& [id, instance] : instances) {
       Entry& entry = entries_[id];
       if (entry.state == instance->state) continue;
-      entry = {instance->state, encode_names(*instance)};
+      entry = {instance->state, encode_names(id, *instance)};
       for (const s_instance_map& copy : instance->map) entry.places.push_back(place_of(copy.m));
       observer_.created(id, *instance);
     }
@@ -184,6 +184,11 @@ class Instances {
     std::optional<Timers> timers = {};
   };
 
+  struct EarlierNpc {
+    int32 source_id;
+    int32 id;
+  };
+
   static Key key_of(int32 id) { return {RecordType::instance, {}, std::to_string(id)}; }
 
   std::string encode(int32 id, const s_instance_data& instance) const {
@@ -195,13 +200,22 @@ class Instances {
     return value.number(7, timer_deadline(instance.idle_timer)).number(8, instance.idle_limit).bytes();
   }
 
-  /// The process-local names of the maps and NPCs, which scripts and monsters refer to.
-  static std::string encode_names(const s_instance_data& instance) {
+  static std::string name_of_copy(int32 id, int32 source_id) {
+    return "dup_" + std::to_string(id) + "_" + std::to_string(source_id);
+  }
+
+  /// The process-local names and ids of the maps and NPCs, which scripts and monsters refer to.
+  static std::string encode_names(int32 id, const s_instance_data& instance) {
     Writer value;
     for (const s_instance_map& copy : instance.map) {
       value.message(9, Writer().text(1, map_getmapdata(copy.src_m)->name).text(2, map_getmapdata(copy.m)->name));
       each_npc_on(copy.src_m, [&](npc_data& npc) {
-        value.message(10, Writer().text(1, npc.exname).number(2, block(npc).id - START_NPC_NUM));
+        Writer entry;
+        entry.text(1, npc.exname).number(2, block(npc).id - START_NPC_NUM);
+        if (const npc_data* own = npc_name2id(name_of_copy(id, block(npc).id).c_str())) {
+          entry.number(3, block(*own).id - START_NPC_NUM);
+        }
+        value.message(10, entry);
       });
     }
     return value.bytes();
@@ -230,9 +244,12 @@ class Instances {
     for (const Reader& entry : value.messages(9, MAX_MAP_PER_SERVER)) {
       earlier_maps[entry.text(1, MAP_NAME_LENGTH - 1)] = entry.text(2, MAP_NAME_LENGTH - 1);
     }
-    std::map<std::string, int32> earlier_npcs;
+    std::map<std::string, EarlierNpc> earlier_npcs;
     for (const Reader& entry : value.messages(10, most_npcs)) {
-      earlier_npcs[entry.text(1, NPC_NAME_LENGTH)] = START_NPC_NUM + entry.number<int32>(2, 0, INT32_MAX - START_NPC_NUM);
+      const auto unit_id = [&](std::uint32_t field) {
+        return START_NPC_NUM + entry.number<int32>(field, 0, INT32_MAX - START_NPC_NUM);
+      };
+      earlier_npcs[entry.text(1, NPC_NAME_LENGTH)] = {unit_id(2), unit_id(3)};
     }
     const std::vector<int16> templates = is_queued ? std::vector<int16>() : require_templates(id, *kind);
 
@@ -293,19 +310,25 @@ class Instances {
     }
   }
 
-  void add_npcs(int32 id, const s_instance_data& instance, const std::map<std::string, int32>& earlier) {
-    const std::string prefix = "dup_" + std::to_string(id) + "_";
-    for (const auto& [name, earlier_id] : earlier) {
+  void add_npcs(int32 id, const s_instance_data& instance, const std::map<std::string, EarlierNpc>& earlier) {
+    for (const auto& [name, npc] : earlier) {
       const npc_data* source = npc_name2id(name.c_str());
-      const int32 current_id = source != nullptr ? block(*source).id : 0;
-      if (current_id != earlier_id) renames.add(prefix + std::to_string(earlier_id), prefix + std::to_string(current_id));
+      const int32 source_id = source != nullptr ? block(*source).id : 0;
+      if (source_id != npc.source_id) renames.add(name_of_copy(id, npc.source_id), name_of_copy(id, source_id));
     }
     for (const s_instance_map& copy : instance.map) {
       each_npc_on(copy.src_m, [&](npc_data& source) {
         npc_duplicate4instance(&source, copy.m);
-        if (earlier.count(source.exname) > 0) return;
-        if (const npc_data* npc = npc_name2id((prefix + std::to_string(block(source).id)).c_str())) {
+        npc_data* npc = npc_name2id(name_of_copy(id, block(source).id).c_str());
+        if (npc == nullptr) return;
+        const auto known = earlier.find(source.exname);
+        if (known == earlier.end()) {
           new_npcs_.push_back(block(*npc).id);
+        } else if (!map_blid_exists(known->second.id)) {
+          // Scripts keep the result of `getnpcid` in variables.
+          map_deliddb(&block(*npc));
+          block(*npc).id = known->second.id;
+          map_addiddb(&block(*npc));
         }
       });
     }

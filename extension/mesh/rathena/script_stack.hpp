@@ -1,4 +1,4 @@
-// The stack of a script that waits in `sleep`, as a list of frames from the NPC's own code to the innermost call.
+// The stack of a script that waits, as a list of frames from the NPC's own code to the innermost call.
 //
 // A frame's fields: 1 the function's name, absent for the NPC's code; 2 the code's checksum; 3 the position after the
 // call; 4 the computed values that enclosing calls have on the stack; 5 `.@` variables; 6 the next frame's arguments.
@@ -101,7 +101,8 @@ class StackWriter {
 /// Checks a recorded stack against the compiled code, and then builds it.
 class StackPlan {
  public:
-  StackPlan(const Reader& value, script_code& root, CompiledScripts& scripts) {
+  StackPlan(const Reader& value, script_code& root, bool has_player, CompiledScripts& scripts)
+      : sleep_command_(has_player ? "sleep2" : "sleep") {
     const std::vector<Reader> frames = value.messages(1, most_script_frames);
     require(!frames.empty(), "the stack is empty");
     for (const Reader& frame : frames) {
@@ -117,7 +118,7 @@ class StackPlan {
     }
   }
 
-  /// Returns a script that stands at its `sleep` command, and has no timer yet.
+  /// Returns a script that stands at its waiting command, and has no timer yet.
   script_state* build(int32 npc_id) const {
     script_state* st = script_alloc_state(frames_.front().code, 0, 0, npc_id);
     script_stack& stack = *st->stack;
@@ -141,9 +142,10 @@ class StackPlan {
       if (&frame != &frames_.back()) enter_callee(stack, frame, callers);
     }
     st->start = stack.sp;
-    push(stack, frames_.back().call->command, *st->script);
+    // The rest of a `progressbar_npc` is waited for without the bar.
+    push(stack, C_NAME).u.num = add_str(sleep_command_);
     push(stack, C_ARG);
-    // `sleep` reads its argument only when it begins.
+    // The command reads its argument only when it begins.
     push(stack, C_INT).u.num = 1;
     st->end = stack.sp;
     return st;
@@ -181,7 +183,8 @@ class StackPlan {
 
   void add_frame(const Reader& value, Frame frame, bool is_innermost) {
     const CallSite& call = *frame.call;
-    require(is_innermost ? is_command(call, "sleep") : !call.arguments.empty(), "the script cannot wait there");
+    const bool waits = is_command(call, sleep_command_) || is_command(call, "progressbar_npc");
+    require(is_innermost ? waits : !call.arguments.empty(), "the script cannot wait there");
     const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
     const auto computed = static_cast<std::size_t>(std::count_if(call.pending.begin(), call.pending.end(), is_computed));
     const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
@@ -259,6 +262,7 @@ class StackPlan {
     stack.scope = {i64db_alloc(DB_OPT_RELEASE_DATA), nullptr};
   }
 
+  const char* sleep_command_;
   std::vector<Frame> frames_;
 };
 

@@ -44,6 +44,11 @@ class Scripts : public Module {
     cells_.install();
     commands_.install();
     waiting_.install();
+    wrap_script_command("instance_create", [this](ScriptCommand original, script_state* st) {
+      const int32 result = original(st);
+      instances_.survey();
+      return result;
+    });
     for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
       wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
                                    const char* message) {
@@ -111,6 +116,10 @@ class Scripts : public Module {
     daylight_.collect();
   }
 
+  void after_frame(const Frame&) override {
+    if (playing()) instances_.link_owners();
+  }
+
   void seal() override {
     flags_.touch_all();
     flags_.collect(Origin::play);
@@ -145,7 +154,6 @@ class Scripts : public Module {
     npc_data* npc = map_id2nd(st.oid);
     self_->npcs_.touch(npc);
     self_->variables_.watch_npc(npc);
-    if (playing()) self_->instances_.link_owners();
   }
 
   /// A script ends.

@@ -1,4 +1,4 @@
-// Scripts that wait in `sleep`, which detaches any player.
+// Scripts that wait in `sleep`, `sleep2` or `progressbar_npc`.
 #pragma once
 
 #include "../ledger.hpp"
@@ -15,14 +15,16 @@ class WaitingScripts {
   WaitingScripts(NpcDirectory& directory, ScopedVariables& variables) : directory_(directory), variables_(variables) {}
 
   void install() {
-    // rAthena runs the command twice: when the script begins to wait, and when it wakes.
-    wrap_script_command("sleep", [this](ScriptCommand original, script_state* st) {
-      const int32 result = original(st);
-      if (stage == Stage::loading) return result;
-      entries_[st->id].is_waiting = st->sleep.tick > 0;
-      touched_.insert(st->id);
-      return result;
-    });
+    // rAthena runs each command twice: when the script begins to wait, and when it wakes.
+    for (const char* name : commands) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+        if (stage != Stage::loading) {
+          entries_[st->id].held_wake.reset();
+          touched_.insert(st->id);
+        }
+        return original(st);
+      });
+    }
   }
 
   /// Notes the scripts that start-up or a reload has left waiting.
@@ -33,7 +35,7 @@ class WaitingScripts {
       const auto& st = *static_cast<script_state*>(db_data2ptr(data));
       const npc_data* npc = npc_of(st);
       if (npc == nullptr || !is_in_sleep(st)) return;
-      entries_[st.id].is_waiting = true;
+      entries_.try_emplace(st.id);
       touched_.insert(st.id);
       startup_checksums_.insert(scripts_.of(*npc->u.scr.script).checksum());
     });
@@ -50,6 +52,7 @@ class WaitingScripts {
   }
 
   void collect() {
+    release_held();
     for (const Key& key : std::exchange(ended_, {})) records.erase(key);
     for (const uint32 id : std::exchange(touched_, {})) {
       const auto entry = entries_.find(id);
@@ -87,9 +90,14 @@ class WaitingScripts {
  private:
   static constexpr std::size_t most_scripts = 20000;
 
+  static constexpr const char* commands[] = {"sleep", "sleep2", "progressbar_npc"};
+  /// rAthena ends a script that wakes without its player, so a restored one waits this long for the re-entry.
+  static constexpr t_tick longest_hold = 30000;
+
   struct Entry {
     std::optional<Key> key;
-    bool is_waiting = false;
+    /// When the script is due, while its timer is held back for its player.
+    std::optional<t_tick> held_wake;
     /// The stack at the last `collect`, to recognise a loop.
     std::string stack;
   };
@@ -97,8 +105,9 @@ class WaitingScripts {
   static script_state* state_of(uint32 id) { return static_cast<script_state*>(idb_get(st_db, id)); }
 
   static bool is_in_sleep(const script_state& st) {
-    if (st.state != RERUNLINE || st.sleep.timer == INVALID_TIMER || st.rid != 0) return false;
-    return strcmpi(get_str(static_cast<int32>(st.stack->stack_data[st.start].u.num)), "sleep") == 0;
+    if (st.state != RERUNLINE || st.sleep.timer == INVALID_TIMER) return false;
+    const char* command = get_str(static_cast<int32>(st.stack->stack_data[st.start].u.num));
+    return std::any_of(std::begin(commands), std::end(commands), [&](auto name) { return strcmpi(command, name) == 0; });
   }
 
   static npc_data* npc_of(const script_state& st) {
@@ -111,21 +120,24 @@ class WaitingScripts {
   }
 
   void record(Entry& entry, const script_state* st, bool is_exact) {
-    if (st == nullptr || !entry.is_waiting || !is_in_sleep(*st)) return erase(entry);
-    const npc_data* npc = npc_of(*st);
+    const npc_data* npc = st != nullptr && is_in_sleep(*st) ? npc_of(*st) : nullptr;
+    if (npc == nullptr) return erase(entry);
     try {
-      require(npc != nullptr, "it belongs to no NPC");
+      require(st->rid == 0 || st->sleep.charid != 0, "it is attached to a unit that is not a player");
       Writer value = StackWriter(*st, *npc->u.scr.script, scripts_).encode();
       const bool is_looping = std::exchange(entry.stack, value.bytes()) == value.bytes() &&
                               st->sleep.tick <= longest_unrecorded_round;
       value.number(2, st->sleep.tick).flag(4, st->freeloop);
-      if (is_exact || !is_looping) value.number(3, timer_deadline(st->sleep.timer));
+      if (is_exact || !is_looping) {
+        value.number(3, entry.held_wake ? to_unix(*entry.held_wake) : timer_deadline(st->sleep.timer));
+      }
+      if (st->rid != 0) value.number(5, st->rid).number(6, st->sleep.charid);
       if (!entry.key) entry.key = free_key(directory_.name_of(*npc));
       if (!records.put(*entry.key, value)) entry.key.reset();
     } catch (const BadRecord& error) {
       erase(entry);
-      const std::string warning = std::string("A waiting script of '") + (npc != nullptr ? npc->name : "an item") +
-                                  "' is not replicated: " + error.what();
+      const std::string warning =
+          std::string("A waiting script of '") + npc->name + "' is not replicated: " + error.what();
       if (warnings_.size() < Reports::most_waiting && warnings_.insert(warning).second) report(warning);
     }
   }
@@ -152,7 +164,10 @@ class WaitingScripts {
     const t_tick latest = gettick() + duration;
     const t_tick wake = value.has(3) ? std::min(to_tick(value.time(3)), latest) : latest;
     const bool is_free_loop = value.flag(4);
-    const StackPlan plan(value, *npc->u.scr.script, scripts_);
+    const bool has_player = value.has(5);
+    const auto account = has_player ? value.number<int32>(5, START_ACCOUNT_NUM, END_ACCOUNT_NUM) : 0;
+    const auto character = has_player ? value.number<int32>(6, 1) : 0;
+    const StackPlan plan(value, *npc->u.scr.script, has_player, scripts_);
     script_state* st = plan.build(block(*npc).id);
     plan.each_function(scripts_, [&](const std::string& name, const script_code& code) {
       variables_.watch_function(name, code);
@@ -163,9 +178,30 @@ class WaitingScripts {
     st->sleep.tick = duration;
     run_script_main(st);
     st->state = RERUNLINE;
-    settick_timer(st->sleep.timer, wake);
-    entries_[st->id] = {key, true, {}};
+    settick_timer(st->sleep.timer, has_player ? std::max(wake, gettick() + longest_hold) : wake);
+    entries_[st->id] = {key, {}, {}};
     touched_.insert(st->id);
+    if (!has_player) return;
+    st->rid = account;
+    st->sleep.charid = const_cast<TimerData*>(get_timer(st->sleep.timer))->id = character;
+    entries_[st->id].held_wake = wake;
+    held_.insert(st->id);
+  }
+
+  void release_held() {
+    for (auto id = held_.begin(); id != held_.end();) {
+      const auto entry = entries_.find(*id);
+      if (entry != entries_.end() && entry->second.held_wake) {
+        const script_state& st = *state_of(*id);
+        map_session_data* player = map_charid2sd(st.sleep.charid);
+        if (player == nullptr || block(*player).prev == nullptr || !player->state.pc_loaded) {
+          ++id;
+          continue;
+        }
+        settick_timer(st.sleep.timer, *std::exchange(entry->second.held_wake, std::nullopt));
+      }
+      id = held_.erase(id);
+    }
   }
 
   static void cancel(script_state& st) {
@@ -180,6 +216,7 @@ class WaitingScripts {
   /// By the id of the running script.
   std::unordered_map<uint32, Entry> entries_;
   std::set<uint32> touched_;
+  std::set<uint32> held_;
   std::vector<Key> ended_;
   std::set<std::uint64_t> startup_checksums_;
   std::set<std::string> warnings_;
