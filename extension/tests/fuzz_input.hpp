@@ -3,8 +3,12 @@
 
 #include <cstdlib>
 
+#include "../mesh/call_site.hpp"
+#include "../mesh/cell_edits.hpp"
+#include "../mesh/ledger.hpp"
 #include "../mesh/message.hpp"
 #include "../mesh/module.hpp"
+#include "../mesh/renames.hpp"
 #include "../mesh/sql_statement.hpp"
 
 namespace fuzz {
@@ -32,7 +36,32 @@ inline void read_fields(const mesh::Reader& value, int depth) {
   }
 }
 
+inline void parse_script_state(std::string_view bytes) {
+  mesh::Renames renames;
+  renames.add("0001#000001", "0002#000001");
+  expect(renames.apply(bytes).size() == bytes.size());
+
+  std::vector<mesh::Instruction> code;
+  for (const unsigned char byte : bytes) {
+    const auto kind = static_cast<mesh::Instruction::Kind>(byte % static_cast<int>(mesh::Instruction::Kind::computed));
+    code.push_back({kind, 0, static_cast<std::int32_t>(code.size()) + 1});
+  }
+  const auto call = mesh::call_ending_at(code, static_cast<std::int32_t>(code.size()));
+  expect(!call || call->command.kind == mesh::Instruction::Kind::name);
+
+  mesh::Store store;
+  store.load({mesh::RecordType::map, "", ""}, bytes);
+  mesh::Reports reports;
+  mesh::Restoration restoration(store, reports, true, false);
+  mesh::Ledger(store, mesh::RecordType::map, "")
+      .restore(restoration, mesh::World::same, [](const std::string&, const std::string&, const mesh::Reader& value) {
+        const mesh::CellEdits edits = mesh::CellEdits::decode(value, 100, 50, 10);
+        for (const mesh::CellEdit& edit : edits.all()) expect(mesh::CellArea{0, 0, 99, 49}.contains(edit.area));
+      });
+}
+
 inline void parse(std::string_view bytes) {
+  parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
   mesh::Store store;
   store.load({mesh::RecordType::boss, "", "whole input"}, bytes);
