@@ -90,6 +90,27 @@ class InstanceOwners {
   std::map<int32, Awaited> awaited_;
 };
 
+/// Shows each re-entering player the instance window once the map has loaded. Newer clients ignore it before that.
+class InstanceWindows {
+ public:
+  void expect_players() { until_ = gettick() + longest_wait; }
+
+  void show() {
+    if (gettick() >= until_) return;
+    s_mapiterator* iterator = mapit_getallusers();
+    for (block_list* unit = mapit_first(iterator); mapit_exists(iterator); unit = mapit_next(iterator)) {
+      if (unit->prev != nullptr && shown_.insert(unit->id).second) clif_instance_info(*map_id2sd(unit->id));
+    }
+    mapit_free(iterator);
+  }
+
+ private:
+  static constexpr t_tick longest_wait = 60000;
+
+  t_tick until_ = 0;
+  std::unordered_set<int32> shown_;
+};
+
 class Instances {
  public:
   struct Observer {
@@ -101,6 +122,7 @@ class Instances {
   explicit Instances(Observer observer) : observer_(std::move(observer)) {}
 
   void link_owners() { owners_.link(); }
+  void show_windows() { windows_.show(); }
 
   /// Tells the observer about new and destroyed instances.
   void survey() {
@@ -267,6 +289,7 @@ class Instances {
       if (idle_deadline == 0 && instance_startidletimer(instance, id)) awaiting_players_.insert(id);
     }
     owners_.add(id, mode);
+    windows_.expect_players();
   }
 
   static std::vector<int16> require_templates(int32 id, const s_instance_db& kind) {
@@ -349,6 +372,7 @@ class Instances {
   const Key count_key_{RecordType::world, {}, "instance ids"};
   Observer observer_;
   InstanceOwners owners_;
+  InstanceWindows windows_;
   std::map<int32, Entry> entries_;
   std::set<int32> awaiting_players_;
   std::vector<int32> new_npcs_;

@@ -102,6 +102,7 @@ class Scripts : public Module {
   }
 
   void scan(const Budget& budget) override {
+    instances_.show_windows();
     npcs_.scan();
     flags_.scan();
     globals_.scan(budget);
