@@ -26,6 +26,8 @@ package final class Lab {
     package var rathenaShards: String?
     /// Reduces that rAthena to a few maps and scripts.
     package var rathenaExcerpt: LabExcerpt?
+    /// A benchmark's own scripts, game data and settings for that rAthena.
+    package var rathenaAdditions: LabAdditions?
     /// False: only bridges are doors.
     package var hasDoorsEverywhere = true
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
@@ -69,6 +71,8 @@ package final class Lab {
 
   package let options: Options
   package let folder: String
+  /// Leave the folder after `stop`, for example once a run has failed.
+  package var keepsFolder: Bool
   package private(set) var members: [Member] = []
   /// With `Options.plays`.
   package private(set) var play: LabPlay?
@@ -77,6 +81,7 @@ package final class Lab {
 
   package init(_ options: Options, network: String = "lab") throws(LabError) {
     self.options = options
+    keepsFolder = options.keepsFolder
     folder = if let keep = options.keep { keep.folder } else { try LabFiles.temporaryFolder() }
     passphraseFile = folder + "/passphrase"
     ports = LabPorts(options.ports)
@@ -190,7 +195,7 @@ package final class Lab {
     _ = stopAll()
     for member in members { member.process?.kill() }
     play?.stop()
-    if !options.keepsFolder, options.keep?.ports == nil { LabFiles.removeTemporary(folder) }
+    if !keepsFolder, options.keep?.ports == nil { LabFiles.removeTemporary(folder) }
   }
 
   // MARK: looking

@@ -10,7 +10,7 @@ package struct LabExcerpt: Sendable {
   private let charServerSettings: [String]
 
   /// - Parameters:
-  ///   - stockScripts: paths from rAthena's root. All other stock scripts are left out.
+  ///   - stockScripts: paths from rAthena's root, with `MODE` for `re` or `pre-re`. All other stock scripts are left out.
   ///   - script: the text of one more script.
   ///   - items: entries in YAML flow style that replace `db/import/item_db.yml`.
   ///   - charServerSettings: `key: value` lines.
@@ -33,8 +33,8 @@ package struct LabExcerpt: Sendable {
     let header = ["Header: {Type: ITEM_DB, Version: 3}", "Body:"]
     try replace(root + "/db/import/item_db.yml", with: header + items.map { "  - \($0)" })
     for mode in ["re", "pre-re"] where access("\(root)/npc/\(mode)", F_OK) == 0 {
-      try replace(
-        "\(root)/npc/\(mode)/scripts_main.conf", with: (stockScripts + ["npc/excerpt.txt"]).map { "npc: \($0)" })
+      let scripts = stockScripts.map { $0.replacing("MODE", with: mode) } + ["npc/excerpt.txt"]
+      try replace("\(root)/npc/\(mode)/scripts_main.conf", with: scripts.map { "npc: \($0)" })
     }
     try LabFiles.write(charServerSettings.map { $0 + "\n" }.joined(), to: root + "/conf/import/char_conf.txt")
   }

@@ -39,8 +39,8 @@ package final class LabPlay {
     home =
       if let tree = lab.options.rathena {
         try LabRathena(
-          tree: tree, shards: lab.options.rathenaShards, excerpt: lab.options.rathenaExcerpt, folder: folder,
-          binaries: binaries, port: port)
+          tree: tree, shards: lab.options.rathenaShards, excerpt: lab.options.rathenaExcerpt,
+          additions: lab.options.rathenaAdditions, folder: folder, binaries: binaries, port: port)
       } else {
         try StandInHome(folder: folder, binaries: binaries, port: port)
       }
@@ -172,6 +172,12 @@ package final class LabPlay {
   /// Whose map-server the players of a town are on. Hosts hear of a new owner a little later.
   package func serving(_ town: String) -> Lab.Member? {
     let name = serving.first { $0.shard == town }?.host.name
+    return lab.members.first { $0.name == name }
+  }
+
+  /// The host that has a map-server of the shard loaded and waiting.
+  package func standby(_ shard: String) -> Lab.Member? {
+    let name = servers(.standby).first { $0.shard == shard }?.host.name
     return lab.members.first { $0.name == name }
   }
 

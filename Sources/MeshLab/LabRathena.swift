@@ -41,7 +41,8 @@ package final class LabRathena: LabHome {
   ///   - shards: as `world build --shards` takes it; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
   ///   - port: of the login-server; the next one is the char-server's, and the door's.
   init(
-    tree: String, shards: String?, excerpt: LabExcerpt?, folder: String, binaries: String, port: UInt16
+    tree: String, shards: String?, excerpt: LabExcerpt?, additions: LabAdditions?, folder: String, binaries: String,
+    port: UInt16
   ) throws(LabError) {
     self.folder = folder
     root = folder + "/rathena"
@@ -67,17 +68,39 @@ package final class LabRathena: LabHome {
     try fillDatabase()
     try configure(binaries)
     try excerpt?.apply(to: root)
+    if let additions {
+      try additions.apply(to: root)
+    } else {
+      try LabFiles.write(LabScript.zenyRefresh, to: root + "/npc/lab.txt")
+    }
     let usualShards = LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n"
     try LabFiles.write(excerpt?.shardRules ?? usualShards, to: shardFile)
     loginServer = try start("login-server")
     try startCharServer()
   }
 
-  private func fillDatabase() throws(LabError) {
-    try sql.rows("CREATE DATABASE \(LabRathena.database)")
+  private func createDatabase(_ name: String) throws(LabError) {
+    try sql.rows("CREATE DATABASE \(name)")
     for file in ["main.sql", "logs.sql", "roulette_default_data.sql"] {
-      try sql.rows("source \(root)/sql-files/\(file)", in: LabRathena.database)
+      try sql.rows("source \(root)/sql-files/\(file)", in: name)
     }
+  }
+
+  /// Creates an empty database for the map-servers of one host, and returns the setting that selects it.
+  package func separateDatabase(for host: String) throws(LabError) -> String {
+    let (name, file) = ("maps_\(host)", "\(folder)/inter-\(host).conf")
+    try createDatabase(name)
+    try LabFiles.write("import: conf/inter_athena.conf\nmap_server_db: \(name)\nlog_db_db: \(name)\n", to: file)
+    return "supervisor.inter_config=\(file)"
+  }
+
+  /// Replaces the script of `LabAdditions`. Map-servers load it with the next world.
+  package func replaceAddedScript(with text: String) throws(LabError) {
+    try LabAdditions.install(script: text, in: root)
+  }
+
+  private func fillDatabase() throws(LabError) {
+    try createDatabase(LabRathena.database)
     let numbers = "seq_1_to_\(LabRathena.accounts)"
     // In a crowd of more than 20 no cell is free for a step. The others line the main street.
     try sql.rows(

@@ -52,8 +52,14 @@ enum LabScript {
       .@id = instance_create(.@name$, IM_CHAR);
       instance_enter .@name$, -1, -1, getcharid(0), .@id;
       end;
+    }
+
+    """
+
+  /// A stock map-server sends zeny only when they change, so a client would not see a loss.
+  static let zenyRefresh: String = """
+    -\tscript\tLabZeny\t-1,{
     OnPCLoginEvent:
-      // A map-server sends zeny only when they change, so a client would not see a loss.
       Zeny = Zeny;
       end;
     }

@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 
 /// Runs `body` on a thread of its own and waits for it without blocking the cooperative pool.
 package func onOwnThread(_ body: @escaping @Sendable () throws -> Void) async throws {
@@ -33,5 +34,38 @@ enum LabThread {
       throw LabError("no thread: \(String(cString: strerror(result)))")
     }
     return thread
+  }
+}
+
+/// Blocking work beside the caller's own. The caller must leave alone what `body` uses until `finish` returns.
+package final class LabJob<Value> {
+  private final class Outcome {
+    let isDone: Atomic<Bool> = Atomic(false)
+    var result: Result<Value, any Error>?
+  }
+
+  private let outcome: Outcome = Outcome()
+  private var thread: pthread_t?
+
+  package init(_ body: @escaping () throws -> Value) throws(LabError) {
+    thread = try LabThread.start { [outcome] in
+      outcome.result = Result(catching: body)
+      outcome.isDone.store(true, ordering: .releasing)
+    }
+  }
+
+  deinit { join() }
+
+  package var isDone: Bool { outcome.isDone.load(ordering: .acquiring) }
+
+  package func finish() throws -> Value {
+    join()
+    guard let result = outcome.result else { preconditionFailure("the thread ended without a result") }
+    return try result.get()
+  }
+
+  private func join() {
+    if let thread { pthread_join(thread, nil) }
+    thread = nil
   }
 }

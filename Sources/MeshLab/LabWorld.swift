@@ -67,6 +67,33 @@ extension Lab {
       build += ["--voter", reply.voter]
     }
     try control(build)
+    try signAndPublish(file)
+  }
+
+  /// Measures an rAthena build once for all members, which would otherwise each run a compiler. Call it before they start.
+  package func shareBuildProfile(of root: String, cacheFolder: String) throws(LabError) {
+    // Only the measurement matters here, not the findings.
+    _ = try runControl(["rathena", "check", root, "--map-host", "--dir", operatorFolder])
+    guard access(cacheFolder, R_OK) == 0 else { return }
+    for member in members {
+      mkdir(member.folder + "/data", 0o700)
+      try LabCommand.demand(["cp", "-rpT", cacheFolder, member.folder + "/data/build-cache"], folder: folder)
+    }
+  }
+
+  /// Publishes the next version of the world, after a change in the rAthena tree.
+  package func publishNextWorld(rathena root: String) throws(LabError) {
+    let previous = worldFile + ".previous"
+    guard rename(worldFile, previous) == 0 else { throw LabError("no world has been published") }
+    try control(
+      [
+        "world", "build", "--dir", operatorFolder, "--no-input", "--output", worldFile, "--rathena", root, "--previous",
+        previous,
+      ] + Lab.requirements.flatMap { ["--set", $0] })
+    try signAndPublish(worldFile)
+  }
+
+  private func signAndPublish(_ file: String) throws(LabError) {
     try control(
       ["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"])
     try control(["world", "publish", file, "--dir", operatorFolder, "--no-input"])

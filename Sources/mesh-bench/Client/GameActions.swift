@@ -9,6 +9,49 @@ extension GameClient {
   func use(skill: Int, level: Int = 1) { send(GamePacket(0x0438, .u16(level), .u16(skill), .u32(account))) }
   func raise(skill: Int) { send(GamePacket(0x0112, .u16(skill))) }
 
+  func attack(_ unit: Int) { send(GamePacket(0x0437, .u32(unit), .u8(0))) }
+  func click(_ npc: Int) { send(GamePacket(0x0090, .u32(npc), .u8(0))) }
+  func reach(for item: GameView.GroundItem) { send(GamePacket(0x0362, .u32(item.id))) }
+  func walk(x: Int, y: Int) { send(GamePacket(0x035f, .u8(x >> 2), .u8(x << 6 | y >> 4), .u8(y << 4))) }
+
+  /// Waits until something is in view.
+  @discardableResult
+  func see<Thing>(_ what: String, _ find: (GameView) -> Thing?) throws -> Thing {
+    while true {
+      if let thing = find(view) { return thing }
+      try wait(for: what) { find(view) != nil }
+    }
+  }
+
+  func drop(_ amount: Int, of item: Int) throws {
+    send(GamePacket(0x0363, .u16(try slot(of: item)), .u16(amount)))
+    try receive(0x0add) { $0.u32(at: 6) == item }
+  }
+
+  func pickUp(_ item: Int) throws {
+    reach(for: try see("item \(item) on the ground") { $0.groundItem(item) })
+    try receive(0x0b41) { $0.u32(at: 6) == item }
+  }
+
+  /// Goes through an NPC's dialogue until it closes or warps the player, and returns its lines.
+  @discardableResult
+  func talk(to npc: Int, choosing choice: Int = 1) throws -> [String] {
+    discardInbox()
+    click(npc)
+    var lines: [String] = []
+    while true {
+      let packet = try receive(anyOf: [0x00b4, 0x00b5, 0x00b6, 0x00b7, 0x0091])
+      switch packet.id {
+      case 0x00b4: lines.append(packet.text(at: 8))
+      case 0x00b5: send(GamePacket(0x00b9, .u32(npc)))
+      case 0x00b7: send(GamePacket(0x00b8, .u32(npc), .u8(choice)))
+      default:
+        send(GamePacket(0x0146, .u32(npc)))
+        return lines
+      }
+    }
+  }
+
   /// Gives items to `partner` for zeny.
   func trade(_ amount: Int, of item: Int, to partner: GameClient, for zeny: Int) throws {
     send(GamePacket(0x00e4, .u32(partner.account)))
@@ -39,13 +82,14 @@ extension GameClient {
   }
 
   /// Opens the mailbox, reads a mail and takes its attachments.
-  func collectMail(_ id: Int, hasZeny: Bool = true) throws {
+  func collectMail(_ id: Int, hasZeny: Bool = true, hasItems: Bool = true) throws {
     try openMailbox(containing: id)
     send(GamePacket(0x09ea, .u8(0), .u64(id)))
     if hasZeny {
       send(GamePacket(0x09f1, .u64(id), .u8(0)))
       try receive(0x09f2)
     }
+    guard hasItems else { return }
     send(GamePacket(0x09f3, .u64(id), .u8(0)))
     try receive(0x09f4)
   }
@@ -117,12 +161,35 @@ extension GameClient {
     try receive(0x0a28) { $0.u8(at: 2) == 0 }
   }
 
-  /// Buys the first item that the shop lists.
-  func buy(_ amount: Int, fromShopOf seller: GameClient) throws {
+  /// Buys the first item that the shop lists, and returns the offer as it was before.
+  @discardableResult
+  func buy(_ amount: Int, fromShopOf seller: GameClient) throws -> (amount: Int, price: Int) {
     send(GamePacket(0x0130, .u32(seller.account)))
     let list = try receive(0x0b3d)
     send(
       GamePacket(variable: 0x0801, .u32(seller.account), .u32(list.u32(at: 8)), .u16(amount), .u16(list.u16(at: 18))))
+    return (list.u16(at: 16), list.u32(at: 12))
+  }
+
+  /// Completes the window that a script or skill has opened. The player must own one such item.
+  func openBuyingStore(_ title: String, buying amount: Int, of item: Int, at price: Int) throws {
+    try receive(0x0810)
+    send(
+      GamePacket(
+        variable: 0x0811, .u32(amount * price), .u8(1), .text(title, size: 80), .u32(item), .u16(amount), .u32(price)))
+    try receive(0x0813)
+  }
+
+  /// Sells the first item that the buying store lists, and returns the offer as it was before.
+  func sell(_ amount: Int, toStoreOf buyer: GameClient) throws -> (amount: Int, price: Int, budget: Int) {
+    send(GamePacket(0x0817, .u32(buyer.account)))
+    let list = try receive(0x0818)
+    let item = list.u32(at: 23)
+    send(
+      GamePacket(
+        variable: 0x0819, .u32(buyer.account), .u32(list.u32(at: 8)), .u16(try slot(of: item)), .u32(item), .u16(amount)
+      ))
+    return (list.u16(at: 20), list.u32(at: 16), list.u32(at: 12))
   }
 
   func befriend(_ other: GameClient) throws {

@@ -19,6 +19,12 @@ final class GameClient {
   /// How often a map has finished loading.
   private(set) var loads: Int = 0
 
+  /// What the player's screen shows.
+  private(set) var view: GameView = GameView()
+  /// The local IPv4 address of later connections; 0 leaves the choice to the kernel.
+  var sourceAddress: UInt32 = 0
+
+  private let server: GameServer
   private let user: String
   private let password: String
   private unowned let loop: GameLoop
@@ -32,7 +38,8 @@ final class GameClient {
   private var inbox: [GamePacket] = []
   private var slots: [Container: [Int: Int]] = [:]
 
-  init(user: String, password: String, loop: GameLoop) {
+  init(user: String, password: String, server: GameServer, loop: GameLoop) {
+    self.server = server
     self.user = user
     self.password = password
     self.loop = loop
@@ -45,7 +52,7 @@ final class GameClient {
 
   func logIn() throws {
     inbox = []
-    try connect(to: loop.loginServer)
+    try connect(to: server.login)
     send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
     let accepted = try take("the login-server's answer") { $0 }
     guard accepted.id == 0x0ac4 else { throw LabError("the login of \(user) was refused (\(accepted.u8(at: 2)))") }
@@ -72,7 +79,7 @@ final class GameClient {
 
   private func selectCharacter() throws {
     inbox = []
-    try connect(to: loop.charServer, unframed: 4)
+    try connect(to: server.characters, unframed: 4)
     send(GamePacket(0x0065, .u32(account), .u32(tokens.first), .u32(tokens.second), .u16(0), .u8(sex)))
     try receive(0x08b9)
     send(GamePacket(0x09a1))
@@ -82,9 +89,9 @@ final class GameClient {
     try awaitMap { send(GamePacket(0x0066, .u8(list.u8(at: 142)))) }
   }
 
-  private func connect(to server: LinkAddress, unframed: Int = 0) throws {
+  private func connect(to address: LinkAddress, unframed: Int = 0) throws {
     isOnMapServer = false
-    connection = try GameConnection(to: server, packets: loop.packets, unframed: unframed)
+    connection = try GameConnection(to: address, from: sourceAddress, packets: server.packets, unframed: unframed)
   }
 
   // MARK: Sending and waiting
@@ -101,6 +108,11 @@ final class GameClient {
   @discardableResult
   func receive(_ id: Int, where matches: (GamePacket) -> Bool = { _ in true }) throws -> GamePacket {
     try take("packet \(String(id, radix: 16))") { $0.id == id && matches($0) ? $0 : nil }
+  }
+
+  /// Waits for the oldest unconsumed packet with one of these ids.
+  func receive(anyOf ids: [Int]) throws -> GamePacket {
+    try take("one of the packets \(ids.map { String($0, radix: 16) })") { ids.contains($0.id) ? $0 : nil }
   }
 
   /// Waits for any packet that contains `marker`, and returns the text after it.
@@ -136,7 +148,8 @@ final class GameClient {
     }
   }
 
-  private func wait(for what: String, until isDone: () -> Bool) throws {
+  /// Fails at once after a disconnect.
+  func wait(for what: String, until isDone: () -> Bool) throws {
     var context: String {
       let messages = inbox.filter { $0.id == 0x008e }.suffix(2).map {
         String(decoding: $0.bytes.dropFirst(4).prefix { $0 != 0 }, as: UTF8.self)
@@ -153,11 +166,12 @@ final class GameClient {
   // MARK: Automatic behaviour
 
   /// Handles what has arrived. `GameLoop` calls this.
-  func serve() throws {
+  func serve(isReadable: Bool) throws {
     guard let current = connection, current.isOpen else { return }
-    for packet in try current.receive() where connection === current {
+    for packet in isReadable ? try current.receive() : [] where connection === current {
       try follow(packet)
       track(packet)
+      view.apply(packet, at: LabClock.now)
       inbox.append(packet)
     }
     if isOnMapServer, LabClock.now > lastSent + GameClient.keepalive { send(GamePacket(0x0360, .u32(0))) }

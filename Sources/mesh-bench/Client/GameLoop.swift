@@ -1,30 +1,18 @@
 import Glibc
 import MeshLab
-import RathenaProtocol
-import Wire
 
-/// Runs the scripted clients of one server. While a script waits for one client, all others stay responsive.
+/// Runs scripted clients. While a script waits for one client, all others stay responsive.
 final class GameLoop {
-  /// Seconds until a wait fails.
+  /// Seconds until a wait fails, by default.
   static let patience: Double = 45
 
-  let loginServer: LinkAddress
-  let charServer: LinkAddress
-  let packets: FrameTable
+  var patience: Double = GameLoop.patience
   private var clients: [GameClient] = []
-
-  /// - Parameter packets: measured lengths of the packets that the build sends.
-  init(loginServer: String, charServer: String, packets: [UInt16: Int16]) throws {
-    guard let login = Endpoint(loginServer).flatMap(LinkAddress.init),
-      let characters = Endpoint(charServer).flatMap(LinkAddress.init)
-    else { throw LabError("\(loginServer) or \(charServer) is not an IPv4 address with a port") }
-    guard let shipped = FrameTable.client(date: 2021_11_03) else { preconditionFailure("a shipped table is missing") }
-    (self.loginServer, self.charServer, self.packets) = (login, characters, shipped.overridden(by: packets))
-  }
+  private var routines: [() throws -> Bool] = []
 
   /// The client is not logged in yet. It plays the account's first character.
-  func addClient(user: String, password: String) -> GameClient {
-    let client = GameClient(user: user, password: password, loop: self)
+  func addClient(user: String, password: String, server: GameServer) -> GameClient {
+    let client = GameClient(user: user, password: password, server: server, loop: self)
     clients.append(client)
     return client
   }
@@ -35,12 +23,23 @@ final class GameLoop {
     clients = []
   }
 
+  /// Calls `step` about once per `interval` during all later waits, until it returns false or throws. It must not wait.
+  /// Its error ends the current wait.
+  func repeating(every interval: Double, _ step: @escaping () throws -> Bool) {
+    var next = LabClock.now
+    routines.append {
+      guard LabClock.now >= next else { return true }
+      next = LabClock.now + interval
+      return try step()
+    }
+  }
+
   /// Serves all clients until `isDone`, which is checked at most once per `interval`.
   func wait(
-    for what: @autoclosure () -> String, upTo seconds: Double = GameLoop.patience, every interval: Double = 0,
+    for what: @autoclosure () -> String, upTo seconds: Double? = nil, every interval: Double = 0,
     until isDone: () throws -> Bool
   ) throws {
-    let end = LabClock.now + seconds
+    let end = LabClock.now + (seconds ?? patience)
     while try !isDone() {
       guard !BenchInterrupt.came else { throw LabError("interrupted") }
       guard LabClock.now < end else { throw LabError("timed out waiting for \(what())") }
@@ -48,13 +47,25 @@ final class GameLoop {
     }
   }
 
+  /// Serves all clients while `work` blocks another thread. The work must not use clients.
+  @discardableResult
+  func serve<Value>(during work: @escaping () throws -> Value) throws -> Value {
+    let job = try LabJob(work)
+    while !job.isDone { try run(for: 0) }
+    return try job.finish()
+  }
+
   /// Serves all clients at least once.
   func run(for seconds: Double) throws {
     let end = LabClock.now + seconds
     repeat {
-      var sockets = clients.compactMap(\.descriptor).map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+      var sockets = clients.map { pollfd(fd: $0.descriptor ?? -1, events: Int16(POLLIN), revents: 0) }
       poll(&sockets, nfds_t(sockets.count), 50)
-      for client in clients { try client.serve() }
+      for (client, socket) in zip(clients, sockets) { try client.serve(isReadable: socket.revents != 0) }
+      for _ in routines.indices {
+        let routine = routines.removeFirst()
+        if try routine() { routines.append(routine) }
+      }
     } while LabClock.now < end
   }
 }

@@ -47,6 +47,21 @@ struct GamePacket {
   func u16(at offset: Int) -> Int { number(at: offset, size: 2) }
   func u32(at offset: Int) -> Int { number(at: offset, size: 4) }
 
+  /// Two coordinates of ten bits each.
+  func cell(at offset: Int) -> (x: Int, y: Int) {
+    (u8(at: offset) << 2 | u8(at: offset + 1) >> 6, (u8(at: offset + 1) & 0x3f) << 4 | u8(at: offset + 2) >> 4)
+  }
+
+  /// The second of two such cells.
+  func destination(at offset: Int) -> (x: Int, y: Int) {
+    ((u8(at: offset + 2) & 0xf) << 6 | u8(at: offset + 3) >> 2, (u8(at: offset + 3) & 3) << 8 | u8(at: offset + 4))
+  }
+
+  /// The zero-terminated text that starts at `offset`.
+  func text(at offset: Int) -> String {
+    String(decoding: bytes.dropFirst(offset).prefix { $0 != 0 }, as: UTF8.self)
+  }
+
   /// The zero-terminated text that follows the first occurrence of `marker`.
   func text(after marker: String) -> String? {
     bytes.firstRange(of: marker.utf8).map {
@@ -55,6 +70,11 @@ struct GamePacket {
   }
 
   private func number(at offset: Int, size: Int) -> Int {
-    bytes.dropFirst(offset).prefix(size).reversed().reduce(0) { $0 << 8 | Int($1) }
+    var (value, index) = (0, min(offset + size, bytes.count))
+    while index > offset {
+      index -= 1
+      value = value << 8 | Int(bytes[index])
+    }
+    return value
   }
 }

@@ -32,10 +32,11 @@ final class TrustStage {
 
   let lab: Lab
   let play: LabPlay
-  let loop: GameLoop
+  let loop: GameLoop = GameLoop()
   /// Database values and NPC replies that were as expected.
   private(set) var checks: Int = 0
   private let rathena: LabRathena
+  private let server: GameServer
   private var players: Int = 0
   private var questions: Int = 0
 
@@ -43,7 +44,7 @@ final class TrustStage {
     guard let play = lab.play, let rathena = play.rathena else { throw LabError("the lab has no rAthena") }
     guard let profile = try lab.publishedWorld().tree?.profile else { throw LabError("the world has no build profile") }
     (self.lab, self.play, self.rathena) = (lab, play, rathena)
-    loop = try GameLoop(loginServer: rathena.address, charServer: rathena.charDoorAddress, packets: profile.toClient)
+    server = try GameServer(loginServer: rathena.address, charServer: rathena.charDoorAddress, packets: profile.toClient)
     for (town, host) in zip(Town.allCases, lab.members.dropFirst()) {
       try lab.pin(town.rawValue, to: host, within: GameLoop.patience)
     }
@@ -96,7 +97,7 @@ final class TrustStage {
       INSERT INTO skill (char_id, id, lv, flag) VALUES \(skillRows.joined(separator: ", "));
       INSERT INTO inventory (char_id, nameid, amount, identify) VALUES \(itemRows.joined(separator: ", "))
       """)
-    let client = loop.addClient(user: "player\(players)", password: LabRathena.password)
+    let client = loop.addClient(user: "player\(players)", password: LabRathena.password, server: server)
     try client.logIn()
     return client
   }

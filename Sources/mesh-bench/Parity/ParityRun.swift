@@ -1,0 +1,115 @@
+import MeshLab
+
+/// Plays scenes in lockstep on a single map-server and on the mesh, so that the same time passes on both.
+final class ParityRun {
+  /// A scene on both servers, the single map-server's first.
+  private struct Pair {
+    let name: String
+    let scenes: [any ParityScene]
+    /// Why its rows cannot be observed.
+    var failure: (single: String?, mesh: String?) = (nil, nil)
+  }
+
+  /// In the order of their rows. Ground items come first, because they expire.
+  static var allScenes: [any ParityScene.Type] {
+    [
+      ItemScene.self, PlayerScene.self, MonsterScene.self, ScriptScene.self, ShopScene.self, WarScene.self,
+      TowerScene.self, WorldScene.self,
+    ]
+  }
+
+  /// Seconds between the last change and a disturbance, except for `ParityScene.interrupt`.
+  private static let quietTime: Double = 2
+  /// Seconds until a step or a row without an answer fails.
+  private static let patience: Double = 20
+
+  private let mesh: ParityMesh
+  private let stages: [ParityStage]
+  private let loop: GameLoop
+  private let isWanted: (String) -> Bool
+  private let editedScript: String
+  private var pairs: [Pair]
+
+  /// - Parameter isWanted: selects rows by their full name.
+  init(
+    _ scenes: [any ParityScene.Type], single: ParityStage, meshed: ParityStage, mesh: ParityMesh,
+    isWanted: @escaping (String) -> Bool
+  ) throws {
+    (self.mesh, self.isWanted, stages, loop) = (mesh, isWanted, [single, meshed], single.loop)
+    pairs = scenes.map { Pair(name: $0.name, scenes: [$0.init(single), $0.init(meshed)]) }
+    editedScript = ParityContent.script(
+      of: [WorldScene.editedContent, .common] + scenes.filter { $0 != WorldScene.self }.map { $0.content })
+    try mesh.settle()
+    step("setting up") { try $0.setUp() }
+    loop.patience = ParityRun.patience
+  }
+
+  func play(_ disturbance: Disturbance, occasion: String) throws -> [ParityResult] {
+    try mesh.settle()
+    for stage in stages {
+      stage.round += 1
+      stage.disturbance = disturbance
+      try stage.reconnect()
+    }
+    // A scene whose preparation fails gets another chance in the next round.
+    let failures = pairs.map(\.failure)
+    defer { for index in pairs.indices { pairs[index].failure = failures[index] } }
+    step("preparing") { try $0.prepare() }
+    let disturb = try mesh.plan(disturbance, editedScript: editedScript)
+    let observations = try begin(disturbance, occasion: occasion, disturb)
+    return observations.map { observe in
+      let result = observe()
+      BenchNote.say(result.line)
+      return result
+    }
+  }
+
+  /// Takes the earlier readings, disturbs the mesh and waits for its players. Returns the observations to complete.
+  private func begin(_ disturbance: Disturbance, occasion: String, _ disturb: () throws -> Void) throws
+    -> [() -> ParityResult]
+  {
+    step("starting timers") { try $0.startTimers() }
+    try loop.run(for: ParityRun.quietTime)
+    let observations = pairs.flatMap { begin($0, disturbance, occasion: occasion) }
+    step(occasion) { try $0.interrupt() }
+    let players = stages[1].players
+    let (loads, start) = (players.map(\.loads), LabClock.now)
+    try disturb()
+    if disturbance == .restart { try stages[1].reconnect() }
+    try loop.wait(for: "the players' return", upTo: ParityMesh.loadingLimit) {
+      zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
+    }
+    BenchNote.say("the players are back after \((LabClock.now - start).shown) s")
+    try loop.run(for: 0.5)
+    return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
+  }
+
+  private func begin(_ pair: Pair, _ disturbance: Disturbance, occasion: String)
+    -> [(waits: Bool, observe: () -> ParityResult)]
+  {
+    zip(pair.scenes[0].rows, pair.scenes[1].rows).compactMap { row, meshRow in
+      let name = "\(pair.name).\(row.name)"
+      guard row.disturbances.contains(disturbance), isWanted(name) else { return nil }
+      let single = pair.failure.single.map { reason in { .failure(reason) } } ?? row.begin(isReference: true)
+      let meshed = pair.failure.mesh.map { reason in { .failure(reason) } } ?? meshRow.begin(isReference: false)
+      return (
+        row.waits, { ParityResult(name: name, title: row.title, occasion: occasion, single: single(), mesh: meshed()) }
+      )
+    }
+  }
+
+  /// Runs a step of every scene on both servers. A failure is reported in that scene's rows.
+  private func step(_ title: String, _ action: (any ParityScene) throws -> Void) {
+    BenchNote.say("\(title) ...")
+    for index in pairs.indices {
+      func attempt(_ side: Int) -> String? {
+        do { try action(pairs[index].scenes[side]) } catch {
+          BenchNote.say("\(pairs[index].name) on the \(side == 0 ? "single map-server" : "mesh"): \(error)")
+          return "\(title): \(error)"
+        }
+        return nil
+      }
+      pairs[index].failure = (pairs[index].failure.single ?? attempt(0), pairs[index].failure.mesh ?? attempt(1))
+    }
+  }
+}
