@@ -79,6 +79,7 @@ final class ParityRun {
     try loop.wait(for: "the players' return", upTo: ParityMesh.loadingLimit) {
       zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
     }
+    stages[1].resumedAt = LabClock.now
     BenchNote.say("the players are back after \((LabClock.now - start).shown) s")
     try loop.run(for: 0.5)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)

@@ -31,6 +31,8 @@ final class ParityStage {
   /// Counts the disturbances from 1.
   var round: Int = 0
   var disturbance: Disturbance = .move
+  /// When the players were back after the last disturbance. An earlier event says nothing about restored state.
+  var resumedAt: Double = 0
   /// Those who should be connected.
   private(set) var players: [GameClient] = []
   private let server: GameServer
@@ -133,6 +135,8 @@ final class ParityStage {
   /// Waits for an event that a timer causes, and returns the seconds from `start` to it.
   func seconds(from start: Double, upTo limit: Double, to what: String, _ time: () -> Double?) throws -> Double {
     try loop.wait(for: what, upTo: start + limit - LabClock.now) { time().map { $0 > start } ?? false }
-    return (time() ?? start) - start
+    let end = time() ?? start
+    guard end > resumedAt else { throw LabError("\(what) came after \((end - start).shown) s, before the players were back") }
+    return end - start
   }
 }

@@ -23,8 +23,8 @@ final class TowerScene: ParityScene {
         if (!unitexists(.@id[.@i])) continue;
         getunitdata .@id[.@i], .@unit;
         if (.@unit[UMOB_HP] <= 0) continue;
-        if (.@unit[UMOB_CLASS] == 1106 && .@left++ < atoi(getarg(0))) setunitdata .@id[.@i], UMOB_HP, 700 + .@left;
-        else unitkill .@id[.@i];
+        if (.@unit[UMOB_CLASS] != 1106 || .@left >= atoi(getarg(0))) unitkill .@id[.@i];
+        else setunitdata .@id[.@i], UMOB_HP, 700 + (++.@left);
       }
       """,
       "remaining": """
