@@ -14,6 +14,8 @@ class Renames {
     if (earlier != current) names_[earlier] = current;
   }
 
+  bool is_empty() const { return names_.empty(); }
+
   /// Replaces each name wherever it occurs in `text`.
   std::string apply(std::string_view text) const {
     if (names_.empty()) return std::string(text);

@@ -12,8 +12,9 @@ class MonsterRestorer {
  public:
   MonsterRestorer(MonsterTracker& tracker, const Spawners& spawners) : tracker_(tracker), spawners_(spawners) {}
 
-  /// Removes the monsters that records replace, and reserves the recorded ids before instances allocate theirs.
-  void prepare(Restoration& restoration, const std::vector<int32>& start_up_monsters) {
+  /// Also removes the start-up monsters that records replace, and reserves the ids of script monsters before
+  /// instances allocate theirs.
+  void build_line_monsters(Restoration& restoration, const std::vector<int32>& start_up_monsters) {
     std::vector<Key> keys = records.keys(RecordType::boss);
     for (Key& key : records.keys(RecordType::monster)) keys.push_back(std::move(key));
     for (const Key& key : keys) {
@@ -26,16 +27,14 @@ class MonsterRestorer {
       }
     }
     remove_start_up_monsters(start_up_monsters);
-    for (const Planned& planned : line_monsters_) reserve(planned.record.id);
     for (const Key& key : script_keys_) reserve(recorded_id(key));
-  }
-
-  void build(Restoration& restoration) {
     for (const Planned& planned : std::exchange(line_monsters_, {})) build(planned, 0);
     for (int16 map : std::exchange(dynamic_maps_, {})) {
       add_timer(gettick() + battle_config.mob_remove_delay, remove_unvisited, map, 0);
     }
+  }
 
+  void build_script_monsters(Restoration& restoration) {
     std::vector<Planned> slaves;
     for (const Key& key : std::exchange(script_keys_, {})) {
       restoration.one(key, [&](const Key&, const Reader& value) {
@@ -166,12 +165,15 @@ class MonsterRestorer {
   }
 
   void build(const Planned& planned, int32 master) {
-    release(planned.record.id);
     spawn_data* source = planned.line != nullptr ? planned.line->source : nullptr;
+    if (source == nullptr) release(planned.record.id);
     mob_data& monster = MonsterBuilder::build(planned.record, source, master);
     current_ids_[planned.record.id] = block(monster).id;
     if (source == nullptr && master == 0 && block(monster).id != planned.record.id) ++renumbered_;
-    tracker_.adopt_restored(monster, planned.key, planned.line, planned.slot);
+    // Ids, the names of an instance's NPCs and a boss's maximum HP can differ from the record.
+    const bool is_exact = block(monster).id == planned.record.id && master == planned.record.master &&
+                          planned.key.type != RecordType::boss && renames.is_empty();
+    tracker_.adopt_restored(monster, planned.key, planned.line, planned.slot, is_exact);
   }
 
   /// Masters come first, so that no record can make a monster its own master.

@@ -75,19 +75,22 @@ inline status_data decode_monster_stats(const Reader& value, status_data status)
 /// The sprite, followed by the parts that a monster with a player's sprite shows.
 using MonsterLook = std::array<int32, 12>;
 
-inline auto look_parts(view_data& view) {
-  return first_valid(
-      view,
-      [](auto& v) -> decltype(std::tie(v.look[0], v.look[0], v.look[0], v.look[0], v.look[0], v.look[0], v.look[0],
-                                       v.look[0], v.look[0], v.look[0], v.look[0], v.sex)) {
-        return std::tie(v.look[LOOK_BASE], v.look[LOOK_WEAPON], v.look[LOOK_SHIELD], v.look[LOOK_ROBE],
-                        v.look[LOOK_HEAD_TOP], v.look[LOOK_HEAD_MID], v.look[LOOK_HEAD_BOTTOM], v.look[LOOK_HAIR],
-                        v.look[LOOK_HAIR_COLOR], v.look[LOOK_CLOTHES_COLOR], v.look[LOOK_BODY2], v.sex);
-      },
-      [](auto& v) {
-        return std::tie(v.class_, v.weapon, v.shield, v.robe, v.head_top, v.head_mid, v.head_bottom, v.hair_style,
-                        v.hair_color, v.cloth_color, v.body_style, v.sex);
-      });
+template <typename View, typename = void>
+inline constexpr bool has_look_array = false;
+template <typename View>
+inline constexpr bool has_look_array<View, std::void_t<decltype(View::look)>> = true;
+
+template <typename View>
+auto look_parts(View& view) {
+  if constexpr (has_look_array<View>) {
+    auto& look = view.look;
+    return std::tie(look[LOOK_BASE], look[LOOK_WEAPON], look[LOOK_SHIELD], look[LOOK_ROBE], look[LOOK_HEAD_TOP],
+                    look[LOOK_HEAD_MID], look[LOOK_HEAD_BOTTOM], look[LOOK_HAIR], look[LOOK_HAIR_COLOR],
+                    look[LOOK_CLOTHES_COLOR], look[LOOK_BODY2], view.sex);
+  } else {
+    return std::tie(view.class_, view.weapon, view.shield, view.robe, view.head_top, view.head_mid, view.head_bottom,
+                    view.hair_style, view.hair_color, view.cloth_color, view.body_style, view.sex);
+  }
 }
 
 inline bool has_own_look(const mob_data& monster) { return monster.vd != nullptr && monster.vd != &monster.db->vd; }

@@ -32,15 +32,18 @@ class MonsterTracker {
     return ids;
   }
 
-  /// Tracks a restored monster under the key of its record.
-  void adopt_restored(mob_data& monster, const Key& key, SpawnLine* line, std::size_t slot) {
+  /// Tracks a restored monster under the key of its record, which is written again unless it `is_exact`.
+  void adopt_restored(mob_data& monster, const Key& key, SpawnLine* line, std::size_t slot, bool is_exact) {
     Tracked& tracked = insert(monster, line, slot);
     if (line == nullptr) tracked.own_name = key.name;
     tracked.is_recorded = true;
-    // An id or a stat may have changed, so the record is written again.
-    record(tracked, monster);
+    if (is_exact) {
+      remember(tracked, monster);
+    } else {
+      record(tracked, monster);
+    }
     if (line != nullptr && is_alive(monster) && !differs_from_line(monster) && !line->is_boss) {
-      tracked.area->last_occupied = gettick();
+      tracked.area->last_occupied = gettick() - active_time;
     }
     watch(tracked, monster);
   }
@@ -83,11 +86,7 @@ class MonsterTracker {
 
   /// The next checkpoint looks at this map although it has no players.
   void note_activity(int16 map) {
-    if (const auto found = areas_.find(map); found != areas_.end()) found->second.is_disturbed = true;
-  }
-
-  void note_change(int32 id) {
-    if (monsters_.count(id) != 0) unexamined_.push_back(id);
+    if (const auto found = areas_.find(map); found != areas_.end()) disturb(found->second);
   }
 
   /// A ground item has vanished here, perhaps into a looter.
@@ -98,16 +97,14 @@ class MonsterTracker {
   void checkpoint() {
     const t_tick now = gettick();
     discover();
-    map_foreachpc(note_robberies, this);
-    for (auto& [map, area] : areas_) {
-      const map_data& data = *map_getmapdata(map);
-      if (data.users > 0) area.last_occupied = now;
-      const bool is_gone = data.instance_id != area.instance_id;
-      if (!std::exchange(area.is_disturbed, false) && !is_gone && now - area.last_occupied > active_time) continue;
-      for (const auto& [id, fingerprint] : area.watched) {
-        const mob_data* monster = map_id2md(id);
-        if (monster == nullptr || value_fingerprint(*monster) != fingerprint) unexamined_.push_back(id);
-      }
+    map_foreachpc(note_player, this, now);
+    for (auto entry = active_.begin(); entry != active_.end();) {
+      Area& area = **entry;
+      const bool is_occupied = now - area.last_occupied <= active_time;
+      const bool is_gone = area.instance_id != 0 && map_getmapdata(area.map)->instance_id != area.instance_id;
+      if (std::exchange(area.is_disturbed, false) || is_occupied || is_gone) check_value(area);
+      const bool can_vanish = area.instance_id != 0 && !is_gone;
+      entry = is_occupied || can_vanish ? std::next(entry) : active_.erase(entry);
     }
     while (!unexamined_.empty()) {
       for (int32 id : std::exchange(unexamined_, {})) examine(id);
@@ -116,8 +113,9 @@ class MonsterTracker {
   }
 
   void scan(const Budget& budget) {
+    // A round of all maps takes four calls, unless the budget runs out.
     std::size_t visited = 0;
-    while (!budget.spent() && (!slice_.empty() || visited++ < areas_.size())) {
+    while (!budget.spent() && (!slice_.empty() || visited++ <= areas_.size() / 4) && !areas_.empty()) {
       if (slice_.empty()) {
         const auto next = areas_.upper_bound(last_scanned_);
         Area& area = (next != areas_.end() ? next : areas_.begin())->second;
@@ -192,11 +190,28 @@ class MonsterTracker {
     return 0;
   }
 
-  /// Stealing leaves no other trace, and needs a thief next to the monster.
-  static int32 note_robberies(map_session_data* player, va_list arguments) {
+  static int32 note_player(map_session_data* player, va_list arguments) {
     const block_list& place = block(*player);
-    if (place.prev != nullptr) va_arg(arguments, MonsterTracker*)->note_nearby(place.m, place.x, place.y);
+    if (place.prev == nullptr) return 0;
+    MonsterTracker& tracker = *va_arg(arguments, MonsterTracker*);
+    const t_tick now = va_arg(arguments, t_tick);
+    Area& area = tracker.area_of(place.m);
+    if (std::exchange(area.last_occupied, now) != now) tracker.active_.insert(&area);
+    // Stealing leaves no other trace, and needs a thief next to the monster.
+    tracker.note_nearby(place.m, place.x, place.y);
     return 0;
+  }
+
+  void disturb(Area& area) {
+    area.is_disturbed = true;
+    active_.insert(&area);
+  }
+
+  void check_value(const Area& area) {
+    for (const auto& [id, fingerprint] : area.watched) {
+      const mob_data* monster = map_id2md(id);
+      if (monster == nullptr || value_fingerprint(*monster) != fingerprint) unexamined_.push_back(id);
+    }
   }
 
   void note_nearby(int16 map, int16 x, int16 y) {
@@ -212,7 +227,7 @@ class MonsterTracker {
     const auto found = tracker.monsters_.find(object->id);
     if (found == tracker.monsters_.end()) return 0;
     Area& area = *found->second.area;
-    area.is_disturbed = true;
+    tracker.disturb(area);
     if (area.watched.count(object->id) == 0) tracker.unexamined_.push_back(object->id);
     return 0;
   }
@@ -232,6 +247,7 @@ class MonsterTracker {
     area.instance_id = data.instance_id;
     area.own_name = data.name;
     area.name = place_of(data);
+    if (area.instance_id != 0) active_.insert(&area);
     return area;
   }
 
@@ -245,7 +261,7 @@ class MonsterTracker {
     Tracked& tracked = insert(monster, line, slot);
     if (line == nullptr) {
       // A script that spawns a wave has often killed the one before.
-      tracked.area->is_disturbed = true;
+      disturb(*tracked.area);
       if (playing()) spawners_.note(monster, false);
     }
     if (line == nullptr || is_rare(*monster.spawn)) unexamined_.push_back(tracked.id);
@@ -343,6 +359,10 @@ class MonsterTracker {
       } while (records.contains(key_of(tracked)));
     }
     records.put(key_of(tracked), MonsterEncoder::encode(monster));
+    remember(tracked, monster);
+  }
+
+  static void remember(Tracked& tracked, mob_data& monster) {
     tracked.is_recorded = true;
     tracked.fingerprint = state_fingerprint(monster);
     tracked.x = block(monster).x;
@@ -405,6 +425,8 @@ class MonsterTracker {
 
   const Spawners& spawners_;
   std::map<int16, Area> areas_;
+  /// The maps that a checkpoint considers: those that are occupied or disturbed, and those of instances.
+  std::set<Area*> active_;
   std::unordered_map<int32, Tracked> monsters_;
   /// Monsters that the next checkpoint must examine.
   std::vector<int32> unexamined_;

@@ -29,9 +29,9 @@ class Monsters : public Module {
     if (phase == Phase::variables) {
       discover_start_up_monsters();
       spawners_.restore(restoration);
-      restorer_.prepare(restoration, std::exchange(start_up_monsters_, {}));
+      restorer_.build_line_monsters(restoration, std::exchange(start_up_monsters_, {}));
     } else if (phase == Phase::monsters) {
-      restorer_.build(restoration);
+      restorer_.build_script_monsters(restoration);
     } else if (phase == Phase::items) {
       items_.restore(restoration);
     } else if (phase == Phase::done) {
