@@ -10,6 +10,7 @@
 #include "../mesh/module.hpp"
 #include "../mesh/renames.hpp"
 #include "../mesh/sql_statement.hpp"
+#include "../mesh/war.hpp"
 
 namespace fuzz {
 
@@ -60,7 +61,16 @@ inline void parse_script_state(std::string_view bytes) {
       });
 }
 
+inline void parse_war(std::string_view bytes) {
+  try {
+    const mesh::War war = mesh::War::decode(mesh::Reader(bytes));
+    expect(war.is_running || war.outcome(mesh::War::Request::end, 0, 0) == mesh::War::Outcome::peace);
+  } catch (const mesh::BadRecord&) {
+  }
+}
+
 inline void parse(std::string_view bytes) {
+  parse_war(bytes);
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
   mesh::Store store;

@@ -115,13 +115,16 @@ class MonsterRestorer {
     require(line != nullptr && separator < key.name.size(), "its spawn line no longer exists");
     std::size_t slot = 0;
     std::from_chars(key.name.data() + separator + 1, key.name.data() + key.name.size(), slot);
+    require(slot < line->slots.size() && line->key(key.map, slot) == key, "its spawn line has fewer monsters");
+    mob_data* fresh = map_id2md(line->slots[slot]);
+    const bool is_listed = std::count(std::begin(map.moblist), std::end(map.moblist), line->source) != 0;
+    require(is_listed || (fresh != nullptr && fresh->spawn == line->source), "its spawn line was unloaded");
     spawn_data& source = *line->source;
-    require(slot < source.num && line->key(key.map, slot) == key, "its spawn line has fewer monsters");
     if (line->is_boss && !value.has(monster_field::id)) return;
 
     line_monsters_.push_back({key, MonsterRecord(value, map, &source), line, slot});
     if (source.state.dynamic) dynamic_maps_.insert(map.m);
-    if (mob_data* fresh = map_id2md(line->slots[slot])) {
+    if (fresh != nullptr) {
       // rAthena shrinks a static line with each monster that it frees.
       if (!source.state.dynamic) ++source.num;
       remove(*fresh);
