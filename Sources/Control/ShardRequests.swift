@@ -6,6 +6,8 @@ package enum ShardRequest: Hashable, Sendable {
   case maps
   /// Why a map is where it is: ranks, scores, loads, moves. -> `PlacementReply`
   case explain(map: String)
+  /// Answered with `MapStateReply`.
+  case mapState(map: String)
   /// One key of a shard's state. Only the shard's owner answers. -> `StateReply`
   case get(shard: String, key: [UInt8])
   /// -> `StateWriteReply`, once the write is acknowledged in its class
@@ -32,7 +34,7 @@ package enum ShardRequest: Hashable, Sendable {
 
   package var changesSomething: Bool {
     switch self {
-    case .ring, .maps, .explain, .get, .list, .watch, .history, .drainPlan: false
+    case .ring, .maps, .explain, .mapState, .get, .list, .watch, .history, .drainPlan: false
     case .restore(let restore): restore.plan != nil
     case .write, .drain, .undrain, .pin, .unpin: true
     }
@@ -48,6 +50,7 @@ package enum ShardRequest: Hashable, Sendable {
     case .ring: "ring"
     case .maps: "maps"
     case .explain: "explain"
+    case .mapState: "map.state"
     case .get: "state.get"
     case .write(let write): write.value == nil ? "state.delete" : "state.put"
     case .list: "state.list"
@@ -171,7 +174,7 @@ extension ShardRequest {
     var form = Form()
     switch self {
     case .ring, .maps: break
-    case .explain(let map), .unpin(let map): form.map = map
+    case .explain(let map), .mapState(let map), .unpin(let map): form.map = map
     case .get(let shard, let key):
       form.shard = shard
       form.key = StateBytes(key)
@@ -207,6 +210,7 @@ extension ShardRequest {
 
   static let verbs: Set = [
     "ring", "maps", "explain", "state.get", "state.put", "state.delete", "state.list", "state.watch", "state.history",
+    "map.state",
     "state.restore", "drain.plan", "drain", "undrain", "pin", "unpin",
   ]
 
@@ -216,6 +220,7 @@ extension ShardRequest {
     case "ring": self = .ring
     case "maps": self = .maps
     case "explain": self = .explain(map: try ShardRequest.need(form.map, "map"))
+    case "map.state": self = .mapState(map: try ShardRequest.need(form.map, "map"))
     case "state.get":
       self = .get(shard: try ShardRequest.need(form.shard, "shard"), key: try ShardRequest.bytes(form.key, "key"))
     case "state.put", "state.delete":

@@ -1,7 +1,7 @@
 import GameLogs
 import Wire
 
-/// The messages of log forwarding, and the SQL literals made from their values.
+/// The messages of log forwarding and of `$` variables, and the SQL literals made from their values.
 enum GameLogsFuzz {
   static var seeds: [[UInt8]] {
     var upload = LogUpload(.forwarding, reason: "é")
@@ -10,11 +10,22 @@ enum GameLogsFuzz {
       upload.rows[table] = [LogRow(id: 7, localTime: "2026-01-02 03:04:05", unixTime: 1_767_323_045, values: values)]
     }
     let delivery = LogDelivery(host: HostID(rawValue: 1), name: "a", upload: upload.bytes)
-    return [upload.bytes, LogReceipt(.collecting).bytes, HelperMessages.framed(delivery.bytes)]
+    var bucket = VariableBucket()
+    if let key = VariableKey(name: "$prize$", index: 3) {
+      bucket.variables[key] = VariableVersion(changed: 9, value: "é'")
+    }
+    var answer = VariableAnswer(.more, problem: "é")
+    answer.buckets[5] = bucket.encoded.bytes
+    return [
+      upload.bytes, LogReceipt(.collecting).bytes, HelperMessages.framed(delivery.bytes), bucket.encoded.bytes,
+      answer.bytes,
+    ]
   }
 
   static func run(_ bytes: UnsafeRawBufferPointer) {
     let message = [UInt8](bytes)
+    if let bucket = try? VariableBucket(message) { precondition((try? VariableBucket(bucket.encoded.bytes)) == bucket) }
+    if let answer = try? VariableAnswer(message) { precondition((try? VariableAnswer(answer.bytes)) == answer) }
     var framing = HelperMessages()
     for framed in (try? framing.append(bytes)) ?? [] { keep((try? LogDelivery(framed))?.name ?? "") }
     if let receipt = try? LogReceipt(message) { precondition((try? LogReceipt(receipt.bytes)) == receipt) }

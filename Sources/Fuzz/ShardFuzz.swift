@@ -1,5 +1,6 @@
 import MapShard
 import NodeCore
+import RathenaProtocol
 import Wire
 
 /// What hosts say to each other about shards, as their decoders see it.
@@ -101,6 +102,7 @@ enum FuzzShards {
       .order([UInt8](repeating: 3, count: UncleanOrder.size)),
       .look,
       .sight(sight),
+      .games(GameReport(extensionState: .mismatch(version: 2), shardsInPlay: [shard])),
     ]
     return messages.compactMap { $0.encoded() }
   }
@@ -154,6 +156,7 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .order(let order)?: precondition(order.count == UncleanOrder.size, "an order has one size")
   case .look?: break
   case .quarantined(let hosts)?: keep(hosts.count)
+  case .games(let report)?: keep(report.shardsInPlay.count)
   case .sight(let sight)?: keep(sight.hosts.count + sight.shards.count)
   case nil: break
   }

@@ -49,6 +49,7 @@ func fuzzReplies(_ bytes: UnsafeRawBufferPointer) {
     keep(StatusScreen.text(status, for: terminal))
     keep(StatusScreen.plain(status))
   }
+  if let placement = read(PlacementReply.self) { keep(PlacementScreen(for: terminal).facts(placement)) }
   if let members = read(MembersReply.self) {
     keep(MembersScreen.text(members, for: terminal))
     keep(MembersScreen.plain(members))

@@ -187,7 +187,7 @@ private func decode<Message>(
 }
 
 extension Reader {
-  fileprivate mutating func text(atMost limit: Int) throws(WireError) -> String {
+  mutating func text(atMost limit: Int) throws(WireError) -> String {
     let bytes = try take(count(atMost: limit))
     let text = String(decoding: bytes, as: UTF8.self)
     guard text.utf8.elementsEqual(bytes) else { throw .invalid }
@@ -196,12 +196,12 @@ extension Reader {
 }
 
 extension Writer {
-  fileprivate mutating func text(_ text: String) {
+  mutating func text(_ text: String) {
     varint(UInt64(text.utf8.count))
     append(Array(text.utf8))
   }
 
-  fileprivate mutating func reason(_ reason: String) {
+  mutating func reason(_ reason: String) {
     text(reason.utf8.count <= reasonLimit ? reason : String(reason.unicodeScalars.prefix(reasonLimit / 4)))
   }
 }

@@ -11,6 +11,13 @@ enum SQL {
     String(decoding: value.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 0xf)]] }, as: UTF8.self)
   }
 
+  /// The text in a result of `HEX()`.
+  static func text(hexadecimal: String) -> String {
+    let nibbles = hexadecimal.utf8.map { $0 > UInt8(ascii: "9") ? ($0 & 0xf) &+ 9 : $0 & 0xf }
+    let bytes = stride(from: 1, to: nibbles.count, by: 2).map { nibbles[$0 - 1] << 4 | nibbles[$0] }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+
   /// `(a, b), (c, d)`
   static func tuples(_ rows: [[String]]) -> String {
     rows.map { "(\($0.joined(separator: ", ")))" }.joined(separator: ", ")

@@ -11,6 +11,9 @@ extension ShardHost {
   /// Whether the newest record known here names this host, whether it may act or not.
   package func owns(_ shard: ShardID) -> Bool { index(of: shard).map(isOwner) ?? false }
 
+  /// This host's copy of a shard. On a follower it can be behind the owner's.
+  package func committedState(of shard: ShardID) -> ShardState? { index(of: shard).map { replicas[$0].state } }
+
   /// An entry that is held in memory, committed or not.
   package func entry(_ shard: ShardID, at sequence: UInt64) -> Entry? {
     index(of: shard).flatMap { replicas[$0].log[sequence] }

@@ -149,6 +149,7 @@ extension Shell {
     rathena?.doorPorts?.close()
     endSummaries()
     gameLogs?.stop()
+    rathena?.variables?.stop()
     for doctor in doctors { doctor.cancel() }
     disk.whenIdle { [unowned self] in
       audit.whenIdle { [unowned self] in

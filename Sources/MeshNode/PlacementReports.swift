@@ -218,7 +218,7 @@ extension Shell {
       }
       .map { "\(name(of: $0)), which has a copy in sync and is \(memberState(of: $0).rawValue)" }
     }
-    return PlacementReply(
+    var reply = PlacementReply(
       at: at, map: map,
       shard: report
         ?? MapsReply.Shard(
@@ -234,6 +234,8 @@ extension Shell {
           epoch: move.epoch.rawValue, reason: move.reason?.words ?? "as this host found it",
           plan: move.plan == 0 ? nil : move.plan)
       }, waitsFor: waits, steward: node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
+    reply.staysForGame = node.stewardship.staysForGame(id)
+    return reply
   }
 }
 

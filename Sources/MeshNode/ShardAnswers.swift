@@ -39,6 +39,7 @@ extension Shell {
       case .explain(let map):
         let (id, _) = try names.find(map)
         return inSight(connection) { $0.placementReply(map, id, names).line() }
+      case .mapState(let map): return try mapState(of: names.find(map), for: connection)
       case .drainPlan(let host):
         let target = try drainTarget(host)
         return inSight(connection) { $0.drainPlanReply(target, names).line() }
@@ -177,7 +178,7 @@ extension Shell {
   }
 
   /// By the newest that is known here: a host that has left the set is told of later records by the steward alone.
-  private func keepsCopy(of shard: ShardID) -> Bool {
+  func keepsCopy(of shard: ShardID) -> Bool {
     let told = node.stewardship.directory[shard]
     if told?.replicas.contains(identity.host) ?? false { return true }
     if let held = node.shards.view(of: shard)?.rec?.record, held.version >= told?.version ?? 0 {

@@ -21,6 +21,7 @@ extension Shell {
       testUplink()
       if node.worlds.waitsForTree { rathena?.supervisor?.readTree() }
     }
+    keepGames(isReportDue: tick % Shell.reportTicks == 0)
     tellHolds()
     tellDrains()
     tellWaits()

@@ -75,6 +75,8 @@ final class Shell {
   /// At the bridge only.
   var summaries: SummaryProcess?
   var gameLogs: LogForwarding?
+  /// Replays map journals for `mesh-ctl map`.
+  lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: 4)
   var summaryMemory = SummaryMemory()
   var drillClock = DrillClock()
 

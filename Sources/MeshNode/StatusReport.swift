@@ -26,11 +26,13 @@ extension Shell {
     }
     let agreement = viewAgreement()
     let shards = shardCounts()
-    return StatusReply(
+    var reply = StatusReply(
       at: Timestamp(nanoseconds: now.wall), network: networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards,
       warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + voterWarnings
-        + (rathena?.firewall?.warnings ?? []))
+        + (rathena?.firewall?.warnings ?? []) + extensionWarnings)
+    reply.extensions = extensionEntries
+    return reply
   }
 
   /// What this host tells others about where it is.
@@ -71,7 +73,7 @@ extension Shell {
   // MARK: Warnings
 
   /// More of one kind are counted by the first lines of the screen.
-  private static let warningsOfAKind = 8
+  static let warningsOfAKind = 8
 
   private func warnings(_ views: [MemberView], _ agreement: ViewAgreement, now: Now) -> [Warning] {
     var warnings: [Warning] = []

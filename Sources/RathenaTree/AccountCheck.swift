@@ -86,9 +86,9 @@ struct AccountCheck {
       evidence: closed.map { grant(on: $0, to: user) }, check: check)
   }
 
-  /// A shard's shop tables, such as `vendings_` and the shard's id, and the table of the mesh's script.
+  /// A shard's shop tables, such as `vendings_` and the shard's id, and the tables of the mesh's scripts.
   private static func isCreatedAtStart(_ table: String) -> Bool {
-    table == "p2p_players"
+    ["p2p_players", "p2p_variables"].contains(table)
       || ["vendings_", "vending_items_", "buyingstores_", "buying_items_"].contains(String(table.dropLast(16)))
         && table.suffix(16).allSatisfy(\.isHexDigit)
   }

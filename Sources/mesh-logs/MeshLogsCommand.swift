@@ -9,7 +9,7 @@ import Wire
 @main
 struct MeshLogsCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "mesh-logs", abstract: "Reads or stores forwarded rAthena log rows for mesh-node.",
+    commandName: "mesh-logs", abstract: "Reads or stores rAthena log rows and script variables for mesh-node.",
     discussion: """
       mesh-node starts this program, so that the node itself never waits for a database. Each binary message on standard \
       input gets one answer on standard output. `mesh-ctl bridge logs` shows the state of log forwarding.
@@ -24,12 +24,22 @@ struct MeshLogsCommand: ParsableCommand {
   @Option(help: ArgumentHelp("Store uploads, up to this many rows per host, table and day.", valueName: "rows"))
   var collect: Int?
 
+  @Flag(help: "Exchange `$` variables with the map-servers' database instead of log rows.")
+  var variables: Bool = false
+
+  @Flag(help: "With --variables: this database is the operator's, so its existing values win over other hosts'.")
+  var operators: Bool = false
+
   func validate() throws {
     guard collect ?? 1 > 0 else { throw ValidationError("--collect needs a number above 0") }
   }
 
   func run() throws {
     signal(SIGPIPE, SIG_IGN)
+    if variables {
+      let store = VariableStore(open: openVariables)
+      return try serve { store.answer($0).bytes }
+    }
     guard let collect else {
       let source = LogSource { () throws(DatabaseFailure) in try connect(isCollector: false) }
       return try serve { message in
@@ -65,6 +75,17 @@ struct MeshLogsCommand: ParsableCommand {
     }
     guard let database, isCollector || database.isUsedByMapServers else { return nil }
     return LogConnection(try database.connect(), tableName: database.tableName)
+  }
+
+  private func openVariables() throws(DatabaseFailure) -> (database: any DatabaseConnection, table: VariableTable)? {
+    let database: VariableDatabase?
+    do throws(Fault) {
+      database = try VariableDatabase(of: rathena, interConfiguration: interConfig)
+    } catch {
+      throw DatabaseFailure(error.sentence)
+    }
+    guard let database else { return nil }
+    return (try database.connect(), VariableTable(mapreg: database.tableName, isOperators: operators))
   }
 
   /// Returns at the end of the input.

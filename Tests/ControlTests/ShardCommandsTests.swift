@@ -16,7 +16,7 @@ struct ShardCommandsTests {
     func note(_ request: ControlRequest) {
       guard case .shards(let request) = request, request != .ring, request != .maps else { return }
       switch request {
-      case .explain, .drainPlan: return
+      case .explain, .mapState, .drainPlan: return
       default: break
       }
       requests.withLock { $0.append(request) }
@@ -55,6 +55,13 @@ struct ShardCommandsTests {
   }
 
   // MARK: Looking
+
+  @Test func mapAddsTheStateIfTheNodeKnowsTheRequest() async throws {
+    let older = try await run("map", "prontera", "--json")
+    #expect(older.code == 0 && !older.output.contains("map_state"))
+    let newer = try await run("map", "prt", "--json")
+    #expect(JSONLine.decode(PlacementReply.self, from: Array(newer.output.utf8))?.mapState == MapStateScreenTests.state)
+  }
 
   @Test func screensAreTheGoldenOnes() async throws {
     for (command, golden) in [

@@ -174,6 +174,49 @@ import Wire
     #expect(changed == mesh.view.placed().shards.map { Set($0.replicas) })
   }
 
+  @Test func reliefPassesOverGamesInProgress() {
+    var mesh = Mesh(view())
+    let host = mesh.view.hosts[0].id
+    mesh.overload(host)
+    for index in mesh.view.shards.indices { mesh.view.shards[index].staysForGame = index % 20 == 0 }
+    let held = Set(mesh.view.shards.filter { $0.staysForGame && $0.standing?.owner == host }.map(\.id))
+    let before = mesh.owned(by: host)
+    for _ in 0..<50 {
+      mesh.pass(seconds: 10)
+      let moves = mesh.decide()
+      #expect(held.isDisjoint(with: moves.map(\.shard)))
+      mesh.fulfil(moves)
+    }
+    #expect(!held.isEmpty && mesh.owned(by: host) < before && mesh.steward.counters.movesExpired == 0)
+  }
+
+  @Test func aGameOutweighsListsAndCapsButNotOrdersOrDeaths() throws {
+    var mesh = Mesh(view())
+    for index in mesh.view.shards.indices { mesh.view.shards[index].staysForGame = true }
+    mesh.view.hosts[0].weight = 1
+    mesh.view.rules.maximumMapsPerHost = 41
+    for _ in 0..<10 {
+      mesh.pass(seconds: 10)
+      #expect(mesh.decide().isEmpty)
+    }
+    let placement = mesh.view.placed()
+    #expect(placement.shards.allSatisfy { $0.reason == .gameInProgress })
+    #expect(placement.shards.contains { shard in !shard.replicas.contains { $0 == shard.owner } })
+
+    var ended = mesh
+    for index in ended.view.shards.indices { ended.view.shards[index].staysForGame = false }
+    ended.pass(seconds: 10)
+    #expect(!ended.decide().isEmpty)
+    var drained = mesh
+    drained.view.hosts[1].isDraining = true
+    #expect(Set(drained.decide().map(\.reason)) == [.drain])
+    let shard = mesh.view.shards[0]
+    mesh.view[shard: shard.id].pin = try #require(shard.standing?.members.first { $0 != shard.standing?.owner })
+    #expect(mesh.decide().map(\.reason) == [.pin])
+    mesh.view.shards[1].standing?.owner = nil
+    #expect(mesh.view.placed().shard(mesh.view.shards[1].id)?.reason == .death)
+  }
+
   @Test func aShardThatHasMovedStays() {
     var mesh = Mesh(view())
     mesh.overload(mesh.view.hosts[0].id)

@@ -162,5 +162,7 @@ struct ExtensionTests {
     try build(1)
     try remove()
     try expect(.warn, "src/custom does not")
+    try tree.write("map-server", "#!/bin/sh\nexec ./real \"$@\"\n")
+    try expect(.skip, "wrapper")
   }
 }

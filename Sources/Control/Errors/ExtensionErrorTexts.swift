@@ -9,20 +9,20 @@ extension ErrorCode.Text {
     """)
 
   static let extensionVersion: ErrorCode.Text = ErrorCode.Text(
-    "extension version mismatch", "the map-server has extension version {found}, but this node needs {needed}",
+    "extension version mismatch", "the map-server of {host} has extension version {version}, which its node cannot use",
     help: "mesh-ctl rathena write --help",
     """
     The map-server was built with the extension of another release. It runs as a stock map-server, so a failover or \
-    move resets its map state. On this host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
+    move resets its map state. On that host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
     `mesh-ctl reload`.
     """)
 
   static let extensionMissing: ErrorCode.Text = ErrorCode.Text(
-    "map-server lacks the extension", "this host's map-server lacks the extension that saved the state of {shards}",
+    "map-server lacks the extension", "{host} lacks the extension, so a failover to it would reset {shards}",
     help: "mesh-ctl rathena write --help",
     """
-    Another host runs these shards with the extension. If this host takes over, bosses, ground items, instances and \
-    script state are reset. On this host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
+    The owner runs these shards with the extension. If the named host takes over, bosses, ground items, instances and \
+    script state are reset. On that host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
     `mesh-ctl reload`. The warning is expected while you install the extension one host at a time.
     """)
 

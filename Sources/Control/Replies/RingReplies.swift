@@ -147,6 +147,10 @@ package struct PlacementReply: Reply, Hashable {
   package var waitsFor: [String]
   /// Who decides; without candidates it did not answer.
   package var steward: HostName?
+  /// The shard is not moved for balance, because that would reset a game in progress.
+  package var staysForGame: Bool?
+  /// Only from `mesh-ctl map`.
+  package var mapState: MapStateReply?
 
   package struct Candidate: Codable, Hashable, Sendable {
     /// From 1; `nil`: not eligible.

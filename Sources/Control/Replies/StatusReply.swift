@@ -9,6 +9,8 @@ package struct StatusReply: Reply, Hashable {
   package var own: OwnHost
   /// How the shards of the active world stand; `nil` without one.
   package var shards: ShardCounts?
+  /// Of this host and the hosts that report to it; `nil` if none runs map-servers.
+  package var extensions: [HostExtension]?
   /// Worst first, then by code, then by subject.
   package var warnings: [Warning]
 

@@ -27,7 +27,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(RingReply.self, "ring"), ReplySchema(MapsReply.self, "maps"),
       ReplySchema(PlacementReply.self, "map", "explain MAP"), ReplySchema(DrainReply.self, "drain", "undrain"),
       ReplySchema(DrainPlanReply.self, "drain --dry-run"), ReplySchema(PinReply.self, "pin", "unpin"),
-      ReplySchema(StateReply.self, "state get"),
+      ReplySchema(MapStateReply.self), ReplySchema(StateReply.self, "state get"),
       ReplySchema(StateWriteReply.self, "state put", "state delete"), ReplySchema(StateListReply.self, "state list"),
       ReplySchema(StateChangeReply.self, "state watch"), ReplySchema(StateHistoryReply.self, "state history"),
       ReplySchema(StateRestoreReply.self, "state restore"),

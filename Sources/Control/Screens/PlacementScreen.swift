@@ -39,6 +39,7 @@ package struct PlacementScreen {
     if !shard.learners.isEmpty { text += terminal.field("learning", shard.learners.map(\.shown)) }
     if let host = shard.pinned { text += terminal.field("pinned", ["to \(host.shown)"]) }
     if !reply.waitsFor.isEmpty { text += terminal.field("waits for", reply.waitsFor.map { $0.printable(limit: 80) }) }
+    if let state = reply.mapState { text += MapStateScreen(state, of: reply, for: terminal).text }
     if terminal.isTerminal { text += "next: mesh-ctl explain \(reply.map.printable(limit: 31))\n" }
     return text
   }
@@ -91,9 +92,15 @@ package struct PlacementScreen {
     guard let load = reply.load, let bound = reply.bound else { return "" }
     var text = "It takes \(Figures.decimal(load, 3)) of a core"
     if let weight = reply.leastWeight, weight > 1 { text += "; hosts below a weight of \(weight) are too weak for it" }
-    text +=
-      ". LOAD is a host's over its fair share; above \(Figures.decimal(bound, 2)) it gives this shard away, "
-      + "once that has been there for check_interval"
+    if reply.staysForGame == true {
+      text +=
+        ". It is not moved for balance: it has had players in the last 12 hours, and a host with a copy lacks the "
+        + "extension, so a move could reset bosses and instances. A drain or pin still moves it"
+    } else {
+      text +=
+        ". LOAD is a host's over its fair share; above \(Figures.decimal(bound, 2)) it gives this shard away, "
+        + "once that has been there for check_interval"
+    }
     return "\n" + terminal.wrap(text, first: inner.width, rest: inner.width).map { "  \($0)\n" }.joined()
   }
 

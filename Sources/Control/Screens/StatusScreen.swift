@@ -4,6 +4,7 @@ package enum StatusScreen {
     var text = verdict(reply, for: terminal) + "\n"
     text += hostsLine(reply.hosts, terminal)
     if let shards = reply.shards { text += shardLines(shards, terminal) }
+    if let extensions = reply.extensions { text += terminal.field("extension", extensionParts(extensions)) }
     text += terminal.field("view", [viewPart(reply.view)])
     let own = reply.own
     text += terminal.field(
@@ -56,7 +57,8 @@ package enum StatusScreen {
       ].map { ($0.0, "\($0.1)") }
     }
     let warnings = reply.warnings.map { "warning\t\($0.code)\t\($0.sentence.printable())\t\($0.command.printable())\n" }
-    return (pairs + (shards ?? [])).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
+    let ownExtension = reply.extensions?.first { $0.host.id == own.id }.map { [("extension", $0.state.rawValue)] }
+    return (pairs + (shards ?? []) + (ownExtension ?? [])).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
   }
 
   private static func hostsLine(_ hosts: HostCounts, _ terminal: Terminal) -> String {
@@ -76,6 +78,16 @@ package enum StatusScreen {
       ])
       + terminal.field(
         "copies", ["\(terminal.number(counts.shardsFull)) full  \(terminal.number(counts.shardsShort)) short"])
+  }
+
+  private static func extensionParts(_ extensions: [HostExtension]) -> [String] {
+    let labels: [(HostExtension.State, String)] = [(.active, "active"), (.absent, "missing"), (.mismatch, "wrong version")]
+    let parts = labels.compactMap { state, label -> String? in
+      let hosts = extensions.filter { $0.state == state }.map(\.host.shown)
+      guard !hosts.isEmpty else { return nil }
+      return "\(label) on \(hosts.count > 3 ? Plural.of(hosts.count, "host") : hosts.joined(separator: " and "))"
+    }
+    return parts + (extensions.contains { $0.state == .active } ? [] : ["so a failover resets map state"])
   }
 
   private static func viewPart(_ view: ViewAgreement) -> String {

@@ -8,7 +8,7 @@ extension Drafting {
       if let owner = livingOwner(shards[row]) {
         ledger.add(shards[row], to: owner)
         owners[row] = owner
-        reasons[row] = .incumbent
+        reasons[row] = shards[row].staysForGame ? .gameInProgress : .incumbent
       }
       if !keepsOwner(row) { open.append(row) }
     }
@@ -22,7 +22,7 @@ extension Drafting {
   private func keepsOwner(_ row: Int) -> Bool {
     guard let owner = owners[row] else { return false }
     if shards[row].pin != nil, let pin = pinned(shards[row]) { return pin == owner }
-    return lists[row].contains(owner) && table.owns(owner, shards[row])
+    return (lists[row].contains(owner) || shards[row].staysForGame) && table.owns(owner, shards[row])
   }
 
   /// Shards that hosts above `max_maps_per_host` should give, those with the fewest players first.
@@ -36,6 +36,7 @@ extension Drafting {
     guard surplus.contains(where: { $0 > 0 }) else { return [] }
     let isOpen = Set(open)
     let order = shards.indices.filter { shards[$0].kind == .maps && !isOpen.contains($0) && shards[$0].pin == nil }
+      .filter { !shards[$0].staysForGame }
       .sorted { left, right in
         let (mine, others) = (shards[left], shards[right])
         return (mine.players, mine.weighedLoad, left) < (others.players, others.weighedLoad, right)

@@ -103,7 +103,7 @@ private struct ListCheck {
     let isWaiting = placed.reason == .waitsForCopy || placed.reason == .death
     if !isWaiting {
       if !table.owns(index, shard) { found.append("\(shard.id): its owner may not own") }
-      if !placed.replicas.contains(owner) {
+      if !placed.replicas.contains(owner), placed.reason != .gameInProgress {
         found.append("\(shard.id): its owner is not on the list")
       }
     }

@@ -21,6 +21,8 @@ package enum OwnerReason: UInt8, Sendable, CaseIterable {
   case waitsForCopy = 11
   /// No host may own it.
   case nobody = 12
+  /// The owner keeps the shard because of `PlacementShard.staysForGame`.
+  case gameInProgress = 13
 
   /// What is kept in the register when a move for this reason is made; `nil` where nothing moves.
   package var change: ChangeReason? {
@@ -31,7 +33,7 @@ package enum OwnerReason: UInt8, Sendable, CaseIterable {
     case .pin: .pin
     case .relief, .cap: .relief
     case .unfit, .placement: .placement
-    case .incumbent, .waitsForCopy, .nobody: nil
+    case .incumbent, .waitsForCopy, .nobody, .gameInProgress: nil
     }
   }
 
@@ -48,6 +50,7 @@ package enum OwnerReason: UInt8, Sendable, CaseIterable {
     case .cap: "takes it from a host with more maps than max_maps_per_host"
     case .relief: "carries less than its share, the former owner carried more"
     case .waitsForCopy: "should give the shard away and waits until another host has a whole copy"
+    case .gameInProgress: "keeps the shard, because a move would reset a game in progress"
     case .nobody: "no host may own the shard"
     }
   }

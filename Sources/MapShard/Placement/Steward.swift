@@ -264,7 +264,7 @@ package struct Steward: Sendable {
   }
 
   private func mayMove(_ shard: PlacementShard, _ view: StewardView, _ now: Now) -> Bool {
-    guard let standing = shard.standing else { return false }
+    guard let standing = shard.standing, !shard.staysForGame else { return false }
     return now.monotonic >= standing.since &+ view.residence
   }
 

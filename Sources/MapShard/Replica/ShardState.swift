@@ -56,6 +56,8 @@ package struct ShardState: Hashable, Sendable {
 
   func item(_ key: [UInt8]) -> Item? { segments[ShardState.segment(of: key)][key] }
 
+  package func value(for key: [UInt8]) -> [UInt8]? { item(key)?.value }
+
   /// The entry follows `position`.
   package mutating func apply(_ entry: Entry) {
     let segment = ShardState.segment(of: entry.key)

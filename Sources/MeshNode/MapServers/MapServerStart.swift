@@ -135,7 +135,16 @@ struct MapServerStart: Sendable {
       interConfiguration: rathena.interConfiguration)
     try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)
     try MapServerPlace.write(configuration.interText, to: configuration.interFile)
-    try MapServerPlace.write(configuration.startText(like: ShopTables(stock)), to: configuration.startFile)
+    let scripts = configuration.startText(like: ShopTables(stock)) + (try variableScript(stock))
+    try MapServerPlace.write(scripts, to: configuration.startFile)
     return configuration
+  }
+
+  /// Empty if the program may have the extension, which keeps the variables itself.
+  private func variableScript(_ inter: ServerConfiguration) throws(Fault) -> String {
+    guard let built = try tree.builtExtension.read(), built != .active, let database = VariableDatabase(inter) else {
+      return ""
+    }
+    return VariableScript(mapreg: database.tableName, startTime: SystemClock.wall / 1_000_000_000).text
   }
 }

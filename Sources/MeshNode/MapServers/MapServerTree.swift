@@ -28,11 +28,13 @@ final class MapServerTree: Sendable {
   let root: String
   private let interConfiguration: String
   let build: HostBuild
+  let builtExtension: BuiltExtension
   private let state = Mutex<State?>(nil)
 
   init(root: String, interConfiguration: String, dataFolder: String) {
     self.interConfiguration = interConfiguration
     self.root = root
+    builtExtension = BuiltExtension(root: root)
     build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache")
   }
 

@@ -53,6 +53,7 @@ package final class Supervisor {
   private let writing: Lane
   /// Separate from `preparing`, so that no start waits for the compiler.
   private let measuring: Lane
+  private let inspecting: Lane
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
   private var wantedTree: WorldTree?
@@ -93,6 +94,7 @@ package final class Supervisor {
       root: settings.supervisor.rathenaDirectory, interConfiguration: settings.supervisor.interConfiguration,
       dataFolder: dataFolder)
     measuring = loop.lane(atOnce: 1, waiting: 1)
+    inspecting = loop.lane(atOnce: 1, waiting: 0)
     preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
     readTree()
@@ -328,6 +330,14 @@ package final class Supervisor {
   package func readTree() {
     preparing.run({ [tree] in _ = try? tree.read() }) { [weak self] _ in self?.tellTree() }
     measureBuild()
+  }
+
+  /// Of the program, which running map-servers may be older than. `nil` if unknown.
+  var builtExtension: ExtensionState? { tree.builtExtension.latest }
+
+  /// An unreadable program is reported when a map-server is started.
+  func readBuiltExtension() {
+    inspecting.run({ [tree] in _ = try? tree.builtExtension.read() }) { _ in }
   }
 
   private func measureBuild() {

@@ -58,7 +58,15 @@ extension Announcement {
           "the map-server of \(shard) has no extension, so \(Plural.of(records, "record")) of map state are discarded"
         )
       }
-    self.init(name: name, level: level, subject: own, text: text)
+    let code: ErrorCode? =
+      switch event {
+      case .versionMismatch: .extensionVersion
+      case .discarded: .extensionMissing
+      case .reduced, .full, .logged(false): .mapStateLost
+      case .restored(let restore): restore.dropped > 0 ? .mapStateLost : nil
+      case .report, .fault, .logged(true): nil
+      }
+    self.init(name: name, level: level, subject: own, text: text, code: code)
   }
 }
 

@@ -29,6 +29,10 @@ final class RathenaHost {
   /// Map-servers by their char-links.
   var servers: [PlainConnectionID: MapServer] = [:]
   var sources: PlayerSources
+  let hasOperatorDatabase: Bool
+  var playHistory: PlayHistory = PlayHistory()
+  /// On a host that runs map-servers.
+  var variables: VariableSync?
   var notes: BridgeNotes
   /// Connections turned away, as people were told last, and when that was.
   var told: (turnedAway: PlainSockets.TurnedAway, at: UInt64)?
@@ -76,6 +80,7 @@ final class RathenaHost {
     drills = isBridge ? try DrillBook(loop, folder: settings.node.dataDirectory) : nil
     firewall = isBridge ? try FirewallDesk(loop, folder: settings.node.dataDirectory) : nil
     refusedSaves = isBridge ? RefusedSaves(loop, folder: settings.node.dataDirectory) : nil
+    hasOperatorDatabase = certificate.trustClass == 0 && roles.contains(.home)
     self.sockets = sockets
     self.duties = duties
     charServer = settings.bridge.charServer

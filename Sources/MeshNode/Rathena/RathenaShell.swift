@@ -19,6 +19,10 @@ extension Shell {
     gameLogs = LogForwarding(
       loop, settings, own: identity.host, runsMapServers: rathena.supervisor != nil,
       isBridge: rathena.duties.bridge != nil, node: self)
+    if rathena.supervisor != nil {
+      rathena.variables = VariableSync(
+        loop, settings, own: identity.host, isOperators: rathena.hasOperatorDatabase, node: self)
+    }
     if rathena.duties.bridge != nil {
       rathena.doorPorts = DoorPorts(loop) { [unowned self] host, isOpen in
         gather(.rathena(.doorPort(host, isOpen: isOpen)))

@@ -102,6 +102,7 @@ extension Node {
         member == shards.me || (member.host != membership.host && channel.life(of: member.host) == member.life)
       }
     }
+    placed.staysForGame = stewardship.games.wouldReset(placed, now: now)
     return placed
   }
 

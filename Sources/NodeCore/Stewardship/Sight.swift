@@ -1,5 +1,6 @@
 import Gossip
 package import MapShard
+import RathenaProtocol
 import Wire
 
 /// What the steward decides by, told to a host that asks: from it every node works out for people the ranks, loads and
@@ -7,7 +8,7 @@ import Wire
 ///
 /// Layout: {kind 133, world 8, count 2, per host: id 8, ring seed 16, roles 1, class 1, contributor 4, zone 8, weight 1,
 /// cores 2, memory 8, uplink 8, uptime 2, presence 1, flags 1 (1 drains, 2 has the world, 4 impaired), count 2, per shard:
-/// id 8, load 4, class 1, players 2, size 4, pin 8, record 1 (0 none), owner 8, members (count 1, 8 each), learners (count 1, 8 each)}.
+/// id 8, load 4, class 1, players 2, size 4, pin 8, record 1 (0 none, 2 with a game in progress), owner 8, members (count 1, 8 each), learners (count 1, 8 each)}.
 package struct StewardSight: Sendable {
   /// Version of the world by which it was decided: salt, rules and maps are those of the world.
   package var world: UInt64
@@ -44,7 +45,7 @@ package struct StewardSight: Sendable {
       writer.u16(UInt16(clamping: shard.players))
       writer.u32(UInt32(clamping: shard.stateBytes))
       writer.hostID(shard.pin ?? HostID(rawValue: 0))
-      writer.u8(shard.standing == nil ? 0 : 1)
+      writer.u8(shard.standing == nil ? 0 : shard.staysForGame ? 2 : 1)
       writer.hostID(shard.standing?.owner ?? HostID(rawValue: 0))
       writer.hosts(shard.standing?.members.prefix(Record.membersLimit) ?? [])
       writer.hosts(shard.standing?.learners.prefix(Record.learnersLimit) ?? [])
@@ -82,11 +83,12 @@ package struct StewardSight: Sendable {
       shard.stateBytes = UInt64(try reader.u32())
       shard.pin = try reader.optionalHost()
       let hasRecord = try reader.u8()
-      guard hasRecord <= 1 else { throw .invalid }
+      guard hasRecord <= 2 else { throw .invalid }
+      shard.staysForGame = hasRecord == 2
       let owner = try reader.optionalHost()
       let members = try reader.hosts(atMost: Record.membersLimit)
       let learners = try reader.hosts(atMost: Record.learnersLimit)
-      if hasRecord == 1 { shard.standing = ShardStanding(owner: owner, members: members, learners: learners) }
+      if hasRecord > 0 { shard.standing = ShardStanding(owner: owner, members: members, learners: learners) }
       shards.append(shard)
     }
   }
@@ -169,7 +171,10 @@ extension Node {
       stewardship.counters.looksRefused &+= 1
       return
     }
-    let sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
+    var sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
+    if linkQueues.revision(of: host) ?? .first < .mapState {
+      for index in sight.shards.indices { sight.shards[index].staysForGame = false }
+    }
     guard sight.size <= StewardSight.sizeLimit else {
       stewardship.counters.looksRefused &+= 1
       return

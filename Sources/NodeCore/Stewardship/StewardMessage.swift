@@ -12,6 +12,7 @@ package enum StewardMessage: Sendable {
     case look = 132
     case sight = 133
     case quarantined = 134
+    case games = 135
   }
 
   case report(HostReport)
@@ -25,6 +26,8 @@ package enum StewardMessage: Sendable {
   case sight(StewardSight)
   /// {kind 134, count 2, hosts 8 each}: from the serving bridge, and only over links of revision `trust` or later.
   case quarantined([HostID])
+  /// Only over links of revision `mapState` or later.
+  case games(GameReport)
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -54,6 +57,7 @@ package enum StewardMessage: Sendable {
       let count = Int(try reader.u16())
       guard count <= PlacementView.hostsLimit else { throw .tooLarge }
       self = .quarantined(try (0..<count).map { _ throws(WireError) in try reader.hostID() })
+    case .games: self = .games(try GameReport(&reader))
     case nil: throw .invalid
     }
     try reader.expectEnd()
@@ -70,6 +74,7 @@ package enum StewardMessage: Sendable {
       case .look: 1
       case .sight(let sight): sight.size
       case .quarantined(let hosts): 3 + 8 * hosts.count
+      case .games(let report): report.size
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
       var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
@@ -82,6 +87,7 @@ package enum StewardMessage: Sendable {
         writer.append(order)
       case .look: writer.u8(Kind.look.rawValue)
       case .sight(let sight): sight.write(into: &writer)
+      case .games(let report): report.write(into: &writer)
       case .quarantined(let hosts):
         writer.u8(Kind.quarantined.rawValue)
         writer.u16(UInt16(min(hosts.count, PlacementView.hostsLimit)))

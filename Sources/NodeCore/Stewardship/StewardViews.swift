@@ -52,6 +52,9 @@ extension Stewardship {
     return Explanation(of: shard, on: view, ranking: &ranking)
   }
 
+  /// Whether the shard is kept from balancing moves; `nil` likewise.
+  package func staysForGame(_ shard: ShardID) -> Bool? { view?.shards.first { $0.id == shard }?.staysForGame }
+
   /// What draining a host will change; `nil` likewise.
   package func plan(draining host: HostID) -> Plan? { view.flatMap { Plan(draining: host, on: $0) } }
 

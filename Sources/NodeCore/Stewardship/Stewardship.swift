@@ -24,6 +24,7 @@ package struct Stewardship {
   var uptimes: [HostID: Int] = [:]
   package internal(set) var placement = Placement()
   package internal(set) var counters = Counters()
+  package internal(set) var games: GameReports = GameReports()
 
   /// What the last decision was made of. At other hosts than the steward's: what it has told of that, and when
   /// (`Sight.swift`).
@@ -124,6 +125,8 @@ package enum StewardCommand: Sendable {
   case activate(ActiveWorld)
   /// This host's own measurements, every few seconds.
   case measure(HostReport)
+  /// As often, from a host that runs map-servers.
+  case games(GameReport)
   /// Only the steward's node follows orders about others.
   case order(StewardOrders)
   /// How long a shard stays before the load may move it again, in nanoseconds.
@@ -154,6 +157,7 @@ extension Node {
       let wasDraining = stewardship.own?.isDraining
       stewardship.own = report
       if isFirst || wasDraining != report.isDraining { sendReports(now: now, into: &effects) }
+    case .games(let report): announce(report, now: now, into: &effects)
     case .order(let orders):
       stewardship.orders = orders
       stewardship.isDue = true
@@ -249,6 +253,7 @@ extension Node {
       if isImpaired { stewardship.impaired.insert(host) } else { stewardship.impaired.remove(host) }
     case .revoked(let host), .forgotten(let host):
       stewardship.reports[host] = nil
+      stewardship.games.forget(host)
       stewardship.stable.remove(host)
       stewardship.living.remove(host)
       stewardship.impaired.remove(host)
@@ -356,6 +361,7 @@ extension Node {
         return channel.handle(.command(.report(sender.host, .badMessage)), now: now, into: &effects.channel)
       }
       stewardship.noteQuarantined(quarantined)
+    case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
     case .look: showSight(to: sender.host, now: now, into: &effects)
     case .sight(let sight): see(sight, of: sender.host, now: now, into: &effects)
     }

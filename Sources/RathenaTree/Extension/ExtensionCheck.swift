@@ -17,6 +17,11 @@ struct ExtensionCheck {
   }
 
   func finding() throws(Fault) -> Finding {
+    guard !ExtensionSources.hasWrapper(in: check.root) else {
+      return finding(
+        .skip, "map-server is a wrapper script; `mesh-ctl status` shows whether the extension is active",
+        ["Behind a wrapper, only the extension keeps a standby's `$` variables current."])
+    }
     let built = try ExtensionSources.builtVersion(in: check.root)
     let installed = try InstalledExtension(root: check.root, hookNames: [])
     let isCurrent = installed.isPresent ? try matchesRelease() : false

@@ -1,11 +1,13 @@
+import Configuration
 package import Control
 import Glibc
 import KeyStore
+import RathenaProtocol
 
 /// The map-server extension as this release ships it.
 package struct ExtensionSources: Sendable {
   /// The protocol version that the node of this release speaks.
-  package static let protocolVersion: Int = 1
+  package static let protocolVersion: Int = Int(ExtensionState.version)
   private static let versionPrefix: String = "athena-mesh-extension/"
 
   /// The files for `src/custom/mesh`, by their path in that folder.
@@ -40,6 +42,12 @@ package struct ExtensionSources: Sendable {
         "\(folder) has protocol version \(version), but this release needs \(ExtensionSources.protocolVersion)"
       throw Fault(.extensionFiles, ["reason": reason], notes: [advice])
     }
+  }
+
+  /// Whether the tree's `map-server` is a script, which does not show what it runs.
+  package static func hasWrapper(in root: String) -> Bool {
+    guard case .found(_, let start) = SystemFiles().read(root + "/map-server", limit: 2) else { return false }
+    return start.starts(with: "#!".utf8)
   }
 
   /// The protocol version of the extension in a tree's map-server; `nil` without the extension or the program.

@@ -77,11 +77,12 @@ extension ShardFilter.Kind: ExpressibleByArgument {}
 
 struct MapCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "map", abstract: "Show a map's shard, owner and replicas.",
+    commandName: "map", abstract: "Show a map's shard, owner, replicas and state, such as bosses.",
     discussion: """
         mesh-ctl map prontera
 
-      `mesh-ctl explain prontera` gives the reasons for the placement.
+      The state needs the extension, and a host with a copy of the shard. Only the owner shows the replication lag and \
+      the last restore. `mesh-ctl explain prontera` gives the reasons for the placement.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -92,7 +93,13 @@ struct MapCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: PlacementReply = try console.connect().ask(.shards(.explain(map: map)))
+        var reply: PlacementReply = try console.connect().ask(.shards(.explain(map: map)))
+        do throws(Fault) {
+          reply.mapState = try console.connect().ask(.shards(.mapState(map: map))) as MapStateReply
+        } catch {
+          // A node of an earlier release does not know the request.
+          guard error.code == ErrorCode.badRequest.rawValue else { throw error }
+        }
         let screen = PlacementScreen(for: console.terminal)
         console.show(
           reply, text: screen.facts(reply), plain: PlacementScreen.plainFacts(reply), verdict: screen.verdict(reply))

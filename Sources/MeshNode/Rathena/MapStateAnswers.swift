@@ -1,0 +1,86 @@
+package import Control
+import EventLoop
+import MapShard
+import NodeCore
+import RathenaMapHost
+package import RathenaProtocol
+import Wire
+
+/// The map state for `mesh-ctl map`: live on the owner, and replayed from the local copy on a replica.
+extension Shell {
+  func mapState(of shard: (id: ShardID, name: String), for connection: ControlConnection) throws(Fault) -> ControlAnswer
+  {
+    let isOwner = node.shards.owns(shard.id)
+    var reply = MapStateReply(shard: shard.name, source: isOwner ? .owner : .none)
+    if isOwner {
+      guard let sight = node.rathena.mapState(of: shard.id, now: loop.now) else { return .line(reply.line()) }
+      reply.summarise(sight.records)
+      (reply.isLogged, reply.lagSeconds) = (sight.isLogged, Double(sight.lag) / 1e9)
+      reply.reports = sight.reports.map { MapStateReply.text($0, limit: 300) }
+      reply.lastRestore = sight.lastRestore.map {
+        MapStateReply.Restore(
+          at: Timestamp(nanoseconds: $0.time), applied: $0.applied, dropped: $0.dropped,
+          seconds: Double($0.microseconds) / 1e6, reduction: $0.reduction?.words)
+      }
+      return .line(reply.line())
+    }
+    // A former replica keeps an outdated copy.
+    guard keepsCopy(of: shard.id), let state = node.shards.committedState(of: shard.id) else {
+      return .line(reply.line())
+    }
+    reply.source = .replica
+    let replay: @Sendable () -> MapStateReply = { [reply] in
+      var (reply, journal) = (reply, MapJournal())
+      let entries = state.content(of: shard.id).items.filter { $0.key.starts(with: JournalEntry.prefix) }
+      _ = journal.recover(from: entries.map { ($0.key, $0.value) })
+      reply.summarise(journal.all())
+      return reply
+    }
+    let hasBegun = mapStateLane.run(replay) { if let line = $0?.line(), connection.isOpen { connection.send(line) } }
+    guard hasBegun else {
+      throw Fault(.shardBusy, ["shard": shard.name, "why": "too many requests wait on this host"])
+    }
+    return .later
+  }
+}
+
+extension MapStateReply {
+  fileprivate static func text(_ bytes: [UInt8], limit: Int) -> String {
+    String(decoding: bytes, as: UTF8.self).printable(limit: limit)
+  }
+
+  /// Fills in counts, size and bosses.
+  package mutating func summarise(_ records: [MapRecordChange]) {
+    bytes = records.reduce(0) { $0 + $1.size }
+    let byType = records.reduce(into: [UInt8: Int]()) { $0[$1.key.rawType, default: 0] += 1 }
+    counts = byType.sorted { $0.key < $1.key }.map {
+      Count(type: MapRecordType(rawValue: $0)?.name ?? "type_\($0)", records: $1)
+    }
+    bosses = records.lazy.filter { $0.key.type == .boss }.prefix(MapStateReply.bossLimit).compactMap { record in
+      guard let boss = (record.value ?? []).withUnsafeBytes({ try? BossRecord($0) }) else { return nil }
+      return Boss(
+        map: MapStateReply.text(record.key.map, limit: 40), name: MapStateReply.text(boss.name, limit: 40),
+        respawnAt: boss.respawnTime.map { Timestamp(seconds: $0 / 1_000) }, hp: boss.hp, maximumHp: boss.maximumHP,
+        x: Int(clamping: boss.x), y: Int(clamping: boss.y))
+    }
+  }
+}
+
+extension MapRecordType {
+  fileprivate var name: String {
+    switch self {
+    case .boss: "boss"
+    case .monster: "monster"
+    case .groundItem: "ground_item"
+    case .variable: "variable"
+    case .npc: "npc"
+    case .map: "map"
+    case .market: "market"
+    case .world: "world"
+    case .instance: "instance"
+    case .shop: "shop"
+    case .player: "player"
+    case .waitingScript: "waiting_script"
+    }
+  }
+}
