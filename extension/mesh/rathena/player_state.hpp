@@ -59,8 +59,12 @@ class PlayerState {
         instance_kind_(value.number<int32>(instance_kind)),
         instance_owner_(value.integer<int32>(instance_owner)) {
     for (const Reader& entry : value.messages(status, SC_MAX)) {
-      statuses_.push_back(PlayerStatus::decode(entry));
-      rules.check(statuses_.back());
+      const PlayerStatus decoded = PlayerStatus::decode(entry);
+      if (rules.allows(decoded)) {
+        statuses_.push_back(decoded);
+      } else {
+        report("Dropped a player's status change " + std::to_string(decoded.type) + ": unknown type or unsafe value");
+      }
     }
     for (const Timed& entry : cooldowns_) {
       require(entry.id <= UINT16_MAX && skill_db.exists(entry.id), "a skill is not in the skill database");
@@ -103,6 +107,11 @@ class PlayerState {
     apply_spheres(sd, now);
     // The status changes may raise the maximums.
     status_calc_pc(&sd, SCO_FORCE);
+    if (has_effect_without_interval(sd)) {
+      report("Dropped a player's status changes: one of them heals or hurts without an interval");
+      for (const PlayerStatus& status : statuses_) status_change_end(&block(sd), status.type);
+      status_calc_pc(&sd, SCO_FORCE);
+    }
     sd.status.hp = sd.battle_status.hp = std::min(hp_, sd.battle_status.max_hp);
     sd.status.sp = sd.battle_status.sp = std::min(sp_, sd.battle_status.max_sp);
     sd.status.ap = sd.battle_status.ap = std::min(ap_, sd.battle_status.max_ap);
@@ -153,6 +162,15 @@ class PlayerState {
         visit(entry.first, entry.second);
       }
     }
+  }
+
+  /// The script of a status change may turn its values into such an effect, which rAthena would repeat forever.
+  static bool has_effect_without_interval(const map_session_data& sd) {
+    for (const auto* effect :
+         {&sd.hp_loss, &sd.sp_loss, &sd.hp_regen, &sd.sp_regen, &sd.percent_hp_regen, &sd.percent_sp_regen}) {
+      if (effect->value != 0 && effect->rate <= 0) return true;
+    }
+    return false;
   }
 
   void apply_spheres(map_session_data& sd, std::int64_t now) const {

@@ -57,19 +57,31 @@ class StatusRules {
     limit("SUB_WEAPONPROPERTY", 1, ELE_NEUTRAL, ELE_ALL - 1);
     limit("SOULENERGY", 1, 0, MAX_SOUL_BALL);
     limit("WALKSPEED", 1, 0, most);
-    for (const char* name : {"CAMOUFLAGE", "CLOAKING", "HIDING"}) limit(name, 1, 0, 255);
     limit("HIDING", 4, 1, most);
+    // These values set the interval of the status's timer, and a timer without an interval never yields.
+    const int32 shortest_interval = 20;
+    for (const char* name : {"CHASEWALK", "CLOAKING", "MAXIMIZEPOWER"}) limit(name, 2, shortest_interval, most);
+    for (const char* name :
+         {"SOULCOLLECT", "AQUAPLAY", "BLAST", "CHILLY_AIR", "CIRCLE_OF_FIRE", "COLD_FORCE", "COOLER", "CRYSTAL_ARMOR",
+          "CURSED_SOIL", "DEEP_POISONING", "EARTH_CARE", "EYES_OF_STORM", "FIRE_CLOAK", "FLAMEARMOR", "FLAMETECHNIC",
+          "GRACE_BREEZE", "GUST", "HEATER", "PETROLOGY", "POISON_SHIELD", "PYROTECHNIC", "SOLID_SKIN", "STONE_SHIELD",
+          "STRONG_PROTECTION", "TROPIC", "UPHEAVAL", "WATER_DROP", "WATER_SCREEN", "WILD_STORM", "WIND_CURTAIN",
+          "WIND_STEP"}) {
+      limit(name, 3, shortest_interval, most);
+    }
+    for (const char* name : {"BERSERK", "SATURDAYNIGHTFEVER"}) limit(name, 4, shortest_interval, most);
+    limit("FRESHSHRIMP", 1, 0, 10);
   }
 
   bool is_kept(int type) const { return !is_local_[type]; }
 
-  void check(const PlayerStatus& status) const {
-    require(is_kept(status.type) && status_db.exists(status.type), "a status change cannot be restored");
-    for (const Limit& limit : limits_) {
+  bool allows(const PlayerStatus& status) const {
+    const auto is_broken = [&](const Limit& limit) {
       const int32 value = status.values[limit.index];
-      require(limit.type != status.type || (value >= limit.low && value <= limit.high),
-              "a status change has an impossible value");
-    }
+      return limit.type == status.type && (value < limit.low || value > limit.high);
+    };
+    return is_kept(status.type) && status_db.exists(status.type) &&
+           std::none_of(limits_.begin(), limits_.end(), is_broken);
   }
 
  private:
