@@ -142,7 +142,7 @@ struct MapServerStart: Sendable {
 
   /// Empty if the program may have the extension, which keeps the variables itself.
   private func variableScript(_ inter: ServerConfiguration) throws(Fault) -> String {
-    guard let built = try tree.builtExtension.read(), built != .active, let database = VariableDatabase(inter) else {
+    guard let database = VariableDatabase(inter), let built = try tree.builtExtension.read(), built != .active else {
       return ""
     }
     return VariableScript(mapreg: database.tableName, startTime: SystemClock.wall / 1_000_000_000).text
