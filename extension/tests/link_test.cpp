@@ -93,7 +93,8 @@ TEST(a_roster_holds_one_value_per_account) {
   for (const std::uint32_t account : {5, 1, 9, 5}) roster.put(account, roster.find(account) != nullptr ? 2 : 1);
   roster.erase(1);
   roster.erase(7);
-  CHECK(std::vector<Roster<int>::Entry>(roster.begin(), roster.end()) == std::vector<Roster<int>::Entry>{{5, 2}, {9, 1}});
+  using Entries = std::vector<Roster<int>::Entry>;
+  CHECK(Entries(roster.begin(), roster.end()) == Entries{{5, 2}, {9, 1}});
 }
 
 TEST(start_up_waits_for_the_castles_and_their_guilds) {
@@ -122,7 +123,7 @@ TEST(a_standby_may_read_but_not_write) {
   for (const char* statement : {"SELECT 1", " (select*from t)", "CREATE  TABLE IF NOT EXISTS `a` LIKE `b`"}) {
     CHECK(is_harmless_sql(statement));
   }
-  for (const char* statement : {"", "DELETE FROM t", "INSERT INTO t SELECT 1", "CREATE TABLE t (a INT)", "selected()"}) {
+  for (const char* statement : {"", "DELETE FROM t", "INSERT t SELECT 1", "CREATE TABLE t (a INT)", "selected()"}) {
     CHECK(!is_harmless_sql(statement));
   }
 }

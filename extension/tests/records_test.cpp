@@ -37,8 +37,8 @@ TEST(extreme_numbers_survive) {
 }
 
 TEST(lists_keep_their_order_and_unknown_fields_are_skipped) {
-  const Writer value =
-      Writer().message(1, Writer().number(1, 7)).text(999, "new").message(1, Writer()).message(1, Writer().number(1, 9));
+  Writer value;
+  value.message(1, Writer().number(1, 7)).text(999, "new").message(1, Writer()).message(1, Writer().number(1, 9));
   const std::vector<Reader> list = Reader(value.bytes()).messages(1, 3);
   CHECK(list.size() == 3 && list[0].number(1) == 7 && list[1].number(1) == 0 && list[2].number(1) == 9);
   CHECK_THROWS(Reader(value.bytes()).messages(1, 2));
@@ -53,7 +53,8 @@ TEST(malformed_values_are_refused) {
 }
 
 TEST(fields_are_checked_against_type_and_range) {
-  const Writer bytes = Writer().number(1, 40000).integer(2, -129).text(3, "a\0b"s).text(4, "long").number(5, 1ull << 62);
+  Writer bytes;
+  bytes.number(1, 40000).integer(2, -129).text(3, "a\0b"s).text(4, "long").number(5, 1ull << 62);
   const Reader value(bytes.bytes());
   CHECK(value.number<std::uint16_t>(1) == 40000 && value.integer<std::int16_t>(2) == -129);
   CHECK_THROWS(value.number<std::int16_t>(1));

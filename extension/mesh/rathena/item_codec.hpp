@@ -6,7 +6,20 @@
 namespace mesh {
 
 namespace item_field {
-enum : std::uint32_t { id = 1, amount, identified, refine, broken, card, option, expiry, bound, unique_id, grade, favorite };
+enum : std::uint32_t {
+  id = 1,
+  amount,
+  identified,
+  refine,
+  broken,
+  card,
+  option,
+  expiry,
+  bound,
+  unique_id,
+  grade,
+  favorite,
+};
 }
 
 inline Writer encode_item(const item& source) {

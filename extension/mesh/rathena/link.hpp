@@ -120,7 +120,7 @@ class Link {
     WFIFOSET(char_fd, 2);
     is_probing_ = false;
     if (session[char_fd]->wdata_size == padding) return;
-    ShowFatalError("athena-mesh: the extension does not support this rAthena's socket buffers. Remove the extension.\n");
+    ShowFatalError("athena-mesh: this rAthena's socket buffers are not supported. Remove the extension.\n");
     exit(EXIT_FAILURE);
   }
 

@@ -166,9 +166,14 @@ class PlayerState {
 
   /// The script of a status change may turn its values into such an effect, which rAthena would repeat forever.
   static bool has_effect_without_interval(const map_session_data& sd) {
-    for (const auto* effect :
+    const auto lacks_interval = [](const auto& effect) { return effect.value != 0 && effect.rate <= 0; };
+    // Newer versions have a list of each kind of effect.
+    const auto in_list = [&](const auto& all) -> decltype(all.empty()) {
+      return std::any_of(all.begin(), all.end(), lacks_interval);
+    };
+    for (const auto* effects :
          {&sd.hp_loss, &sd.sp_loss, &sd.hp_regen, &sd.sp_regen, &sd.percent_hp_regen, &sd.percent_sp_regen}) {
-      if (effect->value != 0 && effect->rate <= 0) return true;
+      if (first_valid(*effects, in_list, lacks_interval)) return true;
     }
     return false;
   }
