@@ -41,6 +41,7 @@ class CompiledScript {
   }
 
   std::uint64_t checksum() const { return checksum_; }
+  const std::vector<Instruction>& instructions() const { return instructions_; }
 
   const CallSite& require_call(int32 position) {
     auto known = calls_.find(position);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../checksum.hpp"
-#include "context.hpp"
+#include "ambient_timer.hpp"
 
 namespace mesh {
 
@@ -25,6 +25,16 @@ class NpcTimer {
     value.integer(1, script.timer).flag(2, script.timertick != 0).number(4, labels(npc));
     if (script.timertick != 0 && (is_exact || !is_looping_)) value.number(3, to_unix(script.timertick));
     return value.bytes();
+  }
+
+  /// Whether the record of a running timer may stay as it is, because nobody could notice a label that fires again.
+  bool may_lag(const npc_data& npc) {
+    if (npc.subtype != NPCTYPE_SCRIPT) return false;
+    const bool is_running = npc.u.scr.timerid != INVALID_TIMER;
+    if (!std::exchange(was_running_, is_running) || !is_running) return false;
+    if (block(npc).m < 0 || map_getmapdata(block(npc).m)->users > 0) return false;
+    if (!is_ambient_) is_ambient_ = AmbientTimer::is_ambient(npc);
+    return *is_ambient_;
   }
 
   /// `was_started` tells whether this process's start-up has used the timer.
@@ -56,6 +66,8 @@ class NpcTimer {
 
   t_tick round_start_ = 0;
   bool is_looping_ = false;
+  bool was_running_ = false;
+  std::optional<bool> is_ambient_;
 };
 
 }  // namespace mesh

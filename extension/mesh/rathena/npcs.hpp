@@ -215,8 +215,9 @@ class Npcs {
 
   void record(Entry& entry, npc_data& npc, Origin origin) {
     set(entry, presence, entry.creation, origin);
+    const bool may_lag = playing() && !is_sealed_;
     set(entry, look, NpcLook(npc).encode(entry.loaded_look), origin);
-    set(entry, timer, entry.timer.encode(npc, is_sealed_), origin);
+    if (!may_lag || !entry.timer.may_lag(npc)) set(entry, timer, entry.timer.encode(npc, is_sealed_), origin);
     if (!playing() && !entry.recorded[timer].empty()) startup_timers_.insert(block(npc).id);
     set(entry, room, encode_waiting_room(npc), origin);
     if (!is_shop(npc)) return;
