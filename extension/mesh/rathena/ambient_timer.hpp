@@ -57,7 +57,7 @@ class AmbientTimer {
     if (command == "enablenpc") return text == npc_.exname && !npc_.is_invisible;
     for (int32 index = 0; command == "donpcevent" && index < npc_.u.scr.label_list_num; ++index) {
       const npc_label_list& label = npc_.u.scr.label_list[index];
-      if (text != std::string(npc_.exname) + "::" + label.name) continue;
+      if (lower_case(text) != lower_case(std::string(npc_.exname) + "::" + label.name)) continue;
       reach(label.pos);
       return true;
     }

@@ -26,7 +26,8 @@ class Markets {
     for (auto market = markets_.begin(); market != markets_.end();) {
       if (const npc_data* npc = map_id2nd(market->second.id)) {
         const std::uint64_t checksum = checksum_of(*npc);
-        if (std::exchange(market->second.checksum, checksum) != checksum) records.put(market->first, encode_goods(*npc));
+        if (market->second.checksum != checksum) records.put(market->first, encode_goods(*npc));
+        market->second.checksum = checksum;
         ++market;
       } else {
         records.erase(market->first);

@@ -5,6 +5,7 @@
 #include "standby_sql.hpp"
 
 // Scripts and the world
+#include "promotion_events.hpp"
 #include "scripts.hpp"
 
 // Monsters and ground items
@@ -24,6 +25,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<ClockEvents>());
 
   // Scripts and the world
+  modules.push_back(std::make_unique<PromotionEvents>());
   modules.push_back(std::make_unique<Scripts>());
 
   // Monsters and ground items

@@ -59,7 +59,8 @@ class ScopedVariables {
       const auto scope = scopes_.find(table);
       if (scope == scopes_.end()) continue;
       for (const int64 uid : std::exchange(scope->second.changed, {})) {
-        ledger_.set(scope->second.place, scope->second.name_of({uid}), ScriptValue::read(table, {uid}).encode(), origin);
+        const std::string value = ScriptValue::read(table, {uid}).encode();
+        ledger_.set(scope->second.place, scope->second.name_of({uid}), value, origin);
       }
     }
   }

@@ -112,7 +112,8 @@ class StackPlan {
       require(code != nullptr, "the function no longer exists");
       CompiledScript& compiled = scripts.of(*code);
       require(compiled.checksum() == frame.number(2), "the script has been edited");
-      require(frames_.empty() ? code == &root : calls(frames_.back(), *code, function), "the frames do not fit together");
+      const bool fits = frames_.empty() ? code == &root : calls(frames_.back(), *code, function);
+      require(fits, "the frames do not fit together");
       const auto position = frame.number<int32>(3);
       add_frame(frame, {code, position, &compiled.require_call(position)}, frames_.size() + 1 == frames.size());
     }
@@ -186,10 +187,12 @@ class StackPlan {
     const bool waits = is_command(call, sleep_command_) || is_command(call, "progressbar_npc");
     require(is_innermost ? waits : !call.arguments.empty(), "the script cannot wait there");
     const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
-    const auto computed = static_cast<std::size_t>(std::count_if(call.pending.begin(), call.pending.end(), is_computed));
+    const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);
     const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
     for (const Reader& entry : value.messages(4, computed)) frame.computed.push_back(decode(entry, frames_.size()));
-    for (const Reader& entry : value.messages(6, arguments)) frame.arguments.push_back(decode(entry, frames_.size() + 1));
+    for (const Reader& entry : value.messages(6, arguments)) {
+      frame.arguments.push_back(decode(entry, frames_.size() + 1));
+    }
     require(frame.computed.size() == computed && frame.arguments.size() == arguments,
             "the stack does not match the code");
     for (const Reader& entry : value.messages(5, Store::longest_value)) {

@@ -107,7 +107,8 @@ class WaitingScripts {
   static bool is_in_sleep(const script_state& st) {
     if (st.state != RERUNLINE || st.sleep.timer == INVALID_TIMER) return false;
     const char* command = get_str(static_cast<int32>(st.stack->stack_data[st.start].u.num));
-    return std::any_of(std::begin(commands), std::end(commands), [&](auto name) { return strcmpi(command, name) == 0; });
+    const auto is_command = [&](const char* name) { return strcmpi(command, name) == 0; };
+    return std::any_of(std::begin(commands), std::end(commands), is_command);
   }
 
   static npc_data* npc_of(const script_state& st) {
