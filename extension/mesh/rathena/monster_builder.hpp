@@ -99,6 +99,12 @@ class MonsterBuilder {
     if (record_.stats) {
       if (monster_.base_status == nullptr) CREATE(monster_.base_status, status_data, 1);
       monster_.status = *monster_.base_status = *record_.stats;
+      // As after setunitdata, this limits speeds and delays. An attack without a delay would repeat forever.
+      const status_data& standard = record_.kind->status;
+      const status_data& own = *record_.stats;
+      if (own.speed != standard.speed || own.adelay != standard.adelay || own.amotion != standard.amotion) {
+        status_calc_bl_(&block(monster_), status_db.getSCB_BATTLE());
+      }
     }
     if (record_.end_time != 0) {
       monster_.deletetimer = add_timer(to_tick(record_.end_time), mob_timer_delete, block(monster_).id, 0);
