@@ -56,6 +56,10 @@ package struct PartEffects {
     steps.append(.send(connection, .written(size, body)))
   }
 
+  func sends(to connection: ConnectionID) -> Bool {
+    steps.contains { if case .send(connection, _) = $0 { true } else { false } }
+  }
+
   mutating func report(_ event: String, _ fields: KeyValuePairs<String, FlatValue> = [:]) {
     steps.append(.report(FlatObject(event: event, fields)))
   }

@@ -19,7 +19,7 @@ struct SoakCommand: ParsableCommand {
     /// Ownership alone.
     case shards
     /// Whole nodes that serve a game.
-    case game, breaks, crowd
+    case game, breaks, crowd, economy, moves
   }
 
   static let configuration = CommandConfiguration(
@@ -31,6 +31,7 @@ struct SoakCommand: ParsableCommand {
       lies: the same worlds, in which bits flip on disks and hosts claim a weight that they do not have.
       game: 3 to 5 whole nodes with map-servers, doors and bridges, a char-server and ten players, about 3 minutes.
       breaks: the same with stops and moves only, in the middle of which links break. crowd: stops and moves of 300 players.
+      economy: drops, trades and boss kills with the extension, under all faults. moves: the same with stops and moves only.
       gossip: membership of 5 to 48 nodes, 10 simulated minutes. shards: ownership of 3 to 6 hosts, 40 simulated seconds.
       """)
 
@@ -43,7 +44,7 @@ struct SoakCommand: ParsableCommand {
   @Option(help: "Which worlds: \(World.allCases.map(\.rawValue).joined(separator: ", ")).")
   var world = World.mesh
 
-  @Flag(help: "Prints the trace, one line per event (--seeds 1 of shards, game, breaks or crowd).")
+  @Flag(help: "Prints the trace, one line per event (--seeds 1 of shards, or of a world with a game).")
   var trace = false
 
   @Flag(help: "One JSON object instead of lines.")
@@ -51,8 +52,8 @@ struct SoakCommand: ParsableCommand {
 
   func validate() throws {
     if seeds < 1 { throw ValidationError("--seeds must be at least 1") }
-    if trace, ![.shards, .game, .breaks, .crowd].contains(world) || seeds > 1 || json {
-      throw ValidationError("--trace is for one world: --seeds 1 of shards, game, breaks or crowd")
+    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves].contains(world) || seeds > 1 || json {
+      throw ValidationError("--trace is for one world: --seeds 1 of shards, or of a world with a game")
     }
   }
 
@@ -96,6 +97,8 @@ struct SoakCommand: ParsableCommand {
     case .shards: SoakOutcome(ShardSoak.run(seed: seed, isNarrated: trace))
     case .game: SoakOutcome(GameSoak.run(seed: seed), isTraced: trace)
     case .breaks: SoakOutcome(GameSoak.run(seed: seed, kind: .breaks), isTraced: trace)
+    case .economy: SoakOutcome(GameSoak.run(seed: seed, kind: .economy), isTraced: trace)
+    case .moves: SoakOutcome(GameSoak.run(seed: seed, kind: .moves), isTraced: trace)
     case .crowd: SoakOutcome(GameSoak.run(seed: seed, kind: .crowd), isTraced: trace)
     }
   }

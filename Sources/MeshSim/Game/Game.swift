@@ -18,6 +18,9 @@ package struct GameSettings: Sendable {
 
   var players: Int { scenario?.players ?? (kind == .crowd ? 300 : 10) }
 
+  /// Map-servers have the extension, and players move value around instead of gaining it.
+  var isEconomy: Bool { kind == .economy || kind == .moves }
+
   func roles(of machine: Int) -> Roles {
     if scenario != nil { return machine < bridges ? [.door, .bridge] : .host }
     return machine < bridges ? [.host, .door, .bridge] : [.host, .door]
@@ -51,6 +54,7 @@ final class Game {
   /// By then all map-servers have them: of each host one after the other.
   var replacementEnd: UInt64 = 0
   var ledger: GameLedger
+  var economy: Economy = Economy()
 
   init(_ settings: GameSettings) {
     self.settings = settings

@@ -100,6 +100,8 @@ enum GameRule: Int {
   case roomForSaves = 48
   case honestPlayPasses = 49
   case protocolKept = 50
+  case nothingDuplicated = 51
+  case batchesWhole = 52
 
   var name: String {
     switch self {
@@ -113,6 +115,8 @@ enum GameRule: Int {
     case .roomForSaves: "links and logs take the saves of a town"
     case .honestPlayPasses: "the bridge refuses honest hosts only because of a fault"
     case .protocolKept: "clients and servers receive only what stock rAthena would send"
+    case .nothingDuplicated: "no item or zeny is duplicated"
+    case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }
 }
@@ -156,7 +160,7 @@ extension Simulation {
 
   /// What he owns may only grow, but for what died with a map-server.
   func watch(_ index: Int, _ part: GamePart, _ game: Game) {
-    guard let zeny = (part.part as? Players)?.zeny(of: 0), zeny != game.ledger.players[index].zeny else { return }
+    guard !game.settings.isEconomy, let zeny = (part.part as? Players)?.zeny(of: 0), zeny != game.ledger.players[index].zeny else { return }
     let before = game.ledger.players[index].zeny
     game.ledger.players[index].zeny = zeny
     if zeny > before {
@@ -188,7 +192,7 @@ extension Simulation {
     game.ledger.saves += 1
     game.ledger.note("char-server has: \(record.line)", at: time)
     let now = (zeny: character.zeny, items: character.items, counter: character.counter)
-    if let before = game.ledger.saved[character.player.character] {
+    if let before = game.ledger.saved[character.player.character], !game.settings.isEconomy {
       if now.zeny < before.zeny || now.items < before.items {
         game.ledger.suspect = Int(character.player.account - Game.firstAccount)
         fail(.noStaleSave, "character \(character.player.character) has \(now) after \(before)")
@@ -215,6 +219,7 @@ extension Simulation {
       checkRefusal(refusal, of: "frame \(String(command, radix: 16))", machine)
     case .bridge(.multiplexer(.leftSaveRefused(_, let refusal, _))):
       checkRefusal(refusal, of: "a recovered save", machine)
+    case .mapHost(.mapState(_, .reduced(let reason, _))): game.economy.excuse = "\(reason)"
     case .door(.mapDoor(_, .reentered(let cause, _))): game.ledger.reentries[cause, default: 0] += 1
     default: break
     }
@@ -338,7 +343,7 @@ extension Simulation {
       }
       let saved = character?.zeny ?? 0
       // Something that he won on his way out he has not seen.
-      if isSaved && saved < player.zeny || saved > player.zeny + Game.largestGain {
+      if isSaved && saved < player.zeny || saved > player.zeny + Game.largestGain && !game.settings.isEconomy {
         return fail(.nobodyLeft, "player \(index) had \(player.zeny) zeny, and \(saved) are saved")
       }
       if server.isPlaying(account: account) { return fail(.nobodyLeft, "player \(index) is online for ever") }

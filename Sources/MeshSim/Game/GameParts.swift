@@ -49,6 +49,7 @@ extension Simulation {
     case .close(let id): leave(.part(part.number, id), game)
     case .report(let report):
       checkReport(report, of: part, game)
+      if report.text("event") == "deed" { game.economy.deeds += 1 }
       if case .player(let index) = part.role { return heard(report, of: index, game) }
       game.ledger.note("process \(part.number): \(report.line)", at: time)
     case .record(let record): saved(record, game)

@@ -262,6 +262,7 @@ extension Simulation {
     var settings = StockMapServer.Settings()
     settings.maps = wish.maps.compactMap { LinkMapName($0) }
     settings.noSaveMaps = game.noSaveMaps
+    settings.hasExtension = game.settings.isEconomy
     settings.address.port = server.port
     // As `MapServerConfiguration` has them.
     settings.autosaveSeconds = 5

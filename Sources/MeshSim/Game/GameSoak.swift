@@ -30,6 +30,10 @@ package enum GameSoak {
     case breaks
     /// Stops and moves with 300 players on shard 0, whose saves are more than a link or a log takes at once.
     case crowd
+    /// Map-servers with the extension; drops, pick-ups, trades and boss kills under all faults. Nothing may be duplicated.
+    case economy
+    /// The same play under stops and moves only. Nothing may be lost.
+    case moves
   }
 
   private static let settling = Nanoseconds.seconds(25)
@@ -91,8 +95,9 @@ package enum GameSoak {
     if world.violation == nil {
       world.endPlay(game)
       world.run(for: leaving)
-      world.expectNobodyLeft(game)
+      world.expectNobodyLeft(game, isSaved: !game.settings.isEconomy)
       world.expectStandbys(game)
+      if game.settings.isEconomy { world.expectTotalsKept(game) }
     }
     var violation = world.violation
     violation?.seed = seed
@@ -105,14 +110,15 @@ package enum GameSoak {
       figures:
         "\(ledger.entries) logins, \(ledger.disconnects) disconnects, \(ledger.mapChanges) changes of map, \(ledger.gains) gains, "
         + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
-        + "longest gap \(seconds(ledger.longestGap)) s", violation: violation)
+        + "longest gap \(seconds(ledger.longestGap)) s"
+        + (game.settings.isEconomy ? ", \(game.economy.deeds) deeds" : ""), violation: violation)
   }
 
   private static func fault(_ settings: WorldSettings, _ whole: WholeSettings, _ chance: inout Chance) -> GameFault {
     let host = chance.below(settings.hosts)
     let shard = whole.game?.kind == .crowd ? 0 : chance.below(whole.shards)
     let span = Nanoseconds.milliseconds(100) + chance.below(Nanoseconds.seconds(chance.below(3) == 0 ? 2 : 30))
-    guard whole.game?.kind == .game else {
+    guard whole.game?.kind == .game || whole.game?.kind == .economy else {
       let gentle: [GameFault] = [
         .stopMapServer(shard: shard), .drain(host, for: span), .pin(shard: shard, on: host, for: span),
         .stopHost(host, for: span), .killCharServer(for: span),
@@ -154,12 +160,15 @@ extension Simulation {
         name: "Player\(index)",
         place: Place(map: maps[chance.below(maps.count)], x: 50, y: 50))
     }
+    for index in game.characters.indices where game.settings.isEconomy {
+      (game.characters[index].zeny, game.characters[index].items) = (Economy.startingZeny, Economy.startingItems)
+    }
     game.savePoints = game.characters.map(\.savePoint)
     game.noSaveMaps = Set(stride(from: 0, to: maps.count, by: 2).map { maps[$0] })
     startCharServer(game)
     for index in 0..<game.settings.players {
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(index))
-      settings.words = (0..<40).map { _ in words(maps, &chance) }
+      settings.words = (0..<40).map { _ in game.settings.isEconomy ? Economy.words(maps, &chance) : words(maps, &chance) }
       if town != nil { settings.interval = Nanoseconds.seconds(2) }
       settings.repeatsWords = true
       settings.seed = chance.next()

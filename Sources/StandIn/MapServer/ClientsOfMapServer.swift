@@ -148,6 +148,7 @@ extension StockMapServer {
   ) {
     let account = player.account
     let numbers = words.dropFirst().map { Int64($0) }
+    if let deed = Deed(rawValue: words[0]), carryOut(deed, by: player, now, into: &effects) { return }
     switch (words[0], words.count) {
     case ("@zeny", 2):
       guard let change = numbers[0] else { break }
@@ -185,12 +186,29 @@ extension StockMapServer {
     say("\(words[0]) failed.", to: connection, into: &effects)
   }
 
+  private mutating func carryOut(_ deed: Deed, by player: MapPlayer, _ now: UInt64, into effects: inout PartEffects) -> Bool {
+    guard player.missingStorage.isEmpty, var ground = meshExtension?.field[player.character.place.map] else { return false }
+    let others = players.values.filter { $0.account != player.account && $0.state == .playing && $0.missingStorage.isEmpty }
+    var actor = player.character
+    var partner = deed == .trade ? others.min { $0.account &- player.account < $1.account &- player.account }?.character : nil
+    guard deed.carryOut(by: &actor, with: &partner, on: &ground) else { return false }
+    meshExtension?.field[actor.place.map] = ground
+    for case let character? in [actor, partner] {
+      players[character.player.account]?.character = character
+      meshExtension?.noteChange(of: [character.player.account], now: now)
+      showOwned(character.player.account, into: &effects)
+    }
+    effects.report("deed", ["account": .number(player.account), "kind": .text(deed.rawValue)])
+    return true
+  }
+
   private mutating func warp(
     _ player: MapPlayer, to place: Place, _ connection: ConnectionID, _ now: UInt64, into effects: inout PartEffects
   ) {
     if settings.maps.contains(place.map) {
       players[player.account]?.character.place = place
       players[player.account]?.isChangingMap = true
+      meshExtension?.noteChange(of: [player.account], now: now)
       return showMap(place, to: connection, into: &effects)
     }
     guard let address = routes[place.map] else { return say("Map not found.", to: connection, into: &effects) }

@@ -84,7 +84,7 @@ extension StockMapServer {
     let sorted = players.values.sorted { $0.account < $1.account }
     let users = sorted.filter { $0.state == .playing }.map(\.character.player)
     effects.send(charServer, 6 + users.count * 8) { $0.userListFrame(users.prefix(UserListFrame.capacity)) }
-    if nextAutosave == .max { scheduleAutosave(now) }
+    if nextAutosave == .max, meshExtension == nil { scheduleAutosave(now) }
     for player in sorted {
       switch player.state {
       case .saving: save(player, .final, into: &effects)

@@ -19,6 +19,9 @@ extension StockMapServer {
     /// For so long who has fought cannot leave the game.
     package var preventLogoutMilliseconds: UInt64 = 10_000
 
+    /// Whether the map-server has the extension, and with it a `FakeField`.
+    package var hasExtension: Bool = false
+
     package init() {}
   }
 }

@@ -46,7 +46,14 @@ package struct StockMapServer: Part {
   /// Up with each 2b04, down with each 2b20. Below one nobody may leave.
   var others = 0
 
-  package init(settings: Settings) { self.settings = settings }
+  var meshExtension: FakeExtension?
+
+  package init(settings: Settings) {
+    self.settings = settings
+    meshExtension = settings.hasExtension ? FakeExtension() : nil
+  }
+
+  package var field: FakeField? { meshExtension?.field }
 
   package var isOnline: Bool { link == .online }
 
@@ -63,10 +70,52 @@ package struct StockMapServer: Part {
   var charServer: ConnectionID { .own(linkNumber) }
 
   package var deadline: UInt64? {
-    min(link == .away ? nextTry : nextCount, nextAutosave, players.isEmpty && link == .away ? .max : nextLook)
+    min(link == .away ? nextTry : nextCount, nextAutosave, players.isEmpty && link == .away ? .max : nextLook, meshExtension?.nextCheckpoint ?? .max)
   }
 
   package mutating func handle(_ input: PartInput, now: UInt64, into effects: inout PartEffects) {
+    guard meshExtension != nil else { return handleAsStock(input, now, into: &effects) }
+    var stock = PartEffects()
+    var isDue = now >= meshExtension?.nextCheckpoint ?? .max
+    switch input {
+    case .opened(.own):
+      handleAsStock(input, now, into: &stock)
+      guard case .send(_, let login)? = stock.steps.first, let login = meshExtension?.beginLink(login: login) else {
+        preconditionFailure("a link starts with its login frame")
+      }
+      return effects.steps.append(.send(charServer, login))
+    case .received(charServer, let bytes):
+      guard let frames = try? meshExtension?.receive(bytes) else { return effects.report("bad frame") }
+      frames.withUnsafeBytes { handleAsStock(.received(charServer, $0), now, into: &stock) }
+    // The players stay where they are, and their doors take them to the next map-server.
+    case .stop: (stock.steps, isDue) = ([.end(0)], true)
+    default: handleAsStock(input, now, into: &stock)
+    }
+    checkpoint(stock, isDue: isDue, into: &effects)
+  }
+
+  /// Sends the stock frames among `stock` as one batch with all changed characters and records.
+  private mutating func checkpoint(_ stock: PartEffects, isDue: Bool, into effects: inout PartEffects) {
+    guard link != .away, link != .connecting, let state = meshExtension else {
+      meshExtension?.postponeCheckpoint()
+      return effects.steps += stock.steps
+    }
+    var saves = PartEffects()
+    for (account, player) in players.sorted(by: { $0.key < $1.key })
+    where player.state == .playing && player.missingStorage.isEmpty
+      && (state.replacesAll || state.changed.contains(account))
+    {
+      save(player, .autosave, into: &saves)
+    }
+    var (frames, others): ([UInt8], [PartStep]) = ([], [])
+    for step in stock.steps + (isDue || state.replacesAll || stock.sends(to: charServer) ? saves.steps : []) {
+      if case .send(charServer, let bytes) = step { frames += bytes } else { others.append(step) }
+    }
+    if isDue || !frames.isEmpty, let batch = meshExtension?.commit(frames) { effects.steps.append(.send(charServer, batch)) }
+    effects.steps += others
+  }
+
+  private mutating func handleAsStock(_ input: PartInput, _ now: UInt64, into effects: inout PartEffects) {
     switch input {
     case .opened(.own):
       link = .greeted
