@@ -43,6 +43,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case mapServerFrames = "map-server-frames"
   case authorisation
   case mapDoor = "map-door"
+  case mapState = "map-state"
 
   package func run(_ bytes: UnsafeRawBufferPointer) {
     switch self {
@@ -76,6 +77,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)
+    case .mapState: MapStateFuzz.run(bytes)
     case .gameLogs: GameLogsFuzz.run(bytes)
     case .scripts: fuzzScripts(bytes)
     case .registerMessage: fuzzRegisterMessage(bytes)

@@ -42,6 +42,13 @@ import Wire
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
+  @Test(arguments: [GameSoak.Kind.economy, .moves]) func valueIsNeitherDuplicatedNorTorn(kind: GameSoak.Kind) {
+    for seed in 1...tier(quick: 4, full: 40) as ClosedRange<UInt64> {
+      let result = GameSoak.run(seed: seed, kind: kind)
+      #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+    }
+  }
+
   @Test func aFullTownLosesNothing() {
     let stop = GameFault.stopMapServer(shard: 0)
     let result = GameSoak.run(

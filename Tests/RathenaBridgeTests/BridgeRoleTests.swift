@@ -89,6 +89,38 @@ private struct BridgeRig {
 @Suite struct BridgeRoleTests {
   private let players: [PlayerKey] = (1...16).map(Made.player)
 
+  @Test func aMapServerWithTheExtensionIsStoppedWithItsPlayersForAMove() {
+    var rig = BridgeRig { $0.admit(3, [.host, .door], class: 0) }
+    let (shard, epoch, next) = (BridgeRig.reign.shard, BridgeRig.reign.epoch, HostID(rawValue: 3))
+    rig.startMapServer()
+    rig.receive(.extended(stream: 1, isLogged: true))
+    rig.receive(.door(number: 1, .holds(Made.doorPlayer(1))), from: next)
+    rig.enter(players[0], group: 0)
+    rig.receive(.moving(shard, epoch, to: next))
+    rig.receive(.open(stream: 1, shard, .none, ProcessNumber(1)), from: next)
+    Made.login(.virtual).withUnsafeBytes { rig.receive(.frame(stream: 1, .none, sequence: 0, $0), from: next) }
+    _ = rig.effects.takeToHosts()
+    Made.mapList(["map2"]).withUnsafeBytes { rig.receive(.frame(stream: 1, .none, sequence: 0, $0), from: next) }
+    #expect(rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.stop(shard, epoch).encoded()])
+    rig.receive(.gone(shard, epoch))
+    #expect(rig.effects.takeToHosts().contains(CharLinkMessage.FromBridge.empty(shard, epoch).encoded()))
+  }
+
+  @Test func aHostStartsOverWhenTheBridgeLacksTheBaseOfAnUpdate() {
+    var (rig, history) = (BridgeRig(), SaveHistory())
+    rig.startMapServer()
+    rig.enter(players[0], group: 0)
+    _ = rig.effects.takeToHosts()
+    for value in [1, 2] as [UInt32] {
+      _ = Made.save(players[0], value: value).withUnsafeBytes { save in
+        history.encode(save) {
+          if value == 2 { rig.receive(.update(stream: 1, BridgeRig.reign.epoch, sequence: 9, $0)) }
+        }
+      }
+    }
+    #expect(rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.serving.encoded()])
+  }
+
   @Test func quarantinedHostIsNoDoorUntilReleased() {
     var rig = BridgeRig { for host in 3...4 as ClosedRange<UInt64> { $0.admit(host, .door, class: 1) } }
     rig.handle(.firewall(.inherit(HostID(rawValue: 3), since: 1)))

@@ -101,3 +101,23 @@ private struct DoorRig {
     }
   }
 }
+
+@Suite struct PlayerAddressTests {
+  @Test(
+    arguments: [(0, LinkRevision.current, true), (1, .current, false), (0, .trust, false)]
+      as [(UInt8, LinkRevision, Bool)])
+  func onlyATrustedHostThatUnderstandsItIsToldTheAddress(trustClass: UInt8, revision: LinkRevision, isTold: Bool) {
+    var (mesh, door, effects) = (FakeMesh(), Door(), RathenaEffects())
+    mesh.admit(2, .host, class: trustClass, revision: revision)
+    door.settings.playerLimit = 1
+    door.handle(.player(DoorRig.client, from: nil, address: 0xc633_6407), in: mesh, into: &effects)
+    _ = MapDoorRig.first.withUnsafeBytes { door.handle(.received($0), on: DoorRig.client, in: mesh, into: &effects) }
+    door.handle(
+      .verdict(door: DoorRig.number, .route(Made.reign(1, host: 2), map: Made.map("prontera"))), in: mesh,
+      into: &effects)
+    _ = effects.takeToPlayerLinks()
+    door.handle(.stream(.opened(1), from: DoorRig.owner), in: mesh, into: &effects)
+    let first = MapDoorRig.first.withUnsafeBytes { PlayerMessage.toServer(1, $0).encoded() }
+    #expect(effects.takeToPlayerLinks() == (isTold ? [PlayerMessage.address(1, 0xc633_6407).encoded()] : []) + [first])
+  }
+}

@@ -8,6 +8,9 @@ struct FakeMesh: MeshView {
   var hosts: [HostID: MeshHost] = [:]
   var dead: Set<HostID> = []
   var placements: [ShardPlacement] = []
+  /// Of every shard. Empty: no record is known.
+  var members: [HostID] = []
+  var stored: [(key: [UInt8], value: [UInt8])] = []
 
   @discardableResult
   mutating func admit(_ number: UInt64, _ roles: Roles, class trustClass: UInt8, revision: LinkRevision = .current)
@@ -27,10 +30,14 @@ struct FakeMesh: MeshView {
   func isLinked(to host: HostID) -> Bool { true }
   func isCongested(_ host: HostID) -> Bool { false }
   func placement(of shard: ShardID) -> ShardPlacement? { placements.first { $0.shard == shard } }
-  func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? { nil }
+  func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? {
+    members.first.map { (Reign(shard: shard, host: $0, epoch: Epoch(1)), members) }
+  }
   func mayAct(for shard: ShardID) -> Bool { true }
   func holdsCopy(of shard: ShardID) -> Bool { true }
-  func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] { [] }
+  func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
+    stored.filter { $0.key.starts(with: prefix) }
+  }
   func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { bytes }
   func unseal(_ bytes: [UInt8]) -> [UInt8]? { bytes }
 }

@@ -19,6 +19,7 @@ struct Rig {
   var logins: [MultiplexerEffects.LoginChange] = []
   var closedStreams: [StreamID] = []
   var calledAnew: [HostID] = []
+  var distrusted: [StreamID] = []
   var upstreamCloses = 0
   var savesAlong = 0
   var deadlines: [Deadline] = []
@@ -76,6 +77,7 @@ struct Rig {
     doors += effects.doors
     closedStreams += effects.closedStreams
     calledAnew += effects.calledAnew
+    distrusted += effects.distrusted
     deadlines += effects.deadlines
     timers += effects.deadlines
     if effects.closesUpstream { upstreamCloses += 1 }

@@ -44,11 +44,11 @@ struct Refusals {
     step.counters.count(refusal)
   }
 
-  /// Hands a refused save to the caller, who keeps it for the operator.
+  /// Hands a refused save or recovered mail to the caller, who keeps it for the operator.
   func journal(
     _ frame: Frame, of reign: Reign, from stream: StreamID?, _ refusal: FrameRefusal, _ step: inout Step
   ) {
-    guard SaveKind.isKept(frame.command) else { return }
+    guard SaveKind.isKept(frame.command) || stream == nil else { return }
     step.counters.savesRefused &+= 1
     guard let message = step.effects.buffer.append(frame.bytes) else { return step.hitLimit(.buffer) }
     let ids = try? frame.subject()

@@ -1,0 +1,256 @@
+import RathenaMapHost
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// A map host that owns shard 1, with a bridge and replica on host 2.
+private struct HostRig {
+  static let shard = ShardID(rawValue: 1)
+  static let peer = HostID(rawValue: 2)
+
+  var mesh = FakeMesh()
+  var host: MapHost
+  var effects = RathenaEffects()
+  var log = WriteLog()
+  let epoch: Epoch
+  private var process: UInt64 = 0
+  private var history = SaveHistory()
+
+  /// - Parameter inherited: the shard's state as an earlier owner has left it.
+  init(epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), revision: LinkRevision = .current) {
+    (self.epoch, log, host) = (Epoch(epoch), inherited, MapHost(host: mesh.ownHost))
+    mesh.admit(1, .host, class: 0)
+    mesh.admit(2, [.bridge, .door], class: 0, revision: revision)
+    mesh.members = [mesh.ownHost, HostRig.peer]
+    mesh.stored = inherited.entries()
+    for input in [MapHostInput.begin, .acting(HostRig.shard, self.epoch), .bridgeOpened(HostRig.peer)] { handle(input) }
+  }
+
+  var link: PlainConnectionID { PlainConnectionID(PlainConnectionID.acceptedBit | process) }
+  var sight: MapStateSight? { host.links.mapState(of: HostRig.shard, now: mesh.now) }
+  var events: [MapStateEvent] { host.events.compactMap { if case .mapState(_, let event) = $0 { event } else { nil } } }
+
+  mutating func handle(_ input: MapHostInput) {
+    host.handle(input, in: mesh, into: &effects)
+    takeWrites()
+  }
+
+  mutating func say(_ bytes: [UInt8]) {
+    bytes.withUnsafeBytes { _ = host.handle(.received($0), on: link, in: mesh, into: &effects) }
+    takeWrites()
+  }
+
+  private mutating func takeWrites() {
+    log.writes += effects.writes.map { ($0.key, $0.value) }
+    effects.writes = []
+  }
+
+  /// Starts a map-server, and returns the records that it is given.
+  @discardableResult
+  mutating func start(announcing announcement: [UInt8] = ExtensionState.announcement, distrusted: Bool = false)
+    -> [MapRecordChange]
+  {
+    process += 1
+    effects.actions = []
+    handle(.mapServer(link, HostRig.shard, ProcessNumber(process)))
+    var login = Made.login(.virtual)
+    login.replaceSubrange(ExtensionState.place, with: announcement)
+    for half in [login[..<52], login[52...]] { say(Array(half)) }
+    if distrusted { handle(.bridge(.distrust(stream: UInt32(process)))) }
+    for frame in [[UInt8](hex: "f92a 00"), Made.welcome] {
+      frame.withUnsafeBytes { handle(.bridge(.frame(stream: UInt32(process), $0))) }
+    }
+    return written.compactMap {
+      $0.withUnsafeBytes { if case .change(let record)? = try? ExtensionMessage($0) { record } else { nil } }
+    }
+  }
+
+  var written: [[UInt8]] {
+    effects.actions.compactMap {
+      if case .write(_, let message) = $0 { [UInt8](effects.bytes(of: message)) } else { nil }
+    }
+  }
+
+  mutating func end(hasCrashed: Bool) {
+    _ = host.handle(.closed, on: link, in: mesh, into: &effects)
+    handle(.mapServerGone(HostRig.shard, hasCrashed: hasCrashed))
+    acknowledge()
+  }
+
+  mutating func commit(_ frames: [[UInt8]] = [], _ changes: [MapRecordChange] = []) {
+    say(
+      frames.flatMap { $0.withUnsafeBytes { ExtensionMessage.link($0).encoded() } }
+        + changes.flatMap { ExtensionMessage.change($0).encoded() }
+        + ExtensionMessage.commit(replacesAll: false).encoded())
+  }
+
+  mutating func acknowledge() {
+    if let barrier = effects.barriers.last?.number { handle(.logged(HostRig.shard, barrier: barrier)) }
+    effects.barriers = []
+  }
+
+  /// The saves and mail that have gone to the bridge since the last call.
+  mutating func takeSent() -> [[UInt8]] {
+    effects.takeToBridge().compactMap { bytes in
+      bytes.withUnsafeBytes {
+        switch try? CharLinkMessage.FromHost($0) {
+        case .frame(_, _, _, let frame), .left(_, _, _, let frame): [UInt8](frame)
+        case .update(_, _, _, let update): try? history.decode(update)
+        default: nil
+        }
+      }
+    }.filter { SaveKind.isRecoverable($0.command) }
+  }
+}
+
+@Suite struct MapStateRoleTests {
+  private let (seller, buyer) = (
+    Made.save(Made.player(1), value: 107, size: 8_856), Made.save(Made.player(2), value: 93, size: 8_856)
+  )
+  private let state = [record(.boss, "Baphomet"), record(.groundItem, "apple"), record(.variable, "$war")]
+
+  @Test func savesWaitUntilTheReplicasHaveTheirBatch() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([seller], [record(.groundItem, "apple", nil)])
+    rig.commit([buyer])
+    #expect(rig.takeSent().isEmpty)
+    rig.acknowledge()
+    #expect(rig.takeSent() == [seller, buyer])
+  }
+
+  @Test func anIncompleteBatchHasNoEffect() {
+    var rig = HostRig()
+    rig.start()
+    rig.say(
+      seller.withUnsafeBytes { ExtensionMessage.link($0).encoded() } + ExtensionMessage.change(state[0]).encoded())
+    rig.end(hasCrashed: false)
+    #expect(rig.takeSent().isEmpty && rig.log.writes.isEmpty && rig.start().isEmpty)
+  }
+
+  @Test func aLostShardSendsNoWaitingSaves() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([seller, buyer])
+    rig.handle(.lost(HostRig.shard))
+    rig.acknowledge()
+    #expect(rig.takeSent().isEmpty)
+  }
+
+  @Test(arguments: [LinkRevision.first, .current])
+  func aSuccessorFindsAWholeBatchOrNothing(revision: LinkRevision) {
+    let mail = [UInt8](hex: "4d30 0c00 81841e00 01020304")
+    var rig = HostRig(revision: revision)
+    rig.start()
+    rig.commit([], state)
+    let before = rig.log.writes.count
+    rig.commit([mail, seller, buyer], [record(.groundItem, "apple", nil)])
+    #expect(
+      rig.log.entries(SaveKey.prefix).isEmpty == false
+        && rig.log.entries(LoggedSaves.differencePrefix).isEmpty == (revision == .first))
+    for count in before...rig.log.writes.count {
+      var successor = HostRig(epoch: 2, inherited: WriteLog(writes: Array(rig.log.writes.prefix(count))))
+      let isWhole = count == rig.log.writes.count
+      #expect(
+        successor.takeSent() == (isWhole ? (revision == .first ? [] : [mail]) + [seller, buyer] : []), "\(count) writes"
+      )
+      #expect(successor.start() == (isWhole ? [state[0], state[2]] : state), "\(count) writes")
+      successor.handle(.bridge(.taken(Made.reign(1, host: 1), sequence: 9)))
+      #expect(successor.log.entries().allSatisfy { $0.key.starts(with: JournalEntry.prefix) }, "\(count) writes")
+    }
+  }
+
+  @Test func aSmallChangeIsSentAndLoggedAsFewBytes() {
+    var (rig, chance) = (HostRig(), Chance(seed: 1))
+    var save = seller
+    for index in 100..<3_000 { save[index] = UInt8(chance.below(256)) }
+    rig.start()
+    rig.commit([save])
+    _ = rig.takeSent()
+    let before = rig.log.writes.count
+    save[53] += 1
+    rig.commit([save])
+    #expect(rig.effects.toBridge.map(\.count).reduce(0, +) < 50 && rig.takeSent() == [save])
+    #expect(rig.log.writes[before...].map { $0.value?.count ?? 0 }.reduce(0, +) < 40)
+  }
+
+  @Test(arguments: [(crashes: 1, seconds: 1), (crashes: 2, seconds: 1), (crashes: 2, seconds: 61)])
+  func twoEarlyCrashesLeaveOnlyBossesAndVariables(crashes: Int, seconds: Int) {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([], state)
+    for crash in 0..<crashes {
+      if crash > 0 { #expect(rig.start() == state) }
+      rig.mesh.now.monotonic += Nanoseconds.seconds(UInt64(seconds))
+      rig.end(hasCrashed: true)
+    }
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    let isReduced = crashes == 2 && seconds == 1
+    #expect(successor.start() == (isReduced ? [state[0], state[2]] : state))
+    #expect(successor.events == (isReduced ? [.reduced(.crashes, dropped: 1)] : []))
+  }
+
+  @Test func onlyFailuresOfTheProcessAreCrashes() {
+    #expect([MapServerExit.signal(11), .signal(6), .code(1)].allSatisfy { $0.isCrash(after: nil) })
+    #expect(![MapServerExit.signal(9), .signal(15), .code(0)].contains { $0.isCrash(after: nil) })
+    #expect(MapServerExit.signal(9).isCrash(after: .silent) && !MapServerExit.code(1).isCrash(after: .moving))
+  }
+
+  @Test func distrustedStateIsReduced() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([], state)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.start(distrusted: true) == [state[0], state[2]])
+  }
+
+  @Test func afterAFailedWriteSavesGoOnAndTheStateIsWrittenAgain() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([seller], state)
+    rig.log = WriteLog()
+    rig.handle(.writeFailed(HostRig.shard))
+    let notice = CharLinkMessage.FromHost.extended(stream: 1, isLogged: false).encoded()
+    #expect(rig.effects.toBridge.dropLast().last.map { [UInt8](rig.effects.bytes(of: $0)) } == notice)
+    #expect(rig.takeSent() == [seller])
+    rig.handle(.deadline(rig.effects.deadlines[0].timer))
+    rig.acknowledge()
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(rig.events == [.logged(false), .logged(true)] && successor.start() == state)
+  }
+
+  @Test(arguments: [[0, 0, 0, 0], [0x4d, 0x58, 2, 0]] as [[UInt8]])
+  func aMapServerWithoutTheExtensionGetsStockFramesAndEndsTheState(announcement: [UInt8]) {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([], state)
+    rig.end(hasCrashed: false)
+    _ = rig.effects.takeToBridge()
+    rig.start(announcing: announcement)
+    #expect(rig.written == [[UInt8](hex: "f92a 00"), Made.welcome] && rig.log.entries().isEmpty)
+    #expect(rig.events == (announcement[0] == 0 ? [] : [.versionMismatch(2)]) + [.discarded(records: 3)])
+    #expect(rig.effects.takeToBridge().contains { $0.suffix(60).elementsEqual(Made.login(.virtual)) })
+  }
+
+  @Test(arguments: ["ff 00000000", "00 01010100", "01 02000000 0105", "04 01000000 00"])
+  func aBadMessageEndsTheLink(hex: String) {
+    var rig = HostRig()
+    rig.start()
+    rig.say(ExtensionMessage.change(state[0]).encoded() + [UInt8](hex: hex))
+    rig.commit([seller, buyer])
+    #expect(rig.effects.actions.contains { if case .close(rig.link) = $0 { true } else { false } })
+    #expect(rig.log.writes.isEmpty && rig.sight?.records == [] && rig.events.count == 1)
+  }
+
+  @Test func theExtensionLearnsAPlayersAddress() {
+    var rig = HostRig()
+    rig.start()
+    let alias = AddressAlias(of: Endpoint(ipv4: 0xc633_6407, port: 1), key: [1])
+    let stream = alias.stream(counter: 1)
+    rig.handle(.stream(.open(stream, HostRig.shard, rig.epoch), from: HostRig.peer))
+    rig.handle(.stream(.address(stream, 0xc633_6407), from: HostRig.peer))
+    #expect(rig.written.last == ExtensionMessage.address(alias: alias.endpoint.ipv4, real: 0xc633_6407).encoded())
+  }
+}
