@@ -1,4 +1,5 @@
 import RathenaBridge
+import RathenaFirewall
 import RathenaProtocol
 import Testing
 import Wire
@@ -8,7 +9,8 @@ import Wire
 /// What the bridge does differently for map-servers with the extension.
 @Suite struct ExtendedServerTests {
   private let player = Made.doorPlayer(1)
-  private let (first, second) = (Rig.reign(1), Made.reign(1, host: 5, epoch: 2))
+  private let first = Rig.reign(1)
+  private let second = Made.reign(1, host: 5, epoch: 2)
 
   /// Shard 1 with one player; shard 2 has the template "1@tower".
   private func stage(isLogged: Bool = true) -> Rig {

@@ -106,9 +106,8 @@ private struct HostRig {
 }
 
 @Suite struct MapStateRoleTests {
-  private let (seller, buyer) = (
-    Made.save(Made.player(1), value: 107, size: 8_856), Made.save(Made.player(2), value: 93, size: 8_856)
-  )
+  private let seller = Made.save(Made.player(1), value: 107, size: 8_856)
+  private let buyer = Made.save(Made.player(2), value: 93, size: 8_856)
   private let state = [record(.boss, "Baphomet"), record(.groundItem, "apple"), record(.variable, "$war")]
 
   @Test func savesWaitUntilTheReplicasHaveTheirBatch() {
@@ -172,8 +171,11 @@ private struct HostRig {
     let before = rig.log.writes.count
     save[53] += 1
     rig.commit([save])
-    #expect(rig.effects.toBridge.map(\.count).reduce(0, +) < 50 && rig.takeSent() == [save])
-    #expect(rig.log.writes[before...].map { $0.value?.count ?? 0 }.reduce(0, +) < 40)
+    let sent: Int = rig.effects.toBridge.map(\.count).reduce(0, +)
+    let logged: [UInt8] = rig.log.writes[before...].flatMap { $0.value ?? [] }
+    #expect(sent < 50)
+    #expect(logged.count < 40)
+    #expect(rig.takeSent() == [save])
   }
 
   @Test(arguments: [(crashes: 1, seconds: 1), (crashes: 2, seconds: 1), (crashes: 2, seconds: 61)])

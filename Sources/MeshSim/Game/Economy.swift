@@ -1,3 +1,5 @@
+import NodeCore
+import RathenaBridge
 import RathenaProtocol
 import StandIn
 import Wire
@@ -24,6 +26,19 @@ struct Economy {
 }
 
 extension Simulation {
+  /// Looks once a second.
+  func run(until end: UInt64, orUntil isDone: () -> Bool) {
+    repeat { run(until: min(end, time + Nanoseconds.seconds(1))) } while time < end && violation == nil && !isDone()
+  }
+
+  /// Every shard is served, nobody plays, and no save is under way.
+  func isAtRest(_ game: Game) -> Bool {
+    let servers = whole?.shards.indices.map { mapServer(playing: $0)?.part as? StockMapServer } ?? []
+    let nodes = running.compactMap { machines[$0].process?.node.rathena }
+    return servers.allSatisfy { $0?.isOnline == true && $0?.playing.isEmpty == true }
+      && nodes.allSatisfy { $0.sight.saves.isEmpty && $0.guests.isEmpty && $0.multiplexer?.presence.count ?? 0 == 0 }
+  }
+
   /// When all players have left: counts what the char-server and the serving map-servers have.
   func expectTotalsKept(_ game: Game) {
     guard violation == nil, let whole, let server = game.charServer?.part as? StockCharServer else { return }

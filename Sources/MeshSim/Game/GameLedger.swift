@@ -308,7 +308,7 @@ extension Simulation {
     if violation == nil, let astray = astray(game) { fail(.nobodyDoubled, astray) }
   }
 
-  private func astray(_ game: Game) -> String? {
+  func astray(_ game: Game) -> String? {
     let rightful = whole?.shards.indices.compactMap { mapServer(playing: $0)?.number } ?? []
     for index in game.players.indices {
       let account = Game.firstAccount + UInt32(index)

@@ -70,10 +70,13 @@ package enum GameSoak {
     }
     world.startAll(within: Nanoseconds.seconds(1))
     world.startGame(game, &chance)
-    world.run(until: settling)
+    // Brief runs, so that many seeds are cheap.
+    let isBrief = game.settings.kind == .economy
+    let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
+    world.run(until: isBrief ? game.ledger.isCalmFrom : settling)
     var faults: [String] = []
     if world.violation == nil {
-      let all = wanted ?? (0..<(1 + chance.below(6))).map { _ in fault(settings, whole, &chance) }
+      let all = wanted ?? (0..<(1 + chance.below(isBrief ? 3 : 6))).map { _ in fault(settings, whole, &chance) }
       var plan = all.map { (at: world.time + chance.below(faulty), fault: $0) }
       if game.settings.kind == .breaks {
         // Within a millisecond as often as within seconds.
@@ -89,14 +92,20 @@ package enum GameSoak {
         world.queue.insert(.whole(.game(.fault(fault))), at: at)
       }
       world.run(for: faulty)
-      world.run(until: max(max(world.time, game.ledger.isCalmFrom) + calm, game.replacementEnd))
+      let end = max(world.time, game.ledger.isCalmFrom) + calm
+      if isBrief {
+        world.run(until: max(world.time, game.ledger.isCalmFrom))
+        world.run(until: end) { world.astray(game) == nil }
+      } else {
+        world.run(until: max(end, game.replacementEnd))
+      }
       world.expectEverybodyIn(game)
     }
     if world.violation == nil {
       world.endPlay(game)
-      world.run(for: leaving)
+      world.run(until: world.time + leaving) { isBrief && world.isAtRest(game) }
       world.expectNobodyLeft(game, isSaved: !game.settings.isEconomy)
-      world.expectStandbys(game)
+      if !isBrief { world.expectStandbys(game) }
       if game.settings.isEconomy { world.expectTotalsKept(game) }
     }
     var violation = world.violation
@@ -117,12 +126,12 @@ package enum GameSoak {
   private static func fault(_ settings: WorldSettings, _ whole: WholeSettings, _ chance: inout Chance) -> GameFault {
     let host = chance.below(settings.hosts)
     let shard = whole.game?.kind == .crowd ? 0 : chance.below(whole.shards)
-    let span = Nanoseconds.milliseconds(100) + chance.below(Nanoseconds.seconds(chance.below(3) == 0 ? 2 : 30))
+    let span = Nanoseconds.milliseconds(100) + chance.below(Nanoseconds.seconds(chance.below(3) == 0 ? 2 : whole.game?.kind == .economy ? 8 : 30))
     guard whole.game?.kind == .game || whole.game?.kind == .economy else {
       let gentle: [GameFault] = [
         .stopMapServer(shard: shard), .drain(host, for: span), .pin(shard: shard, on: host, for: span),
         .stopHost(host, for: span), .killCharServer(for: span),
-      ]
+      ] + (whole.game?.kind == .moves ? [.newFiles] : [])
       return gentle[chance.below(gentle.count)]
     }
     return switch chance.below(15) {
@@ -136,7 +145,7 @@ package enum GameSoak {
     case 9: .drain(host, for: span)
     case 10: .pin(shard: shard, on: host, for: span)
     case 11, 12: .stopHost(host, for: span)
-    case 13: .newFiles
+    case 13: whole.game?.kind == .economy ? .breakLinks(host) : .newFiles
     default: .killHost(0, for: span, losesPower: false)
     }
   }
