@@ -50,10 +50,11 @@ import WorldData
     own.channelSays(.linkFrame(bridge.host, .register, body))
   }
 
-  /// First bytes of what the bridge is told.
+  /// First bytes of what the bridge is told, besides the probe that opens each link.
   private func said() -> [UInt8] {
-    own.script.takeCommands().compactMap { command in
-      if case .linkFrame(.charLink, let body, bridge.host, _) = command { body.first } else { nil }
+    let probe = CharLinkMessage.FromBridge.probe.encoded()
+    return own.script.takeCommands().compactMap { command in
+      if case .linkFrame(.charLink, let body, bridge.host, _) = command, body != probe { body.first } else { nil }
     }
   }
 
