@@ -50,7 +50,7 @@ class Report(unittest.TestCase):
 
     def test_counts(self):
         ended = {"kind": "testEnded"}
-        issue = {"kind": "issueRecorded", "issue": {"isKnown": False}}
+        issue = {"kind": "issueRecorded", "issue": {"isKnown": False}, "messages": [{"text": "cause"}]}
         self.assertEqual(self.report([ended]), (0, "1 passed, 0 failed, 0 skipped"))
         self.assertEqual(self.report([issue, issue, ended], 1), (1, "0 passed, 1 failed, 0 skipped"))
         self.assertEqual(self.report([ended], 139), (1, "1 passed, 1 failed, 0 skipped"))

@@ -53,6 +53,24 @@ import Wire
     #expect(rig.distrusted == (isLogged ? [] : [StreamID(9)]))
   }
 
+  @Test(arguments: [true, false])
+  func anAttachmentIsMailedAgainUnlessASaveMayHoldIt(isSaved: Bool) {
+    var rig = stage()
+    rig.down(
+      written(100) {
+        $0.command(Command.attachment)
+        $0.u16(100)
+        for field in [player.key.character, 7, 729] { $0.u32(field) }
+        $0.zeros(84)
+      })
+    if isSaved { rig.up(StreamID(1), first, Made.save(player.key)) }
+    failOver(&rig)
+    for _ in 0..<2 { rig.enter(player.key, at: 1, stream: StreamID(9), reign: second) }
+    let zeny = 8 + LinkDialect.stock.mail.zeny
+    let returned: [[UInt8]] = rig.upstream.filter { $0.command == Command.sendMail }.map { Array($0[zeny..<zeny + 2]) }
+    #expect(returned == (isSaved ? [] : [[0xd9, 0x02]]))
+  }
+
   @Test func theStateOfAQuarantinedHostIsDistrusted() {
     var rig = stage()
     rig.handle(.firewall(.inherit(first.host, since: 1)))

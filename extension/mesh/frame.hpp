@@ -26,6 +26,7 @@ enum : std::uint16_t {
   save_items = 0x308b,
   guild = 0x3831,
   castles = 0x3840,
+  attachment = 0x384a,
   quests_saved = 0x3861,
   items = 0x388a,
   items_saved = 0x388b,

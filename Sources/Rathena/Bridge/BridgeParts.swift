@@ -10,6 +10,7 @@ struct BridgeParts {
   var policy: Policy
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
+  var attachments: UnsavedAttachments = UnsavedAttachments()
   var gate: FirewallGate = FirewallGate()
 
   init(settings: MultiplexerSettings) {
@@ -102,6 +103,11 @@ struct BridgeParts {
   mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, to: stream, in: scene, &step)
+    }
+    guard let character = try? AuthAcceptedFrame(entry).player.character else { return }
+    for lost in attachments.take(of: character) {
+      let refusal = lost.mail.asFrame(.toCharServer) { take($0, stream: nil, reign: lost.reign, &step) }
+      if refusal == .noRoom { attachments.note(lost, for: character) }
     }
   }
 }

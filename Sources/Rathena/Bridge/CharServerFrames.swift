@@ -168,6 +168,11 @@ struct CharServerFrames {
       ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) {
         parts.backend.upstream.send($0, stream: nil, reign: nil, &step)
       }
+    case Command.attachment:
+      guard let row, stream.flatMap({ parts.backend.servers[$0] })?.hasExtension == true,
+        let mail = ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)
+      else { break }
+      parts.attachments.note(UnsavedAttachments.Attachment(mail: mail, reign: row.reign), for: row.player.character)
     case Command.vipStatus:
       guard let stream, let row, let bytes = parts.policy.withoutGroup(frame, for: row.player.account) else { break }
       return step.send(bytes, to: stream)

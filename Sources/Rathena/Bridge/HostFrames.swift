@@ -137,6 +137,9 @@ struct HostFrames {
   private mutating func authorise(
     _ frame: Frame, from sender: Sender, until deadline: UInt64 = 0, _ parts: inout BridgeParts, _ step: inout Step
   ) -> FrameRefusal? {
+    if let character = HostFrames.character(whoseAttachmentsMayBeIn: frame, step.dialect) {
+      parts.attachments.take(of: character)
+    }
     let verdict = try? parts.policy.authorise(frame, from: sender, in: parts.scene, &step)
     switch verdict {
     case nil: return .malformed
@@ -156,6 +159,15 @@ struct HostFrames {
     case .drop: step.counters.droppedUnneeded &+= 1
     }
     return nil
+  }
+
+  /// A save may hold an attachment, and so may a mail by which the host returns one itself.
+  private static func character(whoseAttachmentsMayBeIn frame: Frame, _ dialect: LinkDialect) -> UInt32? {
+    switch frame.command {
+    case Command.saveCharacter: try? frame.subject().character
+    case Command.sendMail: ReturnedAttachment.receiver(of: frame, layout: dialect.mail)
+    default: nil
+    }
   }
 
   mutating func retryParked(_ parts: inout BridgeParts, _ step: inout Step) {

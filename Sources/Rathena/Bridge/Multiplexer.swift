@@ -126,6 +126,7 @@ package struct Multiplexer {
       return parts.announceUsers(&step)
     }
     (parts.sessions, parts.guildStorages) = (Sessions(settings: settings), GuildStorages())
+    parts.attachments = UnsavedAttachments()
     hosts.stopServing()
     parts.policy.forgetPlayers()
     parts.backend.cache.forgetAll()

@@ -28,6 +28,12 @@ package enum ReturnedAttachment {
     return mail
   }
 
+  /// Nil for a 304d that returns no attachment.
+  package static func receiver(of mail: Frame, layout: MailLayout) -> UInt32? {
+    (try? mail.name(at: header + layout.senderName)) == Array(sender.utf8)
+      ? try? mail.u32(at: header + layout.receiver) : nil
+  }
+
   /// Writes any 304d; one without a date gets this one, or it would be deleted as expired.
   package static func write(_ mail: Frame, wall: UInt64, layout: MailLayout, into writer: inout Writer) {
     let timeOffset = header + layout.timestamp

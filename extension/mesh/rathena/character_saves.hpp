@@ -30,6 +30,10 @@ class CharacterSaves : public Module {
       watch_client(sd->fd);
     } else if (frame.command() == command::items) {
       note_items(frame.u32(5), frame, 10, false);
+    } else if (frame.command() == command::attachment) {
+      // The bridge mails an attachment again unless a save follows, so save even if the player drops it at once.
+      const map_session_data* sd = map_charid2sd(frame.u32(4));
+      if (Saved* saved = sd != nullptr ? saved_.find(sd->status.account_id) : nullptr) saved->summary = 0;
     } else if (is_receipt(frame)) {
       // A receipt makes rAthena mark everything as saved, even changes made since the save.
       if (map_session_data* sd = map_id2sd(account_of_receipt(frame))) {
