@@ -322,7 +322,10 @@ class MonsterTracker {
     if (block(*monster).m != tracked.area->map) move(tracked, area_of(block(*monster).m));
 
     const bool is_remembered = gettick() - tracked.area->last_occupied < remembered_time;
-    const bool is_needed = needs_record(*monster);
+    // Players would notice if a crash moved the monsters around them.
+    const bool is_in_view = tracked.line != nullptr && is_alive(*monster) &&
+                            gettick() - tracked.area->last_occupied <= active_time;
+    const bool is_needed = needs_record(*monster) || (is_in_view && can_be_restored(*monster));
     if (is_sealing_ && tracked.line != nullptr && can_be_restored(*monster) && (is_remembered || !is_alive(*monster))) {
       record(tracked, *monster);
     } else if (is_needed) {
@@ -330,7 +333,7 @@ class MonsterTracker {
         record(tracked, *monster);
       }
     } else if (tracked.is_recorded && (!is_remembered || state_fingerprint(*monster) != tracked.fingerprint)) {
-      // A record that holds only a place from a planned move costs nothing until it is out of date.
+      // A record that holds only a place costs nothing until it is out of date.
       records.erase(key_of(tracked));
       tracked.is_recorded = false;
     }
@@ -390,8 +393,8 @@ class MonsterTracker {
   void refresh_one_place(const Area& area) {
     int32 chosen = 0;
     int worst = 3;
-    for (const auto& entry : area.watched) {
-      const Tracked& tracked = monsters_.at(entry.first);
+    for (const int32 id : area.members) {
+      const Tracked& tracked = monsters_.at(id);
       const mob_data* monster = tracked.is_recorded ? map_id2md(tracked.id) : nullptr;
       if (monster == nullptr || !is_alive(*monster)) continue;
       const block_list& place = block(*monster);
