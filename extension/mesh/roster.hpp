@@ -20,7 +20,7 @@ class Roster {
   }
 
   Value& put(std::uint32_t account, Value value) {
-    if (Value* existing = find(account)) return *existing = std::move(value);
+    erase(account);
     return entries_.emplace(locate(account), account, std::move(value))->second;
   }
 

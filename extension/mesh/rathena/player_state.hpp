@@ -38,8 +38,8 @@ class PlayerState {
 
   /// A cheap sign that a status change or a cooldown has begun or ended. Casting a skill moves `canact_tick`.
   static std::uint64_t counts(const map_session_data& sd) {
-    const std::size_t statuses = first_valid(
-        sd.sc, [](auto& all) -> decltype(all.size()) { return all.size(); }, [](auto& all) { return all.count; });
+    const auto size = [](auto& all) -> std::decay_t<decltype(all.size())> { return all.size(); };
+    const std::size_t statuses = first_valid(sd.sc, size, [](auto& all) { return all.count; });
     return Fingerprint().add(statuses, sd.ud.canact_tick, sd.spiritball).value();
   }
 
@@ -168,7 +168,7 @@ class PlayerState {
   static bool has_effect_without_interval(const map_session_data& sd) {
     const auto lacks_interval = [](const auto& effect) { return effect.value != 0 && effect.rate <= 0; };
     // Newer versions have a list of each kind of effect.
-    const auto in_list = [&](const auto& all) -> decltype(all.empty()) {
+    const auto in_list = [&](const auto& all) -> std::decay_t<decltype(all.empty())> {
       return std::any_of(all.begin(), all.end(), lacks_interval);
     };
     for (const auto* effects :
