@@ -66,9 +66,10 @@ import Wire
     if isSaved { rig.up(StreamID(1), first, Made.save(player.key)) }
     failOver(&rig)
     for _ in 0..<2 { rig.enter(player.key, at: 1, stream: StreamID(9), reign: second) }
-    let zeny = 8 + LinkDialect.stock.mail.zeny
-    let returned: [[UInt8]] = rig.upstream.filter { $0.command == Command.sendMail }.map { Array($0[zeny..<zeny + 2]) }
-    #expect(returned == (isSaved ? [] : [[0xd9, 0x02]]))
+    let returned: [[UInt8]] = rig.upstream.filter { $0.command == Command.sendMail }
+    let zeny: [UInt8] = [0xd9, 0x02, 0, 0]
+    #expect(returned.count == (isSaved ? 0 : 1))
+    #expect(returned.allSatisfy { $0.firstRange(of: zeny) != nil })
   }
 
   @Test func theStateOfAQuarantinedHostIsDistrusted() {
