@@ -136,7 +136,9 @@ final class ParityStage {
   func seconds(from start: Double, upTo limit: Double, to what: String, _ time: () -> Double?) throws -> Double {
     try loop.wait(for: what, upTo: start + limit - LabClock.now) { time().map { $0 > start } ?? false }
     let end = time() ?? start
-    guard end > resumedAt else { throw LabError("\(what) came after \((end - start).shown) s, before the players were back") }
+    guard end > resumedAt else {
+      throw LabError("\(what) came after \((end - start).shown) s, before the players were back")
+    }
     return end - start
   }
 }

@@ -44,7 +44,8 @@ final class TrustStage {
     guard let play = lab.play, let rathena = play.rathena else { throw LabError("the lab has no rAthena") }
     guard let profile = try lab.publishedWorld().tree?.profile else { throw LabError("the world has no build profile") }
     (self.lab, self.play, self.rathena) = (lab, play, rathena)
-    server = try GameServer(loginServer: rathena.address, charServer: rathena.charDoorAddress, packets: profile.toClient)
+    server = try GameServer(
+      loginServer: rathena.address, charServer: rathena.charDoorAddress, packets: profile.toClient)
     for (town, host) in zip(Town.allCases, lab.members.dropFirst()) {
       try lab.pin(town.rawValue, to: host, within: GameLoop.patience)
     }
