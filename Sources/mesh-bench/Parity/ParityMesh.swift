@@ -29,6 +29,8 @@ final class ParityMesh {
     try lab.admit(count: 2)
     lab.members[0].settings = ["supervisor.warm_standby=0"]
     for host in lab.members.dropFirst() { host.settings = [try rathena.separateDatabase(for: host.name)] }
+    // By default, hosts of class 1 see only aliases of players' addresses.
+    for member in lab.members { member.settings.append("map_settings.address_trust_class=1") }
     if let cache = BuildProbe.userCacheFolder { try lab.shareBuildProfile(of: rathena.root, cacheFolder: cache) }
     for member in lab.members { try lab.start(member) }
     let agreement = lab.agree(on: 3, among: lab.members, within: 60)

@@ -57,6 +57,10 @@ final class ParityRun {
     step("preparing") { try $0.prepare() }
     let disturb = try mesh.plan(disturbance, editedScript: editedScript)
     let observations = try begin(disturbance, occasion: occasion, disturb)
+    let successor = try? mesh.owner().process
+    defer {
+      if (try? mesh.owner().process) != successor { BenchNote.say("warning: an unplanned failover disturbed these rows") }
+    }
     return observations.map { observe in
       let result = observe()
       BenchNote.say(result.line)
@@ -79,7 +83,7 @@ final class ParityRun {
     try loop.wait(for: "the players' return", upTo: ParityMesh.loadingLimit) {
       zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
     }
-    stages[1].resumedAt = LabClock.now
+    for stage in stages { stage.resumedAt = LabClock.now }
     BenchNote.say("the players are back after \((LabClock.now - start).shown) s")
     try loop.run(for: 0.5)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)

@@ -53,7 +53,12 @@ final class ItemScene: ParityScene {
           try owner.pickUp(ItemScene.loot)
           return "has \(try stage.ask(owner, "count \(ItemScene.loot)"))"
         }),
-      ParityRow("properties", "a dropped weapon, picked up again", .text(recoverDagger)),
+      ParityRow(
+        "properties", "a dropped weapon, picked up again", after: Disturbance.brief.union([.restart]),
+        .text(recoverDagger)),
+      ParityRow(
+        "recent", "the items that were dropped last", after: [.newWorld],
+        .text { [self] in "\(try owner.see("the items") { $0.groundItem(ItemScene.stack) }.amount) in one stack" }),
       ParityRow(
         "taken", "an item that was picked up is not on the ground",
         .text { [self] in
@@ -92,6 +97,17 @@ final class ItemScene: ParityScene {
     try stranger.pickUp(ItemScene.taken)
     try stage.kill(try stage.number(owner, "summon"), by: owner)
     try owner.see("the loot") { $0.groundItem(ItemScene.contested) }
+    if stage.disturbance == .newWorld { try keepDropping() }
+  }
+
+  /// A new world takes longer to arrive than an item lasts. Stops with the map change, so that only restored items count.
+  private func keepDropping() throws {
+    let (slot, loads, start) = (try owner.slot(of: ItemScene.stack), owner.loads, LabClock.now)
+    stage.loop.repeating(every: 25) { [self] in
+      guard owner.loads == loads, stage.resumedAt < start else { return false }
+      owner.send(GamePacket(0x0363, .u16(slot), .u16(17)))
+      return true
+    }
   }
 
   private func ground() throws -> String {
@@ -104,7 +120,7 @@ final class ItemScene: ParityScene {
   }
 
   private func recoverDagger() throws -> String {
-    // Under load, a restart or a new world can take longer than the item lasts on any server.
+    // Under load, a restart can take longer than the item lasts on any server.
     let age = LabClock.now - (owner.view.drops[ItemScene.dagger] ?? 0)
     guard age < 58 else { throw LabError("the disturbance outlasted the item (\(age.shown) s)") }
     owner.discardInbox()

@@ -22,7 +22,6 @@ final class ScriptScene: ParityScene {
     Check(
       name: "temporary", title: "$@ variables", change: #"$@parity += .@n; $@parity$[.@n] = "round" + .@n;"#,
       read: #"$@parity + " " + implode($@parity$, "/")"#),
-    Check(name: "initialised", title: "a $ variable that OnInit increments", change: "", read: "$parity_starts"),
     Check(
       name: "npc-variables", title: "NPC variables, one of them also set by OnInit",
       change: #"donpcevent "ParityKeeper::OnChange";"#,
@@ -114,6 +113,7 @@ final class ScriptScene: ParityScene {
       cloakonnpc "ParityCloaked";
       movenpc "ParityMoved", 156, 122 + .@n;
       """,
+      "starts": "return $parity_starts;",
       "startclock": #"initnpctimer "ParityClock";"#,
       "clock": #"return getnpctimer(0, "ParityClock");"#,
       "starttimers": """
@@ -141,6 +141,10 @@ final class ScriptScene: ParityScene {
     ScriptScene.checks.enumerated().map { index, check in
       ParityRow(check.name, check.title, .text { [self] in try stage.ask(player, "read\(index) \(stage.round)") })
     } + [
+      // A new world is meant to apply its own OnInit.
+      ParityRow(
+        "initialised", "a $ variable that OnInit increments", after: Disturbance.brief.union([.restart]),
+        .kept { [self] in try stage.ask(player, "starts") }),
       ParityRow("visibility", "NPCs on screen, with their cells and options", .text(npcsOnScreen)),
       ParityRow("market", "market stock before a purchase", .text(buyAtMarket)),
       ParityRow(
