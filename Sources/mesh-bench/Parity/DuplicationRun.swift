@@ -20,6 +20,9 @@ final class DuplicationRun {
   private let mesh: ParityMesh
   private let stage: ParityStage
   private let players: [GameClient]
+  /// Gains zeny every 20 ms in every second round, which shows more exactly how much a crash loses. The other rounds do
+  /// without, because the frequent saves could hide an exchange that causes none.
+  private let earner: GameClient
   private var chance: Chance
   private var lastMail: [Double]
 
@@ -33,7 +36,7 @@ final class DuplicationRun {
       var outcomes: [DuplicationOutcome] = []
       defer { print(DuplicationOutcome.table(outcomes, target: target)) }
       for (index, disturbance) in plan.enumerated() {
-        outcomes.append(try run.play(disturbance))
+        outcomes.append(try run.play(disturbance, isEarning: index % 2 == 1))
         BenchNote.say("\(index + 1) of \(plan.count), seed \(seed): \(outcomes[index])")
       }
       try run.checkDatabase()
@@ -64,16 +67,26 @@ final class DuplicationRun {
         let own = DuplicationRun.tokens.filter { $0 % DuplicationRun.playerCount == player }
         return .init(place: DuplicationRun.place, items: Dictionary(uniqueKeysWithValues: own.map { ($0, 1) }))
       })
+    earner = try stage.newPlayer(.init(place: .init("prontera", 156, 60)))
     lastMail = players.map { _ in 0 }
   }
 
   // MARK: One round
 
-  private func play(_ disturbance: Disturbance) throws -> DuplicationOutcome {
+  private func play(_ disturbance: Disturbance, isEarning: Bool) throws -> DuplicationOutcome {
     try mesh.settle()
     try tidy()
     var ledger = DuplicationLedger(start: try count())
-    let loads = players.map(\.loads)
+    let everyone = stage.players
+    let loads = everyone.map(\.loads)
+    var earnings: [Int: Double] = [:]
+    stage.loop.repeating(every: 0.02) { [earner, loads = earner.loads] in
+      guard isEarning, earner.loads == loads, earner.isConnected else { return false }
+      earnings[earner.view.zeny] = earnings[earner.view.zeny] ?? LabClock.now
+      earner.discardInbox()
+      earner.say("@parity earn earn")
+      return true
+    }
     let delay = 1 + Double(chance.below(2_000)) / 1_000
     let strike = try mesh.planBlocking(disturbance)
     // Another thread strikes, so that the moment does not depend on what the players are doing.
@@ -83,22 +96,25 @@ final class DuplicationRun {
       try strike()
       return time
     }
-    stage.loop.repeating(every: 0) { [players] in
-      guard zip(players, loads).allSatisfy({ $0.loads == $1 && $0.isConnected }) else { throw Interruption() }
+    stage.loop.repeating(every: 0) {
+      guard zip(everyone, loads).allSatisfy({ $0.loads == $1 && $0.isConnected }) else { throw Interruption() }
       return true
     }
     do { while true { try act(&ledger) } } catch is Interruption {}
     try stage.loop.wait(for: "the players' return", upTo: ParityMesh.loadingLimit) {
-      job.isDone && zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
+      job.isDone && zip(everyone, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
     }
     let struckAt = try job.finish()
-    let disconnected = players.count { !$0.isConnected }
+    let disconnected = everyone.count { !$0.isConnected }
     try stage.reconnect()
     // Mail that was on its way arrives.
     try stage.loop.run(for: 2)
+    var verdict = ledger.verdict(on: try count())
+    let earned = try stage.number(earner, "zeny")
+    verdict.confirmed += earnings.count
+    verdict.lost += earnings.filter { $0.key > earned }.values
     return DuplicationOutcome(
-      disturbance: disturbance, verdict: ledger.verdict(on: try count()), struckAt: struckAt, disconnected: disconnected
-    )
+      disturbance: disturbance, verdict: verdict, struckAt: struckAt, disconnected: disconnected)
   }
 
   private func act(_ ledger: inout DuplicationLedger) throws {

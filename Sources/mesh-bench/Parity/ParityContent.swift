@@ -48,8 +48,8 @@ struct ParityContent {
       "warp": "warp getarg(0), atoi(getarg(1)), atoi(getarg(2));",
       "place": #"getmapxy .@map$, .@x, .@y; return .@map$ + " " + .@x + "," + .@y;"#,
       "zeny": "return Zeny;",
+      "earn": "Zeny += 7;",
       "count": "return countitem(atoi(getarg(0)));",
-      "give": "getitem atoi(getarg(0)), atoi(getarg(1));",
       // MAP KIND: the id of a living monster, or 0.
       "find": """
       for (.@i = getmapunits(BL_MOB, getarg(0), .@id) - 1; .@i >= 0; .@i--) {

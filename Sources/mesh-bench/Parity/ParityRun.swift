@@ -59,7 +59,9 @@ final class ParityRun {
     let observations = try begin(disturbance, occasion: occasion, disturb)
     let successor = try? mesh.owner().process
     defer {
-      if (try? mesh.owner().process) != successor { BenchNote.say("warning: an unplanned failover disturbed these rows") }
+      if (try? mesh.owner().process) != successor {
+        BenchNote.say("warning: an unplanned failover disturbed these rows")
+      }
     }
     return observations.map { observe in
       let result = observe()

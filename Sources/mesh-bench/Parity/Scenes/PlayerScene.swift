@@ -24,7 +24,6 @@ final class PlayerScene: ParityScene {
     "blessing": "return getstatus(SC_BLESSING, 5);",
     "health": "return MaxHp;",
     "address": "return getcharip();",
-    "earn": "Zeny += 7;",
   ])
 
   private let stage: ParityStage
