@@ -74,8 +74,8 @@ final class DuplicationRun {
   // MARK: One round
 
   private func play(_ disturbance: Disturbance, isEarning: Bool) throws -> DuplicationOutcome {
-    try mesh.settle()
     try tidy()
+    try mesh.settle()
     var ledger = DuplicationLedger(start: try count())
     let everyone = stage.players
     let loads = everyone.map(\.loads)

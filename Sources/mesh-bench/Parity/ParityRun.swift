@@ -55,6 +55,8 @@ final class ParityRun {
     let failures = pairs.map(\.failure)
     defer { for index in pairs.indices { pairs[index].failure = failures[index] } }
     step("preparing") { try $0.prepare() }
+    // On an overloaded machine, a host may have lost its copy or its standby meanwhile.
+    try mesh.settle()
     let disturb = try mesh.plan(disturbance, editedScript: editedScript)
     let observations = try begin(disturbance, occasion: occasion, disturb)
     let successor = try? mesh.owner().process
