@@ -3,10 +3,18 @@
 /// Each token is an item of which exactly one exists, and it takes part in one exchange between two counts. Its place
 /// therefore shows which steps of that exchange were kept, and so how much zeny everyone should have.
 struct DuplicationLedger {
-  enum Place: Hashable {
+  enum Place: Hashable, CustomStringConvertible {
     case player(Int)
     case ground
     case mail
+
+    var description: String {
+      switch self {
+      case .player(let index): "player \(index)"
+      case .ground: "the ground"
+      case .mail: "a mail"
+      }
+    }
   }
 
   struct Count: Equatable {

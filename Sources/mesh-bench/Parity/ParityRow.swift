@@ -3,7 +3,9 @@ import MeshLab
 
 /// What happens to the mesh between a scene's preparation and its rows. The single map-server is never disturbed.
 enum Disturbance: String, CaseIterable, ExpressibleByArgument {
-  case move, kill
+  /// First, because a planned move records more than a crash can rely on.
+  case kill
+  case move
   case killHost = "kill-host"
   case newWorld = "new-world"
   /// Last, because it ends all sessions.

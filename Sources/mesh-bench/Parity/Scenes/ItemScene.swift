@@ -14,7 +14,7 @@ final class ItemScene: ParityScene {
       "forge": """
       setarray .@option[0], 1, 3;
       setarray .@value[0], 120, atoi(getarg(0));
-      getitem4 \(dagger), 1, 1, 7, 1, 4001, 4002, 0, 4004, 2, .@option, .@value, .@parameter;
+      getitem4 \(dagger), 1, 1, 7, 1, 4001, 4002, 0, 4004, checkre(0) * 2, .@option, .@value, .@parameter;
       """,
       "describe": """
       getinventorylist;

@@ -19,6 +19,8 @@ final class ShopScene: ParityScene {
 
   static let name: String = "shops"
   static let content: ParityContent = ParityContent(verbs: [
+    // Some servers allow @autotrade only on marked maps.
+    "market": #"if (getbattleflag("at_mapflag")) setmapflag "prontera", MF_AUTOTRADE;"#,
     "cart": "setcart 1;",
     "buyingstore": "buyingstore 2;",
     "wealth": """
@@ -49,6 +51,7 @@ final class ShopScene: ParityScene {
 
   func setUp() throws {
     customer = try stage.newPlayer(.init(place: .init("prontera", 156, 150), items: [ShopScene.item: 200]))
+    try stage.ask(customer, "market")
     for (index, shop) in ShopScene.shops.enumerated() {
       // Stock group 1 may use @autotrade. The skills are Pushcart and Vending.
       let keeper = try stage.newPlayer(
