@@ -9,8 +9,6 @@ import WorldData
 /// Home is the bridge, the only voter and the only door. It keeps no standby, so the shard alternates between the other
 /// two hosts, which are of class 1.
 final class ParityMesh {
-  /// The only shard, which is named after its main town.
-  static let shard: String = "prontera"
   /// Seconds for map-servers to load on a busy machine.
   static let loadingLimit: Double = 600
 
@@ -19,6 +17,8 @@ final class ParityMesh {
   let rathena: LabRathena
   /// Measured lengths of the packets that the build sends to clients.
   let packets: [UInt16: Int16]
+  /// The name of the only shard.
+  private let shard: String
   private let loop: GameLoop
 
   init(_ options: Lab.Options, loop: GameLoop) throws {
@@ -36,7 +36,9 @@ final class ParityMesh {
     let agreement = lab.agree(on: 3, among: lab.members, within: 60)
     guard agreement.agreed else { throw LabError("the hosts do not agree: \(agreement.missing)") }
     try lab.publish(LabWorld(.rathena(rathena.root), shards: "auto 1"))
-    guard let profile = try lab.publishedWorld().tree?.profile else { throw LabError("the world has no build profile") }
+    let world = try lab.publishedWorld()
+    guard let profile = world.tree?.profile else { throw LabError("the world has no build profile") }
+    shard = world.shards[0].name.text
     packets = profile.toClient
   }
 
@@ -44,7 +46,7 @@ final class ParityMesh {
 
   /// The host that serves the shard, and its map-server.
   func owner() throws -> (host: Lab.Member, process: pid_t) {
-    guard let host = play.serving(ParityMesh.shard), let process = play.mapServer(of: ParityMesh.shard, at: host) else {
+    guard let host = play.serving(shard), let process = play.mapServer(of: shard, at: host) else {
       throw LabError("the shard has no map-server")
     }
     return (host, process)
@@ -59,7 +61,7 @@ final class ParityMesh {
       guard missing.isEmpty else { throw LabError("the mesh is incomplete: \(missing)") }
       if lab.shards().first?.owner?.name == home.name { try move(to: lab.members[1]) }
       try wait(for: "a map-server and a standby") {
-        play.serving(ParityMesh.shard) != nil && play.standby(ParityMesh.shard) != nil
+        play.serving(shard) != nil && play.standby(shard) != nil
       }
     }
   }
@@ -82,7 +84,7 @@ final class ParityMesh {
     let (host, process) = try owner()
     if disturbance == .kill { return { kill(process, SIGKILL) } }
     if disturbance == .killHost { return { host.process?.kill() } }
-    guard let next = play.standby(ParityMesh.shard) else { throw LabError("the shard has no standby") }
+    guard let next = play.standby(shard) else { throw LabError("the shard has no standby") }
     return { try self.move(to: next) }
   }
 
@@ -93,9 +95,9 @@ final class ParityMesh {
 
   /// Without the pin afterwards, the shard does not move back after a later failover.
   private func move(to host: Lab.Member) throws {
-    try lab.pin(ParityMesh.shard, to: host, within: 60)
-    try wait(for: "the move to \(host.name)") { play.serving(ParityMesh.shard) === host }
-    try lab.control(["unpin", ParityMesh.shard, "--no-input", "--socket", home.socket])
+    try lab.pin(shard, to: host, within: 60)
+    try wait(for: "the move to \(host.name)") { play.serving(shard) === host }
+    try lab.control(["unpin", shard, "--no-input", "--socket", home.socket])
   }
 
   private func publish(_ script: String) throws {
@@ -109,7 +111,7 @@ final class ParityMesh {
     }
     for member in lab.members { try lab.start(member) }
     try loop.serve { [self] in
-      try wait(for: "a map-server after the restart") { play.serving(ParityMesh.shard) != nil }
+      try wait(for: "a map-server after the restart") { play.serving(shard) != nil }
     }
   }
 
