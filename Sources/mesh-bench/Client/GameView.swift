@@ -24,6 +24,8 @@ struct GameView {
 
   /// Where the player stands or is walking to.
   private(set) var cell: (x: Int, y: Int) = (0, 0)
+  /// When the client was last told to load a map.
+  private(set) var enteredAt: Double = 0
   private(set) var units: [Int: Unit] = [:]
   private(set) var groundItems: [Int: GroundItem] = [:]
   /// Titles of vending shops and buying stores, by account.
@@ -48,6 +50,7 @@ struct GameView {
     switch packet.id {
     case 0x0091, 0x02eb:
       (units, groundItems, shops) = ([:], [:], [:])
+      enteredAt = now
       cell = packet.id == 0x0091 ? (packet.u16(at: 18), packet.u16(at: 20)) : packet.cell(at: 6)
     case 0x0087: cell = packet.destination(at: 6)
     case 0x0086:

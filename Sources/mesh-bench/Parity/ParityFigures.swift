@@ -82,17 +82,16 @@ struct ParityFigures {
       for player in stage.players { try player.drop(1, of: ParityFigures.jellopy) }
       try stage.loop.run(for: 2)
       let strike = try mesh.plan(.kill)
-      let (told, loads, start) = (mesh.play.reentries.count, stage.players.map(\.loads), LabClock.now)
+      let (loads, start) = (stage.players.map(\.loads), LabClock.now)
       try strike()
       try stage.loop.wait(for: "the players' return") { zip(stage.players, loads).allSatisfy { $0.loads > $1 } }
       onScreen.append(LabClock.now - start)
-      try stage.loop.wait(for: "the doors' logs", every: 0.2) { mesh.play.reentries.count >= told + loads.count }
-      atDoor.append(mesh.play.reentries.dropFirst(told).max() ?? 0)
+      atDoor.append((stage.players.map(\.view.enteredAt).max() ?? start) - start)
     }
     func median(_ values: [Double]) -> Double { 1_000 * values.sorted()[values.count / 2] }
     let what = "failover with \(stage.players.count) players, median of \(ParityFigures.kills)"
     return [
-      BenchRow(what: "\(what): longest wait at the door", measured: median(atDoor), unit: "ms", budget: 100),
+      BenchRow(what: "\(what): until all are on the new map-server", measured: median(atDoor), unit: "ms", budget: 100),
       BenchRow(what: "\(what): until all have loaded the map", measured: median(onScreen), unit: "ms"),
     ]
   }
