@@ -178,6 +178,18 @@ extension Node {
     }
   }
 
+  /// Whether the host can read game reports, and sights that mention games.
+  func understandsGames(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .mapState }
+
+  mutating func announce(_ report: GameReport, now: Now, into effects: inout NodeEffects) {
+    let own = membership.host
+    stewardship.games.note(report, from: own, now: now)
+    let partners = stewardship.directory.all.filter { $0.members.contains(own) }.flatMap(\.members)
+    for host in Set(stewardship.voters + partners).sorted() where understandsGames(host) {
+      send(.games(report), to: host, now: now, into: &effects)
+    }
+  }
+
   /// Carries out what the roles have asked for. Returns whether there was anything.
   mutating func followRathena(now: Now, into effects: inout NodeEffects) -> Bool {
     var happened = false

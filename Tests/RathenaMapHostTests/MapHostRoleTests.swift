@@ -6,6 +6,20 @@ import Wire
 @testable import RathenaTestSupport
 
 @Suite struct MapHostRoleTests {
+  @Test(arguments: [true, false])
+  func aStandbyOutlastsAHandoverOrABriefLossOfItsCopy(isNamedOwner: Bool) {
+    var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
+    let (shard, both) = (ShardID(rawValue: 1), [HostID(rawValue: 2), mesh.ownHost])
+    mesh.placements = [ShardPlacement(shard: shard, owner: Made.reign(1, host: 2), members: both, succession: both)]
+    #expect(Array(host.seats(standbys: 1, in: mesh).keys) == [shard])
+    let members = [both[isNamedOwner ? 1 : 0]]
+    let owner = Reign(shard: shard, host: members[0], epoch: Epoch(2))
+    mesh.placements = [ShardPlacement(shard: shard, owner: owner, members: members, succession: members)]
+    #expect(Array(host.seats(standbys: 1, in: mesh).keys) == [shard])
+    mesh.now.monotonic += Nanoseconds.seconds(61)
+    #expect(host.seats(standbys: 1, in: mesh).isEmpty)
+  }
+
   @Test(arguments: [Roles.door, .host, .bridge, []])
   func playerStreamsNeedTheDoorRole(roles: Roles) {
     var mesh = FakeMesh()

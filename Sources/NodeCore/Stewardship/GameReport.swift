@@ -1,4 +1,3 @@
-import Gossip
 package import MapShard
 package import RathenaProtocol
 package import Wire
@@ -92,16 +91,5 @@ package struct PlayHistory: Sendable {
   package mutating func note(players: [ShardID: Int], monotonic: UInt64) {
     lastPlayed = lastPlayed.filter { players[$0.key] != nil && monotonic &- $0.value < PlayHistory.memory }
     for (shard, count) in players where count > 0 { lastPlayed[shard] = monotonic }
-  }
-}
-
-extension Node {
-  mutating func announce(_ report: GameReport, now: Now, into effects: inout NodeEffects) {
-    let own = membership.host
-    stewardship.games.note(report, from: own, now: now)
-    let partners = stewardship.directory.all.filter { $0.members.contains(own) }.flatMap(\.members)
-    for host in Set(stewardship.voters + partners).sorted() where linkQueues.revision(of: host) ?? .first >= .mapState {
-      send(.games(report), to: host, now: now, into: &effects)
-    }
   }
 }

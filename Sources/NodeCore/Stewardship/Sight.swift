@@ -1,6 +1,5 @@
 import Gossip
 package import MapShard
-import RathenaProtocol
 import Wire
 
 /// What the steward decides by, told to a host that asks: from it every node works out for people the ranks, loads and
@@ -172,7 +171,7 @@ extension Node {
       return
     }
     var sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
-    if linkQueues.revision(of: host) ?? .first < .mapState {
+    if !understandsGames(host) {
       for index in sight.shards.indices { sight.shards[index].staysForGame = false }
     }
     guard sight.size <= StewardSight.sizeLimit else {

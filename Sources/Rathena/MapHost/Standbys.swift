@@ -50,7 +50,11 @@ struct Standbys {
     for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
     for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
-      guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else { continue }
+      guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else {
+        // This host may be named owner before it can act, or its copy may be out for a moment.
+        if let end = loaded[entry.shard], end > now { candidates.append((0, entry.shard, end)) }
+        continue
+      }
       let isFirst = entry.heirs(of: owner).first == mesh.ownHost
       guard let end = isFirst ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
       // A map-server past its grace stays only while there is room.

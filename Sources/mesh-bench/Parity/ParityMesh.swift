@@ -6,8 +6,8 @@ import WorldData
 
 /// Three hosts with a map database each, and the ways to disturb them.
 ///
-/// Home is the bridge, the only voter and the only door. It keeps no standby, so the shard alternates between the other
-/// two hosts, which are of class 1.
+/// Home is the bridge, the only voter and the only door. Each disturbance hits one of the other two hosts, which are of
+/// class 1; any host may take over.
 final class ParityMesh {
   /// Seconds for map-servers to load on a busy machine.
   static let loadingLimit: Double = 600
@@ -20,6 +20,8 @@ final class ParityMesh {
   /// The name of the only shard.
   private let shard: String
   private let loop: GameLoop
+  /// Placement distrusts a host for a while after its return.
+  private var lastKilled: Lab.Member?
 
   init(_ options: Lab.Options, loop: GameLoop) throws {
     lab = try Lab(options)
@@ -27,7 +29,6 @@ final class ParityMesh {
     guard let play = lab.play, let rathena = play.rathena else { throw LabError("the lab has no rAthena") }
     (self.play, self.rathena, self.loop) = (play, rathena, loop)
     try lab.admit(count: 2)
-    lab.members[0].settings = ["supervisor.warm_standby=0"]
     for host in lab.members.dropFirst() { host.settings = [try rathena.separateDatabase(for: host.name)] }
     // By default, hosts of class 1 see only aliases of players' addresses.
     for member in lab.members { member.settings.append("map_settings.address_trust_class=1") }
@@ -55,11 +56,16 @@ final class ParityMesh {
   /// Restarts killed hosts. Waits until the shard is away from home and has all its copies and a standby.
   func settle() throws {
     // A node dies with the thread that started it.
-    for member in lab.members where !member.isRunning { try lab.start(member) }
+    for member in lab.members where !member.isRunning {
+      try lab.start(member)
+      lastKilled = member
+    }
     try loop.serve { [self] in
       let missing = lab.waitForOwners(copies: 3, within: 180).missing
       guard missing.isEmpty else { throw LabError("the mesh is incomplete: \(missing)") }
-      if lab.shards().first?.owner?.name == home.name { try move(to: lab.members[1]) }
+      if lab.shards().first?.owner?.name == home.name {
+        try move(to: lab.members[lastKilled === lab.members[1] ? 2 : 1])
+      }
       try wait(for: "a map-server and a standby") {
         play.serving(shard) != nil && play.standby(shard) != nil
       }

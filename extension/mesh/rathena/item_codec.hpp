@@ -46,7 +46,7 @@ inline Writer encode_item(const item& source) {
   return value;
 }
 
-/// Throws `BadRecord` unless this map-server's databases know the item, its cards and its options.
+/// Throws `BadRecord` unless this map-server's databases know the item and its cards.
 inline item decode_item(const Reader& value) {
   item result{};
   result.nameid = value.number<t_itemid>(item_field::id);
@@ -70,8 +70,8 @@ inline item decode_item(const Reader& value) {
     }
   }
   for (const Reader& option : value.messages(item_field::option, MAX_ITEM_RDM_OPT)) {
+    // rAthena keeps an option that its database lacks, and gives it no effect.
     const s_item_randomoption decoded{option.integer<int16>(2, 1), option.integer<int16>(3), option.integer<char>(4)};
-    require(random_option_db.exists(decoded.id), "a random option is not in the database");
     result.option[option.number(1, 0, MAX_ITEM_RDM_OPT - 1)] = decoded;
   }
   return result;
