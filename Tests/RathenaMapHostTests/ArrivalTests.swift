@@ -40,6 +40,15 @@ struct ArrivalTests {
     #expect(rig.toBridge.map(\.bytes) == (steps == 0 || steps == 4 ? [Made.offline(player)] : []))
   }
 
+  @Test(
+    "a player who was dropped during an entry and is refused the next time is set offline", arguments: [true, false])
+  func refusedAfterAnUnfinishedEntry(isRefused: Bool) {
+    var rig = entered(steps: 0)
+    rig.up(Made.authRequest(player))
+    rig.down(isRefused ? Made.authRefused(player) : Made.authAccepted(player))
+    #expect(rig.toBridge.map(\.bytes) == [Made.authRequest(player)] + (isRefused ? [Made.offline(player)] : []))
+  }
+
   @Test("a save before the variables does not hide that the map-server has dropped the player")
   func savedBeforeVariables() {
     var rig = entered(steps: 3)

@@ -24,6 +24,8 @@ struct Arrivals {
   private var loading: Set<UInt32> = []
   /// By account; no more than `LinkUsers` has.
   private var entries: [UInt32: (player: PlayerKey, step: Step)] = [:]
+  /// Players who were let in and have asked again. The bridge still counts the first entry.
+  private var superseded: [UInt32: PlayerKey] = [:]
 
   var unlisted: [PlayerKey] { entries.values.filter { $0.step != .awaitsStatusChanges }.map(\.player) }
 
@@ -33,14 +35,18 @@ struct Arrivals {
   mutating func makeRoom() { loading = [] }
 
   mutating func ask(for account: UInt32) {
-    entries[account] = nil
+    if let earlier = entries.removeValue(forKey: account) { superseded[account] = earlier.player }
     loading.insert(account)
   }
+
+  /// The char-server has refused an entry. Returns the player if an earlier entry must be ended for that reason.
+  mutating func refuse(_ account: UInt32) -> PlayerKey? { superseded.removeValue(forKey: account) }
 
   /// Until his status changes are loaded, which come last.
   func contains(_ account: UInt32) -> Bool { entries[account] != nil }
 
   mutating func begin(_ player: PlayerKey, nextPing: UInt64) {
+    superseded[player.account] = nil
     entries[player.account] = (player, .asksOn(before: nextPing))
   }
 
@@ -49,7 +55,7 @@ struct Arrivals {
   }
 
   mutating func end(_ account: UInt32) {
-    entries[account] = nil
+    (entries[account], superseded[account]) = (nil, nil)
     loading.remove(account)
   }
 

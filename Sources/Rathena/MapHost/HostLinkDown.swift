@@ -78,6 +78,11 @@ extension HostLink {
       guard wasAwaited(frame) else { return swallow() }
       noteAnswer(frame)
       deliver(frame, into: &effects)
+      if frame.command == Command.authRefused, let account = try? frame.u32(at: 2),
+        let player = arrivals.refuse(account)
+      {
+        passAgain(written(10) { $0.characterFrame(Command.characterOffline, player) }, into: &effects)
+      }
     }
   }
 
