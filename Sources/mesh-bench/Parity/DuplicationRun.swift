@@ -16,6 +16,8 @@ final class DuplicationRun {
   private static func postage(_ zeny: Int) -> Int { zeny * 2 / 100 + 2_500 }
   /// Seconds of valuable changes that a crash may lose.
   private static let target: Double = 0.25
+  /// The shortest round, in seconds. A door disconnects a player whose map-server changes more than 8 times a minute.
+  private static let roundTime: Double = 8.5
 
   private let mesh: ParityMesh
   private let stage: ParityStage
@@ -25,6 +27,7 @@ final class DuplicationRun {
   private let earner: GameClient
   private var chance: Chance
   private var lastMail: [Double]
+  private var lastStrike: Double = -.infinity
 
   static func run(_ games: ParityGames, crashes: Int, seed: UInt64) throws -> Bool {
     let plan = (1...crashes).flatMap { number -> [Disturbance] in
@@ -74,6 +77,7 @@ final class DuplicationRun {
   // MARK: One round
 
   private func play(_ disturbance: Disturbance, isEarning: Bool) throws -> DuplicationOutcome {
+    try stage.loop.run(for: max(0, lastStrike + DuplicationRun.roundTime - 1 - LabClock.now))
     try tidy()
     try mesh.settle()
     var ledger = DuplicationLedger(start: try count())
@@ -105,6 +109,7 @@ final class DuplicationRun {
       job.isDone && zip(everyone, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
     }
     let struckAt = try job.finish()
+    lastStrike = struckAt
     let disconnected = everyone.count { !$0.isConnected }
     try stage.reconnect()
     // Mail that was on its way arrives.
