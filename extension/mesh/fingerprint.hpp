@@ -1,8 +1,10 @@
-// A quick hash that tells whether an object has changed since it was last recorded.
+// A quick hash that tells whether an object or a script has changed. It gives no protection against forgery.
+// Records hold the hashes of scripts, so the algorithm must not change.
 #pragma once
 
 #include <cstdint>
 #include <cstring>
+#include <string_view>
 
 namespace mesh {
 
@@ -23,7 +25,7 @@ class Fingerprint {
       mix(word);
     }
     word = 0;
-    std::memcpy(&word, bytes, size);
+    if (size > 0) std::memcpy(&word, bytes, size);
     mix(word);
     return *this;
   }
@@ -33,7 +35,7 @@ class Fingerprint {
     return add_bytes(first, static_cast<const char*>(end) - static_cast<const char*>(first));
   }
 
-  Fingerprint& add_text(const char* text) { return add_bytes(text, std::strlen(text)); }
+  Fingerprint& add_text(std::string_view text) { return add_bytes(text.data(), text.size()); }
 
   std::uint64_t value() const { return value_; }
 

@@ -80,7 +80,6 @@ class Store {
 
   std::size_t size() const { return records_.size(); }
   std::size_t bytes() const { return bytes_; }
-  bool has_changes() const { return !changed_.empty(); }
 
   /// Takes a record that the node sent. A refused one is erased at the node by the next batch.
   void load(const Key& key, std::string_view value) {

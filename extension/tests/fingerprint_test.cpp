@@ -23,3 +23,8 @@ TEST(a_fingerprint_depends_on_the_order_of_numbers) {
   CHECK(Fingerprint().add(1, 2).value() == Fingerprint().add(1).add(2).value());
   CHECK(Fingerprint().add(1, 2).value() != Fingerprint().add(2, 1).value());
 }
+
+TEST(stored_fingerprints_are_stable) {
+  CHECK(Fingerprint().add_text("OnInit: .price = 100; end;").value() == 0xe3fb6e1650a42a58);
+  CHECK(Fingerprint().add(7, -1).value() == 0x9b22aa71c6b254bc);
+}

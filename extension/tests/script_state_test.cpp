@@ -1,6 +1,6 @@
 #include "../mesh/call_site.hpp"
 #include "../mesh/cell_edits.hpp"
-#include "../mesh/checksum.hpp"
+#include "../mesh/fingerprint.hpp"
 #include "../mesh/renames.hpp"
 #include "check.hpp"
 
@@ -99,11 +99,11 @@ TEST(instance_names_are_replaced_once_wherever_they_occur) {
 
 TEST(the_checksum_notices_each_byte_and_the_length) {
   const std::string text = "OnInit: .price = 100; end;";
-  const std::uint64_t original = mesh::Checksum().add(text).value();
+  const std::uint64_t original = mesh::Fingerprint().add_text(text).value();
   for (std::size_t index = 0; index < text.size(); ++index) {
     std::string edited = text;
     ++edited[index];
-    CHECK(mesh::Checksum().add(edited).value() != original);
+    CHECK(mesh::Fingerprint().add_text(edited).value() != original);
   }
-  CHECK(mesh::Checksum().add(text + '\0').value() != original);
+  CHECK(mesh::Fingerprint().add_text(text + '\0').value() != original);
 }

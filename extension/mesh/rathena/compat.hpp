@@ -1,6 +1,7 @@
 // Differences between versions of rAthena, resolved by feature detection.
 #pragma once
 
+#include <tuple>
 #include <type_traits>
 
 #include "headers.hpp"
@@ -38,6 +39,25 @@ decltype(auto) first_valid(Argument&& argument, First first, [[maybe_unused]] Ot
     return first(argument);
   } else {
     return first_valid(argument, others...);
+  }
+}
+
+template <typename View, typename = void>
+inline constexpr bool has_look_array = false;
+template <typename View>
+inline constexpr bool has_look_array<View, std::void_t<decltype(View::look)>> = true;
+
+/// The parts of a player's sprite, in the order that records use. Newer versions keep them in an array.
+template <typename View>
+auto garments_of(View& view) {
+  if constexpr (has_look_array<View>) {
+    auto& look = view.look;
+    return std::tie(look[LOOK_WEAPON], look[LOOK_SHIELD], look[LOOK_ROBE], look[LOOK_HEAD_TOP], look[LOOK_HEAD_MID],
+                    look[LOOK_HEAD_BOTTOM], look[LOOK_HAIR], look[LOOK_HAIR_COLOR], look[LOOK_CLOTHES_COLOR],
+                    look[LOOK_BODY2]);
+  } else {
+    return std::tie(view.weapon, view.shield, view.robe, view.head_top, view.head_mid, view.head_bottom,
+                    view.hair_style, view.hair_color, view.cloth_color, view.body_style);
   }
 }
 

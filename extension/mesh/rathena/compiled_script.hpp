@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../call_site.hpp"
-#include "../checksum.hpp"
+#include "../fingerprint.hpp"
 #include "script_values.hpp"
 
 // script.cpp exports these without a declaration.
@@ -14,7 +14,7 @@ namespace mesh {
 class CompiledScript {
  public:
   explicit CompiledScript(const script_code& code) {
-    Checksum checksum;
+    Fingerprint checksum;
     for (int32 position = 0; position < code.script_size;) {
       const c_op operation = get_com(code.script_buf, &position);
       Instruction instruction{kind_of(operation)};
@@ -26,7 +26,7 @@ class CompiledScript {
         const std::string_view text = reinterpret_cast<const char*>(code.script_buf + position);
         instruction.operand = position;
         position += static_cast<int32>(text.size()) + 1;
-        checksum.add(text);
+        checksum.add_text(text);
       } else if (operation == C_NAME || operation == C_POS) {
         const unsigned char* bytes = code.script_buf + position;
         instruction.operand = bytes[0] | bytes[1] << 8 | bytes[2] << 16;
@@ -78,7 +78,7 @@ class CompiledScript {
     // rAthena never frees a name.
     static std::unordered_map<std::int64_t, std::uint64_t> known;
     const auto [entry, is_new] = known.try_emplace(id);
-    if (is_new) entry->second = Checksum().add(lower_case(get_str(static_cast<int32>(id)))).value();
+    if (is_new) entry->second = Fingerprint().add_text(lower_case(get_str(static_cast<int32>(id)))).value();
     return entry->second;
   }
 

@@ -41,11 +41,7 @@ class MapCells {
   }
 
   /// A standby's instance is about to be discarded, and rAthena would keep the names of its walls.
-  void remove_walls(const std::string& place) {
-    for (const CellEdit& edit : entries_[place].edits.all()) {
-      if (edit.is_wall) map_iwall_remove(edit.wall_name.c_str());
-    }
-  }
+  void remove_walls(const std::string& place) { remove_walls(entries_[place].edits); }
 
   void restore(Restoration& restoration, World world) {
     ledger_.restore(restoration, world, [&](const std::string& place, const std::string& name, const Reader& value) {
@@ -139,10 +135,14 @@ class MapCells {
     }
   }
 
-  static void undo(map_data& map, Entry& entry) {
-    for (const CellEdit& edit : entry.edits.all()) {
+  static void remove_walls(const CellEdits& edits) {
+    for (const CellEdit& edit : edits.all()) {
       if (edit.is_wall) map_iwall_remove(edit.wall_name.c_str());
     }
+  }
+
+  static void undo(map_data& map, Entry& entry) {
+    remove_walls(entry.edits);
     // Only what scripts set is put back, because NPCs and units have marked cells too.
     for (std::size_t index = 0; index < entry.loaded.size(); ++index) {
       mapcell cell = entry.loaded[index];

@@ -1,7 +1,7 @@
 // The stock of markets and barter shops. rAthena keeps it in tables, which the next host may not share.
 #pragma once
 
-#include "../checksum.hpp"
+#include "../fingerprint.hpp"
 #include "../ledger.hpp"
 #include "npc_directory.hpp"
 #include "npc_goods.hpp"
@@ -74,7 +74,7 @@ class Markets {
 
 #if PACKETVER >= 20131223
   static std::uint64_t checksum_of(const npc_data& npc) {
-    Checksum checksum;
+    Fingerprint checksum;
     for (uint16 index = 0; index < npc.u.shop.count; ++index) {
       const npc_item_list& good = npc.u.shop.shop_item[index];
       checksum.add(std::uint64_t{good.nameid} << 32 | good.value).add(std::uint64_t(good.qty) << 8 | good.flag);
@@ -136,7 +136,7 @@ class Markets {
 #endif
 
   void collect_barters() {
-    Checksum checksum;
+    Fingerprint checksum;
     for (const auto& barter : barter_db) {
       for (const auto& offer : barter.second->items) {
         if (offer.second->stockLimited) checksum.add(std::uint64_t{offer.second->nameid} << 32 | offer.second->stock);

@@ -75,21 +75,12 @@ inline status_data decode_monster_stats(const Reader& value, status_data status)
 /// The sprite, followed by the parts that a monster with a player's sprite shows.
 using MonsterLook = std::array<int32, 12>;
 
-template <typename View, typename = void>
-inline constexpr bool has_look_array = false;
-template <typename View>
-inline constexpr bool has_look_array<View, std::void_t<decltype(View::look)>> = true;
-
 template <typename View>
 auto look_parts(View& view) {
   if constexpr (has_look_array<View>) {
-    auto& look = view.look;
-    return std::tie(look[LOOK_BASE], look[LOOK_WEAPON], look[LOOK_SHIELD], look[LOOK_ROBE], look[LOOK_HEAD_TOP],
-                    look[LOOK_HEAD_MID], look[LOOK_HEAD_BOTTOM], look[LOOK_HAIR], look[LOOK_HAIR_COLOR],
-                    look[LOOK_CLOTHES_COLOR], look[LOOK_BODY2], view.sex);
+    return std::tuple_cat(std::tie(view.look[LOOK_BASE]), garments_of(view), std::tie(view.sex));
   } else {
-    return std::tie(view.class_, view.weapon, view.shield, view.robe, view.head_top, view.head_mid, view.head_bottom,
-                    view.hair_style, view.hair_color, view.cloth_color, view.body_style, view.sex);
+    return std::tuple_cat(std::tie(view.class_), garments_of(view), std::tie(view.sex));
   }
 }
 

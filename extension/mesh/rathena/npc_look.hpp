@@ -83,21 +83,9 @@ class NpcLook {
   static constexpr std::uint32_t place_field = 2;
   static constexpr std::uint32_t first_number_field = 3;
 
-  /// Newer versions keep the look in an array; older ones have a member for each part.
-  template <typename View, typename Visit, typename = decltype(View::look)>
-  static void each_garment(View& view, Visit visit) {
-    for (const auto part : {LOOK_WEAPON, LOOK_SHIELD, LOOK_ROBE, LOOK_HEAD_TOP, LOOK_HEAD_MID, LOOK_HEAD_BOTTOM,
-                            LOOK_HAIR, LOOK_HAIR_COLOR, LOOK_CLOTHES_COLOR, LOOK_BODY2}) {
-      visit(view.look[part]);
-    }
-  }
-
-  template <typename View, typename Visit, typename = decltype(View::hair_style), typename = void>
-  static void each_garment(View& view, Visit visit) {
-    for (auto* item : {&view.weapon, &view.shield, &view.robe, &view.head_top, &view.head_mid, &view.head_bottom}) {
-      visit(*item);
-    }
-    for (auto* style : {&view.hair_style, &view.hair_color, &view.cloth_color, &view.body_style}) visit(*style);
+  template <typename Visit>
+  static void each_garment(view_data& view, Visit visit) {
+    std::apply([&](auto&... garments) { (visit(garments), ...); }, garments_of(view));
   }
 
   void validate(const NpcLook& loaded) const {

@@ -1,7 +1,7 @@
 // An NPC's timer. It keeps running while no map-server does, and overdue labels then fire in order.
 #pragma once
 
-#include "../checksum.hpp"
+#include "../fingerprint.hpp"
 #include "ambient_timer.hpp"
 
 namespace mesh {
@@ -59,7 +59,7 @@ class NpcTimer {
 
  private:
   static std::uint16_t labels(const npc_data& npc) {
-    Checksum checksum;
+    Fingerprint checksum;
     for (int32 index = 0; index < npc.u.scr.timeramount; ++index) checksum.add(npc.u.scr.timer_event[index].timer);
     return static_cast<std::uint16_t>(checksum.value() | 1);
   }

@@ -27,9 +27,9 @@ inline std::uint64_t world_checksum() {
     std::ifstream file(path, std::ios::binary | std::ios::ate);
     text.resize(file ? static_cast<std::size_t>(std::max<std::streamoff>(file.tellg(), 0)) : 0);
     file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
-    sum += Checksum().add(text).value();
+    sum += Fingerprint().add_text(text).value();
   }
-  for (int32 id = 0; id < instance_start; ++id) sum += Checksum().add(::map[id].name).value();
+  for (int32 id = 0; id < instance_start; ++id) sum += Fingerprint().add_text(::map[id].name).value();
   return sum;
 }
 
