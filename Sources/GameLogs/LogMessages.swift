@@ -175,13 +175,20 @@ private let reasonLimit: Int = 1_200
 private func decode<Message>(
   _ bytes: [UInt8], _ body: (inout Reader) throws(WireError) -> Message
 ) throws(WireError) -> Message {
+  try readAll(bytes) { reader throws(WireError) in
+    guard try reader.u8() == formatVersion else { throw .invalid }
+    return try body(&reader)
+  }
+}
+
+/// Throws if `body` leaves any bytes unread.
+func readAll<Value>(_ bytes: [UInt8], _ body: (inout Reader) throws(WireError) -> Value) throws(WireError) -> Value {
   try bytes.withUnsafeBytes { bytes in
-    Result { () throws(WireError) -> Message in
+    Result { () throws(WireError) -> Value in
       var reader = Reader(bytes)
-      guard try reader.u8() == formatVersion else { throw .invalid }
-      let message = try body(&reader)
+      let value = try body(&reader)
       try reader.expectEnd()
-      return message
+      return value
     }
   }.get()
 }

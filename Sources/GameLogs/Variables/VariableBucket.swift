@@ -57,20 +57,17 @@ package struct VariableBucket: Hashable, Sendable {
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     guard bytes.count <= VariableBucket.sizeLimit else { throw .tooLarge }
-    variables = try bytes.withUnsafeBytes { bytes in
-      Result { () throws(WireError) -> [VariableKey: VariableVersion] in
-        var reader = Reader(bytes)
-        guard try reader.u8() == VariableBucket.format else { throw .invalid }
-        var variables: [VariableKey: VariableVersion] = [:]
-        while !reader.isAtEnd {
-          guard let key = try VariableKey(name: reader.text(atMost: 32), index: UInt32(clamping: reader.varint())),
-            let version = try VariableVersion(changed: reader.varint(), value: reader.text(atMost: 1_020))
-          else { throw .invalid }
-          variables[key] = version
-        }
-        return variables
+    variables = try readAll(bytes) { reader throws(WireError) in
+      guard try reader.u8() == VariableBucket.format else { throw .invalid }
+      var variables: [VariableKey: VariableVersion] = [:]
+      while !reader.isAtEnd {
+        guard let key = try VariableKey(name: reader.text(atMost: 32), index: UInt32(clamping: reader.varint())),
+          let version = try VariableVersion(changed: reader.varint(), value: reader.text(atMost: 1_020))
+        else { throw .invalid }
+        variables[key] = version
       }
-    }.get()
+      return variables
+    }
   }
 
   /// Equal buckets have equal bytes. If not all variables fit, the most recently changed ones are kept.
@@ -110,18 +107,15 @@ package struct VariableAnswer: Hashable, Sendable {
   package init(_ state: State, problem: String = "") { (self.state, self.problem) = (state, problem) }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try bytes.withUnsafeBytes { bytes in
-      Result { () throws(WireError) -> VariableAnswer in
-        var reader = Reader(bytes)
-        guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
-        var answer = VariableAnswer(state, problem: try reader.text(atMost: 1_200))
-        while !reader.isAtEnd {
-          let index = try reader.count(atMost: VariableBucket.count - 1)
-          answer.buckets[index] = Array(try reader.take(reader.count(atMost: VariableBucket.sizeLimit)))
-        }
-        return answer
+    self = try readAll(bytes) { reader throws(WireError) in
+      guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
+      var answer = VariableAnswer(state, problem: try reader.text(atMost: 1_200))
+      while !reader.isAtEnd {
+        let index = try reader.count(atMost: VariableBucket.count - 1)
+        answer.buckets[index] = Array(try reader.take(reader.count(atMost: VariableBucket.sizeLimit)))
       }
-    }.get()
+      return answer
+    }
   }
 
   package var bytes: [UInt8] {

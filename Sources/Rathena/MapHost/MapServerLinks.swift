@@ -272,9 +272,8 @@ package struct MapServerLinks {
 
   /// Players who must leave before their map-server is stopped. The extension saves its players when it is stopped.
   package func playersToEvacuate(from shard: ShardID? = nil) -> Int {
-    entries.values.reduce(0) {
-      $0 + ($1.hasExtension || $1.link.reign.shard != shard ?? $1.link.reign.shard ? 0 : $1.link.userCount)
-    }
+    entries.values.lazy.filter { !$0.hasExtension && (shard == nil || $0.link.reign.shard == shard) }
+      .reduce(0) { $0 + $1.link.userCount }
   }
 
   /// Those that serve are asked for a sign of life. A frozen one is not: it would have a heap to answer.

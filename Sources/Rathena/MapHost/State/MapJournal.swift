@@ -58,7 +58,6 @@ package struct MapJournal {
   package var count: Int { records.count }
   /// Whether a map-server has committed anything, even if no record is left.
   package var hasState: Bool { !entries.isEmpty }
-  package var entryCount: Int { entries.count }
 
   /// In key order.
   package func all(where isIncluded: (MapRecordKey) -> Bool = { _ in true }) -> [MapRecordChange] {

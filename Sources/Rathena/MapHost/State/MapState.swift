@@ -36,7 +36,7 @@ struct MapState {
 
   func sight(now: Now) -> MapStateSight {
     MapStateSight(
-      records: journal.all(), bytes: journal.bytes, isLogged: isLogged,
+      records: journal.all(), isLogged: isLogged,
       lag: unacknowledged.first.map { now.monotonic &- $0.since } ?? lastLag, lastRestore: lastRestore, reports: reports
     )
   }

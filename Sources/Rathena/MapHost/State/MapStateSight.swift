@@ -42,7 +42,6 @@ package enum MapStateEvent: Hashable, Sendable {
 package struct MapStateSight: Sendable {
   /// In key order.
   package let records: [MapRecordChange]
-  package let bytes: Int
   package let isLogged: Bool
   /// Nanoseconds that the oldest unreplicated batch has waited, or else that the latest batch took to replicate.
   package let lag: UInt64
