@@ -148,6 +148,18 @@ extension ReEntryTests {
     #expect(verdicts(rig) == [Self.route(next)])
   }
 
+  @Test("an inherited crossing ends when the host lists the player, and only then")
+  func inheritedCrossing() {
+    var rig = Rig.stage(serving: 1)
+    let other = Made.player(2)
+    rig.handle(.restore([player, other].map { PresenceRow(player: $0, reign: Rig.reign(1), state: .crossing) }))
+    rig.up(StreamID(1), Rig.reign(1), Made.users([player]))
+    #expect(rig.row(player)?.state == .playing && rig.row(other)?.state == .crossing)
+    // A later list may be older than a crossing that this bridge has seen.
+    rig.up(StreamID(1), Rig.reign(1), Made.users([player, other]))
+    #expect(rig.row(other)?.state == .crossing)
+  }
+
   @Test("who logs in anew while the next bridge waits for doors need not wait with it")
   func newLogin() {
     var rig = Rig.stage(serving: 1)

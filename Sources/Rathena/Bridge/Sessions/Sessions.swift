@@ -180,7 +180,14 @@ struct Sessions {
     let adopts = mayAdopt && !hasInherited && !entry.isKnown && step.time < activeSince &+ settings.doorsGrace
     for player in users {
       let row = presence.row(account: player.account)
-      if let row, row.reign == stream.reign, row.player == player { continue }
+      if let row, row.reign == stream.reign, row.player == player {
+        // The previous bridge stepped down before it recorded the arrival. A host does not list a player who has crossed away.
+        if row.state == .crossing, entry.isUnlisted {
+          set(row.with(.playing), &step)
+          noteHolder(of: player.character, stream.reign, &step)
+        }
+        continue
+      }
       if row == nil, adopts {
         step.counters.usersAdopted &+= 1
         set(PresenceRow(player: player, reign: stream.reign), &step)
