@@ -86,6 +86,35 @@ import Wire
     #expect(world.violations == [])
   }
 
+  @Test func anOwnerKeepsItsShardWhileTheVoterIsDownForEverybody() {
+    let world = TestWorld.settled(3, list: [2, 1, 3])
+    world.crash(1)
+    world.input(world.host(2), .advice(world.host(1), .dead))
+    world.run(20_000)
+    world.input(world.host(2), .advice(world.host(1), .alive))
+    world.run(1_000)
+    world.restart(1)
+    #expect(world.run(atMost: 1_000) { world.acts(2) })
+    #expect(world.nodes[world.host(2)]?.core.counters.releases == 0 && world.violations == [])
+  }
+
+  @Test(arguments: [true, false]) func aSoleVoterThatHasLostEverybodyWaitsAMinute(isHealed: Bool) {
+    let world = TestWorld.settled(3, list: [2, 1, 3])
+    world.place([1, 2, 3], ShardID(rawValue: 8))
+    world.run(3_000)
+    for other in [2, 3] {
+      world.input(world.host(other), .advice(world.host(1), .dead))
+      world.cut(1, other)
+    }
+    #expect(!world.run(atMost: 55_000) { world.acts(1) })
+    for other in [3, 2] where isHealed {
+      world.heal(1, other)
+      world.run(400)
+    }
+    world.run(10_000)
+    #expect(world.acting == [isHealed ? 2 : 1] && world.violations == [])
+  }
+
   @Test func aCleanStopHandsOverAtOnce() {
     let world = TestWorld.settled(4, list: [2, 3, 4])
     let start = world.time

@@ -174,6 +174,29 @@ import Wire
     #expect(changed == mesh.view.placed().shards.map { Set($0.replicas) })
   }
 
+  @Test func aHostThatHasJustReturnedGetsNoShardWithPlayers() {
+    var mesh = Mesh(view())
+    for index in mesh.view.shards.indices { mesh.view.shards[index].players = 3 }
+    mesh.overload(mesh.view.hosts[0].id)
+    for index in mesh.view.shards.indices where mesh.view.shards[index].standing?.owner == mesh.view.hosts[1].id {
+      mesh.view.shards[index].load = 1
+    }
+    for presence in [PlacementHost.Presence.returning, .alive] {
+      mesh.view.hosts[1].presence = presence
+      _ = mesh.decide()
+    }
+    func takers(rounds: Int) -> Set<HostID> {
+      var takers: Set<HostID> = []
+      for _ in 0..<rounds {
+        mesh.pass(seconds: 10)
+        takers.formUnion(mesh.decide().map(\.to))
+      }
+      return takers
+    }
+    let (early, late) = (takers(rounds: 29), takers(rounds: 2))
+    #expect(!early.isEmpty && !early.contains(mesh.view.hosts[1].id) && late.contains(mesh.view.hosts[1].id))
+  }
+
   @Test func reliefPassesOverGamesInProgress() {
     var mesh = Mesh(view())
     let host = mesh.view.hosts[0].id

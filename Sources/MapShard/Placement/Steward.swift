@@ -103,6 +103,7 @@ package struct Steward: Sendable {
   private var nextPlan: UInt64
   private var membershipVersion: UInt64 = 0
   private var membershipChanged: UInt64 = 0
+  private var tenure: HostTenure = HostTenure()
   private var lastRelief: UInt64 = 0
   private var openMoves: [ShardID: OpenMove] = [:]
   /// Owners that were asked to give a shard away because they drain, are unfit or a pin points elsewhere.
@@ -118,6 +119,7 @@ package struct Steward: Sendable {
 
   package mutating func decide(_ view: StewardView, now: Now) -> StewardDecision {
     noteMembership(view.placement, now)
+    tenure.note(view.placement.hosts, now: now)
     closeMoves(view.placement, now)
     var ranking = self.ranking ?? Ranking(salt: view.placement.salt)
     // One owner only, so that a change of it copies nothing.
@@ -265,7 +267,10 @@ package struct Steward: Sendable {
 
   private func mayMove(_ shard: PlacementShard, _ view: StewardView, _ now: Now) -> Bool {
     guard let standing = shard.standing, !shard.staysForGame else { return false }
+    // Any member may be the taker, and a host that has just returned may well fail again.
+    let takers = shard.players > 0 ? standing.members.filter { $0 != standing.owner } : []
     return now.monotonic >= standing.since &+ view.residence
+      && takers.allSatisfy { tenure.isSettled($0, for: view.residence, now: now) }
   }
 
   private static func fewestPlayersFirst(_ left: Plan.Move, _ right: Plan.Move) -> Bool {

@@ -10,6 +10,9 @@ struct VoterSets: Hashable, Sendable {
   var signed: [UInt8] = []
   /// A voter answered last; for decisions that may be wrong (release) only.
   var answeredAt: UInt64 = 0
+  /// See `isCutOff` and `areVotersDown`.
+  var cutOffUntil: UInt64 = 0
+  var downUntil: UInt64 = 0
   /// Reads sent so far: they go to the voters in turn.
   var reads = 0
   /// Old voters that this host copies from.

@@ -143,7 +143,7 @@ extension ShardHost {
   }
 
   private mutating func releaseIfHopeless(_ index: Int, _ effects: inout ShardEffects) {
-    guard let since = replicas[index].heldSince, !isStopping else { return }
+    guard let since = replicas[index].heldSince, !isStopping, !areVotersDown() else { return }
     guard now >= since &+ settings.releaseAfter else { return replicas[index].wake(at: since &+ settings.releaseAfter) }
     let someoneAnswers = replicas[index].others.contains { progress in
       progress.isMember && (peers[progress.member.host]?.heard.map { $0.until > now } ?? false)

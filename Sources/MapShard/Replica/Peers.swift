@@ -51,6 +51,9 @@ struct Peers: Hashable, Sendable {
   func isLinked(_ host: HostID) -> Bool { table[host]?.isLinked ?? false }
   func advice(_ host: HostID) -> HostAdvice { table[host]?.advice ?? .alive }
 
+  /// In no order.
+  var all: some Collection<Peer> { table.values }
+
   /// Sorted.
   var linked: [HostID] { table.filter(\.value.isLinked).keys.sorted() }
 

@@ -77,6 +77,7 @@ extension ShardHost {
     guard now >= at else { return replicas[index].wake(at: at) }
     guard canAskVoters else { return }
     guard mayTake(index, record) else { return replicas[index].wake(at: promiseEnd(to: record.owner)) }
+    guard isFreed || !isCutOff() else { return replicas[index].wake(at: now &+ settings.heartbeatPeriod) }
     take(index, record, isFreed: isFreed, &effects)
   }
 
