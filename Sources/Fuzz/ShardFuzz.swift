@@ -103,6 +103,7 @@ enum FuzzShards {
       .look,
       .sight(sight),
       .games(GameReport(extensionState: .mismatch(version: 2), shardsInPlay: [shard])),
+      .play(PlayReport(shards: [shard: PlayReport.Shard(server: .serving, users: 3, served: 2, waiting: 1)])),
     ]
     return messages.compactMap { $0.encoded() }
   }
@@ -157,6 +158,7 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .look?: break
   case .quarantined(let hosts)?: keep(hosts.count)
   case .games(let report)?: keep(report.shardsInPlay.count)
+  case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")
   case .sight(let sight)?: keep(sight.hosts.count + sight.shards.count)
   case nil: break
   }

@@ -30,6 +30,8 @@ package final class Lab {
     package var rathenaAdditions: LabAdditions?
     /// False: only bridges are doors.
     package var hasDoorsEverywhere = true
+    /// Of admitted hosts; `nil`: the default of `admit`.
+    package var trustClass: Int?
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
     /// All datagrams between nodes go through it.
@@ -139,8 +141,9 @@ package final class Lab {
       requests.append(try control(["init", "--name", member.name, "--dir", member.folder, "--no-input"]).lastLine)
     }
     let roles = isBridge ? "host,door,bridge" : options.hasDoorsEverywhere ? "host,door" : "host"
+    let trustClass: [String] = options.trustClass.map { ["--class", "\($0)"] } ?? []
     let welcomes = try control(
-      ["admit"] + requests + (options.plays ? ["--roles", roles] : []) + [
+      ["admit"] + requests + trustClass + (options.plays ? ["--roles", roles] : []) + [
         "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input",
       ])
     let lines = welcomes.output.split(separator: "\n").filter { $0.hasPrefix("mesh-welcome") }.map(String.init)

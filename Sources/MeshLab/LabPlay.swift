@@ -25,6 +25,8 @@ package final class LabPlay {
 
   /// With `Lab.Options.rathena`.
   package var rathena: LabRathena? { home as? LabRathena }
+  /// The rAthena tree that all hosts share.
+  package var root: String { home.root }
   let home: any LabHome
   private var warmStandbys: Int { lab.options.keepsStandbys ? LabPlay.maps.count : 0 }
   unowned let lab: Lab

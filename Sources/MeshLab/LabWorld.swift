@@ -16,7 +16,7 @@ package struct LabWorld: Sendable {
   package var maps: Maps
   /// As `mesh-ctl world build --shards` takes it; `nil`: the default.
   package var shards: String?
-  /// 1, 3 or 5: the first hosts of the lab vote.
+  /// 1, 3 or 5: the first hosts of the lab vote. 0: `world build` chooses three.
   package var voters: Int
   /// Copies wanted of each shard, the owner's included, unless fewer hosts are there.
   package var copies: Int
@@ -36,7 +36,7 @@ extension Lab {
   /// Copies of each shard unless a world says otherwise: what `replication_factor` is by itself.
   package static let wantedCopies = 3
 
-  private var worldFile: String { folder + "/lab.world" }
+  package var worldFile: String { folder + "/lab.world" }
 
   package func publishedWorld() throws(LabError) -> World {
     guard let bytes = LabFiles.read(worldFile), let bundle = try? WorldBundle(bytes) else {
@@ -60,6 +60,10 @@ extension Lab {
     if let shards = world.shards { build += ["--shards", shards] }
     let copies = "map_settings.replication_factor=\(world.copies)"
     for setting in Lab.requirements + [copies] { build += ["--set", setting] }
+    let hasCandidates = { (self.ask(self.members[0], .world(.show), within: 10) as WorldReply?)?.suggestedVoters != nil }
+    guard world.voters > 0 || LabClock.wait(upTo: 30, for: hasCandidates) else {
+      throw LabError("\(members[0].name) suggests no voters")
+    }
     for member in members.prefix(world.voters) {
       guard let reply: WorldReply = ask(member, .world(.show), within: 10) else {
         throw LabError("\(member.name) does not say which voter it is")
@@ -93,9 +97,10 @@ extension Lab {
     try signAndPublish(worldFile)
   }
 
-  private func signAndPublish(_ file: String) throws(LabError) {
+  package func signAndPublish(_ file: String, days: Int? = nil) throws(LabError) {
+    let term: [String] = days.map { ["--days", "\($0)"] } ?? []
     try control(
-      ["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"])
+      ["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"] + term)
     try control(["world", "publish", file, "--dir", operatorFolder, "--no-input"])
   }
 

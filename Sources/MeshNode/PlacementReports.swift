@@ -63,7 +63,7 @@ extension Shell {
       pinned: entry.pin.map(hostName), why: why)
   }
 
-  private func sight(of shard: ShardID) -> (entry: DirectoryEntry, state: Control.ShardState, why: String?) {
+  func sight(of shard: ShardID) -> (entry: DirectoryEntry, state: Control.ShardState, why: String?) {
     let known = node.stewardship.directory[shard]
     var entry = known ?? DirectoryEntry(shard: shard)
     var life: Life?

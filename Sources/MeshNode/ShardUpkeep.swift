@@ -22,6 +22,7 @@ extension Shell {
       if node.worlds.waitsForTree { rathena?.supervisor?.readTree() }
     }
     keepGames(isReportDue: tick % Shell.reportTicks == 0)
+    watchWorld(tick: tick)
     tellHolds()
     tellDrains()
     tellWaits()

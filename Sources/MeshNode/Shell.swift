@@ -72,6 +72,9 @@ final class Shell {
   var uplink = Uplink()
   let renewalLane: Lane
   var renewals = PreparedRenewals.Stock()
+  var readmissions: Readmissions = Readmissions()
+  /// Since when peers have offered a newer world than this host has, monotonic.
+  var lacksWorldSince: UInt64?
   /// At the bridge only.
   var summaries: SummaryProcess?
   var gameLogs: LogForwarding?

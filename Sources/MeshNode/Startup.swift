@@ -113,6 +113,14 @@ package enum Startup {
       let lookup = PeerSource(
         loop, listed: try BootstrapFiles.peers(settings, KeyFiles(folder, arena: arena)), remembered: state.peers,
         own: identity.host)
+      let now = SystemClock.now.wallSeconds
+      if lookup.isEmpty, now > identity.first.notAfter &+ Certificate.clockSkew {
+        ports.close()
+        throw Fault(
+          .certificateExpired,
+          ["host": identity.first.name, "time": Figures.coarse(Double(now - identity.first.notAfter))],
+          at: folder.certificate)
+      }
       guard let (node, signer) = NodeFactory.node(identity, settings, state, store, foundWorlds, ports, entropy) else {
         ports.close()
         throw Fault(.memoryNotLocked, ["reason": "no memory for keys is left"])
@@ -162,12 +170,8 @@ package enum Startup {
         at: files.folder.certificate)
     }
     do throws(CertificateRefusal) {
-      _ = try verify(certificate, roster, at: now)
-    } catch .expired {
-      throw Fault(
-        .certificateExpired,
-        ["host": certificate.name, "time": Figures.coarse(Double(now &- min(now, certificate.notAfter)))],
-        at: files.folder.certificate)
+      // With an expired certificate the node still starts, and asks its peers for a renewal.
+      _ = try verify(certificate, roster, at: min(now, certificate.notAfter))
     } catch .notYetValid {
       throw Fault(
         .fileDamaged,

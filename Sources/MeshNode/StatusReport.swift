@@ -26,11 +26,15 @@ extension Shell {
     }
     let agreement = viewAgreement()
     let shards = shardCounts()
+    let reports = playReports(now: now)
+    let play = playTally(reports)
+    let risks: [Warning] = (play?.warnings ?? []) + worldWarnings(views, reports, now: now) + singleVoterWarnings
     var reply = StatusReply(
       at: Timestamp(nanoseconds: now.wall), network: networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards,
       warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + voterWarnings
-        + (rathena?.firewall?.warnings ?? []) + extensionWarnings)
+        + (rathena?.firewall?.warnings ?? []) + extensionWarnings + risks)
+    reply.play = play?.counts
     reply.extensions = extensionEntries
     return reply
   }

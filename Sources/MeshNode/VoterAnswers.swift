@@ -70,6 +70,22 @@ extension Shell {
     }
   }
 
+  var suggestedVoters: [VotersReply.Candidate]? {
+    node.suggestedVoters(now: loop.now)?.map {
+      VotersReply.Candidate(host: hostName($0.host), seat: WorldVoter(host: $0.host, store: $0.store).description)
+    }
+  }
+
+  /// A mesh of one or two hosts can do nothing about it.
+  var singleVoterWarnings: [Warning] {
+    guard let voters = node.shards.voterSet?.voters, voters.count == 1, node.membership.liveCount >= 3 else { return [] }
+    let voter = voters[0].host
+    let hosts = suggestedVoters?.map(\.host.shown) ?? [name(of: voter), "HOST", "HOST"]
+    return [
+      Warning(.singleVoter, ["host": name(of: voter), "hosts": hosts.joined(separator: " ")], subject: hostName(voter))
+    ]
+  }
+
   /// Voters of the set that do not vote, for `status`.
   var voterWarnings: [Warning] {
     guard node.worlds.store.active != nil else { return [] }

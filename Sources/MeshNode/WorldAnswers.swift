@@ -39,6 +39,7 @@ extension Shell: WorldDiskClient {
       let voter = WorldVoter(host: identity.host, store: node.shards.store)
       var reply = WorldReply(node.worlds, voter: voter, now: loop.now)
       reply.newestFormat = World.newestFormat
+      if reply.active == nil { reply.suggestedVoters = suggestedVoters }
       let outdated = hosts(unableToRead: node.worlds.store.newest?.world.format ?? 1)
       reply.outdatedHosts = outdated.isEmpty ? nil : outdated
       return .line(reply.line())

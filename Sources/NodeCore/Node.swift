@@ -127,6 +127,9 @@ package struct Node<Channel: PeerChannel> {
       testSpeed(to: host, now: now, into: &effects)
     case .renew(let certificate):
       bring(certificate, now: now, into: &effects)
+    case .readmit(let certificate, let peer):
+      introduce([peer], now: now, into: &effects)
+      bring(certificate, now: now, into: &effects)
     case .steward(let command):
       obey(command, now: now, into: &effects)
     case .shards(let command):

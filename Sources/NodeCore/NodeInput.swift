@@ -52,6 +52,8 @@ package enum NodeCommand {
   case testSpeed(HostID)
   /// A renewed certificate (320 bytes) for this host or, when it is another's, to be brought to it.
   case renew([UInt8])
+  /// As `renew`, for a host whose certificate has expired and that gossip may have forgotten.
+  case readmit([UInt8], KnownPeer)
   case shards(ShardCommand)
   case steward(StewardCommand)
 }

@@ -17,7 +17,18 @@ extension Node {
 
   /// The shards that need a map-server here: all that this host owns or is about to get, and up to `standbys` others.
   package mutating func mapServerSeats(standbys: Int, now: Now) -> [ShardID: MapServerSeat] {
-    withRoles(now) { $0.seats(standbys: standbys, $1) }
+    let reports = stewardship.play
+    return withRoles(now) { $0.seats(standbys: standbys, reports, $1) }
+  }
+
+  /// Nil on a host that is no door and runs no map-servers.
+  package func playReport(now: Now) -> PlayReport? {
+    guard rathena.duties.isDoor || rathena.duties.runsMapServers else { return nil }
+    var report = PlayReport(guests: rathena.guests, links: rathena.links) { shards.acts(for: $0, at: now) }
+    report.isDoor = rathena.duties.isDoor
+    report.lacksBridge = !rathena.isActive && rathena.bridge.flatMap { linkQueues.revision(of: $0) } == nil
+    report.hasOtherTree = stewardship.hasOtherTree
+    return report
   }
 
   /// Whether `RathenaInput.request` would be sent now.
@@ -182,12 +193,24 @@ extension Node {
   func understandsGames(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .mapState }
 
   mutating func announce(_ report: GameReport, now: Now, into effects: inout NodeEffects) {
-    let own = membership.host
-    stewardship.games.note(report, from: own, now: now)
-    let partners = stewardship.directory.all.filter { $0.members.contains(own) }.flatMap(\.members)
-    for host in Set(stewardship.voters + partners).sorted() where understandsGames(host) {
+    stewardship.games.note(report, from: membership.host, now: now)
+    for host in votersAndPartners where understandsGames(host) {
       send(.games(report), to: host, now: now, into: &effects)
     }
+  }
+
+  mutating func announcePlay(now: Now, into effects: inout NodeEffects) {
+    guard let report = playReport(now: now) else { return }
+    stewardship.play.note(report, from: membership.host, now: now)
+    for host in votersAndPartners where linkQueues.revision(of: host) ?? .first >= .playReports {
+      send(.play(report), to: host, now: now, into: &effects)
+    }
+  }
+
+  /// Partners hold a replica of the same shard as this host.
+  private var votersAndPartners: [HostID] {
+    let partners = stewardship.directory.all.filter { $0.members.contains(membership.host) }.flatMap(\.members)
+    return Set(stewardship.voters + partners).sorted()
   }
 
   /// Carries out what the roles have asked for. Returns whether there was anything.

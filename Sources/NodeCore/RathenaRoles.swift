@@ -103,8 +103,12 @@ package struct RathenaRoles {
     bridge.map { mesh.host($0).revision >= .trust && !mesh.isCongested($0) } ?? false
   }
 
-  mutating func seats(standbys: Int, _ mesh: any MeshView) -> [ShardID: MapServerSeat] {
-    mapHost.seats(standbys: standbys, in: mesh)
+  mutating func seats(standbys: Int, _ reports: PlayReports, _ mesh: any MeshView) -> [ShardID: MapServerSeat] {
+    var seats = mapHost.seats(standbys: standbys, in: mesh) { shard, host in
+      mesh.isAlive(host) && reports.current(of: host, now: mesh.now)?.shards[shard]?.server == .standby
+    }
+    for shard in seats.keys { seats[shard]?.players = reports.lastKnownPlayers(of: shard, now: mesh.now) }
+    return seats
   }
 
   private mutating func begin(_ duties: RathenaDuties, _ mesh: any MeshView, _ effects: inout RathenaEffects) {

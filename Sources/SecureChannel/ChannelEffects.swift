@@ -75,6 +75,8 @@ package enum ChannelEvent: Sendable {
   case moved(HostID, Endpoint)
   /// HELLOs were answered by nobody for 90 s.
   case unreachable(HostID, Endpoint)
+  /// A HELLO was not answered, only because its certificate has expired. It may be a replay, from any address.
+  case expiredHello(Certificate, Endpoint)
   /// The same key is used from two endpoints at once (stolen or copied key file).
   case identityConflict(HostID, Endpoint, Endpoint)
   /// A peer broke the protocol; `score` is its score now. At 100 it is banned for a while.

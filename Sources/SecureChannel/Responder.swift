@@ -43,7 +43,7 @@ extension Channel {
     guard sessions.unconfirmed < SessionLimits.unconfirmedCount else { return counters.add(.droppedUnconfirmedLimit) }
     guard limits.work.take(at: now.monotonic) else { return counters.add(.droppedWorkBudget) }
     guard let handshake = responderHandshake() else { return counters.add(.secretMemoryRefused) }
-    guard let sender = readSender(hello, handshake, now: now) else { return }
+    guard let sender = readSender(hello, handshake, from: from, now: now, into: &effects) else { return }
     answer(hello, handshake, sender, from: from, now: now, into: &effects)
   }
 
@@ -115,7 +115,7 @@ extension Channel {
 
   /// Steps 7 and 8: who is it, and may it? The place of its peer and its life.
   private mutating func readSender(
-    _ hello: HelloParts, _ handshake: NoiseHandshake, now: Now
+    _ hello: HelloParts, _ handshake: NoiseHandshake, from: Endpoint, now: Now, into effects: inout ChannelEffects
   ) -> (peer: Int, bootID: UInt64)? {
     guard (try? handshake.beginReading(hello.noise)) != nil, let key = handshake.remoteStatic,
       key != identity.key.exchange
@@ -155,6 +155,9 @@ extension Channel {
         certificate.key.exchange == key
       else {
         counters.add(.droppedCertificate)
+        if let expired = roster.expired(payload.certificate, at: now.wallSeconds), expired.key.exchange == key {
+          effects.events.append(.expiredHello(expired, from))
+        }
         return nil
       }
       guard let peer = peer(making: certificate.hostID, now: now) else { return nil }

@@ -133,6 +133,12 @@ package final class Roster {
     try verifier.verify(certificate, at: wallSeconds) { isRevoked($0.hostID) || isRevoked(exchange: $0.key.exchange) }
   }
 
+  /// The certificate, if its only flaw is that it has expired.
+  func expired(_ certificate: UnsafeRawBufferPointer, at wallSeconds: UInt64) -> Certificate? {
+    guard let parsed = try? Certificate(certificate), parsed.hasEnded(at: wallSeconds) else { return nil }
+    return try? verify(certificate, at: parsed.notAfter)
+  }
+
   /// Takes up a certificate that `verify` has returned. A later start wins over an earlier one; false when the roster is
   /// full.
   package func adopt(_ certificate: Certificate) -> Bool {

@@ -112,6 +112,9 @@ package struct WorldSync {
     }
   }
 
+  /// The newest version that a peer claims to have.
+  package var newestOffered: UInt64? { sources.values.compactMap(\.mark?.version).max() }
+
   /// The document that is wanted or downloaded, if any.
   package var progress: WorldProgress? { download.progress }
 

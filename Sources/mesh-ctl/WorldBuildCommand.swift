@@ -74,7 +74,10 @@ struct WorldBuildCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "A first voter, host:store; 1, 3 or 5 (default: this machine's node). `world show` prints a node's.",
+      """
+      A first voter, host:store; 1, 3 or 5 (default: this node, with two more class 0 hosts if they are running). \
+      `world show` prints a node's.
+      """,
       valueName: "host:store"))
   var voter: [VoterArgument] = []
 
@@ -191,7 +194,7 @@ struct WorldBuildCommand: ParsableCommand {
     return salt
   }
 
-  /// Those that are given, those of the world before, or the node of this machine.
+  /// Those that are given, those of the world before, or those that the node of this machine suggests.
   private func chooseVoters(_ before: World?, _ console: Console) throws(Fault) -> [WorldVoter] {
     if let before {
       guard voter.isEmpty || voter.map(\.voter) == before.voters else {
@@ -222,10 +225,17 @@ struct WorldBuildCommand: ParsableCommand {
           "`--number \(active &+ 1)` starts over anyway.",
         ])
     }
-    guard let own = WorldVoter(reply.voter) else {
+    let seats = reply.suggestedVoters?.map(\.seat) ?? [reply.voter]
+    let voters = seats.compactMap { WorldVoter($0) }
+    guard voters.count == seats.count else {
       throw Fault(.badReply, ["socket": try console.socketPath(), "reason": "`voter` is not host:store"])
     }
-    return [own]
+    if let names = reply.suggestedVoters?.map({ $0.host.shown.printable(limit: 31) }) {
+      console.say("voters: \(names.joined(separator: " ")); two of them must activate the world before shards start")
+    } else {
+      console.say("note: this host is the only voter; once three class 0 hosts are up, run `mesh-ctl voters set`")
+    }
+    return voters
   }
 
   private func grouping(_ builder: WorldBuilder, _ console: Console) throws(Fault) -> WorldBuilder.Grouping {

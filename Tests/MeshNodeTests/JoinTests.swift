@@ -227,6 +227,37 @@ extension ShellTests {
       }
     }
 
+    @Test("a host that was off for a month gets a renewal and joins, unless it is revoked or has none")
+    func backAfterAMonth() async throws {
+      try await onOwnThread {
+        let mesh = try Mesh(1)
+        let (home, now) = (mesh.hosts[0], SystemClock.now.wallSeconds)
+        let (back, revoked, limited) = try (mesh.admit("back"), mesh.admit("revoked"), mesh.admit("limited"))
+        for host in [back, revoked, limited] {
+          let old = try mesh.network.certificate(for: host.key, host.name, from: now - 31 * 86_400)
+          try KeyFiles(NodeFolder(host.folder), arena: mesh.network.arena).save(old)
+          guard host !== limited else { continue }
+          let next = try mesh.network.certificate(for: host.key, host.name, from: now - 3_600)
+          try PreparedRenewals(NodeFolder(home.folder)).save([old, next], of: host.key.hostID)
+        }
+        try mesh.start(home)
+        #expect(LabClock.wait(upTo: 20) { home.status != nil }, mesh.tails)
+        let revocation = Revocation(
+          of: revoked.key, in: mesh.network.network.id, reason: .keyStolen, issued: now, by: mesh.network.signer)
+        let bytes = written(Revocation.size) { revocation.write(to: &$0) }
+        let reply: RevokeReply? = home.ask(.revoke(revocation: bytes, reason: "stolen"))
+        #expect(reply?.state == .adopted)
+        for host in [revoked, limited, back] { try mesh.start(host) }
+        #expect(mesh.agree(2, [home, back], within: 40), mesh.tails)
+        #expect(LabClock.wait(upTo: 20) { back.status?.verdict.health == .ok }, mesh.tails)
+        #expect(LabClock.wait(upTo: 20) { home.events.contains { $0.text.contains("no renewal") } }, mesh.tails)
+        for host in [revoked, limited] {
+          #expect(host.status?.hosts.alive == 1 && host.status?.warnings.contains { $0.code == "M017" } == true)
+        }
+        #expect(home.status?.hosts.alive == 2 && !home.events.contains { $0.text.hasPrefix("revoked is back") })
+      }
+    }
+
     /// Two hosts: the twins hear of each other only through the one witness, whose session each takes from the other.
     @Test("a copied key is told by peers; the copy ends with 5, the original goes on")
     func copiedKey() async throws {

@@ -20,6 +20,18 @@ import Wire
     #expect(host.seats(standbys: 1, in: mesh).isEmpty)
   }
 
+  @Test func aSecondStandbyEndsOnceTheFirstHeirHasOne() {
+    var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
+    let (shard, owner, other) = (ShardID(rawValue: 1), Made.reign(1, host: 2), HostID(rawValue: 3))
+    for order in [[owner.host, mesh.ownHost, other], [owner.host, other, mesh.ownHost]] {
+      mesh.placements = [ShardPlacement(shard: shard, owner: owner, members: order, succession: order)]
+      #expect(host.seats(standbys: 1, in: mesh) { _, _ in true }.count == 1)
+    }
+    mesh.now.monotonic += Nanoseconds.seconds(61)
+    #expect(host.seats(standbys: 1, in: mesh) { _, _ in false }.count == 1)
+    #expect(host.seats(standbys: 1, in: mesh) { _, host in host == other }.isEmpty)
+  }
+
   @Test(arguments: [Roles.door, .host, .bridge, []])
   func playerStreamsNeedTheDoorRole(roles: Roles) {
     var mesh = FakeMesh()

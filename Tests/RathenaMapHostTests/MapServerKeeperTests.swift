@@ -272,6 +272,20 @@ struct MapServerKeeperTests {
     #expect(rig.running.count == 5)
   }
 
+  @Test("shards with players start first, and do not wait for standbys or empty shards")
+  func playersFirst() throws {
+    var rig = Rig(loadingAtOnce: 1)
+    var wishes = (1...4).map { Rig.wish($0, isOwner: $0 > 1) }
+    (wishes[2].players, wishes[3].players) = (5, 9)
+    rig.handle(.wishes([wishes[0]]))
+    rig.handle(.wishes(wishes))
+    #expect(rig.running.map(\.server.shard.rawValue) == [1, 4])
+    rig.say(.linked, of: try #require(rig.server(4)))
+    #expect(rig.running.map(\.server.shard.rawValue) == [1, 4, 3])
+    for shard: UInt64 in [1, 3] { rig.say(.linked, of: try #require(rig.server(shard))) }
+    #expect(rig.running.map(\.server.shard.rawValue) == [1, 4, 3, 2])
+  }
+
   @Test("after the end of the node nothing starts; it is told when the last one is gone")
   func stopAll() throws {
     var (rig, server) = try serving()

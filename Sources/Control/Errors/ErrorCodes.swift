@@ -156,6 +156,13 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case characterUnknown = "M176"
   case incidentUnknown = "M177"
 
+  // What `status` warns of before and while players notice.
+  case playersStalled = "M190"
+  case singleVoter = "M191"
+  case standbyMissing = "M192"
+  case treeDrifted = "M193"
+  case worldMissing = "M194"
+
   /// How bad a warning with this code makes the verdict.
   package enum Severity: Int, Comparable, Sendable {
     case notice, degraded, unhealthy

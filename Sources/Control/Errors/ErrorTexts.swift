@@ -119,6 +119,12 @@ extension ErrorCode {
     case .snapshotMissing: .snapshotMissing
     case .planChanged: .planChanged
 
+    case .playersStalled: .playersStalled
+    case .singleVoter: .singleVoter
+    case .standbyMissing: .standbyMissing
+    case .treeDrifted: .treeDrifted
+    case .worldMissing: .worldMissing
+
     // MARK: rAthena
     case .mapServerRefused: .mapServerRefused
     case .mapServerEnds: .mapServerEnds

@@ -89,9 +89,10 @@ extension ErrorCode.Text {
     "certificate expired", "the certificate of {host} expired {time} ago", help: "mesh-ctl init --name {host}",
     severity: .unhealthy,
     """
-    No peer talks to a host whose certificate has expired. The operator admits it again: run `mesh-ctl init` on \
-    the host (it prints the same request line as before), `mesh-ctl admit` at the operator's, and \
-    `mesh-ctl accept` on the host. Check first that this machine's clock is right.
+    Peers reject an expired certificate. The node keeps calling them, and the operator's node sends it a pre-signed \
+    renewal unless the host is revoked. If none arrives within a minute, check this machine's clock and that the \
+    operator's node is up and can reach this one. Without a renewal, admit the host again: `mesh-ctl init` on the \
+    host, `mesh-ctl admit` at the operator's, and `mesh-ctl accept` on the host.
     """)
 
   static let settingsDiffer = ErrorCode.Text(

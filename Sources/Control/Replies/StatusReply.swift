@@ -11,6 +11,8 @@ package struct StatusReply: Reply, Hashable {
   package var shards: ShardCounts?
   /// Of this host and the hosts that report to it; `nil` if none runs map-servers.
   package var extensions: [HostExtension]?
+  /// `nil` unless a host that reports to this one has a map-server or a player.
+  package var play: PlayCounts?
   /// Worst first, then by code, then by subject.
   package var warnings: [Warning]
 

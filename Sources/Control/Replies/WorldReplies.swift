@@ -15,6 +15,8 @@ package struct WorldReply: Reply, Hashable {
   package var newestFormat: Int?
   /// Running hosts that cannot read the newest version.
   package var outdatedHosts: [String]?
+  /// Three voters for a first world, this host first; `nil` until two more class 0 hosts have reported.
+  package var suggestedVoters: [VotersReply.Candidate]?
 
   package enum State: String, Codable, Sendable, CaseIterable {
     case active

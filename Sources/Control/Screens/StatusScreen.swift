@@ -2,6 +2,7 @@
 package enum StatusScreen {
   package static func text(_ reply: StatusReply, for terminal: Terminal) -> String {
     var text = verdict(reply, for: terminal) + "\n"
+    if let play = reply.play { text += play.lines(for: terminal) }
     text += hostsLine(reply.hosts, terminal)
     if let shards = reply.shards { text += shardLines(shards, terminal) }
     if let extensions = reply.extensions { text += terminal.field("extension", extensionParts(extensions)) }
@@ -58,7 +59,8 @@ package enum StatusScreen {
     }
     let warnings = reply.warnings.map { "warning\t\($0.code)\t\($0.sentence.printable())\t\($0.command.printable())\n" }
     let ownExtension = reply.extensions?.first { $0.host.id == own.id }.map { [("extension", $0.state.rawValue)] }
-    return (pairs + (shards ?? []) + (ownExtension ?? [])).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
+    let added: [(String, String)] = (ownExtension ?? []) + (reply.play?.plain ?? [])
+    return (pairs + (shards ?? []) + added).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
   }
 
   private static func hostsLine(_ hosts: HostCounts, _ terminal: Terminal) -> String {

@@ -332,6 +332,9 @@ package final class Supervisor {
     measureBuild()
   }
 
+  /// Why no map-server could be started from the tree as it was read last.
+  var treeDrift: TreeMismatch? { toldTree?.mismatch(withActive: wantedTree, next: nextTree) }
+
   /// Of the program, which running map-servers may be older than. `nil` if unknown.
   var builtExtension: ExtensionState? { tree.builtExtension.latest }
 

@@ -70,7 +70,11 @@ extension Shell {
       memoryRatio: host.memoryRatio, limit: host.memoryLimit)
     let seats = node.mapServerSeats(standbys: standbys, now: loop.now)
     let wishes = world.shards.compactMap { shard in
-      seats[shard.id].map { MapServerWish(shard, of: world, isOwner: $0.isOwner, isHeld: $0.isHeld) }
+      seats[shard.id].map { seat in
+        var wish = MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
+        wish.players = seat.players
+        return wish
+      }
     }
     supervisor.wish(wishes, of: world.tree, next: node.worlds.store.newestWhole?.world.tree)
   }

@@ -188,7 +188,8 @@ struct Announcer {
       Announcement(name: .peerLinkUp, level: .debug, subject: host, text: "link with \(names(host))")
     case .linkDown(let host):
       Announcement(name: .peerLinkDown, level: .debug, subject: host, text: "link with \(names(host)) ended")
-    case .linkFrame, .linkReady, .transferReceived, .transferSent, .transferFailed, .labelFloor, .surveyed:
+    case .linkFrame, .linkReady, .transferReceived, .transferSent, .transferFailed, .labelFloor, .surveyed,
+      .expiredHello:
       nil  // consumed by the joints of NodeCore
     }
   }

@@ -76,6 +76,7 @@ extension Shell {
     switch event {
     case .membership(.identityConflict):
       end(.failed(Fault(.identityConflict, ["host": identity.name])))
+    case .channel(.expiredHello(let certificate, let endpoint)): readmit(certificate, at: endpoint)
     case .membership(.leaveFinished): leaveFinished()
     case .membership(.joined), .membership(.synchronized), .membership(.alive), .membership(.dead):
       statusChanged()

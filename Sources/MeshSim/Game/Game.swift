@@ -13,6 +13,8 @@ package struct GameSettings: Sendable {
   package var planted: DoorBugs = []
   /// Set in a scripted run. Machine 0 is then the only door and runs no map-server.
   var scenario: GameScenario?
+  /// Players stay on their maps.
+  var isSedentary: Bool = false
 
   package init() {}
 

@@ -192,10 +192,12 @@ extension Simulation {
     let world = whole.document.world
     let seats = process.node.mapServerSeats(standbys: standbys, now: clock(of: machine))
     let wishes = world.shards.compactMap { shard in
-      seats[shard.id].map {
-        MapServerWish(
+      seats[shard.id].map { seat in
+        var wish = MapServerWish(
           shard: shard.id, name: shard.name.text, maps: shard.maps.map { world.maps[$0].name.text },
-          edition: game.edition, isOwner: $0.isOwner, isHeld: $0.isHeld)
+          edition: game.edition, isOwner: seat.isOwner, isHeld: seat.isHeld)
+        wish.players = seat.players
+        return wish
       }
     }
     keep(.wishes(wishes), machine, process, game)

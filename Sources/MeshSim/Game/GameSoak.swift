@@ -178,6 +178,7 @@ extension Simulation {
     for index in 0..<game.settings.players {
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(index))
       settings.words = (0..<40).map { _ in game.settings.isEconomy ? Economy.words(maps, &chance) : words(maps, &chance) }
+      if game.settings.isSedentary { settings.words = ["@zeny 1"] }
       if town != nil { settings.interval = Nanoseconds.seconds(2) }
       settings.repeatsWords = true
       settings.seed = chance.next()

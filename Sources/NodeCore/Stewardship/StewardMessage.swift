@@ -13,6 +13,7 @@ package enum StewardMessage: Sendable {
     case sight = 133
     case quarantined = 134
     case games = 135
+    case play = 160
   }
 
   case report(HostReport)
@@ -28,6 +29,8 @@ package enum StewardMessage: Sendable {
   case quarantined([HostID])
   /// Only over links of revision `mapState` or later.
   case games(GameReport)
+  /// Only over links of revision `playReports` or later.
+  case play(PlayReport)
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -58,6 +61,7 @@ package enum StewardMessage: Sendable {
       guard count <= PlacementView.hostsLimit else { throw .tooLarge }
       self = .quarantined(try (0..<count).map { _ throws(WireError) in try reader.hostID() })
     case .games: self = .games(try GameReport(&reader))
+    case .play: self = .play(try PlayReport(&reader))
     case nil: throw .invalid
     }
     try reader.expectEnd()
@@ -75,6 +79,7 @@ package enum StewardMessage: Sendable {
       case .sight(let sight): sight.size
       case .quarantined(let hosts): 3 + 8 * hosts.count
       case .games(let report): report.size
+      case .play(let report): report.size
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
       var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
@@ -88,6 +93,7 @@ package enum StewardMessage: Sendable {
       case .look: writer.u8(Kind.look.rawValue)
       case .sight(let sight): sight.write(into: &writer)
       case .games(let report): report.write(into: &writer)
+      case .play(let report): report.write(into: &writer)
       case .quarantined(let hosts):
         writer.u8(Kind.quarantined.rawValue)
         writer.u16(UInt16(min(hosts.count, PlacementView.hostsLimit)))

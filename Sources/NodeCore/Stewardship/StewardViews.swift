@@ -10,6 +10,14 @@ extension Stewardship {
     return (received.report.store, received.report.votes)
   }
 
+  /// Counted from its activation here, or the start of this node.
+  package func isWorldOlder(than span: UInt64, now: Now) -> Bool { activated.map { now.monotonic &- $0 >= span } ?? false }
+
+  /// The version that is active at a host, as it has told this voter lately; 0: none.
+  package func activeWorld(of host: HostID, now: Now) -> UInt64? {
+    reports[host].flatMap { $0.isRecent(at: now) ? $0.report.world : nil }
+  }
+
   /// Hosts that have told this voter lately that their disk is full.
   package func hostsWithFullDisk(now: Now) -> [HostID] {
     reports.filter { $0.value.report.isDiskFull && $0.value.isRecent(at: now) }.keys.sorted()

@@ -25,6 +25,8 @@ package struct Stewardship {
   package internal(set) var placement = Placement()
   package internal(set) var counters = Counters()
   package internal(set) var games: GameReports = GameReports()
+  package internal(set) var play: PlayReports = PlayReports()
+  var hasOtherTree: Bool = false
 
   /// What the last decision was made of. At other hosts than the steward's: what it has told of that, and when
   /// (`Sight.swift`).
@@ -127,6 +129,8 @@ package enum StewardCommand: Sendable {
   case measure(HostReport)
   /// As often, from a host that runs map-servers.
   case games(GameReport)
+  /// Whether this host's rAthena tree differs from the world's.
+  case otherTree(Bool)
   /// Only the steward's node follows orders about others.
   case order(StewardOrders)
   /// How long a shard stays before the load may move it again, in nanoseconds.
@@ -156,7 +160,10 @@ extension Node {
       let isFirst = stewardship.own == nil
       let wasDraining = stewardship.own?.isDraining
       stewardship.own = report
-      if isFirst || wasDraining != report.isDraining { sendReports(now: now, into: &effects) }
+      if isFirst || wasDraining != report.isDraining || stewardship.world == nil {
+        sendReports(now: now, into: &effects)
+      }
+    case .otherTree(let differs): stewardship.hasOtherTree = differs
     case .games(let report): announce(report, now: now, into: &effects)
     case .order(let orders):
       stewardship.orders = orders
@@ -199,7 +206,11 @@ extension Node {
 
   /// Links to the voters stay: reports, records and the register's answers go over them.
   private mutating func wantVoters(now: Now, into effects: inout NodeEffects) {
-    let wanted = Set(stewardship.voters.filter { $0 != membership.host })
+    wantLinks(to: stewardship.voters, now: now, into: &effects)
+  }
+
+  mutating func wantLinks(to hosts: [HostID], now: Now, into effects: inout NodeEffects) {
+    let wanted = Set(hosts.filter { $0 != membership.host })
     for host in stewardship.linked.subtracting(wanted).sorted() {
       want(host, false, by: .stewardship, now: now, &effects)
     }
@@ -254,6 +265,7 @@ extension Node {
     case .revoked(let host), .forgotten(let host):
       stewardship.reports[host] = nil
       stewardship.games.forget(host)
+      stewardship.play.forget(host)
       stewardship.stable.remove(host)
       stewardship.living.remove(host)
       stewardship.impaired.remove(host)
@@ -266,8 +278,10 @@ extension Node {
   // MARK: Reports
 
   mutating func sendReports(now: Now, into effects: inout NodeEffects) {
-    guard var report = stewardship.own, let world = stewardship.world else { return }
+    guard var report = stewardship.own else { return }
+    guard let world = stewardship.world else { return offerSeat(report, now: now, into: &effects) }
     announceQuarantines(now: now, into: &effects)
+    announcePlay(now: now, into: &effects)
     report.world = world.version
     report.directory = stewardship.directory.mark
     report.store = shards.store
@@ -330,7 +344,7 @@ extension Node {
     }
     switch message {
     case .report(let report):
-      guard stewardship.voters.contains(membership.host) else { return }
+      guard stewardship.voters.contains(membership.host) || stewardship.world == nil else { return }
       note(report, from: sender.host, now: now, into: &effects)
       decideIfDue(now: now, into: &effects)
       tell(sender.host, evenNothing: true, now: now, into: &effects)
@@ -362,6 +376,7 @@ extension Node {
       }
       stewardship.noteQuarantined(quarantined)
     case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
+    case .play(let report): stewardship.play.note(report, from: sender.host, now: now)
     case .look: showSight(to: sender.host, now: now, into: &effects)
     case .sight(let sight): see(sight, of: sender.host, now: now, into: &effects)
     }

@@ -62,6 +62,9 @@ struct KeptMapServer {
     }
   }
 
+  /// Players wait for it, so it does not wait for standbys and empty shards to load.
+  var isUrgent: Bool { wish.map { $0.isOwner && $0.players > 0 } ?? false }
+
   /// Why a running one has to end.
   var reasonToStop: MapServerStop? {
     guard let wish else { return .notWished }

@@ -82,9 +82,14 @@ package struct MapHost {
   }
 
   /// The shards that need a map-server here: all that this host owns or is about to get, and up to `count` others.
-  package mutating func seats(standbys count: Int, in mesh: any MeshView) -> [ShardID: MapServerSeat] {
+  ///
+  /// - Parameter hasStandby: whether another host is known to have a standby loaded for a shard.
+  package mutating func seats(
+    standbys count: Int, in mesh: any MeshView, hasStandby: (ShardID, HostID) -> Bool = { _, _ in false }
+  ) -> [ShardID: MapServerSeat] {
     standbys.seats(
-      beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count, mesh)
+      beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count,
+      hasStandby: hasStandby, mesh)
   }
 
   package mutating func handle(_ input: MapHostInput, in mesh: any MeshView, into effects: inout RathenaEffects) {

@@ -104,6 +104,8 @@ package struct MapServerKeeper {
 
   package var loadingCount: Int { kept.values.count(where: \.isLoading) }
 
+  private var urgentCount: Int { kept.values.count { $0.isLoading && $0.isUrgent } }
+
   /// Processes that are wished for as standbys.
   package var standbyCount: Int { kept.values.count { $0.hasProcess && $0.wish?.isOwner == false } }
 
@@ -234,11 +236,12 @@ package struct MapServerKeeper {
 
   // MARK: What follows
 
-  /// Owners first, then by the shards' ids.
+  /// Owners first, then those with more players, then by the shards' ids.
   private var sortedShards: [ShardID] {
     kept.sorted { left, right in
       let isOwner = (left.value.wish?.isOwner ?? false, right.value.wish?.isOwner ?? false)
-      return isOwner.0 != isOwner.1 ? isOwner.0 : left.key < right.key
+      let players = (left.value.wish?.players ?? 0, right.value.wish?.players ?? 0)
+      return isOwner.0 != isOwner.1 ? isOwner.0 : (players.1, left.key) < (players.0, right.key)
     }.map(\.key)
   }
 
@@ -294,10 +297,10 @@ package struct MapServerKeeper {
 
   private mutating func start(_ shards: [ShardID], _ now: Now, into effects: inout MapServerKeeperEffects) {
     var loading = loadingCount
+    var urgent = urgentCount
     for shard in shards {
-      guard loading < settings.loadingAtOnce else { return }
       guard let entry = kept[shard], let wish = entry.wish, case .none(let from) = entry.phase,
-        from <= now.monotonic
+        from <= now.monotonic, (entry.isUrgent ? urgent : loading) < settings.loadingAtOnce
       else { continue }
       ports.forget(beyond: MapServerKeeper.limit) { kept[$0] != nil }
       guard let port = ports.port(for: shard) else {
@@ -310,6 +313,7 @@ package struct MapServerKeeper {
       kept[shard]?.begin(server, wish)
       effects.actions.append(.start(server, wish))
       loading += 1
+      if entry.isUrgent { urgent += 1 }
     }
   }
 
@@ -334,10 +338,11 @@ package struct MapServerKeeper {
   /// One deadline at a time, for whatever is due first.
   private mutating func arm(_ now: Now, into effects: inout MapServerKeeperEffects) {
     let isFull = loadingCount >= settings.loadingAtOnce
+    let isFullOfUrgent = urgentCount >= settings.loadingAtOnce
     let moments = kept.values.compactMap { entry -> UInt64? in
       switch entry.phase {
       // Without room it is started when there is some.
-      case .none(let from): isStopping || isFull || entry.wish == nil ? nil : from
+      case .none(let from): isStopping || (entry.isUrgent ? isFullOfUrgent : isFull) || entry.wish == nil ? nil : from
       case .running:
         // One that is due already waits for others, not for the time.
         [entry.hangsAt, entry.replacement.map(\.at).flatMap { $0 > now.monotonic ? $0 : nil }].compactMap(\.self).min()

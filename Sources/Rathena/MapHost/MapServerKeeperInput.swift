@@ -14,6 +14,8 @@ package struct MapServerWish: Hashable, Sendable {
   package var isOwner: Bool
   /// Nobody may play there just now, and nothing is to be lost: the process is frozen.
   package var isHeld: Bool
+  /// Map-servers with more players are started first.
+  package var players: Int = 0
 
   package init(shard: ShardID, name: String, maps: [String], edition: UInt32 = 0, isOwner: Bool, isHeld: Bool) {
     self.shard = shard

@@ -7,6 +7,8 @@ package struct MapServerSeat: Hashable, Sendable {
   package var isOwner: Bool
   /// The shard may not act now.
   package var isHeld: Bool
+  /// Players on the shard or waiting for it, as last reported.
+  package var players: Int = 0
 }
 
 /// The shards of other hosts for which this host keeps a map-server loaded.
@@ -42,9 +44,9 @@ struct Standbys {
     return !inherited.isEmpty
   }
 
-  mutating func seats(beside owned: [ShardID: MapServerSeat], count: Int, _ mesh: any MeshView) -> [ShardID:
-    MapServerSeat]
-  {
+  mutating func seats(
+    beside owned: [ShardID: MapServerSeat], count: Int, hasStandby: (ShardID, HostID) -> Bool, _ mesh: any MeshView
+  ) -> [ShardID: MapServerSeat] {
     let (now, standby) = (mesh.now.monotonic, MapServerSeat(isOwner: false, isHeld: false))
     var seats = owned
     for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
@@ -55,9 +57,12 @@ struct Standbys {
         if let end = loaded[entry.shard], end > now { candidates.append((0, entry.shard, end)) }
         continue
       }
-      let isFirst = entry.heirs(of: owner).first == mesh.ownHost
-      guard let end = isFirst ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
-      // A map-server past its grace stays only while there is room.
+      let heirs = entry.heirs(of: owner)
+      guard let end = heirs.first == mesh.ownHost ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
+      // A map-server past its grace stays only while there is room, and no host ahead of this one has a standby.
+      if end <= now, heirs.prefix(while: { $0 != mesh.ownHost }).contains(where: { hasStandby(entry.shard, $0) }) {
+        continue
+      }
       candidates.append((loaded[entry.shard] == nil ? 1 : end > now ? 0 : 2, entry.shard, end))
     }
     let chosen = candidates.sorted { ($0.priority, $0.shard) < ($1.priority, $1.shard) }.prefix(count)

@@ -144,7 +144,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let trust: LinkRevision = LinkRevision(rawValue: 1)
   /// Adds the extension's messages, players' addresses, and saves as differences on links and in logs.
   package static let mapState: LinkRevision = LinkRevision(rawValue: 2)
-  package static let current: LinkRevision = mapState
+  /// Adds play reports.
+  package static let playReports: LinkRevision = LinkRevision(rawValue: 5)
+  package static let current: LinkRevision = playReports
 
   package let rawValue: UInt16
 

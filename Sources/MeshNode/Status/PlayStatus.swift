@@ -1,0 +1,36 @@
+import Control
+import EventLoop
+import MapShard
+import NodeCore
+import SecureChannel
+import Wire
+import WorldData
+
+/// The part of `status` that is about players.
+extension Shell {
+  /// The recent reports of live hosts, and this host's as of now.
+  func playReports(now: Now) -> [HostID: PlayReport] {
+    var reports: [HostID: PlayReport] = [:]
+    for host in liveHosts { reports[host] = node.stewardship.play.current(of: host, now: now) }
+    reports[identity.host] = node.playReport(now: now)
+    return reports
+  }
+
+  func playTally(_ reports: [HostID: PlayReport]) -> PlayTally? {
+    guard let (world, _) = activeWorld() else { return nil }
+    let live = Set(liveHosts)
+    let shards = world.shards.map { shard in
+      let (entry, state, _) = sight(of: shard.id)
+      return PlayTally.Shard(
+        id: shard.id, name: shard.name.text, owner: entry.owner, members: entry.members.filter(live.contains),
+        isActing: state == .acting || state == .moving)
+    }
+    let doors = live.filter { identity.roster.certificate(of: $0)?.roles.contains(.door) == true }
+    return PlayTally(
+      reports: reports, shards: shards, doors: Dictionary(uniqueKeysWithValues: doors.map { ($0, hostName($0)) }))
+  }
+
+  private var liveHosts: [HostID] {
+    identity.roster.hosts.filter { $0 == identity.host || [.alive, .suspect].contains(memberState(of: $0)) }
+  }
+}

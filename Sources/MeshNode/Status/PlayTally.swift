@@ -1,0 +1,90 @@
+package import Control
+package import NodeCore
+package import Wire
+
+/// Adds up the play reports of hosts for `status`.
+package struct PlayTally {
+  package struct Shard {
+    package let id: ShardID
+    package let name: String
+    package let owner: HostID?
+    package let members: [HostID]
+    /// As far as this host can see. The owner's report may still say that it is frozen.
+    package let isActing: Bool
+
+    package init(id: ShardID, name: String, owner: HostID?, members: [HostID], isActing: Bool) {
+      self.id = id
+      self.name = name
+      self.owner = owner
+      self.members = members
+      self.isActing = isActing
+    }
+  }
+
+  package private(set) var counts: PlayCounts = PlayCounts()
+  /// Frozen players, and those who wait for something that is missing rather than for an ordinary change of shard.
+  private var stalled: Int = 0
+  private var withoutStandby: [String] = []
+
+  /// Nil if no report shows a game.
+  ///
+  /// - Parameters:
+  ///   - reports: of live hosts.
+  ///   - doors: all live hosts with the door role.
+  package init?(reports: [HostID: PlayReport], shards: [Shard], doors: [HostID: HostName]) {
+    guard reports.values.contains(where: { !$0.shards.isEmpty || $0.entering > 0 }) else { return nil }
+    for (host, name) in doors {
+      guard let report = reports[host] else {
+        counts.doorsUnreported += 1
+        continue
+      }
+      let before = counts.online
+      add(waiting: Int(report.entering), isStalled: report.lacksBridge)
+      for shard in shards { addPlayers(of: shard, at: report, reports) }
+      counts.doors.append(PlayCounts.Door(host: name, players: counts.online - before))
+    }
+    counts.doors.sort { $0.host.shown < $1.host.shown }
+    for shard in shards { addStandby(of: shard, reports) }
+  }
+
+  package var warnings: [Warning] {
+    var warnings: [Warning] = []
+    if stalled > 0 {
+      warnings.append(Warning(.playersStalled, ["count": "\(stalled)", "all": Plural.of(counts.online, "player")]))
+    }
+    if !withoutStandby.isEmpty {
+      warnings.append(Warning(.standbyMissing, ["shards": Plural.named(withoutStandby) { $0 }]))
+    }
+    return warnings
+  }
+
+  private mutating func addPlayers(of shard: Shard, at door: PlayReport, _ reports: [HostID: PlayReport]) {
+    guard let entry = door.shards[shard.id] else { return }
+    // An owner that does not report here is taken to serve.
+    let server = shard.owner.flatMap { reports[$0] }.map { $0.shards[shard.id]?.server ?? .absent } ?? .serving
+    counts.online += Int(entry.served)
+    if !shard.isActing || server == .frozen {
+      counts.frozen += Int(entry.served)
+      stalled += Int(entry.served)
+    }
+    add(waiting: Int(entry.waiting), isStalled: door.lacksBridge || !shard.isActing || server != .serving)
+  }
+
+  private mutating func add(waiting: Int, isStalled: Bool) {
+    counts.online += waiting
+    counts.waiting += waiting
+    if isStalled { stalled += waiting }
+  }
+
+  private mutating func addStandby(of shard: Shard, _ reports: [HostID: PlayReport]) {
+    let heirs = shard.members.filter { $0 != shard.owner }.map { reports[$0] }
+    if heirs.contains(where: { $0?.shards[shard.id]?.server == .standby }) {
+      counts.shardsWithStandby += 1
+    } else if heirs.contains(nil) {
+      counts.shardsUnreported += 1
+    } else {
+      counts.shardsWithoutStandby += 1
+      withoutStandby.append(shard.name)
+    }
+  }
+}
