@@ -135,7 +135,11 @@ extension Schema {
     ),
     Setting(
       "network.advertise", \.network.advertised, .addressOrNone, .restart,
-      "Address at which peers should reach this host, for example through a forwarded port. The port defaults to the mesh port. Empty: use the address that peers observe."
+      "Address or DNS name at which peers and players reach this host, for example through a forwarded port. The port defaults to the mesh port. A name is resolved every 20 s. Empty: use the address that peers observe."
+    ),
+    Setting(
+      "network.door_port", \.network.doorPort, .number(.count, 0...65535), .restart,
+      "TCP port at which players reach this host's door on the advertised address, if a router forwards another port to it. 0: the port after the advertised mesh port."
     ),
     Setting(
       "network.bootstrap_peers", \.network.bootstrapFiles, .paths(atMost: 8), .restart,

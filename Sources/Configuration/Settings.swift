@@ -75,6 +75,8 @@ package struct Settings: Sendable {
     package var listenAddress = "0.0.0.0"
     /// What others are told to reach this host at; `nil`: as they see it. Without a port: the mesh port.
     package var advertised: Address?
+    /// The door's port on the advertised address; 0: the port after the advertised mesh port.
+    package var doorPort: Int = 0
     /// Files that list peers (`BootstrapList`), read in order.
     package var bootstrapFiles: [String] = []
     /// Cannot be switched off; kept because the setting has a name.

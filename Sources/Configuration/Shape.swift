@@ -360,7 +360,7 @@ extension Shape {
     case .ports: "two ports with `-` between, as in `7000-7999`"
     case .choice(let words): words.dropLast().joined(separator: ", ") + " or " + (words.last ?? "")
     case .address: "an IP address without a port, as in `0.0.0.0`"
-    case .addressOrNone: "an IP address, with or without a port, as in `192.0.2.1:7000`, or `\"\"` for none"
+    case .addressOrNone: "an IP address or DNS name, with or without a port, as in `192.0.2.1:7000`, or `\"\"` for none"
     case .endpoint: "a host and a port, as in `127.0.0.1:6121`"
     case .doorOrNone: "an IPv4 address and a port, as in `192.0.2.1:6121`, or `\"\"` for none"
     case .path(let mayBeEmpty, _): mayBeEmpty ? "the path of a file or folder, or `\"\"` for none" : "a path"
@@ -376,7 +376,7 @@ extension Shape {
 
   private var article: String {
     switch self {
-    case .addressOrNone: "an IP address, with or without a port"
+    case .addressOrNone: "an IP address or DNS name, with or without a port"
     case .endpoint: "a host and a port"
     case .doorOrNone: "an address and a port"
     default: "what is wanted here"

@@ -115,13 +115,13 @@ extension Optional: SettingValue where Wrapped: TextualValue {
 }
 
 extension Address: TextualValue {
-  /// `192.0.2.1`, `192.0.2.1:7000`, `2001:db8::1`, `[2001:db8::1]`, `[2001:db8::1]:7000`.
+  /// `192.0.2.1`, `192.0.2.1:7000`, `2001:db8::1`, `[2001:db8::1]`, `[2001:db8::1]:7000`, `ro.example.org`, `ro.example.org:7000`.
   init?(text: String) {
-    if InternetAddress.isValid(text) {
+    if InternetAddress.isValid(text) || InternetAddress.isName(text) {
       self.init(host: text)
     } else if text.hasPrefix("["), text.hasSuffix("]"), InternetAddress.isV6(String(text.dropFirst().dropLast())) {
       self.init(host: String(text.dropFirst().dropLast()))
-    } else if let parts = HostAndPort(text: text), InternetAddress.isValid(parts.host) {
+    } else if let parts = HostAndPort(text: text) {
       self.init(host: parts.host, port: parts.port)
     } else {
       return nil

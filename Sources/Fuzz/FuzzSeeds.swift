@@ -57,6 +57,7 @@ package enum FuzzSeeds {
     case .stewardMessage: return FuzzShards.stewardMessages
     case .linkMessage: return FuzzPlayers.linkMessages
     case .mapServerFrames: return [0, 1].map { [$0] + led(FuzzPlayers.frames) }
+    case .routeTable: return [Array("eth0\t00000000\t0101A8C0\t0003\n".utf8)]
     case .authorisation: return AuthorisationFuzz.seeds
     case .mapDoor: return [0, 1].map { [$0] + FuzzPlayers.connection }
     case .keyFiles: return [world.own.withFile { [UInt8]($0) }, world.network.withFile { [UInt8]($0) }]

@@ -43,6 +43,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case mapServerFrames = "map-server-frames"
   case authorisation
   case mapDoor = "map-door"
+  case routeTable = "route-table"
   case mapState = "map-state"
 
   package func run(_ bytes: UnsafeRawBufferPointer) {
@@ -88,6 +89,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .mapServerFrames: fuzzMapServerFrames(bytes)
     case .authorisation: fuzzAuthorisation(bytes)
     case .mapDoor: fuzzMapDoor(bytes)
+    case .routeTable: fuzzRouteTable(bytes)
     }
   }
 }

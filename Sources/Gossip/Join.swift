@@ -176,6 +176,7 @@ extension Membership {
     guard phase == .running, signer.metadataVersion(of: host) != nil else { return }
     join.wasWelcomed(by: host)
     join.welcomes += 1
+    own.sources.note(endpoint, by: host)
     peerSees(endpoint, by: host, now: now, into: &effects)
     if join.welcomes == 1 { becomeMember(through: host, now, into: &effects) }
     if fingerprint.root != table.digest.root { joinRootsDiffer(fingerprint) }

@@ -111,6 +111,7 @@ package struct Membership {
     case .setLoad(let load): setLoad(load, now: now, into: &effects)
     case .metadataChanged(let version): ownMetadataChanged(version, now: now, into: &effects)
     case .setEndpoint(let endpoint): setEndpoint(endpoint, now: now, into: &effects)
+    case .askForSourceAddress: askForSourceAddress(into: &effects)
     case .revoke(let revocation): revoke(revocation, now: now, into: &effects)
     }
   }

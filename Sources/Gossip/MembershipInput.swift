@@ -31,6 +31,8 @@ package enum MembershipCommand {
   case metadataChanged(version: UInt64)
   /// The endpoint to advertise, when the configuration names one.
   case setEndpoint(Endpoint)
+  /// Refreshes `Membership.sourceAddress`.
+  case askForSourceAddress
   /// An operator's revocation, from `mesh-ctl`.
   case revoke([UInt8])
 }

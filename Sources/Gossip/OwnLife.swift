@@ -14,6 +14,7 @@ struct OwnLife {
   var endpoint = Endpoint.unspecified
   /// The configuration names it: what peers see does not matter.
   var endpointIsGiven = false
+  var sources: SourceAddresses = SourceAddresses()
   /// What the last peers saw, one vote each, newest last.
   private var seen: [(by: HostID, endpoint: Endpoint)] = []
 

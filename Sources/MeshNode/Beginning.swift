@@ -11,6 +11,7 @@ import Wire
 extension Shell {
   func begin(after nanoseconds: UInt64) throws(Fault) {
     try watchSignals()
+    watchAddress()
     audit.failed = { [unowned self] fault in auditFailed(fault) }
     control = try ControlSocket(loop, path: settings.node.controlSocketPath, answering: self)
     announceStart()
@@ -117,6 +118,7 @@ extension Shell {
     links.closeAll()
     rathena?.sockets.closeAll()
     rathena?.doorPorts?.close()
+    addressWatch?.close()
     for signal in signals { signal.close() }
     ports.close()
   }

@@ -147,6 +147,7 @@ extension Shell {
     links.closeAll()
     rathena?.sockets.closeAll()
     rathena?.doorPorts?.close()
+    addressWatch?.close()
     endSummaries()
     gameLogs?.stop()
     rathena?.variables?.stop()

@@ -63,6 +63,7 @@ extension Shell {
     links.tellDrained()
     if let counters = node.rathena.bridgeCounters { rathena?.notes.sample(counters, at: now.monotonic) }
     lookUpNames(now: now)
+    if !ending.hasBegun { addressWatch?.tick(at: now.monotonic, source: node.membership.sourceAddress) }
     if disk.lastFault == nil { seen.stateIsWritten() }
   }
 

@@ -70,6 +70,8 @@ final class Shell {
   var orders: OrderBook
   var attendance: Attendance
   var uplink = Uplink()
+  /// With `network.advertise`.
+  var addressWatch: AddressWatch?
   let renewalLane: Lane
   var renewals = PreparedRenewals.Stock()
   /// At the bridge only.

@@ -40,9 +40,7 @@ extension Shell {
     advertised ?? node.membership.endpoint ?? ports.endpoint
   }
 
-  var advertised: Endpoint? {
-    settings.network.advertised.flatMap { Endpoint(address: $0.host, port: $0.port ?? ports.endpoint.port) }
-  }
+  var advertised: Endpoint? { addressWatch?.current }
 
   private func ownHost(now: Now) -> OwnHost {
     let certificate = identity.certificate

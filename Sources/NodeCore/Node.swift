@@ -119,6 +119,8 @@ package struct Node<Channel: PeerChannel> {
       membership.handle(.command(.setLoad(load)), now: now, into: &effects.membership)
     case .setEndpoint(let endpoint):
       membership.handle(.command(.setEndpoint(endpoint)), now: now, into: &effects.membership)
+    case .askForSourceAddress:
+      membership.handle(.command(.askForSourceAddress), now: now, into: &effects.membership)
     case .revoke(let revocation):
       membership.handle(.command(.revoke(revocation)), now: now, into: &effects.membership)
     case .survey(let host):

@@ -43,6 +43,8 @@ package enum NodeCommand {
   case setLoad(LoadRecord)
   /// The endpoint to advertise, when the configuration names one.
   case setEndpoint(Endpoint)
+  /// Refreshes `Membership.sourceAddress`.
+  case askForSourceAddress
   /// An operator's revocation.
   case revoke([UInt8])
   /// Asks a host with whom a session stands for its wall clock, in datagrams of full size;

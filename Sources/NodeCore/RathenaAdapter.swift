@@ -2,7 +2,7 @@ import Gossip
 import MapShard
 import RathenaBridge
 package import RathenaMapHost
-import RathenaProtocol
+package import RathenaProtocol
 import SecureChannel
 package import Wire
 import WorldData
@@ -23,14 +23,8 @@ extension Node {
   /// Whether `RathenaInput.request` would be sent now.
   package mutating func canSendRequest(now: Now) -> Bool { withRoles(now) { $0.canSendRequest($1) } }
 
-  /// Map doors for the shell to probe. Doors behind this host's public address are left out, because few routers let their
-  /// own network in by that address.
-  package mutating func otherDoors(now: Now) -> [(host: HostID, endpoint: Endpoint)] {
-    let own = membership.endpoint.flatMap(LinkAddress.init)?.ipv4
-    return withRoles(now) { DoorChoice.doors($1) }
-      .filter { $0.host != membership.host && ($0.address.ipv4 != own || own == 0x7f00_0001) }
-      .map { ($0.host, Endpoint(ipv4: $0.address.ipv4, port: $0.address.port)) }
-  }
+  /// The addresses of map doors that the shell should probe.
+  package mutating func doorsToProbe(now: Now) -> [LinkAddress] { withRoles(now) { $0.doorsToProbe($1) } }
 
   // MARK: Into the roles
 

@@ -47,8 +47,10 @@ package enum RathenaInput {
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)
-  /// The shell has probed the port of a host's map door.
-  case doorPort(HostID, isOpen: Bool)
+  /// Comes once a second.
+  case site(DoorSite)
+  /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.
+  case probed(LinkAddress, isOpen: Bool)
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,
   /// and lost with a link, so the sender repeats it until a reply comes.
   case request(topic: UInt8, [UInt8])

@@ -16,6 +16,8 @@ package struct RathenaRoles {
   package private(set) var duties: RathenaDuties = RathenaDuties()
 
   private var door: Door = Door()
+  private var offers: DoorOffers = DoorOffers()
+  private var site: DoorSite = DoorSite()
   private var mapHost: MapHost
   private var ownBridge: Bridge?
   /// The latest bridge that has introduced itself.
@@ -76,7 +78,7 @@ package struct RathenaRoles {
         door.handle(.player(id, from: alias, address: peer.flatMap(LinkAddress.init)?.ipv4), in: mesh, into: &effects)
       // A char-server that knows no map-server would move the character to a town for good.
       case .charClient where ownBridge?.multiplexer.areMapsAnnounced == false: effects.actions.append(.close(id))
-      case .charClient: door.handle(.charClient(id, from: alias), in: mesh, into: &effects)
+      case .charClient: door.handle(.charClient(id, from: alias, side: site.side(of: peer)), in: mesh, into: &effects)
       }
     case .opened(let id): handle(.opened, on: id, mesh, &effects)
     case .received(let id, let bytes): handle(.received(bytes), on: id, mesh, &effects)
@@ -86,7 +88,13 @@ package struct RathenaRoles {
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
     case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
-    case .doorPort(let host, let isOpen): tellBridge(.doorPort(host, isOpen: isOpen), mesh, &effects)
+    case .site(let site):
+      self.site = site
+      if duties.isDoor { offers.publish(site, in: mesh, into: &effects) }
+      tellBridge(.site(site), mesh, &effects)
+    case .probed(let address, let isOpen):
+      offers.note(address, isOpen: isOpen)
+      tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if canSendRequest(mesh) { body.withUnsafeBytes { effects.sendToBridge(.request(topic: topic, $0)) } }
@@ -96,6 +104,10 @@ package struct RathenaRoles {
         body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
       }
     }
+  }
+
+  func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {
+    offers.addressesToProbe + (ownBridge?.addressesToProbe(in: mesh) ?? [])
   }
 
   /// Requests never queue behind saves.
@@ -130,9 +142,9 @@ package struct RathenaRoles {
     if !door.handle(input, on: id, in: mesh, into: &effects), !mapHost.handle(input, on: id, in: mesh, into: &effects) {
       ownBridge?.handle(input, on: id, in: mesh, into: &effects)
     }
-    while let (client, question) = door.questions.popLast() {
+    while let (client, question, side) = door.questions.popLast() {
       let address = ownBridge?.chooseDoor(
-        for: question.player, on: question.map, servingBridge: bridge, in: mesh, into: &effects)
+        for: question.player, on: question.map, from: side, servingBridge: bridge, in: mesh, into: &effects)
       door.handle(.chosen(client, address), in: mesh, into: &effects)
     }
   }
@@ -202,6 +214,7 @@ package struct RathenaRoles {
   mutating func linkDown(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     tell(.suspected(host), mesh, &effects)
     door.handle(.linkDown(host), in: mesh, into: &effects)
+    offers.linkDown(host)
     tell(.linkDown(host), mesh, &effects)
     if host == bridge { bridgeLost(mesh, &effects) }
     tellBridge(.linkDown(host), mesh, &effects)
@@ -283,6 +296,7 @@ package struct RathenaRoles {
     case .verdict(let number, let verdict): door.handle(.verdict(door: number, verdict), in: mesh, into: &effects)
     case .reign(let reign): door.handle(.reignBegan(reign), in: mesh, into: &effects)
     case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
+    case .order(.check(let addresses)): offers.check(addresses, for: host, in: mesh)
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)

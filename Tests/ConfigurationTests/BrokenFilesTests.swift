@@ -112,7 +112,7 @@ import Testing
     Case(inside("  security_level: extreme"), "C026 2:19", help: "low, medium or high"),
     Case(inside("  network.listen: 0.0.0.0:7000"), "C027 2:19", help: "leave out the port"),
     Case(inside("  network.listen: 300.1.1.1"), "C027 2:19", help: "an IP address without a port"),
-    Case(inside("  network.advertise: home.example.org"), "C027 2:22", help: "an IP address"),
+    Case(inside("  network.advertise: 198.51.100.256"), "C027 2:22", help: "an IP address"),
     Case(inside("  bridge.char_server: 127.0.0.1"), "C027 2:23", help: "a port is missing"),
     Case(inside("  bridge.char_server: ::1"), "C027 2:23", help: "`\"[::1]:6121\"`"),
     Case(inside("  bridge.char_server: 127.0.0.1:0"), "C027 2:23", help: "a host and a port"),

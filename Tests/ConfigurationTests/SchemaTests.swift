@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 64)
+    #expect(Schema.settings.count == 65)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -43,6 +43,7 @@ import Testing
     ("network.compression", ["no"]), ("network.profile", ["lan-fast", "wan"]),
     ("network.listen", ["::", "::1", "2001:db8::192.0.2.1", "127.0.0.1"]),
     ("network.advertise", ["192.0.2.1", "192.0.2.1:7000", "2001:db8::1", "\"[2001:db8::1]:7000\""]),
+    ("network.advertise", ["ro.example.org", "ro.example.org:7100"]), ("network.door_port", ["1", "65535"]),
     ("network.bootstrap_peers", ["[a]", "[a, b, c, d, e, f, g, h]", "[\"a, b\", \"c\\\"d\", \"é\"]"]),
     ("node.data_dir", ["/srv/my mesh", "\"x # y\"", "\"C:\\\\mesh\"", "http://x", "\" blanks \"", "\"// x\"", "a//b"]),
     ("node.keys_dir", ["k"]), ("node.control_socket", ["/run/mesh/control.sock"]),

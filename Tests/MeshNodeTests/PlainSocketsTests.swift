@@ -122,16 +122,17 @@ extension ShellTests {
     func doorPorts() async throws {
       try await onOwnThread {
         let bench = try Bench(clients: 1, room: 4)
-        var found: [HostID: Bool] = [:]
-        let ports = DoorPorts(bench.loop) { host, isOpen in
-          found[host] = isOpen
+        var found: [Endpoint: Bool] = [:]
+        let ports = DoorPorts(bench.loop) { address, isOpen in
+          found[address] = isOpen
           bench.wake()
         }
         // Port 9 is for discarding, and nobody does that any more.
-        let doors = [(host: HostID(rawValue: 1), endpoint: bench.port), (HostID(rawValue: 2), .loopback(port: 9))]
-        ports.tick(at: 0) { doors }
+        ports.tick(at: 0, [bench.port])
+        // A new address does not wait for the next round.
+        ports.tick(at: 1, [bench.port, .loopback(port: 9)])
         bench.run { found.count == 2 }
-        #expect(found == [HostID(rawValue: 1): true, HostID(rawValue: 2): false])
+        #expect(found == [bench.port: true, .loopback(port: 9): false])
         ports.close()
         bench.sockets.closeAll()
         for client in bench.clients { client.close() }

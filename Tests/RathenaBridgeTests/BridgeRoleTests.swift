@@ -7,7 +7,7 @@ import Wire
 @testable import RathenaTestSupport
 
 /// A serving bridge on host 1, linked to its char-server. Host 2 owns shard 2.
-private struct BridgeRig {
+struct BridgeRig {
   static let owner: HostID = HostID(rawValue: 2)
   static let reign: Reign = Made.reign(2, host: 2)
 
@@ -28,6 +28,7 @@ private struct BridgeRig {
     handle(.serve(serves))
     charServer(.opened)
     down([UInt8](hex: "f92a 00") + Made.storageTable + Made.welcome + Made.fameLists)
+    for address in bridge.addressesToProbe(in: mesh) { handle(.probed(address, isOpen: true)) }
     _ = effects.takeToHosts()
   }
 
@@ -69,7 +70,8 @@ private struct BridgeRig {
   /// The host of the door that the char door would name, and whether the serving bridge is told that it is exposed.
   mutating func choice(for player: PlayerKey) -> (host: UInt32?, isExposed: Bool) {
     let map = Made.map("map2")
-    let address = bridge.chooseDoor(for: player, on: map, servingBridge: mesh.ownHost, in: mesh, into: &effects)
+    let address = bridge.chooseDoor(
+      for: player, on: map, from: .unknown, servingBridge: mesh.ownHost, in: mesh, into: &effects)
     let exposed = CharLinkMessage.FromHost.chosen(player, map, isExposed: true).encoded()
     return (address.map { $0.ipv4 & 0xff }, effects.takeToBridge() == [exposed])
   }
@@ -218,7 +220,7 @@ private struct BridgeRig {
   @Test func aStandbyUsesClassZeroDoorsThenItsOwnThenAny() {
     var rig = BridgeRig(serves: false, doors)
     #expect(players.allSatisfy { rig.choice(for: $0) == (3, false) })
-    rig.handle(.doorPort(HostID(rawValue: 3), isOpen: false))
+    rig.handle(.probed(LinkAddress(ipv4: 0x0a00_0003, port: 7_001), isOpen: false))
     #expect(players.allSatisfy { [4, 5].contains(rig.choice(for: $0).host) && rig.choice(for: $0).isExposed })
     rig.mesh.admit(1, [.bridge, .door], class: 1)
     #expect(players.allSatisfy { rig.choice(for: $0) == (1, true) })
@@ -229,7 +231,8 @@ private struct BridgeRig {
   @Test func anOldBridgeIsNotToldOfExposure() {
     var rig = BridgeRig(serves: false) { $0.admit(4, .door, class: 1) }
     let (old, map) = (rig.mesh.admit(6, .bridge, class: 0, revision: .first), Made.map("map2"))
-    _ = rig.bridge.chooseDoor(for: players[0], on: map, servingBridge: old, in: rig.mesh, into: &rig.effects)
+    _ = rig.bridge.chooseDoor(
+      for: players[0], on: map, from: .unknown, servingBridge: old, in: rig.mesh, into: &rig.effects)
     #expect(
       rig.effects.takeToBridge() == [CharLinkMessage.FromHost.chosen(players[0], map, isExposed: false).encoded()])
   }

@@ -121,3 +121,21 @@ private struct DoorRig {
     #expect(effects.takeToPlayerLinks() == (isTold ? [PlayerMessage.address(1, 0xc633_6407).encoded()] : []) + [first])
   }
 }
+
+@Suite struct DoorOfferTests {
+  @Test func eachBridgeThatReadsOffersGetsEachChangeOnce() {
+    var (mesh, offers, effects) = (FakeMesh(), DoorOffers(), RathenaEffects())
+    let bridge = mesh.admit(2, .bridge, class: 0)
+    mesh.admit(3, .bridge, class: 0, revision: .mapState)
+    let (behindBridge, elsewhere) = (LinkAddress(ipv4: 0x0a00_0002, port: 7_001), LinkAddress.virtual)
+    offers.check([behindBridge, elsewhere], for: bridge, in: mesh)
+    #expect(offers.addressesToProbe == [behindBridge])
+    offers.note(behindBridge, isOpen: true)
+    let offer = DoorOffer(publicPort: 443, checks: [DoorOffer.Check(behindBridge, isOpen: true)])
+    for _ in 1...2 {
+      for _ in 1...2 { offers.publish(DoorSite(publicPort: 443), in: mesh, into: &effects) }
+      #expect(effects.takeToHosts() == [CharLinkMessage.FromHost.offer(offer).encoded()])
+      offers.linkDown(bridge)
+    }
+  }
+}

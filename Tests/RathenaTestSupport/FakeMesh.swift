@@ -7,6 +7,8 @@ struct FakeMesh: MeshView {
   let ownHost: HostID = HostID(rawValue: 1)
   var hosts: [HostID: MeshHost] = [:]
   var dead: Set<HostID> = []
+  /// In place of the usual ones.
+  var endpoints: [HostID: Endpoint] = [:]
   var placements: [ShardPlacement] = []
   /// Of every shard. Empty: no record is known.
   var members: [HostID] = []
@@ -26,7 +28,9 @@ struct FakeMesh: MeshView {
   func host(_ id: HostID) -> MeshHost { hosts[id] ?? MeshHost(id: id, roles: [], trustClass: 2, revision: .first) }
   func hosts(withRole role: Roles) -> [MeshHost] { hosts.keys.sorted().map(host).filter { $0.roles.contains(role) } }
   func isAlive(_ host: HostID) -> Bool { !dead.contains(host) }
-  func endpoint(of host: HostID) -> Endpoint? { Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000) }
+  func endpoint(of host: HostID) -> Endpoint? {
+    endpoints[host] ?? Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000)
+  }
   func isLinked(to host: HostID) -> Bool { true }
   func isCongested(_ host: HostID) -> Bool { false }
   func placement(of shard: ShardID) -> ShardPlacement? { placements.first { $0.shard == shard } }

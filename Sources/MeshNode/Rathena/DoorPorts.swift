@@ -1,31 +1,34 @@
 package import EventLoop
 package import Wire
 
-/// Whether players can reach the map doors of other hosts. A volunteer often opens the mesh port only: the bridge tries the door's
-/// own port now and then, and sends nobody to one that is closed.
+/// Tests whether TCP ports accept connections: a new address at once, and each one again after `period`.
 package final class DoorPorts {
   /// A door that was opened at a router is used this soon.
   package static let period = Nanoseconds.seconds(30)
   private static let patience = Nanoseconds.seconds(5)
+  /// Further addresses wait for a later tick.
+  private static let trialLimit: Int = 64
 
   private let loop: Loop
-  private let found: (HostID, Bool) -> Void
-  private var trials: [(host: HostID, stream: EventLoop.Stream)] = []
-  private var nextAt: UInt64 = 0
+  private let found: (Endpoint, Bool) -> Void
+  private var trials: [(address: Endpoint, stream: EventLoop.Stream)] = []
+  private var nextAt: [Endpoint: UInt64] = [:]
 
-  /// - Parameter found: hears of each door, every time, whether its port was open.
-  package init(_ loop: Loop, found: @escaping (HostID, Bool) -> Void) {
+  /// - Parameter found: hears of each address, every time, whether its port was open.
+  package init(_ loop: Loop, found: @escaping (Endpoint, Bool) -> Void) {
     self.loop = loop
     self.found = found
   }
 
-  package func tick(at monotonic: UInt64, _ doors: () -> [(host: HostID, endpoint: Endpoint)]) {
-    guard monotonic >= nextAt, trials.isEmpty else { return }
-    nextAt = monotonic &+ DoorPorts.period
-    for door in doors() {
-      // Without a socket of our own nothing is known of theirs.
-      if let stream = try? loop.connect(to: door.endpoint, within: DoorPorts.patience, client: self) {
-        trials.append((door.host, stream))
+  package func tick(at monotonic: UInt64, _ addresses: [Endpoint]) {
+    let wanted = Set(addresses)
+    nextAt = nextAt.filter { wanted.contains($0.key) }
+    for address in addresses where monotonic >= nextAt[address] ?? 0 && trials.count < DoorPorts.trialLimit {
+      nextAt[address] = monotonic &+ DoorPorts.period
+      if let stream = try? loop.connect(to: address, within: DoorPorts.patience, client: self) {
+        trials.append((address, stream))
+      } else {
+        found(address, false)
       }
     }
   }
@@ -34,7 +37,7 @@ package final class DoorPorts {
 
   private func end(_ stream: EventLoop.Stream, isOpen: Bool) {
     guard let index = trials.firstIndex(where: { $0.stream === stream }) else { return }
-    found(trials.remove(at: index).host, isOpen)
+    found(trials.remove(at: index).address, isOpen)
   }
 }
 

@@ -48,11 +48,17 @@ struct RathenaAnnouncer {
       Announcement(
         name: .doorPort, level: .warning, health: .degraded, subject: host,
         text:
-          "the map door of \(names(host)) cannot be reached: players get others. Open the TCP port behind its mesh port"
+          "the map door of \(names(host)) cannot be reached: players get others. Open the TCP port behind its mesh port, "
+          + "or set its network.door_port"
       )
     case .bridge(.doorPort(let host, true)):
       Announcement(
         name: .doorPort, level: .notice, subject: host, text: "the map door of \(names(host)) can be reached")
+    case .bridge(.unprovenDoor(let address, let count)):
+      Announcement(
+        name: .doorPort, level: .warning, health: .degraded, subject: own,
+        text: "no map door is known to be reachable from a player's network, so the player was sent to \(address). "
+          + "Check network.advertise and the forwarded ports (such logins since the node started: \(count))")
     case .door(.mapDoor(let account, let event)): announcement(of: event, account)
     case .door(.mapDoorEnded(let account, let end)): announcement(of: end, account)
     // Told with its figures by `noteDrill`.

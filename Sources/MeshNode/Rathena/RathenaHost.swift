@@ -20,8 +20,8 @@ final class RathenaHost {
   let refusedSaves: RefusedSaves?
   let drills: DrillBook?
   let firewall: FirewallDesk?
-  /// Of other hosts, while this bridge serves.
   var doorPorts: DoorPorts?
+  var survey: SiteSurvey = SiteSurvey()
   let duties: RathenaDuties
   /// The char-server's address; a name is looked up for each connection.
   let charServer: HostAndPort

@@ -23,10 +23,8 @@ extension Shell {
       rathena.variables = VariableSync(
         loop, settings, own: identity.host, isOperators: rathena.hasOperatorDatabase, node: self)
     }
-    if rathena.duties.bridge != nil {
-      rathena.doorPorts = DoorPorts(loop) { [unowned self] host, isOpen in
-        gather(.rathena(.doorPort(host, isOpen: isOpen)))
-      }
+    rathena.doorPorts = DoorPorts(loop) { [unowned self] endpoint, isOpen in
+      if let address = LinkAddress(endpoint) { gather(.rathena(.probed(address, isOpen: isOpen))) }
     }
     rathena.refusedSaves?.failed = { [unowned self] fault in
       tell(
@@ -89,8 +87,9 @@ extension Shell {
   func keepPlainSockets(at monotonic: UInt64) {
     guard let rathena else { return }
     rathena.sockets.tick(at: monotonic)
-    if node.rathena.isActive, !ending.hasBegun {
-      rathena.doorPorts?.tick(at: monotonic) { node.otherDoors(now: loop.now) }
+    if ending.phase != .closing {
+      gather(.rathena(.site(rathena.survey.site(settings.network, at: monotonic))))
+      rathena.doorPorts?.tick(at: monotonic, node.doorsToProbe(now: loop.now).map(\.endpoint))
     }
     let turnedAway = rathena.sockets.turnedAway
     // A flood of connections must not become one of events.

@@ -169,6 +169,8 @@ enum GameInput {
   case empty(ShardID)
   /// The node ends: whether its players have gone is looked at again.
   case finalSaves
+  /// The shell's tick.
+  case second
   /// And then whether logs have their saves.
   case loggedSaves
 }

@@ -37,8 +37,14 @@ extension Simulation {
     case .fault(let fault): apply(fault, game)
     case .check:
       checkGame(game)
+      for machine in running { queueInput(.second, on: machine) }
       queue.insert(.whole(.game(.check)), at: time + Nanoseconds.seconds(1))
     }
+  }
+
+  private func queueInput(_ input: GameInput, on machine: Int) {
+    guard let life = machines[machine].process?.life else { return }
+    queue.insert(.whole(.game(.input(input, machine: Int32(machine), life: life))), at: time)
   }
 
   func beginGame(on machine: Int, _ process: Process<Channel>, _ game: Game) {
@@ -176,6 +182,13 @@ extension Simulation {
       keep(.exited(server, exit), machine, process, game)
     case .keeper(let timer): keep(.deadline(timer), machine, process, game)
     case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
+    case .second:
+      handle(.rathena(.site(DoorSite())), on: machine, process)
+      for address in process.node.doorsToProbe(now: clock(of: machine)) {
+        let door = machineAt[Endpoint(ipv4: address.ipv4, port: address.port &- 1)]
+        let isOpen = door.map { machines[$0].process != nil && !network.isCutOff($0) } ?? false
+        handle(.rathena(.probed(address, isOpen: isOpen)), on: machine, process)
+      }
     case .loggedSaves: releaseShards(on: machine, process)
     case .finalSaves: stopMapServers(on: machine, process, game)
     }

@@ -17,8 +17,10 @@ package enum BridgeInput {
   /// The certificate or the link revision of a host may have changed.
   case hostChanged(HostID)
   case linkDown(HostID)
-  /// The shell has probed the port of a host's map door.
-  case doorPort(HostID, isOpen: Bool)
+  /// Comes once a second.
+  case site(DoorSite)
+  /// The shell has probed one of `addressesToProbe`.
+  case probed(LinkAddress, isOpen: Bool)
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)
@@ -34,6 +36,8 @@ package enum BridgeEvent: Sendable {
   /// For the shell, from a host with the host role.
   case request(topic: UInt8, from: HostID, [UInt8])
   case doorPort(HostID, isOpen: Bool)
+  /// The count of players who were sent to a door that is not known to work for them has reached a power of two.
+  case unprovenDoor(LinkAddress, count: UInt64)
   /// All players are back, or the time is up.
   case drilled(Drill)
   case firewall(FirewallEffect)
@@ -78,7 +82,10 @@ package struct Bridge {
   private var charServer: CharServerLink = CharServerLink()
   private var streams: HostStreams = HostStreams()
   private var histories: [HostID: SaveHistory] = [:]
-  private var doors: DoorChoice = DoorChoice()
+  private var doors: DoorDirectory = DoorDirectory()
+  /// By account, as this host's char door saw them.
+  private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
+  private var unprovenChoices: UInt64 = 0
   /// What the multiplexer was last told of each host.
   private var trust: [HostID: HostTrust] = [:]
   /// Hosts with players at their doors.
@@ -111,10 +118,13 @@ package struct Bridge {
     case .hostChanged(let host): updateTrust(of: mesh.host(host), mesh, &effects)
     case .linkDown(let host):
       (deferred[host], histories[host]) = (nil, nil)
+      doors.linkDown(host)
       closeStreams(of: host, mesh, &effects)
       if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
-    case .doorPort(let host, let isOpen):
-      if doors.note(host, isOpen: isOpen) { events.append(.doorPort(host, isOpen: isOpen)) }
+    case .site(let site):
+      for change in doors.refresh(site, mesh) { events.append(.doorPort(change.host, isOpen: change.isOpen)) }
+      if isActive { doors.instructWitnesses(mesh, &effects) } else { doors.forgetWitnesses() }
+    case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
     case .drill(let reign):
       guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
       drill = Drill(reign, in: multiplexer, now: mesh.now)
@@ -147,16 +157,23 @@ package struct Bridge {
   }
 
   /// The map door for a client of this host's char door. The serving bridge is told which map the client will ask for.
-  package func chooseDoor(
-    for player: PlayerKey, on map: LinkMapName?, servingBridge: HostID?, in mesh: any MeshView,
+  package mutating func chooseDoor(
+    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, servingBridge: HostID?, in mesh: any MeshView,
     into effects: inout RathenaEffects
   ) -> LinkAddress? {
-    let door = door(for: player.account, on: map, mesh)
+    sides.set(side, for: player.account)
+    let (door, isProven) = door(for: player.account, on: map, mesh)
+    if let door, !isProven {
+      unprovenChoices += 1
+      if unprovenChoices.nonzeroBitCount == 1 { events.append(.unprovenDoor(door.address, count: unprovenChoices)) }
+    }
     guard let map, let servingBridge else { return door?.address }
     let isExposed = door?.isTrusted == false && mesh.host(servingBridge).revision >= .trust
     effects.sendToBridge(.chosen(player, map, isExposed: isExposed))
     return door?.address
   }
+
+  package func addressesToProbe(in mesh: any MeshView) -> [LinkAddress] { doors.addressesToProbe(mesh) }
 
   /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
   package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
@@ -228,6 +245,10 @@ package struct Bridge {
     _ bytes: UnsafeRawBufferPointer, from id: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
+    if case .offer(let offer) = message {
+      if isAllowed(message, from: mesh.host(id), mesh, &effects) { doors.note(offer, of: id) }
+      return
+    }
     // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.
     guard isActive else { return }
     let host = mesh.host(id)
@@ -279,6 +300,9 @@ package struct Bridge {
       if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
       effects.commands.append(.report(host.id))
       events.append(.missingRole(host.id, .bridge))
+    case .offer:
+      if host.roles.contains(.door) { return true }
+      events.append(.missingRole(host.id, .door))
     case .door(let number, _):
       if host.roles.contains(.door) { return true }
       effects.send(.verdict(door: number, .refused), to: host.id)
@@ -368,10 +392,9 @@ package struct Bridge {
       run(.door(DoorID(host: host, number: number), report), mesh, &effects)
     case .chosen(let player, let map, let isExposed):
       // A bridge of the first release chooses among all doors, and does not say which.
-      run(
-        .chosen(player, map, isExposed: isExposed || sender.revision < .trust && doors.hasUntrusted(mesh)), mesh,
-        &effects)
-    case .prepare, .hello, .request, .update: break  // handled earlier
+      let mayBeExposed = sender.revision < .trust && mesh.hosts(withRole: .door).contains { $0.trustClass != 0 }
+      run(.chosen(player, map, isExposed: isExposed || mayBeExposed), mesh, &effects)
+    case .prepare, .hello, .offer, .request, .update: break  // handled earlier
     }
   }
 
@@ -457,7 +480,7 @@ package struct Bridge {
     var reader = Reader(bytes)
     guard (try? reader.u16()) == Command.changeServerAnswer,
       let answer = try? ChangeServerFrame(Frame(bytes, table: .toMapServer)),
-      let door = door(for: answer.player.account, on: answer.map, mesh)
+      let door = door(for: answer.player.account, on: answer.map, mesh).door
     else { return nil }
     if !door.isTrusted, multiplexer.needsTrustedDoor(account: answer.player.account) {
       exposed.append(.chosen(answer.player, answer.map, isExposed: true))
@@ -468,12 +491,19 @@ package struct Bridge {
     return frame
   }
 
-  /// A standby does not know which accounts are GMs.
-  private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView) -> DoorChoice.Door? {
-    doors.choose(
-      for: account, avoiding: map.flatMap { multiplexer.owner(of: $0) }?.host,
-      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account),
-      barring: Set(multiplexer.firewall.quarantined.keys), mesh)
+  /// Without a proven door the player gets an unproven one, since the alternative is a certain failure.
+  private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView)
+    -> (door: DoorAddress?, isProven: Bool)
+  {
+    // A standby does not know which accounts are GMs.
+    let choice = DoorChoice(
+      account: account, owner: map.flatMap { multiplexer.owner(of: $0) }?.host,
+      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account))
+    func choose(_ doors: [DoorAddress]) -> DoorAddress? {
+      choice.choose(among: doors.filter { multiplexer.firewall.quarantined[$0.host] == nil }, mesh)
+    }
+    if let door = choose(doors.doors(for: sides[account] ?? .unknown, mesh)) { return (door, true) }
+    return (choose(doors.unprovenDoors(mesh)), false)
   }
 
   // MARK: Moves

@@ -2,7 +2,7 @@ package import RathenaProtocol
 package import Wire
 
 package enum DoorInput {
-  case charClient(PlainConnectionID, from: AddressAlias?)
+  case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown)
   /// `address` is the IPv4 address behind the alias.
   case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil)
   /// Answers one of `questions`. Nil: there is no map door.
@@ -69,6 +69,7 @@ package struct Door {
   private struct CharSession {
     var door: CharDoor
     let alias: AddressAlias?
+    let side: PlayerSide
     var server: PlainConnectionID?
   }
 
@@ -97,7 +98,7 @@ package struct Door {
   /// The owner of this role empties both lists.
   package var events: [DoorEvent] = []
   /// Clients that have selected a character and need a map door.
-  package var questions: [(client: PlainConnectionID, question: CharDoorQuestion)] = []
+  package var questions: [(client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)] = []
 
   private var connections: [PlainConnectionID: Connection] = [:]
   private var charSessions: [PlainConnectionID: CharSession] = [:]
@@ -126,10 +127,11 @@ package struct Door {
 
   package mutating func handle(_ input: DoorInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
-    case .charClient(let client, let alias):
+    case .charClient(let client, let alias, let side):
       guard charSessions.count < Door.charClientLimit else { return effects.actions.append(.close(client)) }
       connections[client] = .charClient
-      charSessions[client] = CharSession(door: CharDoor(mapServers: settings.announcedAddress), alias: alias)
+      charSessions[client] = CharSession(
+        door: CharDoor(mapServers: settings.announcedAddress), alias: alias, side: side)
     case .player(let client, let alias, let address): openSession(client, alias, address, mesh, &effects)
     case .chosen(let client, let address): run(.door(address), client, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
@@ -202,8 +204,8 @@ package struct Door {
       charSessions[client] = nil
       for case let connection? in [client, server] { effects.actions.append(.close(connection)) }
       if reason != .clientClosed, reason != .serverClosed { events.append(.charDoor(reason)) }
-    } else if let question = output.asksForDoor {
-      questions.append((client, question))
+    } else if let question = output.asksForDoor, let side = charSessions[client]?.side {
+      questions.append((client, question, side))
     }
   }
 
@@ -316,6 +318,8 @@ package struct Door {
   private mutating func wantLinks(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     var wanted = Set(mesh.placements.filter { $0.shard != .bridge }.flatMap(\.members))
     wanted.formUnion(sessions.values.compactMap { $0.stream?.reign.host })
+    // A standby bridge also sends players to doors, so it needs their offers.
+    wanted.formUnion(mesh.hosts(withRole: .bridge).map(\.id).filter(mesh.isAlive))
     wanted.remove(mesh.ownHost)
     for host in wantedLinks.subtracting(wanted).sorted() + wanted.subtracting(wantedLinks).sorted() {
       effects.commands.append(.wantLink(host, wanted.contains(host), forPlayers: true))

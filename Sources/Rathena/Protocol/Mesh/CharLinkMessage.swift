@@ -26,6 +26,8 @@ package enum CharLinkMessage {
     case prepare(ShardID)
     /// What the map door of one of its players has to say.
     case door(number: UInt64, DoorReport)
+    /// To every bridge, serving or not. Needs `LinkRevision.doors`.
+    case offer(DoorOffer)
     /// The char door of a bridge, which may be another one than the bridge that serves, has sent a player to a map door: he
     /// will ask for this map. `isExposed`: that door is not of class 0. Setting it needs `LinkRevision.trust`.
     case chosen(PlayerKey, LinkMapName, isExposed: Bool)
@@ -50,6 +52,8 @@ package enum CharLinkMessage {
     /// The map-server is to begin its char-link anew; or, `isOutdated`, to be stopped: a younger one has its place.
     case close(stream: UInt32, isOutdated: Bool)
     case verdict(door: UInt64, DoorVerdict)
+    /// Needs `LinkRevision.doors`.
+    case order(DoorOrder)
     /// Players of this reign are to leave their map-server as soon as each can, or at once.
     case leave(Reign, atOnce: Bool)
     /// No player of the reign is on its map-server any more, and all that it saved has come.
@@ -85,6 +89,7 @@ package enum CharLinkMessage {
     case close = 5
     case gone = 6
     case door = 7
+    case offer = 24
     case moving = 8
     case prepare = 9
     case begin = 10
@@ -99,6 +104,7 @@ package enum CharLinkMessage {
     case taken = 0x42
     case closeDown = 0x43
     case verdict = 0x44
+    case order = 0x58
     case reign = 0x45
     case leave = 0x46
     case empty = 0x47
@@ -144,7 +150,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let trust: LinkRevision = LinkRevision(rawValue: 1)
   /// Adds the extension's messages, players' addresses, and saves as differences on links and in logs.
   package static let mapState: LinkRevision = LinkRevision(rawValue: 2)
-  package static let current: LinkRevision = mapState
+  /// Adds offers of doors, orders to doors, and moves of players between doors.
+  package static let doors: LinkRevision = LinkRevision(rawValue: 4)
+  package static let current: LinkRevision = doors
 
   package let rawValue: UInt16
 
@@ -182,6 +190,7 @@ extension CharLinkMessage.FromHost {
     case .moving: self = try .moving(reader.shardID(), reader.epoch(), to: reader.hostID())
     case .prepare: self = try .prepare(reader.shardID())
     case .door: self = try .door(number: reader.u64(), DoorReport(from: &reader))
+    case .offer: self = try .offer(DoorOffer(from: &reader))
     case .chosen, .chosenExposed:
       let player = try PlayerKey(account: reader.u32(), character: reader.u32())
       self = try .chosen(player, reader.linkMapName(), isExposed: kind == .chosenExposed)
@@ -201,6 +210,7 @@ extension CharLinkMessage.FromHost {
 
   package var sizeLimit: Int {
     switch self {
+    case .offer(let offer): 1 + offer.size
     case .frame(_, _, _, let body), .left(_, _, _, let body), .request(_, let body):
       CharLinkMessage.fieldsLimit + body.count
     case .update(_, _, _, let update): CharLinkMessage.fieldsLimit + update.difference.count
@@ -238,6 +248,9 @@ extension CharLinkMessage.FromHost {
       writer.start(.door)
       writer.u64(number)
       report.write(into: &writer)
+    case .offer(let offer):
+      writer.start(.offer)
+      offer.write(into: &writer)
     case .chosen(let player, let map, let isExposed):
       writer.start(isExposed ? .chosenExposed : .chosen, player.account)
       writer.u32(player.character)
@@ -272,6 +285,7 @@ extension CharLinkMessage.FromBridge {
     case .taken: self = try .taken(reader.reign(), sequence: reader.u64())
     case .closeDown: self = try .close(stream: reader.u32(), isOutdated: reader.u8() != 0)
     case .verdict: self = try .verdict(door: reader.u64(), DoorVerdict(from: &reader))
+    case .order: self = try .order(DoorOrder(from: &reader))
     case .reign: self = try .reign(reader.reign())
     case .leave: self = try .leave(reader.reign(), atOnce: false)
     case .leaveAtOnce: self = try .leave(reader.reign(), atOnce: true)
@@ -289,6 +303,7 @@ extension CharLinkMessage.FromBridge {
 
   package var sizeLimit: Int {
     switch self {
+    case .order: 1 + DoorOrder.sizeLimit
     case .frame(_, let body), .comeAlong(_, let body), .reply(_, let body): CharLinkMessage.fieldsLimit + body.count
     default: CharLinkMessage.fieldsLimit
     }
@@ -312,6 +327,9 @@ extension CharLinkMessage.FromBridge {
       writer.start(.verdict)
       writer.u64(number)
       verdict.write(into: &writer)
+    case .order(let order):
+      writer.start(.order)
+      order.write(into: &writer)
     case .reign(let reign): writer.start(.reign, reign)
     case .leave(let reign, let atOnce): writer.start(atOnce ? .leaveAtOnce : .leave, reign)
     case .empty(let shard, let epoch): writer.start(.empty, shard, epoch)

@@ -1,0 +1,159 @@
+import RathenaProtocol
+import Wire
+
+/// A map door at one of its addresses.
+struct DoorAddress {
+  let host: HostID
+  let address: LinkAddress
+  /// The host has class 0.
+  let isTrusted: Bool
+}
+
+/// The addresses of map doors, and the evidence that players can reach them.
+///
+/// A probe from this host proves a door on another line for the internet, and any door for this host's LAN. Doors behind
+/// this host's own router are probed for the internet by witnesses: doors on other lines.
+struct DoorDirectory {
+  private struct Entry {
+    let host: MeshHost
+    let isOwn: Bool
+    /// This host's door, or one that shares its public address.
+    let isBehindOwnRouter: Bool
+    let advertised: LinkAddress?
+    /// Empty for a door on another line, whose private addresses mean other machines here.
+    let local: [LinkAddress]
+
+    var publicAddress: LinkAddress? { advertised?.isPublic == true ? advertised : local.first(where: \.isPublic) }
+
+    func door(at address: LinkAddress?) -> DoorAddress? {
+      address.map { DoorAddress(host: host.id, address: $0, isTrusted: host.trustClass == 0) }
+    }
+  }
+
+  /// One honest witness is enough, and each costs two connections a minute.
+  private static let witnessLimit: Int = 3
+
+  private var site: DoorSite = DoorSite()
+  private var offers: [HostID: DoorOffer] = [:]
+  private var probes: [LinkAddress: Bool] = [:]
+  /// What each witness was last asked to probe.
+  private var witnesses: [HostID: [LinkAddress]] = [:]
+  private var closed: Set<HostID> = []
+
+  mutating func note(_ offer: DoorOffer, of host: HostID) { offers[host] = offer }
+
+  mutating func note(_ address: LinkAddress, isOpen: Bool) { probes[address] = isOpen }
+
+  /// The door's addresses stay known, because players may still reach it.
+  mutating func linkDown(_ host: HostID) {
+    witnesses[host] = nil
+    offers[host]?.checks = []
+  }
+
+  /// Once a second. Returns the doors that have been found closed, or open again.
+  mutating func refresh(_ site: DoorSite, _ mesh: any MeshView) -> [(host: HostID, isOpen: Bool)] {
+    self.site = site
+    let (entries, wanted) = (entries(mesh), Set(addressesToProbe(mesh)))
+    offers = offers.filter { mesh.host($0.key).roles.contains(.door) }
+    probes = probes.filter { wanted.contains($0.key) }
+    closed = closed.filter { mesh.host($0).roles.contains(.door) }
+    return entries.compactMap { entry in
+      guard let isOpen = verdict(on: entry, mesh) else { return nil }
+      let hasChanged = isOpen ? closed.remove(entry.host.id) != nil : closed.insert(entry.host.id).inserted
+      return hasChanged ? (entry.host.id, isOpen) : nil
+    }
+  }
+
+  /// Keeps up to `witnessLimit` doors on other lines probing, those of class 0 first.
+  mutating func instructWitnesses(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let entries = entries(mesh)
+    let addresses = Array(
+      entries.filter(\.isBehindOwnRouter).compactMap(\.advertised).filter(\.isPublic).prefix(DoorOffer.addressLimit))
+    let outside = entries.filter { !$0.isBehindOwnRouter && $0.publicAddress != nil && $0.host.revision >= .doors }
+    let chosen = outside.map(\.host).sorted { ($0.trustClass, $0.id) < ($1.trustClass, $1.id) }
+      .prefix(DoorDirectory.witnessLimit).map(\.id)
+    for host in Set(witnesses.keys).union(chosen).sorted() {
+      let wanted = chosen.contains(host) ? addresses : []
+      guard wanted != witnesses[host] ?? [] else { continue }
+      witnesses[host] = wanted.isEmpty ? nil : wanted
+      effects.send(.order(.check(wanted)), to: host)
+    }
+  }
+
+  /// Only a serving bridge is obeyed, so the next term starts afresh.
+  mutating func forgetWitnesses() { witnesses = [:] }
+
+  func addressesToProbe(_ mesh: any MeshView) -> [LinkAddress] {
+    entries(mesh).flatMap { entry in
+      // The own door is probed only to learn whether the router lets its LAN in by the public address.
+      entry.isOwn
+        ? [entry.advertised].compactMap(\.self).filter(\.isPublic) : [entry.advertised].compactMap(\.self) + entry.local
+    }
+  }
+
+  /// The doors that have been shown to work from this side.
+  func doors(for side: PlayerSide, _ mesh: any MeshView) -> [DoorAddress] {
+    let entries = entries(mesh)
+    if case .lan(let client) = side { return entries.compactMap { $0.door(at: address(of: $0, inLANOf: client)) } }
+    let open = entries.filter { $0.publicAddress != nil && verdict(on: $0, mesh) ?? $0.isOwn }
+    guard open.isEmpty, side == .unknown else { return open.compactMap { $0.door(at: $0.publicAddress) } }
+    return entries.compactMap { $0.door(at: address(of: $0, inLANOf: nil)) }
+  }
+
+  /// All living doors, or those with a public address if there are any.
+  func unprovenDoors(_ mesh: any MeshView) -> [DoorAddress] {
+    let doors = entries(mesh).compactMap { $0.door(at: $0.publicAddress ?? $0.advertised ?? $0.local.first) }
+    return doors.contains(where: \.address.isPublic) ? doors.filter(\.address.isPublic) : doors
+  }
+
+  private func entries(_ mesh: any MeshView) -> [Entry] {
+    func advertised(_ host: HostID) -> LinkAddress? {
+      mesh.endpoint(of: host).flatMap(LinkAddress.init).map {
+        LinkAddress(ipv4: $0.ipv4, port: offers[host]?.publicPort ?? $0.port &+ 1)
+      }
+    }
+    let own = advertised(mesh.ownHost)
+    let isOwnHostADoor = mesh.host(mesh.ownHost).roles.contains(.door)
+    return mesh.hosts(withRole: .door).filter { mesh.isAlive($0.id) }.map { host in
+      let (isOwn, address) = (host.id == mesh.ownHost, advertised(host.id))
+      let isBehindOwnRouter = isOwn || address?.isPublic == true && address?.ipv4 == own?.ipv4
+      // A router may show a neighbour at this host's port, but forwards that port here.
+      let isTaken = !isOwn && isOwnHostADoor && address == own
+      return Entry(
+        host: host, isOwn: isOwn, isBehindOwnRouter: isBehindOwnRouter, advertised: isTaken ? nil : address,
+        local: isBehindOwnRouter ? offers[host.id]?.local ?? [] : [])
+    }
+  }
+
+  /// Whether the door's public address works, or else its advertised one. Nil without evidence.
+  private func verdict(on entry: Entry, _ mesh: any MeshView) -> Bool? {
+    guard let address = entry.publicAddress ?? entry.advertised else { return nil }
+    guard entry.isBehindOwnRouter else { return probes[address] }
+    var isDenied = false
+    for (host, offer) in offers {
+      guard let check = offer.checks.first(where: { $0.address == address }) else { continue }
+      if check.isOpen { return true }
+      // A volunteer must not be able to draw all players to its own door.
+      if mesh.host(host).trustClass == 0 { isDenied = true }
+    }
+    // Many routers do not let their LAN in by the public address, so only a success means anything.
+    return isDenied ? false : probes[address] == true ? true : nil
+  }
+
+  /// `client` is nil for one on this machine.
+  private func address(of entry: Entry, inLANOf client: UInt32?) -> LinkAddress? {
+    func works(_ address: LinkAddress) -> Bool {
+      guard probes[address] == true || entry.isOwn && (!address.isPublic || entry.local.contains(address)) else {
+        return false
+      }
+      guard let client, !address.isPublic else { return true }
+      return address.endpoint.reach != .loopback && interface(towards: address.ipv4) == interface(towards: client)
+    }
+    return ([entry.advertised].compactMap(\.self) + entry.local).first(where: works)
+  }
+
+  /// This host's address with the longest common prefix. It tells a LAN from a VPN on the same machine.
+  private func interface(towards address: UInt32) -> UInt32? {
+    site.local.map(\.ipv4).min { $0 ^ address < $1 ^ address }
+  }
+}

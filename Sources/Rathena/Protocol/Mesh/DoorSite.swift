@@ -1,0 +1,39 @@
+package import Wire
+
+/// Where a host stands in its network, as its shell measures it.
+package struct DoorSite: Hashable, Sendable {
+  /// The door's port on the advertised address. Nil: the port after the advertised mesh port.
+  package var publicPort: UInt16?
+  /// The host's own IPv4 addresses with the door's port, without loopback.
+  package var local: [LinkAddress]
+  package var gateways: [UInt32]
+
+  package init(publicPort: UInt16? = nil, local: [LinkAddress] = [], gateways: [UInt32] = []) {
+    self.publicPort = publicPort
+    self.local = local
+    self.gateways = gateways
+  }
+
+  package func side(of client: Endpoint?) -> PlayerSide {
+    switch client?.reach {
+    case .global: .internet
+    case .privateRange, .linkLocal:
+      client.flatMap(LinkAddress.init).flatMap { gateways.contains($0.ipv4) ? nil : .lan($0.ipv4) } ?? .unknown
+    case .loopback, .unusable, nil: .unknown
+    }
+  }
+}
+
+/// From where a client has connected, which decides the addresses that it can be sent to.
+package enum PlayerSide: Hashable, Sendable {
+  case internet
+  /// From this address of a private network.
+  case lan(UInt32)
+  /// From this machine or its router. Either may be relaying a client from the internet.
+  case unknown
+}
+
+extension LinkAddress {
+  package var endpoint: Endpoint { Endpoint(ipv4: ipv4, port: port) }
+  package var isPublic: Bool { endpoint.reach == .global }
+}
