@@ -180,6 +180,10 @@ extension Schema {
       "Local IPv4 address and port of the char door, the proxy in front of the char-server. Behind NAT, use the private address here and the public one as the char-server's `char_ip`. 0.0.0.0 works if no local char-server uses the port. Empty: no char door."
     ),
     Setting(
+      "bridge.door_choice", \.bridge.doorChoice, words(DoorPreference.self), .restart,
+      "nearest: players use a door within 5 ms of their map's owner, or else the owner's own, and change doors with the map. fixed: players keep a door that is not on the owner, whatever the latency, so fewer are disconnected when an owner fails."
+    ),
+    Setting(
       "bridge.client_date", \.bridge.clientDateOrDefault, .number(.count, 20_030_101...20_991_231), .restart,
       "Overrides the client date (PACKETVER) in the world's build profile; normally leave it unset. The default applies to worlds without a profile. If the date's packets are unknown, players are disconnected when their map-server fails. Used by bridges and doors."
     ),

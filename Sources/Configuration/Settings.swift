@@ -101,6 +101,7 @@ package struct Settings: Sendable {
     package var charServer = HostAndPort(host: "127.0.0.1", port: 6121)
     /// Where the char door listens, an address of this machine; `nil`: no char door here.
     package var charDoor: HostAndPort?
+    package var doorChoice: DoorPreference = .nearest
     /// Date of the game clients (rAthena's PACKETVER), as 20211103; `nil`: the date in the world's build profile.
     package var clientDate: Int?
     /// The date for a world without a build profile.
@@ -242,4 +243,9 @@ package struct Span: Hashable, Comparable, Sendable {
   package var seconds: UInt64 { nanoseconds / 1_000_000_000 }
 
   package static func < (left: Span, right: Span) -> Bool { left.nanoseconds < right.nanoseconds }
+}
+
+package enum DoorPreference: String, CaseIterable, Sendable {
+  case nearest
+  case fixed
 }

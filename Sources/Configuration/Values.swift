@@ -84,6 +84,7 @@ extension SandboxPolicy: SettingValue {}
 extension FirewallOptions.Response: SettingValue {}
 extension NetworkProfile: SettingValue {}
 extension LogFormat: SettingValue {}
+extension DoorPreference: SettingValue {}
 extension LogLevel: SettingValue {}
 
 /// A value that is one text, checked by reading it.

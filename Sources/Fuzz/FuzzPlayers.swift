@@ -93,6 +93,7 @@ enum FuzzPlayers {
         .moving(home.shard, home.epoch, to: stranger.host), .leaving(home.shard, home.epoch), .prepare(home.shard),
         .chosen(player.key, map, isExposed: false), .hello(.current), .request(topic: 1, frame),
         .door(number: 1, .enter(player)), .door(number: 1, .closed),
+        .door(number: 1, .movable(.lan(1))),
         .offer(DoorOffer(publicPort: 1, local: [.virtual], checks: [DoorOffer.Check(.virtual, isOpen: true)])),
         .door(number: 1, .reenter(player, from: home, place: place, isDead: false, cause: .lost)),
       ].map { (message: CharLinkMessage.FromHost) in message.encoded() }
@@ -101,7 +102,9 @@ enum FuzzPlayers {
       [
         .frame(stream: 1, frame), .taken(home, sequence: 1), .close(stream: 1, isOutdated: true),
         .verdict(door: 1, .route(home, map: map)), .verdict(door: 1, .notYet),
-        .order(.check([.virtual])),
+        .verdict(door: 1, .resume(from: home, place, isDead: true)),
+        .order(.check([.virtual])), .order(.clearance(DoorClearance(moving: 1))),
+        .verdict(door: 1, .redirect(.virtual, place)), .verdict(door: 1, .leave(atOnce: true)),
         .verdict(door: 1, .outage), .leave(home, atOnce: false),
         .leave(home, atOnce: true), .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,

@@ -61,6 +61,12 @@ extension Membership {
       accusers: suspicion.accusations.accusers)
   }
 
+  /// The smoothed round trip less its deviation, in nanoseconds. Late answers of a busy host raise both, and so cancel out.
+  package func shortRoundTrip(to host: HostID) -> UInt64? {
+    guard let trip = table.slot(of: host).map({ table[$0].roundTrip }), trip.isKnown else { return nil }
+    return UInt64(trip.smoothed - min(trip.smoothed, trip.deviation)) * 1_000
+  }
+
   package func member(_ host: HostID) -> MemberView? {
     table.slot(of: host).map { view(of: $0, at: latest.monotonic) }
   }

@@ -30,6 +30,8 @@ package final class Lab {
     package var rathenaAdditions: LabAdditions?
     /// False: only bridges are doors.
     package var hasDoorsEverywhere = true
+    /// Round trips on one machine measure its load, so doors are not chosen by them. The last release lacks the setting.
+    package var hasFixedDoors: Bool = true
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
     /// All datagrams between nodes go through it.

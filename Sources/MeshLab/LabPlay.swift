@@ -13,6 +13,8 @@ package final class LabPlay {
     package var entered = 0
     package var disconnected = 0
     package var refused = 0
+    /// Changes of door.
+    package var redirected: Int = 0
     /// Longest wait of a player for an answer to a step, in seconds; told at the end.
     package var longestGap = 0.0
     /// In the game at the end.
@@ -55,6 +57,7 @@ package final class LabPlay {
     // Each has a door of its own; players come through the first one.
     let door = home.doorPort + UInt16(number)
     return own + home.bridgeSettings + ["bridge.enable=yes", "bridge.char_door=127.0.0.1:\(door)"]
+      + (lab.options.hasFixedDoors ? ["bridge.door_choice=fixed"] : [])
   }
 
   package func startCharServer() throws(LabError) { try home.startCharServer() }
@@ -111,6 +114,7 @@ package final class LabPlay {
       if line.contains(#""event":"entered""#) { report.entered += 1 }
       if line.contains(#""event":"disconnected""#) { report.disconnected += 1 }
       if line.contains(#""event":"refused""#) { report.refused += 1 }
+      if line.contains(#""event":"redirected""#) { report.redirected += 1 }
     }
     return report
   }
@@ -159,6 +163,34 @@ package final class LabPlay {
       lab.ask($0, .bridge(.players(on: nil, after: 0)), within: 5)
     }
     return reply?.players.count { $0.door?.name == member.name } ?? 0
+  }
+
+  /// Stops a host that has players at its door, after a drain if `drains`. Returns how long it took until the node had
+  /// ended, or with `drains` until the drain was done.
+  package func closeDoor(of member: Lab.Member, drains: Bool, within seconds: Double) throws(LabError) -> Double {
+    let (guests, before, start) = (playerCount(atDoorOf: member), report.redirected, LabClock.now)
+    guard guests > 0 else { throw LabError("nobody plays through the door of \(member.name)") }
+    var drained: Double?
+    if drains {
+      try lab.control(["drain", "--yes", "--no-input", "--for", "\(Int(seconds))s", "--socket", member.socket])
+      drained = LabClock.now - start
+      guard playerCount(atDoorOf: member) == 0 else { throw LabError("the drain has left players at the door") }
+    }
+    guard member.process?.terminate(within: seconds) == .exited(0) else {
+      throw LabError("\(member.name) has not ended by itself")
+    }
+    guard report.redirected - before >= guests else {
+      throw LabError("\(report.redirected - before) of \(guests) players were sent to another door")
+    }
+    return drained ?? LabClock.now - start
+  }
+
+  /// Waits until a node that has just been started takes the order.
+  package func undrain(_ member: Lab.Member) throws(LabError) {
+    let isTaken = LabClock.wait(upTo: 20, every: 0.2) {
+      (try? lab.runControl(["undrain", "--socket", member.socket]))?.status == 0
+    }
+    guard isTaken else { throw LabError("\(member.name) cannot be undrained") }
   }
 
   // MARK: map-servers

@@ -6,6 +6,7 @@ import Logging
 import MapShard
 import NodeCore
 import RathenaMapHost
+import RathenaProtocol
 import Wire
 
 /// How a node ends.
@@ -22,10 +23,11 @@ enum Outcome {
   }
 }
 
-/// The steps of ending: give the shards away, say goodbye, then close everything, then stop the loop.
+/// The steps of ending: move players to other doors, give the shards away, say goodbye, then close everything, then stop the loop.
 struct Ending {
   enum Phase { case running, leaving, closing }
   var phase = Phase.running
+  var doorClosing: DoorClosing = DoorClosing()
   var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
   /// Until when shards that were released here may wait for somebody to take them.
@@ -72,9 +74,25 @@ extension Shell {
   func leave() {
     guard ending.phase == .running else { return }
     ending.phase = .leaving
-    joining.leaving()
     tell(Announcement(name: .nodeLeaving, level: .notice, subject: identity.host, text: "leaving the mesh"))
     notice.stopping("leaving")
+    if rathena != nil { handle(.rathena(.closeDoor)) }
+    closeDoor()
+  }
+
+  /// Players change doors while this host's bridge and map-servers still serve them.
+  func closeDoor() {
+    guard ending.phase == .leaving else { return }
+    guard ending.doorClosing.isOver(moving: node.playersToMove(now: loop.now), now: loop.now) else {
+      return schedule(ShellTimer.doorClosing, in: DoorClosing.look)
+    }
+    if let left = node.clearance(ofDoor: identity.host, now: loop.now), left.moving + left.staying > 0 {
+      tell(
+        Announcement(
+          name: .playerLost, level: .warning, subject: identity.host,
+          text: "disconnecting \(Plural.of(left.moving + left.staying, "player")) who could not be moved to another door"))
+    }
+    joining.leaving()
     guard rathena?.supervisor != nil else { return releaseShards() }
     gather(.rathena(.ending))
     stopMapServers()
@@ -172,6 +190,7 @@ extension Shell {
     }
     for signal in signals { signal.close() }
     ports.close()
+    sparePort.take()?.close()
     loop.stop()
   }
 }

@@ -26,6 +26,7 @@ extension Shell {
     case ShellTimer.joinTimeout: joinTimedOut()
     case ShellTimer.leaveLimit: leaveFinished()
     case ShellTimer.release: goOnLeaving()
+    case ShellTimer.doorClosing: closeDoor()
     case ShellTimer.finalSaves: stopMapServers()
     case ShellTimer.loggedSaves: releaseShards()
     case ShellTimer.closeCheck: checkClosed()
@@ -63,7 +64,7 @@ extension Shell {
     links.tellDrained()
     if let counters = node.rathena.bridgeCounters { rathena?.notes.sample(counters, at: now.monotonic) }
     lookUpNames(now: now)
-    if !ending.hasBegun { addressWatch?.tick(at: now.monotonic, source: node.membership.sourceAddress) }
+    keepAddress(at: now.monotonic)
     if disk.lastFault == nil { seen.stateIsWritten() }
   }
 

@@ -3,6 +3,7 @@ import EventLoop
 import MapShard
 import NodeCore
 import RathenaBridge
+import RathenaProtocol
 import SecureChannel
 import Wire
 
@@ -196,16 +197,21 @@ extension Shell {
 
   private func drainReply(_ host: HostID, before: (shards: Int, copies: Int)?, wanted: Bool) -> DrainReply {
     let now = holdings(of: host)
-    let isDone = now.shards == 0 && now.copies == 0
+    let door = (wanted ? node.clearance(ofDoor: host, now: loop.now) : nil) ?? DoorClearance()
+    let isEmpty = now.shards == 0 && now.copies == 0
+    let isDone = isEmpty && door.moving == 0
     // Its own word, which only that host takes back, or its leaving.
     let drainsItself = !wanted && host != identity.host && node.stewardship.isDraining(host)
-    return DrainReply(
+    var reply = DrainReply(
       at: at, host: hostName(host), draining: wanted || drainsItself, shards: now.shards, copies: now.copies,
       shardsBefore: before?.shards ?? now.shards, copiesBefore: before?.copies ?? now.copies,
       done: !wanted || isDone,
       waitsFor: drainsItself
         ? "\(name(of: host)) drains by its own order or leaves: `mesh-ctl undrain` there ends that"
         : wanted && !isDone ? waitsFor(host, now.shards) : nil)
+    if isEmpty, !isDone { reply.waitsFor = "moving \(Plural.of(door.moving, "player")) to other doors" }
+    if door.moving + door.staying > 0 { reply.players = door.moving + door.staying }
+    return reply
   }
 
   /// Why a drain has not come to its end.
@@ -235,7 +241,7 @@ extension Shell {
         drain.connection.send(reply.line())
         continue
       }
-      let state = [reply.shards, reply.copies]
+      let state = [reply.shards, reply.copies, reply.players ?? 0]
       if drain.told != state {
         drain.told = state
         drain.connection.send(reply.line(), isLast: false)

@@ -72,6 +72,8 @@ final class Shell {
   var uplink = Uplink()
   /// With `network.advertise`.
   var addressWatch: AddressWatch?
+  /// The same. Another host would take the spare port for its endpoint.
+  var sparePort: SparePort?
   let renewalLane: Lane
   var renewals = PreparedRenewals.Stock()
   /// At the bridge only.
@@ -179,7 +181,7 @@ final class Shell {
   private func send(_ send: ChannelEffects.Send, _ buffer: MessageBuffer) {
     let bytes = UnsafeRawBufferPointer(buffer.bytes(of: send.message))
     if bytes.first == HelloLedger.Kind.hello { hellos.sent(to: send.to, at: loop.now.monotonic) }
-    ports.datagrams.send(bytes, to: send.to)
+    (sparePort?.socket(for: send.to) ?? ports.datagrams).send(bytes, to: send.to)
   }
 
   private func giveBack() {
@@ -218,6 +220,7 @@ extension Shell: LoopClient {
     if let kind = datagram.first, kind == HelloLedger.Kind.response || kind == HelloLedger.Kind.cookie {
       hellos.answered(by: from)
     }
+    sparePort?.heard(from: from, on: on)
     node.handle(.datagram(datagram, from: from), now: now, into: &effects)
   }
 
@@ -271,4 +274,5 @@ enum ShellTimer {
   static let release: UInt8 = 9
   static let finalSaves: UInt8 = 10
   static let loggedSaves: UInt8 = 11
+  static let doorClosing: UInt8 = 20
 }

@@ -26,6 +26,14 @@ extension Node {
   /// The addresses of map doors that the shell should probe.
   package mutating func doorsToProbe(now: Now) -> [LinkAddress] { withRoles(now) { $0.doorsToProbe($1) } }
 
+  /// The players who are left at a drained door. Nil for another host's door, unless this host is the serving bridge.
+  package mutating func clearance(ofDoor host: HostID, now: Now) -> DoorClearance? {
+    withRoles(now) { $0.clearance(ofDoor: host, $1) }
+  }
+
+  /// After `RathenaInput.closeDoor`: the players who would be disconnected by a stop now, but not by a later one.
+  package mutating func playersToMove(now: Now) -> Int { withRoles(now) { $0.playersToMove($1) } }
+
   // MARK: Into the roles
 
   mutating func handle(_ input: RathenaInput, now: Now, into effects: inout NodeEffects) {
@@ -274,6 +282,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
     host == ownHost ? node.pointee.membership.endpoint : node.pointee.membership.member(host)?.endpoint
   }
 
+  func roundTrip(to host: HostID) -> UInt64? { node.pointee.membership.shortRoundTrip(to: host) }
   func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.revision(of: host) != nil }
   func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
   func placement(of shard: ShardID) -> ShardPlacement? {

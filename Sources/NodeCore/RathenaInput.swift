@@ -40,6 +40,8 @@ package enum RathenaInput {
   case closed(PlainConnectionID)
   /// The shard's map-server has ended, and this host is not starting another one.
   case mapServerGone(ShardID, hasCrashed: Bool = false)
+  /// This node is about to stop, so its players should move to other doors. See `Node.playersToMove`.
+  case closeDoor
   /// This node is about to stop its map-servers.
   case ending
   /// The shard's map-server is to be emptied of players, stopped and replaced.

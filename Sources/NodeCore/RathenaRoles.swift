@@ -18,6 +18,7 @@ package struct RathenaRoles {
   private var door: Door = Door()
   private var offers: DoorOffers = DoorOffers()
   private var site: DoorSite = DoorSite()
+  private var isStopping: Bool = false
   private var mapHost: MapHost
   private var ownBridge: Bridge?
   /// The latest bridge that has introduced itself.
@@ -75,7 +76,8 @@ package struct RathenaRoles {
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
       case .player:
-        door.handle(.player(id, from: alias, address: peer.flatMap(LinkAddress.init)?.ipv4), in: mesh, into: &effects)
+        let address = peer.flatMap(LinkAddress.init)?.ipv4
+        door.handle(.player(id, from: alias, address: address, side: site.side(of: peer)), in: mesh, into: &effects)
       // A char-server that knows no map-server would move the character to a town for good.
       case .charClient where ownBridge?.multiplexer.areMapsAnnounced == false: effects.actions.append(.close(id))
       case .charClient: door.handle(.charClient(id, from: alias, side: site.side(of: peer)), in: mesh, into: &effects)
@@ -90,8 +92,12 @@ package struct RathenaRoles {
     case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
     case .site(let site):
       self.site = site
-      if duties.isDoor { offers.publish(site, in: mesh, into: &effects) }
+      publishOffer(mesh, &effects)
       tellBridge(.site(site), mesh, &effects)
+    case .closeDoor:
+      isStopping = true
+      tellBridge(.ending, mesh, &effects)
+      publishOffer(mesh, &effects)
     case .probed(let address, let isOpen):
       offers.note(address, isOpen: isOpen)
       tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
@@ -104,6 +110,23 @@ package struct RathenaRoles {
         body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
       }
     }
+  }
+
+  private mutating func publishOffer(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard duties.isDoor else { return }
+    let state: DoorOffer.State =
+      isStopping ? .stopping : site.drained.contains(mesh.ownHost) ? .draining : door.isFull ? .full : .open
+    offers.publish(site, state: state, in: mesh, into: &effects)
+  }
+
+  func clearance(ofDoor host: HostID, _ mesh: any MeshView) -> DoorClearance? {
+    guard host == mesh.ownHost else { return ownBridge?.clearance(of: host, in: mesh) }
+    guard let bridge, mesh.host(bridge).revision >= .doors else { return DoorClearance(staying: guests.count) }
+    return offers.clearance ?? DoorClearance(moving: guests.count)
+  }
+
+  func playersToMove(_ mesh: any MeshView) -> Int {
+    max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, ownBridge?.playersChangingDoors ?? 0)
   }
 
   func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {
@@ -297,6 +320,7 @@ package struct RathenaRoles {
     case .reign(let reign): door.handle(.reignBegan(reign), in: mesh, into: &effects)
     case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
     case .order(.check(let addresses)): offers.check(addresses, for: host, in: mesh)
+    case .order(.clearance(let clearance)): offers.note(clearance)
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)
@@ -312,6 +336,7 @@ package struct RathenaRoles {
     tellBridge(.hostChanged(host), mesh, &effects)
     guard host == bridge else { return }
     let revision = mesh.host(host).revision
+    door.handle(.bridgeMovesPlayers(revision >= .doors), in: mesh, into: &effects)
     door.handle(.bridgeReadsIntents(revision >= .trust), in: mesh, into: &effects)
     tell(.bridgeUnderstands(revision), mesh, &effects)
   }

@@ -16,6 +16,7 @@ struct RollingUpgradeTests {
       try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: Release.programs(), into: bin)
       var options = Lab.Options(binaries: bin)
       options.plays = true
+      options.hasFixedDoors = false
       var world = LabWorld.small
       world.voters = 3
       let (lab, _, shards) = try LabRun(nodes: 3, options: options, world: world, say: { _ in }).start()

@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 65)
+    #expect(Schema.settings.count == 66)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -48,7 +48,7 @@ import Testing
     ("node.data_dir", ["/srv/my mesh", "\"x # y\"", "\"C:\\\\mesh\"", "http://x", "\" blanks \"", "\"// x\"", "a//b"]),
     ("node.keys_dir", ["k"]), ("node.control_socket", ["/run/mesh/control.sock"]),
     ("node.log_format", ["text", "logfmt", "json"]), ("node.log_level", ["trace", "critical"]),
-    ("bridge.enable", ["yes"]),
+    ("bridge.enable", ["yes"]), ("bridge.door_choice", ["fixed"]),
     ("bridge.char_server", ["char.example.org:6121", "\"[::1]:6121\""]), ("bridge.char_door", ["198.51.100.7:6121"]),
     ("bridge.client_date", ["20180418"]),
     ("bridge.userid", ["mesh-1"]), ("bridge.passwd_file", ["keys/inter"]),

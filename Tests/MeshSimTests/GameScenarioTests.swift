@@ -81,6 +81,31 @@ import Wire
     #expect(expectClean(scenario).bridge.setOffline > 0)
   }
 
+  @Test(arguments: seeds) func stoppingOrDrainingEachDoorDisconnectsNobody(seed: UInt64) {
+    let stops: [[GameFault]] = (1...3).map { [.stopHost($0, for: Self.outage)] }
+    let drains: [[GameFault]] = (1...3).map { [.drain($0, for: Self.outage)] }
+    var scenario = GameScenario(seed: seed, rounds: seed.isMultiple(of: 2) ? drains + stops : stops + drains)
+    (scenario.hasDoorsEverywhere, scenario.players) = (true, 16)
+    let outcome = expectClean(scenario)
+    #expect(outcome.disconnects == 0 && outcome.logins == scenario.players, "seed \(seed)")
+    #expect(outcome.redirects >= scenario.players / 2, "seed \(seed)")
+  }
+
+  @Test(arguments: [(40, true), (40, false), (2, true)] as [(UInt64, Bool)])
+  func playersFollowTheirMapOnlyWhereThatIsShorter(milliseconds: UInt64, prefersNearDoors: Bool) {
+    var scenario = GameScenario(seed: 1, rounds: [[], [.move(shard: 0, for: Self.outage)], []])
+    (scenario.hasDoorsEverywhere, scenario.prefersNearDoors, scenario.shards) = (true, prefersNearDoors, 3)
+    scenario.roundTrip = Nanoseconds.milliseconds(milliseconds)
+    let outcome = expectClean(scenario)
+    #expect(outcome.disconnects == 0 && outcome.logins == scenario.players)
+    if milliseconds > 5, prefersNearDoors {
+      // Somebody may be crossing at that moment.
+      #expect(outcome.redirects > scenario.players && outcome.playersAtOwner >= scenario.players - 2)
+    } else {
+      #expect(outcome.redirects == 0)
+    }
+  }
+
   @Test func aBannedPlayerIsDisconnected() {
     var scenario = GameScenario(seed: 1, rounds: [[.ban(player: 0)]])
     scenario.shards = 1

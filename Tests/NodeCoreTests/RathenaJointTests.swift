@@ -100,7 +100,8 @@ import WorldData
     own.channelSays(.linkFrame(bridge.host, .charLink, CharLinkMessage.FromBridge.probe.encoded()))
     #expect(said() == [hello])
     own.channelSays(.linkFrame(bridge.host, .charLink, CharLinkMessage.FromHost.hello(.current).encoded()))
-    #expect(useNewMessages() == [report, request])
+    // The first report says that the player can change doors.
+    #expect(useNewMessages() == [report, report, request])
     // The same host may come back with the older program.
     own.channelSays(.linkDown(bridge.host), .linkUp(bridge.host))
     #expect(said() == [report])

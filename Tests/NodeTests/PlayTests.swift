@@ -116,6 +116,31 @@ extension NodeTests {
       }
     }
 
+    @Test("a drain and a stop move players to other doors, and so does a restart of the only bridge")
+    func closingDoors() async throws {
+      try await onOwnThread {
+        var options = Lab.Options(binaries: try binaries())
+        options.plays = true
+        let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
+        defer { lab.stop() }
+        let play = try #require(lab.play)
+        try play.startPlayers(24, saying: ["@zeny 10"])
+        for drains in [true, false] {
+          let door = try #require(lab.members.dropFirst().max { play.playerCount(atDoorOf: $0) < play.playerCount(atDoorOf: $1) })
+          _ = try play.closeDoor(of: door, drains: drains, within: 60)
+          try lab.start(door)
+          try play.undrain(door)
+          #expect(lab.waitForOwners(copies: 3, within: 60).missing.isEmpty)
+        }
+        _ = try play.closeDoor(of: lab.members[0], drains: false, within: 60)
+        try lab.start(lab.members[0])
+        #expect(LabClock.wait(upTo: 60) { lab.members.map(play.playerCount).reduce(0, +) == 24 && play.hasAllServers })
+        let report = try play.stopPlayers()
+        #expect(report.entered == 24 && report.disconnected == 0 && report.refused == 0, "\(report)")
+        #expect(report.playing == 24 && report.zenyLost == 0, "\(report)")
+      }
+    }
+
     @Test("a bridge that begins anew brings players who came before onto another map-server")
     func bridgeBeginsAnew() async throws {
       try await onOwnThread {

@@ -12,11 +12,17 @@ struct BridgeRig {
   static let reign: Reign = Made.reign(2, host: 2)
 
   var mesh: FakeMesh = FakeMesh()
-  var bridge: Bridge = Bridge(settings: MultiplexerSettings(user: "s1", password: "p1"))
+  var bridge: Bridge
   var effects: RathenaEffects = RathenaEffects()
   private var sequence: UInt64 = 0
 
-  init(serves: Bool = true, rules: WorldRules = WorldRules(), _ admit: (inout FakeMesh) -> Void = { _ in }) {
+  init(
+    serves: Bool = true, rules: WorldRules = WorldRules(), prefersNearDoors: Bool = true,
+    _ admit: (inout FakeMesh) -> Void = { _ in }
+  ) {
+    var settings = MultiplexerSettings(user: "s1", password: "p1")
+    settings.prefersNearDoors = prefersNearDoors
+    bridge = Bridge(settings: settings)
     mesh.admit(1, .bridge, class: 0)
     mesh.admit(2, .host, class: 0)
     admit(&mesh)

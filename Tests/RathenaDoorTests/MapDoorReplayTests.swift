@@ -134,6 +134,7 @@ struct DoorMessageTests {
   func roundTrip() throws {
     let reports: [DoorReport] = [
       .enter(MapDoorRig.player), MapDoorRig.question(.moved, isDead: true), .holds(MapDoorRig.player), .closed,
+      .movable(.unknown), .movable(.internet), .movable(.lan(7)),
     ]
     for report in reports {
       let bytes = written(DoorReport.sizeLimit) { report.write(into: &$0) }
@@ -147,12 +148,16 @@ struct DoorMessageTests {
         try Self.read(bytes + [0]) { reader throws(WireError) in try DoorReport(from: &reader) }
       }
     }
-    let verdicts: [DoorVerdict] = [.route(MapDoorRig.next, map: Made.map("prontera")), .notYet, .refused]
+    let place = DoorPlace(map: Made.map("geffen"), x: 1, y: 2)
+    let verdicts: [DoorVerdict] = [
+      .route(MapDoorRig.next, map: Made.map("prontera")), .notYet, .refused, .leave(atOnce: true),
+      .redirect(.virtual, place), .resume(from: MapDoorRig.next, place, isDead: true),
+    ]
     for verdict in verdicts {
       let bytes = written(DoorVerdict.sizeLimit) { verdict.write(into: &$0) }
       #expect(try Self.read(bytes) { reader throws(WireError) in try DoorVerdict(from: &reader) } == verdict)
     }
-    for odd in [[UInt8](hex: "00"), [5], []] {
+    for odd in [[UInt8](hex: "00"), [10], []] {
       #expect(throws: WireError.self) {
         try Self.read(odd) { reader throws(WireError) in try DoorReport(from: &reader) }
       }

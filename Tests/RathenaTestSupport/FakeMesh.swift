@@ -9,6 +9,7 @@ struct FakeMesh: MeshView {
   var dead: Set<HostID> = []
   /// In place of the usual ones.
   var endpoints: [HostID: Endpoint] = [:]
+  var roundTrips: [HostID: UInt64] = [:]
   var placements: [ShardPlacement] = []
   /// Of every shard. Empty: no record is known.
   var members: [HostID] = []
@@ -31,6 +32,7 @@ struct FakeMesh: MeshView {
   func endpoint(of host: HostID) -> Endpoint? {
     endpoints[host] ?? Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000)
   }
+  func roundTrip(to host: HostID) -> UInt64? { roundTrips[host] }
   func isLinked(to host: HostID) -> Bool { true }
   func isCongested(_ host: HostID) -> Bool { false }
   func placement(of shard: ShardID) -> ShardPlacement? { placements.first { $0.shard == shard } }

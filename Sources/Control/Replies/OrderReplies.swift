@@ -94,6 +94,8 @@ package struct DrainReply: Reply, Hashable {
   package var done: Bool
   /// Why it does not go on, in words.
   package var waitsFor: String?
+  /// Still at its door, if there are any. Once the drain is done, these cannot be moved.
+  package var players: Int?
 
   package init(
     at: Timestamp, host: HostName, draining: Bool, shards: Int, copies: Int, shardsBefore: Int, copiesBefore: Int,

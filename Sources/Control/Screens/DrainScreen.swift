@@ -99,6 +99,11 @@ package enum DrainScreen {
       return "\(name) is being drained: \(Plural.of(reply.shards, "shard")) and \(copies) are there\n"
     }
     let forecast = expected.map { ", about \(Figures.short($0)) were expected" } ?? ""
+    if let players = reply.players {
+      return "\(name) has no shards and gets none until it is undrained\n"
+        + "it took \(Figures.short(seconds))\(forecast); stopping the node disconnects \(Plural.of(players, "player")) "
+        + "who cannot move to another door\n"
+    }
     return "\(name) is empty and gets nothing until it is undrained\n"
       + "it took \(Figures.short(seconds))\(forecast); the node may be stopped now\n"
   }

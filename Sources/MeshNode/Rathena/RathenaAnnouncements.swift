@@ -18,6 +18,7 @@ extension EventName {
   static let mapServerFault = EventName(rawValue: "map-server.fault")
   static let playerLimbo = EventName(rawValue: "player.limbo")
   static let playerReentered = EventName(rawValue: "player.reentered")
+  static let playerRedirected: EventName = EventName(rawValue: "player.redirected")
   static let playerLost = EventName(rawValue: "player.lost")
   static let drill = EventName(rawValue: "drill")
   static let doorRefused = EventName(rawValue: "door.refused")
@@ -196,6 +197,9 @@ struct RathenaAnnouncer {
       Announcement(
         name: .playerReentered, level: .info, subject: own,
         text: "account \(account) plays again after \(Figures.short(nanoseconds: nanoseconds)) (\(cause))")
+    case .redirected(let address):
+      Announcement(
+        name: .playerRedirected, level: .info, subject: own, text: "account \(account) moves to the door at \(address)")
     case .opaque, .movePostponed: nil
     }
   }

@@ -56,6 +56,7 @@ final class RathenaHost {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
       duties.bridge?.policy = PolicySettings(settings.bridge)
+      duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
       duties.bridge?.doorAway = duties.doors.limboLimit
       if let door = settings.bridge.charDoor {
         try RathenaHost.listen(sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: 4_096)

@@ -88,7 +88,10 @@ extension Shell {
     guard let rathena else { return }
     rathena.sockets.tick(at: monotonic)
     if ending.phase != .closing {
-      gather(.rathena(.site(rathena.survey.site(settings.network, at: monotonic))))
+      var site = rathena.survey.site(settings.network, at: monotonic)
+      if node.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.drained }
+      if orders.drainsHere { site.drained.insert(identity.host) }
+      gather(.rathena(.site(site)))
       rathena.doorPorts?.tick(at: monotonic, node.doorsToProbe(now: loop.now).map(\.endpoint))
     }
     let turnedAway = rathena.sockets.turnedAway

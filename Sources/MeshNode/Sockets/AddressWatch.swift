@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import Gossip
 import Logging
 import NodeCore
 import Wire
@@ -97,6 +98,15 @@ extension Shell {
     addressWatch = settings.network.advertised.map { advertised in
       AddressWatch(loop, advertised, meshPort: ports.endpoint.port) { [weak self] in self?.follow($0) }
     }
+    if addressWatch != nil { sparePort = SparePort(loop, beside: ports) }
+  }
+
+  /// Once a second.
+  func keepAddress(at monotonic: UInt64) {
+    guard let addressWatch, !ending.hasBegun else { return }
+    let source = node.membership.sourceAddress
+    addressWatch.tick(at: monotonic, source: source)
+    sparePort?.tick(at: monotonic, advertised: addressWatch.current, source: source)
   }
 
   private func follow(_ news: AddressWatch.News) {

@@ -7,6 +7,7 @@ import Wire
 struct Ports {
   let datagrams: Datagrams
   let listener: Listener
+  let filter: DatagramFilter
   /// Where both are bound, with the port that was given.
   let endpoint: Endpoint
 
@@ -36,6 +37,7 @@ struct Ports {
       throw Ports.fault(error, wanted, "TCP")
     }
     self.datagrams = datagrams
+    self.filter = filter
     endpoint = datagrams.local
   }
 

@@ -22,7 +22,7 @@ package struct GameSettings: Sendable {
   var isEconomy: Bool { kind == .economy || kind == .moves }
 
   func roles(of machine: Int) -> Roles {
-    if scenario != nil { return machine < bridges ? [.door, .bridge] : .host }
+    if scenario != nil { return machine < bridges ? [.door, .bridge] : scenario?.hasDoorsEverywhere == true ? [.host, .door] : .host }
     return machine < bridges ? [.host, .door, .bridge] : [.host, .door]
   }
 
@@ -169,6 +169,7 @@ enum GameInput {
   case empty(ShardID)
   /// The node ends: whether its players have gone is looked at again.
   case finalSaves
+  case doorClosing
   /// The shell's tick.
   case second
   /// And then whether logs have their saves.

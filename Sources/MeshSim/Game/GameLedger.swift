@@ -66,6 +66,7 @@ struct GameLedger {
   // Figures of the run.
   var disconnects = 0
   var entries = 0
+  var redirects: Int = 0
   var mapChanges = 0
   var gains = 0
   var losses = 0
@@ -139,6 +140,9 @@ extension Simulation {
     switch report.text("event") {
     case "position": break
     case "entered": game.ledger.entries += 1
+    case "redirected":
+      game.ledger.redirects += 1
+      return
     case "map changed": game.ledger.mapChanges += 1
     case "disconnected":
       game.ledger.disconnects += 1
@@ -240,7 +244,7 @@ extension Simulation {
   func checkReport(_ report: FlatObject, of part: GamePart, _ game: Game) {
     guard let scenario = game.settings.scenario else { return }
     switch report.text("event") {
-    case "redirected" where !scenario.doorKnowsClient: break
+    case "redirected" where !scenario.doorKnowsClient || scenario.hasDoorsEverywhere: break
     case "bad frame", "link dropped", "died", "all offline", "repeated storage", "repeated entry",
       "redirected":
       fail(.protocolKept, "process \(part.number) reports \(report.line)", machine: part.machine)

@@ -13,6 +13,11 @@ package struct GameScenario: Sendable {
     /// Completed re-entries at the door.
     package let reentries: [LimboCause: Int]
     package let disconnects: Int
+    package let logins: Int
+    /// Changes of door.
+    package let redirects: Int
+    /// Players whose door was on the host of their map-server at the end.
+    package let playersAtOwner: Int
     package let mapChanges: Int
     package let bridge: MultiplexerCounters
   }
@@ -26,6 +31,11 @@ package struct GameScenario: Sendable {
   package var shards: Int = 2
   /// If false, the door only relays bytes: clients change map-servers themselves and log in again after a failover.
   package var doorKnowsClient: Bool = true
+  /// If true, the map hosts are doors too.
+  package var hasDoorsEverywhere: Bool = false
+  /// Between any two hosts, in nanoseconds. Nil: one LAN.
+  package var roundTrip: UInt64?
+  package var prefersNearDoors: Bool = true
   /// The faults of a round come up to a second apart. The next round starts when every player has recovered.
   package var rounds: [[GameFault]]
   /// If true, all map-servers crash at the end and the clients leave during the outage.
@@ -55,6 +65,7 @@ package struct GameScenario: Sendable {
       world.awaitRecovery(game)
     }
     let disconnects = game.ledger.disconnects
+    let playersAtOwner = world.playersAtOwner(game)
     if endsInLimbo { world.crashAllMapServers(game) }
     world.endPlay(game)
     world.run(for: GameSoak.leaving)
@@ -65,6 +76,7 @@ package struct GameScenario: Sendable {
     violation?.replay = "the test that runs this scenario"
     return Outcome(
       violation: violation, reentries: game.ledger.reentries, disconnects: disconnects,
+      logins: game.ledger.entries, redirects: game.ledger.redirects, playersAtOwner: playersAtOwner,
       mapChanges: game.ledger.mapChanges, bridge: world.homeBridge?.counters ?? MultiplexerCounters())
   }
 
@@ -78,6 +90,7 @@ package struct GameScenario: Sendable {
     whole.game = game
     var settings = WorldSettings(seed: mix64(seed), hosts: GameScenario.hosts)
     settings.profile = .lanFast
+    if let roundTrip { settings.network.delay = roundTrip / 2...roundTrip / 2 }
     settings.whole = whole
     return settings
   }
@@ -111,6 +124,13 @@ extension Simulation {
     else { return false }
     return row.state == .playing && row.reign.shard == server.shard && directory.index(of: row.reign.host) == machine
       && (game.charServer?.part as? StockCharServer)?.isPlaying(account: account) == true
+  }
+
+  fileprivate func playersAtOwner(_ game: Game) -> Int {
+    game.players.indices.count { player in
+      let row = homeBridge?.presence.row(account: Game.firstAccount + UInt32(player))
+      return row.flatMap { directory.index(of: $0.reign.host) } == game.ledger.players[player].door
+    }
   }
 
   fileprivate func crashAllMapServers(_ game: Game) {

@@ -16,6 +16,7 @@ struct HostedMapServers {
   var running: [ShardID: GamePart] = [:]
   /// By their char-links.
   var links: [PlainConnectionID: MapServer] = [:]
+  var doorClosing: DoorClosing = DoorClosing()
   var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
 
@@ -59,6 +60,7 @@ extension Simulation {
     #endif
     if machine < game.settings.bridges {
       var bridge = MultiplexerSettings(user: "s1", password: "p1")
+      bridge.prefersNearDoors = game.settings.scenario?.prefersNearDoors ?? true
       #if MESH_PLANTED_BUGS
         bridge.planted = game.settings.planted
       #endif
@@ -183,13 +185,16 @@ extension Simulation {
     case .keeper(let timer): keep(.deadline(timer), machine, process, game)
     case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
     case .second:
-      handle(.rathena(.site(DoorSite())), on: machine, process)
+      var site = DoorSite()
+      if whole?.draining.contains(machine) == true { site.drained = [directory.identities[machine].host] }
+      handle(.rathena(.site(site)), on: machine, process)
       for address in process.node.doorsToProbe(now: clock(of: machine)) {
         let door = machineAt[Endpoint(ipv4: address.ipv4, port: address.port &- 1)]
         let isOpen = door.map { machines[$0].process != nil && !network.isCutOff($0) } ?? false
         handle(.rathena(.probed(address, isOpen: isOpen)), on: machine, process)
       }
     case .loggedSaves: releaseShards(on: machine, process)
+    case .doorClosing: closeDoor(on: machine, process, game)
     case .finalSaves: stopMapServers(on: machine, process, game)
     }
   }
@@ -212,6 +217,16 @@ extension Simulation {
       }
     }
     keep(.wishes(wishes), machine, process, game)
+  }
+
+  func closeDoor(on machine: Int, _ process: Process<Channel>, _ game: Game) {
+    let now = clock(of: machine)
+    let players = process.node.playersToMove(now: now)
+    guard process.whole.mapServers?.doorClosing.isOver(moving: players, now: now) ?? true else {
+      return lookAgain(.doorClosing, machine, process)
+    }
+    handle(.rathena(.ending), on: machine, process)
+    stopMapServers(on: machine, process, game)
   }
 
   /// Players are saved while their shards are still owned here.

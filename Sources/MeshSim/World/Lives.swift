@@ -88,8 +88,8 @@ extension Simulation {
     guard let process = machines[machine].process, !process.isLeaving else { return }
     process.isLeaving = true
     if let game = whole?.game {
-      handle(.rathena(.ending), on: machine, process)
-      stopMapServers(on: machine, process, game)
+      handle(.rathena(.closeDoor), on: machine, process)
+      closeDoor(on: machine, process, game)
     } else if whole != nil {
       leaveWhole(machine, process)
     } else {

@@ -19,6 +19,8 @@ package enum BridgeInput {
   case linkDown(HostID)
   /// Comes once a second.
   case site(DoorSite)
+  /// This node is about to stop.
+  case ending
   /// The shell has probed one of `addressesToProbe`.
   case probed(LinkAddress, isOpen: Bool)
   /// Kills the map-server that `drillTarget` has named.
@@ -86,6 +88,7 @@ package struct Bridge {
   /// By account, as this host's char door saw them.
   private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
   private var unprovenChoices: UInt64 = 0
+  private var isEnding: Bool = false
   /// What the multiplexer was last told of each host.
   private var trust: [HostID: HostTrust] = [:]
   /// Hosts with players at their doors.
@@ -124,6 +127,8 @@ package struct Bridge {
     case .site(let site):
       for change in doors.refresh(site, mesh) { events.append(.doorPort(change.host, isOpen: change.isOpen)) }
       if isActive { doors.instructWitnesses(mesh, &effects) } else { doors.forgetWitnesses() }
+      for host in mesh.hosts(withRole: .door) { vacate(host, mesh, &effects) }
+    case .ending: isEnding = true
     case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
     case .drill(let reign):
       guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
@@ -174,6 +179,14 @@ package struct Bridge {
   }
 
   package func addressesToProbe(in mesh: any MeshView) -> [LinkAddress] { doors.addressesToProbe(mesh) }
+
+  /// The players at a door that is draining or stopping. Nil unless this bridge serves.
+  package func clearance(of host: HostID, in mesh: any MeshView) -> DoorClearance? {
+    isActive ? census(of: host, mesh).clearance : nil
+  }
+
+  /// Players between two doors, whom only this bridge knows.
+  package var playersChangingDoors: Int { multiplexer.parts.sessions.changes.all.count }
 
   /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
   package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
@@ -246,8 +259,9 @@ package struct Bridge {
   ) {
     guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
     if case .offer(let offer) = message {
-      if isAllowed(message, from: mesh.host(id), mesh, &effects) { doors.note(offer, of: id) }
-      return
+      guard isAllowed(message, from: mesh.host(id), mesh, &effects) else { return }
+      doors.note(offer, of: id)
+      return vacate(mesh.host(id), mesh, &effects)
     }
     // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.
     guard isActive else { return }
@@ -465,8 +479,11 @@ package struct Bridge {
       events.append(.firewall(effect))
     }
     for event in output.events { events.append(.multiplexer(event)) }
+    let nextDoors = output.doorQuestions.map {
+      MultiplexerInput.nextDoor($0.door, choice(mesh).atReEntry($0, isEnding: isEnding))
+    }
     output.removeAll()
-    for input in exposed { run(input, mesh, &effects) }
+    for input in exposed + nextDoors { run(input, mesh, &effects) }
     if !moves.isEmpty { advanceMoves(mesh, &effects) }
     guard !isKeepingTaken, !unkept.isEmpty else { return }
     isKeepingTaken = true
@@ -491,19 +508,30 @@ package struct Bridge {
     return frame
   }
 
-  /// Without a proven door the player gets an unproven one, since the alternative is a certain failure.
+  // MARK: Doors
+
+  private func choice(_ mesh: any MeshView) -> DoorChoice {
+    DoorChoice(directory: doors, multiplexer: multiplexer, mesh: mesh)
+  }
+
   private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView)
     -> (door: DoorAddress?, isProven: Bool)
   {
-    // A standby does not know which accounts are GMs.
-    let choice = DoorChoice(
-      account: account, owner: map.flatMap { multiplexer.owner(of: $0) }?.host,
-      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account))
-    func choose(_ doors: [DoorAddress]) -> DoorAddress? {
-      choice.choose(among: doors.filter { multiplexer.firewall.quarantined[$0.host] == nil }, mesh)
-    }
-    if let door = choose(doors.doors(for: sides[account] ?? .unknown, mesh)) { return (door, true) }
-    return (choose(doors.unprovenDoors(mesh)), false)
+    choice(mesh).atLogin(
+      of: account, from: sides[account] ?? .unknown, owner: map.flatMap { multiplexer.owner(of: $0) }?.host)
+  }
+
+  private func census(of host: HostID, _ mesh: any MeshView) -> DoorCensus {
+    DoorCensus(of: host, choice(mesh), movingShards: Set(moves.keys))
+  }
+
+  /// Moves the players of a door that is draining or stopping.
+  private mutating func vacate(_ host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let state = doors.state(of: host.id)
+    guard isActive, state.isClosing, host.revision >= .doors else { return }
+    let census = census(of: host.id, mesh)
+    for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
+    effects.send(.order(.clearance(census.clearance)), to: host.id)
   }
 
   // MARK: Moves

@@ -1,27 +1,85 @@
+import RathenaFirewall
 import RathenaProtocol
 import Wire
 
-/// Chooses the map door that keeps a player's socket.
+/// Chooses the map door that keeps a player's socket: at login, and when the player re-enters.
 struct DoorChoice {
-  let account: UInt32
-  /// Of the player's map.
-  let owner: HostID?
-  /// The choice is a class 0 door, else this host's door, else any.
-  let needsTrust: Bool
+  /// In milliseconds of round trip: what a player pays for a door that outlives the map's owner, and the least gain for
+  /// which a player changes doors.
+  private static let allowance: Int = 5
 
-  func choose(among candidates: [DoorAddress], _ mesh: any MeshView) -> DoorAddress? {
-    var doors = candidates
-    @discardableResult func prefer(_ isPreferred: (DoorAddress) -> Bool) -> Bool {
-      let preferred = doors.filter(isPreferred)
-      if !preferred.isEmpty { doors = preferred }
-      return !preferred.isEmpty
+  let directory: DoorDirectory
+  let multiplexer: Multiplexer
+  let mesh: any MeshView
+
+  /// Without a proven door the player gets an unproven one, since the alternative is a certain failure.
+  func atLogin(of account: UInt32, from side: PlayerSide, owner: HostID?) -> (door: DoorAddress?, isProven: Bool) {
+    let proven = admitted(directory.doors(for: side, mesh))
+    var doors = proven.isEmpty ? admitted(directory.unprovenDoors(mesh)) : proven
+    // A standby does not know which accounts are GMs.
+    if !multiplexer.isActive || multiplexer.needsTrustedDoor(account: account), !doors.prefer(\.isTrusted) {
+      doors.prefer { $0.host == mesh.ownHost }
     }
-    if needsTrust, !prefer(\.isTrusted) { prefer { $0.host == mesh.ownHost } }
+    doors.prefer { directory.state(of: $0.host) == .open }
+    return (best(of: doors, for: account, owner: owner), !proven.isEmpty)
+  }
+
+  /// The doors that players from this side can be moved to. A host without a link has the first revision.
+  func openDoors(for side: PlayerSide) -> [DoorAddress] {
+    admitted(directory.doors(for: side, mesh)).filter {
+      directory.state(of: $0.host) == .open && mesh.host($0.host).revision >= .doors
+    }
+  }
+
+  /// A move never shows a GM's login to a volunteer.
+  func suits(_ door: DoorAddress, _ account: UInt32) -> Bool {
+    door.isTrusted || !multiplexer.needsTrustedDoor(account: account)
+  }
+
+  /// Nil when the player stays. `isEnding`: this bridge is about to stop, and would lose players who are between doors.
+  func atReEntry(_ question: DoorQuestion, isEnding: Bool) -> DoorAddress? {
+    let (current, owner) = (question.door.host, question.owner)
+    func next() -> DoorAddress? {
+      let doors = openDoors(for: question.side).filter {
+        $0.host != current && $0.host != question.doubted && suits($0, question.account)
+      }
+      return best(of: doors, for: question.account, owner: owner)
+    }
+    if directory.state(of: current).isClosing { return next() }
+    // A GM who has been on a volunteer's map would lose the powers at a second door.
+    guard multiplexer.settings.prefersNearDoors, !isEnding, !multiplexer.needsTrustedDoor(account: question.account),
+      let before = directory.roundTrip(from: current, to: owner), before > DoorChoice.allowance, let door = next(),
+      let after = directory.roundTrip(from: door.host, to: owner)
+    else { return nil }
+    // The player's distance to each door is unknown, so only a door beside the owner is sure to shorten the path.
+    return after <= DoorChoice.allowance && before - after > DoorChoice.allowance ? door : nil
+  }
+
+  private func admitted(_ doors: [DoorAddress]) -> [DoorAddress] {
+    doors.filter { multiplexer.firewall.quarantined[$0.host] == nil }
+  }
+
+  private func best(of candidates: [DoorAddress], for account: UInt32, owner: HostID?) -> DoorAddress? {
+    var doors = candidates
+    if multiplexer.settings.prefersNearDoors, let owner,
+      let least = doors.compactMap({ directory.roundTrip(from: $0.host, to: owner) }).min()
+    {
+      doors.prefer { directory.roundTrip(from: $0.host, to: owner) ?? .max <= least + DoorChoice.allowance }
+    }
     // A door on another host survives the failure of the map's owner.
-    prefer { $0.host != owner }
+    doors.prefer { $0.host != owner }
     func rank(_ door: DoorAddress) -> (UInt64, HostID) {
       (mix64(door.host.rawValue ^ UInt64(account) << 16), door.host)
     }
     return doors.max { rank($0) < rank($1) }
+  }
+}
+
+extension [DoorAddress] {
+  /// Keeps the preferred doors, unless there are none.
+  @discardableResult fileprivate mutating func prefer(_ isPreferred: (DoorAddress) -> Bool) -> Bool {
+    let preferred = filter(isPreferred)
+    if !preferred.isEmpty { self = preferred }
+    return !preferred.isEmpty
   }
 }

@@ -39,6 +39,7 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
+    case .vacate, .nextDoor: break
     case .frame, .upstream, .leftSave, .door, .chosen, .firewall: break
     default: step.wakesMapServers = true
     }
@@ -75,6 +76,8 @@ package struct Multiplexer {
       parts.sessions.receive(report, of: door, &parts.backend, &step)
       if case .intent = report { hosts.retryParked(&parts, &step) }
     case .doorsGone(let host): parts.sessions.closeDoors(of: host, &parts.backend, &step)
+    case .vacate(let door, let atOnce): parts.sessions.vacate(door, atOnce: atOnce, &step)
+    case .nextDoor(let door, let next): parts.sessions.decide(door, next: next, &parts.backend, &step)
     case .upstreamOpened:
       charServer.closeUpstream(&parts, &step)
       parts.backend.upstream.open(&step)
@@ -105,7 +108,7 @@ package struct Multiplexer {
   private mutating func fire(_ timer: Timer, _ step: inout Step) {
     guard let kind = MultiplexerTimer(rawValue: timer.kind) else { return }
     switch kind {
-    case .door, .doorsKnown, .crossing, .doorAway:
+    case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
       parts.sessions.fire(kind, subject: timer.subject, &parts.backend, &step)
     case .parked: hosts.retryParked(&parts, &step)
     case _ where timer.token != parts.backend.upstream.connection: break

@@ -68,6 +68,8 @@ package struct MultiplexerEffects {
   package var logins: [LoginChange] = []
   /// For map doors.
   package var doors: [DoorAnswer] = []
+  /// Each is to be answered with `MultiplexerInput.nextDoor`.
+  package var doorQuestions: [DoorQuestion] = []
   /// The char-link's TCP connection is to be reset, so that nothing that was said on it arrives any more, and opened anew
   /// with backoff.
   package var closesUpstream = false
@@ -95,6 +97,7 @@ package struct MultiplexerEffects {
     accounts.clear()
     logins.clear()
     doors.clear()
+    doorQuestions.clear()
     closesUpstream = false
     closedStreams.clear()
     calledAnew.clear()

@@ -65,6 +65,10 @@ package enum MultiplexerInput {
   case door(DoorID, DoorReport)
   /// A host with doors is dead, and all its clients have lost their sockets.
   case doorsGone(HostID)
+  /// The player is to leave the map-server, in order to re-enter through another door.
+  case vacate(DoorID, atOnce: Bool)
+  /// Answers a `DoorQuestion`. Nil: the player stays at this door.
+  case nextDoor(DoorID, DoorAddress?)
 
   case upstreamOpened
   /// Bytes of the char-server, as they came.

@@ -92,6 +92,8 @@ enum MultiplexerTimer: UInt8 {
   case leftovers
   /// An unreachable door no longer holds its player.
   case doorAway
+  /// A client that was sent to another door has had time to arrive.
+  case doorChange
   /// A parked frame has waited long enough for its evidence.
   case parked
 }

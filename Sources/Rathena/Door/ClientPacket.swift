@@ -29,6 +29,7 @@ enum ClientPacket {
   static let damage: UInt16 = 0x08c8
   static let slides: UInt16 = 0x08d2
   static let otherServer: UInt16 = 0x0ac7
+  static let otherServerSize: Int = 156
   static let inventorySize: UInt16 = 0x0b18
   /// The character's attributes; follows the map-server's login steps.
   static let initialStatus: UInt16 = 0x00bd
@@ -105,6 +106,17 @@ extension Writer {
     linkText("\(place.map).gat", size: LinkMapName.size)
     u16(place.x)
     u16(place.y)
+  }
+
+  /// 0ac7. The address is in network order and the port is not. The empty rest is for a host name.
+  mutating func otherServerPacket(_ place: DoorPlace, _ address: LinkAddress) {
+    command(ClientPacket.otherServer)
+    linkText("\(place.map).gat", size: LinkMapName.size)
+    u16(place.x)
+    u16(place.y)
+    u32(address.ipv4.byteSwapped)
+    u16(address.port)
+    zeros(ClientPacket.otherServerSize - 28)
   }
 
   /// 007f, 6 bytes.

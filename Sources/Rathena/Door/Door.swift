@@ -4,7 +4,7 @@ package import Wire
 package enum DoorInput {
   case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown)
   /// `address` is the IPv4 address behind the alias.
-  case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil)
+  case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
   /// Answers one of `questions`. Nil: there is no map door.
   case chosen(PlainConnectionID, LinkAddress?)
   /// A map host's message about a player stream.
@@ -16,6 +16,8 @@ package enum DoorInput {
   case leave(Reign, atOnce: Bool)
   case bridgeOpened
   case bridgeClosed
+  /// Whether the serving bridge understands `DoorReport.movable`.
+  case bridgeMovesPlayers(Bool)
   /// Whether the serving bridge understands `DoorReport.intent`.
   case bridgeReadsIntents(Bool)
   case linkUp(HostID)
@@ -78,6 +80,7 @@ package struct Door {
     let client: PlainConnectionID
     let alias: AddressAlias?
     let address: UInt32?
+    let side: PlayerSide
     var stream: Stream?
   }
 
@@ -105,6 +108,7 @@ package struct Door {
   private var sessions: [UInt64: Session] = [:]
   private var sessionOfStream: [UInt64: UInt64] = [:]
   private var wantedLinks: Set<HostID> = []
+  private var bridgeMovesPlayers: Bool = false
   private var isBridgeReached: Bool = false
   private var bridgeReadsIntents: Bool = false
   private var lastSession: UInt64 = 0
@@ -112,6 +116,8 @@ package struct Door {
   private var lastConnection: UInt64 = RathenaRole.door.connectionBase
 
   package init() {}
+
+  package var isFull: Bool { sessions.count >= settings.playerLimit }
 
   /// Sorted by account.
   package var guests: [DoorGuest] {
@@ -132,7 +138,8 @@ package struct Door {
       connections[client] = .charClient
       charSessions[client] = CharSession(
         door: CharDoor(mapServers: settings.announcedAddress), alias: alias, side: side)
-    case .player(let client, let alias, let address): openSession(client, alias, address, mesh, &effects)
+    case .player(let client, let alias, let address, let side):
+      openSession(client, alias, address, side, mesh, &effects)
     case .chosen(let client, let address): run(.door(address), client, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
     case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
@@ -148,6 +155,10 @@ package struct Door {
       for number in sessions.keys.sorted() {
         run(isBridgeReached ? .bridgeOpened : .bridgeClosed, number, mesh, &effects)
       }
+    case .bridgeMovesPlayers(let moves):
+      guard moves != bridgeMovesPlayers else { return }
+      bridgeMovesPlayers = moves
+      if isBridgeReached { for number in sessions.keys.sorted() { reportMovable(number, &effects) } }
     case .bridgeReadsIntents(let reads):
       defer { bridgeReadsIntents = reads }
       guard reads, !bridgeReadsIntents, isBridgeReached else { return }
@@ -212,16 +223,16 @@ package struct Door {
   // MARK: Map door
 
   private mutating func openSession(
-    _ client: PlainConnectionID, _ alias: AddressAlias?, _ address: UInt32?, _ mesh: any MeshView,
-    _ effects: inout RathenaEffects
+    _ client: PlainConnectionID, _ alias: AddressAlias?, _ address: UInt32?, _ side: PlayerSide,
+    _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    guard sessions.count < settings.playerLimit else { return effects.actions.append(.close(client)) }
+    guard !isFull else { return effects.actions.append(.close(client)) }
     // Starting from the clock keeps the numbers apart from those of this host's previous run.
     lastSession = (lastSession == 0 ? mesh.now.wall : lastSession) &+ 1
     let door = MapDoor(
       id: DoorID(host: mesh.ownHost, number: lastSession), packets: settings.packets?.sent,
       fromClient: settings.packets?.received, settings: settings.sessions)
-    sessions[lastSession] = Session(door: door, client: client, alias: alias, address: address)
+    sessions[lastSession] = Session(door: door, client: client, alias: alias, address: address, side: side)
     connections[client] = .player(session: lastSession)
     if !isBridgeReached { run(.bridgeClosed, lastSession, mesh, &effects) }
   }
@@ -231,6 +242,7 @@ package struct Door {
   ) {
     guard let index = sessions.index(forKey: number) else { return }
     let (client, wasKnown) = (sessions.values[index].client, sessions.values[index].door.player != nil)
+    let wasMovable = sessions.values[index].door.isMovable
     var output = MapDoorEffects(buffer: effects.buffer)
     sessions.values[index].door.handle(input, now: mesh.now, into: &output)
     let (player, stream) = (sessions.values[index].door.player, sessions.values[index].stream)
@@ -238,6 +250,12 @@ package struct Door {
     for report in output.reports {
       if case .intent = report, !bridgeReadsIntents { continue }
       effects.sendToBridge(.door(number: number, report))
+    }
+    // The bridge keeps this with the session that the reports above have opened.
+    if case .bridgeOpened = input {
+      reportMovable(number, &effects)
+    } else if !wasMovable {
+      reportMovable(number, &effects)
     }
     for message in output.toClient { effects.actions.append(.write(client, message)) }
     if let stream { for packets in output.toServer { effects.send(packets, on: stream.number, to: stream.reign.host) } }
@@ -251,6 +269,11 @@ package struct Door {
     sessions[number] = nil
     if end != .clientClosed { effects.actions.append(.close(client)) }
     events.append(.mapDoorEnded(account, end))
+  }
+
+  private func reportMovable(_ number: UInt64, _ effects: inout RathenaEffects) {
+    guard bridgeMovesPlayers, let session = sessions[number], session.door.isMovable else { return }
+    effects.sendToBridge(.door(number: number, .movable(session.side)))
   }
 
   private func sessions(where isIncluded: (Session) -> Bool) -> [UInt64] {

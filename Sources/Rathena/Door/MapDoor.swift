@@ -22,6 +22,8 @@ package struct MapDoor {
     /// The first packet is sent, and he is not in yet.
     case entering
     case playing
+    /// The client has been sent to another door, and will close this connection.
+    case redirected
     case ended
   }
 
@@ -45,6 +47,8 @@ package struct MapDoor {
   private var early: [UInt8] = []
   /// The client has been let into the game.
   private var isIn: Bool = false
+  /// It comes from another door, and has not been let in here yet.
+  private var isArriving: Bool = false
   /// It has been told that it may go.
   private var isLeaving: Bool = false
   /// It loads a map. What it says of the world before that is void, and a map-server answers nothing until it is there.
@@ -81,6 +85,7 @@ package struct MapDoor {
 
   package mutating func handle(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {
     guard phase != .ended else { return }
+    guard phase != .redirected else { return awaitClose(input, into: &effects) }
     switch input {
     case .client(let bytes):
       let wasUnreadable = isUnreadable
@@ -111,6 +116,10 @@ package struct MapDoor {
 
   /// The player is known, but the client's packets cannot be told apart.
   var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
+
+  var isMovable: Bool {
+    player != nil && !isClientRaw && !isServerRaw && !isArriving && phase != .redirected && phase != .ended
+  }
 
   /// For whoever looks for a mistake.
   package var situation: String {
@@ -293,7 +302,7 @@ package struct MapDoor {
       try cutter.cut(bytes) { bytes in
         // An earlier packet may have ended this map-server's time.
         guard phase == .entering || phase == .playing, let packet = try? Frame(bytes, table: table) else { return }
-        if isIn, phase == .entering, !settings.breaks(.entryNotHidden) {
+        if isIn || isArriving, phase == .entering, !settings.breaks(.entryNotHidden) {
           return receiveBeforeEntry(packet, now: now, into: &writer, &effects)
         }
         if pass(packet, now: now, into: &effects) { writer.append(bytes) }
@@ -301,7 +310,7 @@ package struct MapDoor {
       if phase == .entering || phase == .playing { ofServer = cutter }
     } catch {
       guard phase == .entering || phase == .playing else { return }
-      if isIn, phase == .entering { return end(.serverLost, into: &effects) }
+      if isIn || isArriving, phase == .entering { return end(.serverLost, into: &effects) }
       isServerRaw = true
       noteFault(error, into: &effects)
       if phase == .entering { enterWorld(now: now, into: &effects) }
@@ -399,10 +408,37 @@ package struct MapDoor {
       movesSince = nil
       phase = .opening
       effects.opensServer = reign
+    case .leave(let atOnce):
+      // The bridge repeats this every second.
+      guard canReturn(now), atOnce || movesSince == nil else { return }
+      movesSince = movesSince ?? now.monotonic
+      leaveServer(isUrgent: atOnce, now: now, into: &effects)
+    case .resume(let from, let place, let isDead):
+      guard phase == .asking, !isIn, !isServerRaw, let player else { return }
+      isArriving = true
+      limbo?.question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
+    case .redirect(let address, let place):
+      guard phase == .asking, isIn else { return }
+      write(\.toClient, upTo: ClientPacket.otherServerSize, into: &effects) { _, writer, _ in
+        writer.otherServerPacket(place, address)
+      }
+      (phase, limbo) = (.redirected, nil)
+      effects.events.append(.redirected(address))
+      life &+= 1
+      arm(.limit, at: now.monotonic &+ settings.redirectLimit, into: &effects)
     case .notYet, .outage:
       guard phase == .asking else { return }
       if verdict == .outage { waitAnew(now) }
       if isIn { ask(into: &effects) } else { end(.limboTooLong, into: &effects) }
+    }
+  }
+
+  /// Like a stock map-server, the door leaves it to a redirected client to close first.
+  private mutating func awaitClose(_ input: MapDoorInput, into effects: inout MapDoorEffects) {
+    switch input {
+    case .clientClosed: end(.clientClosed, into: &effects)
+    case .deadline(let timer) where timer.token == life: end(.left, into: &effects)
+    default: break
     }
   }
 
@@ -431,7 +467,7 @@ package struct MapDoor {
     switch phase {
     case .opening, .entering:
       // A map-server that has answered a newcomer has used up his login.
-      guard isIn || limbo?.hasHeardServer == false else { return end(.serverLost, into: &effects) }
+      guard isIn || isArriving || limbo?.hasHeardServer == false else { return end(.serverLost, into: &effects) }
       pause(now: now, into: &effects)
     case .playing:
       if isLeaving { return end(.left, into: &effects) }
@@ -443,7 +479,7 @@ package struct MapDoor {
       losses.count += 1
       guard losses.count <= settings.lossLimit else { return end(.lostTooOften, into: &effects) }
       beginLimbo(.lost, now: now, into: &effects)
-    case .greeting, .asking, .pausing, .ended: break
+    case .greeting, .asking, .pausing, .redirected, .ended: break
     }
   }
 
@@ -466,7 +502,10 @@ package struct MapDoor {
     _ packet: Frame, now: Now, into writer: inout Writer, _ effects: inout MapDoorEffects
   ) {
     switch packet.command {
-    case ClientPacket.accountID: break
+    case ClientPacket.accountID where isIn: break
+    case ClientPacket.accepted where isArriving:
+      writer.append(limbo?.held ?? [])
+      if pass(packet, now: now, into: &effects) { writer.append(packet.bytes) }
     case ClientPacket.dismissal:
       // The one before it has not let go of him, or the login is used up: the bridge makes another.
       effects.closesServer = true
@@ -490,7 +529,8 @@ package struct MapDoor {
 
   private mutating func enterWorld(now: Now, into effects: inout MapDoorEffects) {
     phase = .playing
-    isRepeatingLogin = isIn
+    isRepeatingLogin = isIn || isArriving
+    isArriving = false
     isIn = true
     isLoading = true
     if standing.map == nil { standing.map = limbo?.map }

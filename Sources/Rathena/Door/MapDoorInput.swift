@@ -63,6 +63,8 @@ package enum MapDoorEvent: Hashable, Sendable {
   case opaque(FrameFault)
   /// He fights: his map-server would keep him, so he leaves it later.
   case movePostponed
+  /// The client has been sent to this door.
+  case redirected(LinkAddress)
 }
 
 /// Why a client's connection ends.
@@ -96,6 +98,8 @@ package struct MapDoorSettings: Sendable {
   package var quiet = Nanoseconds.seconds(10)
   /// Longest time that a planned move waits for a player who goes on fighting.
   package var moveLimit = Nanoseconds.seconds(30)
+  /// How long a client that was sent to another door may keep its connection.
+  package var redirectLimit: UInt64 = Nanoseconds.seconds(10)
   /// First pause before the bridge is asked again; it doubles up to sixteen times that.
   package var pause = Nanoseconds.milliseconds(100)
   /// Map-servers that a player may lose in `lossSpan`. More: it is he who makes them close.

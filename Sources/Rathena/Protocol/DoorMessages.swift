@@ -63,6 +63,8 @@ package enum DoorReport: Hashable, Sendable {
   case closed
   /// What the client has asked its map-server for. Not understood by bridges of the first release.
   case intent(ClientIntent)
+  /// The client can be sent to another door that works from this side. Needs `LinkRevision.doors`.
+  case movable(PlayerSide)
 }
 
 extension DoorReport {
@@ -83,6 +85,12 @@ package enum DoorVerdict: Hashable, Sendable {
   case outage
   /// He is not let in: the client is to be closed, also where nothing was asked.
   case refused
+  /// The player is to leave the map-server and ask again, because this door is closing. Only for a `movable` client.
+  case leave(atOnce: Bool)
+  /// Answers `reenter`: the client is to connect to this door, and will stand at this place. Only for a `movable` client.
+  case redirect(LinkAddress, DoorPlace)
+  /// Precedes the answer to `enter`: the client comes from another door, and a failed entry is repeated as this re-entry.
+  case resume(from: Reign, DoorPlace, isDead: Bool)
 }
 
 package struct DoorAnswer: Hashable, Sendable {
@@ -119,6 +127,11 @@ extension DoorReport {
     case .intent(let intent):
       writer.u8(5)
       intent.write(into: &writer)
+    case .movable(.unknown): writer.u8(6)
+    case .movable(.internet): writer.u8(7)
+    case .movable(.lan(let address)):
+      writer.u8(8)
+      writer.u32(address)
     }
   }
 
@@ -135,6 +148,9 @@ extension DoorReport {
     case 3: self = .holds(try reader.doorPlayer())
     case 4: self = .closed
     case 5: self = .intent(try ClientIntent(from: &reader))
+    case 6: self = .movable(.unknown)
+    case 7: self = .movable(.internet)
+    case 8: self = .movable(.lan(try reader.u32()))
     default: throw .invalid
     }
     guard reader.isAtEnd else { throw .trailing }
@@ -142,8 +158,8 @@ extension DoorReport {
 }
 
 extension DoorVerdict {
-  /// Of the longest: kind, reign, map.
-  package static let sizeLimit = 1 + 24 + 16
+  /// Of the longest: kind, reign, place.
+  package static let sizeLimit = 1 + 24 + 20
 
   package func write(into writer: inout Writer) {
     switch self {
@@ -154,6 +170,15 @@ extension DoorVerdict {
     case .notYet: writer.u8(2)
     case .refused: writer.u8(3)
     case .outage: writer.u8(4)
+    case .leave(let atOnce): writer.u8(atOnce ? 6 : 5)
+    case .redirect(let address, let place):
+      writer.u8(7)
+      writer.linkAddress(address)
+      writer.doorPlace(place)
+    case .resume(let from, let place, let isDead):
+      writer.u8(isDead ? 9 : 8)
+      writer.reign(from)
+      writer.doorPlace(place)
     }
   }
 
@@ -164,6 +189,11 @@ extension DoorVerdict {
     case 2: self = .notYet
     case 3: self = .refused
     case 4: self = .outage
+    case 5: self = .leave(atOnce: false)
+    case 6: self = .leave(atOnce: true)
+    case 7: self = .redirect(try reader.linkAddress(), try reader.doorPlace())
+    case let kind where kind == 8 || kind == 9:
+      self = .resume(from: try reader.reign(), try reader.doorPlace(), isDead: kind == 9)
     default: throw .invalid
     }
     guard reader.isAtEnd else { throw .trailing }

@@ -9,6 +9,8 @@ enum RathenaScene: String, CaseIterable {
   case stopHost = "stop-host"
   case freezeHost = "freeze-host"
   case drain
+  case stopDoor = "stop-door"
+  case drainDoor = "drain-door"
   case outage
   case crossing
   case crossingOutage = "crossing-outage"
@@ -27,6 +29,8 @@ enum RathenaScene: String, CaseIterable {
     case .stopHost: "node of the owner stopped (SIGTERM)"
     case .freezeHost: "node and map-server of the owner frozen, and thawed after their players had left"
     case .drain: "host drained (`mesh-ctl drain`)"
+    case .stopDoor: "node with players' doors stopped (SIGTERM)"
+    case .drainDoor: "door closed by a drain of its host, which is then stopped"
     case .outage: "a minute without char-server, map-server killed in the middle"
     case .crossing: "players go to and fro between towns of different map-servers"
     case .crossingOutage: "the same during 20 s without char-server"
@@ -37,7 +41,7 @@ enum RathenaScene: String, CaseIterable {
   var mayLose: Bool {
     switch self {
     case .kill, .freeze, .killHost, .freezeHost, .outage: true
-    case .stop, .stopHost, .drain, .crossing, .crossingOutage: false
+    case .stop, .stopHost, .drain, .stopDoor, .drainDoor, .crossing, .crossingOutage: false
     }
   }
 }

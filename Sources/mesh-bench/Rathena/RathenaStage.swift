@@ -46,7 +46,7 @@ struct RathenaStage {
       after = (try? rathena.saved()) ?? after
       return after.online == 0 && after.zeny >= seen.zeny
     }
-    try mend(owner, scene)
+    try mend(scene == .stopDoor || scene == .drainDoor ? door(beside: owner) : owner, scene)
     return RathenaOutcome(
       scene: scene, returnSeconds: seconds, limboSeconds: reentries.max(), seen: seen, before: before, after: after)
   }
@@ -96,6 +96,8 @@ struct RathenaStage {
       return play.waitForReturn(within: RathenaStage.patience) {
         _ = try? lab.runControl(["drain", "--detach", "--yes", "--no-input", "--socket", owner.socket])
       }
+    case .stopDoor, .drainDoor:
+      return try play.closeDoor(of: door(beside: owner), drains: scene == .drainDoor, within: RathenaStage.patience)
     case .outage:
       play.killCharServer()
       let start = LabClock.now
@@ -115,6 +117,9 @@ struct RathenaStage {
     }
   }
 
+  /// The host that is neither home nor the town's owner.
+  private func door(beside owner: Lab.Member) -> Lab.Member { lab.members[owner === lab.members[1] ? 2 : 1] }
+
   private func mapServer(_ owner: Lab.Member) throws -> Int32 {
     guard let found = play.mapServer(of: town, at: owner) else { throw LabError("\(owner.name) has no map-server") }
     return found
@@ -126,6 +131,7 @@ struct RathenaStage {
       try lab.control(["undrain", "--socket", owner.socket])
     } else if !owner.isRunning {
       try lab.start(owner)
+      if scene == .drainDoor { try play.undrain(owner) }
     } else if scene == .stopHost {
       guard owner.process?.waitForEnding(within: 60) == .exited(0) else {
         throw LabError("\(owner.name) has not ended by itself")

@@ -2,7 +2,7 @@ import RathenaProtocol
 import Wire
 
 /// A map door at one of its addresses.
-struct DoorAddress {
+package struct DoorAddress {
   let host: HostID
   let address: LinkAddress
   /// The host has class 0.
@@ -48,6 +48,17 @@ struct DoorDirectory {
   mutating func linkDown(_ host: HostID) {
     witnesses[host] = nil
     offers[host]?.checks = []
+    offers[host]?.state = .open
+  }
+
+  func state(of host: HostID) -> DoorOffer.State {
+    let offered = offers[host]?.state ?? .open
+    return offered != .stopping && site.drained.contains(host) ? .draining : offered
+  }
+
+  /// In milliseconds. Nil until the door has reported it.
+  func roundTrip(from door: HostID, to owner: HostID) -> Int? {
+    door == owner ? 0 : offers[door]?.roundTrips[owner].map(Int.init)
   }
 
   /// Once a second. Returns the doors that have been found closed, or open again.

@@ -196,7 +196,7 @@ struct Policy {
   /// Comes before `Sessions` handles the report.
   mutating func receive(_ report: DoorReport, of door: DoorID, sessions: Sessions, _ step: inout Step) {
     switch report {
-    case .closed: break
+    case .closed, .movable: break
     case .enter(let player), .holds(let player), .reenter(let player, _, _, _, _):
       if case .enter = report {
         expose(player, .secret, sessions, &step)

@@ -10,6 +10,7 @@ struct Sessions {
   private(set) var departures: Departures = Departures()
   private(set) var logins: KnownLogins = KnownLogins()
   private(set) var doors: DoorTable = DoorTable()
+  private(set) var changes: DoorChanges = DoorChanges()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// Where accounts will enter by the bridge's own word, while the char-server is away.
@@ -272,6 +273,7 @@ struct Sessions {
 
   private mutating func arrive(_ player: DoorPlayer) {
     if let door = doors.holder(of: player) { doors.update(door) { ($0.isOnHisWay, $0.isStranded) = (false, false) } }
+    if let change = changes[player], doors[change.from] == nil { _ = changes.end(player.key.account) }
   }
 
   // MARK: Leaving
@@ -376,7 +378,17 @@ struct Sessions {
   // MARK: Doors
 
   mutating func receive(_ report: DoorReport, of door: DoorID, _ backend: inout Backend, _ step: inout Step) {
+    if case .enter(let player) = report, let change = changes[player], change.to == door.host {
+      return complete(change, at: door, &backend, &step)
+    }
+    // The door has asked again before the answer reached it.
+    if case .reenter(let player, _, _, _, _) = report, let change = changes[player], change.from == door {
+      return step.effects.doors.append(DoorAnswer(door: door, verdict: change.verdict))
+    }
     switch report {
+    // A client that is changing doors is reported again once it is in the game.
+    case .movable(let side): doors.update(door) { [changes] in if changes[$0.player] == nil { $0.side = side } }
+    case .intent(.unreadable): doors.update(door) { $0.side = nil }
     case .intent: break
     case .closed: close(door, &backend, &step)
     case .holds(let player): if !doors.open(door, player) { step.hitLimit(.doors) }
@@ -423,6 +435,8 @@ struct Sessions {
     case .doorsKnown:
       areDoorsUnknown = false
       for row in presence.sorted { endIfUnserved(row, &backend, &step) }
+    case .doorChange:
+      if let change = changes.change(of: account), change.until <= step.time { endChange(of: account, &backend, &step) }
     case .crossing: abandonCrossing(of: account, &backend, &step)
     case .doorAway:
       logins.endKeeping(account: account)
@@ -433,6 +447,7 @@ struct Sessions {
 
   private mutating func answer(_ door: DoorID, _ verdict: DoorVerdict, _ step: inout Step) {
     doors.endRequest(of: door)
+    if verdict == .refused, let player = doors[door]?.player { changes.refuse(player) }
     step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
   }
 
@@ -474,13 +489,31 @@ struct Sessions {
       guard hasLetGo(of: player.key, from, backend), let shard,
         let reign = backend.shards.readyReign(of: shard, at: step.time)
       else { return }
-      if cause == .moved, reign == backend.shards.reignToday(from) {
+      if cause == .moved, reign == backend.shards.reignToday(from), doors[door]?.isVacating == false {
         // The shard is about to have another owner, and the char-server takes seconds for the final saves of a full town.
         let isEmptying = backend.shards[from.shard].finalSaveAnsweredAt.map { step.time < $0 &+ settings.doorLook }
         if step.time &- request.since < settings.moveWait || isEmptying == true { return }
       }
-      announce(login, at: goal, reign, for: door, &backend, &step)
-    case .holds, .closed, .intent: break
+      // An announcement must follow all waiting saves.
+      guard backend.upstream.isReady ? !backend.upstream.hasBacklog : backend.cache.isComplete(player.key) else {
+        return
+      }
+      switch (request.way, doors[door]?.side) {
+      case (.undecided, let side?):
+        doors.update(door) { $0.request?.way = .asked }
+        step.effects.doorQuestions.append(
+          DoorQuestion(
+            door: door, account: player.key.account, side: side, owner: reign.host,
+            doubted: cause == .crossing || from.host == reign.host ? nil : from.host))
+      case (.asked, _): break
+      case (.elsewhere(let next), _):
+        let change = DoorChanges.Change(
+          player: player, from: door, to: next.host, verdict: .redirect(next.address, goal),
+          reign: from, place: place, isDead: isDead, until: step.time &+ settings.doorWait)
+        begin(change, &backend, &step)
+      case (.here, _), (.undecided, nil): announce(login, at: goal, reign, for: door, &backend, &step)
+      }
+    case .holds, .closed, .intent, .movable: break
     }
   }
 
@@ -512,14 +545,11 @@ struct Sessions {
     _ step: inout Step
   ) {
     guard backend.upstream.isReady else {
-      guard backend.cache.isComplete(login.player.key) else { return }
       step.counters.vouched &+= 1
       vouched[login.player.key.account] = place
       doors.update(door) { $0.isOnHisWay = true }
       return route(login.player.key, to: reign, map: place.map, door, &step)
     }
-    // The request must follow all waiting saves.
-    guard !backend.upstream.hasBacklog else { return }
     doors.update(door) {
       $0.request?.isAnnounced = true
       $0.request?.shard = reign.shard
@@ -549,10 +579,15 @@ struct Sessions {
     _ player: PlayerKey, to reign: Reign, map: LinkMapName, _ door: DoorID, _ step: inout Step
   ) {
     set(PresenceRow(player: player, reign: reign, state: .crossing), &step)
+    doors.update(door) { $0.isVacating = false }
     answer(door, .route(reign, map: map), &step)
   }
 
   private mutating func close(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
+    if let player = doors[door]?.player, let change = changes[player] {
+      guard change.from != door else { return }
+      if doors[change.from] == nil { _ = changes.end(player.key.account) }
+    }
     let isHolder = doors[door].map { doors.holder(of: $0.player) == door } ?? false
     guard let session = doors.close(door), isHolder else { return }
     let account = session.player.key.account
@@ -578,6 +613,51 @@ struct Sessions {
       if let account = doors[door]?.player.key.account { keepLogin(of: account, &step) }
       close(door, &backend, &step)
     }
+  }
+
+  // MARK: Changing doors
+
+  mutating func vacate(_ door: DoorID, atOnce: Bool, _ step: inout Step) {
+    guard let session = doors[door], session.request == nil else { return }
+    doors.update(door) { $0.isVacating = true }
+    step.effects.doors.append(DoorAnswer(door: door, verdict: .leave(atOnce: atOnce)))
+  }
+
+  /// Answers a `DoorQuestion`.
+  mutating func decide(_ door: DoorID, next: DoorAddress?, _ backend: inout Backend, _ step: inout Step) {
+    guard case .asked? = doors[door]?.request?.way else { return }
+    doors.update(door) { $0.request?.way = next.map(DoorTable.Way.elsewhere) ?? .here }
+    advance(door, &backend, &step)
+  }
+
+  private mutating func begin(_ change: DoorChanges.Change, _ backend: inout Backend, _ step: inout Step) {
+    endChange(of: change.player.key.account, &backend, &step)
+    changes.begin(change)
+    step.schedule(.doorChange, after: settings.doorWait, subject: UInt64(change.player.key.account))
+    answer(change.from, change.verdict, &step)
+  }
+
+  /// The client has arrived. Its new door takes it for a login, and the bridge makes a re-entry of that.
+  private mutating func complete(
+    _ change: DoorChanges.Change, at door: DoorID, _ backend: inout Backend, _ step: inout Step
+  ) {
+    guard doors.open(door, change.player),
+      let request = doors.ask(door, change.question, finalSaves: 0, now: step.now)
+    else {
+      step.hitLimit(.doors)
+      return answer(door, .refused, &step)
+    }
+    if doors.close(change.from)?.isOnHisWay == true { doors.update(door) { $0.isOnHisWay = true } }
+    guard !change.isRefused else { return answer(door, .refused, &step) }
+    step.effects.doors.append(
+      DoorAnswer(door: door, verdict: .resume(from: change.reign, change.place, isDead: change.isDead)))
+    lookAgain(at: request, of: door, &step)
+    advance(door, &backend, &step)
+  }
+
+  /// A client that has not arrived is gone.
+  private mutating func endChange(of account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    if let change = changes.end(account) { close(change.from, &backend, &step) }
   }
 
   // MARK: Logins

@@ -1,12 +1,14 @@
 package import Wire
 
-/// Where a host stands in its network, as its shell measures it.
+/// What the shell knows about doors: where this host stands in its network, and the operator's orders.
 package struct DoorSite: Hashable, Sendable {
   /// The door's port on the advertised address. Nil: the port after the advertised mesh port.
   package var publicPort: UInt16?
   /// The host's own IPv4 addresses with the door's port, without loopback.
   package var local: [LinkAddress]
   package var gateways: [UInt32]
+  /// The hosts that are drained by an order given here, possibly including this one.
+  package var drained: Set<HostID> = []
 
   package init(publicPort: UInt16? = nil, local: [LinkAddress] = [], gateways: [UInt32] = []) {
     self.publicPort = publicPort

@@ -12,6 +12,8 @@ package protocol MeshView {
   /// This host is always alive.
   func isAlive(_ host: HostID) -> Bool
   func endpoint(of host: HostID) -> Endpoint?
+  /// In nanoseconds, without the delays of a busy host. Nil until it has been measured.
+  func roundTrip(to host: HostID) -> UInt64?
   /// In ascending order.
   var linkedHosts: [HostID] { get }
   func isLinked(to host: HostID) -> Bool

@@ -1,0 +1,159 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// The owner on host 2 has a class 1 door, host 3 one of class 0, and host 4 another of class 1.
+private struct DoorsRig {
+  static let player: DoorPlayer = Made.doorPlayer(1)
+  static let place: DoorPlace = DoorPlace(map: Made.map("map2"), x: 30, y: 40)
+
+  var rig: BridgeRig
+
+  init(prefersNearDoors: Bool = true) {
+    rig = BridgeRig(prefersNearDoors: prefersNearDoors) {
+      $0.admit(2, [.host, .door], class: 1)
+      $0.admit(3, .door, class: 0)
+      $0.admit(4, .door, class: 1)
+    }
+    rig.startMapServer()
+  }
+
+  var counters: MultiplexerCounters { rig.bridge.multiplexer.counters }
+
+  static func redirect(to host: UInt32) -> DoorVerdict {
+    .redirect(LinkAddress(ipv4: 0x0a00_0000 | host, port: 7_001), place)
+  }
+
+  mutating func offer(_ host: UInt64, _ state: DoorOffer.State = .open, milliseconds: UInt16? = nil) {
+    var offer = DoorOffer()
+    (offer.state, offer.roundTrips[BridgeRig.owner]) = (state, milliseconds)
+    rig.receive(.offer(offer), from: HostID(rawValue: host))
+  }
+
+  /// The verdicts since the last call.
+  @discardableResult mutating func report(_ report: DoorReport?, from host: UInt64 = 3) -> [DoorVerdict] {
+    if let report { rig.receive(.door(number: 1, report), from: HostID(rawValue: host)) }
+    return rig.effects.takeToHosts().compactMap { message in
+      message.withUnsafeBytes {
+        if case .verdict(_, let verdict)? = try? CharLinkMessage.FromBridge($0) { verdict } else { nil }
+      }
+    }
+  }
+
+  /// The player plays through the door of host 3.
+  mutating func play(group: UInt8 = 0, isMovable: Bool = true) {
+    report(.holds(DoorsRig.player))
+    if isMovable { report(.movable(.unknown)) }
+    rig.enter(DoorsRig.player.key, group: group)
+  }
+
+  /// The player leaves the map-server, which saves.
+  mutating func reenter(_ cause: LimboCause) -> [DoorVerdict] {
+    rig.up(Made.save(DoorsRig.player.key, final: true))
+    return report(.reenter(DoorsRig.player, from: BridgeRig.reign, place: DoorsRig.place, isDead: false, cause: cause))
+  }
+
+  mutating func loginDoors() -> Set<UInt32?> { Set((2...33).map { rig.choice(for: Made.player($0)).host }) }
+
+  func clearance(of host: UInt64) -> DoorClearance? { rig.bridge.clearance(of: HostID(rawValue: host), in: rig.mesh) }
+
+  /// The player has been sent from host 3 to host 4.
+  static func underWay() -> DoorsRig {
+    var doors = DoorsRig()
+    doors.play()
+    doors.offer(4, milliseconds: 1)
+    doors.offer(3, .stopping)
+    #expect(doors.report(nil) == [.leave(atOnce: true)])
+    #expect(doors.reenter(.moved) == [redirect(to: 4)])
+    doors.report(.closed)
+    return doors
+  }
+}
+
+@Suite struct DoorChangeTests {
+  @Test func aLoginUsesTheOwnersDoorUnlessAnotherIsWithinFiveMilliseconds() {
+    var doors = DoorsRig()
+    doors.offer(3, milliseconds: 40)
+    doors.offer(4, milliseconds: 6)
+    #expect(doors.loginDoors() == [2])
+    doors.offer(4, milliseconds: 5)
+    #expect(doors.loginDoors() == [4])
+    doors.offer(4, .full, milliseconds: 5)
+    #expect(doors.loginDoors() == [2])
+    doors.offer(4, milliseconds: 20)
+    doors.offer(2, .draining)
+    #expect(doors.loginDoors() == [4])
+  }
+
+  @Test func fixedDoorsIgnoreLatency() {
+    var doors = DoorsRig(prefersNearDoors: false)
+    for host: UInt64 in [3, 4] { doors.offer(host, milliseconds: 40) }
+    #expect(doors.loginDoors() == [3, 4])
+    doors.play()
+    #expect(doors.reenter(.crossing).isEmpty && doors.counters.announced == 1)
+  }
+
+  @Test(arguments: [(40, 0, true), (5, 0, false), (40, 99, false)] as [(UInt16, UInt8, Bool)])
+  func aCrossingChangesDoorsIfThatIsShorter(milliseconds: UInt16, group: UInt8, changes: Bool) {
+    var doors = DoorsRig()
+    doors.offer(3, milliseconds: milliseconds)
+    doors.play(group: group)
+    #expect(doors.reenter(.crossing) == (changes ? [DoorsRig.redirect(to: 2)] : []))
+    #expect(doors.counters.announced == (changes ? 0 : 1))
+  }
+
+  @Test func theLoginAtTheNewDoorIsAReEntry() {
+    var doors = DoorsRig.underWay()
+    doors.rig.handle(.linkDown(HostID(rawValue: 3)))
+    #expect(doors.clearance(of: 3) == DoorClearance(moving: 1) && doors.counters.announced == 0)
+    let resume = DoorVerdict.resume(from: BridgeRig.reign, DoorsRig.place, isDead: false)
+    #expect(doors.report(.enter(DoorsRig.player), from: 4) == [resume] && doors.counters.announced == 1)
+    doors.rig.down(Made.changeAnswer(ReEntryTests.announcement("map2")))
+    #expect(doors.report(nil) == [.route(BridgeRig.reign, map: DoorsRig.place.map)])
+    doors.rig.enter(DoorsRig.player.key, group: 0)
+    #expect(doors.clearance(of: 3) == DoorClearance() && doors.counters.setOffline == 0)
+    #expect(doors.rig.bridge.multiplexer.player(account: DoorsRig.player.key.account)?.door == HostID(rawValue: 4))
+  }
+
+  @Test func anotherDoorOrLoginCannotTakeThePlace() {
+    var doors = DoorsRig.underWay()
+    #expect(doors.report(.enter(Made.doorPlayer(1, loginID1: 78)), from: 4) == [.refused])
+    #expect(doors.report(.enter(DoorsRig.player), from: 2) == [.refused] && doors.counters.announced == 0)
+  }
+
+  @Test func aKickOnTheWayIsEnforcedAtTheNewDoor() {
+    var doors = DoorsRig.underWay()
+    doors.rig.down(Made.saveAnswer(DoorsRig.player.key) + Made.kick(DoorsRig.player.key))
+    doors.report(nil)
+    #expect(doors.report(.enter(DoorsRig.player), from: 4) == [.refused] && doors.counters.announced == 0)
+  }
+
+  @Test func aClientThatNeverArrivesIsForgotten() {
+    var doors = DoorsRig.underWay()
+    doors.rig.mesh.now.monotonic += Nanoseconds.seconds(30)
+    for due in doors.rig.effects.deadlines where due.timer.subject == UInt64(DoorsRig.player.key.account) {
+      doors.rig.handle(.deadline(due.timer))
+    }
+    #expect(doors.rig.bridge.playersChangingDoors == 0 && doors.clearance(of: 3) == DoorClearance())
+    #expect(doors.report(.enter(DoorsRig.player), from: 4) == [.refused])
+  }
+
+  @Test(arguments: [(99, true), (0, false)] as [(UInt8, Bool)])
+  func aGMWithoutAnotherTrustedDoorAndAnUnreadableClientStay(group: UInt8, isMovable: Bool) {
+    var doors = DoorsRig()
+    doors.play(group: group, isMovable: isMovable)
+    doors.offer(3, .draining)
+    #expect(doors.report(nil).isEmpty && doors.clearance(of: 3) == DoorClearance(staying: 1))
+  }
+
+  @Test func aDrainOrderedAtTheStewardEmptiesTheDoor() {
+    var (doors, site) = (DoorsRig(), DoorSite())
+    doors.play()
+    site.drained = [HostID(rawValue: 3)]
+    doors.rig.handle(.site(site))
+    #expect(doors.report(nil) == [.leave(atOnce: false)] && !doors.loginDoors().contains(3))
+  }
+}

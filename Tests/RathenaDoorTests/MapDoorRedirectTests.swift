@@ -1,0 +1,46 @@
+import RathenaDoor
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+@Suite struct MapDoorRedirectTests {
+  /// The address in `MapDoorRig.otherServer`.
+  private let redirect: DoorVerdict = .redirect(
+    LinkAddress(ipv4: 0x7f00_0001, port: 0x14ca), DoorPlace(map: Made.map("geffen"), x: 119, y: 59))
+
+  @Test(arguments: [true, false]) func theClientGetsTheStockPacketAndClosesFirst(closes: Bool) {
+    var rig = MapDoorRig.playing()
+    for _ in 1...2 { rig.handle(.verdict(.leave(atOnce: false))) }
+    #expect(rig.reports == [MapDoorRig.question(.moved)] && rig.serverCloses == 1)
+    rig.forget()
+    for _ in 1...2 { rig.handle(.verdict(redirect)) }
+    rig.client(MapDoorRig.askTick)
+    rig.handle(.bridgeOpened)
+    #expect(rig.toClient == MapDoorRig.otherServer("geffen", 119, 59) && rig.reports.isEmpty && rig.end == nil)
+    if closes { rig.handle(.clientClosed) } else { rig.pass(Nanoseconds.seconds(10)) }
+    #expect(rig.end == (closes ? .clientClosed : .left) && rig.reports == [.closed])
+  }
+
+  @Test func aFailedEntryAfterAChangeOfDoorsIsHiddenAndRepeated() {
+    var rig = MapDoorRig()
+    rig.client(MapDoorRig.first)
+    let place = DoorPlace(map: Made.map("prontera"), x: 116, y: 73)
+    rig.handle(.verdict(.resume(from: MapDoorRig.reign, place, isDead: false)))
+    rig.handle(.verdict(.route(MapDoorRig.reign, map: place.map)))
+    rig.handle(.serverOpened)
+    rig.server(MapDoorRig.accountID + [0x81, 0, 1])
+    rig.pass(Nanoseconds.seconds(1))
+    #expect(rig.toClient.isEmpty && rig.reports == [.enter(MapDoorRig.player), MapDoorRig.question(.lost)])
+    rig.reenter()
+    #expect(rig.toClient == MapDoorRig.accountID + MapDoorRig.inventorySize + MapDoorRig.accepted && rig.door.isServed)
+  }
+
+  @Test func aClientThatIsNotInTheGameIsNeitherMovedNorRedirected() {
+    var rig = MapDoorRig()
+    rig.client(MapDoorRig.first)
+    for verdict in [.leave(atOnce: true), redirect] { rig.handle(.verdict(verdict)) }
+    #expect(rig.toClient.isEmpty && rig.end == nil && rig.reports == [.enter(MapDoorRig.player)])
+  }
+}
