@@ -142,6 +142,19 @@ struct BridgeRig {
     for number: UInt8 in 0...2 { mesh.admit(UInt64(3 + number), .door, class: number) }
   }
 
+  @Test func messagesWaitForTheCertificateOfTheirSender() {
+    var rig = BridgeRig()
+    let door = HostID(rawValue: 3)
+    rig.startMapServer()
+    rig.enter(players[0], group: 0)
+    rig.receive(.offer(DoorOffer(publicPort: 443)), from: door)
+    rig.receive(.door(number: 9, .holds(Made.doorPlayer(1))), from: door)
+    rig.mesh.admit(3, .door, class: 0)
+    rig.handle(.hostChanged(door))
+    #expect(rig.missingRoles.isEmpty && rig.bridge.multiplexer.player(account: players[0].account)?.door == door)
+    #expect(rig.bridge.addressesToProbe(in: rig.mesh).map(\.port) == [443])
+  }
+
   @Test func doorReportsNeedTheDoorRole() {
     var rig = BridgeRig { $0.admit(3, .door, class: 1) }
     rig.receive(.door(number: 9, .holds(Made.doorPlayer(1))))

@@ -93,7 +93,7 @@ package struct Bridge {
   private var trust: [HostID: HostTrust] = [:]
   /// Hosts with players at their doors.
   private var doorHosts: Set<HostID> = []
-  /// Messages that wait until this bridge has heard of their reign, or has a lease again.
+  /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
   private var deferred: [HostID: MessageQueue] = [:]
   private var waitsForLease: Bool = false
   /// Planned moves whose players have not all left.
@@ -118,7 +118,9 @@ package struct Bridge {
     case .ownerChanged(let shard): learnOwner(of: shard, mesh, &effects)
     case .message(let bytes, let host): receive(bytes, from: host, mesh, &effects)
     case .linkUp(let host): introduce(to: host, mesh, &effects)
-    case .hostChanged(let host): updateTrust(of: mesh.host(host), mesh, &effects)
+    case .hostChanged(let host):
+      updateTrust(of: mesh.host(host), mesh, &effects)
+      replayDeferredMessages(of: [host], mesh, &effects)
     case .linkDown(let host):
       (deferred[host], histories[host]) = (nil, nil)
       doors.linkDown(host)
@@ -258,6 +260,11 @@ package struct Bridge {
     _ bytes: UnsafeRawBufferPointer, from id: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
+    // A bridge that has just started may get a link before it has the host's certificate.
+    if mesh.host(id).roles.isEmpty, !mesh.hosts(withRole: []).contains(where: { $0.id == id }) {
+      if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
+      return
+    }
     if case .offer(let offer) = message {
       guard isAllowed(message, from: mesh.host(id), mesh, &effects) else { return }
       doors.note(offer, of: id)
@@ -360,8 +367,11 @@ package struct Bridge {
     reign.epoch == .none || multiplexer.owner(of: reign.shard).map { $0 == reign || $0.epoch > reign.epoch } ?? false
   }
 
-  private mutating func replayDeferredMessages(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for host in deferred.keys.sorted() {
+  /// Nil: of all hosts.
+  private mutating func replayDeferredMessages(
+    of hosts: [HostID]? = nil, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    for host in hosts ?? deferred.keys.sorted() {
       guard var waiting = deferred.removeValue(forKey: host) else { continue }
       while let message = waiting.first {
         waiting.removeFirst()

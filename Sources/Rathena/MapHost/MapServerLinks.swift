@@ -351,7 +351,8 @@ package struct MapServerLinks {
       guard let id = connection(stream) else { return }
       effects.actions.append(isOutdated ? .outdated(id) : .close(id))
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
-    case .verdict, .order, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply: break  // of doors and moves
+    case .verdict, .order, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply:
+      break  // of doors and moves
     }
   }
 

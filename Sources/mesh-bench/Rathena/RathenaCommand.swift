@@ -24,6 +24,9 @@ struct RathenaCommand: ParsableCommand {
     guard (1...LabRathena.accounts).contains(players) else {
       throw ValidationError("--players is a number from 1 to \(LabRathena.accounts)")
     }
+    guard scenes.count == 1 || !scenes.contains(where: \.closesDoor) else {
+      throw ValidationError("stop-door and drain-door each need a run of their own")
+    }
   }
 
   func run() throws {
@@ -37,7 +40,7 @@ struct RathenaCommand: ParsableCommand {
     defer { lab.stop() }
     let stage = try RathenaStage(lab, players: players)
     var outcomes: [RathenaOutcome] = []
-    let wanted = scenes.isEmpty ? RathenaScene.allCases : scenes
+    let wanted = scenes.isEmpty ? RathenaScene.allCases.filter { !$0.closesDoor } : scenes
     let ordered = wanted.filter { !$0.crosses } + wanted.filter(\.crosses)
     for scene in ordered where !BenchInterrupt.came {
       BenchNote.say("\(scene.title) ...")

@@ -18,6 +18,9 @@ enum RathenaScene: String, CaseIterable {
   /// Players end in other towns than the one that is taken away.
   var crosses: Bool { self == .crossing || self == .crossingOutage }
 
+  /// The players are GMs, who get only home's door after their first login. Such a scene therefore needs a run of its own.
+  var closesDoor: Bool { self == .stopDoor || self == .drainDoor }
+
   static var names: String { allCases.map(\.rawValue).joined(separator: ", ") }
 
   var title: String {

@@ -46,7 +46,7 @@ struct RathenaStage {
       after = (try? rathena.saved()) ?? after
       return after.online == 0 && after.zeny >= seen.zeny
     }
-    try mend(scene == .stopDoor || scene == .drainDoor ? door(beside: owner) : owner, scene)
+    try mend(scene.closesDoor ? door(beside: owner) : owner, scene)
     return RathenaOutcome(
       scene: scene, returnSeconds: seconds, limboSeconds: reentries.max(), seen: seen, before: before, after: after)
   }
