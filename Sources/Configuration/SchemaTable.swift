@@ -135,7 +135,11 @@ extension Schema {
     ),
     Setting(
       "network.advertise", \.network.advertised, .addressOrNone, .restart,
-      "Address at which peers should reach this host, for example through a forwarded port. The port defaults to the mesh port. Empty: use the address that peers observe."
+      "Address or DNS name at which peers and players reach this host, for example through a forwarded port. The port defaults to the mesh port. A name is resolved every 20 s. Empty: use the address that peers observe."
+    ),
+    Setting(
+      "network.door_port", \.network.doorPort, .number(.count, 0...65535), .restart,
+      "TCP port at which players reach this host's door on the advertised address, if a router forwards another port to it. 0: the port after the advertised mesh port."
     ),
     Setting(
       "network.bootstrap_peers", \.network.bootstrapFiles, .paths(atMost: 8), .restart,
@@ -174,6 +178,10 @@ extension Schema {
     Setting(
       "bridge.char_door", \.bridge.charDoor, .doorOrNone, .restart,
       "Local IPv4 address and port of the char door, the proxy in front of the char-server. Behind NAT, use the private address here and the public one as the char-server's `char_ip`. 0.0.0.0 works if no local char-server uses the port. Empty: no char door."
+    ),
+    Setting(
+      "bridge.door_choice", \.bridge.doorChoice, words(DoorPreference.self), .restart,
+      "nearest: players use a door within 5 ms of their map's owner, or else the owner's own, and change doors with the map. fixed: players keep a door that is not on the owner, whatever the latency, so fewer are disconnected when an owner fails."
     ),
     Setting(
       "bridge.client_date", \.bridge.clientDateOrDefault, .number(.count, 20_030_101...20_991_231), .restart,

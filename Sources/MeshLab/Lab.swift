@@ -32,6 +32,8 @@ package final class Lab {
     package var hasDoorsEverywhere = true
     /// Of admitted hosts; `nil`: the default of `admit`.
     package var trustClass: Int?
+    /// Round trips on one machine measure its load, so doors are not chosen by them. The last release lacks the setting.
+    package var hasFixedDoors: Bool = true
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
     /// All datagrams between nodes go through it.

@@ -70,6 +70,10 @@ final class Shell {
   var orders: OrderBook
   var attendance: Attendance
   var uplink = Uplink()
+  /// With `network.advertise`.
+  var addressWatch: AddressWatch?
+  /// The same. Another host would take the spare port for its endpoint.
+  var sparePort: SparePort?
   let renewalLane: Lane
   var renewals = PreparedRenewals.Stock()
   var readmissions: Readmissions = Readmissions()
@@ -180,7 +184,7 @@ final class Shell {
   private func send(_ send: ChannelEffects.Send, _ buffer: MessageBuffer) {
     let bytes = UnsafeRawBufferPointer(buffer.bytes(of: send.message))
     if bytes.first == HelloLedger.Kind.hello { hellos.sent(to: send.to, at: loop.now.monotonic) }
-    ports.datagrams.send(bytes, to: send.to)
+    (sparePort?.socket(for: send.to) ?? ports.datagrams).send(bytes, to: send.to)
   }
 
   private func giveBack() {
@@ -219,6 +223,7 @@ extension Shell: LoopClient {
     if let kind = datagram.first, kind == HelloLedger.Kind.response || kind == HelloLedger.Kind.cookie {
       hellos.answered(by: from)
     }
+    sparePort?.heard(from: from, on: on)
     node.handle(.datagram(datagram, from: from), now: now, into: &effects)
   }
 
@@ -272,4 +277,5 @@ enum ShellTimer {
   static let release: UInt8 = 9
   static let finalSaves: UInt8 = 10
   static let loggedSaves: UInt8 = 11
+  static let doorClosing: UInt8 = 20
 }

@@ -2,7 +2,7 @@ import Gossip
 import MapShard
 import RathenaBridge
 package import RathenaMapHost
-import RathenaProtocol
+package import RathenaProtocol
 import SecureChannel
 package import Wire
 import WorldData
@@ -34,14 +34,16 @@ extension Node {
   /// Whether `RathenaInput.request` would be sent now.
   package mutating func canSendRequest(now: Now) -> Bool { withRoles(now) { $0.canSendRequest($1) } }
 
-  /// Map doors for the shell to probe. Doors behind this host's public address are left out, because few routers let their
-  /// own network in by that address.
-  package mutating func otherDoors(now: Now) -> [(host: HostID, endpoint: Endpoint)] {
-    let own = membership.endpoint.flatMap(LinkAddress.init)?.ipv4
-    return withRoles(now) { DoorChoice.doors($1) }
-      .filter { $0.host != membership.host && ($0.address.ipv4 != own || own == 0x7f00_0001) }
-      .map { ($0.host, Endpoint(ipv4: $0.address.ipv4, port: $0.address.port)) }
+  /// The addresses of map doors that the shell should probe.
+  package mutating func doorsToProbe(now: Now) -> [LinkAddress] { withRoles(now) { $0.doorsToProbe($1) } }
+
+  /// The players who are left at a drained door. Nil for another host's door, unless this host is the serving bridge.
+  package mutating func clearance(ofDoor host: HostID, now: Now) -> DoorClearance? {
+    withRoles(now) { $0.clearance(ofDoor: host, $1) }
   }
+
+  /// After `RathenaInput.closeDoor`: the players who would be disconnected by a stop now, but not by a later one.
+  package mutating func playersToMove(now: Now) -> Int { withRoles(now) { $0.playersToMove($1) } }
 
   // MARK: Into the roles
 
@@ -303,6 +305,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
     host == ownHost ? node.pointee.membership.endpoint : node.pointee.membership.member(host)?.endpoint
   }
 
+  func roundTrip(to host: HostID) -> UInt64? { node.pointee.membership.shortRoundTrip(to: host) }
   func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.revision(of: host) != nil }
   func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
   func placement(of shard: ShardID) -> ShardPlacement? {

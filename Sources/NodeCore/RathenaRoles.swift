@@ -16,6 +16,9 @@ package struct RathenaRoles {
   package private(set) var duties: RathenaDuties = RathenaDuties()
 
   private var door: Door = Door()
+  private var offers: DoorOffers = DoorOffers()
+  private var site: DoorSite = DoorSite()
+  private var isStopping: Bool = false
   private var mapHost: MapHost
   private var ownBridge: Bridge?
   /// The latest bridge that has introduced itself.
@@ -73,10 +76,11 @@ package struct RathenaRoles {
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
       case .player:
-        door.handle(.player(id, from: alias, address: peer.flatMap(LinkAddress.init)?.ipv4), in: mesh, into: &effects)
+        let address = peer.flatMap(LinkAddress.init)?.ipv4
+        door.handle(.player(id, from: alias, address: address, side: site.side(of: peer)), in: mesh, into: &effects)
       // A char-server that knows no map-server would move the character to a town for good.
       case .charClient where ownBridge?.multiplexer.areMapsAnnounced == false: effects.actions.append(.close(id))
-      case .charClient: door.handle(.charClient(id, from: alias), in: mesh, into: &effects)
+      case .charClient: door.handle(.charClient(id, from: alias, side: site.side(of: peer)), in: mesh, into: &effects)
       }
     case .opened(let id): handle(.opened, on: id, mesh, &effects)
     case .received(let id, let bytes): handle(.received(bytes), on: id, mesh, &effects)
@@ -86,7 +90,17 @@ package struct RathenaRoles {
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
     case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
-    case .doorPort(let host, let isOpen): tellBridge(.doorPort(host, isOpen: isOpen), mesh, &effects)
+    case .site(let site):
+      self.site = site
+      publishOffer(mesh, &effects)
+      tellBridge(.site(site), mesh, &effects)
+    case .closeDoor:
+      isStopping = true
+      tellBridge(.ending, mesh, &effects)
+      publishOffer(mesh, &effects)
+    case .probed(let address, let isOpen):
+      offers.note(address, isOpen: isOpen)
+      tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if canSendRequest(mesh) { body.withUnsafeBytes { effects.sendToBridge(.request(topic: topic, $0)) } }
@@ -96,6 +110,27 @@ package struct RathenaRoles {
         body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
       }
     }
+  }
+
+  private mutating func publishOffer(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard duties.isDoor else { return }
+    let state: DoorOffer.State =
+      isStopping ? .stopping : site.drained.contains(mesh.ownHost) ? .draining : door.isFull ? .full : .open
+    offers.publish(site, state: state, in: mesh, into: &effects)
+  }
+
+  func clearance(ofDoor host: HostID, _ mesh: any MeshView) -> DoorClearance? {
+    guard host == mesh.ownHost else { return ownBridge?.clearance(of: host, in: mesh) }
+    guard let bridge, mesh.host(bridge).revision >= .doors else { return DoorClearance(staying: guests.count) }
+    return offers.clearance ?? DoorClearance(moving: guests.count)
+  }
+
+  func playersToMove(_ mesh: any MeshView) -> Int {
+    max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, ownBridge?.playersChangingDoors ?? 0)
+  }
+
+  func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {
+    offers.addressesToProbe + (ownBridge?.addressesToProbe(in: mesh) ?? [])
   }
 
   /// Requests never queue behind saves.
@@ -134,9 +169,9 @@ package struct RathenaRoles {
     if !door.handle(input, on: id, in: mesh, into: &effects), !mapHost.handle(input, on: id, in: mesh, into: &effects) {
       ownBridge?.handle(input, on: id, in: mesh, into: &effects)
     }
-    while let (client, question) = door.questions.popLast() {
+    while let (client, question, side) = door.questions.popLast() {
       let address = ownBridge?.chooseDoor(
-        for: question.player, on: question.map, servingBridge: bridge, in: mesh, into: &effects)
+        for: question.player, on: question.map, from: side, servingBridge: bridge, in: mesh, into: &effects)
       door.handle(.chosen(client, address), in: mesh, into: &effects)
     }
   }
@@ -206,6 +241,7 @@ package struct RathenaRoles {
   mutating func linkDown(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     tell(.suspected(host), mesh, &effects)
     door.handle(.linkDown(host), in: mesh, into: &effects)
+    offers.linkDown(host)
     tell(.linkDown(host), mesh, &effects)
     if host == bridge { bridgeLost(mesh, &effects) }
     tellBridge(.linkDown(host), mesh, &effects)
@@ -287,6 +323,8 @@ package struct RathenaRoles {
     case .verdict(let number, let verdict): door.handle(.verdict(door: number, verdict), in: mesh, into: &effects)
     case .reign(let reign): door.handle(.reignBegan(reign), in: mesh, into: &effects)
     case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
+    case .order(.check(let addresses)): offers.check(addresses, for: host, in: mesh)
+    case .order(.clearance(let clearance)): offers.note(clearance)
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)
@@ -302,6 +340,7 @@ package struct RathenaRoles {
     tellBridge(.hostChanged(host), mesh, &effects)
     guard host == bridge else { return }
     let revision = mesh.host(host).revision
+    door.handle(.bridgeMovesPlayers(revision >= .doors), in: mesh, into: &effects)
     door.handle(.bridgeReadsIntents(revision >= .trust), in: mesh, into: &effects)
     tell(.bridgeUnderstands(revision), mesh, &effects)
   }

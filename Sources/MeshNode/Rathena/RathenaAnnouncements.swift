@@ -18,6 +18,7 @@ extension EventName {
   static let mapServerFault = EventName(rawValue: "map-server.fault")
   static let playerLimbo = EventName(rawValue: "player.limbo")
   static let playerReentered = EventName(rawValue: "player.reentered")
+  static let playerRedirected: EventName = EventName(rawValue: "player.redirected")
   static let playerLost = EventName(rawValue: "player.lost")
   static let drill = EventName(rawValue: "drill")
   static let doorRefused = EventName(rawValue: "door.refused")
@@ -48,11 +49,17 @@ struct RathenaAnnouncer {
       Announcement(
         name: .doorPort, level: .warning, health: .degraded, subject: host,
         text:
-          "the map door of \(names(host)) cannot be reached: players get others. Open the TCP port behind its mesh port"
+          "the map door of \(names(host)) cannot be reached: players get others. Open the TCP port behind its mesh port, "
+          + "or set its network.door_port"
       )
     case .bridge(.doorPort(let host, true)):
       Announcement(
         name: .doorPort, level: .notice, subject: host, text: "the map door of \(names(host)) can be reached")
+    case .bridge(.unprovenDoor(let address, let count)):
+      Announcement(
+        name: .doorPort, level: .warning, health: .degraded, subject: own,
+        text: "no map door is known to be reachable from a player's network, so the player was sent to \(address). "
+          + "Check network.advertise and the forwarded ports (such logins since the node started: \(count))")
     case .door(.mapDoor(let account, let event)): announcement(of: event, account)
     case .door(.mapDoorEnded(let account, let end)): announcement(of: end, account)
     // Told with its figures by `noteDrill`.
@@ -190,6 +197,9 @@ struct RathenaAnnouncer {
       Announcement(
         name: .playerReentered, level: .info, subject: own,
         text: "account \(account) plays again after \(Figures.short(nanoseconds: nanoseconds)) (\(cause))")
+    case .redirected(let address):
+      Announcement(
+        name: .playerRedirected, level: .info, subject: own, text: "account \(account) moves to the door at \(address)")
     case .opaque, .movePostponed: nil
     }
   }

@@ -20,8 +20,8 @@ final class RathenaHost {
   let refusedSaves: RefusedSaves?
   let drills: DrillBook?
   let firewall: FirewallDesk?
-  /// Of other hosts, while this bridge serves.
   var doorPorts: DoorPorts?
+  var survey: SiteSurvey = SiteSurvey()
   let duties: RathenaDuties
   /// The char-server's address; a name is looked up for each connection.
   let charServer: HostAndPort
@@ -56,6 +56,7 @@ final class RathenaHost {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
       duties.bridge?.policy = PolicySettings(settings.bridge)
+      duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
       duties.bridge?.doorAway = duties.doors.limboLimit
       if let door = settings.bridge.charDoor {
         try RathenaHost.listen(sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: 4_096)

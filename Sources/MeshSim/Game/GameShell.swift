@@ -16,6 +16,7 @@ struct HostedMapServers {
   var running: [ShardID: GamePart] = [:]
   /// By their char-links.
   var links: [PlainConnectionID: MapServer] = [:]
+  var doorClosing: DoorClosing = DoorClosing()
   var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
 
@@ -37,8 +38,14 @@ extension Simulation {
     case .fault(let fault): apply(fault, game)
     case .check:
       checkGame(game)
+      for machine in running { queueInput(.second, on: machine) }
       queue.insert(.whole(.game(.check)), at: time + Nanoseconds.seconds(1))
     }
+  }
+
+  private func queueInput(_ input: GameInput, on machine: Int) {
+    guard let life = machines[machine].process?.life else { return }
+    queue.insert(.whole(.game(.input(input, machine: Int32(machine), life: life))), at: time)
   }
 
   func beginGame(on machine: Int, _ process: Process<Channel>, _ game: Game) {
@@ -53,6 +60,7 @@ extension Simulation {
     #endif
     if machine < game.settings.bridges {
       var bridge = MultiplexerSettings(user: "s1", password: "p1")
+      bridge.prefersNearDoors = game.settings.scenario?.prefersNearDoors ?? true
       #if MESH_PLANTED_BUGS
         bridge.planted = game.settings.planted
       #endif
@@ -176,7 +184,17 @@ extension Simulation {
       keep(.exited(server, exit), machine, process, game)
     case .keeper(let timer): keep(.deadline(timer), machine, process, game)
     case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
+    case .second:
+      var site = DoorSite()
+      if whole?.draining.contains(machine) == true { site.drained = [directory.identities[machine].host] }
+      handle(.rathena(.site(site)), on: machine, process)
+      for address in process.node.doorsToProbe(now: clock(of: machine)) {
+        let door = machineAt[Endpoint(ipv4: address.ipv4, port: address.port &- 1)]
+        let isOpen = door.map { machines[$0].process != nil && !network.isCutOff($0) } ?? false
+        handle(.rathena(.probed(address, isOpen: isOpen)), on: machine, process)
+      }
     case .loggedSaves: releaseShards(on: machine, process)
+    case .doorClosing: closeDoor(on: machine, process, game)
     case .finalSaves: stopMapServers(on: machine, process, game)
     }
   }
@@ -201,6 +219,16 @@ extension Simulation {
       }
     }
     keep(.wishes(wishes), machine, process, game)
+  }
+
+  func closeDoor(on machine: Int, _ process: Process<Channel>, _ game: Game) {
+    let now = clock(of: machine)
+    let players = process.node.playersToMove(now: now)
+    guard process.whole.mapServers?.doorClosing.isOver(moving: players, now: now) ?? true else {
+      return lookAgain(.doorClosing, machine, process)
+    }
+    handle(.rathena(.ending), on: machine, process)
+    stopMapServers(on: machine, process, game)
   }
 
   /// Players are saved while their shards are still owned here.

@@ -17,8 +17,12 @@ package enum BridgeInput {
   /// The certificate or the link revision of a host may have changed.
   case hostChanged(HostID)
   case linkDown(HostID)
-  /// The shell has probed the port of a host's map door.
-  case doorPort(HostID, isOpen: Bool)
+  /// Comes once a second.
+  case site(DoorSite)
+  /// This node is about to stop.
+  case ending
+  /// The shell has probed one of `addressesToProbe`.
+  case probed(LinkAddress, isOpen: Bool)
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)
@@ -34,6 +38,8 @@ package enum BridgeEvent: Sendable {
   /// For the shell, from a host with the host role.
   case request(topic: UInt8, from: HostID, [UInt8])
   case doorPort(HostID, isOpen: Bool)
+  /// The count of players who were sent to a door that is not known to work for them has reached a power of two.
+  case unprovenDoor(LinkAddress, count: UInt64)
   /// All players are back, or the time is up.
   case drilled(Drill)
   case firewall(FirewallEffect)
@@ -78,12 +84,16 @@ package struct Bridge {
   private var charServer: CharServerLink = CharServerLink()
   private var streams: HostStreams = HostStreams()
   private var histories: [HostID: SaveHistory] = [:]
-  private var doors: DoorChoice = DoorChoice()
+  private var doors: DoorDirectory = DoorDirectory()
+  /// By account, as this host's char door saw them.
+  private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
+  private var unprovenChoices: UInt64 = 0
+  private var isEnding: Bool = false
   /// What the multiplexer was last told of each host.
   private var trust: [HostID: HostTrust] = [:]
   /// Hosts with players at their doors.
   private var doorHosts: Set<HostID> = []
-  /// Messages that wait until this bridge has heard of their reign, or has a lease again.
+  /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
   private var deferred: [HostID: MessageQueue] = [:]
   private var waitsForLease: Bool = false
   /// Planned moves whose players have not all left.
@@ -108,13 +118,20 @@ package struct Bridge {
     case .ownerChanged(let shard): learnOwner(of: shard, mesh, &effects)
     case .message(let bytes, let host): receive(bytes, from: host, mesh, &effects)
     case .linkUp(let host): introduce(to: host, mesh, &effects)
-    case .hostChanged(let host): updateTrust(of: mesh.host(host), mesh, &effects)
+    case .hostChanged(let host):
+      updateTrust(of: mesh.host(host), mesh, &effects)
+      replayDeferredMessages(of: [host], mesh, &effects)
     case .linkDown(let host):
       (deferred[host], histories[host]) = (nil, nil)
+      doors.linkDown(host)
       closeStreams(of: host, mesh, &effects)
       if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
-    case .doorPort(let host, let isOpen):
-      if doors.note(host, isOpen: isOpen) { events.append(.doorPort(host, isOpen: isOpen)) }
+    case .site(let site):
+      for change in doors.refresh(site, mesh) { events.append(.doorPort(change.host, isOpen: change.isOpen)) }
+      if isActive { doors.instructWitnesses(mesh, &effects) } else { doors.forgetWitnesses() }
+      for host in mesh.hosts(withRole: .door) { vacate(host, mesh, &effects) }
+    case .ending: isEnding = true
+    case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
     case .drill(let reign):
       guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
       drill = Drill(reign, in: multiplexer, now: mesh.now)
@@ -147,16 +164,31 @@ package struct Bridge {
   }
 
   /// The map door for a client of this host's char door. The serving bridge is told which map the client will ask for.
-  package func chooseDoor(
-    for player: PlayerKey, on map: LinkMapName?, servingBridge: HostID?, in mesh: any MeshView,
+  package mutating func chooseDoor(
+    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, servingBridge: HostID?, in mesh: any MeshView,
     into effects: inout RathenaEffects
   ) -> LinkAddress? {
-    let door = door(for: player.account, on: map, mesh)
+    sides.set(side, for: player.account)
+    let (door, isProven) = door(for: player.account, on: map, mesh)
+    if let door, !isProven {
+      unprovenChoices += 1
+      if unprovenChoices.nonzeroBitCount == 1 { events.append(.unprovenDoor(door.address, count: unprovenChoices)) }
+    }
     guard let map, let servingBridge else { return door?.address }
     let isExposed = door?.isTrusted == false && mesh.host(servingBridge).revision >= .trust
     effects.sendToBridge(.chosen(player, map, isExposed: isExposed))
     return door?.address
   }
+
+  package func addressesToProbe(in mesh: any MeshView) -> [LinkAddress] { doors.addressesToProbe(mesh) }
+
+  /// The players at a door that is draining or stopping. Nil unless this bridge serves.
+  package func clearance(of host: HostID, in mesh: any MeshView) -> DoorClearance? {
+    isActive ? census(of: host, mesh).clearance : nil
+  }
+
+  /// Players between two doors, whom only this bridge knows.
+  package var playersChangingDoors: Int { multiplexer.parts.sessions.changes.all.count }
 
   /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
   package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
@@ -228,6 +260,16 @@ package struct Bridge {
     _ bytes: UnsafeRawBufferPointer, from id: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
+    // A bridge that has just started may get a link before it has the host's certificate.
+    if mesh.host(id).roles.isEmpty, !mesh.hosts(withRole: []).contains(where: { $0.id == id }) {
+      if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
+      return
+    }
+    if case .offer(let offer) = message {
+      guard isAllowed(message, from: mesh.host(id), mesh, &effects) else { return }
+      doors.note(offer, of: id)
+      return vacate(mesh.host(id), mesh, &effects)
+    }
     // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.
     guard isActive else { return }
     let host = mesh.host(id)
@@ -279,6 +321,9 @@ package struct Bridge {
       if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
       effects.commands.append(.report(host.id))
       events.append(.missingRole(host.id, .bridge))
+    case .offer:
+      if host.roles.contains(.door) { return true }
+      events.append(.missingRole(host.id, .door))
     case .door(let number, _):
       if host.roles.contains(.door) { return true }
       effects.send(.verdict(door: number, .refused), to: host.id)
@@ -322,8 +367,11 @@ package struct Bridge {
     reign.epoch == .none || multiplexer.owner(of: reign.shard).map { $0 == reign || $0.epoch > reign.epoch } ?? false
   }
 
-  private mutating func replayDeferredMessages(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for host in deferred.keys.sorted() {
+  /// Nil: of all hosts.
+  private mutating func replayDeferredMessages(
+    of hosts: [HostID]? = nil, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    for host in hosts ?? deferred.keys.sorted() {
       guard var waiting = deferred.removeValue(forKey: host) else { continue }
       while let message = waiting.first {
         waiting.removeFirst()
@@ -368,10 +416,9 @@ package struct Bridge {
       run(.door(DoorID(host: host, number: number), report), mesh, &effects)
     case .chosen(let player, let map, let isExposed):
       // A bridge of the first release chooses among all doors, and does not say which.
-      run(
-        .chosen(player, map, isExposed: isExposed || sender.revision < .trust && doors.hasUntrusted(mesh)), mesh,
-        &effects)
-    case .prepare, .hello, .request, .update: break  // handled earlier
+      let mayBeExposed = sender.revision < .trust && mesh.hosts(withRole: .door).contains { $0.trustClass != 0 }
+      run(.chosen(player, map, isExposed: isExposed || mayBeExposed), mesh, &effects)
+    case .prepare, .hello, .offer, .request, .update: break  // handled earlier
     }
   }
 
@@ -442,8 +489,11 @@ package struct Bridge {
       events.append(.firewall(effect))
     }
     for event in output.events { events.append(.multiplexer(event)) }
+    let nextDoors = output.doorQuestions.map {
+      MultiplexerInput.nextDoor($0.door, choice(mesh).atReEntry($0, isEnding: isEnding))
+    }
     output.removeAll()
-    for input in exposed { run(input, mesh, &effects) }
+    for input in exposed + nextDoors { run(input, mesh, &effects) }
     if !moves.isEmpty { advanceMoves(mesh, &effects) }
     guard !isKeepingTaken, !unkept.isEmpty else { return }
     isKeepingTaken = true
@@ -457,7 +507,7 @@ package struct Bridge {
     var reader = Reader(bytes)
     guard (try? reader.u16()) == Command.changeServerAnswer,
       let answer = try? ChangeServerFrame(Frame(bytes, table: .toMapServer)),
-      let door = door(for: answer.player.account, on: answer.map, mesh)
+      let door = door(for: answer.player.account, on: answer.map, mesh).door
     else { return nil }
     if !door.isTrusted, multiplexer.needsTrustedDoor(account: answer.player.account) {
       exposed.append(.chosen(answer.player, answer.map, isExposed: true))
@@ -468,12 +518,30 @@ package struct Bridge {
     return frame
   }
 
-  /// A standby does not know which accounts are GMs.
-  private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView) -> DoorChoice.Door? {
-    doors.choose(
-      for: account, avoiding: map.flatMap { multiplexer.owner(of: $0) }?.host,
-      needsTrust: !isActive || multiplexer.needsTrustedDoor(account: account),
-      barring: Set(multiplexer.firewall.quarantined.keys), mesh)
+  // MARK: Doors
+
+  private func choice(_ mesh: any MeshView) -> DoorChoice {
+    DoorChoice(directory: doors, multiplexer: multiplexer, mesh: mesh)
+  }
+
+  private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView)
+    -> (door: DoorAddress?, isProven: Bool)
+  {
+    choice(mesh).atLogin(
+      of: account, from: sides[account] ?? .unknown, owner: map.flatMap { multiplexer.owner(of: $0) }?.host)
+  }
+
+  private func census(of host: HostID, _ mesh: any MeshView) -> DoorCensus {
+    DoorCensus(of: host, choice(mesh), movingShards: Set(moves.keys))
+  }
+
+  /// Moves the players of a door that is draining or stopping.
+  private mutating func vacate(_ host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let state = doors.state(of: host.id)
+    guard isActive, state.isClosing, host.revision >= .doors else { return }
+    let census = census(of: host.id, mesh)
+    for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
+    effects.send(.order(.clearance(census.clearance)), to: host.id)
   }
 
   // MARK: Moves
