@@ -25,10 +25,12 @@ struct WorldScripts {
   init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String]) throws(Fault) {
     guard let root else { return nil }
     let read = TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit).read
+    // The installed extension includes this table only if it can forward calls.
+    let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
     do throws(ScriptFailure) {
       let scripts = try LoadedScripts(isRenewal: isRenewal, maps: maps, read: read)
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
-      ties = ScriptTies(scripts, instances: instances, maps: maps)
+      ties = ScriptTies(scripts, instances: instances, maps: maps, hasExtension: hasExtension)
       facts = try GameFacts(isRenewal: isRenewal, files: files, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
       fileCount = scripts.fileCount

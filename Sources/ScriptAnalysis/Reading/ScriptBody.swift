@@ -146,6 +146,10 @@ struct BodyParser {
       isAssigned || outputs.contains(index) || tokens[index - 1].isSymbol("++") || tokens[index - 1].isSymbol("--")
     let access = ScriptBody.Access(variable: name, isWrite: isWrite, trigger: trigger)
     if body.accesses[access] == nil { body.accesses[access] = tokens[index].line }
+    // An operator such as `+=` also reads.
+    guard isWrite, !outputs.contains(index), tokens[next].text != "=" else { return }
+    let read = ScriptBody.Access(variable: name, isWrite: false, trigger: trigger)
+    if body.accesses[read] == nil { body.accesses[read] = tokens[index].line }
   }
 
   private mutating func assignment(_ command: String, _ positions: ClosedRange<Int>, at index: Int) {

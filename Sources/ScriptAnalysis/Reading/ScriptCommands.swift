@@ -1,6 +1,6 @@
 /// The script commands whose result depends on which map-server runs them.
-enum ScriptCommands {
-  enum Role: Hashable {
+package enum ScriptCommands {
+  package enum Role: Hashable, Sendable {
     /// A map that the same map-server must have loaded.
     case map
     /// An NPC, or an event `NPC::Label`, that the same map-server must have loaded.
@@ -24,16 +24,26 @@ enum ScriptCommands {
     case server
   }
 
-  struct Operand {
-    let role: Role
+  package struct Operand: Sendable {
+    package let role: Role
     /// The index of the argument, from 0.
-    let index: Int
+    package let index: Int
   }
 
-  static let operands: [String: [Operand]] = table.reduce(into: [:]) { result, row in
-    for name in row.commands.split(whereSeparator: \.isWhitespace) {
-      result[String(name), default: []].append(Operand(role: row.role, index: row.index))
+  package static let operands: [String: [Operand]] = {
+    var result: [String: [Operand]] = [:]
+    for row in CommandTable.scriptRows {
+      if let role = role(of: row) { result[row.name, default: []].append(Operand(role: role, index: row.argument)) }
     }
+    for row in otherOperands {
+      for name in row.commands { result[name, default: []].append(Operand(role: row.role, index: row.index)) }
+    }
+    return result
+  }()
+
+  /// Whether the extension makes the command work from any host when this operand is on another shard.
+  static func crossesShards(_ command: String, _ role: Role) -> Bool {
+    role == .destinationBeforeCode || crossing[command]?.contains(role) == true
   }
 
   /// The arguments to which a command assigns.
@@ -51,66 +61,42 @@ enum ScriptCommands {
     "$@arenamembers", "$@arenamembersnum", "$@arenamemberscount", "$@mobdrop_item", "$@mobdrop_rate", "$@mobdrop_count",
   ]
 
-  private static let table: [(role: Role, index: Int, commands: String)] = [
-    (
-      .map, 0,
-      """
-      areaannounce areamobuseskill areamonster areapercentheal areawarp bg_create bg_reserve bg_unbook bg_updatescore
-      checkcell cleanarea cleanmap clone getareadropitem getareausers getfreecell getmapflag getmapguildusers
-      getmapusers guardian guardianinfo gvgoff gvgoff3 gvgon gvgon3 jobcanentermap killmonster killmonsterall
-      mapannounce mapname2id maprespawnguildid mapwarp mobcount monster pvpoff pvpon removemapflag setcastledata setcell
-      setmapflag setmapflagnosave setwall viewpointmap waitingroom2bg instance_warpall
-      """
-    ),
-    (
-      .map, 1,
-      """
-      bg_getareausers bg_join bg_monster bg_warp duplicate getareaunits getmapunits playbgmall unitwarp
-      waitingroom2bg_single
-      """
-    ),
-    (.map, 2, "addrid makeitem makeitem2 makeitem3 makeitem4 searchstores soundeffectall"),
-    (.map, 3, "recovery"),
-    (.map, 4, "warpparty"),
-    (
-      .npc, 0,
-      """
-      awake callshop cloakoffnpc cloakoffnpcself cloakonnpc cloakonnpcself cmdothernpc deltimer delwaitingroom
-      detachnpctimer disablearena disablenpc disablewaitingroomevent doevent donpcevent duplicate duplicate_dynamic
-      enablearena enablenpc enablewaitingroomevent getwaitingroomusers hideoffnpc hideonnpc initnpctimer isnpccloaked
-      kickwaitingroomall movenpc npcshopadditem npcshopattach npcshopdelitem npcshopitem npcshopupdate npcstop
-      setnpcdisplay startnpctimer stopnpctimer unloadnpc waitingroomkick waitingroomkickall
-      """
-    ),
-    (
-      .npc, 1,
-      """
-      addtimer addtimercount chatmes classchange getnpcid getnpctimer getvariableofnpc getwaitingroomstate globalmes
-      mob_setidleevent npcspeed npctalk requestguildinfo setnpctimer
-      """
-    ),
-    (.npc, 2, "npcwalkto progressbar_npc removespecialeffect specialeffect unitwalkto waitingroom"),
-    (.npc, 3, "bg_create clone summon unitwalk waitingroom2bg"),
-    (.npc, 4, "bg_create getmapxy waitingroom2bg waitingroom2bg_single"),
-    (.npc, 5, "guardian waitingroom2bg"),
-    (.npc, 6, "bg_monster monster"),
-    (.npc, 8, "areamonster"),
-    (.castle, 0, "getcastledata"),
-    (.destination, 0, "warp warpguild warppartner warpparty warpwaitingpc"),
-    (.destination, 1, "mapwarp"),
-    (.destination, 2, "warpportal"),
-    (.destination, 5, "areawarp"),
-    (.instance, 0, "instance_create instance_enter"),
-    (.variable, 0, "getd setd"),
-    (.query, 0, "query_logsql query_sql"),
-    (.binding, 1, "bindatcmd"),
-    (.atCommand, 0, "atcommand charcommand useatcmd"),
-    (
-      .server, 0,
-      """
-      addmonsterdrop agitend agitend2 agitend3 agitstart agitstart2 agitstart3 day delmonsterdrop night setbattleflag
-      setiteminfo setitemscript
-      """
-    ),
+  private static let crossing: [String: Set<Role>] = CommandTable.scriptRows.reduce(into: [:]) { result, row in
+    if row.worksFromAnyHost, let role = role(of: row) { result[row.name, default: []].insert(role) }
+  }
+
+  /// Operands that do not name a map, an NPC or a player of another shard, and so are not in the command table.
+  private static let otherOperands: [(role: Role, index: Int, commands: [String])] = [
+    (.destination, 0, ["warp", "warpguild", "warppartner", "warpparty", "warpwaitingpc"]),
+    (.destination, 1, ["mapwarp"]),
+    (.destination, 2, ["warpportal"]),
+    (.destination, 5, ["areawarp"]),
+    (.instance, 0, ["instance_create", "instance_enter"]),
+    (.variable, 0, ["getd", "setd"]),
+    (.query, 0, ["query_logsql", "query_sql"]),
+    (.atCommand, 0, ["atcommand", "charcommand", "useatcmd"]),
   ]
+
+  /// Their map or NPC need not be loaded: it is a destination, or the name is only translated.
+  private static let untied: Set<String> = [
+    "warpportal", "warpwaitingpc", "naviregisterwarp", "navigateto", "instance_npcname", "getcastlename",
+  ]
+
+  /// Changes that last and concern every map. Other commands with the operand `world` do not affect the grouping.
+  private static let serverWide: Set<String> = [
+    "addmonsterdrop", "agitend", "agitend2", "agitend3", "agitstart", "agitstart2", "agitstart3", "day",
+    "delmonsterdrop", "night", "setbattleflag", "setiteminfo", "setitemscript",
+  ]
+
+  private static func role(of row: CommandTable.Row) -> Role? {
+    guard !untied.contains(row.name) else { return nil }
+    return switch row.operand {
+    case .map: .map
+    case .npc, .event: row.name == "bindatcmd" ? .binding : .npc
+    // Only the castle's own map-server may change its data.
+    case .castle: row.reach == .answered ? .castle : .map
+    case .world: serverWide.contains(row.name) ? .server : nil
+    case .name, .character, .account, .player, .unit, .party, .guild, .none: nil
+    }
+  }
 }

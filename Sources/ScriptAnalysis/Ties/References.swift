@@ -21,6 +21,8 @@ struct References {
     let subject: String
     let place: Place
     let trigger: ScriptBody.Trigger
+    /// The extension makes the command work wherever its target is.
+    var crossesShards: Bool = false
   }
 
   private(set) var all: [Reference] = []
@@ -28,13 +30,15 @@ struct References {
   private(set) var destinations: [MapName?: Set<MapName>] = [:]
   /// NPCs that serve an `@` command.
   private(set) var boundNPCs: Set<Int> = []
+  let hasExtension: Bool
   private let scripts: LoadedScripts
   private var mapIndex: NameIndex
   private var npcIndex: NameIndex
   private var npcsByLabel: [String: [Int]] = [:]
 
-  init(_ scripts: LoadedScripts, maps: [MapName]) {
+  init(_ scripts: LoadedScripts, maps: [MapName], hasExtension: Bool) {
     self.scripts = scripts
+    self.hasExtension = hasExtension
     mapIndex = NameIndex(maps.map(\.text))
     npcIndex = NameIndex(scripts.npcByName.keys)
     for (index, npc) in scripts.npcs.enumerated() {
@@ -80,7 +84,8 @@ struct References {
           let subject = effect.role == .server ? value : "\(effect.command) \(NamePattern.shown(value))"
           all.append(
             Reference(
-              npc: npc, target: target, kind: kind, subject: subject, place: effect.place, trigger: effect.trigger))
+              npc: npc, target: target, kind: kind, subject: subject, place: effect.place, trigger: effect.trigger,
+              crossesShards: hasExtension && ScriptCommands.crossesShards(effect.command, effect.role)))
         }
       }
     }

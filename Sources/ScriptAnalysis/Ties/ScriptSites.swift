@@ -12,6 +12,8 @@ struct ScriptSites {
   private(set) var entrancesOfTemplate: [MapName: Set<MapName>] = [:]
   /// Floating NPCs whose callers affect each other, through a timer, a variable or a map.
   private(set) var stateful: Set<Int> = []
+  /// The floating NPCs whose callers must share a shard. The extension leaves only timers to each map-server.
+  private(set) var tying: Set<Int> = []
   /// Floating NPCs that players on any map can start.
   private var roaming: Set<Int>
   private var called: Set<Int> = []
@@ -25,6 +27,7 @@ struct ScriptSites {
     self.scripts = scripts
     roaming = references.boundNPCs
     classify(references)
+    if !references.hasExtension { tying = stateful }
     locateFloatingNPCs(references)
     let mapsByName = instances.mapsByName
     for reference in references.all {
@@ -87,7 +90,10 @@ struct ScriptSites {
     }
     for (index, npc) in scripts.npcs.enumerated() where npc.map == nil {
       guard let body = npc.body.map({ scripts.bodies[$0] }) else { continue }
-      if body.hasTimer { stateful.insert(index) }
+      if body.hasTimer {
+        stateful.insert(index)
+        tying.insert(index)
+      }
       // Its event handlers can jump to any of its labels.
       if !body.playerEvents.isEmpty { roaming.insert(index) }
     }
@@ -97,7 +103,9 @@ struct ScriptSites {
         if reference.subject.hasPrefix("getvariableofnpc") { stateful.insert(callee) }
         if let npc = reference.npc, isFloating(npc) { callees[npc, default: []].insert(callee) }
       }
-      if let npc = reference.npc, isFloating(npc), reference.trigger != .startup { stateful.insert(npc) }
+      if let npc = reference.npc, isFloating(npc), reference.trigger != .startup, !reference.crossesShards {
+        stateful.insert(npc)
+      }
     }
     var pending = Array(roaming)
     while let npc = pending.popLast() { pending += (callees[npc] ?? []).filter { roaming.insert($0).inserted } }
@@ -110,7 +118,8 @@ struct ScriptSites {
       switch (reference.target, scripts.npcs[npc].map) {
       case (.floatingNPC(let callee), let map?): floating[callee, default: []].insert(map)
       case (.floatingNPC(let callee), nil) where stateful.contains(callee): teams.join(npc, callee)
-      case (.maps(let maps), nil) where reference.trigger != .startup && reference.kind == .call:
+      case (.maps(let maps), nil)
+      where reference.trigger != .startup && reference.kind == .call && !reference.crossesShards:
         floating[npc, default: []].formUnion(maps)
       default: break
       }

@@ -10,11 +10,12 @@ package struct ScriptTies {
   package let instanceMaps: [MapName]
   let graph: MapGraph
 
-  package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>) {
+  /// - Parameter hasExtension: the map-servers forward calls and share variables, so most ties do not apply.
+  package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, hasExtension: Bool = false) {
     let sorted = maps.sorted()
-    let references = References(scripts, maps: sorted)
+    let references = References(scripts, maps: sorted, hasExtension: hasExtension)
     let sites = ScriptSites(scripts, references, instances: instances)
-    var collector = TieCollector(sites: sites)
+    var collector = TieCollector(sites: sites, variables: VariableTies(areShared: hasExtension))
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
     for reference in references.all where sites.runs(reference.npc) { collector.add(reference) }
@@ -29,9 +30,11 @@ private struct TieCollector {
   private let sites: ScriptSites
   private let templates: Set<MapName>
   private var ties: Set<Tie> = []
-  private var variables: VariableTies = VariableTies()
+  private var variables: VariableTies
 
-  init(sites: ScriptSites) { (self.sites, templates) = (sites, sites.templates) }
+  init(sites: ScriptSites, variables: VariableTies) {
+    (self.sites, templates, self.variables) = (sites, sites.templates, variables)
+  }
 
   func finish() -> Set<Tie> { ties.union(variables.ties(sites)) }
 
@@ -53,7 +56,7 @@ private struct TieCollector {
       for (label, line) in body.playerEvents { flag(.serverWide, label, Place(file: body.file, line: line)) }
     }
     for (map, event, place) in scripts.spawnEvents {
-      guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.stateful.contains(npc)
+      guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.tying.contains(npc)
       else { continue }
       tie(.call, "monster \(event)", place, sites.maps(of: npc).union([map]))
     }
@@ -71,8 +74,11 @@ private struct TieCollector {
       tie(kind, subject, place, own.union(maps))
     }
     switch reference.target {
+    case .maps where reference.crossesShards, .server where reference.crossesShards,
+      .unknown where reference.crossesShards:
+      break
     case .maps(let maps): need(maps)
-    case .floatingNPC(let npc): if sites.stateful.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
+    case .floatingNPC(let npc): if sites.tying.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
     case .instance(let name): need(sites.entrances[name] ?? [])
     case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
     case .server:

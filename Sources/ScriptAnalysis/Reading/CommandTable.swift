@@ -1,0 +1,34 @@
+/// What each script command does across shards, as `extension/mesh/commands.inc` states it.
+package enum CommandTable {
+  package enum Reach: String, Sendable {
+    case local, forwarded, answered
+    case oneShard = "one_shard"
+  }
+
+  package enum Operand: String, Sendable {
+    case map, npc, event, name, character, account, player, unit, party, guild, castle, world, none
+  }
+
+  package struct Row: Equatable, Sendable {
+    /// In lower case.
+    package let name: String
+    package let reach: Reach
+    package let operand: Operand
+    /// The operand's position, from 0.
+    package let argument: Int
+    /// A volunteer's host may not make the call, or only with some arguments.
+    package let needsClassZero: Bool
+
+    var worksFromAnyHost: Bool { reach != .oneShard && !needsClassZero }
+  }
+
+  package static let scriptRows: [Row] = generatedRows.split(separator: "\n").map { line in
+    let fields = line.split(separator: " ").map(String.init)
+    guard fields.count == 5, let reach = Reach(rawValue: fields[1]), let operand = Operand(rawValue: fields[2]),
+      let argument = Int(fields[3])
+    else { preconditionFailure("the generated command table has the row \(line)") }
+    return Row(
+      name: fields[0], reach: reach, operand: operand, argument: argument,
+      needsClassZero: ["trusted", "guarded"].contains(fields[4]))
+  }
+}

@@ -1,0 +1,59 @@
+import ScriptAnalysis
+import Testing
+
+/// Ties in a tree with the extension.
+@Suite struct ExtensionTieTests {
+  static let commands: [(code: String, without: String, with: String)] = [
+    (#"donpcevent "Bob::OnGo";"#, "call aa bb", ""),
+    (#"if (getmapusers("cc") > 1) end;"#, "call aa cc", ""),
+    (#"monster "cc",1,1,"x",1,1,"Bob::OnGo";"#, "call aa bb; call aa cc", ""),
+    (#".@g = getcastledata("cc",1);"#, "castle aa cc", ""),
+    (#"warp "bb",1,1; getitem 1,1;"#, "warp aa bb", ""),
+    (#"input .@n$; enablenpc .@n$;"#, "computed", ""),
+    ("agitstart;", "server-wide", ""),
+    (#"setitemscript 1,"{}";"#, "server-wide", "server-wide"),
+    (#"bg_warp 1,"cc",1,1;"#, "call aa cc", "call aa cc"),
+    (#"getwaitingroomusers "Bob";"#, "call aa bb", "call aa bb"),
+    // Class 0 hosts alone may forward this one.
+    (#"npcshopitem "Bob",1,1;"#, "call aa bb", "call aa bb"),
+    (".@a = $set;", "variable aa bb", ""),
+    ("$set = 2;", "variable aa bb", ""),
+    ("$read++;", "variable aa bb", ""),
+    ("$set++;", "variable aa bb", "variable aa bb"),
+    ("$set[1] += 2;", "variable aa bb", "variable aa bb"),
+    ("set $set, $set + 1;", "variable aa bb", "variable aa bb"),
+    ("if (!$set) $set = 1;", "variable aa bb", "variable aa bb"),
+    ("$raised = 0;", "variable aa bb", "variable aa bb"),
+    (".@a = $raised;", "variable aa bb", ""),
+  ]
+
+  private func summaries(_ script: String) throws -> [String] {
+    try [false, true].map { hasExtension in
+      var tree = ToyTree(script)
+      tree.hasExtension = hasExtension
+      return try tree.summary()
+    }
+  }
+
+  @Test(arguments: commands) func onlyWhatCannotCrossTies(code: String, without: String, with: String) throws {
+    let bob = npc("bb", "Bob", "OnGo: $set = 1; .@a = $read; ++$raised;")
+    #expect(try summaries(bob + npc("aa", "Ann", code)) == [without, with])
+  }
+
+  @Test func floatingNPCsTieThroughTimersAndLocalCommands() throws {
+    let callers = npc("aa", "A", #"doevent "F::OnGo";"#) + npc("bb", "B", #"doevent "F::OnGo";"#)
+    #expect(try summaries(npc("-", "F", #"OnGo: cleanmap "cc";"#) + callers) == ["call aa bb cc", ""])
+    #expect(try summaries(npc("-", "F", "OnGo: initnpctimer; end; OnTimer1: end;") + callers)[1] == "call aa bb")
+    #expect(try summaries(npc("-", "F", #"OnGo: bg_warp 1,"cc",1,1;"#) + callers)[1] == "call aa bb cc")
+    #expect(try summaries(npc("-", "F", "OnGo: .n++;") + callers)[1] == "npc-variable aa bb")
+  }
+
+  @Test func playerEventsAreReportedOnlyForUpdatesThatCanBeLost() throws {
+    #expect(try summaries(npc("-", "F", "OnPCLoginEvent: $last = 1;")) == ["server-wide", ""])
+    #expect(try summaries(npc("-", "F", "OnPCLoginEvent: $logins++;")) == ["server-wide", "server-wide"])
+  }
+
+  @Test func duplicatesStillNeedTheirOriginal() throws {
+    #expect(try summaries(npc("aa", "A", "end;") + "bb,1,1,1|duplicate(A)|B|1\n")[1] == "duplicate aa bb")
+  }
+}
