@@ -8,6 +8,8 @@ package enum BridgeRequest: Hashable, Sendable {
   case queue
   /// -> `GameLogsReply`
   case logs
+  /// -> `CallsReply`
+  case calls
   /// Players by account, at most `playersLimit` of them, behind the account `after`. With `map` only those who are on that
   /// map, or on the shard of that name. -> `PlayersReply`
   case players(on: String?, after: UInt32)
@@ -27,7 +29,7 @@ package enum BridgeRequest: Hashable, Sendable {
   package var changesSomething: Bool {
     switch self {
     case .drill, .scheduleDrill: true
-    case .status, .frames, .queue, .logs, .players, .player, .drills: false
+    case .status, .frames, .queue, .logs, .calls, .players, .player, .drills: false
     }
   }
 
@@ -37,6 +39,7 @@ package enum BridgeRequest: Hashable, Sendable {
     case .frames: "bridge.frames"
     case .queue: "bridge.queue"
     case .logs: "bridge.logs"
+    case .calls: "bridge.calls"
     case .players: "players"
     case .player: "player"
     case .drill: "drill.run"
@@ -57,7 +60,7 @@ extension BridgeRequest {
 
   var form: Form {
     switch self {
-    case .status, .frames, .queue, .logs, .drills: Form()
+    case .status, .frames, .queue, .logs, .calls, .drills: Form()
     case .drill(let shard): Form(name: shard)
     case .scheduleDrill(let minute): Form(minute: minute)
     case .players(let map, let after): Form(map: map, after: after == 0 ? nil : after)
@@ -67,7 +70,7 @@ extension BridgeRequest {
 
   static let verbs: Set = [
     "bridge.status", "bridge.frames", "bridge.queue", "players", "player", "drill.run", "drill.history",
-    "drill.schedule", "bridge.logs",
+    "drill.schedule", "bridge.logs", "bridge.calls",
   ]
 
   /// `nil` when the verb is none of these.
@@ -77,6 +80,7 @@ extension BridgeRequest {
     case "bridge.frames": self = .frames
     case "bridge.queue": self = .queue
     case "bridge.logs": self = .logs
+    case "bridge.calls": self = .calls
     case "players":
       self = .players(on: try form.map.map { map throws(Fault) in try Self.word(map, "map") }, after: form.after ?? 0)
     case "player": self = .player(try Self.word(form.name, "name"))

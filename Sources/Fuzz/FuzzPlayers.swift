@@ -179,6 +179,16 @@ struct FuzzBridge {
     }
   }
 
+  /// A message of the host's extension; what all extensions get.
+  mutating func relay(_ message: RelayMessage, from reign: Reign) -> [RelayMessage] {
+    for host in [FuzzPlayers.home.host, FuzzPlayers.stranger.host] {
+      handle(.streamExtended(StreamID(host.rawValue), isLogged: true, hasRelay: true))
+    }
+    multiplexer.handle(.relay(message, StreamID(reign.host.rawValue)), now: now, into: &effects)
+    defer { effects.removeAll() }
+    return effects.relays.map(\.message)
+  }
+
   mutating func pass(seconds: UInt64) {
     now.monotonic += Nanoseconds.seconds(seconds)
     let due = deadlines.filter { $0.at <= now.monotonic }

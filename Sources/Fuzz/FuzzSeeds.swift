@@ -48,6 +48,7 @@ package enum FuzzSeeds {
     case .worldBundle: return [FuzzMaps.shared.bundle.bytes]
     case .worldMessage: return FuzzMaps.shared.messages
     case .worldText: return texts([FuzzMaps.shardFile, FuzzMaps.mapList])
+    case .relay: return RelayFuzz.seeds
     case .mapState: return MapStateFuzz.seeds
     case .gameLogs: return GameLogsFuzz.seeds
     case .scripts: return texts(FuzzScripts.seeds)

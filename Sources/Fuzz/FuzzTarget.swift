@@ -45,6 +45,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case mapDoor = "map-door"
   case routeTable = "route-table"
   case mapState = "map-state"
+  case relay
 
   package func run(_ bytes: UnsafeRawBufferPointer) {
     switch self {
@@ -78,6 +79,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .worldBundle: fuzzWorldBundle(bytes)
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)
+    case .relay: RelayFuzz.run(bytes)
     case .mapState: MapStateFuzz.run(bytes)
     case .gameLogs: GameLogsFuzz.run(bytes)
     case .scripts: fuzzScripts(bytes)

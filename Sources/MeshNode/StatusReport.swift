@@ -33,7 +33,7 @@ extension Shell {
       at: Timestamp(nanoseconds: now.wall), network: networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards,
       warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + voterWarnings
-        + (rathena?.firewall?.warnings ?? []) + extensionWarnings + risks)
+        + (rathena?.firewall?.warnings ?? []) + extensionWarnings + callWarnings + risks)
     reply.play = play?.counts
     reply.extensions = extensionEntries
     return reply

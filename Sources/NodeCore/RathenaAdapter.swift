@@ -248,7 +248,7 @@ extension Node {
     _ bytes: UnsafeRawBufferPointer, on carrier: LinkChannel, to host: HostID, _ now: Now, _ effects: inout NodeEffects
   ) {
     let isSent = linkQueues.send(
-      bytes, on: carrier, to: host, isBridge: host == rathena.bridge, through: &channel, now: now,
+      bytes, on: carrier, to: host, isBridge: host == rathena.bridge || rathena.isActive, through: &channel, now: now,
       into: &effects.channel)
     if !isSent { obey(.breakLink(host), now, &effects) }
   }

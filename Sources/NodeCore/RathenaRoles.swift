@@ -56,6 +56,14 @@ package struct RathenaRoles {
   /// Nil unless this host owns the shard.
   package func mapState(of shard: ShardID, now: Now) -> MapStateSight? { mapHost.links.mapState(of: shard, now: now) }
 
+  /// Nil unless this host is the serving bridge.
+  package var relay: RelaySight? { isActive ? ownBridge?.multiplexer.relay : nil }
+
+  /// Empty unless this host is the serving bridge.
+  package func sharedVariables(after version: UInt32) -> [SharedVariable] {
+    isActive ? ownBridge?.multiplexer.sharedVariables(after: version) ?? [] : []
+  }
+
   /// For diagnostics.
   package func situation(of account: UInt32) -> [String] {
     door.situation(of: account) + (isActive ? [multiplexer?.situation(of: account) ?? ""] : [])
@@ -342,6 +350,7 @@ package struct RathenaRoles {
     let revision = mesh.host(host).revision
     door.handle(.bridgeMovesPlayers(revision >= .doors), in: mesh, into: &effects)
     door.handle(.bridgeReadsIntents(revision >= .trust), in: mesh, into: &effects)
+    door.handle(.bridgeReadsTypedText(revision >= .relay), in: mesh, into: &effects)
     tell(.bridgeUnderstands(revision), mesh, &effects)
   }
 

@@ -22,6 +22,7 @@ struct RequestsTests {
     .shards(.unpin(map: "prontera")), .shards(.history(shard: "prt")),
     .shards(.restore(StateRestore(shard: "prt", snapshot: 412))),
     .shards(.restore(StateRestore(shard: "prt", snapshot: .max, plan: "412-41", reason: "items doubled"))),
+    .bridge(.calls),
     .bridge(.status), .bridge(.frames), .bridge(.queue), .bridge(.players(on: nil, after: 0)),
     .bridge(.players(on: "prontera", after: .max)), .bridge(.player("Ayla")),
     .bridge(.drill(shard: nil)), .bridge(.drill(shard: "prt")), .bridge(.drills), .bridge(.scheduleDrill(minute: 270)),

@@ -91,6 +91,17 @@ private struct HostRig {
     effects.barriers = []
   }
 
+  mutating func commit(_ call: RelayMessage) {
+    say(ExtensionMessage.relay(call).encoded())
+    commit([], [record(.variable, "$calls")])
+  }
+
+  mutating func takeRelayed() -> [RelayMessage] {
+    effects.takeToBridge().compactMap { bytes in
+      bytes.withUnsafeBytes { if case .relay(_, let call)? = try? CharLinkMessage.FromHost($0) { call } else { nil } }
+    }
+  }
+
   /// The saves and mail that have gone to the bridge since the last call.
   mutating func takeSent() -> [[UInt8]] {
     effects.takeToBridge().compactMap { bytes in
@@ -118,6 +129,42 @@ private struct HostRig {
     #expect(rig.takeSent().isEmpty)
     rig.acknowledge()
     #expect(rig.takeSent() == [seller, buyer])
+  }
+
+  /// A successor continues the calling script from the last replicated batch, so an earlier call could be repeated.
+  @Test(arguments: [true, false]) func aCallLeavesOnlyWithItsReplicatedBatch(isReplicated: Bool) {
+    let call = RelayMessage(topic: 66, .all, body: [1])
+    var rig = HostRig()
+    rig.start()
+    rig.commit(call)
+    #expect(rig.takeRelayed().isEmpty)
+    if !isReplicated { rig.handle(.lost(HostRig.shard)) }
+    rig.acknowledge()
+    #expect(rig.takeRelayed() == (isReplicated ? [call] : []))
+  }
+
+  @Test func aCallIsNotRepeatedForANewBridgeOrByASuccessor() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit(RelayMessage(topic: 66, .all, body: [1]))
+    rig.acknowledge()
+    #expect(rig.takeRelayed().count == 1)
+    for input in [MapHostInput.bridgeClosed(isLost: true), .bridgeOpened(HostRig.peer)] { rig.handle(input) }
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    successor.start()
+    successor.acknowledge()
+    #expect(rig.takeRelayed().isEmpty && successor.takeRelayed().isEmpty)
+  }
+
+  @Test func aQuestionIsAnsweredAtOnceIfTheBridgeHasNoRelay() throws {
+    var question = RelayMessage(topic: 66, .all, body: [1])
+    question.request = 7
+    var rig = HostRig(revision: .mapState)
+    rig.start()
+    rig.commit(question)
+    #expect(rig.written.last == ExtensionMessage.relay(try #require(question.receipt(receivers: 0))).encoded())
+    rig.acknowledge()
+    #expect(rig.takeRelayed().isEmpty)
   }
 
   @Test func anIncompleteBatchHasNoEffect() {

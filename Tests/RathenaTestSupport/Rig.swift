@@ -20,6 +20,8 @@ struct Rig {
   var closedStreams: [StreamID] = []
   var calledAnew: [HostID] = []
   var distrusted: [StreamID] = []
+  var relays: [StreamID: [RelayMessage]] = [:]
+  var variables: [SharedVariable] = []
   var upstreamCloses = 0
   var savesAlong = 0
   var deadlines: [Deadline] = []
@@ -78,6 +80,8 @@ struct Rig {
     closedStreams += effects.closedStreams
     calledAnew += effects.calledAnew
     distrusted += effects.distrusted
+    for relay in effects.relays { relays[relay.stream, default: []].append(relay.message) }
+    variables += effects.variables
     deadlines += effects.deadlines
     timers += effects.deadlines
     if effects.closesUpstream { upstreamCloses += 1 }
@@ -141,6 +145,7 @@ struct Rig {
     doors = []
     closedStreams = []
     calledAnew = []
+    relays = [:]
     deadlines = []
   }
 

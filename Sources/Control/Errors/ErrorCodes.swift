@@ -145,6 +145,7 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   // Players.
   case playerUnknown = "M150"
   case drillRefused = "M151"
+  case callsMissed = "M152"
 
   // The firewall.
   case hostQuarantined = "M170"

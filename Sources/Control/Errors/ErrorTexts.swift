@@ -150,6 +150,7 @@ extension ErrorCode {
     // MARK: Players
     case .playerUnknown: .playerUnknown
     case .drillRefused: .drillRefused
+    case .callsMissed: .callsMissed
 
     // MARK: The firewall
     case .hostQuarantined: .hostQuarantined

@@ -39,7 +39,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(BridgeReply.self, "bridge status"), ReplySchema(BridgeFramesReply.self, "bridge frames"),
       ReplySchema(BridgeQueueReply.self, "bridge queue"), ReplySchema(PlayersReply.self, "players", "who"),
       ReplySchema(PlayerReply.self, "player"), ReplySchema(DrillReply.self, "drill run"),
-      ReplySchema(GameLogsReply.self, "bridge logs"),
+      ReplySchema(GameLogsReply.self, "bridge logs"), ReplySchema(CallsReply.self, "bridge calls"),
       ReplySchema(DrillsReply.self, "drill history", "drill schedule"),
       ReplySchema(FirewallReply.self, "firewall status"),
       ReplySchema(IncidentsReply.self, "firewall list", "firewall show"),

@@ -28,6 +28,7 @@ extension Shell {
         return .line(reply.line())
       case .drill(let shard): return try beginDrill(shard, for: connection)
       case .logs: return .line(gameLogsReply.line())
+      case .calls: return .line(callsReply(bridgeReporter.view).line())
       case .drills: return .line(drillsReply.line())
       case .scheduleDrill(let minute): return try scheduleDrill(minute)
       }

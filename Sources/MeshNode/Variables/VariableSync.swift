@@ -6,6 +6,8 @@ import KeyStore
 import Logging
 import MapShard
 import NodeCore
+import RathenaBridge
+import RathenaMapHost
 import Wire
 import WorldData
 
@@ -13,12 +15,15 @@ import WorldData
 protocol VariableSyncNode: AnyObject {
   /// The state of each shard of which this host has a copy.
   var heldStates: [(shard: ShardID, state: MapShard.ShardState, isOwned: Bool)] { get }
+  /// Empty unless this host is the bridge and has the operator's database, and none of its map-servers serves.
+  func unwrittenVariables(after version: UInt32) -> [SharedVariable]
   /// A refused write is repeated in the next round.
   func write(_ value: [UInt8], at place: VariableExchange.Place)
   func tell(_ announcement: Announcement)
 }
 
 /// Carries `$` variables between this host's database and its shards' state, for map-servers without the extension.
+/// With the extension, it only writes what `MapregMirror` finds.
 final class VariableSync {
   private static let period: UInt64 = Nanoseconds.seconds(2)
   private static let pauseAfterFailure: UInt64 = Nanoseconds.seconds(30)
@@ -28,6 +33,7 @@ final class VariableSync {
   private let own: HostID
   private let helper: LogHelper
   private var exchange: VariableExchange = VariableExchange()
+  private var mirror: MapregMirror = MapregMirror()
   private var nextAt: UInt64 = 0
   private var warnedAt: UInt64?
 
@@ -42,7 +48,7 @@ final class VariableSync {
 
   /// Once a second.
   func tick(isNeeded: Bool) {
-    guard isNeeded else { return stop() }
+    guard isNeeded else { return tickMirror() }
     helper.tick()
     guard !helper.isBusy, loop.now.monotonic >= nextAt else { return }
     nextAt = loop.now.monotonic &+ VariableSync.period
@@ -52,7 +58,16 @@ final class VariableSync {
 
   func stop() {
     helper.stop()
-    exchange = VariableExchange()
+    (exchange, mirror) = (VariableExchange(), MapregMirror())
+  }
+
+  private func tickMirror() {
+    helper.tick()
+    guard !helper.isBusy, loop.now.monotonic >= nextAt else { return }
+    let (messages, unfit) = mirror.messages(
+      for: node.unwrittenVariables(after: mirror.version), at: SystemClock.wall / 1_000_000_000)
+    if unfit > 0 { tell("\(Plural.of(unfit, "value")) in another encoding than UTF-8 cannot be written to mapreg") }
+    if !messages.isEmpty { ask(messages, nil) }
   }
 
   private func storedBuckets() -> [VariableExchange.Place: [UInt8]] {
@@ -67,8 +82,8 @@ final class VariableSync {
     return stored
   }
 
-  /// Sends the messages from last to first.
-  private func ask(_ messages: [[UInt8]], _ stored: [VariableExchange.Place: [UInt8]]) {
+  /// Sends the messages from last to first. Without `stored`, nothing is written to the shards.
+  private func ask(_ messages: [[UInt8]], _ stored: [VariableExchange.Place: [UInt8]]?) {
     helper.ask(messages.last ?? []) { [weak self] result in
       guard let self else { return }
       let answer: VariableAnswer =
@@ -82,6 +97,7 @@ final class VariableSync {
         return stop()
       }
       exchange.note(answer)
+      guard let stored else { return messages.count > 1 ? ask(messages.dropLast(), nil) : () }
       guard messages.count <= 1, answer.state == .current else { return ask(messages.dropLast(), stored) }
       exchange.noteMerged(stored)
       let owned = node.heldStates.filter(\.isOwned).map(\.shard)
@@ -106,6 +122,11 @@ extension Shell: VariableSyncNode {
     (activeWorld()?.world.shards ?? []).compactMap { shard in
       node.shards.committedState(of: shard.id).map { (shard.id, $0, node.shards.acts(for: shard.id, at: loop.now)) }
     }
+  }
+
+  func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
+    guard rathena?.hasOperatorDatabase == true, !node.rathena.links.contains(where: \.isOwner) else { return [] }
+    return node.rathena.sharedVariables(after: version)
   }
 
   func write(_ value: [UInt8], at place: VariableExchange.Place) {

@@ -330,7 +330,7 @@ package struct Bridge {
       events.append(.missingRole(host.id, .door))
     // A host whose certificate has changed may still hand its shards over.
     case .gone, .moving, .leaving: return true
-    case .open, .frame, .update, .extended, .left, .caughtUp, .request:
+    case .open, .frame, .update, .extended, .relay, .left, .caughtUp, .request:
       if host.roles.contains(.host) { return true }
       // The stream ends, because a later acknowledgement on it would cover the refused frame.
       switch message {
@@ -397,7 +397,10 @@ package struct Bridge {
     case .frame(let number, let epoch, let sequence, let bytes):
       if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
     case .extended(let number, let isLogged):
-      if let id = streams[host, number] { run(.streamExtended(id, isLogged: isLogged), mesh, &effects) }
+      if let id = streams[host, number] {
+        run(.streamExtended(id, isLogged: isLogged, hasRelay: sender.revision >= .relay), mesh, &effects)
+      }
+    case .relay(let number, let message): if let id = streams[host, number] { run(.relay(message, id), mesh, &effects) }
     case .left(let earlier, let epoch, let sequence, let bytes):
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
       run(.leftSave(bytes, earlier, sequence: sequence), mesh, &effects)
@@ -445,12 +448,24 @@ package struct Bridge {
       effects.send(.distrust(stream: origin.number), to: origin.host)
     }
     var exposed: [MultiplexerInput] = []
-    for frame in output.downstream {
+    var relays = output.relays[...]
+    func sendRelays(before index: Int) {
+      while let relay = relays.first, relay.before <= index {
+        relays.removeFirst()
+        if let origin = streams[relay.stream] {
+          effects.send(.relay(stream: origin.number, relay.message), to: origin.host)
+        }
+      }
+    }
+    for (index, frame) in output.downstream.enumerated() {
+      sendRelays(before: index)
       guard let origin = streams[frame.stream] else { continue }
       let redirected = redirect(bytes(frame.message), mesh, exposed: &exposed)
       redirected?.withUnsafeBytes { effects.send(.frame(stream: origin.number, $0), to: origin.host) }
       if redirected == nil { effects.send(.frame(stream: origin.number, bytes(frame.message)), to: origin.host) }
     }
+    sendRelays(before: .max)
+    effects.writes += output.variables.map(BridgeState.write)
     for (stream, save) in output.comeAlong {
       guard let origin = streams[stream] else { continue }
       save.bytes.withUnsafeBytes { effects.send(.comeAlong(stream: origin.number, $0), to: origin.host) }

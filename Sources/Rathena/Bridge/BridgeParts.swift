@@ -11,6 +11,7 @@ struct BridgeParts {
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
   var attachments: UnsavedAttachments = UnsavedAttachments()
+  var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
 
   init(settings: MultiplexerSettings) {
@@ -20,7 +21,7 @@ struct BridgeParts {
     policy = Policy(settings: settings.policy)
   }
 
-  var scene: Scene { Scene(sessions: sessions, backend: backend, guildStorages: guildStorages) }
+  var scene: Scene { Scene(sessions: sessions, backend: backend, guildStorages: guildStorages, relay: relay) }
   var presence: Presence { sessions.presence }
   var isActive: Bool { backend.shards.isActive }
   var isLinked: Bool { backend.upstream.isReady }
@@ -100,7 +101,14 @@ struct BridgeParts {
     for request in policy.takeRequests() { step.sendUp(upTo: request.count) { $0.append(request) } }
   }
 
+  mutating func receive(_ message: RelayMessage, from id: StreamID, until deadline: UInt64, _ step: inout Step) {
+    guard let stream = backend.servers[id] else { return }
+    relay.receive(
+      message, from: stream, until: deadline, &policy, sessions, backend, quarantined: gate.firewall.quarantined, &step)
+  }
+
   mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
+    if let accepted = try? AuthAcceptedFrame(entry) { relay.playerEnters(accepted, at: stream.id, &step) }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, to: stream, in: scene, &step)
     }

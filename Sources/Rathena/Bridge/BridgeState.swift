@@ -15,6 +15,7 @@ package import Wire
 /// | "@account/" account 4 | an `AccountRecord` |
 /// | "@quarantine/" host 8 | since when, in Unix nanoseconds 8 |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
+/// | "@var/" key | a `SharedVariable` |
 package enum BridgeState {
   package static let name: String = "@bridge"
   package static let shard: ShardID = .bridge
@@ -26,6 +27,9 @@ package enum BridgeState {
   private static let castle: [UInt8] = Array("@castle/".utf8)
   private static let guild: [UInt8] = Array("@guild/".utf8)
   private static let quarantine: [UInt8] = Array("@quarantine/".utf8)
+  private static let variable: [UInt8] = Array("@var/".utf8)
+
+  static func write(_ shared: SharedVariable) -> StateWrite { (shard, variable + shared.key, shared.encoded) }
 
   static func write(_ change: MultiplexerEffects.PresenceChange) -> StateWrite {
     switch change {
@@ -154,6 +158,11 @@ package enum BridgeState {
     if key.starts(with: quarantine) {
       return try parse(key.dropFirst(quarantine.count), value) { name, reader throws(WireError) in
         .input(.firewall(.inherit(try name.hostID(), since: try reader.u64())))
+      }
+    }
+    if key.starts(with: variable) {
+      return try parse([], value) { _, reader throws(WireError) in
+        .input(.restoreVariable(try SharedVariable(key: Array(key.dropFirst(variable.count)), from: &reader)))
       }
     }
     guard key.starts(with: taken) else { throw .invalid }

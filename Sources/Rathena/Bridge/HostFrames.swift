@@ -171,6 +171,9 @@ struct HostFrames {
   }
 
   mutating func retryParked(_ parts: inout BridgeParts, _ step: inout Step) {
+    for entry in parts.relay.takeParked() {
+      parts.receive(entry.message, from: entry.stream, until: entry.deadline, &step)
+    }
     for entry in parked.takeAll() {
       guard let stream = parts.backend.servers[entry.stream] else { continue }
       entry.frame.asFrame(step.dialect.toCharServer) { frame in

@@ -17,10 +17,13 @@ package struct Multiplexer {
 
   package var settings: MultiplexerSettings { parts.settings }
   package var refusals: LastRefusals { hosts.lastRefusals }
+  package var relay: RelaySight { parts.relay.sight(parts.backend.servers) }
   package var firewall: Firewall { parts.gate.firewall }
 
+  package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
+
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
-    let answeredDoors = effects.doors.count
+    let (answeredDoors, changedRows) = (effects.doors.count, effects.presence.count)
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
@@ -31,6 +34,9 @@ package struct Multiplexer {
       guard case .route(let reign, _) = answer.verdict else { continue }
       parts.policy.noteRoute(of: answer.door, to: reign.host, sessions: parts.sessions, &step)
     }
+    for index in changedRows..<step.effects.presence.count {
+      if case .removed(let account) = step.effects.presence[index] { parts.relay.playerLeft(account: account, &step) }
+    }
     parts.askForRosters(&step)
     parts.gate.observe(since: mark, after: input, parts.sessions, parts.backend, &step)
     counters = step.counters
@@ -40,7 +46,7 @@ package struct Multiplexer {
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
     case .vacate, .nextDoor: break
-    case .frame, .upstream, .leftSave, .door, .chosen, .firewall: break
+    case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable: break
     default: step.wakesMapServers = true
     }
     switch input {
@@ -86,8 +92,10 @@ package struct Multiplexer {
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)
-    case .streamExtended(let id, let isLogged):
-      parts.backend.servers.noteExtension(of: id, isLogged: isLogged, shards: &parts.backend.shards)
+    case .streamExtended(let id, let isLogged, let hasRelay):
+      parts.backend.servers.noteExtension(of: id, isLogged: isLogged, hasRelay: hasRelay, shards: &parts.backend.shards)
+    case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
+    case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &parts, &step)
     case .leftSave(let bytes, let reign, let sequence):
@@ -130,6 +138,7 @@ package struct Multiplexer {
     }
     (parts.sessions, parts.guildStorages) = (Sessions(settings: settings), GuildStorages())
     parts.attachments = UnsavedAttachments()
+    parts.relay = Relay()
     hosts.stopServing()
     parts.policy.forgetPlayers()
     parts.backend.cache.forgetAll()
@@ -177,6 +186,7 @@ package struct Multiplexer {
       parts.guildStorages.askHost(of: stream, &step)
     }
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
+    parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
     parts.backend.upstream.announceMaps(of: parts.backend.shards, &step)
     parts.sessions.releaseHolders(shards: parts.backend.shards, &step)
   }

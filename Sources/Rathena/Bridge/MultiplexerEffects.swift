@@ -58,6 +58,10 @@ package struct MultiplexerEffects {
   package var downstream: [Downstream] = []
   /// Saves that a player has come with: for the outbox of that host, as if his map-server there had made them.
   package var comeAlong: [(stream: StreamID, save: PackedFrame)] = []
+  /// For extensions. Each goes ahead of the frame with this index in `downstream`.
+  package var relays: [(stream: StreamID, message: RelayMessage, before: Int)] = []
+  /// To be kept where the next bridge finds them.
+  package var variables: [SharedVariable] = []
   package var taken: [Taken] = []
   package var journal: [Journal] = []
   /// To be kept where a bridge after this one finds it.
@@ -91,6 +95,8 @@ package struct MultiplexerEffects {
     downstream.clear()
     comeAlong.clear()
     distrusted.clear()
+    relays.clear()
+    variables.clear()
     taken.clear()
     journal.clear()
     presence.clear()

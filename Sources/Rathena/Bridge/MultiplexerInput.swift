@@ -55,6 +55,7 @@ package enum MultiplexerInput {
   case restoreGuildStorage(UInt32, ShardID)
   /// The same of what the char-server has stated about an account; comes before the rows.
   case restoreAccount(AccountRecord)
+  case restoreVariable(SharedVariable)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 
@@ -81,7 +82,8 @@ package enum MultiplexerInput {
   /// clients of its shard are sent. It follows its host into later reigns.
   case streamOpened(StreamID, Reign, process: ProcessNumber, door: LinkAddress)
   /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state.
-  case streamExtended(StreamID, isLogged: Bool)
+  case streamExtended(StreamID, isLogged: Bool, hasRelay: Bool = false)
+  case relay(RelayMessage, StreamID)
   /// One whole frame, sent in that reign. `sequence` rises within a reign; whatever is not above the last one has been
   /// handled before. 0: not numbered (`Command.isNumbered`).
   case frame(UnsafeRawBufferPointer, StreamID, Epoch, sequence: UInt64)

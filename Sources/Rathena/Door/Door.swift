@@ -20,6 +20,8 @@ package enum DoorInput {
   case bridgeMovesPlayers(Bool)
   /// Whether the serving bridge understands `DoorReport.intent`.
   case bridgeReadsIntents(Bool)
+  /// Whether the serving bridge understands `ClientIntent.typed`.
+  case bridgeReadsTypedText(Bool)
   case linkUp(HostID)
   case linkDown(HostID)
   case placementChanged
@@ -111,6 +113,7 @@ package struct Door {
   private var bridgeMovesPlayers: Bool = false
   private var isBridgeReached: Bool = false
   private var bridgeReadsIntents: Bool = false
+  private var bridgeReadsTypedText: Bool = false
   private var lastSession: UInt64 = 0
   private var lastStream: UInt64 = 0
   private var lastConnection: UInt64 = RathenaRole.door.connectionBase
@@ -165,6 +168,7 @@ package struct Door {
       for number in sessions(where: { $0.door.isUnreadable }) {
         effects.sendToBridge(.door(number: number, .intent(.unreadable)))
       }
+    case .bridgeReadsTypedText(let reads): bridgeReadsTypedText = reads
     case .linkUp(let host):
       for number in sessions(where: { $0.stream?.isWaiting == true && $0.stream?.reign.host == host }) {
         sessions[number]?.stream?.isWaiting = false
@@ -244,6 +248,7 @@ package struct Door {
     let (client, wasKnown) = (sessions.values[index].client, sessions.values[index].door.player != nil)
     let wasMovable = sessions.values[index].door.isMovable
     var output = MapDoorEffects(buffer: effects.buffer)
+    sessions.values[index].door.reportsTypedText = bridgeReadsTypedText
     sessions.values[index].door.handle(input, now: mesh.now, into: &output)
     let (player, stream) = (sessions.values[index].door.player, sessions.values[index].stream)
     if !wasKnown, player != nil { effects.actions.append(.greeted(client)) }

@@ -35,6 +35,9 @@ package struct MapDoor {
   /// Whose map-server serves him, did so last, or is being reached.
   package private(set) var reign: Reign?
 
+  /// Whether the bridge understands `ClientIntent.typed`.
+  package var reportsTypedText: Bool = false
+
   private var phase: Phase = .greeting
   private var ofClient: FrameCutter
   private var ofServer: FrameCutter
@@ -67,6 +70,8 @@ package struct MapDoor {
   private var movesSince: UInt64?
   private var losses: (since: UInt64, count: Int) = (0, 0)
   private var intentBudget: IntentBudget = IntentBudget()
+  /// Separate, so that chat cannot crowd out a request.
+  private var typedBudget: IntentBudget = IntentBudget()
   /// Timers of earlier lives are late.
   private var life: UInt32 = 0
 
@@ -203,7 +208,11 @@ package struct MapDoor {
   }
 
   private mutating func reportIntent(in packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
-    guard player != nil, phase != .ended, let intent = ClientIntent(packet: packet) else { return }
+    guard player != nil, phase != .ended else { return }
+    if reportsTypedText, let typed = ClientIntent.typed(in: packet), typedBudget.take(at: lastHeard) {
+      effects.reports.append(.intent(typed))
+    }
+    guard let intent = ClientIntent(packet: packet) else { return }
     if intentBudget.take(at: lastHeard) {
       effects.reports.append(.intent(intent))
     } else {

@@ -350,6 +350,11 @@ package struct MapServerLinks {
     case .close(let stream, let isOutdated):
       guard let id = connection(stream) else { return }
       effects.actions.append(isOutdated ? .outdated(id) : .close(id))
+    case .relay(let stream, let message):
+      guard let id = connection(stream), entries[id]?.hasExtension == true, entries[id]?.link.state == .serving else {
+        return
+      }
+      effects.write(ExtensionMessage.relay(message), to: id)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
     case .verdict, .order, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply:
       break  // of doors and moves
@@ -376,6 +381,7 @@ package struct MapServerLinks {
     if said.events.contains(.serving) { promote(id, mesh, &effects) }
     let isRestored = entries[id]?.link.state == .serving && states[shard]?.isRestored(into: process) == true
     log(said, of: reign, batch: isRestored ? batch : nil, after: sequenceBefore, mesh, &effects)
+    for message in batch?.relays ?? [] { relay(message, from: id, &effects) }
     for frame in said.toBridge {
       send(
         .frame(stream: number, reign.epoch, sequence: frame.sequence, effects.bytes(of: frame.message)), of: shard,
@@ -391,6 +397,16 @@ package struct MapServerLinks {
     for event in said.events { events.append(.mapServer(shard, event)) }
     if said.closesMapServer { effects.actions.append(.close(id)) }
     if said.asksForSaves { handle(.resend(reign), mesh, &effects) }
+  }
+
+  /// A relay message is never kept or repeated, so it cannot take effect twice.
+  private mutating func relay(_ message: RelayMessage, from id: PlainConnectionID, _ effects: inout RathenaEffects) {
+    guard let (number, shard) = entries[id].map({ ($0.number, $0.link.reign.shard) }) else { return }
+    if outlet.revision >= .relay, entries[id]?.link.state == .serving {
+      send(.relay(stream: number, message), of: shard, &effects)
+    } else if let receipt = message.receipt(receivers: 0) {
+      effects.write(ExtensionMessage.relay(receipt), to: id)
+    }
   }
 
   /// The map-server is about to be admitted.

@@ -12,14 +12,18 @@ package enum ClientIntent: Hashable, Sendable {
   case command(TypedCommand, argument: [UInt8])
   /// The door cannot split this client's stream into packets, and will report nothing more.
   case unreadable
+  /// Any chat line that may be a command, with at most 255 bytes. Needs `LinkRevision.relay`.
+  case typed([UInt8])
 
   /// Enough for a duration and a character name.
   package static let argumentLimit: Int = 64
-  package static let sizeLimit: Int = 3 + argumentLimit
+  package static let sizeLimit: Int = 2 + Int(UInt8.max)
 
   /// Client packets. The ids hold for all clients since 20180620.
   private static let restart: UInt16 = 0x00b2
   private static let chat: UInt16 = 0x00f3
+  private static let partyChat: UInt16 = 0x0108
+  private static let guildChat: UInt16 = 0x017e
   private static let askAccountName: UInt16 = 0x01df
   private static let openVending: UInt16 = 0x01b2
   private static let openBuyingStore: UInt16 = 0x0811
@@ -36,19 +40,31 @@ package enum ClientIntent: Hashable, Sendable {
       self = .command(.accountInfo, argument: Array(String(account).utf8))
     case ClientIntent.openVending, ClientIntent.openBuyingStore: self = .openShop
     case ClientIntent.chat:
-      guard let intent = ClientIntent.command(inChat: packet.dropFirst(4).prefix { $0 != 0 }) else { return nil }
+      guard let intent = ClientIntent.command(inChat: packet) else { return nil }
       self = intent
     default: return nil
     }
   }
 
+  /// Nil for any packet but a chat line that may be a command.
+  package static func typed(in packet: UnsafeRawBufferPointer) -> ClientIntent? {
+    switch Command.of(packet) {
+    case chat, partyChat, guildChat: commandText(inChat: packet).map { .typed(Array($0.prefix(Int(UInt8.max)))) }
+    default: nil
+    }
+  }
+
   /// A chat line is "NAME : TEXT". Operators can change the command symbol, so any punctuation mark counts.
-  private static func command(inChat line: Slice<UnsafeRawBufferPointer>) -> ClientIntent? {
-    let space = UInt8(ascii: " ")
-    var rest = line
+  private static func commandText(inChat packet: UnsafeRawBufferPointer) -> Slice<UnsafeRawBufferPointer>? {
+    var rest = packet.dropFirst(4).prefix { $0 != 0 }
     while !rest.isEmpty, !rest.starts(with: " : ".utf8) { rest = rest.dropFirst() }
     rest = rest.dropFirst(3)
-    guard let symbol = rest.popFirst(), isPunctuation(symbol) else { return nil }
+    return rest.first.map(isPunctuation) == true ? rest : nil
+  }
+
+  private static func command(inChat packet: UnsafeRawBufferPointer) -> ClientIntent? {
+    let space = UInt8(ascii: " ")
+    guard let rest = commandText(inChat: packet)?.dropFirst() else { return nil }
     let word = rest.prefix { $0 != space }
     guard let action = TypedCommand(command: String(decoding: word, as: UTF8.self)) else { return nil }
     return .command(action, argument: Array(rest.dropFirst(word.count).drop { $0 == space }.prefix(argumentLimit)))
@@ -69,6 +85,7 @@ package enum ClientIntent: Hashable, Sendable {
       self = .command(action, argument: Array(try reader.take(count)))
     case 3: self = .unreadable
     case 4: self = .openShop
+    case 5: self = .typed(try reader.shortBytes())
     default: throw .invalid
     }
   }
@@ -81,6 +98,9 @@ package enum ClientIntent: Hashable, Sendable {
       writer.append([2, action.rawValue, UInt8(argument.count)] + argument)
     case .unreadable: writer.u8(3)
     case .openShop: writer.u8(4)
+    case .typed(let text):
+      writer.u8(5)
+      writer.shortBytes(text)
     }
   }
 }

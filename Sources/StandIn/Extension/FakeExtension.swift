@@ -51,8 +51,8 @@ struct FakeExtension {
             .encoded()
         }
         (replacesAll, isPlaying, maySendRecords) = (isPlaying, true, true)
-      case .change, .address: break
-      case .commit, .restored, .report: throw .invalid
+      case .change, .address, .relay: break
+      case .commit, .restored, .report, .miss: throw .invalid
       }
     }
     return stock

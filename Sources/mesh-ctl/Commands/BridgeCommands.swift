@@ -11,7 +11,10 @@ struct BridgeCommand: ParsableCommand {
       The bridge is the node that connects all map-servers to the char-server. On other hosts, these commands name \
       the bridge and show local information only.
       """,
-    subcommands: [BridgeStatusCommand.self, BridgeFramesCommand.self, BridgeQueueCommand.self, BridgeLogsCommand.self],
+    subcommands: [
+      BridgeStatusCommand.self, BridgeFramesCommand.self, BridgeQueueCommand.self, BridgeLogsCommand.self,
+      BridgeCallsCommand.self,
+    ],
     defaultSubcommand: BridgeStatusCommand.self)
 }
 

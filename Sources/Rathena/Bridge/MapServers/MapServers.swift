@@ -30,6 +30,8 @@ struct Downstream {
   fileprivate(set) var phase: Phase = .opened
   fileprivate(set) var users: UInt16 = 0
   fileprivate(set) var hasExtension: Bool = false
+  /// Its host passes relay messages on.
+  fileprivate(set) var hasRelay: Bool = false
   /// A newer link has taken its place for good.
   fileprivate(set) var isReplaced: Bool = false
   /// From its 2af8.
@@ -71,8 +73,9 @@ struct MapServers {
 
   mutating func setUsers(_ count: UInt16, of id: StreamID) { streams[id]?.users = count }
 
-  mutating func noteExtension(of id: StreamID, isLogged: Bool, shards: inout ShardTable) {
+  mutating func noteExtension(of id: StreamID, isLogged: Bool, hasRelay: Bool, shards: inout ShardTable) {
     streams[id]?.hasExtension = true
+    streams[id]?.hasRelay = hasRelay
     guard let stream = streams[id], shards.servingStream(of: stream.reign) == id else { return }
     shards.update(stream.reign.shard) {
       $0.lastServer = ShardTable.LastServer(host: stream.reign.host, hasExtension: true, isLogged: isLogged)

@@ -22,7 +22,7 @@ struct DoorEvidence {
 
   /// A map-server acts on a request within its next tick, unless it lags.
   private static let requestLife: UInt64 = Nanoseconds.seconds(10)
-  private static let requestLimit: Int = 8
+  private static let requestLimit: Int = 16
 
   private var entries: NewestEntries<Login, Entry> = NewestEntries(atLeast: Presence.limit)
   /// Whether the char door has sent the player to a volunteer's door.

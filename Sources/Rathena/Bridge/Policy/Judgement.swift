@@ -133,7 +133,10 @@ struct Judgement {
     // An invitation can be accepted long after the inviter has walked on.
     let span = role == .mayInvite ? Accounts.retention : Judgement.visitGrace
     let isThere = roster.players(with: role, in: group.kind).contains {
-      isSubject ? $0 == visitor(subject) : visitor(PlayerIDs($0), within: span) != nil
+      if isSubject { return $0 == visitor(subject) }
+      return visitor(PlayerIDs($0), within: span) != nil
+        || role == .mayInvite
+          && scene.relay.hasInvited(into: group.kind, on: shard, character: $0.character, within: span, at: time)
     }
     return grant(if: isThere, .notMember)
   }

@@ -179,6 +179,19 @@ struct Policy {
     !settings.playerGroups.contains(login.group) && exposure(of: login.player, current: login) != .compromised
   }
 
+  /// The login's group, or 0 while its powers are withheld.
+  func effectiveGroup(of login: KnownLogin) -> UInt32 {
+    settings.playerGroups.contains(login.group) || hasPowers(login) ? login.group : 0
+  }
+
+  /// Uses up the door's report of this intent. False if there is none.
+  mutating func consume(_ intent: ClientIntent, of login: KnownLogin, at time: UInt64) -> Bool {
+    let key = DoorEvidence.Login(login.player)
+    guard evidence.request(of: key, at: time, where: { $0 == intent }) != nil else { return false }
+    evidence.consume(intent, of: key)
+    return true
+  }
+
   func reportsIntents(_ door: DoorID, of login: DoorEvidence.Login) -> Bool {
     trust(in: door.host).reportsIntents && !evidence.isUnreadable(login)
   }
@@ -205,6 +218,7 @@ struct Policy {
       expose(player, isVolunteer(door.host) ? .compromised : .secret, sessions, &step)
     case .intent(let intent):
       guard let player = sessions.doors[door]?.player else { return }
+      if case .typed = intent, !isGM(player.key.account) { return }
       evidence.note(intent, of: DoorEvidence.Login(player), at: step.time)
       guard intent == .openShop || intent == .unreadable, sessions.door(of: player.key.account) == door else { return }
       accounts.update(PlayerIDs(player.key), &step) { $0.hasShop = true }
@@ -369,7 +383,16 @@ struct Policy {
     guard let id = try? frame.u32(at: kind == .party ? 8 : 4) else { return [] }
     let (group, roster) = (Group(kind: kind, id: id), Roster(frame, of: kind, layout: step.dialect.guild))
     let members = roster.members.map(\.player)
-    let readers = servers(of: members + (rosters[group]?.members.map(\.player) ?? []), in: scene)
+    let hosts = servers(of: members + (rosters[group]?.members.map(\.player) ?? []), in: scene)
+    // The map-server of an invited player needs the roster to check the invitation.
+    let inviters = roster.players(with: .mayInvite, in: kind)
+    let readers = scene.backend.servers.serving.filter { id in
+      guard !hosts.contains(id), let shard = scene.backend.servers[id]?.reign.shard else { return true }
+      return inviters.contains {
+        scene.relay.hasInvited(
+          into: kind, on: shard, character: $0.character, within: Judgement.visitGrace, at: step.time)
+      }
+    }
     let isInGame = members.contains { scene.sessions.presence.row(account: $0.account)?.player == $0 }
     if hasVolunteers { rosters.learn(roster, of: group, frame: isInGame ? Array(frame.bytes) : nil, sentTo: readers) }
     let others = scene.backend.servers.serving.filter { !readers.contains($0) }

@@ -6,6 +6,7 @@ struct Scene {
   let sessions: Sessions
   let backend: Backend
   let guildStorages: GuildStorages
+  let relay: Relay
 }
 
 /// Who hands a frame to the bridge.

@@ -9,6 +9,7 @@ struct ExtensionLink {
   struct Batch {
     var link: [UInt8] = []
     var changes: [MapRecordChange] = []
+    var relays: [RelayMessage] = []
     var replacesAll: Bool = false
   }
 
@@ -71,6 +72,8 @@ struct ExtensionLink {
     switch message {
     case .link(let bytes): batch.link += bytes
     case .change(let change): batch.changes.append(change)
+    case .relay(let message): batch.relays.append(message)
+    case .miss(let call): batch.relays.append(RelayMessage(.miss, body: call.encoded))
     case .commit(let replacesAll):
       defer { (batch, batchSize) = (Batch(), 0) }
       batch.replacesAll = replacesAll

@@ -39,12 +39,14 @@ package enum ExtensionMessage: MeshMessage {
   /// Untrusted bytes.
   case report([UInt8])
   case address(alias: UInt32, real: UInt32)
+  case relay(RelayMessage)
+  case miss(MissedCall)
 
   package static let headerSize: Int = 5
   package static let payloadLimit: Int = 65_792
   package static let reportLimit: Int = 300
 
-  private enum Kind: UInt8 { case link, put, erase, commit, restore, restored, report, address }
+  private enum Kind: UInt8 { case link, put, erase, commit, restore, restored, report, address, relay, miss }
 
   /// The size of the message that starts with these bytes. Nil while its header is incomplete.
   package static func size(startingWith bytes: UnsafeRawBufferPointer) throws(WireError) -> Int? {
@@ -77,6 +79,8 @@ package enum ExtensionMessage: MeshMessage {
       guard reader.remaining <= ExtensionMessage.reportLimit else { throw .tooLarge }
       self = .report([UInt8](try reader.take(reader.remaining)))
     case .address: self = try .address(alias: reader.u32(), real: reader.u32())
+    case .relay: self = .relay(try RelayMessage(from: &reader))
+    case .miss: self = .miss(try MissedCall(from: &reader))
     case nil: throw .invalid
     }
     try reader.expectEnd()
@@ -98,6 +102,8 @@ package enum ExtensionMessage: MeshMessage {
       for field in [applied, dropped, microseconds] { writer.u32(field) }
     case .report(let text): writer.append(text)
     case .address(let alias, let real): for field in [alias, real] { writer.u32(field) }
+    case .relay(let message): message.write(into: &writer)
+    case .miss(let call): writer.append(call.encoded)
     }
   }
 
@@ -110,6 +116,8 @@ package enum ExtensionMessage: MeshMessage {
     case .restored: (.restored, 12)
     case .report(let text): (.report, text.count)
     case .address: (.address, 8)
+    case .relay(let message): (.relay, message.size)
+    case .miss(let call): (.miss, call.encoded.count)
     }
   }
 }

@@ -22,8 +22,7 @@ package struct MapRecordKey: Hashable, Comparable, Sendable {
 
   package init(from reader: inout Reader) throws(WireError) {
     rawType = try reader.u8()
-    map = [UInt8](try reader.take(Int(try reader.u8())))
-    name = [UInt8](try reader.take(Int(try reader.u8())))
+    (map, name) = try (reader.shortBytes(), reader.shortBytes())
   }
 
   package var type: MapRecordType? { MapRecordType(rawValue: rawType) }
@@ -31,10 +30,7 @@ package struct MapRecordKey: Hashable, Comparable, Sendable {
 
   package func write(into writer: inout Writer) {
     writer.u8(rawType)
-    for part in [map, name] {
-      writer.u8(UInt8(part.count))
-      writer.append(part)
-    }
+    for part in [map, name] { writer.shortBytes(part) }
   }
 
   package static func < (left: MapRecordKey, right: MapRecordKey) -> Bool {
@@ -63,36 +59,18 @@ package struct MapRecordChange: Hashable, Sendable {
 /// The fields of a boss record that the node shows to operators.
 package struct BossRecord: Hashable, Sendable {
   /// Untrusted bytes.
-  package private(set) var name: [UInt8] = []
+  package let name: [UInt8]
   /// Unix milliseconds. Nil while the boss lives.
-  package private(set) var respawnTime: UInt64?
-  package private(set) var hp: UInt64 = 0
-  package private(set) var maximumHP: UInt64 = 0
-  package private(set) var x: UInt64 = 0
-  package private(set) var y: UInt64 = 0
+  package let respawnTime: UInt64?
+  package let hp: UInt64
+  package let maximumHP: UInt64
+  package let x: UInt64
+  package let y: UInt64
 
   package init(_ value: UnsafeRawBufferPointer) throws(WireError) {
-    var reader = Reader(value)
-    while !reader.isAtEnd {
-      let tag = try reader.varint()
-      switch tag & 7 {
-      case 0: set(field: tag >> 3, to: try reader.varint())
-      case 2:
-        let bytes = try reader.take(try reader.count(atMost: MapRecordChange.valueLimit))
-        if tag >> 3 == 1 { name = [UInt8](bytes) }
-      default: throw .invalid
-      }
-    }
-  }
-
-  private mutating func set(field: UInt64, to number: UInt64) {
-    switch field {
-    case 2: respawnTime = number == 0 ? nil : number
-    case 3: hp = number
-    case 4: maximumHP = number
-    case 5: x = number
-    case 6: y = number
-    default: break
-    }
+    let fields = try RecordFields(value)
+    func number(_ field: UInt64) -> UInt64 { fields.numbers[field] ?? 0 }
+    (name, respawnTime) = (fields.texts[1] ?? [], number(2) == 0 ? nil : number(2))
+    (hp, maximumHP, x, y) = (number(3), number(4), number(5), number(6))
   }
 }

@@ -40,6 +40,8 @@ package enum CharLinkMessage {
     /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state. Needs
     /// `LinkRevision.mapState`.
     case extended(stream: UInt32, isLogged: Bool)
+    /// Needs `LinkRevision.relay`.
+    case relay(stream: UInt32, RelayMessage)
   }
 
   package enum FromBridge: MeshMessage {
@@ -73,6 +75,8 @@ package enum CharLinkMessage {
     case reply(topic: UInt8, UnsafeRawBufferPointer)
     /// The shard's map state may be forged or outdated. Precedes the admission of a map-server that is `extended`.
     case distrust(stream: UInt32)
+    /// Needs `LinkRevision.relay`.
+    case relay(stream: UInt32, RelayMessage)
 
     /// Asks for a `hello`. Hosts of the first release ignore it, because they have no such stream.
     package static var probe: FromBridge { .close(stream: .max, isOutdated: false) }
@@ -100,6 +104,7 @@ package enum CharLinkMessage {
     case request = 15
     case update = 16
     case extended = 17
+    case relay = 18
     case frameDown = 0x41
     case taken = 0x42
     case closeDown = 0x43
@@ -116,10 +121,11 @@ package enum CharLinkMessage {
     case comeAlong = 0x4d
     case reply = 0x4e
     case distrust = 0x4f
+    case relayDown = 0x50
   }
 
   /// Fields in front of a frame of the char-link take no more.
-  fileprivate static let fieldsLimit: Int = 16 + max(24, DoorReport.sizeLimit, DoorVerdict.sizeLimit)
+  fileprivate static let fieldsLimit: Int = 16 + max(68, DoorVerdict.sizeLimit)
 
   /// Who sent it, by its first byte: a node that is host and bridge gets both.
   package static func isOfBridge(_ bytes: UnsafeRawBufferPointer) -> Bool { (bytes.first ?? 0) & 0x40 != 0 }
@@ -150,6 +156,8 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let trust: LinkRevision = LinkRevision(rawValue: 1)
   /// Adds the extension's messages, players' addresses, and saves as differences on links and in logs.
   package static let mapState: LinkRevision = LinkRevision(rawValue: 2)
+  /// Adds relay messages, and the text of typed commands.
+  package static let relay: LinkRevision = LinkRevision(rawValue: 3)
   /// Adds offers of doors, orders to doors, and moves of players between doors.
   package static let doors: LinkRevision = LinkRevision(rawValue: 4)
   /// Adds play reports.
@@ -204,6 +212,7 @@ extension CharLinkMessage.FromHost {
         SaveUpdate(
           series: SaveSeries(character: reader.u32(), part: reader.u8()), number: reader.u32(), base: reader.u32(),
           difference: reader.rest()))
+    case .relay: self = try .relay(stream: reader.u32(), RelayMessage(from: &reader))
     case .extended: self = try .extended(stream: reader.u32(), isLogged: reader.u8() != 0)
     default: throw .invalid
     }
@@ -215,6 +224,8 @@ extension CharLinkMessage.FromHost {
     case .offer(let offer): 1 + offer.size
     case .frame(_, _, _, let body), .left(_, _, _, let body), .request(_, let body):
       CharLinkMessage.fieldsLimit + body.count
+    case .relay(_, let message): CharLinkMessage.fieldsLimit + message.size
+    case .door: CharLinkMessage.fieldsLimit + DoorReport.sizeLimit
     case .update(_, _, _, let update): CharLinkMessage.fieldsLimit + update.difference.count
     default: CharLinkMessage.fieldsLimit
     }
@@ -271,6 +282,9 @@ extension CharLinkMessage.FromHost {
       writer.u8(update.series.part)
       for field in [update.number, update.base] { writer.u32(field) }
       writer.append(update.difference)
+    case .relay(let stream, let message):
+      writer.start(.relay, stream)
+      message.write(into: &writer)
     case .extended(let stream, let isLogged):
       writer.start(.extended, stream)
       writer.u8(isLogged ? 1 : 0)
@@ -296,6 +310,7 @@ extension CharLinkMessage.FromBridge {
     case .kill: self = try .kill(reader.shardID(), reader.epoch())
     case .stop: self = try .stop(reader.shardID(), reader.epoch())
     case .successor: self = try .successor(reader.shardID(), reader.epoch(), reader.hostID())
+    case .relayDown: self = try .relay(stream: reader.u32(), RelayMessage(from: &reader))
     case .distrust: self = try .distrust(stream: reader.u32())
     case .reply: self = try .reply(topic: reader.u8(), reader.requestBody())
     default: throw .invalid
@@ -307,6 +322,7 @@ extension CharLinkMessage.FromBridge {
     switch self {
     case .order: 1 + DoorOrder.sizeLimit
     case .frame(_, let body), .comeAlong(_, let body), .reply(_, let body): CharLinkMessage.fieldsLimit + body.count
+    case .relay(_, let message): CharLinkMessage.fieldsLimit + message.size
     default: CharLinkMessage.fieldsLimit
     }
   }
@@ -338,6 +354,9 @@ extension CharLinkMessage.FromBridge {
     case .kill(let shard, let epoch): writer.start(.kill, shard, epoch)
     case .stop(let shard, let epoch): writer.start(.stop, shard, epoch)
     case .serving: writer.start(.serving)
+    case .relay(let stream, let message):
+      writer.start(.relayDown, stream)
+      message.write(into: &writer)
     case .distrust(let stream): writer.start(.distrust, stream)
     case .successor(let shard, let epoch, let host):
       writer.start(.successor, shard, epoch)

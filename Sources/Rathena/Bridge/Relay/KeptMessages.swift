@@ -1,0 +1,67 @@
+import RathenaProtocol
+import Wire
+
+/// What map-servers have published about their players and shards, for map-servers that are admitted later.
+struct KeptMessages {
+  private static let playerLimit: Int = 1_024
+  private static let shardLimit: Int = 1 << 20
+
+  private struct Published {
+    var messages: [[UInt8]: RelayMessage] = [:]
+    var bytes: Int = 0
+  }
+
+  /// By account.
+  private var players: [UInt32: RelayMessage] = [:]
+  private var carried: [UInt32: RelayMessage] = [:]
+  private var shards: [StreamID: Published] = [:]
+
+  var all: [RelayMessage] {
+    shards.keys.sorted().flatMap(messages) + players.sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  /// False when the message is too large.
+  mutating func keep(player message: RelayMessage, of account: UInt32) -> Bool {
+    guard message.size <= KeptMessages.playerLimit else { return false }
+    players[account] = message.body.isEmpty ? nil : message
+    return true
+  }
+
+  mutating func keep(shard message: RelayMessage, of stream: StreamID) -> Bool {
+    let total =
+      (shards[stream]?.bytes ?? 0) - (shards[stream]?.messages[message.target]?.size ?? 0)
+      + (message.body.isEmpty ? 0 : message.size)
+    guard total <= KeptMessages.shardLimit else { return false }
+    shards[stream, default: Published()].messages[message.target] = message.body.isEmpty ? nil : message
+    shards[stream]?.bytes = total
+    return true
+  }
+
+  mutating func keep(carried message: RelayMessage, of account: UInt32) { carried[account] = message }
+
+  mutating func takeCarried(by account: UInt32) -> RelayMessage? { carried.removeValue(forKey: account) }
+
+  /// The player has left the game. Returns the withdrawal for the map-servers.
+  mutating func remove(account: UInt32) -> RelayMessage? {
+    carried[account] = nil
+    return players.removeValue(forKey: account)?.withdrawal
+  }
+
+  /// The map-server has stopped serving. Returns the withdrawals for the others.
+  mutating func remove(stream: StreamID) -> [RelayMessage] {
+    defer { shards[stream] = nil }
+    return messages(of: stream).map(\.withdrawal)
+  }
+
+  private func messages(of stream: StreamID) -> [RelayMessage] {
+    shards[stream]?.messages.values.sorted { $0.target.lexicographicallyPrecedes($1.target) } ?? []
+  }
+}
+
+extension RelayMessage {
+  fileprivate var withdrawal: RelayMessage {
+    var message = self
+    (message.body, message.request) = ([], 0)
+    return message
+  }
+}

@@ -1,0 +1,215 @@
+import RathenaProtocol
+import Wire
+
+/// Routes messages between the extensions of serving map-servers (`docs/internals/relay.md`).
+struct Relay {
+  private static let parkedLimit: Int = 256
+
+  private struct Request: Hashable {
+    let asker: UInt32
+    let number: UInt32
+    let topic: UInt8
+    let receiver: StreamID
+  }
+
+  /// Its target is the castle's map.
+  private static let castleTopic: UInt8 = 69
+  private static let invitationTopics: [UInt8: GroupKind] = [20: .party, 21: .guild]
+
+  private struct Invitation: Hashable {
+    let kind: GroupKind
+    let character: UInt32
+    let shard: ShardID
+  }
+
+  /// The map-servers that have had `hello`, in ascending order.
+  private var members: [StreamID] = []
+  private var leader: StreamID?
+  private var policy: RelayPolicy = RelayPolicy()
+  private var kept: KeptMessages = KeptMessages()
+  private var variables: SharedVariables = SharedVariables()
+  /// Whether each delivered request may still be answered.
+  private var requests: NewestEntries<Request, Bool> = NewestEntries(atLeast: 16_384)
+  /// When a player has last invited a player on another shard.
+  private var invitations: NewestEntries<Invitation, UInt64> = NewestEntries(atLeast: 16_384)
+  private var parked: [(message: RelayMessage, stream: StreamID, deadline: UInt64)] = []
+  private var counted: RelaySight = RelaySight()
+
+  func sight(_ servers: MapServers) -> RelaySight {
+    var sight = counted
+    (sight.conflicts, sight.variables, sight.variableBytes) = (variables.conflicts, variables.count, variables.bytes)
+    sight.leader = leader.flatMap { servers[$0]?.reign.shard }
+    return sight
+  }
+
+  /// Whether the character has invited a player on the shard.
+  func hasInvited(into kind: GroupKind, on shard: ShardID, character: UInt32, within span: UInt64, at time: UInt64)
+    -> Bool
+  {
+    invitations[Invitation(kind: kind, character: character, shard: shard)].map { time &- $0 <= span } ?? false
+  }
+
+  func variables(after version: UInt32) -> [SharedVariable] { variables.written(after: version) }
+
+  mutating func restore(_ variable: SharedVariable) { variables.restore(variable) }
+
+  // MARK: Members
+
+  /// Greets the map-servers that have begun to serve, and withdraws what the others had published.
+  mutating func follow(_ servers: MapServers, _ trust: Policy, quarantined: [HostID: UInt64], _ step: inout Step) {
+    let serving = servers.serving.filter { servers[$0]?.hasRelay == true }
+    let (gone, new) = (members.filter { !serving.contains($0) }, serving.filter { !members.contains($0) })
+    members.removeAll(where: gone.contains)
+    for withdrawal in gone.flatMap({ kept.remove(stream: $0) }) { step.relay(withdrawal, to: members) }
+    func rank(_ id: StreamID) -> (UInt8, Int, StreamID) {
+      let host = servers[id]?.reign.host
+      let trustClass = host.map { quarantined[$0] == nil ? trust.trust(in: $0).trustClass : .max } ?? .max
+      return (trustClass, id == leader ? 0 : 1, id)
+    }
+    let (former, next) = (leader, serving.min { rank($0) < rank($1) })
+    leader = next
+    for id in members where former != next && (id == former || id == next) { tellRole(id, &step) }
+    for id in new {
+      var hello = RelayMessage(.hello)
+      (hello.source, hello.trustClass) = (id.relayNumber, rank(id).0)
+      for message in [hello] + kept.all + variables.written(after: 0).map(\.message) { step.relay(message, to: [id]) }
+      tellRole(id, &step)
+      step.relay(RelayMessage(.ready), to: [id])
+    }
+    members = serving
+  }
+
+  private func tellRole(_ id: StreamID, _ step: inout Step) {
+    step.relay(RelayMessage(.leader, body: [id == leader ? 1 : 0]), to: [id])
+  }
+
+  mutating func playerLeft(account: UInt32, _ step: inout Step) {
+    if let withdrawal = kept.remove(account: account) { step.relay(withdrawal, to: members) }
+  }
+
+  /// Comes before the player's entry frame.
+  mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: StreamID, _ step: inout Step) {
+    guard let carried = kept.takeCarried(by: entry.player.account), entry.isChangingServers,
+      carried.actor == entry.player.character, members.contains(stream)
+    else { return }
+    step.relay(carried, to: [stream])
+  }
+
+  // MARK: Messages
+
+  /// - Parameter deadline: until when a GM's command may wait for its door's report.
+  mutating func receive(
+    _ message: RelayMessage, from sender: Downstream, until deadline: UInt64, _ trust: inout Policy,
+    _ sessions: Sessions, _ backend: Backend, quarantined: [HostID: UInt64], _ step: inout Step
+  ) {
+    let verdict: RelayPolicy.Verdict =
+      if !members.contains(sender.id) || !backend.shards.isCurrent(sender.reign) {
+        .refuse(.notServing)
+      } else if quarantined[sender.reign.host] != nil {
+        .refuse(.quarantined)
+      } else {
+        policy.authorise(message, from: sender, &trust, sessions, at: step.time)
+      }
+    var refusal: RelayRefusal?
+    switch verdict {
+    case .pass(let stamped): refusal = route(stamped, from: sender, trust, sessions, backend, &step)
+    case .wait where step.time < deadline && parked.count < Relay.parkedLimit:
+      parked.append((message, sender.id, deadline))
+      if deadline == step.time &+ ParkedFrames.patience { step.schedule(.parked, after: ParkedFrames.patience) }
+    case .wait: refusal = .noGMCommand
+    case .refuse(let reason): refusal = reason
+    }
+    guard let refusal else { return }
+    counted.refusals[RelaySight.Refusal(host: sender.reign.host, reason: refusal), default: 0] += 1
+    if let receipt = message.receipt(receivers: 0) { step.relay(receipt, to: [sender.id]) }
+  }
+
+  mutating func takeParked() -> [(message: RelayMessage, stream: StreamID, deadline: UInt64)] {
+    defer { parked = [] }
+    return parked
+  }
+
+  private mutating func route(
+    _ message: RelayMessage, from sender: Downstream, _ trust: Policy, _ sessions: Sessions, _ backend: Backend,
+    _ step: inout Step
+  ) -> RelayRefusal? {
+    guard message.purpose != .mesh else { return count(miss: message, of: sender.reign.shard) }
+    func server(of shard: ShardID?) -> [StreamID] {
+      shard.flatMap { backend.shards[$0].serving }.flatMap { members.contains($0) ? [$0] : nil } ?? []
+    }
+    func shard(ofMap name: [UInt8]) -> ShardID? {
+      LinkMapName(String(decoding: name, as: UTF8.self)).flatMap(backend.shards.shard)
+    }
+    if message.topic == Relay.castleTopic, message.trustClass > 0, shard(ofMap: message.target) != sender.reign.shard {
+      return .operatorOnly
+    }
+    var (outgoing, receivers) = (message, members.filter { $0 != sender.id })
+    switch message.route {
+    case .all: break
+    case .map: receivers = server(of: shard(ofMap: message.target))
+    case .name, .character, .account:
+      let shard = Relay.addressee(of: message, trust.accounts, sessions.presence)?.reign.shard
+      if let shard, let kind = Relay.invitationTopics[message.topic] {
+        invitations.set(step.time, for: Invitation(kind: kind, character: message.actor, shard: shard))
+      }
+      receivers = server(of: shard)
+    case .server: receivers = members.filter { $0.relayNumber == message.targetNumber }
+    case .reply:
+      let request = Request(
+        asker: message.targetNumber ?? 0, number: message.request, topic: message.topic, receiver: sender.id)
+      guard requests[request] == true else { return .unrequestedReply }
+      requests.set(false, for: request)
+      receivers = members.filter { $0.relayNumber == request.asker }
+    case .player: guard kept.keep(player: message, of: message.account) else { return .noRoom }
+    case .shard: guard kept.keep(shard: message, of: sender.id) else { return .noRoom }
+    case .carry:
+      kept.keep(carried: message, of: message.account)
+      receivers = []
+    case .variable:
+      guard variables.isWanted(message) else { return nil }
+      guard let variable = variables.write(message, from: sender.reign.shard) else { return .noRoom }
+      step.effects.variables.append(variable)
+      (outgoing.request, receivers) = (variable.version, members)
+    }
+    if let receipt = message.receipt(receivers: receivers.count) {
+      step.relay(receipt, to: [sender.id])
+      for id in receivers {
+        requests.set(
+          true, for: Request(asker: message.source, number: message.request, topic: message.topic, receiver: id))
+      }
+    }
+    counted.relayed &+= 1
+    step.relay(outgoing, to: receivers)
+    return nil
+  }
+
+  private static func addressee(of message: RelayMessage, _ accounts: Accounts, _ presence: Presence) -> PresenceRow? {
+    switch message.route {
+    case .name: accounts.player(named: message.target).flatMap { presence.row(of: PlayerIDs($0)) }
+    case .character: message.targetNumber.flatMap { presence.row(character: $0) }
+    default: message.targetNumber.flatMap { presence.row(account: $0) }
+    }
+  }
+
+  private mutating func count(miss message: RelayMessage, of shard: ShardID) -> RelayRefusal? {
+    let call: MissedCall? = message.body.withUnsafeBytes {
+      var reader = Reader($0)
+      return try? MissedCall(from: &reader)
+    }
+    guard message.topic == RelayMessage.MeshTopic.miss.rawValue, let call else { return .malformed }
+    let miss = RelaySight.Miss(shard: shard, call: call)
+    if counted.misses[miss] != nil || counted.misses.count < RelaySight.missLimit {
+      counted.misses[miss, default: 0] += 1
+    } else {
+      counted.otherMisses &+= 1
+    }
+    return nil
+  }
+}
+
+extension Step {
+  /// Keeps its place among the frames for map-servers.
+  fileprivate mutating func relay(_ message: RelayMessage, to receivers: [StreamID]) {
+    for id in receivers { effects.relays.append((id, message, effects.downstream.count)) }
+  }
+}

@@ -1,0 +1,84 @@
+import RathenaProtocol
+import Wire
+
+package enum RelayRefusal: Hashable, Sendable, CaseIterable {
+  case notServing, quarantined, operatorOnly, notVisitor, noGMCommand, tooFrequent, unrequestedReply, malformed
+  /// Kept messages or variables have reached their limit.
+  case noRoom
+}
+
+/// Decides which relay messages a host may send, and fills in what the bridge vouches for.
+struct RelayPolicy {
+  enum Verdict {
+    case pass(RelayMessage)
+    /// Refused unless the door's report comes soon.
+    case wait
+    case refuse(RelayRefusal)
+  }
+
+  /// A map-server repeats its players and variables for each new bridge. A message counts once more per KiB.
+  private static let burst: UInt64 = 8_192
+  private static let period: UInt64 = Nanoseconds.milliseconds(1)
+  /// A reply or a last message may follow its player's departure.
+  private static let visitGrace: UInt64 = Nanoseconds.seconds(5)
+
+  /// When each volunteer's messages so far would end at the permitted rate.
+  private var sentUntil: [HostID: UInt64] = [:]
+
+  mutating func authorise(
+    _ message: RelayMessage, from sender: Downstream, _ policy: inout Policy, _ sessions: Sessions, at time: UInt64
+  ) -> Verdict {
+    // The bridge repeats a variable for ever, so no other kind of message may take that route.
+    guard (message.route == .variable) == SharedVariables.topics.contains(message.topic) else {
+      return .refuse(.malformed)
+    }
+    let trustClass = policy.trust(in: sender.reign.host).trustClass
+    let present = sessions.presence.row(character: message.actor).flatMap {
+      $0.reign.shard == sender.reign.shard ? $0.player : nil
+    }
+    let actor =
+      present
+      ?? sessions.departures.player(
+        PlayerIDs(character: message.actor), whoLeft: sender.reign.shard, within: RelayPolicy.visitGrace, at: time)
+    if present == nil, message.route == .player || message.route == .carry { return .refuse(.notVisitor) }
+    let login = actor.flatMap { sessions.logins[$0.account] }
+    if trustClass > 0 {
+      let until = max(sentUntil[sender.reign.host] ?? 0, time) &+ RelayPolicy.period * UInt64(1 + message.size >> 10)
+      guard until <= time &+ RelayPolicy.burst * RelayPolicy.period else { return .refuse(.tooFrequent) }
+      sentUntil[sender.reign.host] = until
+      switch message.purpose {
+      // The request was authorised, and `Relay` admits one reply to it.
+      case _ where message.route == .reply: break
+      case .mesh, .script: break
+      case .operatorOnly: return .refuse(.operatorOnly)
+      case .player: if actor == nil { return .refuse(.notVisitor) }
+      case .command:
+        guard trustClass == 1, let login, policy.hasPowers(login), let typed = RelayPolicy.typedText(in: message) else {
+          return .refuse(.noGMCommand)
+        }
+        guard policy.consume(typed, of: login, at: time) else { return .wait }
+      }
+    }
+    var stamped = message
+    (stamped.source, stamped.trustClass) = (sender.id.relayNumber, trustClass)
+    // The operator's map-servers may act for a player who is elsewhere.
+    let vouched = actor ?? (trustClass == 0 ? sessions.presence.row(character: message.actor)?.player : nil)
+    stamped.actor = vouched?.character ?? (trustClass == 0 ? message.actor : 0)
+    stamped.account = vouched?.account ?? 0
+    stamped.name = vouched.flatMap { policy.accounts.record(of: PlayerIDs($0))?.name } ?? []
+    stamped.group = vouched.flatMap { sessions.logins[$0.account] }.map(policy.effectiveGroup) ?? 0
+    return .pass(stamped)
+  }
+
+  private static func typedText(in message: RelayMessage) -> ClientIntent? {
+    message.body.withUnsafeBytes { body in
+      var reader = Reader(body)
+      return (try? reader.take(Int(try reader.u16()))).map { .typed([UInt8]($0)) }
+    }
+  }
+}
+
+extension StreamID {
+  /// What extensions call this map-server.
+  var relayNumber: UInt32 { UInt32(truncatingIfNeeded: rawValue) }
+}

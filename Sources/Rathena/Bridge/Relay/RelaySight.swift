@@ -1,0 +1,28 @@
+package import RathenaProtocol
+package import Wire
+
+/// What the relay has done since this bridge began to serve, for status reports.
+package struct RelaySight: Sendable {
+  package struct Miss: Hashable, Sendable {
+    package let shard: ShardID
+    package let call: MissedCall
+  }
+
+  package struct Refusal: Hashable, Sendable {
+    package let host: HostID
+    package let reason: RelayRefusal
+  }
+
+  /// Distinct misses beyond this number are only counted in `otherMisses`.
+  package static let missLimit: Int = 1_000
+
+  package internal(set) var relayed: UInt64 = 0
+  package internal(set) var misses: [Miss: UInt64] = [:]
+  package internal(set) var otherMisses: UInt64 = 0
+  package internal(set) var refusals: [Refusal: UInt64] = [:]
+  /// By a variable's key: writes that replaced another shard's write which their script had not seen.
+  package internal(set) var conflicts: [[UInt8]: UInt64] = [:]
+  package internal(set) var variables: Int = 0
+  package internal(set) var variableBytes: Int = 0
+  package internal(set) var leader: ShardID?
+}

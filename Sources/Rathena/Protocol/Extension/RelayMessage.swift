@@ -1,0 +1,121 @@
+package import Wire
+
+/// A message between the extensions of different shards (`docs/internals/relay.md`). The mesh does not read its body.
+package struct RelayMessage: Hashable, Sendable {
+  package enum Route: UInt8, Sendable {
+    case all, map, name, character, account, server, reply, player, shard, carry, variable
+  }
+
+  /// Topics that the mesh itself sends or reads.
+  package enum MeshTopic: UInt8, Sendable {
+    case receipt, hello, ready, leader
+    /// From a host to the bridge. The body is a `MissedCall`.
+    case miss
+  }
+
+  /// What a topic's number says about who may send it.
+  package enum Purpose: Sendable {
+    case mesh, player, script, command, operatorOnly
+  }
+
+  package static let bodyLimit: Int = 60_000
+
+  package let topic: UInt8
+  package let route: Route
+  package var actor: UInt32 = 0
+  package var request: UInt32 = 0
+  package var source: UInt32 = 0
+  package var trustClass: UInt8 = 0
+  package var group: UInt32 = 0
+  package var account: UInt32 = 0
+  package var name: [UInt8] = []
+  package var target: [UInt8] = []
+  package var body: [UInt8] = []
+
+  package init(topic: UInt8, _ route: Route, target: [UInt8] = [], body: [UInt8] = []) {
+    (self.topic, self.route, self.target, self.body) = (topic, route, target, body)
+  }
+
+  package init(_ topic: MeshTopic, body: [UInt8] = []) { self.init(topic: topic.rawValue, .server, body: body) }
+
+  /// Reads to the end.
+  package init(from reader: inout Reader) throws(WireError) {
+    topic = try reader.u8()
+    guard let route = Route(rawValue: try reader.u8()) else { throw .invalid }
+    self.route = route
+    (actor, request, source) = try (reader.u32(), reader.u32(), reader.u32())
+    (trustClass, group, account) = try (reader.u8(), reader.u32(), reader.u32())
+    (name, target) = try (reader.shortBytes(), reader.shortBytes())
+    guard reader.remaining <= RelayMessage.bodyLimit else { throw .tooLarge }
+    body = [UInt8](try reader.take(reader.remaining))
+  }
+
+  package var size: Int { 25 + name.count + target.count + body.count }
+
+  package var purpose: Purpose {
+    switch topic {
+    case ..<16: .mesh
+    case ..<64: .player
+    case ..<128: .script
+    case ..<192: .command
+    default: .operatorOnly
+    }
+  }
+
+  /// The target of the routes that take a number.
+  package var targetNumber: UInt32? {
+    target.count == 4 ? target.withUnsafeBytes { UInt32(littleEndian: $0.loadUnaligned(as: UInt32.self)) } : nil
+  }
+
+  /// The answer that says how many map-servers have received this message. Nil if the sender expects none.
+  package func receipt(receivers: Int) -> RelayMessage? {
+    guard request != 0, route != .reply, route != .variable else { return nil }
+    var receipt = RelayMessage(.receipt, body: written(2) { $0.u16(UInt16(clamping: receivers)) })
+    receipt.request = request
+    return receipt
+  }
+
+  package func write(into writer: inout Writer) {
+    writer.u8(topic)
+    writer.u8(route.rawValue)
+    for field in [actor, request, source] { writer.u32(field) }
+    writer.u8(trustClass)
+    for field in [group, account] { writer.u32(field) }
+    for part in [name, target] { writer.shortBytes(part) }
+    writer.append(body)
+  }
+}
+
+/// A script's or a GM's call that could not reach its target on another shard. All fields are untrusted bytes.
+package struct MissedCall: Hashable, Sendable {
+  package let command: [UInt8]
+  package let npc: [UInt8]
+  /// Of the calling NPC or player.
+  package let map: [UInt8]
+  package let target: [UInt8]
+
+  package init(from reader: inout Reader) throws(WireError) {
+    (command, npc, map, target) = try (
+      reader.shortBytes(), reader.shortBytes(), reader.shortBytes(), reader.shortBytes()
+    )
+    try reader.expectEnd()
+  }
+
+  package var encoded: [UInt8] {
+    let parts = [command, npc, map, target]
+    return written(parts.reduce(parts.count) { $0 + $1.count }) { for part in parts { $0.shortBytes(part) } }
+  }
+}
+
+extension Reader {
+  /// A length byte and that many bytes.
+  mutating func shortBytes() throws(WireError) -> [UInt8] { [UInt8](try take(Int(try u8()))) }
+}
+
+extension Writer {
+  mutating func shortBytes(_ bytes: [UInt8]) {
+    precondition(bytes.count <= UInt8.max, "the length must fit into a byte")
+    u8(UInt8(bytes.count))
+    append(bytes)
+  }
+}
