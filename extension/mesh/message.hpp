@@ -12,7 +12,7 @@
 
 namespace mesh {
 
-enum class MessageKind : std::uint8_t { link, put, erase, commit, restore, restored, report, address };
+enum class MessageKind : std::uint8_t { link, put, erase, commit, restore, restored, report, address, relay, miss };
 
 inline constexpr std::size_t message_header_size = 5;
 inline constexpr std::size_t longest_payload = 65792;
@@ -70,6 +70,8 @@ struct Message {
         return payload.size() == 1;
       case MessageKind::address:
         return payload.size() == 8;
+      case MessageKind::relay:
+        return true;
       default:
         return false;
     }

@@ -120,6 +120,11 @@ class Module {
   /// Before a planned exit and after a last `checkpoint`: record everything exactly.
   virtual void seal() {}
 
+  /// In every round of the main loop while playing: before the timers that are due at `now`, and after them, before
+  /// rAthena sends what it has written to its clients.
+  virtual void before_timers(std::int64_t /*now*/) {}
+  virtual void after_timers() {}
+
   /// Around `@reloadscript`, which frees all NPCs and monsters and runs OnInit again. No scan runs in between.
   virtual void before_reload() {}
   virtual void after_reload() {}

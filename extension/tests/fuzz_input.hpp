@@ -3,11 +3,17 @@
 
 #include <cstdlib>
 
+#include "../mesh/call.hpp"
 #include "../mesh/call_site.hpp"
 #include "../mesh/cell_edits.hpp"
+#include "../mesh/command_line.hpp"
+#include "../mesh/directory.hpp"
+#include "../mesh/echo.hpp"
 #include "../mesh/ledger.hpp"
 #include "../mesh/message.hpp"
 #include "../mesh/module.hpp"
+#include "../mesh/npc_index.hpp"
+#include "../mesh/relay_message.hpp"
 #include "../mesh/renames.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/war.hpp"
@@ -16,6 +22,14 @@ namespace fuzz {
 
 inline void expect(bool condition) {
   if (!condition) std::abort();
+}
+
+template <typename Action>
+void unless_refused(Action action) {
+  try {
+    action();
+  } catch (const mesh::BadRecord&) {
+  }
 }
 
 /// Reads each field in every way, and checks that what is read survives being written again.
@@ -62,14 +76,37 @@ inline void parse_script_state(std::string_view bytes) {
 }
 
 inline void parse_war(std::string_view bytes) {
-  try {
+  unless_refused([&] {
     const mesh::War war = mesh::War::decode(mesh::Reader(bytes));
     expect(war.is_running || war.outcome(mesh::War::Request::end, 0, 0) == mesh::War::Outcome::peace);
-  } catch (const mesh::BadRecord&) {
+  });
+}
+
+inline void parse_relay(std::string_view bytes) {
+  if (const auto message = mesh::RelayMessage::decode(bytes)) expect(message->encoded() == bytes);
+  unless_refused([&] {
+    const mesh::Call call = mesh::Call::decode(mesh::Reader(bytes));
+    const std::string again = call.encode().bytes();
+    const mesh::Call copy = mesh::Call::decode(mesh::Reader(again));
+    expect(copy.is_within_limits() == call.is_within_limits() && copy.fits("sr?*") == call.fits("sr?*"));
+  });
+  unless_refused([&] { expect(!mesh::Outcome::decode(mesh::Reader(bytes)).result.is_array()); });
+  unless_refused([&] { mesh::RemotePlayer().decode(mesh::Reader(bytes)); });
+  unless_refused([&] {
+    for (const std::string& packet : mesh::Echo::decode(mesh::Reader(bytes), ~0u)) expect(packet.size() <= 300);
+  });
+  if (const auto line = mesh::CommandLine::parse(bytes, '@', '#')) expect(line->arguments.size() < bytes.size());
+  mesh::NpcIndex index;
+  index.add_file(0, bytes);
+  index.is_timer_event(bytes);
+  for (std::size_t number = 0; number < index.size(); ++number) {
+    const mesh::NpcDefinition& definition = index.original_of(*index.at(number));
+    expect(definition.start + definition.length <= bytes.size());
   }
 }
 
 inline void parse(std::string_view bytes) {
+  parse_relay(bytes);
   parse_war(bytes);
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);

@@ -12,5 +12,7 @@ using ScriptCommand = int32 (*)(script_state*);
 /// Where rAthena keeps a command's function, or null for an unknown name.
 ScriptCommand* script_command_slot(const char* name);
 AtCommandFunc* at_command_slot(const char* name);
+/// The command that an alias stands for, or else `alias` itself.
+const char* at_command_name(const char* alias);
 
 }  // namespace mesh

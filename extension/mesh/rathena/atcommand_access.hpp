@@ -12,6 +12,8 @@ AtCommandFunc* at_command_slot(const char* name) {
   return command != nullptr ? &command->func : nullptr;
 }
 
+const char* at_command_name(const char* alias) { return atcommand_alias_db.checkAlias(alias); }
+
 /// The table of `@` commands is the only place in src/custom that is evaluated during start-up, before scripts load.
 inline AtCommandInfo& start_before_entry() {
   static AtCommandInfo entry;

@@ -16,6 +16,9 @@ class CharacterSaves : public Module {
   }
 
   void before_frame(Frame& frame) override {
+    // Later modules replace the socket's functions while this frame is handled.
+    const map_session_data* entering = frame.command() == command::entry_accepted ? find_player(frame.u32(4)) : nullptr;
+    if (entering != nullptr) watch_client(entering->fd);
     if (!is_receipt(frame)) return;
     if (const map_session_data* sd = map_id2sd(account_of_receipt(frame))) {
       unsaved_ = {sd->storage.dirty, sd->premiumStorage.dirty, sd->save_quest};
@@ -27,7 +30,6 @@ class CharacterSaves : public Module {
       const map_session_data* sd = find_player(frame.u32(4));
       if (sd == nullptr || sd->state.active) return;
       saved_.put(frame.u32(4), {summary(*sd), details(*sd)});
-      watch_client(sd->fd);
     } else if (frame.command() == command::items) {
       note_items(frame.u32(5), frame, 10, false);
     } else if (frame.command() == command::attachment) {

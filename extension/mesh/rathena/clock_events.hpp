@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../minutes.hpp"
+#include "label_filter.hpp"
 #include "wrap.hpp"
 
 namespace mesh {
@@ -21,6 +22,28 @@ class ClockEvents : public Module {
     restoration.one(key(), [&](const Key&, const Reader& value) { last_ = value.time(1) / milliseconds_per_minute; });
   }
 
+  /// `previous` is the minute whose events ran last.
+  static void run_labels(std::int64_t previous, std::int64_t minute, LabelFilter::Npcs npcs) {
+    const auto fire = [npcs](const char* prefix, std::initializer_list<int> numbers) {
+      std::string name = prefix;
+      for (const int number : numbers) name += (number < 10 ? "0" : "") + std::to_string(number);
+      LabelFilter::run(name, npcs);
+    };
+    const std::tm before = local_time(previous);
+    const std::tm now = local_time(minute);
+    const auto& names = script_config;
+    const char* const weekdays[] = {names.timer_sunday_event_name,   names.timer_monday_event_name,
+                                    names.timer_tuesday_event_name,  names.timer_wednesday_event_name,
+                                    names.timer_thursday_event_name, names.timer_friday_event_name,
+                                    names.timer_saturday_event_name};
+    fire(names.timer_minute_event_name, {now.tm_min});
+    fire(names.timer_clock_event_name, {now.tm_hour, now.tm_min});
+    fire(weekdays[now.tm_wday], {now.tm_hour, now.tm_min});
+    const bool is_new_day = now.tm_yday != before.tm_yday || now.tm_year != before.tm_year;
+    if (is_new_day || now.tm_hour != before.tm_hour) fire(names.timer_hour_event_name, {now.tm_hour});
+    if (is_new_day) fire(names.timer_day_event_name, {now.tm_mon + 1, now.tm_mday});
+  }
+
  private:
   static constexpr std::int64_t milliseconds_per_minute = 60000;
 
@@ -33,27 +56,9 @@ class ClockEvents : public Module {
     return parts;
   }
 
-  static void fire(const char* prefix, std::initializer_list<int> numbers) {
-    std::string name = prefix;
-    for (const int number : numbers) name += (number < 10 ? "0" : "") + std::to_string(number);
-    npc_event_doall(name.c_str());
-  }
-
   void run(std::int64_t minute) {
-    const std::tm before = local_time(std::exchange(last_, minute));
-    const std::tm now = local_time(minute);
     records.put(key(), Writer().number(1, minute * milliseconds_per_minute));
-    const auto& names = script_config;
-    const char* const weekdays[] = {names.timer_sunday_event_name,   names.timer_monday_event_name,
-                                    names.timer_tuesday_event_name,  names.timer_wednesday_event_name,
-                                    names.timer_thursday_event_name, names.timer_friday_event_name,
-                                    names.timer_saturday_event_name};
-    fire(names.timer_minute_event_name, {now.tm_min});
-    fire(names.timer_clock_event_name, {now.tm_hour, now.tm_min});
-    fire(weekdays[now.tm_wday], {now.tm_hour, now.tm_min});
-    const bool is_new_day = now.tm_yday != before.tm_yday || now.tm_year != before.tm_year;
-    if (is_new_day || now.tm_hour != before.tm_hour) fire(names.timer_hour_event_name, {now.tm_hour});
-    if (is_new_day) fire(names.timer_day_event_name, {now.tm_mon + 1, now.tm_mday});
+    run_labels(std::exchange(last_, minute), minute, npcs_with_clock(minute));
   }
 
   /// The latest minute whose events have run, counted from 1970.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../module.hpp"
+#include "../relay.hpp"
 #include "compat.hpp"
 
 namespace mesh {
@@ -20,6 +21,7 @@ enum class Stage {
 inline Stage stage = Stage::loading;
 inline Store records;
 inline Reports reports;
+inline Relay relay(reports);
 
 inline bool playing() { return stage == Stage::playing; }
 

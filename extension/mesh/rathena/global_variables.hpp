@@ -93,8 +93,15 @@ class GlobalVariables {
 
   /// rAthena looks a variable up before it reads, changes or deletes it.
   static void observe(DBMap*, DBKey key) {
-    if (!self_->is_local({key.i64})) self_->touched_.insert(key.i64);
+    if (self_->is_local({key.i64})) return;
+    self_->touched_.insert(key.i64);
+    if (on_access) on_access(key.i64);
   }
+
+  static bool stays_local(Variable variable) { return self_->is_local(variable); }
+
+  /// Told of each variable that may be about to change.
+  static inline std::function<void(int64 uid)> on_access;
 
  private:
   using Accesses = TableObserver<GlobalVariables, &DBMap::get>;

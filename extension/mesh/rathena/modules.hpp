@@ -17,6 +17,13 @@
 #include "players.hpp"
 #include "shops.hpp"
 
+// Players on different shards
+#include "shard_modules.hpp"
+
+// Scripts across shards
+#include "script_calls.hpp"
+#include "shared_sales.hpp"
+
 namespace mesh {
 
 inline std::vector<std::unique_ptr<Module>> make_modules() {
@@ -34,8 +41,16 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
 
   // Players and shops
   modules.push_back(std::make_unique<CharacterSaves>());
-  modules.push_back(std::make_unique<Players>());
+  auto& players = static_cast<Players&>(*modules.emplace_back(std::make_unique<Players>()));
   modules.push_back(std::make_unique<Shops>());
+
+  // Players on different shards
+  add_shard_modules(modules, players);
+
+  // Scripts across shards. These come last, so that the other modules' wrappers see the calls of other shards.
+  modules.push_back(std::make_unique<SharedSales>());
+  modules.push_back(std::make_unique<ScriptCalls>());
+  modules.push_back(std::make_unique<SharedVariables>());
 
   return modules;
 }

@@ -17,8 +17,15 @@ class Players : public Module {
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::players) return;
     restoration.each(RecordType::player, [&](const Key& key, const Reader& value) {
-      unclaimed_.emplace(key, PlayerState(value, rules_));
+      if (key.map.empty()) unclaimed_.emplace(key, PlayerState(value, rules_));
     });
+    claim_deadline_ = gettick() + longest_absence;
+  }
+
+  /// For a crossing: the state on one shard, and its use on the next, straight after the entry frame.
+  Writer state_of(map_session_data& sd) const { return PlayerState::encode(sd, rules_); }
+  void offer(const map_session_data& sd, const Reader& state) {
+    unclaimed_.insert_or_assign(key_of(sd), PlayerState(state, rules_));
     claim_deadline_ = gettick() + longest_absence;
   }
 

@@ -43,8 +43,9 @@ class Runtime : private Link::Listener {
     at_command_wrappers.apply();
     stage = Stage::standby;
     while (!should_stop_ && global_core->is_running()) {
-      t_tick pause = playing() ? do_timer(gettick_nocache()) : stand_by();
+      t_tick pause = playing() ? run_timers() : stand_by();
       if (Link::has_new_connection()) attach();
+      serve_relay();
       send_to_clients();
       commit();
       link_.flush();
@@ -94,6 +95,8 @@ class Runtime : private Link::Listener {
   int32 reload(Command run) {
     for (auto& module : modules_) module->before_reload();
     const int32 result = run();
+    // The node takes ten seconds without output for a hang.
+    ShowStatus("athena-mesh: recording the reloaded scripts.\n");
     for (auto& module : modules_) module->after_reload();
     return result;
   }
@@ -105,6 +108,14 @@ class Runtime : private Link::Listener {
 #else
     flush_fifos();
 #endif
+  }
+
+  t_tick run_timers() {
+    const t_tick now = gettick_nocache();
+    for (auto& module : modules_) module->before_timers(now);
+    const t_tick pause = do_timer(now);
+    for (auto& module : modules_) module->after_timers();
+    return pause;
   }
 
   /// One round without timers. Returns how long to wait for packets.
@@ -132,6 +143,7 @@ class Runtime : private Link::Listener {
 
   void attach() {
     link_.attach();
+    relay.close();
     has_restore_ = false;
     held_entries_.clear();
     if (stage == Stage::standby) records = {};
@@ -146,6 +158,9 @@ class Runtime : private Link::Listener {
       if (stage == Stage::standby) records.load(message.key, message.payload);
     } else if (message.kind == MessageKind::restore) {
       begin_restore(static_cast<std::uint8_t>(message.payload.front()));
+    } else if (message.kind == MessageKind::relay) {
+      relay.receive(message.payload);
+      if (playing() && has_restore_) relay.dispatch();
     } else if (message.kind == MessageKind::address) {
       addresses_->learn(read_little_endian(message.payload), read_little_endian(message.payload.substr(4)));
     }
@@ -227,6 +242,7 @@ class Runtime : private Link::Listener {
     send_restored(restoration_->applied(), restoration_->dropped(), restore_time_);
     stage = Stage::playing;
     has_played_ = 1;
+    relay.dispatch();
     for (auto& [account, bytes] : std::exchange(held_entries_, {})) {
       Frame frame(bytes.data(), bytes.size());
       receive(frame);
@@ -239,6 +255,14 @@ class Runtime : private Link::Listener {
   }
 
   bool can_checkpoint() const { return has_restore_ && link_.is_open() && chrif_isconnected(); }
+
+  void serve_relay() {
+    if (!playing()) return;
+    if (!link_.is_open()) relay.close();
+    if (can_checkpoint()) relay.dispatch();
+    relay.expire(gettick_nocache());
+    needs_checkpoint_ |= relay.needs_checkpoint();
+  }
 
   /// Ends the batch, with a checkpoint if one is due or a frame needs it. Only the main loop writes to the socket, so
   /// the saves of rAthena's crash handler never leave the process.
@@ -283,6 +307,7 @@ class Runtime : private Link::Listener {
 
   void end_batch(bool replaces_all) {
     needs_checkpoint_ = false;
+    if (can_checkpoint()) relay.move_to(link_.outbox());
     if (stage >= Stage::playing && has_restore_) add_reports();
     if (link_.outbox().batch_size() == 0 && !replaces_all) return;
     link_.outbox().add(MessageKind::commit, std::string(1, replaces_all ? 1 : 0));

@@ -89,6 +89,9 @@ class ScopedVariables {
   /// The table is about to be freed.
   static void observe(DBMap* table, DBApply, va_list) { self_->release(table); }
 
+  /// Told of each variable that is about to change.
+  static inline std::function<void(const std::string& place, const std::string& owner, int64 uid)> on_assignment;
+
  private:
   static constexpr char npc_owner = 'n';
   static constexpr char function_owner = 'f';
@@ -114,7 +117,9 @@ class ScopedVariables {
   }
 
   void note(DBMap* table, int64 uid) {
-    auto& changed = scopes_.at(table).changed;
+    Scope& scope = scopes_.at(table);
+    if (on_assignment) on_assignment(scope.place, scope.owner, uid);
+    auto& changed = scope.changed;
     if (changed.empty()) changed_tables_.push_back(table);
     changed.insert(uid);
   }

@@ -101,8 +101,9 @@ class StackWriter {
 /// Checks a recorded stack against the compiled code, and then builds it.
 class StackPlan {
  public:
-  StackPlan(const Reader& value, script_code& root, bool has_player, CompiledScripts& scripts)
-      : sleep_command_(has_player ? "sleep2" : "sleep") {
+  /// The script must stand at one of `commands`, and continues in the first.
+  StackPlan(const Reader& value, script_code& root, CompiledScripts& scripts, std::vector<const char*> commands)
+      : commands_(std::move(commands)) {
     const std::vector<Reader> frames = value.messages(1, most_script_frames);
     require(!frames.empty(), "the stack is empty");
     for (const Reader& frame : frames) {
@@ -144,7 +145,7 @@ class StackPlan {
     }
     st->start = stack.sp;
     // The rest of a `progressbar_npc` is waited for without the bar.
-    push(stack, C_NAME).u.num = add_str(sleep_command_);
+    push(stack, C_NAME).u.num = add_str(commands_.front());
     push(stack, C_ARG);
     // The command reads its argument only when it begins.
     push(stack, C_INT).u.num = 1;
@@ -184,7 +185,8 @@ class StackPlan {
 
   void add_frame(const Reader& value, Frame frame, bool is_innermost) {
     const CallSite& call = *frame.call;
-    const bool waits = is_command(call, sleep_command_) || is_command(call, "progressbar_npc");
+    const bool waits = std::any_of(commands_.begin(), commands_.end(),
+                                   [&](const char* command) { return is_command(call, command); });
     require(is_innermost ? waits : !call.arguments.empty(), "the script cannot wait there");
     const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
     const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);
@@ -265,7 +267,7 @@ class StackPlan {
     stack.scope = {i64db_alloc(DB_OPT_RELEASE_DATA), nullptr};
   }
 
-  const char* sleep_command_;
+  std::vector<const char*> commands_;
   std::vector<Frame> frames_;
 };
 

@@ -1,22 +1,12 @@
 // Names and values of script variables in records.
 #pragma once
 
+#include "../text.hpp"
 #include "places.hpp"
 
 namespace mesh {
 
 /// rAthena compares names without regard to case, and remembers whichever spelling it saw first.
-inline std::string lower_case(std::string text) {
-  for (char& character : text) {
-    if (character >= 'A' && character <= 'Z') character += 'a' - 'A';
-  }
-  return text;
-}
-
-inline bool begins_with(std::string_view text, std::string_view prefix) {
-  return text.substr(0, prefix.size()) == prefix;
-}
-
 /// One variable or array element.
 struct Variable {
   /// rAthena's id: the name's id and the index.

@@ -82,7 +82,7 @@ class WaitingScripts {
       if (npc == nullptr || dropped.count(st->oid) > 0) continue;
       if (world == World::same || resumed.count(st->oid) > 0 ||
           earlier_checksums.count(scripts_.of(*npc->u.scr.script).checksum()) > 0) {
-        cancel(*st);
+        cancel_sleep(*st);
       }
     }
   }
@@ -168,7 +168,7 @@ class WaitingScripts {
     const bool has_player = value.has(5);
     const auto account = has_player ? value.number<int32>(5, START_ACCOUNT_NUM, END_ACCOUNT_NUM) : 0;
     const auto character = has_player ? value.number<int32>(6, 1) : 0;
-    const StackPlan plan(value, *npc->u.scr.script, has_player, scripts_);
+    const StackPlan plan(value, *npc->u.scr.script, scripts_, {has_player ? "sleep2" : "sleep", "progressbar_npc"});
     script_state* st = plan.build(block(*npc).id);
     plan.each_function(scripts_, [&](const std::string& name, const script_code& code) {
       variables_.watch_function(name, code);
@@ -203,12 +203,6 @@ class WaitingScripts {
       }
       id = held_.erase(id);
     }
-  }
-
-  static void cancel(script_state& st) {
-    delete_timer(st.sleep.timer, run_script_timer);
-    st.state = END;
-    run_script_timer(INVALID_TIMER, gettick(), 0, reinterpret_cast<intptr_t>(&st));
   }
 
   NpcDirectory& directory_;

@@ -15,6 +15,13 @@ namespace mesh {
 /// Sets the result of a wrapped script command.
 inline void push_result(script_state* st, int64 value) { push_val2(st->stack, C_INT, value, nullptr); }
 
+/// Ends a script that waits on its sleep timer.
+inline void cancel_sleep(script_state& st) {
+  delete_timer(st.sleep.timer, run_script_timer);
+  st.state = END;
+  run_script_timer(INVALID_TIMER, gettick(), 0, reinterpret_cast<intptr_t>(&st));
+}
+
 /// Call from `Module::install`, with `[](ScriptCommand original, script_state* st) { ... }`. Each alias of a command is
 /// a separate name. Returns false if this rAthena has no such command.
 inline bool wrap_script_command(const char* name, Hook<ScriptCommand>::Wrapper wrapper) {

@@ -1,0 +1,182 @@
+// Finds the NPCs that script files define, including those on maps that this process has not loaded.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "text.hpp"
+
+namespace mesh {
+
+struct NpcDefinition {
+  /// The unique name.
+  std::string name;
+  /// Empty for an NPC without a map.
+  std::string map;
+  /// The NPC that this one duplicates, if any.
+  std::string source;
+  /// Scripts, and shops without a stock, can be loaded a second time.
+  bool can_copy = false;
+  /// It has a label such as OnPCLoginEvent, which rAthena runs for players on any map.
+  bool has_player_events = false;
+  std::uint32_t file = 0;
+  /// The definition from its second field on.
+  std::uint32_t start = 0;
+  std::uint32_t length = 0;
+  std::size_t digest = 0;
+};
+
+class NpcIndex {
+ public:
+  static constexpr std::size_t longest_name = 50;
+
+  void add_file(std::uint32_t file, std::string_view text) {
+    add_timer_labels(text);
+    for (std::size_t start = skip_blanks(text, 0); start < text.size();) {
+      std::size_t end = std::min(text.find('\n', start), text.size());
+      std::array<std::string_view, 4> fields;
+      std::string_view line = text.substr(start, end - start);
+      for (std::string_view& field : fields) {
+        field = line.substr(0, line.find('\t'));
+        line.remove_prefix(std::min(field.size() + 1, line.size()));
+      }
+      if (begins(fields[1], "script") && !fields[3].empty()) end = std::max(end_of_block(text, fields[3]), start + 1);
+      if (!fields[3].empty()) {
+        const std::size_t second = start + fields[0].size() + 1;
+        add(fields, file, second, text.substr(second, end - second));
+      }
+      start = skip_blanks(text, end);
+    }
+  }
+
+  const NpcDefinition* find(const std::string& name) const {
+    const auto found = numbers_.find(name);
+    return found != numbers_.end() ? &definitions_[found->second] : nullptr;
+  }
+
+  /// Shards that load the same files number the NPCs alike.
+  std::size_t number_of(const NpcDefinition& definition) const { return &definition - definitions_.data(); }
+  const NpcDefinition* at(std::size_t number) const { return number < size() ? &definitions_[number] : nullptr; }
+  std::size_t size() const { return definitions_.size(); }
+
+  /// The NPC that owns the code and the `.` variables. A source always precedes its duplicates.
+  const NpcDefinition& original_of(const NpcDefinition& definition) const {
+    const NpcDefinition* source = find(definition.source);
+    return source != nullptr && source < &definition ? original_of(*source) : definition;
+  }
+
+  /// Whether some `addtimer` statement names the event's label, or the start of it.
+  bool is_timer_event(std::string_view event) const {
+    const std::string label = lower_case(event.substr(after(event, "::", 0)));
+    for (std::size_t size = shortest_label; size <= label.size(); ++size) {
+      if (timer_labels_.count(label.substr(0, size) + '*') > 0) return true;
+    }
+    return timer_labels_.count(label) > 0;
+  }
+
+  static std::size_t digest_of(std::string_view text) { return std::hash<std::string_view>()(text); }
+
+ private:
+  static constexpr std::size_t shortest_label = 3;
+
+  /// A label that the script completes at run time ends with `*`.
+  void add_timer_labels(std::string_view text) {
+    for (std::size_t at = after(text, "addtimer", 0); at < text.size(); at = after(text, "addtimer", at)) {
+      const std::string_view statement = text.substr(at, text.find_first_of(";\n", at) - at);
+      const std::string_view rest = statement.substr(after(statement, "::", 0));
+      const std::size_t end = rest.find('"');
+      if (end == std::string_view::npos) continue;
+      timer_labels_.insert(lower_case(rest.substr(0, end)) +
+                           (rest.find('+', end) != std::string_view::npos ? "*" : ""));
+    }
+  }
+
+  static bool begins(std::string_view text, std::string_view prefix) {
+    const auto same = [](char lower, char other) { return lower == (other | 0x20); };
+    return text.size() >= prefix.size() && std::equal(prefix.begin(), prefix.end(), text.begin(), same);
+  }
+
+  static std::size_t after(std::string_view text, std::string_view mark, std::size_t position) {
+    const std::size_t found = text.find(mark, position);
+    return found != std::string_view::npos ? found + mark.size() : text.size();
+  }
+
+  /// Returns `position` if no comment starts there.
+  static std::size_t skip_comment(std::string_view text, std::size_t position) {
+    if (text[position] != '/' || position + 1 == text.size()) return position;
+    if (text[position + 1] == '/') return after(text, "\n", position);
+    return text[position + 1] == '*' ? after(text, "*/", position + 2) : position;
+  }
+
+  static std::size_t skip_blanks(std::string_view text, std::size_t position) {
+    while (position < text.size()) {
+      const bool is_blank = static_cast<unsigned char>(text[position]) <= ' ';
+      const std::size_t next = is_blank ? position + 1 : skip_comment(text, position);
+      if (next == position) break;
+      position = next;
+    }
+    return position;
+  }
+
+  /// The position after the brace that closes the first one from `field` on.
+  static std::size_t end_of_block(std::string_view text, std::string_view field) {
+    const char* const bytes = text.data();
+    const std::size_t size = text.size();
+    std::size_t position = after(text, "{", field.data() - bytes);
+    for (int depth = 1; depth > 0 && position < size; ++position) {
+      const char character = bytes[position];
+      if (character == '"') {
+        while (++position < size && bytes[position] != '"' && bytes[position] != '\n') {
+          // After a byte of a multi-byte character, a backslash is that character's second byte.
+          if (bytes[position] == '\\' && static_cast<unsigned char>(bytes[position - 1]) < 0x7f) ++position;
+        }
+      } else if (character == '/') {
+        position = std::max(skip_comment(text, position), position + 1) - 1;
+      } else {
+        depth += (character == '{') - (character == '}');
+      }
+    }
+    return std::min(position, size);
+  }
+
+  static bool has_label(std::string_view text, std::string_view start) {
+    for (auto at = text.find(start); at != std::string_view::npos; at = text.find(start, at + 1)) {
+      const std::string_view word = text.substr(at, text.find_first_of(": \t\r\n\"", at) - at + 1);
+      if (word.size() > 6 && word.substr(word.size() - 6) == "Event:") return true;
+    }
+    return false;
+  }
+
+  void add(const std::array<std::string_view, 4>& fields, std::uint32_t file, std::size_t start,
+           std::string_view text) {
+    const std::string_view type = fields[1];
+    if (fields[0] != "-" && fields[0].find(',') == std::string_view::npos) return;
+    if (begins(type, "monster") || begins(type, "boss") || begins(type, "mapflag")) return;
+    const std::size_t separator = fields[2].find("::");
+    NpcDefinition definition;
+    definition.name = fields[2].substr(separator == std::string_view::npos ? 0 : separator + 2, longest_name);
+    if (fields[0] != "-") definition.map = fields[0].substr(0, fields[0].find(','));
+    constexpr std::string_view duplicate = "duplicate(";
+    if (begins(type, duplicate)) definition.source = type.substr(duplicate.size(), type.size() - duplicate.size() - 1);
+    definition.can_copy = !begins(type, "warp") && !begins(type, "marketshop");
+    definition.has_player_events = has_label(text, "OnPC") || has_label(text, "OnNPCKillEvent");
+    definition.file = file;
+    definition.start = static_cast<std::uint32_t>(start);
+    definition.length = static_cast<std::uint32_t>(text.size());
+    definition.digest = digest_of(text);
+    if (definition.name.empty() || !numbers_.emplace(definition.name, definitions_.size()).second) return;
+    definitions_.push_back(std::move(definition));
+  }
+
+  std::unordered_set<std::string> timer_labels_;
+  std::vector<NpcDefinition> definitions_;
+  std::unordered_map<std::string, std::size_t> numbers_;
+};
+
+}  // namespace mesh

@@ -1,0 +1,100 @@
+// `@` commands that run where they are typed, and need only facts about another shard.
+#pragma once
+
+#include "crossings.hpp"
+#include "proxy_player.hpp"
+
+namespace mesh {
+
+/// A command's operand may also be a character id.
+inline const RemotePlayer* find_remote_operand(const std::string& operand, bool allows_prefix) {
+  if (const RemotePlayer* named = find_remote_player(operand, allows_prefix)) return named;
+  return map_nick2sd(operand.c_str(), allows_prefix) == nullptr ? directory.find_character(atoi(operand.c_str()))
+                                                                : nullptr;
+}
+
+class TravelCommands : public Module {
+ public:
+  void install() override {
+    wrap_at_command("mapmove", &warp);
+    wrap_at_command("jumpto", &jump_to);
+    for (const char* name : {"where", "changegm"}) wrap_at_command(name, &with_proxy);
+  }
+
+ private:
+  using Player = map_session_data*;
+
+  static int32 warp(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
+    std::string words = text;
+    std::replace(words.begin(), words.end(), ',', ' ');
+    char name[MAP_NAME_LENGTH_EXT] = "";
+    int16 x = 0;
+    int16 y = 0;
+    sscanf(words.c_str(), "%15s %6hd %6hd", name, &x, &y);
+    const uint16 index = remote_map_index(name);
+    if (index == 0 || map_id2sd(block(*sd).id) != sd) return original(fd, sd, command, text);
+    const std::string destination = mapindex_id2name(index);
+    const auto answer = [&](int32 message, int32 result) {
+      return clif_displaymessage(fd, msg_txt(sd, message)), result;
+    };
+    const MapRules rules = RemoteMaps::rules_of(destination);
+    const bool is_free = pc_has_permission(sd, PC_PERM_WARP_ANYWHERE);
+    if ((rules.forbids_warp_to && !is_free) || !rules.admits(*sd)) return answer(247, -1);
+    if (map_getmapflag(block(*sd).m, MF_NOWARP) && !is_free) return answer(248, -1);
+    if (!move_player(*sd, destination, x, y)) return answer(1, -1);
+    Crossings::ask_for_free_cell(*sd);
+    return answer(0, 0);
+  }
+
+  static int32 jump_to(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
+    const RemotePlayer* remote = find_remote_operand(text, true);
+    if (remote == nullptr) return original(fd, sd, command, text);
+    const map_data* local = find_map(remote->map);
+    if (remote_map_index(remote->map) == 0 && (local == nullptr || local->instance_id != 0)) {
+      relay.miss("@jumpto", "", mapindex_id2name(sd->mapindex), remote->name);
+      clif_displaymessage(fd, msg_txt(sd, 247));
+      return -1;
+    }
+    // rAthena makes the checks and answers. It cannot warp a shop without a client, which leaves the warp to this code.
+    const RemotePlayer target = *remote;
+    const auto shop = std::make_pair(unsigned{sd->state.autotrade}, sd->vender_id);
+    sd->state.autotrade = sd->vender_id = 1;
+    const int32 result = with_proxy(original, fd, sd, command, text);
+    sd->state.autotrade = shop.first;
+    sd->vender_id = shop.second;
+    if (result == 0 && map_id2sd(block(*sd).id) == sd) move_player(*sd, target.map, target.x, target.y);
+    return result;
+  }
+
+  static int32 with_proxy(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
+    const RemotePlayer* remote = find_remote_operand(text, true);
+    if (remote == nullptr) return original(fd, sd, command, text);
+    ProxyPlayer other(*remote);
+    // Another shard's instance has no index here.
+    if (other->mapindex == 0) {
+      relay.miss(command, "", mapindex_id2name(sd->mapindex), remote->name);
+    } else {
+      other.list();
+    }
+    return original(fd, sd, command, text);
+  }
+};
+
+/// rAthena warps a player to the jail before it gives the status change, which a crossing would leave behind. With the
+/// player seemingly in the jail already, it only gives the status change.
+template <typename Command>
+int32 jail_across_shards(map_session_data* prisoner, Command command) {
+  const uint16 jail = remote_map_index(MAP_JAIL);
+  if (prisoner == nullptr || jail == 0 || prisoner->sc.getSCE(SC_JAILED) != nullptr) return command();
+  const uint16 home = std::exchange(prisoner->mapindex, jail);
+  const int32 result = command();
+  prisoner->mapindex = home;
+  if (status_change_entry* sentence = prisoner->sc.getSCE(SC_JAILED)) {
+    Crossings::imprison(*prisoner, rnd() % 2 == 0 ? 24 : 49, 75);
+    sentence->val3 = home;
+    sentence->val4 = block(*prisoner).x | block(*prisoner).y << 16;
+  }
+  return result;
+}
+
+}  // namespace mesh

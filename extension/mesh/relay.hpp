@@ -1,0 +1,267 @@
+// The extension's end of the relay: sends messages to other shards, dispatches theirs, and matches replies to requests.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "relay_message.hpp"
+#include "reports.hpp"
+
+namespace mesh {
+
+/// How a request ended.
+struct Answers {
+  /// How many map-servers got the request. 0 if the target was not found, or the request was refused or lost.
+  std::size_t receivers = 0;
+  /// Fewer than `receivers` if the time ran out. A receiver that could not read the request sends an empty body.
+  std::vector<RelayMessage> replies;
+  /// The time ran out, so the request may have been carried out without a reply.
+  bool is_late = false;
+};
+
+/// All handlers run from the main loop while the map-server plays, never inside the call that set them up. A handler
+/// may throw `BadRecord`, which drops the message and reports it.
+class Relay {
+ public:
+  using Handler = std::function<void(const RelayMessage&)>;
+  using Responder = std::function<std::string(const RelayMessage&)>;
+  using Completion = std::function<void(const Answers&)>;
+
+  /// The main loop checks every 100 ms, so a request ends within a second.
+  static constexpr std::int64_t timeout = 900;
+  static constexpr std::size_t most_requests = 10000;
+  static constexpr std::size_t most_queued_bytes = 32 << 20;
+
+  explicit Relay(Reports& reports) : reports_(reports) {}
+
+  /// Also for topics `hello`, `ready` and `leader`. At `hello`, forget what other shards have published: the bridge
+  /// repeats what is still true before `ready`.
+  void on(Topic topic, Handler handler) { handlers_[topic].push_back(std::move(handler)); }
+
+  /// Like `on`, and sends the result as the reply if the sender awaits one.
+  void serve(Topic topic, Responder responder) {
+    on(topic, [this, responder = std::move(responder)](const RelayMessage& message) {
+      try {
+        reply(message, responder(message));
+      } catch (const BadRecord&) {
+        reply(message, {});
+        throw;
+      }
+    });
+  }
+
+  /// Calls `flush(true)` before each message that may depend on shared state, possibly inside a script, and
+  /// `flush(false)` in each round of the main loop.
+  void before_sending(std::function<void(bool is_urgent)> flush) { flushes_.push_back(std::move(flush)); }
+
+  /// Whether a bridge has admitted this map-server and sent what it keeps.
+  bool is_ready() const { return is_ready_; }
+  bool is_leader() const { return is_leader_; }
+  /// This map-server's number in the `source` of its messages, or 0 before the first `hello`.
+  std::uint32_t self() const { return self_; }
+  /// Of this host.
+  std::uint8_t trust_class() const { return trust_class_; }
+
+  /// Returns false if the message is too large, or if the map-server is not playing or has no link to its node.
+  bool send(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor = 0) {
+    return enqueue(topic, to, body, actor, 0);
+  }
+
+  /// Calls `done` exactly once: when every receiver has replied, or after the timeout. Returns false, and never calls
+  /// `done`, if the request could not be sent.
+  bool ask(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, Completion done) {
+    if (requests_.size() == most_requests) return refuse("10,000 requests are waiting for answers");
+    if (++last_request_ == 0) ++last_request_;
+    if (!enqueue(topic, to, body, actor, last_request_)) return false;
+    requests_[last_request_].done = std::move(done);
+    return true;
+  }
+
+  /// Does nothing if the sender awaits no reply.
+  void reply(const RelayMessage& to, std::string_view body, std::uint32_t actor = 0) {
+    if (to.request == 0 || to.route == Route::variable) return;
+    enqueue(to.topic, {Route::reply, little_endian(to.source)}, body, actor, to.request);
+  }
+
+  /// Publishes a value with route `shard`, now and to every later bridge. An empty body withdraws it. Keys must be
+  /// unique across topics.
+  void publish(Topic topic, const std::string& key, std::string_view body) {
+    const auto known = published_.find(key);
+    if (known == published_.end() ? body.empty() : known->second.second == body) return;
+    if (body.empty()) {
+      published_.erase(known);
+    } else {
+      published_[key] = {topic, std::string(body)};
+    }
+    if (is_ready_) enqueue(topic, {Route::shard, key}, body, 0, 0);
+  }
+
+  bool write_variable(Topic topic, const std::string& key, std::string_view body, std::uint32_t seen_version) {
+    return enqueue(topic, {Route::variable, key}, body, 0, seen_version);
+  }
+
+  /// Tells the operator about a call that could not reach its target. `map` is the calling NPC's.
+  void miss(std::string_view command, std::string_view npc, std::string_view map, std::string_view target) {
+    if (!is_open_ || ++misses_ > most_misses_per_batch) return;
+    std::string payload;
+    for (std::string_view part : {command, npc, map, target}) {
+      part = part.substr(0, RelayMessage::longest_name);
+      payload.append(1, static_cast<char>(part.size())).append(part);
+    }
+    outgoing_.emplace_back(MessageKind::miss, std::move(payload));
+  }
+
+  // The rest is for the main loop.
+
+  /// Queues a message from the node. Throws `BadMessage`.
+  void receive(std::string_view payload) {
+    std::optional<RelayMessage> message = RelayMessage::decode(payload);
+    if (!message) throw BadMessage("a relay message is malformed");
+    if (incoming_bytes_ + payload.size() > most_queued_bytes) throw BadMessage("32 MiB of relay messages are waiting");
+    incoming_bytes_ += payload.size();
+    incoming_.push_back(std::move(*message));
+  }
+
+  /// Runs the handlers of the queued messages.
+  void dispatch() {
+    is_open_ = true;
+    incoming_bytes_ = 0;
+    for (const RelayMessage& message : std::exchange(incoming_, {})) handle(message);
+    flush(false);
+  }
+
+  /// Ends overdue requests. A request's time starts with the first call after `ask`.
+  void expire(std::int64_t now) {
+    std::vector<std::uint32_t> overdue;
+    for (auto& [number, request] : requests_) {
+      if (!request.deadline) request.deadline = now + timeout;
+      request.answers.is_late = now >= *request.deadline;
+      if (request.answers.is_late) overdue.push_back(number);
+    }
+    for (const std::uint32_t number : overdue) finish(number);
+  }
+
+  /// The link to the node is lost. Unsent messages are dropped, so that none arrives long after its time.
+  void close() {
+    is_open_ = is_ready_ = needs_checkpoint_ = false;
+    outgoing_.clear();
+    incoming_.clear();
+    outgoing_bytes_ = incoming_bytes_ = 0;
+  }
+
+  /// Whether a waiting message has an effect. The records of its cause must be in the same batch, or a successor could
+  /// send the message again.
+  bool needs_checkpoint() const { return needs_checkpoint_; }
+
+  void move_to(Outbox& outbox) {
+    for (const auto& [kind, payload] : std::exchange(outgoing_, {})) outbox.add(kind, payload);
+    outgoing_bytes_ = misses_ = 0;
+    needs_checkpoint_ = false;
+  }
+
+ private:
+  static constexpr std::size_t most_misses_per_batch = 100;
+  /// More than a mesh has shards.
+  static constexpr std::size_t most_replies = 4096;
+
+  struct Request {
+    Completion done;
+    Answers answers;
+    bool has_receipt = false;
+    std::optional<std::int64_t> deadline;
+  };
+
+  bool refuse(const char* reason) {
+    reports_.add(std::string("Did not send a message to another shard: ") + reason);
+    return false;
+  }
+
+  void flush(bool is_urgent) {
+    if (std::exchange(is_flushing_, true)) return;
+    for (const auto& action : flushes_) action(is_urgent);
+    is_flushing_ = false;
+  }
+
+  bool enqueue(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, std::uint32_t request) {
+    if (!is_open_) return false;
+    if (to.route != Route::variable && to.route != Route::player && to.route != Route::shard) flush(true);
+    const RelayMessage message{topic, to.route, actor, request, 0, 0, 0, 0, {}, to.target, std::string(body)};
+    if (!message.fits()) return refuse("it has more than 60,000 bytes, or its target more than 255");
+    if (outgoing_bytes_ > most_queued_bytes) return refuse("32 MiB are waiting");
+    outgoing_bytes_ += outgoing_.emplace_back(MessageKind::relay, message.encoded()).second.size();
+    needs_checkpoint_ |= to.route != Route::player && to.route != Route::shard;
+    return true;
+  }
+
+  void handle(const RelayMessage& message) {
+    if (message.topic == Topic::receipt || message.route == Route::reply) return collect(message);
+    if (message.topic == Topic::hello) {
+      self_ = message.source;
+      trust_class_ = message.trust_class;
+      is_ready_ = false;
+    } else if (message.topic == Topic::leader) {
+      is_leader_ = message.body == "\1";
+    } else if (message.topic == Topic::ready) {
+      is_ready_ = true;
+      for (const auto& [key, value] : published_) enqueue(value.first, {Route::shard, key}, value.second, 0, 0);
+    }
+    const auto handlers = handlers_.find(message.topic);
+    if (handlers == handlers_.end()) return reply(message, {});
+    for (const Handler& handler : handlers->second) guarded(message.topic, [&] { handler(message); });
+  }
+
+  void collect(const RelayMessage& message) {
+    const auto found = requests_.find(message.request);
+    if (found == requests_.end()) return;
+    Request& request = found->second;
+    if (message.topic != Topic::receipt) {
+      if (request.answers.replies.size() < most_replies) request.answers.replies.push_back(message);
+    } else if (message.body.size() == 2) {
+      request.has_receipt = true;
+      request.answers.receivers = read_little_endian(message.body + std::string(2, '\0'));
+    }
+    if (request.has_receipt && request.answers.replies.size() >= request.answers.receivers) finish(message.request);
+  }
+
+  void finish(std::uint32_t number) {
+    Request request = std::move(requests_.extract(number).mapped());
+    request.answers.receivers = std::max(request.answers.receivers, request.answers.replies.size());
+    const Topic topic = request.answers.replies.empty() ? Topic::receipt : request.answers.replies.front().topic;
+    guarded(topic, [&] { request.done(request.answers); });
+  }
+
+  template <typename Action>
+  void guarded(Topic topic, Action action) {
+    try {
+      action();
+    } catch (const BadRecord& error) {
+      reports_.add("Dropped a message of topic " + std::to_string(static_cast<int>(topic)) +
+                   " from another shard: " + error.what());
+    }
+  }
+
+  Reports& reports_;
+  std::map<Topic, std::vector<Handler>> handlers_;
+  std::map<std::string, std::pair<Topic, std::string>> published_;
+  std::map<std::uint32_t, Request> requests_;
+  std::uint32_t last_request_ = 0;
+
+  std::vector<RelayMessage> incoming_;
+  std::size_t incoming_bytes_ = 0;
+  std::vector<std::pair<MessageKind, std::string>> outgoing_;
+  std::size_t outgoing_bytes_ = 0;
+  std::size_t misses_ = 0;
+  bool needs_checkpoint_ = false;
+
+  std::vector<std::function<void(bool)>> flushes_;
+  bool is_flushing_ = false;
+  bool is_open_ = false;
+  bool is_ready_ = false;
+  bool is_leader_ = false;
+  std::uint32_t self_ = 0;
+  std::uint8_t trust_class_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,132 @@
+#include "../mesh/relay.hpp"
+
+#include <random>
+
+#include "check.hpp"
+
+using namespace mesh;
+
+namespace {
+
+RelayMessage message(Topic topic, Route route, std::uint32_t request, std::string body) {
+  return {topic, route, 150001, request, 7, 1, 99, 2, "Alice", "key", std::move(body)};
+}
+
+struct Shard {
+  Reports reports;
+  Relay relay{reports};
+  std::vector<Answers> results;
+
+  Shard() { relay.dispatch(); }
+
+  void deliver(const RelayMessage& sent) {
+    relay.receive(sent.encoded());
+    relay.dispatch();
+  }
+
+  std::vector<RelayMessage> sent() {
+    Outbox outbox;
+    relay.move_to(outbox);
+    std::vector<RelayMessage> found;
+    for (std::string_view bytes = outbox.waiting(); !bytes.empty();) {
+      found.push_back(*RelayMessage::decode(Message::take(bytes)->payload));
+    }
+    return found;
+  }
+
+  std::uint32_t ask() {
+    CHECK(relay.ask(Topic::variable, Destination::all(), "?", 0, [&](const Answers& got) { results.push_back(got); }));
+    return sent().at(0).request;
+  }
+};
+
+}  // namespace
+
+TEST(relay_header_has_the_specified_layout) {
+  const std::string bytes(
+      "\x40\x01\xf1\x49\x02\0\x05\0\0\0\x07\0\0\0\x01\x63\0\0\0\x02\0\0\0\x05"
+      "Alice\x03keybody",
+      37);
+  CHECK(message(Topic::variable, Route::map, 5, "body").encoded() == bytes);
+  CHECK(RelayMessage::decode(bytes)->encoded() == bytes);
+  for (std::size_t size = 0; size < 33; ++size) CHECK(!RelayMessage::decode(bytes.substr(0, size)));
+}
+
+TEST(request_ends_when_every_receiver_has_replied) {
+  Shard shard;
+  const std::uint32_t number = shard.ask();
+  shard.deliver(message(Topic::variable, Route::reply, number, "a"));
+  shard.deliver(message(Topic::receipt, Route::reply, number, {2, 0}));
+  CHECK(shard.results.empty());
+  for (int copy = 0; copy < 2; ++copy) shard.deliver(message(Topic::variable, Route::reply, number, "b"));
+  CHECK(shard.results.size() == 1 && shard.results[0].receivers == 2 && shard.results[0].replies.at(1).body == "b");
+}
+
+TEST(request_without_receivers_ends_at_its_receipt) {
+  Shard shard;
+  shard.deliver(message(Topic::receipt, Route::reply, shard.ask(), {0, 0}));
+  CHECK(shard.results.size() == 1 && shard.results[0].receivers == 0);
+}
+
+TEST(request_times_out_once_even_without_a_link) {
+  Shard shard;
+  shard.ask();
+  shard.relay.expire(5000);
+  shard.relay.close();
+  shard.relay.expire(4999 + Relay::timeout);
+  CHECK(shard.results.empty());
+  shard.relay.expire(5000 + Relay::timeout);
+  shard.relay.expire(9000);
+  CHECK(shard.results.size() == 1 && shard.results[0].replies.empty());
+}
+
+TEST(unreadable_request_is_reported_and_answered_empty) {
+  Shard shard;
+  shard.relay.serve(Topic::variable, [](const RelayMessage& got) { return Reader(got.body).text(1, 9); });
+  shard.deliver(message(Topic::variable, Route::map, 3, "\xff"));
+  const RelayMessage reply = shard.sent().at(0);
+  CHECK(reply.route == Route::reply && reply.request == 3 && reply.target_id() == 7 && reply.body.empty());
+  CHECK(shard.reports.take().size() == 1);
+}
+
+TEST(published_values_are_repeated_for_each_bridge) {
+  Shard shard;
+  shard.relay.publish(Topic::variable, "a", "1");
+  CHECK(shard.sent().empty());
+  for (int bridge = 0; bridge < 2; ++bridge) {
+    shard.deliver(message(Topic::hello, Route::server, 0, ""));
+    shard.deliver(message(Topic::ready, Route::server, 0, ""));
+    shard.relay.publish(Topic::variable, "a", "1");
+    CHECK(shard.sent().size() == 1);
+  }
+}
+
+TEST(lost_link_drops_unsent_messages) {
+  Shard shard;
+  CHECK(!shard.relay.send(Topic::variable, Destination::all(), std::string(60001, 'x')));
+  CHECK(shard.relay.send(Topic::variable, Destination::all(), "x") && shard.relay.needs_checkpoint());
+  shard.relay.close();
+  CHECK(!shard.relay.send(Topic::variable, Destination::all(), "x") && shard.sent().empty());
+}
+
+TEST(fuzz_relay_messages) {
+  std::mt19937 random(29);
+  Shard shard;
+  std::size_t accepted = 0;
+  for (int round = 0; round < 20000; ++round) {
+    std::string bytes = message(static_cast<Topic>(random() % 5), Route::reply, shard.ask(), {1, 0}).encoded();
+    for (unsigned edits = random() % 4; edits > 0; --edits)
+      bytes[random() % bytes.size()] = static_cast<char>(random());
+    if (random() % 4 == 0) bytes.resize(random() % bytes.size());
+    if (const auto decoded = RelayMessage::decode(bytes)) {
+      CHECK(decoded->encoded() == bytes);
+      shard.deliver(*decoded);
+      shard.sent();
+      ++accepted;
+    } else {
+      CHECK_THROWS(shard.relay.receive(bytes));
+    }
+    shard.relay.expire(round * Relay::timeout);
+  }
+  CHECK(accepted > 5000 && shard.results.size() >= 19999);
+}
