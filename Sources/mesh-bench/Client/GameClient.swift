@@ -119,6 +119,12 @@ final class GameClient {
   @discardableResult
   func hear(_ marker: String) throws -> String { try take("\"\(marker)\"") { $0.text(after: marker) } }
 
+  /// Consumes, without waiting, every packet for which `pick` has a value.
+  func takeAll<Value>(_ pick: (GamePacket) -> Value?) -> [Value] {
+    defer { inbox.removeAll { pick($0) != nil } }
+    return inbox.compactMap(pick)
+  }
+
   func hasReceived(_ id: Int) -> Bool { inbox.contains { $0.id == id } }
 
   /// Makes later waits ignore everything received so far.

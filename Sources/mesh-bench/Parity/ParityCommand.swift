@@ -32,12 +32,16 @@ struct ParityCommand: ParsableCommand {
   @Option(help: "The seed of --duplication.") var seed: UInt64 = 1
   @Flag(help: "Instead of the rows, measure failover time, traffic and the map-server's CPU time.")
   var figures: Bool = false
+  @Flag(help: "Instead of the rows, measure the delay of variables, calls and crossings between shards.")
+  var shardFigures: Bool = false
   @Option(help: "Players of --figures for the CPU time.") var players: Int = 500
   @Option(help: "Seconds of each measurement of --figures.") var seconds: Double = 30
   @Flag(help: "Keep the folders with logs and data.") var keep: Bool = false
 
   func validate() throws {
-    guard !(duplication && figures) else { throw ValidationError("give only one of --duplication and --figures") }
+    guard [duplication, figures, shardFigures].count(where: { $0 }) <= 1 else {
+      throw ValidationError("give only one of --duplication, --figures and --shard-figures")
+    }
     guard (1...DuplicationRun.crashLimit).contains(crashes) else {
       throw ValidationError("--crashes is a number from 1 to \(DuplicationRun.crashLimit)")
     }
@@ -45,7 +49,7 @@ struct ParityCommand: ParsableCommand {
       throw ValidationError("--players is a number from \(ParityFigures.fewPlayers) to \(LabRathena.accounts)")
     }
     guard (1...3_600).contains(seconds) else { throw ValidationError("--seconds is a number from 1 to 3600") }
-    let scenes = ParityRun.allScenes.map { $0.name }
+    let scenes = ParityRun.allScenes.map { $0.name } + [ShardRun.groupName] + ShardRun.allScenes.map { $0.name }
     for row in rows where !scenes.contains(ParityCommand.scene(of: row)) {
       throw ValidationError("\(row) belongs to none of the scenes \(scenes.joined(separator: ", "))")
     }
@@ -59,6 +63,8 @@ struct ParityCommand: ParsableCommand {
         try DuplicationRun.run(games, crashes: crashes, seed: seed)
       } else if figures {
         try ParityFigures.run(games, players: players, seconds: seconds)
+      } else if shardFigures {
+        try ShardFigures.run(games)
       } else {
         try compare(games)
       }
@@ -79,7 +85,16 @@ struct ParityCommand: ParsableCommand {
       let repeated = scenes.filter { dynamicMobs == .no || $0.dependsOnSpawning }
       try play(repeated, games, setting: "dynamic_mobs: no", into: &results)
     }
-    for row in rows where !results.contains(where: { $0.name == row || ParityCommand.scene(of: $0.name) == row }) {
+    if !rows.isEmpty || disturbances.isEmpty {
+      try ShardRun(games: games).play(
+        isWanted: { name in
+          rows.isEmpty || rows.contains { [ShardRun.groupName, name, ParityCommand.scene(of: name)].contains($0) }
+        }, into: &results)
+    }
+    for row in rows
+    where row != ShardRun.groupName
+      && !results.contains(where: { $0.name == row || ParityCommand.scene(of: $0.name) == row })
+    {
       throw LabError("no row \(row) exists for these disturbances")
     }
     return results.allSatisfy(\.isSame)

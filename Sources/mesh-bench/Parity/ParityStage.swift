@@ -39,10 +39,12 @@ final class ParityStage {
   private var accounts: Int = 0
   private var questions: Int = 0
 
-  init(loop: GameLoop, rathena: LabRathena, mesh: ParityMesh?, packets: [UInt16: Int16]) throws {
+  init(loop: GameLoop, rathena: LabRathena, mesh: ParityMesh?, usesDoor: Bool = false, packets: [UInt16: Int16]) throws
+  {
     (self.loop, self.rathena, self.mesh) = (loop, rathena, mesh)
     server = try GameServer(
-      loginServer: rathena.address, charServer: mesh == nil ? rathena.charServerAddress : rathena.charDoorAddress,
+      loginServer: rathena.address,
+      charServer: mesh == nil && !usesDoor ? rathena.charServerAddress : rathena.charDoorAddress,
       packets: packets)
   }
 

@@ -1,0 +1,101 @@
+import MeshLab
+
+/// How long variables, forwarded calls and crossings take, as clients see it. The figures mean something only on an
+/// otherwise idle machine.
+final class ShardFigures: ShardScene {
+  private static let samples: Int = 100
+  /// Targets in milliseconds, on loopback.
+  private static let deliveryBudget: Double = 50
+  private static let crossingBudget: Double = 20
+
+  static let name: String = "figures"
+  static let needsStandbys: Bool = true
+  static let content: ParityContent = ParityContent(
+    verbs: [
+      "post": "$parity_figure = atoi(getarg(0));",
+      "watch": """
+      dispbottom "watching " + getarg(0);
+      while ($parity_figure != atoi(getarg(0))) sleep2 1;
+      """,
+      "shout": #"mapannounce "geffen", "shout " + getarg(0) + ".", bc_map;"#,
+      "query": #"return mobcount("geffen", "all");"#,
+    ])
+
+  let rows: [ShardRow] = []
+
+  static func run(_ games: ParityGames) throws -> Bool {
+    try ShardRun(games: games).withServers(for: [ShardFigures.self], layout: .towns) { single, meshed, mesh in
+      let measured = try measure(ShardCast(meshed, mesh: mesh, number: 1))
+      let reference = try measure(ShardCast(single, mesh: nil, number: 1))
+      func rows(_ what: String, _ own: [Double], beside name: String, _ other: [Double], budget: Double?) -> [BenchRow]
+      {
+        [("median", 0.5), ("95th percentile", 0.95)].map { label, share in
+          let base = quantile(other, share)
+          return BenchRow(
+            what: "\(what), \(label)", measured: quantile(own, share), unit: "ms", reference: name,
+            referenceMeasured: base,
+            budget: budget.map { $0 + (name == "local warp" ? base : 0) })
+        }
+      }
+      let one = "single map-server"
+      print(
+        BenchTable.text(
+          rows(
+            "a `$` variable reaches another shard", measured.variable, beside: one, reference.variable,
+            budget: deliveryBudget)
+            + rows("a forwarded call", measured.call, beside: one, reference.call, budget: deliveryBudget)
+            + rows("an answered call, there and back", measured.answer, beside: one, reference.answer, budget: nil)
+            + rows("a crossing", measured.crossing, beside: "local warp", measured.localWarp, budget: crossingBudget)
+            + rows("a local warp", measured.localWarp, beside: one, reference.localWarp, budget: nil)))
+      return true
+    }
+    return true
+  }
+
+  private struct Times {
+    var variable: [Double] = []
+    var call: [Double] = []
+    var answer: [Double] = []
+    var crossing: [Double] = []
+    var localWarp: [Double] = []
+  }
+
+  /// Each time runs from one client's command to the packet that shows its effect.
+  private static func measure(_ cast: ShardCast) throws -> Times {
+    let (ann, bob) = (try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen))
+    let traveller = try cast.player("Cat", at: .init("geffen", 119, 40))
+    var times = Times()
+    func time(_ action: () throws -> Void) throws -> Double {
+      try cast.pause(0.02)
+      let start = LabClock.now
+      try action()
+      return (LabClock.now - start) * 1_000
+    }
+    for sample in 1...samples {
+      bob.say("@parity seen\(sample) watch \(sample)")
+      try bob.hear("watching \(sample)")
+      times.variable.append(
+        try time {
+          ann.say("@parity none post \(sample)")
+          try bob.hear("seen\(sample)=")
+        })
+      times.call.append(
+        try time {
+          ann.say("@parity none shout \(sample)")
+          try bob.hear("shout \(sample).")
+        })
+      times.answer.append(try time { try cast.ask(ann, "query") })
+      // Every timed warp ends on the same cell of Geffen.
+      for (origin, series) in [(ParityStage.Place("gef_fild07", 0, 0), \Times.localWarp), (.payon, \Times.crossing)] {
+        try cast.stage.warp(traveller, to: origin)
+        times[keyPath: series].append(try time { try cast.stage.warp(traveller, to: .init("geffen", 119, 40)) })
+      }
+      for player in [ann, bob, traveller] { player.discardInbox() }
+    }
+    return times
+  }
+
+  private static func quantile(_ values: [Double], _ share: Double) -> Double {
+    values.sorted()[min(values.count - 1, Int(Double(values.count) * share))]
+  }
+}
