@@ -47,6 +47,12 @@ inline constexpr bool has_look_array = false;
 template <typename View>
 inline constexpr bool has_look_array<View, std::void_t<decltype(View::look)>> = true;
 
+/// Newer versions can limit a shop search to one map.
+template <typename Search, typename = void>
+inline constexpr bool has_map_id = false;
+template <typename Search>
+inline constexpr bool has_map_id<Search, std::void_t<decltype(Search::mapid)>> = true;
+
 /// The parts of a player's sprite, in the order that records use. Newer versions keep them in an array.
 template <typename View>
 auto garments_of(View& view) {

@@ -25,15 +25,15 @@ class ShopSearch : public Module {
 
   static constexpr std::size_t most_bytes = 50000;
 
-  static bool is_for_one_map(map_session_data& sd) {
-    return first_valid(
-        sd.searchstore, [](auto& state) -> decltype(static_cast<bool>(state.mapid)) { return state.mapid != 0; },
-        [](auto&) { return false; });
+  template <typename Search>
+  static bool is_for_one_map([[maybe_unused]] const Search& search) {
+    if constexpr (has_map_id<Search>) return search.mapid != 0;
+    return false;
   }
 
   /// rAthena checks the query and searches this shard. Its answer waits for the other shards.
   static void query(PacketHandler original, int32 fd, map_session_data* sd) {
-    if (directory.size() == 0 || is_for_one_map(*sd)) return original(fd, sd);
+    if (directory.size() == 0 || is_for_one_map(sd->searchstore)) return original(fd, sd);
     const auto uses = sd->searchstore.uses;
     const Packets local_answer = capture_packets(fd, [&] { original(fd, sd); });
     const auto finish = [character = sd->status.char_id, uses, local_answer](const Answers& answers) {

@@ -64,6 +64,9 @@ final class ShardFigures: ShardScene {
   private static func measure(_ cast: ShardCast) throws -> Times {
     let (ann, bob) = (try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen))
     let traveller = try cast.player("Cat", at: .init("geffen", 119, 40))
+    // Standbys that are still loading would compete for the processor.
+    try cast.pause(20)
+    try cast.mesh?.settle()
     var times = Times()
     func time(_ action: () throws -> Void) throws -> Double {
       try cast.pause(0.02)
