@@ -65,7 +65,7 @@ class SessionSwitches {
     auto& state = sd.state;
     if (may_loot("autoloot")) state.autoloot = loot_rate_;
     if (may_loot("autoloottype")) state.autoloottype = loot_types_;
-    if (may_loot("autolootitem")) {
+    if (may_loot("autolootitem") || may_loot("alootid")) {
       std::copy(loot_items_.begin(), loot_items_.end(), state.autolootid);
       state.autolooting = !loot_items_.empty();
     }

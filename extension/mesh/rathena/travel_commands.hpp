@@ -16,7 +16,8 @@ inline const RemotePlayer* find_remote_operand(const std::string& operand, bool 
 class TravelCommands : public Module {
  public:
   void install() override {
-    wrap_at_command("mapmove", &warp);
+    // The name depends on rAthena's version.
+    for (const char* name : {"mapmove", "warp"}) wrap_at_command(name, &warp);
     wrap_at_command("jumpto", &jump_to);
     for (const char* name : {"where", "changegm"}) wrap_at_command(name, &with_proxy);
   }
