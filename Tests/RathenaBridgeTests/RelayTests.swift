@@ -121,6 +121,12 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(["in2", "in1"].map { rig.relay(message(69, .shard, to: Array($0.utf8))) } == [[1, 3], []])
   }
 
+  @Test func twoShardsMayAnnounceTheSameText() {
+    var rig = Rig.relayStage()
+    for shard in UInt64(1)...2 { rig.send(Made.frame(0x3000, size: 30, text: [16: "It is over"]), from: shard) }
+    #expect(rig.commandsDown(StreamID(3)) == [0x3800, 0x3800])
+  }
+
   @Test func aVolunteersRateIsLimited() {
     var rig = Rig.relayStage()
     let passed = (0..<9_000).count { _ in !rig.relay(message(66)).isEmpty }

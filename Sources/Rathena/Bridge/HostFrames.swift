@@ -236,7 +236,7 @@ struct HostFrames {
         parts.sessions.left(account, &parts.backend, &step)
       }
     default:
-      let isForCharServer = try parts.chat.receive(frame, from: stream.id, &step) {
+      let isForCharServer = try parts.chat.receive(frame, from: stream.id, hasRelay: stream.hasRelay, &step) {
         [policy = parts.policy, scene = parts.scene] command in
         guard case .everyone(let audience) = FrameCatalogue.route(of: command) else { return [] }
         return policy.readers(of: frame, audience, in: scene)

@@ -17,15 +17,17 @@ struct Chat {
 
   /// Handles a frame of a map-server, and returns whether it goes on to the char-server.
   ///
-  /// - Parameter audience: the map-servers that may read the relayed frame with this command.
+  /// - Parameters:
+  ///   - hasRelay: the sender runs a clock event only if no other map-server does, so a repeated text is intended.
+  ///   - audience: the map-servers that may read the relayed frame with this command.
   mutating func receive(
-    _ frame: Frame, from sender: StreamID, _ step: inout Step, audience: (UInt16) -> [StreamID]
+    _ frame: Frame, from sender: StreamID, hasRelay: Bool, _ step: inout Step, audience: (UInt16) -> [StreamID]
   ) throws(WireError) -> Bool {
     switch frame.command {
     case Command.whisper: whispers.asked(try frame.bytes(at: 8, count: 24), by: sender)
     case Command.whisperResult:
       return whispers.answered(try frame.u32(at: 2), by: sender, isNotHere: try frame.u8(at: 6) == 1)
-    case Command.announcement where announcements.isRepeated(frame, by: sender, at: step.time): break
+    case Command.announcement where !hasRelay && announcements.isRepeated(frame, by: sender, at: step.time): break
     case Command.announcement, Command.itemAnnouncement, Command.partyMessage, Command.guildMessage,
       Command.clanMessage:
       let relayed = Command.mirrored(frame.command)

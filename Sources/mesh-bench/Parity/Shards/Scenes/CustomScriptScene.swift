@@ -105,11 +105,12 @@ final class CustomScriptScene: ShardScene {
     }.joined(separator: ", ")
   }
 
-  /// The event picks one of four towns at random, so it is repeated until it has been outside Prontera.
+  /// The event picks one of four towns at random, so it is repeated until it has been in two outside Prontera.
   private static func hunt(_ cast: ShardCast) throws -> String {
     let gm = try cast.player("Master", at: Place("prontera", 144, 226), group: ShardCast.administrator)
     let listener = try cast.player("Bob", at: .payon)
-    for round in 1...20 {
+    var outcomes: [String: String] = [:]
+    for round in 1...30 {
       listener.discardInbox()
       // The clock may have started the event already; then this dialogue has no menu.
       try talk(gm, to: "Find the Mushroom", ["Yes"])
@@ -124,9 +125,10 @@ final class CustomScriptScene: ShardScene {
       }
       let end = try cast.hearing("The Find the Mushroom Event has ended", by: listener)
       let apples = try cast.stage.number(hunter, "count \(apple)")
-      if town != "prontera" { return "\(Double(apples) / Double(count)) apples for each mushroom; \(end)" }
+      if town != "prontera" { outcomes[town] = "\(Double(apples) / Double(count)) apples for each mushroom; \(end)" }
+      if outcomes.count == 2 { return outcomes.values.sorted().joined(separator: "; ") }
     }
-    throw LabError("the event never left Prontera")
+    throw LabError("the event did not visit two other towns")
   }
 
   /// Schedules a war for Kriemhild through the controller's menu, once.
