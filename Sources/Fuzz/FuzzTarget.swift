@@ -16,6 +16,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case stream
   case link
   case transfer
+  case tunnel
   case compression
   case gossip
   case roster
@@ -62,6 +63,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .stream: fuzzStream(bytes)
     case .link: fuzzLink(bytes)
     case .transfer: fuzzTransfer(bytes)
+    case .tunnel: TunnelFuzz.run(bytes)
     case .compression: fuzzCompression(bytes)
     case .gossip: fuzzGossip(bytes)
     case .roster: fuzzRoster(bytes)

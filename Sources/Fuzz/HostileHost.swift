@@ -56,7 +56,7 @@ final class HostileHost {
       writer.u64((0x4000_0000_0000_000a + FuzzWorld.wall / 1_000_000_000).byteSwapped)
       writer.u32(0)
       writer.u64(77)
-      writer.u16(1)
+      writer.u16(2)
       writer.zeros(10)
       writer.append(world.otherCertificate.bytes)
     }

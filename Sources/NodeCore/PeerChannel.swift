@@ -32,9 +32,14 @@ package protocol PeerChannel {
   /// The life of a host that its sessions and its link are with now: the `boot_id` of the last confirmed handshake.
   /// `nil` before the first.
   func life(of host: HostID) -> Life?
+
+  /// False for this or another host once it is known to accept no connections.
+  func isReachable(_ host: HostID) -> Bool
 }
 
 extension PeerChannel {
+  package func isReachable(_ host: HostID) -> Bool { true }
+
   package mutating func sendLinkFrame(
     _ channel: LinkChannel, _ body: UnsafeRawBufferPointer, to host: HostID, isSecret: Bool, now: Now,
     into effects: inout ChannelEffects

@@ -27,6 +27,7 @@ package struct ChannelSettings: Sendable {
 ///
 /// Each role has a file: `Handshake` asks for sessions, `Responder` grants them, `Datagrams` seals and opens, `Roaming`
 /// follows peers to new addresses, `Streams`, `Link` and `Transfer` run TCP, `Upkeep` does what only time brings about.
+/// The folder `Traversal` connects hosts behind NAT.
 package struct Channel {
   let roster: Roster
   let network: Network
@@ -53,6 +54,14 @@ package struct Channel {
   var streams = StreamTable()
   /// Peers with frames that wait for the end of the turn.
   var linksToPump: [Int] = []
+  var reachability: Reachability = Reachability()
+  var toldReachable: Bool?
+  var dialBacks: DialBacks = DialBacks()
+  /// Peers to which this host keeps links only so that they can relay for it.
+  var anchors: [Int] = []
+  var tunnels: Tunnels = Tunnels()
+  /// Those of the current read.
+  var relayFrames: [(peer: Int, channel: LinkChannel, body: [UInt8])] = []
   var labels: LabelClock
   var upkeep = UpkeepClock()
   var hashingIsScheduled = false
@@ -97,12 +106,16 @@ package struct Channel {
   package mutating func handle(_ input: ChannelInput, now: Now, into effects: inout ChannelEffects) {
     keepTime(now: now, into: &effects)
     switch input {
-    case .datagram(let bytes, let from): receive(bytes, from: from, now: now, into: &effects)
+    case .datagram(let bytes, let from):
+      guard !from.isRelayed else { return counters.add(.droppedSource) }
+      receive(bytes, from: from, now: now, into: &effects)
     case .deadline(let timer): fire(timer, now: now, into: &effects)
     case .stall(let lateness): shift(by: lateness, now: now)
-    case .accepted(let connection, let from): accept(connection, from: from, now: now, into: &effects)
+    case .accepted(let connection, let from): accept(connection, source: from.rateKey, now: now, into: &effects)
     case .connected(let connection): connectionIsUp(connection, now: now, into: &effects)
-    case .received(let connection, let bytes): receive(bytes, on: connection, now: now, into: &effects)
+    case .received(let connection, let bytes):
+      receive(bytes, on: connection, now: now, into: &effects)
+      receiveRelayFrames(now: now, into: &effects)
     case .drained(let connection): connectionDrained(connection, now: now, into: &effects)
     case .closed(let connection): connectionClosed(connection, now: now, into: &effects)
     case .command(let command): obey(command, now: now, into: &effects)
@@ -120,7 +133,7 @@ package struct Channel {
       locate(peer, at: endpoint)
     case .drop(let host):
       guard let peer = peers.slot(of: host) else { return }
-      peers[peer].wantsLink = false
+      peers[peer].isLinkRequested = false
       closeAll(peer, because: .dropped, now: now, into: &effects)
     case .adopt(let certificate):
       if certificate.hostID == host { self.certificate = certificate }
@@ -211,6 +224,7 @@ package struct Channel {
   }
 
   mutating func locate(_ peer: Int, at endpoint: Endpoint) {
+    guard endpoint.port != 0, !endpoint.isRelayed else { return }
     // Another place: what failed at the old one says nothing about this one.
     if peers.locate(peer, at: endpoint) { peers[peer].attempt.tries = 0 }
   }

@@ -67,7 +67,7 @@ package struct ChannelEffects {
 
 /// What the channel tells the node.
 package enum ChannelEvent: Sendable {
-  /// A confirmed session: both sides proved their keys. Says whence the peer sends.
+  /// A confirmed session: both sides proved their keys. Says whence the peer sends; unspecified through a relay.
   case sessionUp(HostID, Endpoint)
   /// No usable session any more (expired, dropped, banned, or no answer to handshakes).
   case sessionDown(HostID, SessionEnd)
@@ -82,6 +82,8 @@ package enum ChannelEvent: Sendable {
   /// A peer broke the protocol; `score` is its score now. At 100 it is banned for a while.
   case violation(HostID, Violation, score: Int)
   case banned(HostID, until: UInt64)
+  /// Peers can, or cannot, open connections to this host.
+  case reachability(Bool)
   case linkUp(HostID)
   case linkDown(HostID)
   case linkFrame(HostID, LinkChannel, [UInt8])

@@ -51,7 +51,7 @@ package enum TransferPurpose: UInt8, Sendable, CaseIterable {
   }
 }
 
-/// The channels of a link, most urgent first: chunks are cut round-robin within a priority, lower numbers first.
+/// The channels of a link. Chunks are cut in the order of `byPriority`.
 package enum LinkChannel: UInt8, Sendable, CaseIterable {
   case keepalive = 0
   case register = 1
@@ -59,9 +59,18 @@ package enum LinkChannel: UInt8, Sendable, CaseIterable {
   case players = 3
   case replication = 4
   case catchUp = 5
+  case relayedDatagrams = 6
+  case relayedStreams = 7
+
+  static let byPriority: [LinkChannel] = [
+    .keepalive, .register, .relayedDatagrams, .charLink, .players, .replication, .relayedStreams, .catchUp,
+  ]
+
+  /// The secure channel consumes these itself.
+  package var isInternal: Bool { self == .keepalive || self == .relayedDatagrams || self == .relayedStreams }
 
   /// Bytes that may be under way unacknowledged (DESIGN 4.4).
-  package var credit: Int { self == .charLink ? 4 << 20 : 1 << 20 }
+  package var credit: Int { self == .charLink || self == .relayedStreams ? 4 << 20 : 1 << 20 }
 }
 
 /// Everything that can happen to the secure channel. Bytes are valid during the call only.

@@ -25,6 +25,8 @@ package enum ChannelCounter: Int, CaseIterable, Sendable {
   case streamsAnnounced, streamsRefused, streamTimeouts, streamErrors
   case transfersReceived, transfersSent, transfersFailed, transferBytesHashed
   case linksOpened, linksClosed, linkFramesRefused, linkLimitRefused
+  // NAT traversal.
+  case framesRelayed, relayRefused, droppedRelayed, dialBacksRefused
   // Conduct.
   case violations, bans, identityConflicts
 

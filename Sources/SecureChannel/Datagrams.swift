@@ -97,7 +97,7 @@ extension Channel {
     var tail = Writer(UnsafeMutableRawBufferPointer(rebasing: bytes[(DatagramSize.beforeMessage + message.count)...]))
     tail.zeros(padding)
     seal(bytes, slot, now: now)
-    transmit(datagram, to: endpoint, into: &effects)
+    transmit(datagram, to: endpoint, now: now, into: &effects)
   }
 
   /// A datagram with the time frame alone: it confirms a session.
@@ -110,7 +110,7 @@ extension Channel {
     }
     guard let datagram else { return counters.add(.droppedBuffer) }
     seal(effects.buffer.bytes(of: datagram), slot, now: now)
-    transmit(datagram, to: peers[sessions[slot].peer].path ?? sessions[slot].origin, into: &effects)
+    transmit(datagram, to: peers[sessions[slot].peer].path ?? sessions[slot].origin, now: now, into: &effects)
   }
 
   private func writeHeader(_ slot: Int, now: Now, into writer: inout Writer) {
@@ -130,9 +130,12 @@ extension Channel {
     sessions[slot].noteSent(bytes.count, at: now.monotonic)
   }
 
-  mutating func transmit(_ message: MessageRange, to endpoint: Endpoint, into effects: inout ChannelEffects) {
+  mutating func transmit(_ message: MessageRange, to endpoint: Endpoint, now: Now, into effects: inout ChannelEffects) {
     counters.add(.datagramsSent)
     counters.add(.bytesSent, message.count)
+    if let address = RelayedAddress(endpoint) {
+      return relay(UnsafeRawBufferPointer(effects.buffer.bytes(of: message)), to: address, now: now)
+    }
     effects.sends.append(ChannelEffects.Send(to: endpoint, message: message))
   }
 
@@ -243,7 +246,7 @@ extension Channel {
         case .gossip, .heartbeat, .world:
           effects.deliveries.append(
             ChannelEffects.Delivery(
-              from: peers[peer].host, kind: kind, bytes: body, endpoint: from,
+              from: peers[peer].host, kind: kind, bytes: body, endpoint: from.real,
               isPeersSession: !sessions[slot].isInitiator))
         case .path: try receivePath(PathFrame(body), peer, slot, from: from, now: now, into: &effects)
         case .streamControl: try receiveAnnouncement(StreamControlFrame(body), peer, slot, now: now, into: &effects)

@@ -9,6 +9,9 @@ enum MessageType: UInt8 {
   case data = 4
 
   static let version: UInt8 = 1
+  /// Peers that both state this version in the handshake may use the frames of NAT traversal, which an older host
+  /// would count as malformed. The header keeps `version`.
+  static let traversalVersion: UInt16 = 2
 
   /// The first four bytes of a datagram, read little-endian: type, version, network tag.
   func word(tag: UInt16) -> UInt32 { UInt32(rawValue) | UInt32(MessageType.version) << 8 | UInt32(tag) << 16 }
@@ -64,7 +67,7 @@ package struct SocketFilterRule: Hashable, Sendable {
 struct HelloPayload {
   var label: TimeLabel
   var bootID: UInt64
-  /// Highest version that the sender knows; we speak 1.
+  /// Highest version that the sender knows.
   var highestVersion: UInt16
   /// The 320 bytes of a certificate, not yet judged.
   var certificate: UnsafeRawBufferPointer
@@ -74,7 +77,7 @@ struct HelloPayload {
   ) {
     label.write(into: &writer)
     writer.u64(bootID)
-    writer.u16(UInt16(MessageType.version))
+    writer.u16(MessageType.traversalVersion)
     writer.u16(0)
     writer.zeros(8)
     writer.append(certificate)
@@ -98,14 +101,17 @@ struct ResponsePayload {
   var bootID: UInt64
   /// Low half of the responder's certificate serial: an initiator sees whether the certificate it knows is current.
   var certificateSerial: UInt32
+  /// Both sides know `MessageType.traversalVersion`.
+  var knowsTraversal: Bool
 
   func write(into writer: inout Writer) {
     writer.u64(bootID)
-    writer.u32(0)
+    writer.u32(knowsTraversal ? UInt32(MessageType.traversalVersion) : 0)
     writer.u32(certificateSerial)
   }
 
-  init(bootID: UInt64, certificateSerial: UInt32) {
+  init(bootID: UInt64, certificateSerial: UInt32, knowsTraversal: Bool) {
+    self.knowsTraversal = knowsTraversal
     self.bootID = bootID
     self.certificateSerial = certificateSerial
   }
@@ -113,7 +119,9 @@ struct ResponsePayload {
   init(_ bytes: UnsafeRawBufferPointer) throws(WireError) {
     var reader = Reader(bytes)
     bootID = try reader.u64()
-    guard try reader.u32() == 0 else { throw .invalid }
+    let version = try reader.u32()
+    knowsTraversal = version == MessageType.traversalVersion
+    guard knowsTraversal || version == 0 else { throw .invalid }
     certificateSerial = try reader.u32()
     try reader.expectEnd()
   }
@@ -144,7 +152,7 @@ package struct FrameReader {
 
 /// Body of a path frame: proves that a peer receives at an address.
 struct PathFrame {
-  enum Operation: UInt8 { case challenge = 1, answer = 2 }
+  enum Operation: UInt8 { case challenge = 1, answer = 2, dialBack = 3, dialling = 4 }
 
   static let size = 9
   var operation: Operation
@@ -197,13 +205,16 @@ struct StreamID: Hashable {
 enum StreamControlFrame {
   /// `purpose` is `nil` for a link; then size and hash are zero.
   case open(StreamID, TransferPurpose?, size: UInt64, hash: Digest)
-  /// The announced stream may be connected.
-  case accept(StreamID)
+  /// The announced stream may be connected. `isReachable` is false if the opener should not expect to get through.
+  case accept(StreamID, isReachable: Bool)
+  /// The opener asks the acceptor to connect.
+  case callBack(StreamID)
   case refuse(StreamID, StreamRefusal)
 
   private static let openOperation: UInt8 = 1
   private static let acceptOperation: UInt8 = 2
   private static let refuseOperation: UInt8 = 3
+  private static let callBackOperation: UInt8 = 4
 
   static let openSize = 60
   static let answerSize = 20
@@ -217,8 +228,13 @@ enum StreamControlFrame {
       id.write(into: &writer)
       writer.u64(size)
       hash.withBytes { writer.append($0) }
-    case .accept(let id):
+    case .accept(let id, let isReachable):
       writer.u8(StreamControlFrame.acceptOperation)
+      writer.u8(isReachable ? 0 : 1)
+      writer.zeros(2)
+      id.write(into: &writer)
+    case .callBack(let id):
+      writer.u8(StreamControlFrame.callBackOperation)
       writer.zeros(3)
       id.write(into: &writer)
     case .refuse(let id, let reason):
@@ -242,8 +258,10 @@ enum StreamControlFrame {
       let purpose = TransferPurpose(rawValue: detail)
       guard detail == 0 || purpose != nil, purpose != nil || size == 0 else { throw .invalid }
       self = .open(id, purpose, size: size, hash: hash)
-    case StreamControlFrame.acceptOperation where detail == 0:
-      self = .accept(id)
+    case StreamControlFrame.acceptOperation where detail <= 1:
+      self = .accept(id, isReachable: detail == 0)
+    case StreamControlFrame.callBackOperation where detail == 0:
+      self = .callBack(id)
     case StreamControlFrame.refuseOperation:
       guard let reason = StreamRefusal(rawValue: detail) else { throw .invalid }
       self = .refuse(id, reason)

@@ -123,7 +123,7 @@ extension Channel {
       removeSessions(of: peer)
       tellDown(peer, .unanswered, into: &effects)
     }
-    if let target { effects.events.append(.unreachable(peers[peer].host, target)) }
+    if let target { effects.events.append(.unreachable(peers[peer].host, target.real)) }
   }
 
   /// A datagram or a link waits, or a session in use wants to be renewed.
@@ -154,7 +154,11 @@ extension Channel {
       endAttempt(peer)
       return
     }
-    guard mayReach(target) else {
+    // The peer may be behind a NAT. The first copy that arrives decides the path.
+    let isDirect = !target.isRelayed && mayReach(target)
+    let usesRelays = !isDirect || peers[peer].attempt.tries > 0 || peers[peer].isUnreachable
+    let relays = usesRelays ? relays(for: peer, now: now) : []
+    guard isDirect || target.isRelayed || !relays.isEmpty else {
       counters.add(.refusedTargets)
       endAttempt(peer)
       return
@@ -174,7 +178,10 @@ extension Channel {
     }
     if let message = writeHello(peer, key: key, now: now, into: &effects) {
       counters.add(.hellosSent)
-      transmit(message, to: target, into: &effects)
+      if isDirect { transmit(message, to: target, now: now, into: &effects) }
+      for relay in relays {
+        transmit(message, to: RelayedAddress(host: peers[peer].host, relay: relay).endpoint, now: now, into: &effects)
+      }
     } else {
       counters.add(.secretMemoryRefused)
     }
@@ -251,12 +258,13 @@ extension Channel {
     _ bytes: UnsafeMutableRawBufferPointer, from: Endpoint, now: Now, into effects: inout ChannelEffects
   ) {
     counters.add(.responsesReceived)
-    guard let (peer, bootID, remoteIndex) = readResponse(UnsafeRawBufferPointer(bytes)),
-      let handshake = peers[peer].attempt.handshake, let target = peers[peer].attempt.target
+    guard let (peer, payload, remoteIndex) = readResponse(UnsafeRawBufferPointer(bytes)),
+      let handshake = peers[peer].attempt.handshake, let asked = peers[peer].attempt.target
     else {
       counters.add(.droppedResponse)
       return
     }
+    let target = from.isRelayed ? from : asked
     let index = peers[peer].attempt.localIndex
     endAttempt(peer)
     peers[peer].attempt.tries = 0
@@ -277,7 +285,8 @@ extension Channel {
     session.sendKey = keys.initiatorToResponder
     session.receiveKey = keys.responderToInitiator
     session.exporter = keys.exporter
-    session.bootID = bootID
+    session.bootID = payload.bootID
+    session.knowsTraversal = payload.knowsTraversal
     session.createdAt = now.monotonic
     session.establishedAt = now.monotonic
     session.origin = target
@@ -296,7 +305,9 @@ extension Channel {
     if peers[peer].wantsLink { openWantedLink(peer, now: now, into: &effects) }
   }
 
-  private mutating func readResponse(_ bytes: UnsafeRawBufferPointer) -> (peer: Int, bootID: UInt64, index: UInt32)? {
+  private mutating func readResponse(_ bytes: UnsafeRawBufferPointer)
+    -> (peer: Int, payload: ResponsePayload, index: UInt32)?
+  {
     var reader = Reader(bytes)
     do {
       _ = try reader.u32()
@@ -312,7 +323,7 @@ extension Channel {
         let count = try handshake.finishReading(noise, payload: output)
         return try ResponsePayload(UnsafeRawBufferPointer(rebasing: output[..<count]))
       }
-      return (peer, payload.bootID, remoteIndex)
+      return (peer, payload, remoteIndex)
     } catch {
       return nil
     }

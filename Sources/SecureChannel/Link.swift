@@ -6,10 +6,10 @@ extension Channel {
 
   mutating func wantLink(_ host: HostID, _ wanted: Bool, now: Now, into effects: inout ChannelEffects) {
     guard host != self.host, let peer = peer(making: host, now: now) else { return }
-    peers[peer].wantsLink = wanted
+    peers[peer].isLinkRequested = wanted
     if let link = peers[peer].link {
       if wanted { link.link?.neededAt = now.monotonic }
-      if link.phase == .open { say(.keepalive(isNeeded: wanted), on: link, now: now, into: &effects) }
+      if link.phase == .open { say(.keepalive(isNeeded: peers[peer].wantsLink), on: link, now: now, into: &effects) }
     } else if wanted {
       peers[peer].linkRetryAt = 0
       openWantedLink(peer, now: now, into: &effects)
@@ -65,11 +65,21 @@ extension Channel {
     }
     peers[stream.peer].link = stream
     peers[stream.peer].linkFailures = 0
+    // Each link begins with a new declaration.
+    peers[stream.peer].isUnreachable = false
     stream.link?.heardAt = now.monotonic
     stream.link?.neededAt = now.monotonic
     say(.keepalive(isNeeded: peers[stream.peer].wantsLink), on: stream, now: now, into: &effects)
-    // The preface proves the opener; the acceptor has to be heard first.
-    if !stream.isOpener { linkIsUp(stream, into: &effects) }
+    declareReachability(on: stream, now: now, into: &effects)
+    // The preface proves the side that has connected; the other has to be heard first.
+    if !stream.hasSentPreface { linkIsUp(stream, into: &effects) }
+  }
+
+  private mutating func declareReachability(on stream: Stream, now: Now, into effects: inout ChannelEffects) {
+    let isUnreachable = acceptsConnections == false
+    guard peers[stream.peer].knowsTraversal, stream.link?.isDeclaredUnreachable != isUnreachable else { return }
+    stream.link?.isDeclaredUnreachable = isUnreachable
+    say(.unreachable(isUnreachable), on: stream, now: now, into: &effects)
   }
 
   private mutating func linkIsUp(_ stream: Stream, into effects: inout ChannelEffects) {
@@ -103,17 +113,23 @@ extension Channel {
     _ channel: LinkChannel, _ body: UnsafeRawBufferPointer, to host: HostID, isSecret: Bool, now: Now,
     into effects: inout ChannelEffects
   ) {
-    guard channel != .keepalive, !body.isEmpty, body.count <= LinkState.frameLimit else {
+    guard !channel.isInternal, !body.isEmpty, body.count <= LinkState.frameLimit else {
       return counters.add(.linkFramesRefused)
     }
     guard let peer = peers.slot(of: host), let stream = peers[peer].link, stream.link?.isUp == true else {
       return counters.add(.linkFramesRefused)
     }
+    guard !enqueue(body, on: channel, of: stream, isSecret: isSecret) else { return }
+    stream.link?.outlets[Int(channel.rawValue)].refuse(body.count)
+    counters.add(.linkFramesRefused)
+  }
+
+  /// Queues a frame for the end of the turn. False if the channel has no room.
+  mutating func enqueue(_ body: UnsafeRawBufferPointer, on channel: LinkChannel, of stream: Stream, isSecret: Bool)
+    -> Bool
+  {
     let place = Int(channel.rawValue)
-    guard let room = stream.link?.outlets[place].room, body.count <= room else {
-      stream.link?.outlets[place].refuse(body.count)
-      return counters.add(.linkFramesRefused)
-    }
+    guard let room = stream.link?.outlets[place].room, body.count <= room else { return false }
     if let block = isSecret ? nil : compressed(body) {
       block.withUnsafeBytes {
         stream.link?.outlets[place].append($0, flags: LinkState.compressedFlag, cost: body.count)
@@ -121,14 +137,22 @@ extension Channel {
     } else {
       stream.link?.outlets[place].append(body, cost: body.count)
     }
-    if !linksToPump.contains(peer) { linksToPump.append(peer) }
+    if stream.link?.awaitsPump == false { linksToPump.append(stream.peer) }
+    stream.link?.awaitsPump = true
+    return true
   }
 
   /// The turn of whoever drives this channel ends: what it has to say on links goes now, many frames in one chunk.
   package mutating func endTurn(now: Now, into effects: inout ChannelEffects) {
     guard !linksToPump.isEmpty else { return }
-    for peer in linksToPump {
-      if let stream = peers[peer].link { pumpLink(stream, now: now, into: &effects) }
+    // A link through a tunnel adds its relay's link to the list.
+    var next = 0
+    while next < linksToPump.count {
+      if let stream = peers[linksToPump[next]].link {
+        stream.link?.awaitsPump = false
+        pumpLink(stream, now: now, into: &effects)
+      }
+      next += 1
     }
     linksToPump.removeAll(keepingCapacity: true)
   }
@@ -152,13 +176,13 @@ extension Channel {
   /// Cuts chunks, the most urgent channel first, while the connection has room.
   mutating func pumpLink(_ stream: Stream, now: Now, into effects: inout ChannelEffects) {
     guard stream.phase == .open, let sealed = stream.sealed else { return }
-    while sealed.hasRoom, let place = stream.link?.outlets.firstIndex(where: { !$0.isEmpty }) {
+    while sealed.hasRoom, let place = stream.link?.mostUrgentOutlet {
       guard let connection = stream.connection else { return }
       // The buffer of this turn is full: the next beat goes on.
       guard let chunk = stream.link?.outlets[place].sealChunk(with: sealed, into: effects.buffer) else {
         return counters.add(.droppedBuffer)
       }
-      effects.connections.append(.write(connection, chunk))
+      write(chunk, on: connection, now: now, into: &effects)
       stream.link?.saidAt = now.monotonic
     }
   }
@@ -198,6 +222,8 @@ extension Channel {
     while let body = try stream.link?.inlets[place].nextFrame(from: &piece) {
       if channel == .keepalive {
         try obey(LinkControl(body), on: stream, now: now, into: &effects)
+      } else if channel.isInternal {
+        relayFrames.append((stream.peer, channel, body))
       } else {
         effects.events.append(.linkFrame(stream.host, channel, body))
       }
@@ -211,6 +237,7 @@ extension Channel {
     case .keepalive(let isNeeded):
       stream.link?.isNeededByPeer = isNeeded
       if isNeeded { stream.link?.neededAt = now.monotonic }
+    case .unreachable(let isUnreachable): peers[stream.peer].isUnreachable = isUnreachable
     case .credit(let channel, let count):
       guard stream.link?.outlets[Int(channel.rawValue)].restore(count) == true else { throw .tooLarge }
       if stream.link?.outlets[Int(channel.rawValue)].isReady() == true {
@@ -237,7 +264,8 @@ extension Channel {
     if !isNeeded, !link.isNeededByPeer, now.monotonic &- link.neededAt >= LinkState.needlessFor {
       return fail(stream, .refused, now: now, into: &effects)
     }
-    for channel in LinkChannel.allCases { payCredit(channel, stream, now: now, into: &effects) }
+    declareReachability(on: stream, now: now, into: &effects)
+    for channel in LinkChannel.byPriority { payCredit(channel, stream, now: now, into: &effects) }
     if now.monotonic &- link.saidAt >= LinkState.keepaliveInterval {
       say(.keepalive(isNeeded: isNeeded), on: stream, now: now, into: &effects)
     } else {

@@ -23,6 +23,9 @@ struct LinkState {
 
   var isUp = false
   var isNeededByPeer = true
+  /// The peer has been told that this host is behind a NAT.
+  var isDeclaredUnreachable: Bool = false
+  var awaitsPump: Bool = false
   var neededAt: UInt64
   var heardAt: UInt64
   var saidAt: UInt64
@@ -33,6 +36,10 @@ struct LinkState {
     neededAt = now
     heardAt = now
     saidAt = now
+  }
+
+  var mostUrgentOutlet: Int? {
+    LinkChannel.byPriority.first { !outlets[Int($0.rawValue)].isEmpty }.map { Int($0.rawValue) }
   }
 }
 
@@ -182,13 +189,17 @@ enum LinkControl {
   case keepalive(isNeeded: Bool)
   /// {2, channel, bytes 4}: so many bytes were consumed.
   case credit(LinkChannel, Int)
+  /// {3, unreachable}: the sender needs relaying, or no longer does.
+  case unreachable(Bool)
 
   private static let keepaliveKind: UInt8 = 1
   private static let creditKind: UInt8 = 2
+  private static let unreachableKind: UInt8 = 3
 
   var body: [UInt8] {
     switch self {
     case .keepalive(let isNeeded): [LinkControl.keepaliveKind, isNeeded ? 1 : 0]
+    case .unreachable(let isUnreachable): [LinkControl.unreachableKind, isUnreachable ? 1 : 0]
     case .credit(let channel, let count):
       [LinkControl.creditKind, channel.rawValue] + written(4) { $0.u32(UInt32(truncatingIfNeeded: count)) }
     }
@@ -203,6 +214,10 @@ enum LinkControl {
         let isNeeded = try reader.u8()
         guard isNeeded <= 1 else { throw .invalid }
         control = .keepalive(isNeeded: isNeeded == 1)
+      case LinkControl.unreachableKind:
+        let isUnreachable = try reader.u8()
+        guard isUnreachable <= 1 else { throw .invalid }
+        control = .unreachable(isUnreachable == 1)
       case LinkControl.creditKind:
         guard let channel = LinkChannel(rawValue: try reader.u8()), channel != .keepalive,
           let count = Int(exactly: try reader.u32()), count > 0

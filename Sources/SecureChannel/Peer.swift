@@ -70,7 +70,17 @@ struct Peer {
   var challenges = TokenBucket(rate: 1, burst: 1)
   var excess = 0
 
-  var wantsLink = false
+  /// Its current session has `MessageType.traversalVersion`.
+  var knowsTraversal: Bool = false
+  /// It has said that some hosts cannot connect to it.
+  var isUnreachable: Bool = false
+  var mayRelay: Bool { knowsTraversal && !isUnreachable }
+  /// While its path is relayed.
+  var directPathDueAt: UInt64 = 0
+
+  var isLinkRequested: Bool = false
+  var isAnchor: Bool = false
+  var wantsLink: Bool { isLinkRequested || isAnchor }
   var link: Stream?
   /// When a link that could not be opened is tried again, and how many tries have failed.
   var linkRetryAt: UInt64 = 0

@@ -7,6 +7,8 @@ extension Channel {
   /// A HELLO of one key is looked at so often at most.
   private static let helloInterval = Nanoseconds.milliseconds(20)
 
+  private typealias Sender = (peer: Int, bootID: UInt64, knowsTraversal: Bool)
+
   private struct HelloParts {
     var senderIndex: UInt32
     var noise: UnsafeRawBufferPointer
@@ -101,7 +103,7 @@ extension Channel {
     }
     guard isSealed, let message else { return counters.add(.secretMemoryRefused) }
     counters.add(.cookiesSent)
-    transmit(message, to: source, into: &effects)
+    transmit(message, to: source, now: now, into: &effects)
   }
 
   private func responderHandshake() -> NoiseHandshake? {
@@ -116,7 +118,7 @@ extension Channel {
   /// Steps 7 and 8: who is it, and may it? The place of its peer and its life.
   private mutating func readSender(
     _ hello: HelloParts, _ handshake: NoiseHandshake, from: Endpoint, now: Now, into effects: inout ChannelEffects
-  ) -> (peer: Int, bootID: UInt64)? {
+  ) -> Sender? {
     guard (try? handshake.beginReading(hello.noise)) != nil, let key = handshake.remoteStatic,
       key != identity.key.exchange
     else {
@@ -155,14 +157,16 @@ extension Channel {
         certificate.key.exchange == key
       else {
         counters.add(.droppedCertificate)
-        if let expired = roster.expired(payload.certificate, at: now.wallSeconds), expired.key.exchange == key {
+        if let expired = roster.expired(payload.certificate, at: now.wallSeconds), expired.key.exchange == key,
+          !from.isRelayed
+        {
           effects.events.append(.expiredHello(expired, from))
         }
         return nil
       }
       guard let peer = peer(making: certificate.hostID, now: now) else { return nil }
       admit(certificate, peer, payload.label, handshake, now: now)
-      return (peer, payload.bootID)
+      return (peer, payload.bootID, payload.highestVersion >= MessageType.traversalVersion)
     }
   }
 
@@ -181,11 +185,11 @@ extension Channel {
   /// Step 9. The session stays unconfirmed: nothing is sent with it and nothing else changes before its sender has
   /// used the keys, because until then this may be a replay to a node that has lost its memory.
   private mutating func answer(
-    _ hello: HelloParts, _ handshake: NoiseHandshake, _ sender: (peer: Int, bootID: UInt64), from: Endpoint, now: Now,
+    _ hello: HelloParts, _ handshake: NoiseHandshake, _ sender: Sender, from: Endpoint, now: Now,
     into effects: inout ChannelEffects
   ) {
     let index = freshIndex()
-    guard let message = writeResponse(hello, handshake, sender.peer, index: index, into: &effects),
+    guard let message = writeResponse(hello, handshake, sender, index: index, into: &effects),
       let keys = try? handshake.split()
     else { return counters.add(.secretMemoryRefused) }
     var session = Session()
@@ -197,6 +201,7 @@ extension Channel {
     session.receiveKey = keys.initiatorToResponder
     session.exporter = keys.exporter
     session.bootID = sender.bootID
+    session.knowsTraversal = sender.knowsTraversal
     session.createdAt = now.monotonic
     session.origin = from
     if let replaced = peers[sender.peer].next { sessions.remove(replaced) }
@@ -204,13 +209,14 @@ extension Channel {
     guard let slot = place(session, now: now, into: &effects) else { return }
     peers[sender.peer].next = slot
     counters.add(.responsesSent)
-    transmit(message, to: from, into: &effects)
+    transmit(message, to: from, now: now, into: &effects)
   }
 
   private func writeResponse(
-    _ hello: HelloParts, _ handshake: NoiseHandshake, _ peer: Int, index: UInt32, into effects: inout ChannelEffects
+    _ hello: HelloParts, _ handshake: NoiseHandshake, _ sender: Sender, index: UInt32,
+    into effects: inout ChannelEffects
   ) -> MessageRange? {
-    guard let key = peers[peer].key,
+    guard let key = peers[sender.peer].key,
       let greeting = GreetingKeys(of: key.exchange, network: network, arena: arena)
     else { return nil }
     var isWritten = false
@@ -220,8 +226,10 @@ extension Channel {
       writer.u32(hello.senderIndex)
       isWritten = withTemporaryBytes(DatagramSize.responsePayload) { payload in
         var body = Writer(payload)
-        ResponsePayload(bootID: bootID, certificateSerial: UInt32(truncatingIfNeeded: certificate.serial))
-          .write(into: &body)
+        ResponsePayload(
+          bootID: bootID, certificateSerial: UInt32(truncatingIfNeeded: certificate.serial),
+          knowsTraversal: sender.knowsTraversal
+        ).write(into: &body)
         return (try? handshake.write(payload: body.written, into: &writer)) != nil
       }
       withTemporaryBytes(DatagramSize.mac) { mac in

@@ -38,8 +38,6 @@ struct PathProbe {
   var candidate: Endpoint
   var token: UInt64
   var startedAt: UInt64
-  var received: Int
-  var sent: Int
 }
 
 /// A peer that shows up at another address is followed there only after it has proven that it receives there: a
@@ -56,20 +54,20 @@ extension Channel {
     _ peer: Int, _ slot: Int, to endpoint: Endpoint, received: Int, now: Now, into effects: inout ChannelEffects
   ) {
     let time = now.monotonic
+    // Only a handshake moves a peer to a relay, so that the two sides do not keep swapping paths.
+    guard !endpoint.isRelayed else { return }
     guard peers[peer].current == slot || peers[peer].previous == slot, mayReach(endpoint) else { return }
     if let certificate = roster.certificate(of: peers[peer].host), !certificate.admits(endpoint) { return }
-    if let probe = peers[peer].pathProbe, probe.candidate == endpoint, time &- probe.startedAt < PathProbe.interval {
-      peers[peer].pathProbe?.received += received
-      return
-    }
     if let probe = peers[peer].pathProbe, time &- probe.startedAt < PathProbe.interval { return }
     if let last = peers[peer].lastMoveAt, time &- last < PathProbe.interval { return }
-    var probe = PathProbe(candidate: endpoint, token: entropy.u64(), startedAt: time, received: received, sent: 0)
-    let size = DatagramSize.emptyData + 16
-    guard probe.sent + size <= PathProbe.amplification * probe.received else {
+    guard DatagramSize.emptyData + 16 <= PathProbe.amplification * received else {
       return counters.add(.droppedPathBudget)
     }
-    probe.sent += size
+    challenge(peer, slot, at: endpoint, now: now, into: &effects)
+  }
+
+  mutating func challenge(_ peer: Int, _ slot: Int, at endpoint: Endpoint, now: Now, into effects: inout ChannelEffects) {
+    let probe = PathProbe(candidate: endpoint, token: entropy.u64(), startedAt: now.monotonic)
     peers[peer].pathProbe = probe
     counters.add(.pathChallenges)
     sendPath(PathFrame(operation: .challenge, token: probe.token), slot, to: endpoint, now: now, into: &effects)
@@ -95,6 +93,8 @@ extension Channel {
       else { return counters.add(.droppedPathAnswer) }
       peers[peer].pathProbe = nil
       move(peer, to: from, now: now, into: &effects)
+    case .dialBack: dialBack(peer, slot, token: frame.token, now: now, into: &effects)
+    case .dialling: reachability.dials(peer, token: frame.token, at: now.monotonic)
     }
   }
 
@@ -102,10 +102,14 @@ extension Channel {
     peers[peer].path = endpoint
     peers[peer].lastMoveAt = now.monotonic
     counters.add(.pathMoves)
-    effects.events.append(.moved(peers[peer].host, endpoint))
+    if endpoint.isRelayed {
+      peers[peer].directPathDueAt = 0
+    } else {
+      effects.events.append(.moved(peers[peer].host, endpoint))
+    }
   }
 
-  private mutating func sendPath(
+  mutating func sendPath(
     _ frame: PathFrame, _ slot: Int, to endpoint: Endpoint, now: Now, into effects: inout ChannelEffects
   ) {
     guard sessions[slot].maySend(at: now.monotonic),

@@ -66,6 +66,7 @@ extension Channel {
     _ slot: Int, of peer: Int, at endpoint: Endpoint, now: Now, into effects: inout ChannelEffects
   ) {
     followLife(of: peer, by: slot, from: endpoint, now: now, into: &effects)
+    peers[peer].knowsTraversal = sessions[slot].knowsTraversal
     // Whoever answers is there: what failed while he was away says nothing any more.
     peers[peer].linkFailures = 0
     peers[peer].linkRetryAt = 0
@@ -92,7 +93,7 @@ extension Channel {
       return
     }
     peers[peer].isUp = true
-    effects.events.append(.sessionUp(peers[peer].host, endpoint))
+    effects.events.append(.sessionUp(peers[peer].host, endpoint.real))
   }
 
   /// Both sides asked at once and both were answered.
@@ -123,6 +124,7 @@ extension Channel {
     }
     peers[peer].formerBootIDs = (known, peers[peer].formerBootIDs.0)
     peers[peer].bootID = bootID
+    peers[peer].isUnreachable = false
     closeStreams(of: peer, now: now, into: &effects)
     if let previous = peers[peer].previous { sessions.remove(previous) }
     if let former = peers[peer].former { sessions.remove(former) }
@@ -152,6 +154,6 @@ extension Channel {
     if let last = peers[peer].lastConflictAt, now.monotonic &- last < SessionLimits.watched { return }
     peers[peer].lastConflictAt = now.monotonic
     counters.add(.identityConflicts)
-    effects.events.append(.identityConflict(peers[peer].host, endpoint, peers[peer].path ?? endpoint))
+    effects.events.append(.identityConflict(peers[peer].host, endpoint.real, (peers[peer].path ?? endpoint).real))
   }
 }

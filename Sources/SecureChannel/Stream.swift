@@ -5,7 +5,8 @@ import Wire
 enum StreamLimits {
   static let transfersPerPeer = 2
   static let transfers = 16
-  static let links = 128
+  /// A bridge or a voter has a link to every host.
+  static let links = 1_024
   /// TCP connections that have not shown a preface yet.
   static let prefaces = 64
   static let prefacesPerAddress = 4
@@ -49,6 +50,9 @@ final class Stream {
   var keys: StreamKeys?
   var connection: ConnectionID?
   var sealed: SealedStream?
+  /// While this host, as the opener, looks for a connection. Nil if the peer does not know NAT traversal.
+  var plan: RoutePlan?
+  var hasSentPreface: Bool = false
 
   var createdAt: UInt64
   var openedAt: UInt64 = 0
@@ -163,6 +167,10 @@ struct StreamTable {
     byConnection[connection] = stream
   }
 
+  mutating func unbind(_ stream: Stream) {
+    if let connection = stream.connection.take() { byConnection[connection] = nil }
+  }
+
   mutating func newConnection() -> ConnectionID {
     lastConnection += 1
     return ConnectionID(rawValue: lastConnection)
@@ -172,7 +180,10 @@ struct StreamTable {
     streams.first { $0.id == id && $0.peer == peer && $0.isOpener == isOpener && $0.phase != .closed }
   }
 
-  func expected(_ id: StreamID) -> Stream? { streams.first { $0.id == id && $0.phase == .expected } }
+  /// The stream that a preface may name: the peer's, or one of this host that the peer calls back.
+  func expected(_ id: StreamID) -> Stream? {
+    streams.first { $0.id == id && ($0.phase == .expected || $0.phase == .connecting && $0.plan != nil) }
+  }
   func expectedLink(of peer: Int) -> Stream? {
     streams.first { $0.peer == peer && $0.isLink && $0.phase == .expected }
   }

@@ -37,7 +37,7 @@ extension Channel {
     renewIfDue(stream.peer, slot, now: now, into: &effects)
   }
 
-  private mutating func sendControl(
+  mutating func sendControl(
     _ frame: StreamControlFrame, _ slot: Int, now: Now, into effects: inout ChannelEffects
   ) {
     guard let message = effects.buffer.append(maximum: StreamControlFrame.openSize, { frame.write(into: &$0) }) else {
@@ -59,9 +59,14 @@ extension Channel {
         return noteExcess(peer, now: now, into: &effects)
       }
       considerStream(id, purpose, size, hash, peer, slot, now: now, into: &effects)
-    case .accept(let id):
+    case .accept(let id, let isReachable):
       guard let stream = streams.stream(id, of: peer, isOpener: true), stream.phase == .announced else { return }
-      connect(stream, slot, now: now, into: &effects)
+      route(stream, isAcceptorReachable: isReachable, now: now, into: &effects)
+    case .callBack(let id):
+      guard let stream = streams.stream(id, of: peer, isOpener: false), stream.phase == .expected,
+        stream.connection == nil, peers[peer].announcements.take(at: now.monotonic)
+      else { return }
+      dial(stream, into: &effects)
     case .refuse(let id, let reason):
       guard let stream = streams.stream(id, of: peer, isOpener: true), stream.phase == .announced else { return }
       counters.add(.streamsRefused)
@@ -75,7 +80,7 @@ extension Channel {
   ) {
     // Repeated because our answer was lost.
     if let stream = streams.stream(id, of: peer, isOpener: false) {
-      if stream.phase == .expected { answer(.accept(id), peer, slot, now: now, into: &effects) }
+      if stream.phase == .expected { answer(acceptance(of: id, peer), peer, slot, now: now, into: &effects) }
       return
     }
     guard sessions[slot].acceptedStreams.accept(id.sequence) else { return }
@@ -97,7 +102,11 @@ extension Channel {
     }
     streams.add(stream)
     hurryUpkeep(now: now, into: &effects)
-    answer(.accept(id), peer, slot, now: now, into: &effects)
+    answer(acceptance(of: id, peer), peer, slot, now: now, into: &effects)
+  }
+
+  private func acceptance(of id: StreamID, _ peer: Int) -> StreamControlFrame {
+    .accept(id, isReachable: !peers[peer].knowsTraversal || mayBeReached(by: peer))
   }
 
   private mutating func answer(
@@ -122,44 +131,34 @@ extension Channel {
 
   // MARK: TCP
 
-  private mutating func connect(_ stream: Stream, _ slot: Int, now: Now, into effects: inout ChannelEffects) {
-    let endpoint = peers[stream.peer].path ?? sessions[slot].origin
-    guard mayReach(endpoint) else {
-      counters.add(.refusedTargets)
-      return fail(stream, .refused, now: now, into: &effects)
-    }
-    stream.phase = .connecting
-    stream.progressAt = now.monotonic
-    streams.bind(stream, to: streams.newConnection())
-    if let connection = stream.connection { effects.connections.append(.connect(connection, to: endpoint)) }
-  }
-
   mutating func connectionIsUp(_ connection: ConnectionID, now: Now, into effects: inout ChannelEffects) {
-    guard let stream = streams.stream(on: connection), stream.phase == .connecting, let keys = stream.keys else {
-      return
-    }
+    if let token = dialBacks.finish(connection) { return sendToken(token, on: connection, now: now, into: &effects) }
+    guard let stream = streams.stream(on: connection), stream.phase == .connecting || stream.phase == .expected,
+      let keys = stream.keys
+    else { return }
     let preface = effects.buffer.append(maximum: StreamKeys.prefaceSize) { keys.writePreface(of: stream.id, into: &$0) }
     guard let preface else { return fail(stream, .connectionLost, now: now, into: &effects) }
-    effects.connections.append(.write(connection, preface))
+    write(preface, on: connection, now: now, into: &effects)
+    stream.hasSentPreface = true
     open(stream, now: now, into: &effects)
   }
 
   mutating func accept(
-    _ connection: ConnectionID, from: Endpoint, now: Now, into effects: inout ChannelEffects
+    _ connection: ConnectionID, source: UInt64, now: Now, into effects: inout ChannelEffects
   ) {
     counters.add(.connectionsAccepted)
     hurryUpkeep(now: now, into: &effects)
-    let preface = PendingPreface(connection: connection, address: from.rateKey, since: now.monotonic)
+    let preface = PendingPreface(connection: connection, address: source, since: now.monotonic)
     guard streams.addPreface(preface) else {
       counters.add(.refusedConnections)
-      effects.connections.append(.close(connection, reset: true))
+      close(connection, reset: true, into: &effects)
       return
     }
     // Peers show theirs at once. Strangers who only hold connections open push out each other, and no peer.
     guard let silent = streams.excessPreface else { return }
     counters.add(.refusedConnections)
     _ = streams.takePreface(silent.connection)
-    effects.connections.append(.close(silent.connection, reset: true))
+    close(silent.connection, reset: true, into: &effects)
   }
 
   mutating func receive(
@@ -179,10 +178,12 @@ extension Channel {
       return
     }
     guard let stream = stream(for: preface.bytes) else {
-      counters.add(.droppedPreface)
-      effects.connections.append(.close(connection, reset: true))
+      // A token that comes through a tunnel proves nothing.
+      if tunnels.key(of: connection) != nil || !takeToken(from: preface.bytes, now: now) { counters.add(.droppedPreface) }
+      close(connection, reset: true, into: &effects)
       return
     }
+    abandonConnection(of: stream, into: &effects)
     streams.bind(stream, to: connection)
     open(stream, now: now, into: &effects)
     guard let rest = try? reader.take(reader.remaining), !rest.isEmpty, stream.phase == .open else { return }
@@ -217,7 +218,7 @@ extension Channel {
     stream.openedAt = now.monotonic
     stream.progressAt = now.monotonic
     sealed.inFlight += header.count
-    effects.connections.append(.write(connection, header))
+    write(header, on: connection, now: now, into: &effects)
     if stream.isLink { linkIsOpen(stream, now: now, into: &effects) } else { pump(stream, now: now, into: &effects) }
   }
 
@@ -250,16 +251,24 @@ extension Channel {
     }
   }
 
-  mutating func connectionDrained(_ connection: ConnectionID, now: Now, into effects: inout ChannelEffects) {
+  mutating func connectionDrained(
+    _ connection: ConnectionID, leaving inFlight: Int = 0, now: Now, into effects: inout ChannelEffects
+  ) {
     guard let stream = streams.stream(on: connection), let sealed = stream.sealed else { return }
     stream.progressAt = now.monotonic
-    sealed.inFlight = 0
+    sealed.inFlight = inFlight
     pump(stream, now: now, into: &effects)
   }
 
   mutating func connectionClosed(_ connection: ConnectionID, now: Now, into effects: inout ChannelEffects) {
     if streams.takePreface(connection) != nil { return }
+    dialBacks.finish(connection)
     guard let stream = streams.stream(on: connection) else { return }
+    if stream.phase == .expected || stream.phase == .connecting && stream.plan != nil {
+      // The opener tries its next route.
+      stream.plan?.attemptFailed()
+      return streams.unbind(stream)
+    }
     // It is not there any more: nothing to close.
     streams.remove(stream)
     stream.connection = nil
@@ -277,12 +286,13 @@ extension Channel {
 
   /// Seals one chunk and hands it to the connection; false when there is no room for it.
   mutating func writeChunk(
-    _ stream: Stream, _ plain: UnsafeRawBufferPointer, isLast: Bool = false, into effects: inout ChannelEffects
+    _ stream: Stream, _ plain: UnsafeRawBufferPointer, isLast: Bool = false, now: Now,
+    into effects: inout ChannelEffects
   ) -> Bool {
     guard let sealed = stream.sealed, let connection = stream.connection,
       let message = sealed.seal(plain, isLast: isLast, into: effects.buffer)
     else { return false }
-    effects.connections.append(.write(connection, message))
+    write(message, on: connection, now: now, into: &effects)
     return true
   }
 
@@ -306,7 +316,7 @@ extension Channel {
   mutating func end(_ stream: Stream, reset: Bool, into effects: inout ChannelEffects) {
     stream.phase = .closed
     if stream.purpose == .speedTest, stream.isOpener { measure(stream, into: &effects) }
-    if let connection = stream.connection { effects.connections.append(.close(connection, reset: reset)) }
+    if let connection = stream.connection { close(connection, reset: reset, into: &effects) }
     streams.remove(stream)
     stream.keys = nil
     stream.sealed = nil
@@ -324,7 +334,7 @@ extension Channel {
     for preface in streams.prefaces where now.monotonic &- preface.since >= StreamLimits.prefaceTime {
       counters.add(.prefaceTimeouts)
       _ = streams.takePreface(preface.connection)
-      effects.connections.append(.close(preface.connection, reset: true))
+      close(preface.connection, reset: true, into: &effects)
     }
     for stream in streams.streams {
       switch stream.phase {
@@ -349,6 +359,7 @@ extension Channel {
       // 0.5, 1, 1.5 … seconds apart, within the peer's budget for announcements.
       let gap = StreamLimits.announcementGap * min(stream.announcements, 4)
       if now.monotonic &- stream.announcedAt >= gap { announce(stream, now: now, into: &effects) }
+    case .connecting: keepRouting(stream, now: now, into: &effects)
     default: break
     }
   }

@@ -129,7 +129,7 @@ extension Channel {
       let isLast = end == outgoing.content.count
       let wasWritten = outgoing.content[offset..<end].withUnsafeBytes { piece in
         Channel.withTransferChunk(piece, compresses: settings.compresses) {
-          writeChunk(stream, $0, isLast: isLast, into: &effects)
+          writeChunk(stream, $0, isLast: isLast, now: now, into: &effects)
         }
       }
       // The buffer of this turn is full: the next beat goes on.
@@ -146,7 +146,8 @@ extension Channel {
   }
 
   func measure(_ stream: Stream, into effects: inout ChannelEffects) {
-    if let connection = stream.connection { effects.connections.append(.measure(connection)) }
+    guard let connection = stream.connection, tunnels.key(of: connection) == nil else { return }
+    effects.connections.append(.measure(connection))
   }
 
   private static func withTransferChunk(
@@ -184,7 +185,7 @@ extension Channel {
       return
     }
     try takePiece(stream, chunk.bytes)
-    if chunk.isLast { try finishTransfer(stream, into: &effects) }
+    if chunk.isLast { try finishTransfer(stream, now: now, into: &effects) }
   }
 
   private func takePiece(_ stream: Stream, _ bytes: UnsafeRawBufferPointer) throws(WireError) {
@@ -207,13 +208,15 @@ extension Channel {
     }
   }
 
-  private mutating func finishTransfer(_ stream: Stream, into effects: inout ChannelEffects) throws(WireError) {
+  private mutating func finishTransfer(_ stream: Stream, now: Now, into effects: inout ChannelEffects)
+    throws(WireError)
+  {
     guard let incoming = stream.incoming, incoming.content.count == incoming.size, let purpose = stream.purpose,
       incoming.running.finish() == incoming.hash
     else { throw .invalid }
     stream.incoming = nil
     counters.add(.transfersReceived)
-    _ = withUnsafeBytes(of: Channel.goodAnswer) { writeChunk(stream, $0, isLast: true, into: &effects) }
+    _ = withUnsafeBytes(of: Channel.goodAnswer) { writeChunk(stream, $0, isLast: true, now: now, into: &effects) }
     end(stream, reset: false, into: &effects)
     effects.events.append(.transferReceived(stream.host, purpose, incoming.content))
   }

@@ -41,6 +41,7 @@ extension Channel {
     guard timer.token == upkeep.token, let due = upkeep.dueAt else { return }
     load.observe(lateness: now.monotonic > due ? now.monotonic - due : 0, at: now.monotonic)
     keepSessions(now: now, into: &effects)
+    keepTraversal(now: now, into: &effects)
     keepPeers(now: now, into: &effects)
     keepStreams(now: now, into: &effects)
     scheduleUpkeep(now: now, into: &effects)
@@ -114,5 +115,7 @@ extension Channel {
       if sessions[slot].state == .unconfirmed { later(&sessions[slot].createdAt) }
     }
     streams.shift(by: lateness, now: now.monotonic)
+    tunnels.shift(by: lateness, now: now.monotonic)
+    reachability.abandonCheck()
   }
 }

@@ -173,18 +173,29 @@ struct DoctorTests {
   func nat() throws {
     let here = Endpoint(ipv4: 0xc0a8_0105, port: 7200)
     let outside = Endpoint(ipv4: 0xcb00_7109, port: 7200)
-    func status(_ observed: [Endpoint], advertised: Endpoint? = nil) throws -> Finding {
+    func status(_ observed: [Endpoint], advertised: Endpoint? = nil, _ change: (inout NetworkEvidence) -> Void = { _ in })
+      throws -> Finding
+    {
       try finding(
         .nat,
         evidence({
           $0.observed = observed
           $0.ownAddresses = [here.withPort(0)]
           $0.advertised = advertised
+          change(&$0)
         }) { _ in })
     }
     #expect(try status([here]).status == .ok)
     #expect(try status([outside]).status == .warn)
-    #expect(try status([outside], advertised: outside).status == .ok)
+    #expect(try status([outside], advertised: outside).status == .warn, "a host advertises whatever peers see")
+    let forwarded = try status([outside], advertised: outside) { $0.isReachable = true }
+    #expect(forwarded.status == .ok && forwarded.sentence.contains("that forwards"))
+    let closed = try status([outside], advertised: outside) { ($0.isReachable, $0.relays) = (false, ["home"]) }
+    #expect(closed.status == .ok && closed.sentence.contains("lets no connection in"))
+    #expect(closed.evidence.first == "relays: home")
+    #expect(try status([outside]) { $0.isReachable = false }.status == .warn, "without a relay")
+    let unexpected = try status([outside]) { ($0.isReachable, $0.relays, $0.expectsForwarding) = (false, ["home"], true) }
+    #expect(unexpected.status == .warn && unexpected.sentence.contains("network.advertise"))
     let symmetric = try status([outside, outside.withPort(40_211)])
     #expect(symmetric.status == .warn && symmetric.sentence.contains("gives each peer another"))
   }

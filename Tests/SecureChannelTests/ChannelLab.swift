@@ -41,6 +41,7 @@ final class LabNode {
   /// How far its wall clock is off.
   var wallOffset: Int64 = 0
   var acceptedConnections: UInt64 = 0
+  var router: LabRouter?
 
   var deliveries: [(from: HostID, kind: FrameKind, body: [UInt8], at: UInt64)] = []
   var events: [(event: ChannelEvent, at: UInt64)] = []
@@ -242,6 +243,7 @@ final class Lab {
   ) {
     guard node.isRunning, let message = body.withUnsafeBytes({ node.effects.buffer.append($0) }) else { return }
     node.channel.send(kind, message, to: other, at: endpoint, now: now(of: node.index), into: &node.effects)
+    node.channel.endTurn(now: now(of: node.index), into: &node.effects)
     flush(node)
   }
 
@@ -262,12 +264,9 @@ final class Lab {
     var bytes = bytes
     bytes.withUnsafeMutableBytes { buffer in
       node.channel.handle(.datagram(buffer, from: from), now: now(of: node.index), into: &node.effects)
-      for delivery in node.effects.deliveries {
-        node.deliveries.append((delivery.from, delivery.kind, [UInt8](delivery.bytes), time))
-      }
-      node.effects.deliveries.removeAll()
+      node.channel.endTurn(now: now(of: node.index), into: &node.effects)
+      flush(node)
     }
-    flush(node)
   }
 
   // MARK: Effects
@@ -275,10 +274,13 @@ final class Lab {
   private func flush(_ node: LabNode) {
     var effects = node.effects
     node.effects = ChannelEffects(buffer: effects.buffer)
+    for delivery in effects.deliveries {
+      node.deliveries.append((delivery.from, delivery.kind, [UInt8](delivery.bytes), time))
+    }
     for send in effects.sends {
       let bytes = [UInt8](UnsafeRawBufferPointer(effects.buffer.bytes(of: send.message)))
       node.bytesSent += bytes.count
-      put(Datagram(from: node.endpoint, to: send.to, bytes: bytes))
+      put(Datagram(from: node.router?.source(for: send.to, at: time) ?? node.endpoint, to: send.to, bytes: bytes))
     }
     for deadline in effects.deadlines {
       queue.insert(.deadline(node: node.index, life: node.life, deadline.timer), at: deadline.at)
@@ -309,6 +311,7 @@ final class Lab {
     switch action {
     case .connect(let connection, let to):
       let here = Socket(node: node.index, connection: connection)
+      if nodes.contains(where: { $0.router?.owns(to) == true }) { return }
       guard let other = nodes.first(where: { $0.endpoint == to && $0.isRunning }) else {
         return tell(.closed(connection), node, after: 2 * latency)
       }
@@ -389,7 +392,10 @@ final class Lab {
   private func happen(_ happening: Happening) {
     switch happening {
     case .datagram(let datagram):
-      guard let node = nodes.first(where: { $0.endpoint == datagram.to && $0.isRunning }) else {
+      func receives(_ node: LabNode) -> Bool {
+        node.isRunning && (node.router?.admits(datagram, at: time) ?? (node.endpoint == datagram.to))
+      }
+      guard let node = nodes.first(where: receives) else {
         strays.append(datagram)
         return
       }

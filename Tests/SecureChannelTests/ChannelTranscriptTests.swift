@@ -122,7 +122,7 @@ import Wire
     question["datagrams"] = []
     let session = try await SecondImplementation.answers(to: [.object(question)])[0]
     #expect(session["boot"] == .number(two.bootID))
-    #expect(session["flags"] == .number(0))
+    #expect(session["flags"] == .number(2))
     #expect(session["serial"] == .number(two.certificate.serial & 0xffff_ffff))
     lab.inject(try #require(session["data"]?.octets), from: one.endpoint, into: two)
     #expect(two.gossip == [body])
@@ -289,7 +289,8 @@ import Wire
       Case(name: "a mebibyte", chunks: cut(1, whole), frames: [mebibyte], isGood: true),
       Case(name: "beyond the credit", chunks: cut(1, whole) + [frame(1, 0, [1])], frames: [mebibyte]),
       Case(name: "larger than a mebibyte", chunks: [frame(2, 0, [1], claiming: 1 << 20 + 1)]),
-      Case(name: "a channel that is none", chunks: [frame(6, 0, [1])]),
+      Case(name: "a channel that is none", chunks: [frame(8, 0, [1])]),
+      Case(name: "a relay frame that is none", chunks: [frame(6, 0, [1])]),
       Case(name: "another channel's frame", chunks: [[1, 2, 0, 1, 0, 0, 0, 9]]),
       Case(name: "unknown flags", chunks: [frame(1, 2, [1])]),
       Case(name: "an empty frame", chunks: [frame(1, 0, [])]),

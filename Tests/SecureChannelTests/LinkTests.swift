@@ -14,7 +14,7 @@ import Wire
     let lab = try linked(1)
     let (one, two) = (lab.nodes[0], lab.nodes[1])
     #expect(one.linkUps == 1 && two.linkUps == 1)
-    for (index, channel) in LinkChannel.allCases.dropFirst().enumerated() {
+    for (index, channel) in LinkChannel.allCases.filter({ !$0.isInternal }).enumerated() {
       let body = lab.noise(1 + index * 40_000)
       lab.command(.linkFrame(channel, body, to: two.host), one)
       lab.command(.linkFrame(channel, lab.prose(5000), to: one.host), two)

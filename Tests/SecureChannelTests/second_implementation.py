@@ -438,7 +438,7 @@ def cookie_of(request):
 
 
 def build_hello(request, handshake, cookie):
-    payload = time_label(request["wall"]) + struct.pack("<QHH8x", request["initiator_boot"], 1, 0)
+    payload = time_label(request["wall"]) + struct.pack("<QHH8x", request["initiator_boot"], 2, 0)
     message = datagram_word(1, request["network"]) + struct.pack("<I", request["initiator_index"])
     message += handshake.write_1(payload + octets(request, "certificate"))
     message += mac1_of(message, handshake.remote_static, request["network"], octets(request, "secret"))
@@ -446,7 +446,7 @@ def build_hello(request, handshake, cookie):
 
 
 def build_response(request, handshake, initiator):
-    payload = struct.pack("<QII", request["responder_boot"], 0, request["responder_serial"] & 0xffffffff)
+    payload = struct.pack("<QII", request["responder_boot"], 2, request["responder_serial"] & 0xffffffff)
     message = datagram_word(2, request["network"])
     message += struct.pack("<II", request["responder_index"], request["initiator_index"])
     message += handshake.write_2(payload)

@@ -1,3 +1,4 @@
+import Configuration
 import Control
 import EventLoop
 import Glibc
@@ -204,6 +205,9 @@ extension Shell {
     evidence.observed = sightings.ownEndpoints
     evidence.ownAddresses = HostAddresses.all()
     evidence.advertised = ownAddress
+    evidence.expectsForwarding = settings.network.advertised != nil
+    evidence.isReachable = node.channel.acceptsConnections
+    evidence.relays = node.channel.relays(now: loop.now).map { name(of: $0) }
     evidence.hasUFW = access("/usr/sbin/ufw", X_OK) == 0
     return evidence
   }

@@ -73,6 +73,12 @@ package struct NetworkEvidence: Equatable {
   /// Addresses of this machine, without ports.
   package var ownAddresses: [Endpoint] = []
   package var advertised: Endpoint?
+  /// `network.advertise` is set, so the operator expects that peers get in.
+  package var expectsForwarding: Bool = false
+  /// What peers found when they dialled back. Nil until one has; older hosts cannot.
+  package var isReachable: Bool?
+  /// Names of the linked hosts that can relay for this one.
+  package var relays: [String] = []
   /// Whether `ufw` is the tool to advise.
   package var hasUFW = false
 

@@ -82,6 +82,9 @@ extension NetworkEvidence {
           "\(droppedAfterArrival ?? 0) packets reached this machine meanwhile and were not handed on (/proc/net/snmp)",
         ], fix: allow(port, incoming: true))
     }
+    if isReachable == false {
+      return Finding(.udpIn, .skip, "answers come in; new sessions may only follow this host's own (see nat)")
+    }
     if sessionsFromOutside > 0 {
       return Finding(
         .udpIn, .ok,
@@ -98,7 +101,12 @@ extension NetworkEvidence {
   // MARK: tcp-in
 
   private func tcpIn() -> Finding {
-    connectionsFromOutside > 0
+    if isReachable == false {
+      let sentence = "a peer has tried to connect to TCP port \(port), and did not get through"
+      return expectsForwarding
+        ? Finding(.tcpIn, .warn, sentence, fix: forwarding) : Finding(.tcpIn, .skip, sentence + " (see nat)")
+    }
+    return connectionsFromOutside > 0
       ? Finding(
         .tcpIn, .ok,
         "peers have opened \(Plural.of(Int(clamping: connectionsFromOutside), "connection")) to TCP port \(port)")
@@ -143,7 +151,23 @@ extension NetworkEvidence {
 
   // MARK: nat
 
+  private var forwarding: String { "open UDP and TCP port \(port), or forward them to this machine" }
+
+  private func closedPort() -> Finding {
+    let sentence = "behind a NAT or firewall that lets no connection in"
+    guard !relays.isEmpty else {
+      return Finding(
+        .nat, .warn, sentence + ", and no linked host can relay: hosts like this one cannot reach it",
+        evidence: ["a relay must be reachable and run this version"], fix: forwarding)
+    }
+    let evidence = ["relays: " + relays.joined(separator: ", "), "it can hold replicas and own shards, but is no door"]
+    return expectsForwarding
+      ? Finding(.nat, .warn, sentence + ", although network.advertise is set", evidence: evidence, fix: forwarding)
+      : Finding(.nat, .ok, sentence + ": this host opens its connections itself", evidence: evidence)
+  }
+
   private func nat() -> Finding {
+    if isReachable == false { return closedPort() }
     if observed.isEmpty, sessionsFromOutside > 0, let advertised, ownAddresses.contains(advertised.withPort(0)) {
       return Finding(.nat, .ok, "no NAT: peers open sessions to \(advertised), an address of this machine")
     }
@@ -151,7 +175,7 @@ extension NetworkEvidence {
       return Finding(.nat, .skip, "no peer has told yet where it sees this host")
     }
     let ports = Set(observed.filter { $0.withPort(0) == latest.withPort(0) }.map(\.port))
-    if ports.count > 1 {
+    if ports.count > 1, isReachable == nil {
       return Finding(
         .nat, .warn, "peers see this host at several ports of one address: the NAT before it gives each peer another",
         evidence: observed.map { "\($0)" }, fix: "mesh-ctl explain network.advertise")
@@ -159,8 +183,8 @@ extension NetworkEvidence {
     if ownAddresses.contains(latest.withPort(0)) {
       return Finding(.nat, .ok, "no NAT: peers see this host at \(latest), an address of this machine")
     }
-    if advertised == latest {
-      return Finding(.nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), as advertised")
+    if isReachable ?? (advertised == latest && connectionsFromOutside > 0) {
+      return Finding(.nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), and have connected to it")
     }
     return Finding(
       .nat, .warn, "behind a NAT: peers see this host at \(latest)",

@@ -54,7 +54,9 @@ extension Shell {
   /// Of three others the farthest: the next one may stand in the same room, and the line outside is what counts.
   func testUplink() {
     guard liveAt != nil, !ending.hasBegun else { return }
-    let others = memberViews.filter { $0.status == .alive && $0.host != identity.host }
+    let others = memberViews.filter {
+      $0.status == .alive && $0.host != identity.host && !node.channel.needsRelay(to: $0.host)
+    }
     guard let farthest = others.shuffled().prefix(3).max(by: { ($0.roundTrip ?? 0) < ($1.roundTrip ?? 0) }),
       uplink.beginTest(at: loop.now.monotonic)
     else { return }

@@ -11,9 +11,9 @@ struct Ports {
   /// Where both are bound, with the port that was given.
   let endpoint: Endpoint
 
-  /// Connections at once: a node's links (128), transfers (16) and prefaces under way (64), doubled for those that are
+  /// Connections at once: a node's links (1,024), transfers (16) and prefaces under way (64), doubled for those that are
   /// still closing.
-  static let connectionLimit = 416
+  static let connectionLimit = 2_208
 
   /// Binds both or neither.
   init(

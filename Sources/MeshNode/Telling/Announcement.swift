@@ -31,6 +31,7 @@ extension EventName {
   static let summaryFailed = EventName(rawValue: "summary.failed")
   static let summaryWritten = EventName(rawValue: "summary.written")
   static let nodeWarning = EventName(rawValue: "node.warning")
+  static let nodeReachability = EventName(rawValue: "node.reachability")
   static let peerMoved = EventName(rawValue: "peer.moved")
   static let peerIdentityConflict = EventName(rawValue: "peer.identity.conflict")
   static let peerCertificateDelivered = EventName(rawValue: "peer.certificate.delivered")
@@ -168,6 +169,12 @@ struct Announcer {
     case .moved(let host, let endpoint):
       Announcement(
         name: .peerMoved, level: .debug, subject: host, text: "\(names(host)) sends from elsewhere", address: endpoint)
+    case .reachability(let isReachable):
+      Announcement(
+        name: .nodeReachability, level: isReachable ? .info : .notice,
+        text: isReachable
+          ? "peers can connect to this host"
+          : "peers cannot connect to this host: it opens connections itself, and uses relays where it must")
     case .unreachable(let host, let endpoint):
       Announcement(
         name: .peerUnreachable, level: .info, health: .degraded, subject: host,

@@ -63,7 +63,7 @@ extension Shell {
     switch event {
     case .membership(.ownEndpoint(let endpoint)): sightings.observed(endpoint)
     case .channel(.sessionUp(_, let endpoint)):
-      if !hellos.hasAsked(endpoint, at: loop.now.monotonic) { sightings.sessionsFromOutside &+= 1 }
+      if endpoint.port != 0, !hellos.hasAsked(endpoint, at: loop.now.monotonic) { sightings.sessionsFromOutside &+= 1 }
     case .channel(.surveyed(let host, let wall, let roundTrip)):
       for run in doctors { run.surveyed(host, wall: wall, roundTrip: roundTrip, at: SystemClock.wall) }
     case .membership(let event): joining.follow(event, own: identity.host)
