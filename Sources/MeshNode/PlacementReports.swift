@@ -152,7 +152,7 @@ extension Shell {
     let heaviest = node.stewardship.heaviestShards
     let obstacles = node.stewardship.obstacles
     let weights = Dictionary(placement.loads.map { ($0.host, $0) }) { first, _ in first }
-    let total = Double(max(1, placement.totalWeight))
+    let total = Double(max(1, placement.totalShare))
     var owned: [HostID: (shards: Int, maps: Int)] = [:]
     var copies: [HostID: Int] = [:]
     for shard in world.shards {
@@ -167,10 +167,10 @@ extension Shell {
       let isHere = host == identity.host || memberState(of: host) == .alive || memberState(of: host) == .suspect
       guard isHere || owned[host] != nil || copies[host] != nil else { return nil }
       let load = weights[host]
-      let fair = Double(placement.totalLoad) * Double(load?.weight ?? 0) / total
+      let fair = Double(placement.totalLoad) * Double(load?.share ?? 0) / total
       return RingReply.Host(
         host: hostName(host), weight: isSeen ? Int(load?.weight ?? 0) : nil,
-        share: isSeen ? Double(load?.weight ?? 0) / total : nil,
+        share: isSeen ? Double(load?.share ?? 0) / total : nil,
         load: isSeen ? (fair > 0 ? Double(load?.load ?? 0) / fair : 0) : nil, shards: owned[host]?.shards ?? 0,
         maps: owned[host]?.maps ?? 0, copies: copies[host] ?? 0,
         draining: node.stewardship.isDraining(host) || (host == identity.host && orders.drainsHere),

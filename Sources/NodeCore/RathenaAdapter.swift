@@ -28,7 +28,18 @@ extension Node {
     report.isDoor = rathena.duties.isDoor
     report.lacksBridge = !rathena.isActive && rathena.bridge.flatMap { linkQueues.revision(of: $0) } == nil
     report.hasOtherTree = stewardship.hasOtherTree
+    report.doorDistance = doorDistance
     return report
+  }
+
+  /// A door behind a NAT that forwards nothing is no door.
+  private var doorDistance: DoorDistance {
+    if rathena.duties.isDoor, channel.isReachable(membership.host) { return .none }
+    let roundTrips = (hosts?.admitted ?? []).lazy.filter { host in
+      hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
+        && channel.isReachable(host)
+    }.compactMap(membership.shortRoundTrip)
+    return roundTrips.min().map { DoorDistance(milliseconds: Int($0 / Nanoseconds.milliseconds(1))) } ?? .none
   }
 
   /// Whether `RathenaInput.request` would be sent now.

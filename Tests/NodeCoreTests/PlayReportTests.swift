@@ -1,3 +1,4 @@
+import MapShard
 import NodeCore
 import Testing
 import Wire
@@ -14,13 +15,14 @@ import Wire
 
   @Test func aReportIsReadAsWrittenAndNothingElseIs() throws {
     var report = PlayReport(shards: [town: PlayReport.Shard(server: .frozen, users: 1, served: 2, waiting: 3)])
+    report.doorDistance = DoorDistance(milliseconds: 80)
     (report.lacksBridge, report.entering) = (true, 4)
     let bytes = try #require(StewardMessage.play(report).encoded())
     #expect(decoded(bytes) == report)
     #expect(decoded(bytes.dropLast()) == nil && decoded(bytes + [0]) == nil)
     for offset in [1, 14] {
       var unknown = bytes
-      unknown[offset] = 8
+      unknown[offset] = 64
       #expect(decoded(unknown) == nil)
     }
   }

@@ -37,7 +37,7 @@ struct Drafting {
     degraded = [Degraded](repeating: [], count: sorted.count)
     owners = [Int?](repeating: nil, count: sorted.count)
     reasons = [OwnerReason](repeating: .nobody, count: sorted.count)
-    ledger = Ledger(weights: table.weights)
+    ledger = Ledger(weights: table.shares)
     if ranking.salt != view.salt { ranking = Ranking(salt: view.salt) }
     ranking.update(shards: sorted.map(\.id), hosts: table.rankable)
     drawLists(&ranking, leastWeight)
@@ -88,7 +88,7 @@ struct Drafting {
   /// place; whoever owns the shard already keeps it.
   private mutating func extendForCap(_ ranking: inout Ranking, _ indexOfSlot: [Int], _ wanted: Int) {
     guard table.rules.maximumMapsPerHost > 0 else { return }
-    var planned = Ledger(weights: table.weights)
+    var planned = Ledger(weights: table.shares)
     for shard in shards {
       if let owner = livingOwner(shard) { planned.add(shard, to: owner) }
     }
@@ -143,7 +143,7 @@ struct Drafting {
   var placement: Placement {
     var result = Placement()
     result.totalLoad = totalLoad
-    result.totalWeight = table.totalWeight
+    result.totalShare = table.totalShare
     result.isAtHome = table.eligibility.isAtHome
     result.shards.reserveCapacity(shards.count)
     var owned = [Int](repeating: 0, count: table.hosts.count)
@@ -160,8 +160,8 @@ struct Drafting {
     }
     result.loads = table.hosts.indices.map { index in
       Placement.HostLoad(
-        host: table.hosts[index].id, weight: table.owns[index] ? table.weights[index] : 0, load: loads[index],
-        maps: ledger.maps[index], shards: owned[index])
+        host: table.hosts[index].id, weight: table.owns[index] ? table.weights[index] : 0,
+        share: table.owns[index] ? table.shares[index] : 0, load: loads[index], maps: ledger.maps[index], shards: owned[index])
     }
     return result
   }

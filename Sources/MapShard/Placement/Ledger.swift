@@ -21,7 +21,7 @@ struct Ledger {
   }
 
   /// Whether `load` more makes `one` carry less for its weight than it would make `other`. Loads sum to less than 2⁴⁵,
-  /// weights are at most 64: nothing leaves 64 bits.
+  /// weights are at most 2⁹: nothing leaves 64 bits.
   @inline(__always)
   func isLighter(_ one: Int, than other: Int, with load: UInt64) -> Bool {
     (loads[one] + load) * weights[other] < (loads[other] + load) * weights[one]

@@ -15,10 +15,9 @@ package struct PlacedShard: Hashable, Sendable {
 package struct Placement: Sendable {
   /// Sorted by id.
   package var shards: [PlacedShard] = []
-  /// Load of all shards of maps, and weight of all hosts that may own them: their quotient is the fair share of a weight
-  /// of 1.
+  /// Load of all shards of maps, and the shares of all hosts that may own them.
   package var totalLoad: UInt64 = 0
-  package var totalWeight: UInt64 = 0
+  package var totalShare: UInt64 = 0
   /// Load of each host if every owner were who should be, sorted by host.
   package var loads: [HostLoad] = []
   package var isAtHome = false
@@ -27,6 +26,8 @@ package struct Placement: Sendable {
     package var host: HostID
     /// 0: may not own.
     package var weight: UInt64
+    /// Its part of `totalShare`: the weight, reduced by `DoorDistance`.
+    package var share: UInt64
     package var load: UInt64
     package var maps: Int
     package var shards: Int
@@ -59,7 +60,7 @@ package struct Placement: Sendable {
   /// A host's load over its fair share, in thousandths.
   package func perMille(of host: HostLoad) -> Int {
     guard totalLoad > 0, host.weight > 0 else { return 0 }
-    let share = UInt128(totalLoad) * UInt128(host.weight)
-    return Int(truncatingIfNeeded: UInt128(host.load) * UInt128(totalWeight) * 1_000 / share)
+    let share = UInt128(totalLoad) * UInt128(host.share)
+    return Int(truncatingIfNeeded: UInt128(host.load) * UInt128(totalShare) * 1_000 / share)
   }
 }

@@ -34,7 +34,7 @@ extension Drafting {
   ///   - budget: the most moves.
   ///   - mayMove: whether the shard has stayed long enough and is not being moved already.
   mutating func relieve(budget: Int, where mayMove: (PlacementShard) -> Bool) -> [Int] {
-    guard totalLoad > 0, table.totalWeight > 0 else { return [] }
+    guard totalLoad > 0, table.totalShare > 0 else { return [] }
     var owned = [[Int]](repeating: [], count: table.hosts.count)
     for row in shards.indices {
       if let owner = owners[row], shards[row].kind == .maps { owned[owner].append(row) }
@@ -116,7 +116,7 @@ extension Drafting {
 
   /// load / weight > over / under · totalLoad / totalWeight
   private func isAbove(_ host: Int, _ bound: (over: UInt64, under: UInt64)) -> Bool {
-    UInt128(ledger.loads[host]) * UInt128(table.totalWeight) * UInt128(bound.under)
+    UInt128(ledger.loads[host]) * UInt128(table.totalShare) * UInt128(bound.under)
       > UInt128(totalLoad) * UInt128(ledger.weights[host]) * UInt128(bound.over)
   }
 
@@ -151,7 +151,7 @@ extension Drafting {
     let before = ledger.loads[giver] * after.weight
     let then = after.load * ledger.weights[giver]
     guard then < before else { return false }
-    return UInt128(before - then) * UInt128(table.totalWeight) * UInt128(ReliefRules.gain)
+    return UInt128(before - then) * UInt128(table.totalShare) * UInt128(ReliefRules.gain)
       >= UInt128(totalLoad) * UInt128(ledger.weights[giver]) * UInt128(after.weight)
   }
 }

@@ -79,6 +79,7 @@ extension Node {
     placed.isDraining = report.isDraining || stewardship.orders.drained.contains(host) || stewardship.quarantined.contains(host)
     placed.hasActiveWorld = report.world == stewardship.world?.version
     placed.isImpaired = stewardship.impaired.contains(host)
+    placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
     let isSuspect = membership.status(of: host) == .suspect
     placed.presence =
       isOwn || stewardship.stable.contains(host)

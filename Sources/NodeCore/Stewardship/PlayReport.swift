@@ -1,4 +1,4 @@
-import MapShard
+package import MapShard
 import RathenaDoor
 import RathenaMapHost
 import RathenaProtocol
@@ -7,7 +7,7 @@ package import Wire
 /// The players at a host's door and the state of its map-servers. Sent with each `HostReport` to the voters and to the
 /// hosts that share a shard with the sender.
 ///
-/// Layout: {kind 160, flags 1 (1 door, 2 no bridge, 4 other tree), entering 2, count 2, per shard: id 8, map-server 1, its
+/// Layout: {kind 160, flags 1 (1 door, 2 no bridge, 4 other tree, bits 3 to 5 the door distance), entering 2, count 2, per shard: id 8, map-server 1, its
 /// users 2, served 2, waiting 2}.
 package struct PlayReport: Hashable, Sendable {
   package enum Server: UInt8, Sendable { case absent, standby, starting, serving, frozen }
@@ -32,6 +32,7 @@ package struct PlayReport: Hashable, Sendable {
   package var lacksBridge: Bool = false
   /// The host's rAthena tree is not that of the world.
   package var hasOtherTree: Bool = false
+  package var doorDistance: DoorDistance = .none
   /// Players at the door who have had no shard yet.
   package var entering: UInt16 = 0
   package var shards: [ShardID: Shard]
@@ -60,7 +61,7 @@ package struct PlayReport: Hashable, Sendable {
   func write(into writer: inout Writer) {
     let entries = shards.sorted { $0.key < $1.key }.prefix(PlacementView.shardsLimit)
     writer.u8(StewardMessage.Kind.play.rawValue)
-    writer.u8((isDoor ? 1 : 0) | (lacksBridge ? 2 : 0) | (hasOtherTree ? 4 : 0))
+    writer.u8((isDoor ? 1 : 0) | (lacksBridge ? 2 : 0) | (hasOtherTree ? 4 : 0) | UInt8(doorDistance.steps << 3))
     writer.u16(entering)
     writer.u16(UInt16(entries.count))
     for (id, shard) in entries {
@@ -73,7 +74,8 @@ package struct PlayReport: Hashable, Sendable {
   /// After the kind.
   init(_ reader: inout Reader) throws(WireError) {
     let flags = try reader.u8()
-    guard flags < 8 else { throw .invalid }
+    guard flags < 64 else { throw .invalid }
+    doorDistance = DoorDistance(steps: Int(flags >> 3))
     (isDoor, lacksBridge, hasOtherTree) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
     entering = try reader.u16()
     shards = [:]
