@@ -34,6 +34,10 @@ package final class Lab {
     package var trustClass: Int?
     /// Round trips on one machine measure its load, so doors are not chosen by them. The last release lacks the setting.
     package var hasFixedDoors: Bool = true
+    /// The hosts of a lab are this machine, several times, and do not see each other for long: whatever it is, they are fit.
+    package var waivedRequirements: [String] = [
+      "min_cpu_cores", "min_memory_gb", "min_bandwidth_mbps", "min_uptime_percent",
+    ]
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
     /// All datagrams between nodes go through it.
@@ -108,9 +112,7 @@ package final class Lab {
 
   deinit { stop() }
 
-  /// The hosts of a lab are this machine, several times, and do not see each other for long: whatever it is, they are fit.
-  static let requirements = ["min_cpu_cores", "min_memory_gb", "min_bandwidth_mbps", "min_uptime_percent"]
-    .map { "host_requirements.\($0)=0" }
+  var requirements: [String] { options.waivedRequirements.map { "host_requirements.\($0)=0" } }
 
   package var operatorFolder: String { members[0].folder }
 
@@ -135,6 +137,13 @@ package final class Lab {
     let isBridge = members.count < options.bridges
     // All of one use of the key get the same roles.
     if isBridge, count > 1 { return try admit(count: 1) + admit(count: count - 1) }
+    let roles = isBridge ? "host,door,bridge" : options.hasDoorsEverywhere ? "host,door" : "host"
+    let trustClass: [String] = options.trustClass.map { ["--class", "\($0)"] } ?? []
+    return try admit(count: count, with: trustClass + (options.plays ? ["--roles", roles] : []))
+  }
+
+  /// - Parameter terms: options of `mesh-ctl admit`.
+  package func admit(count: Int, with terms: [String]) throws(LabError) -> [Member] {
     var joining: [Member] = []
     var requests: [String] = []
     for _ in 0..<count {
@@ -142,10 +151,8 @@ package final class Lab {
       joining.append(member)
       requests.append(try control(["init", "--name", member.name, "--dir", member.folder, "--no-input"]).lastLine)
     }
-    let roles = isBridge ? "host,door,bridge" : options.hasDoorsEverywhere ? "host,door" : "host"
-    let trustClass: [String] = options.trustClass.map { ["--class", "\($0)"] } ?? []
     let welcomes = try control(
-      ["admit"] + requests + trustClass + (options.plays ? ["--roles", roles] : []) + [
+      ["admit"] + requests + terms + [
         "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input",
       ])
     let lines = welcomes.output.split(separator: "\n").filter { $0.hasPrefix("mesh-welcome") }.map(String.init)
@@ -162,7 +169,7 @@ package final class Lab {
       [
         "network.profile=\(options.profile)", "network.listen=\(member.address)",
         "network.port_range=\(member.port)-\(member.port + portsOfHost - 1)", "node.log_format=logfmt",
-      ] + (member.relayPort.map { ["network.advertise=\(member.address):\($0)"] } ?? []) + Lab.requirements
+      ] + (member.relayPort.map { ["network.advertise=\(member.address):\($0)"] } ?? []) + requirements
       + (play?.settings(of: member) ?? []) + member.settings
     for setting in settings { arguments += ["--set", setting] }
     // A node that survived a killed lab would be in the way of the next one in the same folder.

@@ -73,9 +73,9 @@ package final class LabNamespace {
   package static func address(_ index: Int) -> String { "10.77.0.\(index + 1)" }
 
   /// Replaces the packet filter of this namespace by these rules (of chains `incoming` and `outgoing`).
-  package func filter(_ incoming: String, outgoing: String = "") throws(LabError) {
+  package func filter(_ incoming: String, outgoing: String = "", keepingRules: Bool = false) throws(LabError) {
     let rules = """
-      flush ruleset
+      \(keepingRules ? "" : "flush ruleset")
       table inet lab {
         chain incoming { type filter hook input priority 0; policy accept; \(incoming.isEmpty ? "" : incoming + ";") }
         chain outgoing { type filter hook output priority 0; policy accept; \(outgoing.isEmpty ? "" : outgoing + ";") }

@@ -100,9 +100,10 @@ package final class LabPlay {
   }
 
   /// Players of a real rAthena read packets by the measured lengths of its build.
-  private func packetOptions() throws(LabError) -> [String] {
+  func packetOptions() throws(LabError) -> [String] {
     guard rathena != nil, let profile = try lab.publishedWorld().tree?.profile else { return [] }
     let path = lab.folder + "/packets-\(runs).txt"
+    unlink(path)
     try LabFiles.write(profile.toClient.map { "\(String($0.key, radix: 16)) \($0.value)\n" }.joined(), to: path)
     return ["--packets", path]
   }

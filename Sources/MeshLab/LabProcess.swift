@@ -153,14 +153,14 @@ package enum LabClock {
   }
 }
 
-enum LabFiles {
+package enum LabFiles {
   static func openLog(_ path: String) throws(LabError) -> Int32 {
     let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw LabError("cannot write \(path): \(String(cString: strerror(errno)))") }
     return file
   }
 
-  static func write(_ text: String, to path: String) throws(LabError) { try write(Array(text.utf8), to: path) }
+  package static func write(_ text: String, to path: String) throws(LabError) { try write(Array(text.utf8), to: path) }
 
   static func write(_ bytes: [UInt8], to path: String) throws(LabError) {
     let file = try openLog(path)

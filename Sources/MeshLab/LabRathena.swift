@@ -28,11 +28,12 @@ package final class LabRathena: LabHome {
   let loadingLimit = 300.0
   private let passwordFile: String
   private let databasePasswordFile: String
-  private let loginPort: UInt16
+  package let loginPort: UInt16
   /// The char-server tells clients its own port, so the door has the same one at another address.
-  let doorPort: UInt16
+  package let doorPort: UInt16
   private static let charAddress = "127.0.0.2"
   private let sql: LabDatabase
+  private var hostDatabases: [LabDatabase] = []
   private var loginServer: LabProcess?
   private var charServer: LabProcess?
 
@@ -79,7 +80,7 @@ package final class LabRathena: LabHome {
     try startCharServer()
   }
 
-  private func createDatabase(_ name: String) throws(LabError) {
+  private func createDatabase(_ name: String, on sql: LabDatabase) throws(LabError) {
     try sql.rows("CREATE DATABASE \(name)")
     for file in ["main.sql", "logs.sql", "roulette_default_data.sql"] {
       try sql.rows("source \(root)/sql-files/\(file)", in: name)
@@ -89,8 +90,20 @@ package final class LabRathena: LabHome {
   /// Creates an empty database for the map-servers of one host, and returns the setting that selects it.
   package func separateDatabase(for host: String) throws(LabError) -> String {
     let (name, file) = ("maps_\(host)", "\(folder)/inter-\(host).conf")
-    try createDatabase(name)
+    try createDatabase(name, on: sql)
     try LabFiles.write("import: conf/inter_athena.conf\nmap_server_db: \(name)\nlog_db_db: \(name)\n", to: file)
+    return "supervisor.inter_config=\(file)"
+  }
+
+  /// The same with a database server of its own, in the calling thread's namespace.
+  package func ownDatabaseServer(for host: String) throws(LabError) -> String {
+    let (place, file) = ("\(folder)/database-\(host)", "\(folder)/inter-\(host).conf")
+    mkdir(place, 0o700)
+    let server = try LabDatabase(folder: place)
+    hostDatabases.append(server)
+    try createDatabase(LabRathena.database, on: server)
+    let ports = ["map_server", "log_db"].map { "\($0)_port: \(server.port)\n" }
+    try LabFiles.write("import: conf/inter_athena.conf\n" + ports.joined(), to: file)
     return "supervisor.inter_config=\(file)"
   }
 
@@ -100,7 +113,7 @@ package final class LabRathena: LabHome {
   }
 
   private func fillDatabase() throws(LabError) {
-    try createDatabase(LabRathena.database)
+    try createDatabase(LabRathena.database, on: sql)
     let numbers = "seq_1_to_\(LabRathena.accounts)"
     // In a crowd of more than 20 no cell is free for a step. The others line the main street.
     try sql.rows(
@@ -177,15 +190,17 @@ package final class LabRathena: LabHome {
   }
 
   /// Starts one stock map-server with all maps, without a mesh. Its players use `charServerAddress`.
-  package func startSingleMapServer() throws(LabError) -> LabProcess {
+  /// - Parameter seenAt: where players reach it; nil: on loopback.
+  package func startSingleMapServer(seenAt: (address: String, port: UInt16)? = nil) throws(LabError) -> LabProcess {
+    let (address, port) = if let seenAt { seenAt } else { ("127.0.0.1", try Lab.freePorts(1)[0]) }
     let file = folder + "/single-map.conf"
     try LabFiles.write(
       """
       import: conf/map_athena.conf
       console_silent: 0
       bind_ip: 127.0.0.1
-      map_ip: 127.0.0.1
-      map_port: \(try Lab.freePorts(1)[0])
+      map_ip: \(address)
+      map_port: \(port)
       char_ip: \(LabRathena.charAddress)
       char_port: \(doorPort)
       userid: s1
@@ -221,7 +236,7 @@ package final class LabRathena: LabHome {
 
   func stop() {
     for process in [charServer, loginServer] { process?.kill() }
-    sql.stop()
+    for server in [sql] + hostDatabases { server.stop() }
   }
 
   // MARK: Looking

@@ -59,7 +59,7 @@ extension Lab {
     }
     if let shards = world.shards { build += ["--shards", shards] }
     let copies = "map_settings.replication_factor=\(world.copies)"
-    for setting in Lab.requirements + [copies] { build += ["--set", setting] }
+    for setting in requirements + [copies] { build += ["--set", setting] }
     let hasCandidates = { (self.ask(self.members[0], .world(.show), within: 10) as WorldReply?)?.suggestedVoters != nil }
     guard world.voters > 0 || LabClock.wait(upTo: 30, for: hasCandidates) else {
       throw LabError("\(members[0].name) suggests no voters")
@@ -78,11 +78,13 @@ extension Lab {
   package func shareBuildProfile(of root: String, cacheFolder: String) throws(LabError) {
     // Only the measurement matters here, not the findings.
     _ = try runControl(["rathena", "check", root, "--map-host", "--dir", operatorFolder])
+    for member in members { try copyBuildProfile(from: cacheFolder, to: member) }
+  }
+
+  package func copyBuildProfile(from cacheFolder: String, to member: Member) throws(LabError) {
     guard access(cacheFolder, R_OK) == 0 else { return }
-    for member in members {
-      mkdir(member.folder + "/data", 0o700)
-      try LabCommand.demand(["cp", "-rpT", cacheFolder, member.folder + "/data/build-cache"], folder: folder)
-    }
+    mkdir(member.folder + "/data", 0o700)
+    try LabCommand.demand(["cp", "-rpT", cacheFolder, member.folder + "/data/build-cache"], folder: folder)
   }
 
   /// Publishes the next version of the world, after a change in the rAthena tree.
@@ -93,7 +95,7 @@ extension Lab {
       [
         "world", "build", "--dir", operatorFolder, "--no-input", "--output", worldFile, "--rathena", root, "--previous",
         previous,
-      ] + Lab.requirements.flatMap { ["--set", $0] })
+      ] + requirements.flatMap { ["--set", $0] })
     try signAndPublish(worldFile)
   }
 

@@ -86,6 +86,7 @@ extension ReEntryTests {
     rig.forget()
     rig.down(Made.kick(player))
     #expect(verdicts(rig) == [.refused] && rig.events.isEmpty)
+    #expect(rig.upstream == [Made.offline(player)], "also if the door has vanished")
     rig.handle(.door(door, .closed))
     #expect(rig.upstream == [Made.offline(player)])
   }

@@ -1,4 +1,5 @@
 import Gossip
+import NodeCore
 package import ShardSim
 import Wire
 
@@ -64,7 +65,7 @@ package struct Experiment: Sendable {
 
   package static let all: [Experiment] = [
     .crash, .quiet, .bootstrap, .uniformLoss, .starved, .frozen, .lossyEgress, .flipFlop, .partition, .massRestart,
-    .lifeguardInterval, .lifeguardThreshold,
+    .lifeguardInterval, .lifeguardThreshold, .game,
   ]
 
   package static func named(_ name: String) -> Experiment? { all.first { $0.name == name } }
@@ -99,13 +100,15 @@ struct Trial {
   func chance(of run: Int) -> Chance { Chance(seed: mix64(seed(of: run) ^ 0x6578_7065)) }
 
   /// A check of what a whole run has shown.
-  mutating func expect(_ holds: Bool, check: Int, _ name: String, _ text: String, in world: ModelSimulation, run: Int) {
+  mutating func expect(
+    _ holds: Bool, check: Int, _ name: String, _ text: String, in world: Simulation<some PeerChannel>, run: Int
+  ) {
     guard !holds else { return }
     world.fail(check, name, text, nil)
     keepViolation(of: world, run: run)
   }
 
-  mutating func keepViolation(of world: ModelSimulation, run: Int) {
+  mutating func keepViolation(of world: Simulation<some PeerChannel>, run: Int) {
     guard var violation = world.violation else { return }
     violation.seed = seed(of: run)
     violation.replay =

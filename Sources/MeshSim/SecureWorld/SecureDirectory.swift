@@ -17,7 +17,7 @@ package final class SecureDirectory {
     trustClass: (Int) -> UInt8 = { _ in 1 }
   ) {
     let entropy = SeededEntropy(seed: seed)
-    // 4 MiB: all nodes of a world share one arena.
+    // 4 MiB: all nodes of a small world share one arena.
     guard let arena = SecretArena(regionLimit: 64), let signer = OperatorSigner(arena: arena, entropy: entropy),
       let secret = Network.newSecret(arena: arena, entropy: entropy),
       let network = Network(name: "simulated", operators: [signer.key], secret: secret)
@@ -32,7 +32,8 @@ package final class SecureDirectory {
       var request = CertificateRequest(
         network: network.id, serial: entropy.u64() | 1, notBefore: begins - 86_400, notAfter: begins + 89 * 86_400,
         roles: roles(number), trustClass: trustClass(number),
-        ringSeed: [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 16), key: identity.key, name: "sim-\(number)")
+        ringSeed: (0..<16).map { UInt8(truncatingIfNeeded: $0 == 0 ? number ^ number >> 8 : number) },
+        key: identity.key, name: "sim-\(number)")
       request.contributor = contributor
       guard let certificate = try? request.signed(by: signer) else { return nil }
       identities.append(identity)
@@ -46,6 +47,9 @@ package final class SecureDirectory {
     self.certificates = certificates
     directory = HostDirectory(hosts)
   }
+
+  /// The sessions of a large world do not fit into one arena.
+  func arenaOfNode() -> SecretArena? { identities.count > 32 ? SecretArena() : arena }
 
   /// The operator's revocation of a host.
   func revocation(of number: Int) -> [UInt8] {

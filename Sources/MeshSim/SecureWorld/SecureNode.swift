@@ -8,7 +8,7 @@ import WorldData
 package typealias SecureSimulation = Simulation<SecureChannel.Channel>
 
 extension Simulation where Channel == SecureChannel.Channel {
-  /// A world whose nodes talk over the real secure channel, with real signatures: for up to about 32 nodes.
+  /// A world whose nodes talk over the real secure channel, with real signatures. Hundreds of nodes take minutes.
   package convenience init?(secure settings: WorldSettings) {
     let total = settings.hosts + settings.spares
     guard
@@ -42,8 +42,9 @@ private func secureNode(_ birth: Birth, _ secure: SecureDirectory) -> Node<Secur
   guard
     let facts = HostFacts(
       configuration: [UInt8](repeating: 1, count: 16), build: [UInt8](repeating: 2, count: 16)),
+    let arena = secure.arenaOfNode(),
     let channel = SecureChannel.Channel(
-      roster: roster, certificate: certificate, arena: secure.arena, entropy: SeededEntropy(seed: mix64(birth.seed)),
+      roster: roster, certificate: certificate, arena: arena, entropy: SeededEntropy(seed: mix64(birth.seed)),
       seed: birth.seed, bootID: life(of: birth).rawValue, labelFloor: birth.disk.labelFloor,
       settings: ChannelSettings(port: birth.endpoint.port, reaches: .privateRange))
   else { preconditionFailure("the memory for secrets of a simulated world is full") }

@@ -80,7 +80,7 @@ extension Simulation {
     guard own != 0 else { return }
     for other in machines.indices where other != machine {
       guard let process = machines[other].process else { continue }
-      let both = own & acting(&process.node, among: whole.shards, at: clock(of: other))
+      let both = acting(&process.node, among: whole.shards, only: own, at: clock(of: other))
       if both != 0 {
         let index = both.trailingZeroBitCount
         let reigns = [machine, other].map { whole.ledger.seen[$0].records[index].map { "\($0.epoch)" } ?? "none" }
@@ -93,10 +93,12 @@ extension Simulation {
 
   /// One bit for each shard. `inout`, so that the node is looked at where it is.
   @inline(never)
-  private func acting(_ node: inout Node<Channel>, among shards: [ShardID], at now: Now) -> UInt64 {
+  private func acting(_ node: inout Node<Channel>, among shards: [ShardID], only: UInt64 = .max, at now: Now) -> UInt64 {
     precondition(shards.count <= UInt64.bitWidth)
     var bits: UInt64 = 0
-    for index in shards.indices where node.shards.acts(for: shards[index], at: now) { bits |= 1 << index }
+    for index in shards.indices where only & 1 << index != 0 && node.shards.acts(for: shards[index], at: now) {
+      bits |= 1 << index
+    }
     return bits
   }
 

@@ -73,15 +73,17 @@ final class WholeMesh {
     var objects: [MapObject] = []
     var shards: [WorldShard] = []
     for shard in 0..<settings.shards {
+      // A world lists its names in order.
+      let label = settings.shards > 10 && shard < 10 ? "0\(shard)" : "\(shard)"
       for map in 0..<2 {
         let cells = [UInt8](repeating: UInt8(2 * shard + map), count: 16)
-        guard let name = MapName("map_\(shard)\(map)"), let size = MapSize(width: 4, height: 4),
+        guard let name = MapName("map_\(label)\(map)"), let size = MapSize(width: 4, height: 4),
           let object = cells.withUnsafeBytes({ try? MapObject(size: size, cells: $0) })
         else { return nil }
         maps.append(WorldMap(name: name, size: size, address: object.address))
         objects.append(object)
       }
-      guard let name = ShardName("shard_\(shard)") else { return nil }
+      guard let name = ShardName("shard_\(label)") else { return nil }
       shards.append(WorldShard(name: name, maps: [2 * shard, 2 * shard + 1]))
     }
     var rules = WorldData.WorldSettings()

@@ -318,6 +318,8 @@ struct Sessions {
   mutating func kickUnserved(_ account: UInt32, reason: UInt8, _ backend: inout Backend, _ step: inout Step) -> Bool {
     if let door = door(of: account) {
       answer(door, .refused, &step)
+      // The door may have vanished, and the player's next login must not wait for its link to time out.
+      close(door, &backend, &step)
       return false
     }
     step.report(.kickWithoutServer(account: account, reason: reason))
