@@ -205,6 +205,9 @@ extension Node {
   /// Whether the host can read game reports, and sights that mention games.
   func understandsGames(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .mapState }
 
+  /// The same for play reports, and sights with door distances.
+  func understandsPlayReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .playReports }
+
   mutating func announce(_ report: GameReport, now: Now, into effects: inout NodeEffects) {
     stewardship.games.note(report, from: membership.host, now: now)
     for host in votersAndPartners where understandsGames(host) {
@@ -215,7 +218,7 @@ extension Node {
   mutating func announcePlay(now: Now, into effects: inout NodeEffects) {
     guard let report = playReport(now: now) else { return }
     stewardship.play.note(report, from: membership.host, now: now)
-    for host in votersAndPartners where linkQueues.revision(of: host) ?? .first >= .playReports {
+    for host in votersAndPartners where understandsPlayReports(host) {
       send(.play(report), to: host, now: now, into: &effects)
     }
   }

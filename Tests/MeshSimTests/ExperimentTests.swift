@@ -26,6 +26,13 @@ import Testing
     #expect(value <= limit, "\(result.experiment): \(metric) is \(value), at most \(limit) was promised")
   }
 
+  /// With 40 hosts, many pairs have not gossiped yet when they need a link.
+  @Test func aGameOnManyHostsSurvivesTheLossOfAnOwner() {
+    let result = run(.game, nodes: tier(quick: 40, full: 140), runs: 1, shortened: true)
+    expect(result, "all_served_after_failure_s", atMost: 4)
+    #expect(result.metric("disconnects") == result.metric("players_at_its_door"))
+  }
+
   struct Detection: Sendable {
     let profile: Profile
     let nodes: Int

@@ -39,7 +39,7 @@ private enum GameScale {
     trial.report("all_in_s", Double(world.time) / 1e9)
     trial.report("bridge_links", Double(links))
     trial.report("doors_in_use", Double(Set(game.ledger.players.map(\.door)).count))
-    world.run(for: Nanoseconds.seconds(10))
+    world.run(for: Nanoseconds.seconds(trial.options.isShortened ? 3 : 10))
     killOwner(&trial, world, game)
     world.expectEverybodyIn(game)
     let story = world.violation == nil ? [] : game.ledger.story + world.situation(game)

@@ -1,6 +1,5 @@
 import Gossip
 package import MapShard
-import RathenaProtocol
 import Wire
 
 /// What the steward decides by, told to a host that asks: from it every node works out for people the ranks, loads and
@@ -178,7 +177,7 @@ extension Node {
     if !understandsGames(host) {
       for index in sight.shards.indices { sight.shards[index].staysForGame = false }
     }
-    if linkQueues.revision(of: host) ?? .first < .playReports {
+    if !understandsPlayReports(host) {
       for index in sight.hosts.indices { sight.hosts[index].doorDistance = .none }
     }
     guard sight.size <= StewardSight.sizeLimit else {
