@@ -71,7 +71,7 @@ package enum PartNews {
 package final class PartRunner<P: Part>: StreamClient, ListenerClient, DueTeller {
   /// What may wait for a far side that does not read: a good number of logins, each of 190 kB.
   private static var writeLimit: Int { 64 << 20 }
-  private static var mostClients: Int { 4_096 }
+  private static var mostClients: Int { LinkLimits.players }
 
   package private(set) var part: P
   package private(set) var listeners: [Listener] = []

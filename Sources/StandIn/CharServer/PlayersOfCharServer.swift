@@ -21,7 +21,7 @@ extension StockCharServer {
       return drop(connection, into: &effects)
     }
     presences[account] = Presence(character: 0, whereabouts: .choosing(connection))
-    if characters.values.allSatisfy({ $0.player.account != account }) {
+    if characters(of: account).isEmpty {
       let player = PlayerKey(account: account, character: GameCharacter.firstCharacter(of: account))
       keep(GameCharacter(player: player, name: "Player\(account)", place: settings.start), into: &effects)
     }
@@ -39,14 +39,14 @@ extension StockCharServer {
     case .playing(let slot):
       kick(account, at: slot, into: &effects)
       if presences[account]?.kickEnds == nil { presences[account]?.kickEnds = now + StockCharServer.kickLimit }
+      kicked.insert(account)
       return false
     }
   }
 
   /// In their slots.
   private func characters(of account: UInt32) -> [GameCharacter] {
-    let all = characters.values.filter { $0.player.account == account }
-    return Array(all.sorted { $0.player.character < $1.player.character }.prefix(StockCharServer.slotsOfAccount))
+    characterNumbers[account, default: []].prefix(StockCharServer.slotsOfAccount).compactMap { characters[$0] }
   }
 
   private func showCharacters(of account: UInt32, on connection: ConnectionID, into effects: inout PartEffects) {

@@ -88,14 +88,26 @@ package struct StockCharServer: Part {
   /// Map-servers; the first that has a map gets its players.
   var slots: [MapServerLink?]
   var presences: [UInt32: Presence] = [:]
+  /// Includes every account whose presence has a `kickEnds`.
+  var kicked: Set<UInt32> = []
   var tickets: [UInt32: Ticket] = [:]
+  /// Character numbers by account, ascending.
+  private(set) var characterNumbers: [UInt32: [UInt32]] = [:]
   private var toldUsers: UInt32 = 0
   private var nextCount: UInt64 = 0
 
   package init(settings: Settings = Settings(), characters: [GameCharacter] = []) {
     self.settings = settings
     slots = Array(repeating: nil, count: settings.mostMapServers)
-    for character in characters { self.characters[character.player.character] = character }
+    for character in characters { store(character) }
+  }
+
+  private mutating func store(_ character: GameCharacter) {
+    let (account, number) = (character.player.account, character.player.character)
+    let former = characters.updateValue(character, forKey: number)?.player.account
+    guard former != account else { return }
+    if let former { characterNumbers[former]?.removeAll { $0 == number } }
+    characterNumbers[account] = (characterNumbers[account, default: []] + [number]).sorted()
   }
 
   package var mapServers: [LinkAddress: [LinkMapName]] {
@@ -121,7 +133,7 @@ package struct StockCharServer: Part {
   package func situation(of account: UInt32) -> String? { presences[account].map { "\($0.whereabouts)" } }
 
   package var deadline: UInt64? {
-    let kicks = presences.values.compactMap(\.kickEnds).min()
+    let kicks = kicked.compactMap { presences[$0]?.kickEnds }.min()
     return slots.contains { $0 != nil } ? min(kicks ?? .max, nextCount) : kicks
   }
 
@@ -186,9 +198,10 @@ package struct StockCharServer: Part {
   }
 
   private mutating func passTime(_ now: UInt64, into effects: inout PartEffects) {
-    for (account, presence) in presences {
-      if let end = presence.kickEnds, end <= now { presences[account] = nil }
+    for account in kicked {
+      if let end = presences[account]?.kickEnds, end <= now { presences[account] = nil }
     }
+    kicked = kicked.filter { presences[$0]?.kickEnds != nil }
     guard now >= nextCount else { return }
     nextCount = now + StockCharServer.countInterval
     let users = slots.reduce(0) { $0 + UInt32($1?.users ?? 0) }
@@ -212,7 +225,7 @@ package struct StockCharServer: Part {
   /// Writes a character where it outlives the process, when something is new.
   mutating func keep(_ character: GameCharacter, into effects: inout PartEffects) {
     guard characters[character.player.character] != character else { return }
-    characters[character.player.character] = character
+    store(character)
     effects.steps.append(.record(character.record))
   }
 

@@ -312,8 +312,8 @@ extension StockMapServer {
 
   /// Who waits for an answer for too long.
   mutating func expire(_ now: UInt64, into effects: inout PartEffects) {
-    for (account, player) in players.sorted(by: { $0.key < $1.key })
-    where now > player.since + StockMapServer.stallLimit {
+    let overdue = players.filter { $0.value.state != .playing && now > $0.value.since + StockMapServer.stallLimit }
+    for (account, player) in overdue.sorted(by: { $0.key < $1.key }) {
       switch player.state {
       case .entering, .crossing:
         players[account] = nil
@@ -327,7 +327,7 @@ extension StockMapServer {
       case .playing: break
       }
     }
-    for account in players.keys.sorted() where players[account]?.connection == nil {
+    for account in players.filter({ $0.value.connection == nil }).keys.sorted() {
       leave(account, now, into: &effects)
     }
   }

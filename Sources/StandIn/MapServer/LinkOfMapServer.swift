@@ -295,14 +295,14 @@ extension StockMapServer {
   mutating func autosave(_ now: UInt64, into effects: inout PartEffects) {
     scheduleAutosave(now)
     // Stock skips players who are still loading.
-    let accounts = players.filter { $0.value.state == .playing && $0.value.missingStorage.isEmpty }.keys.sorted()
-    guard let account = accounts.first(where: { $0 > lastAutosaved }) ?? accounts.first else { return }
+    let accounts = players.compactMap { $0.value.state == .playing && $0.value.missingStorage.isEmpty ? $0.key : nil }
+    guard let account = accounts.filter({ $0 > lastAutosaved }).min() ?? accounts.min() else { return }
     lastAutosaved = account
     if let player = players[account] { save(player, .autosave, into: &effects) }
   }
 
   private mutating func scheduleAutosave(_ now: UInt64) {
-    let share = Nanoseconds.seconds(settings.autosaveSeconds) / UInt64(playing.count + 1)
+    let share = Nanoseconds.seconds(settings.autosaveSeconds) / UInt64(playingCount + 1)
     nextAutosave = now + max(share, Nanoseconds.milliseconds(settings.shortestSaveMilliseconds))
   }
 

@@ -55,6 +55,8 @@ package struct StockMapServer: Part {
 
   package var field: FakeField? { meshExtension?.field }
 
+  var playingCount: Int { players.values.count { $0.state == .playing } }
+
   package var isOnline: Bool { link == .online }
 
   /// Those who are in the game here, by account.
@@ -139,15 +141,15 @@ package struct StockMapServer: Part {
     if link == .away, now >= nextTry { connect(now, into: &effects) }
     if now >= nextCount {
       nextCount = now + StockMapServer.countInterval
-      let users = UInt16(clamping: playing.count)
+      let users = UInt16(clamping: playingCount)
       if link == .online { effects.send(charServer, 4) { $0.userCountFrame(users) } }
     }
     if now >= nextAutosave { autosave(now, into: &effects) }
     guard now >= nextLook else { return }
     nextLook = now + Nanoseconds.seconds(1)
     watchLink(now, into: &effects)
-    for (connection, client) in clients.sorted(by: { $0.key < $1.key })
-    where now > client.heard + StockMapServer.stallLimit {
+    let silent = clients.filter { now > $0.value.heard + StockMapServer.stallLimit }
+    for (connection, client) in silent.sorted(by: { $0.key < $1.key }) {
       effects.report("silent client", client.account.map { ["account": .number($0)] } ?? [:])
       effects.steps.append(.close(connection))
       left(connection, now, into: &effects)

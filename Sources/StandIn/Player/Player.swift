@@ -194,6 +194,8 @@ struct Player {
     state = .gone
   }
 
+  mutating func forgetAnswerTimes() { (answerTimes, unansweredSince) = ([], nil) }
+
   private mutating func answered(_ now: UInt64) {
     if let since = unansweredSince {
       longestGap = max(longestGap, now - since)

@@ -53,8 +53,9 @@ package struct Players: Part {
   /// Who hears nothing asks for the time, as clients do.
   private static let silence = Nanoseconds.seconds(5)
 
-  package let settings: Settings
+  package private(set) var settings: Settings
   var players: [Player] = []
+  private var wakeTimes: WakeTimes
   private var said: [Int] = []
   private var owners: [ConnectionID: Int] = [:]
   private var nextConnection: UInt64 = 1
@@ -63,9 +64,16 @@ package struct Players: Part {
   private var isOver = false
   private var counts = (entered: 0, disconnects: 0, refusals: 0, mapChanges: 0)
 
-  package init(settings: Settings) { self.settings = settings }
+  package init(settings: Settings) {
+    self.settings = settings
+    wakeTimes = WakeTimes(count: settings.count)
+  }
 
   package var playingCount: Int { players.count { $0.state == .playing } }
+  package var entries: Int { counts.entered }
+  package var refusals: Int { counts.refusals }
+  /// In microseconds, ascending.
+  package var answerTimes: [UInt32] { players.flatMap(\.answerTimes).sorted() }
   package var disconnects: Int { counts.disconnects }
   package var mapChanges: Int { counts.mapChanges }
   package func zeny(of index: Int) -> UInt32 { players.indices.contains(index) ? players[index].zeny : 0 }
@@ -75,16 +83,28 @@ package struct Players: Part {
   package var deadline: UInt64? {
     if isOver { return nil }
     guard let started else { return 0 }
-    var earliest = settings.time.map { started + $0 } ?? .max
-    for player in players {
-      switch player.state {
-      case .offline: earliest = min(earliest, player.nextTry)
-      case .playing: earliest = min(earliest, player.nextMove, player.heard + Players.patience)
-      case .loggingIn, .choosing, .entering: earliest = min(earliest, player.heard + Players.patience)
-      case .gone: break
+    return min(settings.time.map { started + $0 } ?? .max, wakeTimes.earliest)
+  }
+
+  private mutating func updateWakeTime(of index: Int) {
+    let time: UInt64 =
+      switch players[index].state {
+      case .offline: players[index].nextTry
+      case .playing: min(players[index].nextMove, players[index].heard + Players.patience)
+      case .loggingIn, .choosing, .entering: players[index].heard + Players.patience
+      case .gone: .max
       }
+    wakeTimes.set(time, for: index)
+  }
+
+  /// Forgets the answer times so far, and spreads the players' steps evenly over a new interval.
+  package mutating func beginMeasurement(interval: UInt64, now: UInt64) {
+    settings.interval = interval
+    for index in players.indices {
+      players[index].forgetAnswerTimes()
+      players[index].nextMove = now + interval * UInt64(index) / UInt64(players.count)
+      updateWakeTime(of: index)
     }
-    return earliest
   }
 
   package mutating func handle(_ input: PartInput, now: UInt64, into effects: inout PartEffects) {
@@ -98,10 +118,13 @@ package struct Players: Part {
       let events = players[index].receive(bytes, now, next: next, &effects)
       if players[index].connection == next { claimNext(for: index) }
       for event in events { tell(event, index, now, into: &effects) }
+      updateWakeTime(of: index)
     case .closed(let connection):
       let index = owner(of: connection)
       owners[connection] = nil
-      if let index { tell(players[index].disconnected(now), index, now, into: &effects) }
+      guard let index else { return }
+      tell(players[index].disconnected(now), index, now, into: &effects)
+      updateWakeTime(of: index)
     case .due: passTime(now, into: &effects)
     case .stop: end(now, into: &effects)
     }
@@ -118,6 +141,7 @@ package struct Players: Part {
     effects.steps.append(.close(connection))
     _ = players[index].disconnected(now)
     players[index].nextTry = now + settings.pause
+    updateWakeTime(of: index)
     report("logged out", index, nil, into: &effects)
   }
 
@@ -133,6 +157,7 @@ package struct Players: Part {
             Player.Login(server: $0, user: "\(settings.user)\(index + 1)", password: settings.password)
           }, packets: settings.packets, firstTry: now + UInt64(index) * Players.startSpread))
       said.append(0)
+      updateWakeTime(of: index)
     }
   }
 
@@ -148,7 +173,8 @@ package struct Players: Part {
   private mutating func passTime(_ now: UInt64, into effects: inout PartEffects) {
     guard !isOver, let started else { return }
     if let time = settings.time, now >= started + time { return end(now, into: &effects) }
-    for index in players.indices {
+    for index in wakeTimes.indices(dueBy: now) {
+      defer { updateWakeTime(of: index) }
       if let connection = players[index].connection, players[index].heard + Players.patience <= now {
         effects.steps.append(.close(connection))
         tell(players[index].disconnected(now), index, now, into: &effects)
@@ -235,7 +261,7 @@ package struct Players: Part {
     let playing = playingCount
     for index in players.indices { players[index].quit(now, &effects) }
     let gap = players.map(\.longestGap).max() ?? 0
-    let times = players.flatMap(\.answerTimes).sorted()
+    let times = answerTimes
     func quantile(_ share: Double) -> UInt32 { times.isEmpty ? 0 : times[Int(Double(times.count - 1) * share)] }
     effects.steps.append(
       .report(
