@@ -194,8 +194,8 @@ let package = Package(
       name: "RathenaTestSupport", dependencies: rathenaModules + ["CZlib"], path: "Tests/RathenaTestSupport",
       swiftSettings: strict + plantedBugs + [.unsafeFlags(["-Onone", "-enable-testing"])]),
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
-    tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport"]),
-    tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport"]),
+    tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
+    tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
     tests("RathenaBridgeTests", rathenaModules + ["RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests(

@@ -11,9 +11,13 @@
 
 static _Thread_local int counting __attribute__((tls_model("initial-exec")));
 static _Thread_local uint64_t count __attribute__((tls_model("initial-exec")));
+static _Thread_local uint64_t bytes __attribute__((tls_model("initial-exec")));
+
+uint64_t allocation_counter_bytes(void) { return bytes; }
 
 void allocation_counter_start(void) {
   count = 0;
+  bytes = 0;
   counting = 1;
 }
 
@@ -36,37 +40,39 @@ extern void *__libc_realloc(void *, size_t);
 extern void *__libc_memalign(size_t, size_t);
 extern void __libc_free(void *);
 
-static void note(void) {
-  if (counting) count++;
+static void note(size_t size) {
+  if (!counting) return;
+  count++;
+  bytes += size;
 }
 
 void *malloc(size_t size) {
-  note();
+  note(size);
   return __libc_malloc(size);
 }
 
 void *calloc(size_t many, size_t size) {
-  note();
+  note(many * size);
   return __libc_calloc(many, size);
 }
 
 void *realloc(void *old, size_t size) {
-  note();
+  note(size);
   return __libc_realloc(old, size);
 }
 
 void *memalign(size_t alignment, size_t size) {
-  note();
+  note(size);
   return __libc_memalign(alignment, size);
 }
 
 void *aligned_alloc(size_t alignment, size_t size) {
-  note();
+  note(size);
   return __libc_memalign(alignment, size);
 }
 
 int posix_memalign(void **into, size_t alignment, size_t size) {
-  note();
+  note(size);
   void *block = __libc_memalign(alignment, size);
   if (!block) return ENOMEM;
   *into = block;

@@ -12,5 +12,7 @@ int allocation_counter_works(void);
 void allocation_counter_start(void);
 /// Ends counting on the calling thread and returns the number.
 uint64_t allocation_counter_stop(void);
+/// The bytes that the counted allocations have asked for.
+uint64_t allocation_counter_bytes(void);
 
 #endif
