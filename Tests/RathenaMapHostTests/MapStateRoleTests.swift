@@ -1,3 +1,4 @@
+import AllocationCounter
 import RathenaMapHost
 import RathenaProtocol
 import Testing
@@ -120,6 +121,27 @@ private struct HostRig {
   private let seller = Made.save(Made.player(1), value: 107, size: 8_856)
   private let buyer = Made.save(Made.player(2), value: 93, size: 8_856)
   private let state = [record(.boss, "Baphomet"), record(.groundItem, "apple"), record(.variable, "$war")]
+
+  @Test(.enabled(if: allocation_counter_works() == 1, "the sanitizer has malloc's place"), arguments: [true, false])
+  func theCostOfASaveDoesNotGrowWithThePlayers(hasExtension: Bool) {
+    func bytesAllocated(amongPlayers count: UInt32) -> UInt64 {
+      var rig = HostRig()
+      if hasExtension { rig.start() } else { rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place])) }
+      func save(_ number: UInt32, value: UInt32) -> UInt64 {
+        let frame = Made.save(Made.player(number), value: value)
+        (rig.log, rig.effects) = (WriteLog(), RathenaEffects())
+        allocation_counter_start()
+        if hasExtension { rig.commit([frame]) } else { rig.say(frame) }
+        _ = allocation_counter_stop()
+        #expect(!rig.log.writes.isEmpty)
+        return allocation_counter_bytes()
+      }
+      for number in 1...count { _ = save(number, value: 1) }
+      // A table may have to grow for one of the two.
+      return min(save(1, value: 2), save(2, value: 2))
+    }
+    #expect(bytesAllocated(amongPlayers: 1_000) < 2 * bytesAllocated(amongPlayers: 10))
+  }
 
   @Test func savesWaitUntilTheReplicasHaveTheirBatch() {
     var rig = HostRig()

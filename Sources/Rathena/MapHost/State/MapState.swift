@@ -191,7 +191,8 @@ struct MapState {
     write(saves.filter { $0.value == nil } + transaction.erased.map { ($0, nil) }, &effects)
   }
 
-  private func write(_ writes: [LoggedSaves.Write], _ effects: inout RathenaEffects) {
+  /// Mutating, or `write(saves.translate(…))` would hold a copy of `self` and so copy the tables of `saves`.
+  private mutating func write(_ writes: [LoggedSaves.Write], _ effects: inout RathenaEffects) {
     for (key, value) in writes { effects.writes.append((reign.shard, key, value)) }
   }
 
