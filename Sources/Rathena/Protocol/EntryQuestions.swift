@@ -12,7 +12,13 @@ package struct EntryQuestions<Asker> {
     fileprivate let character: UInt32?
   }
 
-  private var questions: [Question] = []
+  /// By number, which rises with each question.
+  private var questions: [Int: Question] = [:]
+  /// The numbers of each player's questions, ascending. Some are never answered, so their total grows with the players.
+  private var ofAccount: [UInt32: [Int]] = [:]
+  private var ofCharacter: [UInt32: [Int]] = [:]
+  /// Includes the numbers of all open questions.
+  private var numbers: Range<Int> = 0..<0
 
   package init() {}
 
@@ -20,10 +26,12 @@ package struct EntryQuestions<Asker> {
     guard EntryQuestion.all.contains(frame.command), questions.count < EntryQuestion.limit,
       let ids = try? frame.subject()
     else { return }
-    questions.append(
-      Question(
-        bytes: [UInt8](frame.bytes), asker: asker, command: frame.command, account: ids.account,
-        character: ids.character))
+    let number = numbers.upperBound
+    numbers = numbers.lowerBound..<number + 1
+    questions[number] = Question(
+      bytes: [UInt8](frame.bytes), asker: asker, command: frame.command, account: ids.account, character: ids.character)
+    if let account = ids.account { ofAccount[account, default: []].append(number) }
+    if let character = ids.character { ofCharacter[character, default: []].append(number) }
   }
 
   /// False when nobody has asked, or has been answered already.
@@ -34,42 +42,58 @@ package struct EntryQuestions<Asker> {
       return false
     }
     let table = command == Command.askStorage ? try? answer.u8(at: 4) : nil
-    let place = questions.firstIndex {
-      guard $0.command == command, table == nil || $0.bytes[2] == table else { return false }
+    let candidates: [Int]? =
       switch route {
-      case .account(let offset): return $0.account == (try? answer.u32(at: offset))
-      case .character(let offset): return $0.character == (try? answer.u32(at: offset))
-      default: return false
+      case .account(let offset): (try? answer.u32(at: offset)).flatMap { ofAccount[$0] }
+      case .character(let offset): (try? answer.u32(at: offset)).flatMap { ofCharacter[$0] }
+      default: nil
       }
+    let number = candidates?.first {
+      questions[$0].map { $0.command == command && (table == nil || $0.bytes[2] == table) } == true
     }
-    guard let place else { return false }
+    guard let number else { return false }
     if command == Command.askRegistry {
-      questions[place].bytes.withdrawRegistry(toldBy: answer)
+      questions[number]?.bytes.withdrawRegistry(toldBy: answer)
       // The login-server is asked for one of the three: it answers later.
-      guard questions[place].bytes[10...].allSatisfy({ $0 == 0 }) else { return true }
+      guard questions[number]?.bytes[10...].allSatisfy({ $0 == 0 }) == true else { return true }
     }
-    questions.remove(at: place)
+    remove(number)
     return true
   }
 
   package func isOpen(_ command: UInt16, of account: UInt32) -> Bool {
-    questions.contains { $0.command == command && $0.account == account }
+    ofAccount[account]?.contains { questions[$0]?.command == command } ?? false
   }
 
   /// He is not there any more: an answer would meet him when he has come again, and has played.
   package mutating func forget(_ player: PlayerKey) {
-    questions.removeAll { $0.account == player.account || $0.character == player.character }
+    for number in ofAccount[player.account, default: []] + ofCharacter[player.character, default: []] { remove(number) }
   }
 
   /// Ends all before the first that is open still.
   package mutating func end(until isOpen: (Asker) -> Bool) {
-    let rest = questions.firstIndex { isOpen($0.asker) } ?? questions.count
-    if rest > 0 { questions.removeFirst(rest) }
+    while let number = numbers.first, questions[number].map({ isOpen($0.asker) }) != true {
+      remove(number)
+      numbers.removeFirst()
+    }
   }
 
   package mutating func takeAll() -> [Question] {
-    defer { questions = [] }
-    return questions
+    defer { self = EntryQuestions() }
+    return questions.sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  private mutating func remove(_ number: Int) {
+    guard let question = questions.removeValue(forKey: number) else { return }
+    if let account = question.account { ofAccount.remove(number, of: account) }
+    if let character = question.character { ofCharacter.remove(number, of: character) }
+  }
+}
+
+extension [UInt32: [Int]] {
+  fileprivate mutating func remove(_ number: Int, of key: UInt32) {
+    self[key]?.removeAll { $0 == number }
+    if self[key]?.isEmpty == true { self[key] = nil }
   }
 }
 
