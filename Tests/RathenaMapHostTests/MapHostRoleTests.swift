@@ -20,6 +20,35 @@ import Wire
     #expect(host.seats(standbys: 1, in: mesh).isEmpty)
   }
 
+  @Test func aPauseKeepsLoadedStandbysAndThoseOfAMove() {
+    var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
+    var effects = RathenaEffects()
+    let both = [HostID(rawValue: 2), mesh.ownHost]
+    let all = [1, 2, 3].map {
+      ShardPlacement(shard: ShardID(rawValue: $0), owner: Made.reign($0, host: 2), members: both, succession: both)
+    }
+    mesh.placements = [all[0]]
+    _ = host.seats(standbys: 3, in: mesh)
+    mesh.placements = all
+    for input in [MapHostInput.begin, .prepare(all[2].shard, from: both[0])] {
+      host.handle(input, in: mesh, into: &effects)
+    }
+    #expect(host.seats(standbys: 3, mayLoad: false, in: mesh).keys.sorted() == [all[0].shard, all[2].shard])
+    #expect(host.seats(standbys: 3, in: mesh).count == 3)
+  }
+
+  @Test func aShardThatCameAndWentIsNotLoadedAgain() {
+    var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
+    var effects = RathenaEffects()
+    let (shard, owner) = (ShardID(rawValue: 1), Made.reign(1, host: 2))
+    mesh.placements = [ShardPlacement(shard: shard, owner: owner, members: [owner.host], succession: [owner.host])]
+    let counts = [MapHostInput.begin, .prepare(shard, from: owner.host), .acting(shard, Epoch(2)), .lost(shard)].map {
+      host.handle($0, in: mesh, into: &effects)
+      return host.seats(standbys: 1, in: mesh).count
+    }
+    #expect(counts == [0, 1, 1, 0])
+  }
+
   @Test func aSecondStandbyEndsOnceTheFirstHeirHasOne() {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     let (shard, owner, other) = (ShardID(rawValue: 1), Made.reign(1, host: 2), HostID(rawValue: 3))

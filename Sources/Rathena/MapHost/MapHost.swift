@@ -83,13 +83,14 @@ package struct MapHost {
 
   /// The shards that need a map-server here: all that this host owns or is about to get, and up to `count` others.
   ///
-  /// - Parameter hasStandby: whether another host is known to have a standby loaded for a shard.
+  /// Without `mayLoad` no standby is added. `hasStandby` tells whether another host is known to have one for a shard.
   package mutating func seats(
-    standbys count: Int, in mesh: any MeshView, hasStandby: (ShardID, HostID) -> Bool = { _, _ in false }
+    standbys count: Int, mayLoad: Bool = true, in mesh: any MeshView,
+    hasStandby: (ShardID, HostID) -> Bool = { _, _ in false }
   ) -> [ShardID: MapServerSeat] {
     standbys.seats(
       beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count,
-      hasStandby: hasStandby, mesh)
+      mayLoad: mayLoad, hasStandby: hasStandby, mesh)
   }
 
   package mutating func handle(_ input: MapHostInput, in mesh: any MeshView, into effects: inout RathenaEffects) {

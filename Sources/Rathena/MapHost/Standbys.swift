@@ -45,10 +45,13 @@ struct Standbys {
   }
 
   mutating func seats(
-    beside owned: [ShardID: MapServerSeat], count: Int, hasStandby: (ShardID, HostID) -> Bool, _ mesh: any MeshView
+    beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool,
+    _ mesh: any MeshView
   ) -> [ShardID: MapServerSeat] {
     let (now, standby) = (mesh.now.monotonic, MapServerSeat(isOwner: false, isHeld: false))
     var seats = owned
+    // The move has happened. If the shard leaves again, this host has no reason to load it once more.
+    for shard in owned.keys { prepared[shard] = nil }
     for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
     for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
@@ -57,6 +60,7 @@ struct Standbys {
         if let end = loaded[entry.shard], end > now { candidates.append((0, entry.shard, end)) }
         continue
       }
+      guard mayLoad || loaded[entry.shard] != nil else { continue }
       let heirs = entry.heirs(of: owner)
       guard let end = heirs.first == mesh.ownHost ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
       // A map-server past its grace stays only while there is room, and no host ahead of this one has a standby.
