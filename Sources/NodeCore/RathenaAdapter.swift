@@ -24,7 +24,7 @@ extension Node {
   /// Nil on a host that is no door and runs no map-servers.
   package func playReport(now: Now) -> PlayReport? {
     guard rathena.duties.isDoor || rathena.duties.runsMapServers else { return nil }
-    var report = PlayReport(guests: rathena.guests, links: rathena.links) { shards.acts(for: $0, at: now) }
+    var report = PlayReport(guests: rathena.unsortedGuests, links: rathena.links) { shards.acts(for: $0, at: now) }
     report.isDoor = rathena.duties.isDoor
     report.lacksBridge = !rathena.isActive && rathena.bridge.flatMap { linkQueues.revision(of: $0) } == nil
     report.hasOtherTree = stewardship.hasOtherTree
@@ -221,11 +221,25 @@ extension Node {
     while effects.rathena.hasMessages {
       happened = true
       // A door's report of an intent goes ahead of the packet that it describes.
-      let (up, players, down) = (effects.rathena.toBridge, effects.rathena.toPlayerLinks, effects.rathena.toHosts)
-      (effects.rathena.toBridge, effects.rathena.toPlayerLinks, effects.rathena.toHosts) = ([], [], [])
-      for message in up { if let bridge = rathena.bridge { carry(message, on: .charLink, to: bridge, now, &effects) } }
-      for (host, message) in players { carry(message, on: .players, to: host, now, &effects) }
-      for (host, message) in down { carry(message, on: .charLink, to: host, now, &effects) }
+      // Local roles append their answers meanwhile. The lists keep their memory.
+      let (up, players, down) = (
+        effects.rathena.toBridge.count, effects.rathena.toPlayerLinks.count, effects.rathena.toHosts.count
+      )
+      for index in 0..<up {
+        guard let bridge = rathena.bridge else { continue }
+        carry(effects.rathena.toBridge[index], on: .charLink, to: bridge, now, &effects)
+      }
+      for index in 0..<players {
+        let (host, message) = effects.rathena.toPlayerLinks[index]
+        carry(message, on: .players, to: host, now, &effects)
+      }
+      for index in 0..<down {
+        let (host, message) = effects.rathena.toHosts[index]
+        carry(message, on: .charLink, to: host, now, &effects)
+      }
+      effects.rathena.toBridge.removeFirst(up)
+      effects.rathena.toPlayerLinks.removeFirst(players)
+      effects.rathena.toHosts.removeFirst(down)
     }
     run(now, &effects) { $0.settle($1, &$2) }
     if writeToShards(now, &effects) { happened = true }
@@ -299,6 +313,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
     (node.pointee.hosts?.admitted ?? []).map(host).filter { $0.roles.contains(role) }
   }
 
+  func isAdmitted(_ host: HostID) -> Bool { node.pointee.hosts.map { $0.certified(host) != nil } ?? true }
   func isAlive(_ host: HostID) -> Bool { host == ownHost || node.pointee.membership.status(of: host) == .alive }
 
   func endpoint(of host: HostID) -> Endpoint? {

@@ -42,6 +42,7 @@ package struct RathenaRoles {
   /// Players who must leave this host's map-servers before those are stopped.
   package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }
   package var guests: [DoorGuest] { door.guests }
+  var unsortedGuests: [DoorGuest] { door.unsortedGuests }
 
   package var sight: RathenaSight {
     var sight = RathenaSight()

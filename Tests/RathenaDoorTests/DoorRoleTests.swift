@@ -1,3 +1,4 @@
+import AllocationCounter
 import RathenaDoor
 import RathenaProtocol
 import Testing
@@ -60,6 +61,38 @@ private struct DoorRig {
     #expect(rig.takeIntents() == [.characterSelect])
     #expect(
       rig.effects.takeToPlayerLinks() == [characterSelect.withUnsafeBytes { PlayerMessage.toServer(1, $0).encoded() }])
+  }
+
+  @Test(.enabled(if: allocation_counter_works() == 1, "the sanitizer has malloc's place"))
+  func forwardingAllocatesNothing() {
+    var rig = DoorRig()
+    let mesh: any MeshView = rig.mesh
+    let (request, answer): ([UInt8], [UInt8]) = (MapDoorRig.askTick, [0x7f, 0, 1, 2, 3, 4])
+    var (allocations, forwarded): ([UInt64], [Int]) = ([], [])
+    request.withUnsafeBytes { request in
+      answer.withUnsafeBytes { answer in
+        for _ in 1...3 {
+          rig.effects.removeAll()
+          rig.effects.toPlayerLinks.clear()
+          allocation_counter_start()
+          _ = rig.door.handle(.received(request), on: DoorRig.client, in: mesh, into: &rig.effects)
+          rig.door.handle(.stream(.toClient(1, answer), from: DoorRig.owner), in: mesh, into: &rig.effects)
+          let count = allocation_counter_stop()
+          allocations.append(count)
+          forwarded.append(rig.effects.toPlayerLinks.count + rig.effects.actions.count)
+        }
+      }
+    }
+    #expect(forwarded == [2, 2, 2])
+    #expect(allocations.dropFirst() == [0, 0])
+  }
+
+  @Test func onlyTheOwnerMayAnswerOnAStream() {
+    var rig = DoorRig()
+    rig.effects.removeAll()
+    let answer: [UInt8] = [0x7f, 0, 1, 2, 3, 4]
+    answer.withUnsafeBytes { rig.handle(.stream(.toClient(1, $0), from: HostID(rawValue: 3))) }
+    #expect(rig.effects.actions.isEmpty)
   }
 
   @Test func intentsAreRateLimited() {

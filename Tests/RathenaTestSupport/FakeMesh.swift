@@ -3,6 +3,10 @@ import Wire
 
 /// A mesh as a test describes it. Host n is alive at 10.0.0.n:7000, and every host is linked.
 struct FakeMesh: MeshView {
+  final class Counter { var count = 0 }
+
+  /// Passes over all hosts.
+  let scans = Counter()
   var now: Now = Now(monotonic: 1_000_000_000_000, wall: 1_000)
   let ownHost: HostID = HostID(rawValue: 1)
   var hosts: [HostID: MeshHost] = [:]
@@ -27,7 +31,11 @@ struct FakeMesh: MeshView {
   var linkedHosts: [HostID] { hosts.keys.filter { $0 != ownHost }.sorted() }
 
   func host(_ id: HostID) -> MeshHost { hosts[id] ?? MeshHost(id: id, roles: [], trustClass: 2, revision: .first) }
-  func hosts(withRole role: Roles) -> [MeshHost] { hosts.keys.sorted().map(host).filter { $0.roles.contains(role) } }
+  func hosts(withRole role: Roles) -> [MeshHost] {
+    scans.count += 1
+    return hosts.keys.sorted().map(host).filter { $0.roles.contains(role) }
+  }
+  func isAdmitted(_ host: HostID) -> Bool { hosts[host] != nil }
   func isAlive(_ host: HostID) -> Bool { !dead.contains(host) }
   func endpoint(of host: HostID) -> Endpoint? {
     endpoints[host] ?? Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000)

@@ -39,9 +39,12 @@ final class LinkSockets {
   private var isClosing = false
   /// What this turn writes, by connection; at most what the links' credit allows. Points into the turn's buffer.
   private var gathered: [(connection: ConnectionID, pieces: [UnsafeRawBufferPointer])] = []
+  private var placeInGathered: [ConnectionID: Int] = [:]
   /// Bytes that the kernel took at once, so `drained` is due. Told in the next turn, since one connection to a quick
   /// reader must not fill this one; and for small writes, after which the channel has room for more, once a second.
-  private var takenAtOnce: [(connection: ConnectionID, count: Int)] = []
+  private var takenAtOnce: [ConnectionID: Int] = [:]
+  /// Whether the channel may be waiting for `tellDrained`.
+  private(set) var mustTellDrained: Bool = false
   /// Half of what the channel has under way at most (`StreamLimits.inFlight`).
   private static let tellAt = 64 << 10
   /// Of the speed test, of which there is one at a time.
@@ -67,7 +70,8 @@ final class LinkSockets {
 
   /// Small writes of a turn to one connection are one call of the kernel, and often one segment.
   private func gather(_ bytes: UnsafeRawBufferPointer, for connection: ConnectionID) {
-    guard let place = gathered.firstIndex(where: { $0.connection == connection }) else {
+    guard let place = placeInGathered[connection] else {
+      placeInGathered[connection] = gathered.count
       return gathered.append((connection, [bytes]))
     }
     gathered[place].pieces.append(bytes)
@@ -77,7 +81,7 @@ final class LinkSockets {
     guard !gathered.isEmpty else { return }
     for (connection, pieces) in gathered {
       guard let stream = streams[connection] else { continue }
-      switch stream.write(pieces) {
+      switch pieces.count == 1 ? stream.write(pieces[0]) : stream.write(pieces) {
       case .sent: tookAtOnce(pieces.reduce(0) { $0 + $1.count }, connection)
       case .queued: break
       case .refused:
@@ -86,6 +90,7 @@ final class LinkSockets {
       }
     }
     gathered.removeAll(keepingCapacity: true)
+    placeInGathered.removeAll(keepingCapacity: true)
   }
 
   private func measure(_ connection: ConnectionID) {
@@ -114,18 +119,15 @@ final class LinkSockets {
   }
 
   private func tookAtOnce(_ count: Int, _ connection: ConnectionID) {
-    guard let place = takenAtOnce.firstIndex(where: { $0.connection == connection }) else {
-      return takenAtOnce.append((connection, count))
-    }
-    takenAtOnce[place].count += count
+    let total = takenAtOnce[connection, default: 0] + count
+    takenAtOnce[connection] = total
+    if total >= LinkSockets.tellAt { mustTellDrained = true }
   }
-
-  /// Whether the channel may be waiting for `tellDrained`.
-  var mustTellDrained: Bool { takenAtOnce.contains { $0.count >= LinkSockets.tellAt } }
 
   func tellDrained() {
     let taken = takenAtOnce
     takenAtOnce.removeAll(keepingCapacity: true)
+    mustTellDrained = false
     for (connection, _) in taken where streams[connection]?.queuedBytes == 0 { client?.drained(connection) }
   }
 

@@ -127,9 +127,11 @@ package struct Bridge {
       closeStreams(of: host, mesh, &effects)
       if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
-      for change in doors.refresh(site, mesh) { events.append(.doorPort(change.host, isOpen: change.isOpen)) }
-      if isActive { doors.instructWitnesses(mesh, &effects) } else { doors.forgetWitnesses() }
-      for host in mesh.hosts(withRole: .door) { vacate(host, mesh, &effects) }
+      let hosts = mesh.hosts(withRole: .door)
+      for change in doors.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
+        events.append(.doorPort(change.host, isOpen: change.isOpen))
+      }
+      for host in hosts { vacate(host, mesh, &effects) }
     case .ending: isEnding = true
     case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
     case .drill(let reign):
@@ -261,7 +263,7 @@ package struct Bridge {
   ) {
     guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
     // A bridge that has just started may get a link before it has the host's certificate.
-    if mesh.host(id).roles.isEmpty, !mesh.hosts(withRole: []).contains(where: { $0.id == id }) {
+    if !mesh.isAdmitted(id) {
       if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
       return
     }

@@ -108,7 +108,10 @@ package struct Door {
   private var connections: [PlainConnectionID: Connection] = [:]
   private var charSessions: [PlainConnectionID: CharSession] = [:]
   private var sessions: [UInt64: Session] = [:]
-  private var sessionOfStream: [UInt64: UInt64] = [:]
+  /// The session of each open stream, and the only host that may answer on it.
+  private var streams: [UInt64: (session: UInt64, host: HostID)] = [:]
+  /// Reused, so that a packet allocates nothing.
+  private var spareOutput: MapDoorEffects?
   private var wantedLinks: Set<HostID> = []
   private var bridgeMovesPlayers: Bool = false
   private var isBridgeReached: Bool = false
@@ -124,9 +127,15 @@ package struct Door {
 
   /// Sorted by account.
   package var guests: [DoorGuest] {
-    sessions.values.map(\.door).compactMap { door in
-      door.player.map { DoorGuest(player: $0.key, reign: door.reign, place: door.place, isServed: door.isServed) }
-    }.sorted { ($0.player.account, $0.player.character) < ($1.player.account, $1.player.character) }
+    unsortedGuests.sorted { ($0.player.account, $0.player.character) < ($1.player.account, $1.player.character) }
+  }
+
+  package var unsortedGuests: [DoorGuest] {
+    sessions.values.compactMap { session in
+      guard let key = session.door.player?.key else { return nil }
+      return DoorGuest(
+        player: key, reign: session.door.reign, place: session.door.place, isServed: session.door.isServed)
+    }
   }
 
   /// For diagnostics.
@@ -245,12 +254,19 @@ package struct Door {
     _ input: MapDoorInput, _ number: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     guard let index = sessions.index(forKey: number) else { return }
-    let (client, wasKnown) = (sessions.values[index].client, sessions.values[index].door.player != nil)
-    let wasMovable = sessions.values[index].door.isMovable
-    var output = MapDoorEffects(buffer: effects.buffer)
-    sessions.values[index].door.reportsTypedText = bridgeReadsTypedText
-    sessions.values[index].door.handle(input, now: mesh.now, into: &output)
-    let (player, stream) = (sessions.values[index].door.player, sessions.values[index].stream)
+    var output = spareOutput.take() ?? MapDoorEffects(buffer: effects.buffer)
+    output.reuse(with: effects.buffer)
+    defer { spareOutput = output }
+    // In place: each read of a session from the table copies all of it.
+    func handle(_ session: inout Session, _ reportsTypedText: Bool)
+      -> (PlainConnectionID, Bool, Bool, DoorPlayer?, Stream?)
+    {
+      let (wasKnown, wasMovable) = (session.door.player != nil, session.door.isMovable)
+      session.door.reportsTypedText = reportsTypedText
+      session.door.handle(input, now: mesh.now, into: &output)
+      return (session.client, wasKnown, wasMovable, session.door.player, session.stream)
+    }
+    let (client, wasKnown, wasMovable, player, stream) = handle(&sessions.values[index], bridgeReadsTypedText)
     if !wasKnown, player != nil { effects.actions.append(.greeted(client)) }
     for report in output.reports {
       if case .intent = report, !bridgeReadsIntents { continue }
@@ -290,11 +306,13 @@ package struct Door {
   private mutating func openStream(
     of session: UInt64, to reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
+    // A session has one stream at a time.
+    if let former = sessions[session]?.stream { streams[former.number] = nil }
     lastStream &+= 1
     let number = sessions[session]?.alias?.stream(counter: lastStream) ?? lastStream
     let isReachable = reign.host == mesh.ownHost || mesh.isLinked(to: reign.host)
     sessions[session]?.stream = Stream(number: number, reign: reign, isWaiting: !isReachable)
-    sessionOfStream[number] = session
+    streams[number] = (session, reign.host)
     if isReachable {
       effects.send(.open(number, reign.shard, reign.epoch), to: reign.host)
     } else if wantedLinks.insert(reign.host).inserted {
@@ -304,7 +322,7 @@ package struct Door {
 
   private mutating func closeStream(of session: UInt64, _ effects: inout RathenaEffects) {
     guard let stream = sessions[session]?.stream.take() else { return }
-    sessionOfStream[stream.number] = nil
+    streams[stream.number] = nil
     if !stream.isWaiting { effects.send(.leave(stream.number), to: stream.reign.host) }
   }
 
@@ -320,22 +338,19 @@ package struct Door {
   private mutating func receive(
     _ message: PlayerMessage, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    // Only the host that the stream was opened to may answer on it.
-    guard let number = sessionOfStream[message.stream], let stream = sessions[number]?.stream,
-      stream.number == message.stream, stream.reign.host == host
-    else { return }
+    guard let (number, peer) = streams[message.stream], peer == host else { return }
     switch message {
     case .opened:
       let owner = mesh.host(host)
       if let address = sessions[number]?.address, owner.revision >= .mapState,
         owner.trustClass <= settings.addressTrustClass
       {
-        effects.send(.address(stream.number, address), to: host)
+        effects.send(.address(message.stream, address), to: host)
       }
       run(.serverOpened, number, mesh, &effects)
     case .toClient(_, let bytes): run(.server(bytes), number, mesh, &effects)
     case .ended:
-      sessionOfStream[stream.number] = nil
+      streams[message.stream] = nil
       sessions[number]?.stream = nil
       run(.serverClosed, number, mesh, &effects)
     case .open, .toServer, .leave, .address: assertionFailure("a door's message was routed to a door")

@@ -27,6 +27,8 @@ package struct MapDoor {
     case ended
   }
 
+  private enum Side { case toClient, toServer }
+
   package let id: DoorID
   package let settings: MapDoorSettings
   package private(set) var counters: MapDoorCounters = MapDoorCounters()
@@ -143,13 +145,12 @@ package struct MapDoor {
 
   /// One message for the client or the map-server with all that `body` writes; none when it writes nothing.
   private mutating func write(
-    _ side: WritableKeyPath<MapDoorEffects, [MessageRange]>, upTo maximum: Int, into effects: inout MapDoorEffects,
+    _ side: Side, upTo maximum: Int, into effects: inout MapDoorEffects,
     _ body: (inout MapDoor, inout Writer, inout MapDoorEffects) -> Void
   ) {
     let buffer = effects.buffer
-    if let message = buffer.append(maximum: maximum, { body(&self, &$0, &effects) }) {
-      effects[keyPath: side].append(message)
-    }
+    guard let message = buffer.append(maximum: maximum, { body(&self, &$0, &effects) }) else { return }
+    if side == .toClient { effects.toClient.append(message) } else { effects.toServer.append(message) }
   }
 
   // MARK: Packets of the client
@@ -162,7 +163,7 @@ package struct MapDoor {
     case .greeting: greet(bytes, now: now, into: &effects)
     case .playing,
       .entering where !isIn:
-      write(\.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
+      write(.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
           guard door.mayPass(packet, now: now) else { return }
           if door.isClientRaw { writer.append(packet) } else { ClientPacket.pass(packet, into: &writer) }
@@ -172,7 +173,7 @@ package struct MapDoor {
       leaveSilentServer(now: now, into: &effects)
     case _ where isIn:
       // An answer is never longer than its question.
-      write(\.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
+      write(.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
           door.answerInLimbo(packet, now: now, into: &writer)
         }
@@ -294,7 +295,7 @@ package struct MapDoor {
     unansweredSince = nil
     // A re-entry adds 0091 and 007f to what it has held.
     let room = ofServer.remainder.count + bytes.count + (limbo?.held.count ?? 0) + 28
-    write(\.toClient, upTo: room, into: &effects) { door, writer, effects in
+    write(.toClient, upTo: room, into: &effects) { door, writer, effects in
       door.cutOfServer(bytes, now: now, into: &writer, &effects)
       door.counters.toClient &+= UInt64(writer.count)
     }
@@ -428,7 +429,7 @@ package struct MapDoor {
       limbo?.question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
     case .redirect(let address, let place):
       guard phase == .asking, isIn else { return }
-      write(\.toClient, upTo: ClientPacket.otherServerSize, into: &effects) { _, writer, _ in
+      write(.toClient, upTo: ClientPacket.otherServerSize, into: &effects) { _, writer, _ in
         writer.otherServerPacket(place, address)
       }
       (phase, limbo) = (.redirected, nil)
@@ -454,7 +455,7 @@ package struct MapDoor {
   /// He hears what his map-server had to say last.
   private mutating func sendAway(_ reason: MapDoorEnd, into effects: inout MapDoorEffects) {
     if let dismissal = limbo?.dismissal, !dismissal.isEmpty {
-      write(\.toClient, upTo: dismissal.count, into: &effects) { _, writer, _ in writer.append(dismissal) }
+      write(.toClient, upTo: dismissal.count, into: &effects) { _, writer, _ in writer.append(dismissal) }
     }
     end(reason, into: &effects)
   }
@@ -464,7 +465,7 @@ package struct MapDoor {
     phase = .entering
     ofServer = FrameCutter(table: ofServer.table)
     let bytes = isIn ? first : first + early
-    write(\.toServer, upTo: bytes.count, into: &effects) { door, writer, _ in
+    write(.toServer, upTo: bytes.count, into: &effects) { door, writer, _ in
       writer.append(bytes)
       door.counters.toServer &+= UInt64(bytes.count)
     }

@@ -25,7 +25,7 @@ package enum MapDoorInput {
 
 /// What a call into a map door wants done. The caller empties it after each call.
 package struct MapDoorEffects {
-  package let buffer: MessageBuffer
+  package private(set) var buffer: MessageBuffer
   /// For the bridge, with the door's id, in order.
   package var reports: [DoorReport] = []
   package var toClient: [MessageRange] = []
@@ -43,6 +43,12 @@ package struct MapDoorEffects {
 
   package mutating func removeAll() {
     buffer.removeAll()
+    reuse(with: buffer)
+  }
+
+  /// Empties the lists and keeps their memory.
+  mutating func reuse(with buffer: MessageBuffer) {
+    self.buffer = buffer
     reports.clear()
     toClient.clear()
     toServer.clear()

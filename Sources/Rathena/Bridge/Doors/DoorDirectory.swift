@@ -25,6 +25,11 @@ struct DoorDirectory {
 
     var publicAddress: LinkAddress? { advertised?.isPublic == true ? advertised : local.first(where: \.isPublic) }
 
+    /// The own door is probed only to learn whether the router lets its LAN in by the public address.
+    var addressesToProbe: [LinkAddress] {
+      isOwn ? [advertised].compactMap(\.self).filter(\.isPublic) : [advertised].compactMap(\.self) + local
+    }
+
     func door(at address: LinkAddress?) -> DoorAddress? {
       address.map { DoorAddress(host: host.id, address: $0, isTrusted: host.trustClass == 0) }
     }
@@ -61,13 +66,18 @@ struct DoorDirectory {
     door == owner ? 0 : offers[door]?.roundTrips[owner].map(Int.init)
   }
 
-  /// Once a second. Returns the doors that have been found closed, or open again.
-  mutating func refresh(_ site: DoorSite, _ mesh: any MeshView) -> [(host: HostID, isOpen: Bool)] {
+  /// Once a second, with all hosts that are doors. Returns the doors that have been found closed, or open again.
+  mutating func refresh(
+    _ site: DoorSite, hosts: [MeshHost], isServing: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> [(host: HostID, isOpen: Bool)] {
     self.site = site
-    let (entries, wanted) = (entries(mesh), Set(addressesToProbe(mesh)))
+    let entries = entries(of: hosts, mesh)
+    let wanted = Set(entries.flatMap(\.addressesToProbe))
     offers = offers.filter { mesh.host($0.key).roles.contains(.door) }
     probes = probes.filter { wanted.contains($0.key) }
     closed = closed.filter { mesh.host($0).roles.contains(.door) }
+    // Only a serving bridge is obeyed, so the next term starts afresh.
+    if isServing { instructWitnesses(among: entries, &effects) } else { witnesses = [:] }
     return entries.compactMap { entry in
       guard let isOpen = verdict(on: entry, mesh) else { return nil }
       let hasChanged = isOpen ? closed.remove(entry.host.id) != nil : closed.insert(entry.host.id).inserted
@@ -76,8 +86,7 @@ struct DoorDirectory {
   }
 
   /// Keeps up to `witnessLimit` doors on other lines probing, those of class 0 first.
-  mutating func instructWitnesses(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let entries = entries(mesh)
+  private mutating func instructWitnesses(among entries: [Entry], _ effects: inout RathenaEffects) {
     let addresses = Array(
       entries.filter(\.isBehindOwnRouter).compactMap(\.advertised).filter(\.isPublic).prefix(DoorOffer.addressLimit))
     let outside = entries.filter { !$0.isBehindOwnRouter && $0.publicAddress != nil && $0.host.revision >= .doors }
@@ -91,16 +100,7 @@ struct DoorDirectory {
     }
   }
 
-  /// Only a serving bridge is obeyed, so the next term starts afresh.
-  mutating func forgetWitnesses() { witnesses = [:] }
-
-  func addressesToProbe(_ mesh: any MeshView) -> [LinkAddress] {
-    entries(mesh).flatMap { entry in
-      // The own door is probed only to learn whether the router lets its LAN in by the public address.
-      entry.isOwn
-        ? [entry.advertised].compactMap(\.self).filter(\.isPublic) : [entry.advertised].compactMap(\.self) + entry.local
-    }
-  }
+  func addressesToProbe(_ mesh: any MeshView) -> [LinkAddress] { entries(mesh).flatMap(\.addressesToProbe) }
 
   /// The doors that have been shown to work from this side.
   func doors(for side: PlayerSide, _ mesh: any MeshView) -> [DoorAddress] {
@@ -117,7 +117,9 @@ struct DoorDirectory {
     return doors.contains(where: \.address.isPublic) ? doors.filter(\.address.isPublic) : doors
   }
 
-  private func entries(_ mesh: any MeshView) -> [Entry] {
+  private func entries(_ mesh: any MeshView) -> [Entry] { entries(of: mesh.hosts(withRole: .door), mesh) }
+
+  private func entries(of hosts: [MeshHost], _ mesh: any MeshView) -> [Entry] {
     func advertised(_ host: HostID) -> LinkAddress? {
       mesh.endpoint(of: host).flatMap(LinkAddress.init).map {
         LinkAddress(ipv4: $0.ipv4, port: offers[host]?.publicPort ?? $0.port &+ 1)
@@ -125,7 +127,7 @@ struct DoorDirectory {
     }
     let own = advertised(mesh.ownHost)
     let isOwnHostADoor = mesh.host(mesh.ownHost).roles.contains(.door)
-    return mesh.hosts(withRole: .door).filter { mesh.isAlive($0.id) }.map { host in
+    return hosts.filter { mesh.isAlive($0.id) }.map { host in
       let (isOwn, address) = (host.id == mesh.ownHost, advertised(host.id))
       let isBehindOwnRouter = isOwn || address?.isPublic == true && address?.ipv4 == own?.ipv4
       // A router may show a neighbour at this host's port, but forwards that port here.

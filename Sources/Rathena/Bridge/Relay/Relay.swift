@@ -58,15 +58,16 @@ struct Relay {
   /// Greets the map-servers that have begun to serve, and withdraws what the others had published.
   mutating func follow(_ servers: MapServers, _ trust: Policy, quarantined: [HostID: UInt64], _ step: inout Step) {
     let serving = servers.serving.filter { servers[$0]?.hasRelay == true }
-    let (gone, new) = (members.filter { !serving.contains($0) }, serving.filter { !members.contains($0) })
-    members.removeAll(where: gone.contains)
+    let (before, after) = (Set(members), Set(serving))
+    let (gone, new) = (members.filter { !after.contains($0) }, serving.filter { !before.contains($0) })
+    members.removeAll { !after.contains($0) }
     for withdrawal in gone.flatMap({ kept.remove(stream: $0) }) { step.relay(withdrawal, to: members) }
     func rank(_ id: StreamID) -> (UInt8, Int, StreamID) {
       let host = servers[id]?.reign.host
       let trustClass = host.map { quarantined[$0] == nil ? trust.trust(in: $0).trustClass : .max } ?? .max
       return (trustClass, id == leader ? 0 : 1, id)
     }
-    let (former, next) = (leader, serving.min { rank($0) < rank($1) })
+    let (former, next) = (leader, serving.map(rank).min(by: <)?.2)
     leader = next
     for id in members where former != next && (id == former || id == next) { tellRole(id, &step) }
     for id in new {

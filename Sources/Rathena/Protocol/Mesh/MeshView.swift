@@ -9,6 +9,8 @@ package protocol MeshView {
   func host(_ id: HostID) -> MeshHost
   /// Admitted hosts with this role, including this host, in ascending order.
   func hosts(withRole role: Roles) -> [MeshHost]
+  /// Whether this host has the host's certificate.
+  func isAdmitted(_ host: HostID) -> Bool
   /// This host is always alive.
   func isAlive(_ host: HostID) -> Bool
   func endpoint(of host: HostID) -> Endpoint?
