@@ -20,6 +20,7 @@ package struct RathenaRoles {
   private var site: DoorSite = DoorSite()
   private var isStopping: Bool = false
   private var mapHost: MapHost
+  private var standbyPause: StandbyPause = StandbyPause()
   private var ownBridge: Bridge?
   /// The latest bridge that has introduced itself.
   private var introduced: Reign?
@@ -148,7 +149,14 @@ package struct RathenaRoles {
   }
 
   mutating func seats(standbys: Int, _ reports: PlayReports, _ mesh: any MeshView) -> [ShardID: MapServerSeat] {
-    var seats = mapHost.seats(standbys: standbys, in: mesh) { shard, host in
+    var owners: [ShardID: HostID] = [:]
+    for case let owner? in mesh.placements.map(\.owner) where mesh.isAlive(owner.host) {
+      owners[owner.shard] = owner.host
+    }
+    let isPaused = standbyPause.isActive(owners: owners, now: mesh.now.monotonic) {
+      reports.lastKnownPlayers(of: $0, now: mesh.now)
+    }
+    var seats = mapHost.seats(standbys: standbys, mayLoad: !isPaused, in: mesh) { shard, host in
       mesh.isAlive(host) && reports.current(of: host, now: mesh.now)?.shards[shard]?.server == .standby
     }
     for shard in seats.keys { seats[shard]?.players = reports.lastKnownPlayers(of: shard, now: mesh.now) }
