@@ -35,6 +35,7 @@ package final class LabPlay {
   private var players: LabProcess?
   private var runs = 0
   private var playersCount = 0
+  private var news: LabPlayerLog?
 
   /// Installs the servers of home and starts them.
   init(_ lab: Lab) throws(LabError) {
@@ -77,6 +78,7 @@ package final class LabPlay {
   ) throws(LabError) {
     let logins = try nextLogins()
     playersCount = count
+    news = LabPlayerLog(path: playersLog)
     players = try LabProcess(
       name: "players", executable: lab.options.binaries + "/mesh-standin",
       arguments: [
@@ -112,12 +114,9 @@ package final class LabPlay {
   /// What has happened to them until now.
   package var report: Report {
     var report = Report()
-    for line in LabFiles.text(playersLog).split(separator: "\n") {
-      if line.contains(#""event":"entered""#) { report.entered += 1 }
-      if line.contains(#""event":"disconnected""#) { report.disconnected += 1 }
-      if line.contains(#""event":"refused""#) { report.refused += 1 }
-      if line.contains(#""event":"redirected""#) { report.redirected += 1 }
-    }
+    guard let news else { return report }
+    (report.entered, report.disconnected) = (news.count(of: "entered"), news.count(of: "disconnected"))
+    (report.refused, report.redirected) = (news.count(of: "refused"), news.count(of: "redirected"))
     return report
   }
 
@@ -272,17 +271,10 @@ package final class LabPlay {
 
   /// Who is brought onto another map-server sees a change of map; who has lost his door enters anew.
   package func waitForReturn(within seconds: Double, after loss: () -> Void) -> Double? {
-    let before = LabFiles.text(playersLog).utf8.count
+    news?.forgetLoads()
     let start = LabClock.now
     loss()
-    // To read the log of a crowd takes a processor from it.
-    let isWhole = LabClock.wait(upTo: seconds, every: max(0.02, Double(playersCount) / 1_000)) {
-      let news = LabFiles.text(playersLog).utf8.dropFirst(before).split(separator: UInt8(ascii: "\n"))
-      let returns = news.map { Substring($0) }.filter {
-        $0.contains(#""event":"map changed""#) || $0.contains(#""event":"entered""#)
-      }
-      return Set(returns.compactMap { LabPlay.number("account", in: $0) }).count >= playersCount
-    }
+    let isWhole = LabClock.wait(upTo: seconds, every: 0.02) { news?.playersLoaded ?? 0 >= playersCount }
     return isWhole ? LabClock.now - start : nil
   }
 

@@ -1,3 +1,4 @@
+import Control
 import Glibc
 import MeshLab
 
@@ -64,7 +65,21 @@ struct RathenaStage {
       play.serving(town) === wanted && play.hasAllServers
     }
     guard isReady else { throw LabError("\(town) does not come to \(wanted.name): \(play.unready)") }
+    // A host loads one map-server after the other, so the previous scene may have left more to load.
+    var quietSince = LabClock.now
+    let isQuiet = LabClock.wait(upTo: RathenaStage.startLimit, every: 0.5) {
+      if isLoading { quietSince = LabClock.now }
+      return LabClock.now - quietSince > 2
+    }
+    guard isQuiet else { throw LabError("map-servers keep loading") }
     return wanted
+  }
+
+  /// Some map-server runs that the bridge does not know yet.
+  private var isLoading: Bool {
+    let status: BridgeReply? = play.bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
+    let running = lab.members.flatMap { LabProcess.running(with: $0.folder + "/data/map-servers/") }
+    return running.count > status?.servers.count ?? 0
   }
 
   private func takeAway(_ scene: RathenaScene, _ owner: Lab.Member) throws -> Double? {
