@@ -57,6 +57,7 @@ extension Lab {
     case .caches(let files): for path in files { build += ["--map-cache", path] }
     case .rathena(let root): build += ["--rathena", root]
     }
+    if world.copies == 1 { build += ["--set", "map_settings.min_replication=1"] }
     if let shards = world.shards { build += ["--shards", shards] }
     let copies = "map_settings.replication_factor=\(world.copies)"
     for setting in Lab.requirements + [copies] { build += ["--set", setting] }
