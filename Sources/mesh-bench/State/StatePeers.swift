@@ -32,13 +32,14 @@ final class StatePeers {
 
   func path(_ program: String) -> String { root + "/usr/bin/" + program }
 
-  /// Libraries of the unpacked packages; Debian keeps them in a folder named after the machine.
-  private var libraryPath: String {
-    ["x86_64-linux-gnu", "aarch64-linux-gnu"].map { root + "/usr/lib/" + $0 }.joined(separator: ":")
+  /// The env(1) setting for the libraries of unpacked packages. Debian keeps them in a folder named after the machine.
+  static func libraries(in root: String) -> String {
+    "LD_LIBRARY_PATH="
+      + ["x86_64-linux-gnu", "aarch64-linux-gnu"].map { root + "/usr/lib/" + $0 }.joined(separator: ":")
   }
 
   func words(_ program: String, _ arguments: [String]) -> [String] {
-    ["LD_LIBRARY_PATH=" + libraryPath, path(program)] + arguments
+    [StatePeers.libraries(in: root), path(program)] + arguments
   }
 
   private func start(_ name: String, _ program: String, _ arguments: [String]) throws(LabError) {

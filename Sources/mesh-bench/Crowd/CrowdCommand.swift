@@ -1,0 +1,53 @@
+import ArgumentParser
+import Glibc
+import MeshLab
+
+struct CrowdCommand: ParsableCommand {
+  enum Part: String, CaseIterable, ExpressibleByArgument { case door, bridge }
+
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "crowd",
+    abstract: "A door's CPU time per packet beside HAProxy, and the delay and memory of a crowd on one bridge.",
+    discussion: "Players and rAthena's servers are fakes. Needs root, because other users may not read a node's memory."
+  )
+
+  /// More would need more than the 28,000 local ports that Linux has by default.
+  private static let playerLimit: Int = 8_000
+
+  @Option(help: "The folder with mesh-node, mesh-ctl and mesh-standin.") var binaries: String
+  @Option(help: "The folder into which Debian's haproxy was unpacked.") var peers: String
+  @Option(help: "Players on the bridge.") var players: Int = 5_000
+  @Option(help: "The length of each measurement, in seconds.") var seconds: Double = 35
+  @Option(help: "Run one part only.") var only: Part?
+  @Flag(help: "Print JSON.") var json: Bool = false
+
+  func validate() throws {
+    guard (1...CrowdCommand.playerLimit).contains(players) else {
+      throw ValidationError("--players is a number from 1 to \(CrowdCommand.playerLimit)")
+    }
+    guard (2...3_600).contains(seconds) else { throw ValidationError("--seconds is a number from 2 to 3600") }
+    guard only == .bridge || access(peers + "/usr/sbin/haproxy", X_OK) == 0 else {
+      throw ValidationError("\(peers) has no usr/sbin/haproxy; use --only bridge to do without")
+    }
+  }
+
+  func run() throws {
+    try raiseFileLimit()
+    BenchInterrupt.watch()
+    var rows: [BenchRow] = []
+    if only != .bridge { rows += try DoorCost(binaries: binaries, peers: peers, seconds: seconds).rows() }
+    if only != .door { rows += try BridgeCapacity(binaries: binaries, players: players, seconds: seconds).rows() }
+    try BenchOutput.print(rows, json: json)
+  }
+
+  /// Child processes inherit the limit.
+  private func raiseFileLimit() throws(LabError) {
+    let (resource, needed) = (__rlimit_resource_t(RLIMIT_NOFILE.rawValue), rlim_t(max(players, 4_000) + 1_000))
+    var limit = rlimit()
+    getrlimit(resource, &limit)
+    limit.rlim_cur = limit.rlim_max
+    guard limit.rlim_max >= needed, setrlimit(resource, &limit) == 0 else {
+      throw LabError("the crowd needs \(needed) open files, and `ulimit -Hn` allows \(limit.rlim_max)")
+    }
+  }
+}
