@@ -54,7 +54,7 @@ package final class Stream: Handle {
   private var gotEnd = false
   private var failure: UVError?
   private var timeout: UInt64?
-  private var listener: Listener?
+  private(set) var listener: Listener?
 
   private var stream: UnsafeMutablePointer<uv_stream_t> { pointer(as: uv_stream_t.self) }
 

@@ -14,7 +14,10 @@ extension Shell: ControlAnswering {
 
   func answer(_ request: ControlRequest, for connection: ControlConnection) -> ControlAnswer {
     switch request {
-    case .status: return .line(statusReply().line())
+    case .status:
+      var reply = statusReply()
+      reply.connections = playerConnections()
+      return .line(reply.line())
     case .members: return .line(membersReply().line())
     case .events(let query): return query.follow ? .follow(query) : .line(events.reply(to: query, at: now).line())
     case .doctor(let checks): return startDoctor(checks, for: connection)

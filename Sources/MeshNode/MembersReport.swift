@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import Gossip
+import MapShard
 import NodeCore
 import SecureChannel
 import Wire
@@ -18,13 +19,25 @@ extension Shell {
   func membersReply() -> MembersReply {
     let now = SystemClock.now
     let owned = mapsOwned()
+    let views = memberViews
+    let traffic = LinkTraffic(links: links.traffic, hosts: views.filter(\.status.isLive).map(\.endpoint))
     return MembersReply(
       at: Timestamp(nanoseconds: now.wall), network: networkName,
-      members: memberViews.map { view in
+      members: views.map { view in
         var report = report(view, now: now)
         report.maps = owned.map { $0[view.host] ?? 0 }
+        (report.cores, report.memoryBytes, report.uplinkBitsPerSecond) = machine(of: view.host)
+        if view.status.isLive, !report.isSelf { report.linkBytes = traffic.bytes(with: view.endpoint) }
         return report
       })
+  }
+
+  func machine(of member: HostID) -> (cores: Int?, memoryBytes: UInt64?, uplinkBitsPerSecond: UInt64?) {
+    if member == identity.host {
+      return (max(1, Int(host.processors.rounded(.down))), host.memoryLimit, uplink.bitsPerSecond)
+    }
+    let told = node.stewardship.resources(of: member)
+    return (told?.cores, told?.memoryBytes, told?.uplinkBitsPerSecond)
   }
 
   var networkName: NetworkName {

@@ -55,12 +55,17 @@ extension Shell {
 
   func shardReport(_ shard: WorldShard, _ names: ShardNames, wanted: Int) -> MapsReply.Shard {
     let (entry, state, why) = sight(of: shard.id)
-    return MapsReply.Shard(
+    var report = MapsReply.Shard(
       name: shard.name.text, maps: names.maps(of: shard), state: state, epoch: entry.epoch.rawValue,
       owner: entry.owner.map(hostName), copies: entry.members.map(hostName),
       learners: entry.learners.filter { memberState(of: $0) == .alive }.map(hostName),
       wanted: wanted,
       pinned: entry.pin.map(hostName), why: why)
+    let move = placementHistory.moves(of: shard.id).first { $0.epoch == entry.epoch }
+    let reason = entry.epoch > .none && entry.reason.beginsReign ? entry.reason : move?.reason
+    report.epochReason = reason?.words
+    report.failedOver = reason?.isFailure
+    return report
   }
 
   func sight(of shard: ShardID) -> (entry: DirectoryEntry, state: Control.ShardState, why: String?) {
@@ -278,6 +283,13 @@ extension ChangeReason {
     switch self {
     case .shrink, .expand, .touch: false
     default: true
+    }
+  }
+
+  fileprivate var isFailure: Bool {
+    switch self {
+    case .death, .mapServer, .renew, .recover, .unclean: true
+    case .initial, .drain, .relief, .pin, .order, .comeback, .placement, .shrink, .expand, .touch: false
     }
   }
 

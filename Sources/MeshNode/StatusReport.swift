@@ -51,7 +51,7 @@ extension Shell {
     let incarnation = node.membership.incarnation
     let observed = sightings.ownEndpoints.last
     let datagrams = ports.datagrams.counters
-    let streams = links.counters
+    let streams = links.totals
     return OwnHost(
       id: identity.host.description, name: identity.name, state: joining.state, address: "\(ownAddress)",
       observedAddress: observed == ownAddress ? nil : observed.map { "\($0)" }, roles: certificate.roles.words,

@@ -69,17 +69,14 @@ extension Shell {
   private func summary(of view: MemberView, now: Now) -> SummaryLine.Host {
     let certificate = identity.roster.certificate(of: view.host)
     let isSelf = view.host == identity.host
-    let told = node.stewardship.resources(of: view.host)
-    let cores = isSelf ? max(1, Int(host.processors.rounded(.down))) : told?.cores
+    let machine = machine(of: view.host)
     let status = isSelf && ending.hasBegun ? .left : MemberState(view.status)
     let isThere = isSelf || view.status == .alive || view.status == .suspect
     return SummaryLine.Host(
       id: view.host.description, name: certificate?.name ?? view.host.description,
       account: certificate?.contributor ?? 0, status: status.rawValue,
-      cpu: cores.map { Plural.of($0, "core") }, memoryBytes: isSelf ? host.memoryLimit : told?.memoryBytes,
-      bandwidthMbps: (isSelf ? uplink.bitsPerSecond : told?.uplinkBitsPerSecond).map {
-        UInt32(clamping: $0 / 1_000_000)
-      },
+      cpu: machine.cores.map { Plural.of($0, "core") }, memoryBytes: machine.memoryBytes,
+      bandwidthMbps: machine.uplinkBitsPerSecond.map { UInt32(clamping: $0 / 1_000_000) },
       at: Timestamp(nanoseconds: now.wall &- (isThere ? 0 : min(now.wall, view.age))))
   }
 
@@ -123,7 +120,7 @@ extension Shell {
 
   private var carriedBytes: UInt64 {
     let datagrams = ports.datagrams.counters
-    let streams = links.counters
+    let streams = links.totals
     return datagrams.bytesReceived &+ datagrams.bytesSent &+ streams.bytesReceived &+ streams.bytesSent
   }
 }

@@ -28,6 +28,20 @@ extension EventLoopTests {
       }
     }
 
+    @Test("the quality of connections is measured for one listening port")
+    func quality() async throws {
+      try await withLoop { bench in
+        let (pair, other) = (try Pair(bench), try Pair(bench))
+        #expect(pair.far.write("hello".bytes) == .sent)
+        bench.run { pair.log.text == "hello".bytes }
+        let measured = bench.loop.qualityOfStreams(acceptedOn: try #require(pair.listener.local).port)
+        #expect(measured.map { $0.segmentsSent - $0.segmentsResent } == [1])
+        #expect(measured.allSatisfy { $0.roundTripMicroseconds > 0 })
+        pair.close()
+        other.close()
+      }
+    }
+
     @Test("each side ends in its own time: question, end, answer, end")
     func halfClose() async throws {
       try await withLoop { bench in

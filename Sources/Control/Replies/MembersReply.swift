@@ -52,6 +52,12 @@ package struct MemberReport: Codable, Hashable, Sendable {
   /// Hash of the program that it runs, and of its settings, in hexadecimal digits, as it states them.
   package var build: String?
   package var settings: String?
+  /// The machine's size and measured upload speed. Voters know them of all hosts, other hosts only their own.
+  package var cores: Int?
+  package var memoryBytes: UInt64?
+  package var uplinkBitsPerSecond: UInt64?
+  /// Sent and received on the open links between that host and this one; `nil` if hosts share its IP address.
+  package var linkBytes: UInt64?
   /// Filled only when something is unusual, a few words: `no ack from 3 of 3`, `1 core < 4 (p2p.conf:6)`.
   package var why: String?
 

@@ -35,6 +35,9 @@ package struct MapsReply: Reply, Hashable {
     package var pinned: HostName?
     /// Why it is held or unowned, in words.
     package var why: String?
+    /// Why the current epoch began, in words, and whether that was a failure; `nil` if this host has not heard.
+    package var epochReason: String?
+    package var failedOver: Bool?
 
     package init(
       name: String, maps: [String], state: ShardState, epoch: UInt64, owner: HostName?, copies: [HostName],

@@ -13,6 +13,8 @@ package struct StatusReply: Reply, Hashable {
   package var extensions: [HostExtension]?
   /// `nil` unless a host that reports to this one has a map-server or a player.
   package var play: PlayCounts?
+  /// `nil` unless players are connected to this host's door.
+  package var connections: PlayerConnections?
   /// Worst first, then by code, then by subject.
   package var warnings: [Warning]
 

@@ -51,6 +51,19 @@ final class LinkSockets {
 
   var count: Int { streams.count }
 
+  /// `counters` gains a connection's bytes only when the connection closes. This adds the open ones.
+  var totals: Counters {
+    streams.values.reduce(into: counters) { totals, stream in
+      totals.bytesReceived &+= stream.bytesReceived
+      totals.bytesSent &+= stream.bytesSent
+    }
+  }
+
+  /// Bytes in both directions of each open connection.
+  var traffic: [(peer: Endpoint, bytes: UInt64)] {
+    streams.values.compactMap { stream in stream.peer.map { ($0, stream.bytesReceived &+ stream.bytesSent) } }
+  }
+
   func perform(_ action: ChannelEffects.ConnectionAction, _ buffer: MessageBuffer) {
     switch action {
     case .connect(let connection, let endpoint): connect(connection, to: endpoint)

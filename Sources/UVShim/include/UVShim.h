@@ -12,6 +12,8 @@
 #include <sys/socket.h>
 #include <uv.h>
 
+#include "UVShimQuality.h"
+
 // What Swift cannot say about libuv and Linux: variadics, unions, composed macros, socket options, the kernel filter,
 // batches of datagrams. Functions return 0 or a count, or a negative errno as libuv does.
 
