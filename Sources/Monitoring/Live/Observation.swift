@@ -1,0 +1,43 @@
+package import Control
+
+/// The latest replies of one node. A part is nil if the node has none, such as `maps` without a world.
+package struct Observation: Sendable {
+  package var status: StatusReply
+  package var members: MembersReply
+  package var bridge: BridgeReply?
+  package var maps: MapsReply?
+
+  package init(status: StatusReply, members: MembersReply, bridge: BridgeReply? = nil, maps: MapsReply? = nil) {
+    self.status = status
+    self.members = members
+    self.bridge = bridge
+    self.maps = maps
+  }
+
+  /// The node's verdict, unless the bridge's is worse.
+  package var verdict: Verdict {
+    guard let bridge = bridge?.verdict, bridge.health > status.verdict.health else { return status.verdict }
+    return bridge
+  }
+
+  package var warnings: [Warning] {
+    guard let bridge = bridge?.verdict, bridge.health > .ok else { return status.warnings }
+    var warning = Warning(.bridgeTroubled, ["verdict": bridge.sentence])
+    warning.health = bridge.health
+    return status.warnings + [warning]
+  }
+}
+
+/// Replies that can take the node a while, and that change slowly.
+package struct Details: Sendable {
+  package var ring: RingReply?
+  package var firewall: FirewallReply?
+  /// Newest first.
+  package var incidents: [Incident] = []
+
+  package init() {}
+}
+
+extension MemberReport {
+  var isLive: Bool { state == .alive || state == .suspect }
+}
