@@ -124,7 +124,7 @@ struct LabRunCommand: ParsableCommand {
       do {
         try LabTraces.removeOnSignal(console.say)
         let keep = try keep.map { try LabKeep($0, options: networkOptions) }
-        let lab = try (keep.map { try LabRunCommand.parse($0.options) } ?? self).lab(keep, say: console.say)
+        var lab = try (keep.map { try LabRunCommand.parse($0.options) } ?? self).lab(keep, say: console.say)
         reply.nodes = lab.nodes
         if once {
           try lab.once(&reply)
@@ -132,6 +132,7 @@ struct LabRunCommand: ParsableCommand {
           console.say("\(keep.folder) runs already; Ctrl-C ends it where it was started.")
           try lab.showRunning()
         } else {
+          lab.say = DemoDashboard(say: console.say).relay
           try lab.stay()
         }
       } catch {

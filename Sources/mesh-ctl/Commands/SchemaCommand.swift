@@ -1,6 +1,7 @@
 import ArgumentParser
 import Control
 import MeshLab
+import Monitoring
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -18,7 +19,9 @@ struct SchemaCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("A schema, or a command that prints it.", valueName: "name"))
   var name: [String] = []
 
-  static var all: [ReplySchema] { ReplySchema.all + [ReplySchema(LabReply.self, "lab run")] }
+  static var all: [ReplySchema] {
+    ReplySchema.all + [ReplySchema(LabReply.self, "lab run"), ReplySchema(HookTestReply.self, "dashboard test-hooks")]
+  }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in

@@ -1,0 +1,68 @@
+import Control
+import Dispatch
+import Synchronization
+
+/// Answers HTTP requests with the node's own replies. However many clients ask, the node gets one request at a time and
+/// at most 20 a second.
+final class NodeProxy: Sendable {
+  struct Query: Sendable {
+    let request: ControlRequest
+    let reply: any Reply.Type
+
+    /// The path follows the words of the `mesh-ctl` command. `after` selects a page of players or incidents.
+    init?(path: Substring, after: UInt64) {
+      switch path {
+      case "status": (request, reply) = (.status, StatusReply.self)
+      case "members": (request, reply) = (.members, MembersReply.self)
+      case "events": (request, reply) = (.events(EventsQuery()), EventsReply.self)
+      case "ring": (request, reply) = (.shards(.ring), RingReply.self)
+      case "maps": (request, reply) = (.shards(.maps), MapsReply.self)
+      case "voters": (request, reply) = (.word(.voters), VotersReply.self)
+      case "players": (request, reply) = (.bridge(.players(on: nil, after: UInt32(clamping: after))), PlayersReply.self)
+      case "bridge/status": (request, reply) = (.bridge(.status), BridgeReply.self)
+      case "bridge/frames": (request, reply) = (.bridge(.frames), BridgeFramesReply.self)
+      case "bridge/queue": (request, reply) = (.bridge(.queue), BridgeQueueReply.self)
+      case "bridge/logs": (request, reply) = (.bridge(.logs), GameLogsReply.self)
+      case "bridge/calls": (request, reply) = (.bridge(.calls), CallsReply.self)
+      case "drill/history": (request, reply) = (.bridge(.drills), DrillsReply.self)
+      case "firewall/status": (request, reply) = (.firewall(.status), FirewallReply.self)
+      case "firewall/list":
+        (request, reply) = (.firewall(.list(host: nil, includesClosed: false, after: after)), IncidentsReply.self)
+      default: return nil
+      }
+      precondition(!request.changesSomething)
+    }
+  }
+
+  private struct Cached {
+    let request: ControlRequest
+    let result: Result<[UInt8], Fault>
+    let at: ContinuousClock.Instant
+  }
+
+  private let socket: String
+  private let queue: DispatchQueue = DispatchQueue(label: "node proxy")
+  /// The last reply for each verb.
+  private let cache: Mutex<[String: Cached]> = Mutex([:])
+
+  init(socket: String) { self.socket = socket }
+
+  func answer(_ query: Query) async -> Result<[UInt8], Fault> {
+    await withCheckedContinuation { continuation in
+      queue.async { [self] in
+        let verb = query.request.verb
+        if let cached = cache.withLock({ $0[verb] }), cached.request == query.request, .now - cached.at < .seconds(1) {
+          return continuation.resume(returning: cached.result)
+        }
+        let result = Result { () throws(Fault) in try ask(query.request, for: query.reply) }
+        cache.withLock { $0[verb] = Cached(request: query.request, result: result, at: .now) }
+        continuation.resume(returning: result)
+        pause(seconds: 0.05)
+      }
+    }
+  }
+
+  private func ask<Answer: Reply>(_ request: ControlRequest, for type: Answer.Type) throws(Fault) -> [UInt8] {
+    try ControlClient(socket: socket, timeout: NodePoller.timeout).ask(request, for: type).line()
+  }
+}

@@ -1,0 +1,122 @@
+import ArgumentParser
+import Control
+import Dashboard
+import Glibc
+import KeyStore
+import Monitoring
+import Wire
+
+struct HookOptions: ParsableArguments {
+  @Option(name: .long, help: ArgumentHelp("Send notifications to the hooks in this private file.", valueName: "file"))
+  var hooks: String?
+}
+
+struct DashboardCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "dashboard", abstract: "Serve a live web page, metrics and notifications until Ctrl-C.",
+    discussion: """
+        mesh-ctl dashboard                           http://127.0.0.1:8700/
+        mesh-ctl dashboard --listen 0.0.0.0:8700     other machines, with a token
+        mesh-ctl dashboard --public 0.0.0.0:8701     add a status page for players
+        mesh-ctl dashboard --hooks hooks.conf        notify Discord, a webhook or a program
+
+      Run it on the bridge, which knows all players and map-servers. It cannot change the mesh.
+      """,
+    subcommands: [TestHooksCommand.self])
+
+  @OptionGroup var global: GlobalOptions
+
+  @Option(name: .long, help: ArgumentHelp("Where to serve. Port 0 picks a free port.", valueName: "ip:port"))
+  var listen: String = "127.0.0.1:8700"
+
+  @Option(name: .customLong("public"), help: ArgumentHelp("Where to serve the public page.", valueName: "ip:port"))
+  var publicListen: String?
+
+  @Flag(name: .long, help: "Require the token on loopback too, for example behind a proxy.")
+  var token: Bool = false
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp("For the token and load history (default: dashboard in the data folder).", valueName: "folder"))
+  var data: String?
+
+  @OptionGroup var hookOptions: HookOptions
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let options = try options(console)
+      // Blocked before any thread starts, so that only `sigwait` receives them.
+      var signals = sigset_t()
+      sigemptyset(&signals)
+      for number in [SIGINT, SIGTERM, SIGHUP] { sigaddset(&signals, number) }
+      pthread_sigmask(SIG_BLOCK, &signals, nil)
+
+      let dashboard = try Dashboard(options) { Console.write($0 + "\n", to: STDERR_FILENO) }
+      // The token is kept out of logs.
+      let secret = console.terminal.isTerminal ? dashboard.token.map { "#token=" + $0.value } : nil
+      console.print(
+        "dashboard: \(dashboard.url)\(secret ?? "")\n" + (dashboard.token.map { "token file: \($0.file)\n" } ?? "")
+          + (dashboard.publicURL.map { "public page: \($0)\n" } ?? ""))
+      var received: Int32 = 0
+      sigwait(&signals, &received)
+      dashboard.stop()
+      return .ok
+    }
+  }
+
+  private func options(_ console: Console) throws(Fault) -> Dashboard.Options {
+    let address = try Self.endpoint(listen, of: "--listen")
+    let socket = try console.socketPath()
+    let isSocketGiven = global.socket != nil || console.nonEmpty("MESH_SOCKET") != nil
+    var folder = data ?? PrivateFile.folder(of: socket) + "/dashboard"
+    if data == nil, !isSocketGiven {
+      let nodeData = try console.setup().folder.data
+      // A mistyped --dir must not start an empty history somewhere.
+      guard PrivateFile.exists(nodeData) else {
+        throw Fault(.noNode, ["socket": socket], evidence: ["there is no folder \(nodeData)"])
+      }
+      folder = nodeData + "/dashboard"
+    }
+    var options = Dashboard.Options(controlSocket: socket, folder: folder, listen: address)
+    options.publicListen = try publicListen.map { text throws(Fault) in try Self.endpoint(text, of: "--public") }
+    options.requiresToken = token
+    options.hooks = try hookOptions.hooks.map { file throws(Fault) in try Hook.read(file: file) } ?? []
+    return options
+  }
+
+  private static func endpoint(_ text: String, of option: String) throws(Fault) -> Endpoint {
+    if let endpoint = Endpoint(text.hasPrefix("localhost:") ? text.replacing("localhost", with: "127.0.0.1") : text) {
+      return endpoint
+    }
+    let reason = "`\(text.printable(limit: 60))` is not an IP address with a port, such as 127.0.0.1:8700 or [::]:8700"
+    throw Fault(.badOption, ["option": option, "reason": reason, "command": "dashboard"])
+  }
+}
+
+struct TestHooksCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "test-hooks", abstract: "Send a test notification to each hook.",
+    discussion: """
+        mesh-ctl dashboard test-hooks --hooks hooks.conf
+
+      The file has mode 600 and one hook on each line: `discord: URL`, `webhook: URL` or `program: /absolute/path`. \
+      Exits with 1 if a delivery fails.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var hookOptions: HookOptions
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      guard let file = hookOptions.hooks else {
+        throw Fault(.badOption, ["option": "--hooks", "reason": "is required", "command": "dashboard test-hooks"])
+      }
+      let notice = Notice(.test, at: console.now, health: .ok, text: "notifications from the mesh arrive here")
+      let message = HookMessage(network: nil, notices: [notice])
+      let reply = HookTestReply(try Hook.read(file: file).map { ($0, $0.deliver(message)) })
+      console.show(
+        reply, text: reply.text, plain: reply.plain, verdict: "\(reply.delivered) of \(reply.hooks.count) delivered\n")
+      return reply.delivered == reply.hooks.count ? .ok : .failed
+    }
+  }
+}
