@@ -89,6 +89,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
     .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
     .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
   ],
   targets: systemLibraries.map {
     .systemLibrary(name: $0.module, pkgConfig: isStatic ? nil : $0.pkgConfig, providers: [.apt([$0.debian])])
@@ -131,6 +132,17 @@ let package = Package(
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
       ]),
     shell("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite"]),
+    shell("Monitoring", ["Configuration", "Control", "Wire", "Hashing"]),
+    .target(
+      name: "Dashboard",
+      dependencies: [
+        "Monitoring", "Configuration", "Control", "KeyStore", "Wire", .product(name: "NIOCore", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
+      ], exclude: ["Page/types.d.ts"],
+      resources: [
+        "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "dom.js", "format.js", "hosts.js",
+        "panels.js", "public.js", "stream.js",
+      ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
     shell("MeshLab", ["Control", "WorldData"]),
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
@@ -153,7 +165,7 @@ let package = Package(
       "mesh-ctl",
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
-        "RathenaTree", "MeshLab", "ScriptAnalysis",
+        "RathenaTree", "MeshLab", "ScriptAnalysis", "Monitoring", "Dashboard",
       ]),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
@@ -164,7 +176,7 @@ let package = Package(
         "GameLogs",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
-        "Configuration", "ScriptAnalysis", "Control", "RathenaTree",
+        "Configuration", "ScriptAnalysis", "Control", "RathenaTree", "Monitoring",
       ]),
     .target(name: "CFlood"),
     program(
@@ -215,6 +227,7 @@ let package = Package(
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "Wire"]),
+    tests("MonitoringTests", ["Monitoring", "Control", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),
     tests("SummaryTests", ["Summary", "Database", "MeshLab", "Control", "mesh-summary"]),
     tests(

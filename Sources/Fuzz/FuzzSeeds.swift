@@ -49,6 +49,7 @@ package enum FuzzSeeds {
     case .worldMessage: return FuzzMaps.shared.messages
     case .worldText: return texts([FuzzMaps.shardFile, FuzzMaps.mapList])
     case .relay: return RelayFuzz.seeds
+    case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds
     case .gameLogs: return GameLogsFuzz.seeds
     case .scripts: return texts(FuzzScripts.seeds)

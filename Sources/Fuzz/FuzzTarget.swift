@@ -46,6 +46,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case routeTable = "route-table"
   case mapState = "map-state"
   case relay
+  case monitoring
 
   package func run(_ bytes: UnsafeRawBufferPointer) {
     switch self {
@@ -80,6 +81,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .worldMessage: fuzzWorldMessage(bytes)
     case .worldText: fuzzWorldText(bytes)
     case .relay: RelayFuzz.run(bytes)
+    case .monitoring: MonitoringFuzz.run(bytes)
     case .mapState: MapStateFuzz.run(bytes)
     case .gameLogs: GameLogsFuzz.run(bytes)
     case .scripts: fuzzScripts(bytes)

@@ -25,7 +25,7 @@ struct MeshCtlCommand: ParsableCommand {
       EventsCommand.self, DoctorCommand.self, DrainCommand.self, UndrainCommand.self, PinCommand.self,
       UnpinCommand.self, VotersCommand.self, TakeoverCommand.self, StateCommand.self, BridgeCommand.self,
       PlayersCommand.self, WhoCommand.self, PlayerCommand.self, DrillCommand.self, FirewallCommand.self,
-      CharCommand.self, NetworkCommand.self,
+      CharCommand.self, DashboardCommand.self, NetworkCommand.self,
       InitCommand.self, AdmitCommand.self, AcceptCommand.self, RenewCommand.self, RevokeCommand.self, LeaveCommand.self,
       ReloadCommand.self, AuditCommand.self,
       KeyCommand.self, WorldCommand.self, RathenaCommand.self, ConfigCommand.self, ExplainCommand.self,

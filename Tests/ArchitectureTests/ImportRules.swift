@@ -39,6 +39,11 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "KeyStore": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "Glibc"],
   "Summary": ["Control", "Configuration", "KeyStore", "Database", "CSQLite", "Glibc"],
+  "Monitoring": ["Configuration", "Control", "Wire", "Hashing"],
+  "Dashboard": [
+    "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "NIOCore", "NIOPosix", "NIOHTTP1", "Dispatch",
+    "Glibc", "Synchronization",
+  ],
   "mesh-summary": ["ArgumentParser", "Summary", "Database", "Control", "Glibc"],
   "MeshSim": [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
@@ -49,12 +54,13 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
+    "Monitoring", "Dashboard",
   ],
   "Fuzz": [
     "GameLogs",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
-    "Control", "ScriptAnalysis", "RathenaTree", "Glibc",
+    "Control", "ScriptAnalysis", "RathenaTree", "Glibc", "Monitoring",
   ],
   "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
   "mesh-bench": [
@@ -70,6 +76,7 @@ private let allowedImports: [String: Set<String>] = [
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
 private let cores = [
   "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "Rathena", "NodeCore", "ScriptAnalysis",
+  "Monitoring",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",

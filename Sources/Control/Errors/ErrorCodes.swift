@@ -164,6 +164,17 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case treeDrifted = "M193"
   case worldMissing = "M194"
 
+  // The dashboard.
+  case dashboardCannotListen = "M200"
+  case dashboardRunning = "M201"
+  case httpRefused = "M202"
+  case hooksInvalid = "M203"
+  case hookFailed = "M204"
+  case loadHistoryUnusable = "M205"
+  case capacityShort = "M206"
+  case hostUnusual = "M207"
+  case bridgeTroubled = "M208"
+
   /// How bad a warning with this code makes the verdict.
   package enum Severity: Int, Comparable, Sendable {
     case notice, degraded, unhealthy

@@ -152,6 +152,17 @@ extension ErrorCode {
     case .drillRefused: .drillRefused
     case .callsMissed: .callsMissed
 
+    // MARK: The dashboard
+    case .dashboardCannotListen: .dashboardCannotListen
+    case .dashboardRunning: .dashboardRunning
+    case .httpRefused: .httpRefused
+    case .hooksInvalid: .hooksInvalid
+    case .hookFailed: .hookFailed
+    case .loadHistoryUnusable: .loadHistoryUnusable
+    case .capacityShort: .capacityShort
+    case .hostUnusual: .hostUnusual
+    case .bridgeTroubled: .bridgeTroubled
+
     // MARK: The firewall
     case .hostQuarantined: .hostQuarantined
     case .savesHeld: .savesHeld
