@@ -232,6 +232,10 @@ extension Schema {
       "File passed to `map-server --inter-config`, to select a local database. Empty: rAthena's default."
     ),
     Setting(
+      "supervisor.database_port", \.supervisor.databasePort, .number(.count, 0...65535), .restart,
+      "Port on 127.0.0.1 of a private MariaDB server that the node creates in its data folder and runs for its map-servers. `mesh-ctl join` sets it, and points the rAthena tree to it. 0: no private server."
+    ),
+    Setting(
       "supervisor.warm_standby", \.supervisor.warmStandbys, .number(.count, 0...64), .live,
       "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves rAthena's startup time at failover and uses about 120 to 300 MB. None is started if that would leave less than a quarter of memory free."
     ),

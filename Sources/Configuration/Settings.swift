@@ -132,6 +132,8 @@ package struct Settings: Sendable {
     package var rathenaDirectory = ""
     /// For `map-server --inter-config`; empty: rAthena's own.
     package var interConfiguration = ""
+    /// Of the MariaDB server that the node runs for its map-servers; 0: none.
+    package var databasePort: Int = 0
     /// Map-servers that this host keeps loaded for shards of others.
     package var warmStandbys = 64
     package var sandbox: SandboxPolicy = .wanted

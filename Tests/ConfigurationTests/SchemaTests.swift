@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 66)
+    #expect(Schema.settings.count == 67)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {

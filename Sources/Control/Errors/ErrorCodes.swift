@@ -164,6 +164,20 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case treeDrifted = "M193"
   case worldMissing = "M194"
 
+  // Set-up and invitations.
+  case tokenDamaged = "M220"
+  case tokenExpired = "M221"
+  case tokenUsed = "M222"
+  case tokenUnknown = "M223"
+  case tokenForeign = "M224"
+  case inviterUnreachable = "M225"
+  case enrolmentRefused = "M226"
+  case invitationFailed = "M227"
+  case setupBlocked = "M228"
+  case setupFailed = "M229"
+  case programFailed = "M230"
+  case privateDatabaseDown = "M231"
+
   /// How bad a warning with this code makes the verdict.
   package enum Severity: Int, Comparable, Sendable {
     case notice, degraded, unhealthy

@@ -43,6 +43,20 @@ extension ErrorCode {
     case .portInUse: .portInUse
     case .configurationBroken: .configurationBroken
 
+    // MARK: Set-up and invitations
+    case .tokenDamaged: .tokenDamaged
+    case .tokenExpired: .tokenExpired
+    case .tokenUsed: .tokenUsed
+    case .tokenUnknown: .tokenUnknown
+    case .tokenForeign: .tokenForeign
+    case .inviterUnreachable: .inviterUnreachable
+    case .enrolmentRefused: .enrolmentRefused
+    case .invitationFailed: .invitationFailed
+    case .setupBlocked: .setupBlocked
+    case .setupFailed: .setupFailed
+    case .programFailed: .programFailed
+    case .privateDatabaseDown: .privateDatabaseDown
+
     // MARK: Keys, pastes and certificates
     case .requestDamaged: .requestDamaged
     case .welcomeDamaged: .welcomeDamaged
