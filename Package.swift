@@ -121,6 +121,8 @@ let package = Package(
     // What a program says to a database, and the client of MariaDB.
     shell("Database", ["CMariaDB"]),
     shell("RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database"]),
+    shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
+    shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",
@@ -154,6 +156,7 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis",
+        "Enrolment", "HostSetup", "EventLoop",
       ]),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
@@ -164,7 +167,7 @@ let package = Package(
         "GameLogs",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
-        "Configuration", "ScriptAnalysis", "Control", "RathenaTree",
+        "Configuration", "ScriptAnalysis", "Control", "RathenaTree", "Enrolment",
       ]),
     .target(name: "CFlood"),
     program(
@@ -215,6 +218,7 @@ let package = Package(
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "Wire"]),
+    tests("EnrolmentTests", ["Enrolment", "SecureChannel", "KeyStore", "Configuration", "Control", "MeshLab", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),
     tests("SummaryTests", ["Summary", "Database", "MeshLab", "Control", "mesh-summary"]),
     tests(

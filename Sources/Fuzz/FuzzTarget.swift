@@ -9,6 +9,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case metadata
   case revocation
   case admission
+  case enrolment
   case datagram
   case handshake
   case frames
@@ -55,6 +56,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .metadata: fuzzMetadata(bytes)
     case .revocation: fuzzRevocation(bytes)
     case .admission: fuzzAdmission(bytes)
+    case .enrolment: EnrolmentFuzz.run(bytes)
     case .datagram: fuzzDatagram(bytes)
     case .handshake: fuzzHandshake(bytes)
     case .frames: fuzzFrames(bytes)

@@ -14,10 +14,9 @@ struct MeshCtlCommand: ParsableCommand {
 
         mesh-ctl status                    check health
         mesh-ctl maps                      list shards and their owners
-        mesh-ctl network create izlude     operator: create a network
-        mesh-ctl init --name prt-2         new host: print a request line
-        mesh-ctl admit LINE                operator: print a welcome line
-        mesh-ctl accept LINE               new host: join
+        mesh-ctl setup /srv/rathena        operator: put rAthena on the mesh
+        mesh-ctl invite                    operator: print a token for a new host
+        mesh-ctl join TOKEN                new host: join
       """,
     version: "mesh-ctl \(ProductVersion.text)",
     subcommands: [
@@ -25,7 +24,7 @@ struct MeshCtlCommand: ParsableCommand {
       EventsCommand.self, DoctorCommand.self, DrainCommand.self, UndrainCommand.self, PinCommand.self,
       UnpinCommand.self, VotersCommand.self, TakeoverCommand.self, StateCommand.self, BridgeCommand.self,
       PlayersCommand.self, WhoCommand.self, PlayerCommand.self, DrillCommand.self, FirewallCommand.self,
-      CharCommand.self, NetworkCommand.self,
+      CharCommand.self, SetupCommand.self, InviteCommand.self, JoinCommand.self, NetworkCommand.self,
       InitCommand.self, AdmitCommand.self, AcceptCommand.self, RenewCommand.self, RevokeCommand.self, LeaveCommand.self,
       ReloadCommand.self, AuditCommand.self,
       KeyCommand.self, WorldCommand.self, RathenaCommand.self, ConfigCommand.self, ExplainCommand.self,
@@ -78,8 +77,8 @@ struct MeshCtlCommand: ParsableCommand {
           """
           no node runs here (\(try console.socketPath()))
             start this machine's node:        mesh-node
-            make a new network:               mesh-ctl network create NAME
-            join one as a new host:           mesh-ctl init --name NAME
+            put your rAthena on a new mesh:   mesh-ctl setup RATHENA_DIR
+            join one as a new host:           mesh-ctl join TOKEN
             all commands:                     mesh-ctl --help
 
           """)

@@ -28,6 +28,8 @@ private let allowedImports: [String: Set<String>] = [
   "Control": ["FoundationEssentials", "Glibc"],
   "Database": ["CMariaDB", "Glibc"],
   "RathenaTree": ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "Glibc"],
+  "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc"],
+  "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
@@ -49,12 +51,13 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
+    "Enrolment", "HostSetup", "EventLoop",
   ],
   "Fuzz": [
     "GameLogs",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
-    "Control", "ScriptAnalysis", "RathenaTree", "Glibc",
+    "Control", "ScriptAnalysis", "RathenaTree", "Enrolment", "Glibc",
   ],
   "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
   "mesh-bench": [
