@@ -36,10 +36,11 @@ extension Shell {
     let now = loop.now.monotonic
     let cores = max(1, Int(host.processors.rounded(.down)))
     // The uptime is for others to judge.
-    let resources = HostResources(
+    var resources = HostResources(
       cores: cores, memoryBytes: host.memoryLimit ?? 0, uplinkBitsPerSecond: uplink.bitsPerSecond)
     var measured = Weight.measured(resources, cap: Int(identity.certificate.capacity))
     if isNewHost, let liveAt { measured = Weight.ramped(measured, ageSeconds: (now &- liveAt) / 1_000_000_000) }
+    if !canServeMaps { resources.cores = 0 }
     // With a failed store it can hold nothing, and others must not wait for its copies.
     let holdsNothing = joining.state == .leaving || seen.store != nil
     _ = publishedWeight.update(measured: measured, holdsNothing: holdsNothing, monotonic: now)
@@ -52,6 +53,12 @@ extension Shell {
             loads: ownedLoads.measure(node.shards.ownedWork, mapServers: mapServerWork, monotonic: now)))))
   }
 
+  /// A host without a tree offers no cores to a world of rAthena maps, so `min_cpu_cores` keeps it from owning shards that
+  /// it could not serve.
+  private var canServeMaps: Bool {
+    rathena?.supervisor != nil || activeWorld().map { $0.world.tree?.rules == nil } ?? false
+  }
+
   /// Events of shards that change what people see; `true` when it was one.
   func followShards(_ event: NodeEvent) {
     switch event {
@@ -60,6 +67,7 @@ extension Shell {
       for entry in node.stewardship.directory.all { placementHistory.note(entry, at: SystemClock.wall) }
       tellDrains()
       wishMapServers()
+    case .world(.activated) where rathena?.supervisor == nil: reportToSteward()
     case .stewardSeen: tellWaits()
     case .shard(.acting), .shard(.held), .shard(.lost): wishMapServers()
     case .transferEnded(.speedTest, _, _): uplink.testEnded()
