@@ -9,6 +9,7 @@
 ///     certificate         what the operator says about this host (`Certificate`)
 ///     operator            the operator's signing key, encrypted; only where the network was made
 ///     renewals/HOSTID     certificates that were signed ahead (`PreparedRenewals`); where the operator works
+///     invitations/        the secrets and terms of tokens (`InvitationStore`)
 ///     bootstrap           peers of the welcome line, one a line: `name address:port public-key`
 ///   data/                 0700; setting node.data_dir; state of the node
 ///     control.sock        0660; setting node.control_socket
@@ -37,5 +38,6 @@ package struct NodeFolder: Hashable, Sendable {
   package var certificate: String { keys + "/certificate" }
   package var operatorKey: String { keys + "/operator" }
   package var renewals: String { keys + "/renewals" }
+  package var invitations: String { keys + "/invitations" }
   package var bootstrap: String { keys + "/bootstrap" }
 }

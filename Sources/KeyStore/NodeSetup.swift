@@ -24,7 +24,7 @@ package struct NodeSetup: Sendable {
     directory: String?, configuration: String?, options: [String], environment: [String: String],
     surroundings: Surroundings = Surroundings()
   ) -> NodeSetup {
-    let named = directory ?? environment["MESH_DIR"].flatMap { $0.isEmpty ? nil : $0 }
+    let named = namedDirectory(directory, configuration: configuration, environment: environment)
     let file = configuration ?? standardConfiguration(in: named ?? NodeFolder.standard)
     // Before the other options, so that --set can still put one of them elsewhere.
     let placed = named.map { ["node.data_dir=\(quoted($0 + "/data"))", "node.keys_dir=\(quoted($0 + "/keys"))"] } ?? []
@@ -38,11 +38,22 @@ package struct NodeSetup: Sendable {
     return NodeSetup(folder: folder, loaded: loaded, configuration: file)
   }
 
+  /// `--dir`, `MESH_DIR`, or the package's folder if the working folder has no node. `nil`: `NodeFolder.standard`.
+  package static func namedDirectory(_ option: String?, configuration: String?, environment: [String: String])
+    -> String?
+  {
+    if let named = option ?? environment["MESH_DIR"].flatMap({ $0.isEmpty ? nil : $0 }) { return named }
+    guard SystemInstallation.isRunning, configuration == nil, !PrivateFile.exists(NodeFolder().keys),
+      standardConfiguration(in: NodeFolder.standard) == nil
+    else { return nil }
+    return SystemInstallation.folder
+  }
+
   private static func standardConfiguration(in directory: String) -> String? {
     ["\(directory)/\(configurationName)", "\(rathenaFolder)/\(configurationName)"].first(where: PrivateFile.exists)
   }
 
-  private static func quoted(_ text: String) -> String {
+  package static func quoted(_ text: String) -> String {
     "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
   }
 

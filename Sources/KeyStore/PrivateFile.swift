@@ -152,6 +152,13 @@ package enum PrivateFile {
     if isDurable { try makeDurable(folder) }
   }
 
+  /// Replaces a file whole, with mode 0600.
+  package static func replace(_ path: String, with content: [UInt8]) throws(Fault) {
+    try content.withUnsafeBytes { bytes in
+      Result { () throws(Fault) in try write(path, bytes, replacing: .always) }
+    }.get()
+  }
+
   private static func overwriteMount(_ path: String, _ bytes: UnsafeRawBufferPointer) throws(Fault) {
     func failure(_ code: Int32) -> Fault {
       Fault(

@@ -36,6 +36,8 @@ package enum Startup {
       try Hardened.process(log)
       let lock = try DataLock(folder: settings.node.dataDirectory)
       defer { lock.release() }
+      let database = try PrivateDatabase(settings, log: log)
+      defer { database?.stop() }
       let parts = try assemble(settings, options)
       return live(parts, begin: begin)
     } catch {

@@ -81,12 +81,7 @@ extension TreeCheck {
       return Finding(.subnet, .ok, "no subnets are configured", check: self)
     }
     let conf = try ServerConfiguration("conf/subnet_athena.conf", of: root, dialect: .plain)
-    // mask : address of the char-server : address of the map-server
-    let matching = conf.all("subnet").filter { line in
-      let parts = line.value.split(separator: ":", maxSplits: 2).map { IPv4Range.number($0.filter { $0 != " " }) }
-      guard parts.count == 3, let mask = parts[0], let address = parts[1] else { return false }
-      return IPv4Range(address: address, mask: mask).overlaps(playerSources.range)
-    }
+    let matching = conf.subnets(overlapping: playerSources.range)
     guard !matching.isEmpty else {
       return Finding(.subnet, .ok, "no subnet line matches the char door (\(playerSources.text))", check: self)
     }

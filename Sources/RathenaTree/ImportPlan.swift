@@ -119,18 +119,11 @@ package struct ImportPlan: Sendable {
   }
 
   private mutating func tellLoginServer(_ value: String) throws(Fault) {
-    let login = try ServerConfiguration("conf/login_athena.conf", of: root, dialect: .plain)
-    // The stock login configuration imports the inter configuration and may override it.
-    let conf =
-      login["login_server_db"] == nil
-      ? try ServerConfiguration("conf/inter_athena.conf", of: root, dialect: .plain) : login
-    let isHashed = login.isOn("use_md5_passwords", byDefault: false)
-    let user = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)["userid"]?.credential ?? "s1"
-    let table = Quoting.printedName(conf["login_server_account_db"]?.value ?? "login")
+    let account = try ServerAccount(of: root)
     steps.append(
-      "  \(MariaDBServer(conf, prefix: "login_server").clientCommand) -e \"UPDATE \(table)"
-        + " SET user_pass = \(isHashed ? "MD5(\(value))" : value)"
-        + " WHERE userid = \(Quoting.printedString(user)) AND sex = 'S'\"")
+      "  \(account.server.clientCommand) -e \"UPDATE \(Quoting.printedName(account.table))"
+        + " SET user_pass = \(account.isHashed ? "MD5(\(value))" : value)"
+        + " WHERE userid = \(Quoting.printedString(account.user)) AND sex = 'S'\"")
   }
 
   private mutating func use(_ database: Database, _ interConfiguration: String, _ file: inout ImportFile) throws(Fault)

@@ -1,6 +1,6 @@
 /// Keeps the operator's text literal in printed shell commands and in SQL.
 package enum Quoting {
-  static func shell(_ word: String) -> String {
+  package static func shell(_ word: String) -> String {
     isPlain(word, or: "_-./:@") ? word : "'" + word.replacing("'", with: "'\\''") + "'"
   }
 
@@ -13,6 +13,11 @@ package enum Quoting {
   }
 
   package static func sqlName(_ name: String) -> String { "`" + name.replacing("`", with: "``") + "`" }
+
+  /// A hexadecimal SQL literal, which means the same in every SQL mode and character set.
+  package static func sqlBytes(_ bytes: some Sequence<UInt8>) -> String {
+    "x'" + bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() + "'"
+  }
 
   /// An SQL identifier between double quotes of the shell.
   static func printedName(_ name: String) -> String { isPlain(name, or: "_") ? name : doubleQuoted(sqlName(name)) }

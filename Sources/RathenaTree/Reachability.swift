@@ -1,12 +1,12 @@
 import Glibc
 
 /// What can be told of an address by trying it.
-enum Reachability {
+package enum Reachability {
   /// In milliseconds.
   static let patience: Int32 = 2_000
 
   /// Whether it is one of this machine's own: nobody can listen at another one.
-  static func isHere(_ host: String) -> Bool {
+  package static func isHere(_ host: String) -> Bool {
     var hints = addrinfo()
     hints.ai_family = AF_INET
     hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
@@ -20,7 +20,7 @@ enum Reachability {
   }
 
   /// The first IPv4 address of a host name.
-  static func address(of host: String) -> UInt32? {
+  package static func address(of host: String) -> UInt32? {
     var hints = addrinfo()
     hints.ai_family = AF_INET
     var list: UnsafeMutablePointer<addrinfo>?
@@ -30,7 +30,7 @@ enum Reachability {
   }
 
   /// Why nothing listens there, or `nil`: a connection is opened and closed again.
-  static func failure(host: String, port: UInt16) -> String? {
+  package static func failure(host: String, port: UInt16) -> String? {
     var hints = addrinfo()
     hints.ai_family = AF_INET
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)

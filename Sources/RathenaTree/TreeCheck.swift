@@ -37,8 +37,8 @@ package struct TreeCheck: Sendable {
   }
 
   /// In the order of their names.
-  package func findings() -> [Finding] {
-    TreeCheckName.allCases.compactMap { name in
+  package func findings(_ names: [TreeCheckName] = TreeCheckName.allCases) -> [Finding] {
+    names.compactMap { name in
       guard machine == .home || !name.isOfHome else { return nil }
       do throws(Fault) {
         return try finding(name)

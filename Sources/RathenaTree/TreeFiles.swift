@@ -52,7 +52,7 @@ package enum TreeFiles {
     return listing
   }
 
-  static func requireTree(_ root: String) throws(Fault) {
+  package static func requireTree(_ root: String) throws(Fault) {
     guard PrivateFile.exists("\(root)/conf/map_athena.conf") else {
       throw Fault(
         .cannotRead, ["file": "\(root)/conf/map_athena.conf", "reason": "\(root) is not an rAthena tree"], at: root)

@@ -1,12 +1,12 @@
-import Control
+package import Control
 import Glibc
 import KeyStore
 
 /// Writes files that rAthena's servers must be able to read, even when they run as another user.
-enum TreeWriter {
+package enum TreeWriter {
   /// An existing file keeps its owner and mode, and stays a link or a mount. A new file gets `mode` and the owner of
   /// its folder.
-  static func write(_ content: [UInt8], to path: String, mode: UInt32, isDurable: Bool = true) throws(Fault) {
+  package static func write(_ content: [UInt8], to path: String, mode: UInt32, isDurable: Bool = true) throws(Fault) {
     var status = stat()
     let exists = stat(path, &status) == 0
     if !exists { status = try makeFolder(PrivateFile.folder(of: path)) }

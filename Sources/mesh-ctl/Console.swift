@@ -106,9 +106,20 @@ final class Console {
 
   private var loadedSetup: Setup?
 
+  var nodeDirectory: String {
+    NodeSetup.namedDirectory(options.dir, configuration: options.config, environment: environment) ?? NodeFolder.standard
+  }
+
+  /// After a change to the configuration's files.
+  func forgetSetup() { loadedSetup = nil }
+
   /// Configuration and places, read once.
   func setup() throws(Fault) -> Setup {
     if let loadedSetup { return loadedSetup }
+    // Under sudo, work in the package's folder as the node's user, who must own every file there.
+    if SystemInstallation.isRunning, nodeDirectory == SystemInstallation.folder {
+      try Account(ownerOf: nodeDirectory).adopt()
+    }
     let setup = try Setup.load(options, environment: environment)
     loadedSetup = setup
     return setup

@@ -45,19 +45,28 @@ struct Keyring {
     _ options: OperatorOptions, of network: Network, command: String, _ console: Console,
     _ body: (OperatorSigner) throws(Fault) -> Value
   ) throws(Fault) -> Value {
+    // Another network's key is told before anybody types a passphrase.
+    try requireOperatorKey(options, of: network)
+    return try Passphrase.with(file: options.passphraseFile, isNew: false, command: command, console) {
+      passphrase throws(Fault) in try body(try openOperatorKey(at: options.operatorKey, passphrase: passphrase))
+    }
+  }
+
+  func requireOperatorKey(_ options: OperatorOptions, of network: Network) throws(Fault) {
     let path = options.operatorKey ?? files.folder.operatorKey
-    return try files.withOperatorFile(at: options.operatorKey) { file throws(Fault) in
-      // Another network's key is told before anybody types a passphrase.
-      let key = try Keyring.told(path) { () throws(OperatorFileError) in try OperatorFile.publicKey(of: file) }
-      guard network.operators.contains(key) else {
-        throw Fault(.wrongOperator, ["file": path, "network": network.name], at: path)
-      }
-      return try Passphrase.with(file: options.passphraseFile, isNew: false, command: command, console) {
-        passphrase throws(Fault) in
-        let signer = try Keyring.told(path) { () throws(OperatorFileError) in
-          try OperatorFile.open(file, passphrase: passphrase, arena: arena)
-        }
-        return try body(signer)
+    let key = try files.withOperatorFile(at: path) { file throws(Fault) in
+      try Keyring.told(path) { () throws(OperatorFileError) in try OperatorFile.publicKey(of: file) }
+    }
+    guard network.operators.contains(key) else {
+      throw Fault(.wrongOperator, ["file": path, "network": network.name], at: path)
+    }
+  }
+
+  func openOperatorKey(at given: String?, passphrase: UnsafeRawBufferPointer) throws(Fault) -> OperatorSigner {
+    let path = given ?? files.folder.operatorKey
+    return try files.withOperatorFile(at: path) { file throws(Fault) in
+      try Keyring.told(path) { () throws(OperatorFileError) in
+        try OperatorFile.open(file, passphrase: passphrase, arena: arena)
       }
     }
   }

@@ -26,8 +26,7 @@ enum Passphrase {
     _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value
   ) throws(Fault) -> Value {
     if let file {
-      // A longest passphrase in UTF-16, with byte order mark and line end.
-      let result = try PrivateFile.read(file, limit: 2 * range.upperBound + 6) { content throws(Fault) -> Value in
+      let result = try read(file) { content throws(Fault) -> Value in
         do throws(Fault) {
           return try SecretLine.with(content) { line throws(Fault) in try checked(line, body) }
         } catch {
@@ -57,6 +56,20 @@ enum Passphrase {
       }
     }
     return try checked(first.bytes, body)
+  }
+
+  /// Under sudo the file may be root's, although the command acts as the node's user.
+  private static func read<Value>(_ file: String, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value) throws(Fault)
+    -> Value?
+  {
+    let acting = Account.current
+    let reader = (try? Account(ownerOf: file))?.user == acting.user ? acting : .root
+    return try reader.run { () throws(Fault) in
+      // A longest passphrase in UTF-16, with byte order mark and line end.
+      try PrivateFile.read(file, limit: 2 * range.upperBound + 6) { content throws(Fault) in
+        try acting.run { () throws(Fault) in try body(content) }
+      }
+    }
   }
 
   private static func checked<Value>(

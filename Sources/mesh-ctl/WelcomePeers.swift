@@ -1,6 +1,6 @@
 import Configuration
 import Control
-import Glibc
+import HostSetup
 import KeyStore
 import SecureChannel
 import Wire
@@ -71,24 +71,10 @@ struct WelcomePeers {
     }
   }
 
-  /// The address from which this machine would speak to a far one, and the configured port. Nothing is sent: connecting
-  /// a UDP socket only asks the routing table. 192.0.2.1 is an address for documents (RFC 5737).
   private func guessedEndpoint(port known: UInt16?) throws(Fault) -> Endpoint {
     let setup = try console.setup()
     if let advertised = setup.advertised { return advertised }
     let port = known ?? setup.meshPort
-    let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    defer { if descriptor >= 0 { close(descriptor) } }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = UInt16(9).bigEndian
-    address.sin_addr.s_addr = UInt32(0xc000_0201).bigEndian
-    var size = socklen_t(MemoryLayout<sockaddr_in>.size)
-    let found = withUnsafeMutablePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        descriptor >= 0 && connect(descriptor, $0, size) == 0 && getsockname(descriptor, $0, &size) == 0
-      }
-    }
-    return Endpoint(ipv4: found ? UInt32(bigEndian: address.sin_addr.s_addr) : 0x7f00_0001, port: port)
+    return ThisMachine.outgoingAddress(port: port) ?? Endpoint(ipv4: 0x7f00_0001, port: port)
   }
 }

@@ -112,40 +112,47 @@ struct WorldBuildCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
-      let profile = try measureBuild(console)
-      let isRenewal = !preRenewal && profile?.isRenewal != false
-      let inputs = try WorldInputs(
-        caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
-        interConfiguration: console.setup().settings.supervisor.interConfiguration)
-      for note in inputs.list.notes { console.say("note: \(note.place.shown): \(note.text.printable(limit: 120))") }
-      let voters = try chooseVoters(before, console)
-      let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
-        try WorldBuilder(inputs.list, in: inputs.search)
-      }
-      let grouping = try grouping(builder, console)
-      let tree = inputs.tree.map(published)
-      let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
-      let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files)
-      let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
-        try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
-      }
-      let objects = try read(builder, inputs, console)
-      var world = World(
-        network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
-        expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
-        voters: voters, settings: try console.setup().settings.world,
-        tree: tree,
-        maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
-        shards: shards)
-      let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !scriptOptions.ignoreScriptSql)
-      world.tree?.profile = profile
-      if world.format > worldFormat {
-        console.say(
-          "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
-            + "doors use bridge.client_date")
-      }
-      return try finish(worldFormat == 1 ? world.inFormat1 : world, objects, report, network, console)
+      let (world, objects, report) = try build(after: before, network, keyring, console)
+      return try finish(world, objects, report, network, console)
     }
+  }
+
+  func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
+    -> (world: World, objects: [MapObject], report: ScriptReport?)
+  {
+    let profile = try measureBuild(console)
+    let isRenewal = !preRenewal && profile?.isRenewal != false
+    let inputs = try WorldInputs(
+      caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
+      interConfiguration: console.setup().settings.supervisor.interConfiguration)
+    for note in inputs.list.notes { console.say("note: \(note.place.shown): \(note.text.printable(limit: 120))") }
+    let voters = try chooseVoters(before, console)
+    let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
+      try WorldBuilder(inputs.list, in: inputs.search)
+    }
+    let grouping = try grouping(builder, console)
+    let tree = inputs.tree.map(published)
+    let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
+    let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files)
+    let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
+      try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
+    }
+    let objects = try read(builder, inputs, console)
+    var world = World(
+      network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
+      expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
+      voters: voters, settings: try console.setup().settings.world,
+      tree: tree,
+      maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
+      shards: shards)
+    let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !scriptOptions.ignoreScriptSql)
+    world.tree?.profile = profile
+    if world.format > worldFormat {
+      console.say(
+        "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
+          + "doors use bridge.client_date")
+    }
+    return (worldFormat == 1 ? world.inFormat1 : world, objects, report)
   }
 
   private func published(_ files: WorldTree) -> WorldTree {

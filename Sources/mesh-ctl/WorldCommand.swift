@@ -41,19 +41,7 @@ struct WorldPublishCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let document = try WorldFile(file).bundle.document
-      guard document.isSigned else {
-        throw Fault(
-          .worldUntrusted, ["version": "\(document.world.version)", "network": document.world.network.description],
-          at: file)
-      }
-      let path = try PrivateFile.whole(file)
-      let before: WorldReply = try console.connect().ask(.world(.show))
-      guard document.world.format <= before.newestFormat ?? 1 else {
-        throw Fault.worldFormat(document.world.format, version: document.world.version, hosts: ["this host"])
-      }
-      let client = try console.connect(timeout: max(WorldPublishCommand.shortestWait, global.timeout.duration))
-      let reply: WorldChangeReply = try client.ask(.world(.publish(file: path)))
+      let reply = try WorldPublishCommand.publish(file, console)
       let sentence = "version \(reply.version) is published; this host is \(reply.state.rawValue)\n"
       if let after: WorldReply = try? console.connect().ask(.world(.show)),
         let warning = WorldScreen.outdatedHosts(after)
@@ -64,6 +52,22 @@ struct WorldPublishCommand: ParsableCommand {
       console.show(reply, text: sentence, plain: "\(reply.version)\t\(reply.state.rawValue)\n", verdict: sentence)
       return .ok
     }
+  }
+
+  static func publish(_ file: String, _ console: Console) throws(Fault) -> WorldChangeReply {
+    let document = try WorldFile(file).bundle.document
+    guard document.isSigned else {
+      throw Fault(
+        .worldUntrusted, ["version": "\(document.world.version)", "network": document.world.network.description],
+        at: file)
+    }
+    let path = try PrivateFile.whole(file)
+    let before: WorldReply = try console.connect().ask(.world(.show))
+    guard document.world.format <= before.newestFormat ?? 1 else {
+      throw Fault.worldFormat(document.world.format, version: document.world.version, hosts: ["this host"])
+    }
+    let client = try console.connect(timeout: max(WorldPublishCommand.shortestWait, console.options.timeout.duration))
+    return try client.ask(.world(.publish(file: path)))
   }
 }
 
@@ -194,9 +198,16 @@ struct WorldDiffCommand: ParsableCommand {
 
   private func world(_ name: String, _ console: Console) throws(Fault) -> World {
     guard let version = UInt64(name), !PrivateFile.exists(name) else { return try WorldFile(name).world }
-    let reply: WorldDocumentReply = try console.connect().ask(.world(.document(version: version)))
+    return try console.storedWorld(version)
+  }
+}
+
+extension Console {
+  /// A version that the node keeps.
+  func storedWorld(_ version: UInt64) throws(Fault) -> World {
+    let reply: WorldDocumentReply = try connect().ask(.world(.document(version: version)))
     guard let bytes = reply.bytes, let document = try? SignedWorld(bytes) else {
-      throw Fault(.badReply, ["socket": try console.socketPath(), "reason": "`document` is not a world"])
+      throw Fault(.badReply, ["socket": try socketPath(), "reason": "`document` is not a world"])
     }
     return document.world
   }

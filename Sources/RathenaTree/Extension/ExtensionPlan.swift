@@ -76,7 +76,7 @@ package struct ExtensionPlan: Sendable {
     }
   }
 
-  static func rebuildCommand(_ root: String) -> String {
+  package static func rebuildCommand(_ root: String) -> String {
     let tree = SourceTree(root: root)
     let cmake = tree.has("src/map/Makefile") ? nil : tree.folders.first { tree.has($0 + "/CMakeCache.txt") }
     let isConfigured = tree.has("Makefile")

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Configuration
 import Control
+import Enrolment
 import KeyStore
 import SecureChannel
 import Wire
@@ -63,24 +64,7 @@ struct AdmitCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("Request lines, as `mesh-ctl init` prints them.", valueName: "line"))
   var lines: [String]
 
-  @Option(
-    name: .customLong("class"),
-    help: ArgumentHelp(
-      "Trust class: 0 operator's machine, 1 vetted, 2 volunteer (owns no shards by default).", valueName: "0-2"))
-  var trustClass: UInt8 = 1
-
-  @Option(
-    name: .long,
-    help: ArgumentHelp(
-      "Roles: host, bridge, observer, home, door. (default: host,door in class 0, otherwise host)", valueName: "list"))
-  var roles: RoleList?
-
-  @Option(
-    name: .long,
-    help: ArgumentHelp(
-      "Account id of the machine's owner; 0 is the operator. Replicas are spread across contributors.",
-      valueName: "account"))
-  var contributor: UInt32 = 0
+  @OptionGroup var admission: AdmissionOptions
 
   @Option(
     name: .long,
@@ -88,20 +72,7 @@ struct AdmitCommand: ParsableCommand {
       "Restrict the host to up to 4 addresses: 192.0.2.7, 192.0.2.7:7000 or 192.0.2.0/24.", valueName: "address"))
   var address: [AddressRange] = []
 
-  @Option(name: .long, help: ArgumentHelp("Maximum placement weight, 1 to 64; 0 means no cap.", valueName: "0-64"))
-  var weightCap: UInt16 = 0
-
-  @OptionGroup var admission: LifetimeOptions
-
-  @Option(
-    name: .long,
-    help: ArgumentHelp(
-      "Address at which new hosts reach this host, overriding the node's own.", valueName: "address:port"))
-  var peer: EndpointArgument?
-
   func validate() throws {
-    guard trustClass <= Certificate.trustClassLimit else { throw ValidationError("--class is 0, 1 or 2.") }
-    guard weightCap <= Certificate.capacityLimit else { throw ValidationError("--weight-cap is 0 to 64.") }
     guard address.count <= Certificate.addressLimit else { throw ValidationError("at most 4 --address.") }
   }
 
@@ -115,24 +86,26 @@ struct AdmitCommand: ParsableCommand {
         requests.append(
           try Keyring.told(.requestDamaged) { () throws(AdmissionError) in try AdmissionRequest(line: line) })
       }
-      try refuseTakenKeys(requests, keyring, console)
-      warnOfTakenNames(requests, console)
-      let peers = try WelcomePeers(console, keyring, given: peer?.endpoint).choose()
-      let lifetime = try console.certificateLifetime(admission.days)
+      let desk = AdmissionDesk(keyring: keyring, network: network, console: console)
+      try desk.refuseTakenKeys(requests)
+      for request in requests {
+        // Names are for people; two hosts of one name are legal and confusing.
+        guard let taken = desk.namesake(of: request) else { continue }
+        console.say("note: another host is called \(request.name) already: \(taken.id) (\(taken.state.rawValue))")
+      }
+      let peers = try WelcomePeers(console, keyring, given: admission.peer?.endpoint).choose()
+      let terms = try admission.terms(console)
       let welcomes = try keyring.withOperator(operatorOptions, of: network, command: "admit", console) {
         signer throws(Fault) in
         var welcomes: [AdmitReply.Welcome] = []
         for request in requests {
-          let certificate = try keyring.sign(
-            draft(request, lifetime), of: network, by: signer, limited: admission.days != nil, now: console.now)
-          let welcome = try Keyring.told(.welcomeDamaged) { () throws(AdmissionError) in
-            try Welcome.line(certificate: certificate, network: network, peers: peers, signer: signer)
-          }
+          let (certificate, line) = try desk.admit(
+            request, terms: terms, addresses: address.map(\.address), peers: peers, signer: signer)
           welcomes.append(
             AdmitReply.Welcome(
-              host: certificate.shown, roles: certificate.roles.words, trustClass: Int(trustClass),
-              contributor: contributor, certificateNotAfter: Timestamp(seconds: certificate.notAfter),
-              welcome: welcome.line))
+              host: certificate.shown, roles: certificate.roles.words, trustClass: Int(terms.trustClass),
+              contributor: terms.contributor, certificateNotAfter: Timestamp(seconds: certificate.notAfter),
+              welcome: line))
         }
         return welcomes
       }
@@ -141,7 +114,7 @@ struct AdmitCommand: ParsableCommand {
         let time = Figures.coarse(welcome.certificateNotAfter.seconds(since: console.now))
         console.say(
           "\(welcome.host.shown) (\(welcome.host.id)) may join \(network.name) for \(time)"
-            + (admission.days == nil ? ", renewed by this machine's node for a year" : "")
+            + (!terms.isLimited ? ", renewed by this machine's node for a year" : "")
             + "; there:  mesh-ctl accept LINE"
         )
       }
@@ -149,54 +122,6 @@ struct AdmitCommand: ParsableCommand {
       console.show(reply, text: text, plain: text, verdict: text)
       return .ok
     }
-  }
-
-  /// Whoever was let in with a key of another host would have its sessions, and take it along when he is expelled.
-  private func refuseTakenKeys(_ requests: [AdmissionRequest], _ keyring: Keyring, _ console: Console) throws(Fault) {
-    let certificates = try knownCertificates(keyring, console)
-    var known = certificates.map(\.key)
-    for request in requests {
-      try Keyring.told(.requestDamaged) { () throws(AdmissionError) in try request.check(against: known) }
-      known.append(request.key)
-    }
-  }
-
-  /// Of all whom this machine has admitted and all whom its node knows, which forgets who is away for days. Where no
-  /// node runs the former must do, because the first hosts are let in before it does; one that runs has to answer.
-  private func knownCertificates(_ keyring: Keyring, _ console: Console) throws(Fault) -> [Certificate] {
-    let own = try keyring.files.certificate()
-    let admitted = try keyring.files.renewals.admitted() + [own]
-    let client: ControlClient
-    do throws(Fault) {
-      client = try console.connect()
-    } catch {
-      guard error.code == ErrorCode.noNode.rawValue else { throw error }
-      return admitted
-    }
-    let reply: CertificatesReply = try client.ask(.certificates(of: []))
-    return admitted + reply.certificates.compactMap(\.parsed)
-  }
-
-  /// Names are for people; two hosts of one name are legal and confusing.
-  private func warnOfTakenNames(_ requests: [AdmissionRequest], _ console: Console) {
-    guard let client = try? console.connect(), let reply: MembersReply = try? client.ask(.members) else { return }
-    for request in requests {
-      let id = request.key.hostID.description
-      let taken = reply.members.first { $0.name == request.name && $0.id != id && $0.state.isThere }
-      guard let taken else { continue }
-      console.say("note: another host is called \(request.name) already: \(taken.id) (\(taken.state.rawValue))")
-    }
-  }
-
-  private func draft(_ request: AdmissionRequest, _ lifetime: UInt64) -> CertificateDraft {
-    // A door can read and act for its players, so only the operator's machines get that role unasked.
-    let roles = roles?.roles ?? (trustClass == 0 ? [.host, .door] : .host)
-    var draft = CertificateDraft(
-      key: request.key, name: request.name, roles: roles, trustClass: trustClass, lifetime: lifetime)
-    draft.capacity = weightCap
-    draft.contributor = contributor
-    draft.addresses = address.map(\.address)
-    return draft
   }
 }
 
@@ -216,21 +141,7 @@ struct AcceptCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let keyring = try Keyring(console)
-      let files = keyring.files
-      let identity = try files.identity()
-      let current = files.hasNetwork ? try files.network() : nil
-      let welcome: Welcome
-      do throws(AdmissionError) {
-        welcome = try Welcome(
-          line: line, identity: identity, current: current?.id, at: console.now.seconds, arena: keyring.arena)
-      } catch {
-        throw fault(error, identity, current)
-      }
-      // The network file comes last: until then this host is what it was before.
-      try files.save(welcome.peers.map { BootstrapPeer($0.name, $0.endpoint, $0.key) })
-      try files.save(welcome.certificate)
-      try files.save(welcome.network, replacing: .always)
+      let welcome = try AcceptCommand.accept(line, Keyring(console), console)
       let end = Timestamp(seconds: welcome.certificate.notAfter)
       let reply = AcceptReply(
         network: welcome.network.shown, host: welcome.certificate.shown, roles: welcome.certificate.roles.words,
@@ -245,7 +156,28 @@ struct AcceptCommand: ParsableCommand {
     }
   }
 
-  private func fault(_ error: AdmissionError, _ identity: Identity, _ current: Network?) -> Fault {
+  /// Checks a welcome line and stores what it contains.
+  static func accept(_ line: String, expecting network: NetworkID? = nil, _ keyring: Keyring, _ console: Console)
+    throws(Fault) -> Welcome
+  {
+    let files = keyring.files
+    let identity = try files.identity()
+    let current = files.hasNetwork ? try files.network() : nil
+    let welcome: Welcome
+    do throws(AdmissionError) {
+      welcome = try Welcome(
+        line: line, identity: identity, current: current?.id ?? network, at: console.now.seconds, arena: keyring.arena)
+    } catch {
+      throw fault(error, identity, current)
+    }
+    // The network file comes last: until then this host is what it was before.
+    try files.save(welcome.peers.map { BootstrapPeer($0.name, $0.endpoint, $0.key) })
+    try files.save(welcome.certificate)
+    try files.save(welcome.network, replacing: .always)
+    return welcome
+  }
+
+  private static func fault(_ error: AdmissionError, _ identity: Identity, _ current: Network?) -> Fault {
     switch error {
     case .otherHost(let host):
       Fault(.welcomeForAnother, ["theirs": "host \(host)", "ours": "host \(identity.hostID)"])
@@ -274,10 +206,6 @@ struct KeyCommand: ParsableCommand {
       return .ok
     }
   }
-}
-
-extension MemberState {
-  fileprivate var isThere: Bool { self != .left && self != .revoked }
 }
 
 extension Keyring {

@@ -39,8 +39,6 @@ struct NetworkCreateCommand: ParsableCommand {
     name: .long, help: ArgumentHelp("A file (mode 0600) whose first line is the new passphrase.", valueName: "file"))
   var passphraseFile: String?
 
-  static let roles: Roles = [.host, .bridge, .home, .door]
-
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let keyring = try Keyring(console)
@@ -49,9 +47,10 @@ struct NetworkCreateCommand: ParsableCommand {
         throw Fault(
           .networkExists, ["directory": files.folder.keys, "what": files.hasNetwork ? "a network" : "an operator"])
       }
-      let (network, certificate) = try Passphrase.with(
+      let founding = Founding(network: self.network.text, host: name.text, address: address?.endpoint, days: admission.days)
+      let (network, certificate, _) = try Passphrase.with(
         file: passphraseFile, isNew: true, command: "network create", console
-      ) { passphrase throws(Fault) in try make(passphrase, keyring, console) }
+      ) { passphrase throws(Fault) in try founding.make(passphrase, keyring, console) }
       let reply = NetworkReply(
         network: network.shown, host: certificate.shown, roles: certificate.roles.words,
         certificateNotAfter: Timestamp(seconds: certificate.notAfter), operatorKey: files.folder.operatorKey,
@@ -59,30 +58,6 @@ struct NetworkCreateCommand: ParsableCommand {
       console.show(reply, text: text(reply, console), plain: reply.plain, verdict: "made the network \(network.name)\n")
       return .ok
     }
-  }
-
-  /// The network file is written last: without it nothing is a member of anything.
-  private func make(
-    _ passphrase: UnsafeRawBufferPointer, _ keyring: Keyring, _ console: Console
-  ) throws(Fault) -> (Network, Certificate) {
-    let files = keyring.files
-    guard let signer = OperatorSigner(arena: keyring.arena, entropy: keyring.entropy),
-      let secret = Network.newSecret(arena: keyring.arena, entropy: keyring.entropy),
-      let made = Network(name: network.text, operators: [signer.key], secret: secret)
-    else { throw Keyring.memoryFull }
-    let sealed = try Keyring.told(files.folder.operatorKey) { () throws(OperatorFileError) in
-      try OperatorFile.seal(signer, passphrase: passphrase, arena: keyring.arena, entropy: keyring.entropy)
-    }
-    let identity = try keyring.identityOrNew()
-    let request = CertificateDraft(
-      key: identity.key, name: name.text, roles: NetworkCreateCommand.roles, trustClass: 0,
-      lifetime: try console.certificateLifetime(admission.days))
-    try files.saveOperatorFile(sealed)
-    let certificate = try keyring.sign(request, of: made, by: signer, limited: admission.days != nil, now: console.now)
-    try files.save(address.map { [BootstrapPeer(name.text, $0.endpoint, identity.key)] } ?? [])
-    try files.save(certificate)
-    try files.save(made, replacing: .never)
-    return (made, certificate)
   }
 
   private func text(_ reply: NetworkReply, _ console: Console) -> String {

@@ -155,8 +155,8 @@ struct RathenaWriteCommand: ParsableCommand {
       if database != nil { wishes.interConfiguration = try console.setup().settings.supervisor.interConfiguration }
       var madeUp: String?
       if let passwordFile, !remove {
-        let known = try knownPassword(passwordFile)
-        if known == nil { madeUp = try newPassword() }
+        let known = try Self.knownPassword(passwordFile)
+        if known == nil { madeUp = try Self.newPassword() }
         wishes.password = (
           known ?? madeUp ?? "", try known == nil ? wholeNew(passwordFile) : PrivateFile.whole(passwordFile)
         )
@@ -172,7 +172,7 @@ struct RathenaWriteCommand: ParsableCommand {
         try order.confirm(String(reply.changes.dropLast()), command: "rathena write", console)
       {
         // First: a password harms nobody while no server knows it.
-        if let madeUp, let passwordFile { try keep(madeUp, in: passwordFile) }
+        if let madeUp, let passwordFile { try Self.keep(madeUp, in: passwordFile) }
         try plan?.write()
         try sources?.write()
         reply.written = true
@@ -231,7 +231,7 @@ struct RathenaWriteCommand: ParsableCommand {
   }
 
   /// Nil when there is no such file.
-  private func knownPassword(_ path: String) throws(Fault) -> String? {
+  static func knownPassword(_ path: String) throws(Fault) -> String? {
     guard let password = try RathenaWriteCommand.line(path) else { return nil }
     guard (8...LinkPassword.limit).contains(password.utf8.count), !password.contains("//"),
       RathenaWriteCommand.isValue(password)
@@ -248,14 +248,14 @@ struct RathenaWriteCommand: ParsableCommand {
     return password
   }
 
-  private func newPassword() throws(Fault) -> String {
+  static func newPassword() throws(Fault) -> String {
     guard let entropy = SodiumEntropy() else {
       throw Fault(.cannotRead, ["file": "/dev/urandom", "reason": "no random numbers"])
     }
     return LinkPassword.made { entropy.u64() }
   }
 
-  private func keep(_ password: String, in path: String) throws(Fault) {
+  static func keep(_ password: String, in path: String) throws(Fault) {
     try PrivateFile.makeFolder(PrivateFile.folder(of: path))
     let result = Array((password + "\n").utf8).withUnsafeBytes { bytes in
       Result { () throws(Fault) in try PrivateFile.write(path, bytes, replacing: .never) }

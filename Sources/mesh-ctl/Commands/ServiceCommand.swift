@@ -18,8 +18,20 @@ struct ServiceCommand: ParsableCommand {
   @Option(name: .long, help: ArgumentHelp("User to run the node as (default: the folder's owner).", valueName: "name"))
   var user: String?
 
+  /// The unit of the Debian package.
+  @Flag(name: .long, help: .private)
+  var packaged: Bool = false
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      if packaged {
+        let folder = SystemInstallation.folder
+        console.print(
+          ServiceUnit.text(
+            user: SystemInstallation.user, folder: folder, programs: SystemInstallation.programs,
+            options: ["--dir", folder]))
+        return .ok
+      }
       let user = user ?? ServiceCommand.owner(of: ".")
       if user == "root" {
         console.say(

@@ -96,11 +96,9 @@ struct VotersSetCommand: ParsableCommand {
           before, text: "nothing was done\n", plain: before.plain, verdict: "nothing was done\n")
         return .ok
       }
-      let signed = try keyring.withOperator(operatorOptions, of: network, command: "voters set", console) { signer in
-        set.signed(set.signedBytes().withUnsafeBytes { signer.sign(domain: OperatorSigner.orderDomain, $0) })
+      let reply = try keyring.withOperator(operatorOptions, of: network, command: "voters set", console) {
+        signer throws(Fault) in try VotersSetCommand.publish(set, reason: reason, signer: signer, console)
       }
-      // The connection may have been closed while the passphrase was typed.
-      let reply: VotersReply = try console.connect().ask(.word(.adoptVoters(signed: signed, reason: reason)))
       console.say("next: mesh-ctl voters        until all vote")
       let sentence = "set \(set.number) of voters is published\n"
       console.show(reply, text: sentence, plain: reply.plain, verdict: sentence)
@@ -108,7 +106,15 @@ struct VotersSetCommand: ParsableCommand {
     }
   }
 
-  private func next(_ before: VotersReply, _ members: [MemberReport]) throws(Fault) -> VoterSetDescription {
+  static func publish(_ set: VoterSetDescription, reason: String, signer: OperatorSigner, _ console: Console)
+    throws(Fault) -> VotersReply
+  {
+    let signed = set.signed(set.signedBytes().withUnsafeBytes { signer.sign(domain: OperatorSigner.orderDomain, $0) })
+    // An earlier connection may have been closed while the passphrase was typed.
+    return try console.connect().ask(.word(.adoptVoters(signed: signed, reason: reason)))
+  }
+
+  func next(_ before: VotersReply, _ members: [MemberReport]) throws(Fault) -> VoterSetDescription {
     guard before.number > 0 else {
       throw Fault(.votersRefused, ["reason": "this host knows no set yet; the active world has the first one"])
     }

@@ -1,0 +1,47 @@
+package import Control
+import KeyStore
+import RathenaTree
+
+/// Installs the extension in a tree and rebuilds the map-server.
+package struct ExtensionBuild {
+  /// The whole map-server is recompiled, on one core.
+  private static let buildTime: Duration = .seconds(3 * 3_600)
+
+  private let root: String
+  private let sources: ExtensionPlan
+
+  /// Returns `nil` if the tree's map-server already has the extension.
+  package init?(root: String) throws(Fault) {
+    guard try !ExtensionBuild.isBuilt(in: root) else { return nil }
+    self.root = root
+    sources = try ExtensionPlan(installing: ExtensionSources(folder: ExtensionSources.shippedFolder), in: root)
+  }
+
+  package static func isBuilt(in root: String) throws(Fault) -> Bool {
+    try ExtensionSources.builtVersion(in: root) == ExtensionSources.protocolVersion
+  }
+
+  package var log: String { root + "/log/extension-build.log" }
+
+  package var step: String {
+    "Install the extension in src/custom and rebuild, which takes minutes: \(ExtensionPlan.rebuildCommand(root))"
+  }
+
+  package func run() throws(Fault) {
+    try sources.write()
+    try Account(ownerOf: root).run { () throws(Fault) in
+      try PrivateFile.makeFolder(root + "/log")
+      do throws(Fault) {
+        try Subprocess(["sh", "-c", ExtensionPlan.rebuildCommand(root)], output: .log(log))
+          .finish(within: ExtensionBuild.buildTime)
+      } catch {
+        throw Fault(
+          .setupFailed, ["reason": "rAthena does not build with the extension"], at: log, evidence: error.evidence,
+          notes: ["To remove its sources:  mesh-ctl rathena write \(Quoting.shell(root)) --extension --remove"])
+      }
+    }
+    guard try ExtensionBuild.isBuilt(in: root) else {
+      throw Fault(.setupFailed, ["reason": "the build has not produced a map-server with the extension"], at: log)
+    }
+  }
+}

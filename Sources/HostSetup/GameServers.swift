@@ -1,0 +1,79 @@
+package import Control
+import Glibc
+import KeyStore
+import RathenaTree
+
+/// The rAthena servers that run from a tree, apart from the mesh's own map-servers.
+package struct GameServers {
+  package enum Server: String, CaseIterable {
+    case login = "login-server"
+    case char = "char-server"
+    case map = "map-server"
+    case web = "web-server"
+  }
+
+  /// A map-server saves all players first.
+  private static let stopTime: Duration = .seconds(120)
+
+  private let root: String
+  /// The arguments that each server had when this value was made, for its restart.
+  private var arguments: [Server: [String]] = [:]
+
+  /// - Parameter root: an absolute path without links.
+  package init(root: String) throws(Fault) {
+    self.root = root
+    for server in Server.allCases { arguments[server] = try processes(of: server).first?.arguments }
+  }
+
+  /// The servers that were running when this value was made.
+  package var initiallyRunning: [Server] { Server.allCases.filter { arguments[$0] != nil } }
+  package var installed: [Server] { Server.allCases.filter { PrivateFile.exists("\(root)/\($0.rawValue)") } }
+
+  package func isRunning(_ server: Server) throws(Fault) -> Bool { try !processes(of: server).isEmpty }
+
+  /// The systemd units that would compete with this type for the servers.
+  package func services() throws(Fault) -> [String] {
+    try [Server.login, .char, .map].map(processes).joined().compactMap(\.service)
+  }
+
+  private func processes(of server: Server) throws(Fault) -> [RunningProcess] {
+    try Account.root.run {
+      RunningProcess.all().filter { process in
+        process.name == server.rawValue && process.directory == root && process.isRunning
+          && !process.arguments.contains { $0.contains("/map-servers/") }
+      }
+    }
+  }
+
+  /// Stops a server unless it has started after the last change to `files`, which are relative to the tree.
+  package func stop(_ server: Server, ifOlderThan files: [String]? = nil) throws(Fault) {
+    for process in try processes(of: server) {
+      if let files, !process.isOlder(thanAnyOf: files.map { "\(root)/\($0)" }) { continue }
+      try process.stop(within: GameServers.stopTime)
+      unlink(processFile(of: server))
+    }
+  }
+
+  /// Starts a server as the tree's owner, unless it is running. Returns once a char-server accepts connections.
+  package func start(_ server: Server) throws(Fault) {
+    guard try !isRunning(server) else { return }
+    let process = try Account(ownerOf: root).run { () throws(Fault) in
+      try PrivateFile.makeFolder(root + "/log")
+      let process = try Subprocess(
+        ["./" + server.rawValue] + (arguments[server] ?? []), in: root,
+        output: .log("\(root)/log/\(server.rawValue).log"), isDetached: true)
+      // `athena-start` finds its servers by this file.
+      try TreeWriter.write(Array("\(process.identifier)\n".utf8), to: processFile(of: server), mode: 0o644)
+      return process
+    }
+    guard server == .char else { return }
+    let address = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)["bind_ip"]?.value
+    let port = try CharServerSettings(of: root).port
+    let hasAnswered = Polling.wait(upTo: .seconds(120), every: .milliseconds(250)) {
+      process.status != nil || Reachability.failure(host: address ?? "127.0.0.1", port: port) == nil
+    }
+    guard hasAnswered, process.status == nil else { throw process.failure(hasAnswered ? nil : "does not listen") }
+  }
+
+  private func processFile(of server: Server) -> String { "\(root)/.\(server.rawValue).pid" }
+}

@@ -1,0 +1,78 @@
+package import Control
+import Glibc
+package import KeyStore
+import RathenaTree
+
+/// Starts and stops this machine's node: through the package's systemd unit if that is usable, otherwise detached.
+package struct NodeService {
+  /// As in the unit: the node first moves its players and shards.
+  private static let stopTime: Duration = .seconds(120)
+  private static let startTime: Duration = .seconds(90)
+  private static let userFile: String = "/etc/systemd/system/\(SystemInstallation.unit).d/user.conf"
+
+  private let directory: String
+  private let socket: String
+  private let options: [String]
+
+  /// - Parameter options: `--dir` and `--config`, for a detached node.
+  package init(directory: String, socket: String, options: [String]) {
+    (self.directory, self.socket, self.options) = (directory, socket, options)
+  }
+
+  /// The test of sd_booted(3).
+  static var hasSystemd: Bool { PrivateFile.exists("/run/systemd/system") }
+
+  package var isPackaged: Bool { SystemInstallation.isRunning && directory == SystemInstallation.folder }
+  package var usesSystemd: Bool { isPackaged && NodeService.hasSystemd }
+  package var log: String { usesSystemd ? "journalctl -u \(SystemInstallation.unit)" : directory + "/node.log" }
+
+  package var method: String {
+    usesSystemd
+      ? "through systemd (\(SystemInstallation.unit)), also at boot" : "detached, without systemd; not at boot"
+  }
+
+  package var status: StatusReply? { try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status) }
+  private var process: RunningProcess? { status.map { RunningProcess(identifier: Int32(clamping: $0.own.processId)) } }
+
+  /// Gives the package's folder and unit to the user who owns the rAthena tree, and acts as that user from now on.
+  package func assign(to account: Account) throws(Fault) {
+    guard isPackaged, try Account(ownerOf: directory).user != account.user else { return }
+    try stop()
+    try Account.root.run { () throws(Fault) in
+      let text = "[Service]\nUser=\(account.name.replacing("%", with: "%%"))\n"
+      try TreeWriter.write(Array(text.utf8), to: NodeService.userFile, mode: 0o644)
+      // The folder itself changes last, so an interrupted run is repeated.
+      try Subprocess(["chown", "-hR", "\(account.user):\(account.group)", directory], output: .standardError)
+        .finish(within: .seconds(600))
+    }
+    if usesSystemd { try systemctl("daemon-reload") }
+    account.adopt()
+  }
+
+  /// Starts the node, or restarts it if one of `files` has changed since its start.
+  package func start(afterChangesTo files: [String]) throws(Fault) {
+    if usesSystemd { try systemctl("enable", "--quiet", SystemInstallation.unit) }
+    if process?.isOlder(thanAnyOf: files) == false { return }
+    try stop()
+    if usesSystemd { return try systemctl("start", SystemInstallation.unit) }
+    let node = try Subprocess([ProgramFolder.path + "/mesh-node"] + options, output: .log(log), isDetached: true)
+    let hasAnswered = Polling.wait(upTo: NodeService.startTime) { node.status != nil || status != nil }
+    guard hasAnswered, node.status == nil else { throw node.failure(hasAnswered ? nil : "does not answer") }
+  }
+
+  package func stop() throws(Fault) {
+    if usesSystemd { try systemctl("stop", SystemInstallation.unit) }
+    try process?.stop(within: NodeService.stopTime)
+  }
+
+  package func stopAndDisable() throws(Fault) {
+    try stop()
+    if usesSystemd { try systemctl("disable", "--quiet", SystemInstallation.unit) }
+  }
+
+  private func systemctl(_ words: String...) throws(Fault) {
+    try Account.root.run { () throws(Fault) in
+      try Subprocess(["systemctl"] + words, output: .standardError).finish(within: NodeService.stopTime + .seconds(30))
+    }
+  }
+}

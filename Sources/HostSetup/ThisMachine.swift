@@ -1,0 +1,58 @@
+package import Configuration
+import Glibc
+import SecureChannel
+package import Wire
+
+/// What a set-up derives from the machine on which it runs.
+package struct ThisMachine {
+  package let cores: Int
+  package let memoryBytes: UInt64
+
+  package init(
+    cores: Int = sysconf(Int32(_SC_NPROCESSORS_ONLN)),
+    memoryBytes: UInt64 = UInt64(sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE)))
+  ) {
+    (self.cores, self.memoryBytes) = (cores, memoryBytes)
+  }
+
+  /// Without the extension only a single shard behaves like one map-server. With it, home must still be able to run all
+  /// shards alone, and more than 12 spread the load no better.
+  package func shardCount(hasExtension: Bool) -> Int {
+    hasExtension ? max(1, min(12, 2 * cores, Int(memoryBytes / 2_000_000_000))) : 1
+  }
+
+  /// The `host_requirements` that this machine misses, with values that it meets. It already runs the game.
+  package func lowered(_ requirements: Settings.HostRequirements) -> [(key: String, value: String)] {
+    let tenths = min(20, memoryBytes / 100_000_000)
+    return (cores < requirements.cpuCores ? [("host_requirements.min_cpu_cores", "1")] : [])
+      + (memoryBytes < requirements.memoryBytes
+        ? [("host_requirements.min_memory_gb", "\(tenths / 10).\(tenths % 10)")] : [])
+  }
+
+  /// The first label of the host name, as a valid name for the mesh.
+  package static var name: String {
+    var bytes = [CChar](repeating: 0, count: 256)
+    gethostname(&bytes, bytes.count - 1)
+    let label = bytes.map(UInt8.init(bitPattern:)).prefix { $0 != 0 && $0 != UInt8(ascii: ".") }.prefix(MeshName.limit)
+    let valid = String(decoding: label, as: UTF8.self).lowercased().utf8.filter { MeshName.isValid([$0]) }
+    return valid.isEmpty ? "host" : String(decoding: valid, as: UTF8.self)
+  }
+
+  /// The address from which this machine would speak to a far one. Nothing is sent: connecting a UDP socket only asks the
+  /// routing table. 192.0.2.1 is an address for documents (RFC 5737).
+  package static func outgoingAddress(port: UInt16 = 0) -> Endpoint? {
+    let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+    defer { if descriptor >= 0 { close(descriptor) } }
+    var address = sockaddr_in()
+    address.sin_family = sa_family_t(AF_INET)
+    address.sin_port = UInt16(9).bigEndian
+    address.sin_addr.s_addr = UInt32(0xc000_0201).bigEndian
+    var size = socklen_t(MemoryLayout<sockaddr_in>.size)
+    let found = withUnsafeMutablePointer(to: &address) { pointer in
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        descriptor >= 0 && connect(descriptor, $0, size) == 0 && getsockname(descriptor, $0, &size) == 0
+      }
+    }
+    return found ? Endpoint(ipv4: UInt32(bigEndian: address.sin_addr.s_addr), port: port) : nil
+  }
+}

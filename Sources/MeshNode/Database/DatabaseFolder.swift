@@ -1,0 +1,107 @@
+import Configuration
+import Control
+import Glibc
+import Hashing
+import KeyStore
+import RathenaTree
+
+/// The files of a host's private MariaDB server, and the commands that work on them. All methods block.
+///
+/// ```
+/// data/database/    0700
+///   data/           MariaDB's files and its socket
+///   schema          exists once the tables are complete
+///   dump            the hash of the dump that was loaded last
+///   server.log
+/// ```
+struct DatabaseFolder {
+  private static let commandTime: Duration = .seconds(600)
+  /// Relative paths keep the socket's name short, and the folder's name out of MariaDB's shell script.
+  private static let options: [String] =
+    ["--no-defaults", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=8M", "--skip-name-resolve"]
+    + (geteuid() == 0 ? ["--user=root"] : [])
+  private static let client: [String] = [
+    PrivateTables.clientProgram, "--no-defaults", "--socket=data/socket", "--batch", "--binary-mode",
+    "--local-infile=0",
+  ]
+
+  let path: String
+  let port: UInt16
+
+  private var log: String { path + "/server.log" }
+  private var administrator: String { Account.current.name }
+
+  /// Creates the system tables if they are missing, and starts the server.
+  func startServer() throws(Fault) -> Subprocess {
+    try PrivateFile.makeFolder(path + "/tmp")
+    rename(log, log + ".1")
+    if !PrivateFile.exists(path + "/data") {
+      try run(["rm", "-rf", "new", "schema", "dump"])
+      try run(
+        [PrivateTables.installProgram] + DatabaseFolder.options + [
+          "--datadir=./new", "--tmpdir=.", "--skip-test-db", "--auth-root-socket-user=\(administrator)",
+        ])
+      try run(["mv", "new", "data"])
+    }
+    // The signal stops the server in order even if the node is killed.
+    let words =
+      ["setpriv", "--pdeathsig", "TERM", PrivateTables.serverProgram] + DatabaseFolder.options + [
+        "--datadir=./data", "--tmpdir=../tmp", "--socket=./socket", "--pid-file=server.pid", "--bind-address=127.0.0.1",
+        "--port=\(port)", "--local-infile=0", "--myisam-recover-options=FORCE", "--max-connections=500",
+      ]
+    return try Subprocess(words, in: path, output: .log(log), isDetached: true)
+  }
+
+  var isAnswering: Bool {
+    let words = DatabaseFolder.client + ["--user=\(administrator)", "--execute=DO 1"]
+    return (try? Subprocess(words, in: path, output: .log("/dev/null")).finish(within: .seconds(10))) != nil
+  }
+
+  /// Loads what is missing. The map-servers' account comes last, so that none of them sees a partial database.
+  func provision(_ tables: PrivateTables, password: String) throws(Fault) {
+    let account = "'\(PrivateTables.user)'@'127.0.0.1'"
+    if !PrivateFile.exists(path + "/schema") {
+      try administer("DROP USER IF EXISTS \(account); CREATE OR REPLACE DATABASE \(PrivateTables.database);")
+      try load(tables.schemaFiles)
+      try PrivateFile.replace(path + "/schema", with: [])
+    }
+    if let dump = tables.dump, case .found(_, let bytes) = SystemFiles().read(dump, limit: 1 << 30) {
+      let hash = bytes.withUnsafeBytes { Digest(of: $0) }.withBytes { Array($0) }
+      if try PrivateFile.read(path + "/dump", limit: hash.count, { Array($0) }) != hash {
+        try administer("DROP USER IF EXISTS \(account);")
+        try load([dump])
+        try PrivateFile.replace(path + "/dump", with: hash)
+      }
+    }
+    try administer(
+      """
+      EXECUTE IMMEDIATE CONCAT("CREATE OR REPLACE USER \(account) IDENTIFIED BY PASSWORD '",
+        PASSWORD(\(Quoting.sqlBytes(password.utf8))), "'");
+      GRANT ALL ON \(PrivateTables.database).* TO \(account);
+      """)
+  }
+
+  /// The files come from the operator, so they run with rights on the game's database only.
+  private func load(_ files: [String]) throws(Fault) {
+    let loader = "'mesh-loader'@'localhost'"
+    try administer("CREATE OR REPLACE USER \(loader); GRANT ALL ON \(PrivateTables.database).* TO \(loader);")
+    for file in files { try run(DatabaseFolder.client + ["--user=mesh-loader", PrivateTables.database], input: file) }
+    try administer("DROP USER \(loader);")
+  }
+
+  private func administer(_ statements: String) throws(Fault) {
+    let file = path + "/statements.sql"
+    try PrivateFile.replace(file, with: Array(statements.utf8))
+    defer { unlink(file) }
+    try run(DatabaseFolder.client + ["--user=\(administrator)"], input: file)
+  }
+
+  private func run(_ words: [String], input: String = "/dev/null") throws(Fault) {
+    let descriptor = open(input, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else {
+      throw Fault(.cannotRead, ["file": input, "reason": String(cString: strerror(errno))], at: input)
+    }
+    defer { close(descriptor) }
+    try Subprocess(words, in: path, input: descriptor, output: .log(log)).finish(within: DatabaseFolder.commandTime)
+  }
+}

@@ -1,0 +1,95 @@
+import Configuration
+import Control
+import Glibc
+import KeyStore
+import Logging
+import RathenaTree
+import Synchronization
+
+/// Keeps the MariaDB server of `supervisor.database_port` running. It has a thread of its own, because the server must
+/// be ready before the node's loop starts map-servers, and must outlive the last of them.
+final class PrivateDatabase: Sendable {
+  private struct State {
+    var hasTried: Bool = false
+    var isStopping: Bool = false
+    var hasStopped: Bool = false
+  }
+
+  /// Below the 90 s that systemd waits for a service.
+  private static let startTime: Duration = .seconds(60)
+  private static let stopTime: Duration = .seconds(20)
+  private static let longestPause: Duration = .seconds(30)
+
+  private let supervisor: Settings.Supervisor
+  private let folder: DatabaseFolder
+  private let log: Logger
+  private let state: Mutex<State> = Mutex(State())
+
+  /// Waits for the first attempt. After a failure the node still starts, as it also votes and holds replicas.
+  init?(_ settings: Settings, log: Logger) throws(Fault) {
+    supervisor = settings.supervisor
+    guard supervisor.databasePort != 0, !supervisor.rathenaDirectory.isEmpty else { return nil }
+    folder = DatabaseFolder(path: settings.node.dataDirectory + "/database", port: UInt16(supervisor.databasePort))
+    self.log = log
+    var thread = pthread_t()
+    let result = pthread_create(
+      &thread, nil,
+      { argument in
+        argument.map { Unmanaged<PrivateDatabase>.fromOpaque($0).takeRetainedValue() }?.supervise()
+        return nil
+      }, Unmanaged.passRetained(self).toOpaque())
+    guard result == 0 else { throw Fault(.privateDatabaseDown, ["reason": String(cString: strerror(result))]) }
+    pthread_detach(thread)
+    _ = Polling.wait(upTo: PrivateDatabase.startTime) { state.withLock { $0.hasTried } }
+  }
+
+  func stop() {
+    state.withLock { $0.isStopping = true }
+    _ = Polling.wait(upTo: PrivateDatabase.stopTime) { state.withLock { $0.hasStopped } }
+  }
+
+  private var isStopping: Bool { state.withLock { $0.isStopping } }
+
+  private func supervise() {
+    var pause: Duration = .seconds(1)
+    while !isStopping {
+      let start = ContinuousClock.now
+      do throws(Fault) {
+        try runServer()
+      } catch {
+        let fault = Fault(.privateDatabaseDown, ["reason": error.sentence])
+        let evidence = (error.evidence + error.notes).joined(separator: "; ")
+        log.error(
+          "\(fault.sentence)", metadata: ["event": "database.down", "code": "\(fault.code)", "evidence": "\(evidence)"])
+      }
+      state.withLock { $0.hasTried = true }
+      if ContinuousClock.now - start > PrivateDatabase.longestPause { pause = .seconds(1) }
+      _ = Polling.wait(upTo: pause, every: .milliseconds(200)) { isStopping }
+      pause = min(pause * 2, PrivateDatabase.longestPause)
+    }
+    state.withLock { $0.hasStopped = true }
+  }
+
+  /// Returns when the node stops.
+  private func runServer() throws(Fault) {
+    let tables = try PrivateTables(
+      of: supervisor.rathenaDirectory, interConfiguration: supervisor.interConfiguration, port: folder.port)
+    guard let password = tables.password else {
+      throw Fault(.setupFailed, ["reason": "the tree's map_server_port is not \(folder.port); repeat `mesh-ctl join`"])
+    }
+    let server = try folder.startServer()
+    defer { server.stop(within: PrivateDatabase.stopTime) }
+    func isOver() -> Bool { isStopping || server.status != nil }
+    // Recovery after a crash can take minutes.
+    guard Polling.wait(upTo: .seconds(600), every: .milliseconds(200), until: { isOver() || folder.isAnswering }) else {
+      throw server.failure("does not answer")
+    }
+    if !isOver() {
+      try folder.provision(tables, password: password)
+      log.notice("the private database is ready on 127.0.0.1:\(folder.port)", metadata: ["event": "database.ready"])
+      state.withLock { $0.hasTried = true }
+    }
+    while !isOver() { usleep(250_000) }
+    if !isStopping { throw Fault(.setupFailed, ["reason": "mariadbd has ended"], evidence: server.failure().evidence) }
+  }
+}

@@ -1,0 +1,19 @@
+package import Control
+
+/// What a set-up needs to know of the char-server's configuration.
+package struct CharServerSettings {
+  package let port: UInt16
+  /// The address that players are sent to, unless it is missing or of no use to players on other machines.
+  package let publicAddress: String?
+  /// The password that the mesh has written; `nil` in a plain rAthena.
+  package let managedPassword: String?
+
+  package init(of root: String) throws(Fault) {
+    try TreeFiles.requireTree(root)
+    let configuration = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)
+    port = configuration["char_port"]?.port ?? TreeCheck.stockPort
+    let address = configuration["char_ip"]?.value
+    publicAddress = address.flatMap { [.internet, .localNetwork].contains(AddressScope($0)) ? $0 : nil }
+    managedPassword = configuration.all("passwd").last(where: \.isManaged)?.value
+  }
+}

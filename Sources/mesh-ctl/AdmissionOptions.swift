@@ -1,0 +1,51 @@
+import ArgumentParser
+import Control
+import Enrolment
+import SecureChannel
+import Wire
+
+/// What `admit` and `invite` put into a host's certificate and welcome.
+struct AdmissionOptions: ParsableArguments {
+  @Option(
+    name: .customLong("class"),
+    help: ArgumentHelp(
+      "Trust class: 0 operator's machine, 1 vetted, 2 volunteer (owns no shards by default).", valueName: "0-2"))
+  var trustClass: UInt8 = 1
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "Roles: host, bridge, observer, home, door. (default: host,door in class 0, otherwise host)", valueName: "list"))
+  var roles: RoleList?
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "Account id of the machine's owner; 0 is the operator. Replicas are spread across contributors.",
+      valueName: "account"))
+  var contributor: UInt32 = 0
+
+  @Option(name: .long, help: ArgumentHelp("Maximum placement weight, 1 to 64; 0 means no cap.", valueName: "0-64"))
+  var weightCap: UInt16 = 0
+
+  @OptionGroup var lifetime: LifetimeOptions
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "Address at which new hosts reach this host, overriding the node's own.", valueName: "address:port"))
+  var peer: EndpointArgument?
+
+  func validate() throws {
+    guard trustClass <= Certificate.trustClassLimit else { throw ValidationError("--class is 0, 1 or 2.") }
+    guard weightCap <= Certificate.capacityLimit else { throw ValidationError("--weight-cap is 0 to 64.") }
+  }
+
+  func terms(_ console: Console) throws(Fault) -> Invitation.Terms {
+    // A door can read and act for its players, so only the operator's machines get that role unasked.
+    Invitation.Terms(
+      roles: roles?.roles ?? (trustClass == 0 ? [.host, .door] : .host), trustClass: trustClass,
+      contributor: contributor, capacity: weightCap, lifetime: try console.certificateLifetime(lifetime.days),
+      isLimited: lifetime.days != nil)
+  }
+}

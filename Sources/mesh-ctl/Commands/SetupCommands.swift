@@ -1,0 +1,163 @@
+import ArgumentParser
+import Control
+import Enrolment
+
+struct SetupCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "setup", abstract: "Put this machine's rAthena on the mesh, or return to plain rAthena.",
+    discussion: """
+        mesh-ctl setup /srv/rathena --extension
+        mesh-ctl setup /srv/rathena --address ro.example.org --set network.profile=wan
+        mesh-ctl setup --undo
+
+      Shows a plan and asks once. Creates the network and the world, configures rAthena, restarts its login-server and \
+      char-server, replaces its map-server and starts the node. Players are disconnected once. The command can be \
+      repeated, also after an interruption. Settings given with --set are kept.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+  @OptionGroup var operatorOptions: OperatorOptions
+
+  @Argument(help: ArgumentHelp("The built rAthena tree (default: that of the last run).", valueName: "folder"))
+  var root: String?
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "The IPv4 address or DNS name at which players and hosts reach this machine (default: rAthena's char_ip).",
+      valueName: "address"))
+  var address: PublicAddressArgument?
+
+  @Flag(name: .customLong("extension"), help: "Install the extension and rebuild the map-server.")
+  var buildsExtension: Bool = false
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "auto N, per-map, or a shard file (default: one shard, or several with the extension).", valueName: "rule"))
+  var shards: String?
+
+  @Option(name: .long, help: ArgumentHelp("The name of a new network.", valueName: "name"))
+  var network: NameArgument = NameArgument("rathena")
+
+  @Option(name: .long, help: ArgumentHelp("The name of this host in a new network.", valueName: "host"))
+  var name: NameArgument = NameArgument("home")
+
+  @Flag(name: .long, help: "Do not stop or start rAthena's servers.")
+  var noRestart: Bool = false
+
+  @Flag(name: .long, help: "Stop the node and restore rAthena, at home or on another host. Keys and data are kept.")
+  var undo: Bool = false
+
+  func validate() throws {
+    guard shards.map({ ShardRuleArgument(argument: $0) != nil }) ?? true else {
+      throw ValidationError("--shards is auto N, per-map, or a shard file.")
+    }
+    guard !undo || address == nil && shards == nil && !buildsExtension else {
+      throw ValidationError("--undo takes no --address, --shards or --extension.")
+    }
+  }
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let node = try LocalNode(command: "setup", console)
+      let plan: any SetupPlan = undo ? try SetupRemoval(self, node, console) : try HomeSetup(self, node, console)
+      return try plan.run(order, command: "setup", console)
+    }
+  }
+}
+
+struct InviteCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "invite", abstract: "Print a single-use token with which a new host joins.",
+    discussion: """
+        mesh-ctl invite --class 0
+        mesh-ctl invite --contributor 2000113 --for 12h
+        mesh-ctl invite --cancel
+
+      Needs the operator key. A background process keeps the key unlocked until the token is used or expires. The new \
+      host connects to the third port of the range (7002, TCP). Whoever has the token can join, so send it privately. \
+      Read docs/manual/security.md before inviting another person's machine.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var operatorOptions: OperatorOptions
+  @OptionGroup var admission: AdmissionOptions
+
+  @Option(name: .customLong("for"), help: ArgumentHelp("How long the token is valid, up to 24h.", valueName: "time"))
+  var validity: Span = Span(.seconds(3_600))
+
+  @Flag(name: .long, help: "Make all tokens invalid and lock the operator key. Hosts that have joined stay.")
+  var cancel: Bool = false
+
+  /// This is the background process.
+  @Flag(name: .long, help: .private)
+  var serve: Bool = false
+
+  func validate() throws {
+    guard (1...86_400).contains(validity.seconds) else { throw ValidationError("--for is 1s to 24h.") }
+  }
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      if cancel { return try Inviter.cancel(console) }
+      guard serve else { return try InviterProcess.start(self, console) }
+      try InviterProcess.run(self, console)
+      return .ok
+    }
+  }
+}
+
+struct JoinCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "join", abstract: "Join a network with a token from `mesh-ctl invite`, and start the node.",
+    discussion: """
+        mesh-ctl join TOKEN --rathena /srv/rathena
+        mesh-ctl join TOKEN --name prt-2 --address 198.51.100.5
+
+      With --rathena, shows a plan and asks once; the node then runs map-servers and a private MariaDB server for them. \
+      Without it, the host holds replicas only. This host can repeat the command with the same token, also after an \
+      interruption. Settings given with --set are kept.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+
+  @Argument(help: "The token, or - to read it from standard input.")
+  var token: String
+
+  @Option(name: .long, help: ArgumentHelp("This host's built copy of the rAthena tree.", valueName: "folder"))
+  var rathena: String?
+
+  @Option(name: .long, help: ArgumentHelp("The name of this host (default: the machine's).", valueName: "host"))
+  var name: NameArgument?
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "The IPv4 address or DNS name at which others reach this machine (default: as other hosts see it).",
+      valueName: "address"))
+  var address: PublicAddressArgument?
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let text = token == "-" ? sequence(state: ()) { _ in readLine() }.prefix(16).joined() : token
+      let invitation = try InvitationToken(text: text)
+      let plan = try HostJoin(self, invitation, LocalNode(command: "join", console), console)
+      return try plan.run(order, command: "join", console)
+    }
+  }
+}
+
+/// An IPv4 address or a DNS name, without a port.
+struct PublicAddressArgument: ExpressibleByArgument {
+  let text: String
+
+  init?(argument: String) {
+    guard (1...253).contains(argument.count),
+      argument.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "-") })
+    else { return nil }
+    text = argument
+  }
+}

@@ -1,0 +1,192 @@
+import Configuration
+import Control
+import Enrolment
+import HostSetup
+import KeyStore
+import RathenaTree
+import SecureChannel
+import Wire
+
+/// `mesh-ctl setup`. Everything slow happens while plain rAthena still runs; only `switchOver` touches the game.
+struct HomeSetup: SetupPlan {
+  /// Map-servers load two at a time, for some ten seconds each.
+  private static let loadingTime: Duration = .seconds(600)
+
+  private let command: SetupCommand
+  private let node: LocalNode
+  private let console: Console
+  private let account: Account
+  private let tree: HomeTree
+  private let addresses: HomeAddresses
+  private let password: (text: String, file: String)
+  private let edits: HomeTree.Edits
+  private let extensionBuild: ExtensionBuild?
+  let steps: [String]
+
+  init(_ command: SetupCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
+    (self.command, self.node, self.console) = (command, node, console)
+    guard let root = try node.tree(command.root) else {
+      throw Fault(.setupBlocked, ["reason": "the folder of rAthena is missing", "command": "setup"])
+    }
+    let (files, settings) = (node.keyring.files, node.settings)
+    let hasNetwork = files.hasNetwork
+    if hasNetwork, try !files.certificate().roles.contains(.bridge) {
+      throw Fault(.setupBlocked, ["reason": "this host has joined another machine's network", "command": "setup"])
+    }
+    let configured = settings.bridge.passwordFile
+    let file = try LocalNode.absolute(configured.isEmpty ? files.folder.keys + "/char-link" : configured)
+    let stored = try RathenaWriteCommand.knownPassword(file)
+    account = try node.account(for: root)
+
+    let folderOwner = Account.current
+    account.adopt()
+    defer { folderOwner.adopt() }
+    tree = try HomeTree(root: root, managesServers: !command.noRestart)
+    addresses = try HomeAddresses(given: command.address?.text, root: root, settings: settings)
+    let fresh = try RathenaWriteCommand.newPassword()
+    password = (stored ?? tree.charServer.managedPassword ?? fresh, file)
+    console.say("checking \(root) ...")
+    try tree.check(password: password.text)
+    try tree.checkGame(settings)
+    edits = try tree.edits(address: addresses.name, password: password.text, passwordFile: file)
+    extensionBuild = command.buildsExtension ? try ExtensionBuild(root: root) : nil
+
+    var steps: [String] = []
+    if !hasNetwork {
+      steps.append(
+        "Create the network \(command.network.text) and a passphrase-protected operator key in \(node.directory)")
+    }
+    steps += extensionBuild.map { [$0.step] } ?? []
+    steps += ThisMachine().lowered(settings.hostRequirements).map {
+      "Set \($0) to \($1), so that this machine gets maps"
+    }
+    steps.append(node.startStep(as: account))
+    let hasExtension = try ExtensionBuild.isBuilt(in: root) || command.buildsExtension
+    steps.append(HomeSetup.worldStep(command.shards, hasExtension: hasExtension, isFirst: !tree.usesMesh))
+    steps += edits.steps
+    if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
+    if !command.noRestart {
+      steps.append(
+        edits.steps.isEmpty
+          ? "Start login-server, char-server and web-server where they are not running"
+          : "Stop the map-server, and restart login-server and char-server. This disconnects all players once")
+    }
+    steps.append("Serve players at \(addresses.name), through the char door on \(addresses.charDoor.host)")
+    self.steps = steps
+  }
+
+  private static func worldStep(_ shards: String?, hasExtension: Bool, isFirst: Bool) -> String {
+    if let shards { return "Publish a world with the shards `\(shards)`" }
+    guard isFirst else { return "Publish a new world if the tree has changed or the world expires soon" }
+    return hasExtension
+      ? "Publish a world with up to \(Plural.of(ThisMachine().shardCount(hasExtension: true), "shard")), "
+        + "which the extension joins into one game"
+      : "Publish a world with one shard, because the map-server lacks the extension (see --extension)"
+  }
+
+  func apply() throws(Fault) -> (result: String, notes: [String]) {
+    try node.service.assign(to: account)
+    var signer = try foundNetwork()
+    let network = try node.keyring.files.network()
+    if let extensionBuild {
+      console.say("building the extension (log: \(extensionBuild.log)) ...")
+      try extensionBuild.run()
+    }
+    var configuration = node.configuration
+    if addresses.name != node.settings.network.advertised?.host {
+      let port = node.settings.network.advertised?.port.map { ":\($0)" } ?? ""
+      configuration.set("network.advertise", text: addresses.name + port)
+    }
+    for (key, value) in ThisMachine().lowered(node.settings.hostRequirements) { configuration.set(key, value) }
+    if !tree.usesMesh { configuration.removeGame() }
+    try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])
+    let world = HomeWorld(root: tree.root, shards: command.shards, node: node, console: console)
+    let worldFile = try world.publish(of: network) { () throws(Fault) in
+      if let signer { return signer }
+      return try node.keyring.withOperator(command.operatorOptions, of: network, command: "setup", console) { $0 }
+    }
+    signer = nil
+    try switchOver(configuration)
+    return try report(worldFile)
+  }
+
+  private func foundNetwork() throws(Fault) -> OperatorSigner? {
+    let files = node.keyring.files
+    guard !files.hasNetwork else { return nil }
+    let founding = Founding(network: command.network.text, host: command.name.text, address: addresses.mesh, days: nil)
+    return try Passphrase.with(
+      file: command.operatorOptions.passphraseFile, isNew: !files.hasOperatorKey, command: "setup", console
+    ) { passphrase throws(Fault) in try founding.make(passphrase, node.keyring, console).2 }
+  }
+
+  /// If the first switch to the mesh fails, plain rAthena is restored.
+  private func switchOver(_ withoutGame: NodeConfigurationFile) throws(Fault) {
+    var configuration = withoutGame
+    configuration.set("supervisor.rathena_dir", text: tree.root)
+    configuration.set("bridge.enable", "yes")
+    configuration.set("bridge.char_server", "127.0.0.1:\(tree.charServer.port)")
+    configuration.set("bridge.char_door", "\(addresses.charDoor.host):\(addresses.charDoor.port)")
+    configuration.set("bridge.userid", text: try ServerAccount(of: tree.root).user)
+    configuration.set("bridge.passwd_file", text: password.file)
+    if !PrivateFile.exists(password.file) { try RathenaWriteCommand.keep(password.text, in: password.file) }
+    console.say("switching to the mesh ...")
+    do throws(Fault) {
+      try LocalNode.uninterrupted { () throws(Fault) in
+        // First, so that `--undo` finds the tree whatever happens next.
+        try configuration.write()
+        // The operator may have edited the files since the plan.
+        let current = try tree.edits(address: addresses.name, password: password.text, passwordFile: password.file)
+        try tree.apply(current, running: tree.servers.installed.filter { $0 != .map })
+        try node.start(with: configuration)
+      }
+      if !command.noRestart { try waitForMaps() }
+    } catch {
+      guard !tree.usesMesh else { throw error }
+      console.say("the switch has failed; restoring plain rAthena ...")
+      var fault = error
+      do throws(Fault) {
+        try LocalNode.uninterrupted { () throws(Fault) in
+          try SetupRemoval.restore(tree, running: tree.servers.initiallyRunning, node, withoutGame)
+        }
+        fault.notes.append("Plain rAthena is restored, with the servers that were running.")
+      } catch {
+        fault.notes.append("Restoring plain rAthena has failed too: \(error.sentence). Run `mesh-ctl setup --undo`.")
+      }
+      throw fault
+    }
+  }
+
+  private func waitForMaps() throws(Fault) {
+    console.say("waiting for the map-servers to load ...")
+    try node.wait(for: "the map-servers", upTo: HomeSetup.loadingTime, .bridge(.status)) { (reply: BridgeReply) in
+      let isServing = reply.maps.map { $0.world > 0 && $0.announced + $0.leftOut >= $0.world } ?? false
+      let waiting = reply.servers.first { $0.state == .missing || $0.state == .starting }
+      let hasAll = Set(reply.servers.map(\.shard)) == Set(reply.servers.filter { $0.state == .serving }.map(\.shard))
+      guard !isServing || !hasAll || reply.charServer?.linked != true else { return nil }
+      return reply.verdict.sentence + (waiting?.why.map { ": " + $0 } ?? "")
+    }
+  }
+
+  private func report(_ worldFile: String?) throws(Fault) -> (result: String, notes: [String]) {
+    let settings = try console.setup().settings
+    let (mesh, door) = (Int(addresses.mesh.port), settings.network.doorPort)
+    var notes = [
+      node.startNote,
+      "Open these ports besides rAthena's own: \(mesh) UDP and TCP (hosts), \(door == 0 ? mesh + 1 : door) TCP (players), "
+        + "\(mesh + Int(EnrolmentListener.portOffset)) TCP (invitations).",
+      "\(command.noRestart ? "Now, and at" : "At") boot, start login-server, char-server and web-server, but no map-server.",
+      "Back up \(node.keyring.files.folder.keys)\(worldFile.map { " and " + $0 } ?? "").",
+    ]
+    if try !ExtensionBuild.isBuilt(in: tree.root) {
+      notes.append("warning: without the extension, each failover resets monsters, ground items and instances")
+    }
+    if try tree.servers.isRunning(.map) {
+      notes.append("warning: something has restarted the plain map-server; stop both, as the mesh runs its own")
+    }
+    let warnings = tree.warnings(settings)
+    notes += warnings + (warnings.isEmpty ? [] : ["For remedies:  mesh-ctl rathena check \(Quoting.shell(tree.root))"])
+    notes.append("To add a machine of your own:  mesh-ctl invite --class 0")
+    let state = command.noRestart ? "is set up for the mesh" : "runs on the mesh, and players can log in"
+    return ("rAthena \(state) at \(addresses.name)", notes)
+  }
+}

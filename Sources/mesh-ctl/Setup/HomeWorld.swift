@@ -1,0 +1,76 @@
+import ArgumentParser
+import Configuration
+import Control
+import HostSetup
+import KeyStore
+import RathenaTree
+import SecureChannel
+import WorldData
+
+/// Gives the mesh a world that matches home's tree.
+struct HomeWorld {
+  let root: String
+  /// `--shards`; `nil` keeps the layout, or chooses the first one.
+  let shards: String?
+  let node: LocalNode
+  let console: Console
+
+  /// Does nothing if the active world still fits. Returns the file of a new one.
+  func publish(of network: Network, signer: () throws(Fault) -> OperatorSigner) throws(Fault) -> String? {
+    let stored: WorldReply = try console.connect().ask(.world(.show))
+    let before = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
+    if let before, shards == nil, try fits(before) { return nil }
+    console.say("building the world ...")
+    let count = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
+    var built = try build(shards ?? "auto \(count)", after: before, network)
+    if shards == nil, before == nil, count > 1, let cut = built.report?.cut.first {
+      console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
+      built = try build("auto 1", after: nil, network)
+    }
+    if shards != nil, let report = built.report { console.say(ScriptReportScreen.text(report, isComplete: false)) }
+    let key = try signer()
+    let document: SignedWorld
+    do throws(World.Flaw) {
+      document = try key.sign(built.world)
+    } catch {
+      throw Fault(.worldInput, ["reason": error.cause])
+    }
+    guard let bundle = WorldBundle(document, objects: built.objects) else {
+      preconditionFailure("a builder gives the object of every map")
+    }
+    let path = "\(node.directory)/\(network.name)-\(built.world.version).world"
+    try WorldFile.write(bundle.bytes, to: path)
+    _ = try WorldPublishCommand.publish(path, console)
+    return path
+  }
+
+  private func fits(_ world: World) throws(Fault) -> Bool {
+    guard world.tree != nil, world.term(at: console.now.seconds) == .valid else { return false }
+    return try console.difference(of: root, from: world) == nil
+  }
+
+  private func build(_ rule: String, after before: World?, _ network: Network) throws(Fault)
+    -> (world: World, objects: [MapObject], report: ScriptReport?)
+  {
+    guard var command = try? WorldBuildCommand.parse(["--rathena=\(root)", "--shards=\(rule)"]) else {
+      preconditionFailure("the shard rule was validated")
+    }
+    command.regroup = shards != nil
+    if before == nil {
+      // Home alone; `invite` adds voters when their hosts are there.
+      let own: WorldReply = try console.connect().ask(.world(.show))
+      command.voter = VoterArgument(argument: own.voter).map { [$0] } ?? []
+    }
+    return try command.build(after: before, network, node.keyring, console)
+  }
+}
+
+extension Console {
+  /// The first way in which a tree differs from a world's.
+  func difference(of root: String, from world: World) throws(Fault) -> String? {
+    guard let wanted = world.tree else { return nil }
+    var tree = try WorldTree(reading: root, interConfiguration: setup().settings.supervisor.interConfiguration)
+    tree.profile = try BuildProbe(root: root).measure().profile
+    return tree.mismatches(with: wanted).first?.sentence
+  }
+}

@@ -1,0 +1,103 @@
+import Configuration
+import Control
+import Glibc
+import HostSetup
+import KeyStore
+import SecureChannel
+
+/// This machine's node, as it was before `setup` or `join` changed anything.
+struct LocalNode {
+  let directory: String
+  let settings: Settings
+  let keyring: Keyring
+  let service: NodeService
+  let configuration: NodeConfigurationFile
+  private let command: String
+  private let console: Console
+
+  init(command: String, _ console: Console) throws(Fault) {
+    (self.command, self.console) = (command, console)
+    let setup = try console.setup()
+    settings = setup.settings
+    directory = try LocalNode.absolute(console.nodeDirectory)
+    let named = [("--dir", console.options.dir), ("--config", console.options.config)]
+    service = NodeService(
+      directory: directory, socket: setup.folder.controlSocket,
+      options: named.flatMap { option, value in value.map { [option, $0] } ?? [] })
+    guard !service.isPackaged || Account.startedAsRoot else {
+      throw Fault(
+        .setupBlocked, ["reason": "the package's node needs root to be set up", "command": command],
+        notes: ["Use sudo, or give --dir FOLDER for a node of your own user."])
+    }
+    keyring = try Keyring(console)
+    var configuration = try NodeConfigurationFile(
+      directory: directory, configuration: setup.configuration, isNamed: console.options.config != nil)
+    configuration.keep(options: console.options.settings)
+    self.configuration = configuration
+  }
+
+  static func absolute(_ path: String) throws(Fault) -> String {
+    if let existing = try? PrivateFile.whole(path) { return existing }
+    return path.hasPrefix("/") ? path : try PrivateFile.whole(".") + "/" + path
+  }
+
+  /// The given tree or the configured one, as an absolute path without links.
+  func tree(_ given: String?) throws(Fault) -> String? {
+    guard
+      let path = given ?? (settings.supervisor.rathenaDirectory.isEmpty ? nil : settings.supervisor.rathenaDirectory)
+    else { return nil }
+    return try Account.root.run { () throws(Fault) in try PrivateFile.whole(path) }
+  }
+
+  /// The user that the node will run as. The package's node runs as the tree's owner.
+  func account(for root: String?) throws(Fault) -> Account {
+    guard service.isPackaged, let root else { return .current }
+    return try Account.root.run { () throws(Fault) in try Account(ownerOf: root) }
+  }
+
+  func startStep(as account: Account) -> String {
+    "Start the node as the user \(account.name), \(service.method)"
+      + (service.isPackaged && account.user == 0
+        ? ". To avoid root, first give the tree to another user, such as \(SystemInstallation.user)" : "")
+  }
+
+  /// Stores the configuration and leaves the node running with it. Returns the settings.
+  @discardableResult
+  func start(with configuration: NodeConfigurationFile, alsoAfterChangesTo files: [String] = []) throws(Fault)
+    -> Settings
+  {
+    try configuration.write()
+    console.forgetSetup()
+    let settings = try console.setup().settings
+    try service.start(afterChangesTo: [configuration.path] + files)
+    return settings
+  }
+
+  /// Asks the node until `obstacle` finds none.
+  func wait<Answer: Reply>(
+    for goal: String, upTo limit: Duration, _ request: ControlRequest, obstacle: (Answer) -> String?
+  ) throws(Fault) {
+    var last: String? = "the node does not answer"
+    let isMet = Polling.wait(upTo: limit, every: .milliseconds(200)) {
+      if let answer: Answer = try? console.connect().ask(request) { last = obstacle(answer) }
+      return last == nil
+    }
+    guard !isMet else { return }
+    throw Fault(
+      .setupFailed, ["reason": "gave up waiting for \(goal) after \(limit.shown)"],
+      evidence: [(last ?? "").printable(limit: 400)],
+      notes: ["The node's log: \(service.log)", "`mesh-ctl \(command)` can be repeated."])
+  }
+
+  var startNote: String { "The node runs \(service.method). Its log: \(service.log)" }
+
+  /// Holds back Ctrl-C and a lost terminal during steps that must not stop halfway.
+  static func uninterrupted(_ body: () throws(Fault) -> Void) throws(Fault) {
+    var (held, before) = (sigset_t(), sigset_t())
+    sigemptyset(&held)
+    for signal in [SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE] { sigaddset(&held, signal) }
+    sigprocmask(SIG_BLOCK, &held, &before)
+    defer { sigprocmask(SIG_SETMASK, &before, nil) }
+    try body()
+  }
+}

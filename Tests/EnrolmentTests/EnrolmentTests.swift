@@ -1,0 +1,201 @@
+import Configuration
+import Control
+import Enrolment
+import Glibc
+import KeyStore
+import MeshLab
+import SecureChannel
+import Testing
+import Wire
+
+/// An inviter with one invitation, without sockets.
+private final class Scene: EnrolmentAuthority {
+  let arena: SecretArena
+  let entropy: SodiumEntropy
+  let inviter: Identity
+  let signer: OperatorSigner
+  let token: InvitationToken
+  var invitation: Invitation
+  var admitted: [String] = []
+  var failsToSave = false
+
+  init() throws {
+    (arena, entropy) = (try #require(SecretArena()), try #require(SodiumEntropy()))
+    inviter = try #require(Identity(arena: arena, entropy: entropy))
+    signer = try #require(OperatorSigner(arena: arena, entropy: entropy))
+    token = InvitationToken(
+      endpoint: Endpoint(ipv4: 0x7f00_0001, port: 7_002), inviterKey: inviter.key.exchange, secret: Array(1...32),
+      network: NetworkID(rawValue: 9), networkName: "izlude", expiry: 1_000, profile: .wan, needsExtension: true)
+    invitation = Scene.invitation(secret: token.secret, expiry: 1_000, signer: signer)
+  }
+
+  static func invitation(secret: [UInt8], expiry: UInt64, signer: OperatorSigner) -> Invitation {
+    let terms = Invitation.Terms(
+      roles: .host, trustClass: 1, contributor: 7, capacity: 3, lifetime: 60, isLimited: true)
+    return Invitation(
+      secret: secret, expiry: expiry, peer: Endpoint(ipv4: 0x7f00_0001, port: 7_000), terms: terms, signer: signer)
+  }
+
+  func host() throws -> Identity { try #require(Identity(arena: arena, entropy: entropy)) }
+
+  func respond(to request: [UInt8], now: UInt64 = 999) -> [UInt8]? {
+    EnrolmentResponder(identity: inviter, arena: arena, entropy: entropy).respond(to: request, for: self, now: now)
+  }
+
+  var invitations: [Invitation] { [invitation] }
+
+  func admit(_ request: AdmissionRequest, _ invitation: Invitation) -> String {
+    admitted.append(request.name)
+    return "welcome \(admitted.count)"
+  }
+
+  func save(_ used: Invitation) throws(Fault) {
+    guard !failsToSave else { throw Fault(.cannotWrite, ["file": "store", "reason": "the disk is full"]) }
+    invitation = used
+  }
+
+  func request(from host: Identity, with given: InvitationToken? = nil, lineOf other: Identity? = nil) throws
+    -> (EnrolmentHandshake, [UInt8])
+  {
+    let token = given ?? token
+    let handshake = try #require(
+      EnrolmentHandshake(
+        secret: token.secret, identity: host, inviterKey: token.inviterKey, arena: arena, entropy: entropy))
+    let line = try AdmissionRequest.line(for: other ?? host, name: "prt-2")
+    return (handshake, try #require(handshake.request(line, secret: token.secret)))
+  }
+
+  func enrol(_ host: Identity, with token: InvitationToken? = nil, lineOf other: Identity? = nil, now: UInt64 = 999)
+    throws -> EnrolmentAnswer?
+  {
+    let (handshake, request) = try request(from: host, with: token, lineOf: other)
+    return respond(to: request, now: now).flatMap(handshake.answer(inResponse:))
+  }
+}
+
+struct EnrolmentTests {
+  @Test func aTokenAdmitsOneHostWhichMayRepeat() throws {
+    let scene = try Scene()
+    let host = try scene.host()
+    #expect(try scene.enrol(host) == .welcome("welcome 1"))
+    #expect(try scene.enrol(scene.host()) == .used)
+    scene.invitation = try Invitation(bytes: scene.invitation.bytes)
+    #expect(try scene.enrol(host) == .welcome("welcome 1"))
+    #expect(scene.admitted == ["prt-2"])
+  }
+
+  @Test func theInvitersClockDecidesExpiry() throws {
+    let scene = try Scene()
+    #expect(try scene.enrol(scene.host(), now: 1_000) == .expired)
+    #expect(scene.admitted.isEmpty)
+  }
+
+  @Test func noWelcomeLeavesBeforeTheUseIsStored() throws {
+    let scene = try Scene()
+    scene.failsToSave = true
+    guard case .refused(let reason)? = try scene.enrol(scene.host()) else { throw LabError("not refused") }
+    #expect(reason.contains("the disk is full") && scene.invitation.redemption == nil)
+  }
+
+  @Test func aHostCannotEnrolAnotherHostsKeys() throws {
+    let scene = try Scene()
+    let answer = try scene.enrol(scene.host(), lineOf: scene.host())
+    #expect(answer == .refused(reason: "the request does not prove the host's keys") && scene.admitted.isEmpty)
+  }
+
+  @Test func anotherSecretOrInviterGetsNoAnswer() throws {
+    let scene = try Scene()
+    var (otherSecret, otherInviter) = (scene.token, scene.token)
+    otherSecret.secret[0] ^= 1
+    otherInviter.inviterKey = try scene.host().key.exchange
+    for token in [otherSecret, otherInviter] {
+      #expect(scene.respond(to: try scene.request(from: scene.host(), with: token).1) == nil)
+    }
+  }
+
+  @Test func aChangedOrShortenedRequestGetsNoAnswer() throws {
+    let scene = try Scene()
+    let request = try scene.request(from: scene.host()).1
+    for index in request.indices {
+      var changed = request
+      changed[index] ^= 1
+      #expect(scene.respond(to: changed) == nil && scene.respond(to: Array(request[..<index])) == nil, "\(index)")
+    }
+  }
+
+  @Test func messagesShowNeitherTheHostNorTheWelcome() throws {
+    let scene = try Scene()
+    let host = try scene.host()
+    let request = try scene.request(from: host).1
+    let traffic = request + (try #require(scene.respond(to: request)))
+    for text in [scene.token.secret, host.key.exchange, Array("mesh-request".utf8), Array("welcome".utf8)] {
+      #expect(traffic.firstRange(of: text) == nil)
+    }
+  }
+
+  @Test func aTokenSurvivesMailAndChat() throws {
+    let token = try Scene().token
+    let (start, end) = (token.text.prefix(60), token.text.dropFirst(60))
+    for text in [
+      token.text, " \(start)\r\n  \(end)\n", "`\(token.text)`", "“\(token.text)”", "\u{feff}\(start)\u{a0}\(end)",
+    ] {
+      #expect(try InvitationToken(text: text) == token)
+    }
+  }
+
+  @Test func everyDamageToATokenIsNoticed() throws {
+    let text = try Scene().token.text
+    var damaged = [text + "A", text + text, "mesh-welcome-1:AAAA", String(repeating: "x", count: 5_000)]
+    for index in text.indices {
+      let (before, after) = (text[..<index], text[index...].dropFirst())
+      damaged += [String(before), "\(before)\(after)", "\(before)\(text[index] == "A" ? "B" : "A")\(after)"]
+    }
+    for variant in damaged {
+      #expect(#expect(throws: Fault.self) { try InvitationToken(text: variant) }?.code == "M220", "\(variant)")
+    }
+  }
+
+  @Test func theStoreKeepsOnlyTheOperatorsValidInvitationsUpToItsLimit() throws {
+    let (scene, scratch) = (try Scene(), try Lab.scratchFolder())
+    defer { Lab.removeScratch(scratch) }
+    func open(at now: UInt64) throws -> InvitationStore {
+      try InvitationStore(NodeFolder(scratch), operators: [scene.signer.key], now: now)
+    }
+    func secret(_ number: Int) -> [UInt8] { [UInt8](repeating: UInt8(number), count: 32) }
+    let store = try open(at: 0)
+    try store.save(scene.invitation)
+    try store.save(Scene.invitation(secret: secret(0), expiry: 1_000, signer: Scene().signer))
+    for number in 2..<InvitationStore.limit {
+      try store.save(Scene.invitation(secret: secret(number), expiry: 500, signer: scene.signer))
+    }
+    let extra = Scene.invitation(secret: secret(200), expiry: 500, signer: scene.signer)
+    #expect(#expect(throws: Fault.self) { try store.save(extra) }?.code == "M227")
+    #expect(try open(at: 500).invitations == [scene.invitation])
+  }
+
+  @Test func idleConnectionsDoNotKeepAHostOut() async throws {
+    try await onOwnThread {
+      let port = try Lab.freePorts(1)[0]
+      let listener = try EnrolmentListener(on: Endpoint(ipv4: 0x7f00_0001, port: port))
+      var address = sockaddr_in()
+      (address.sin_family, address.sin_port) = (sa_family_t(AF_INET), port.bigEndian)
+      address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
+      let sockets = (0...100).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0) }
+      defer { for descriptor in sockets { close(descriptor) } }
+      for descriptor in sockets {
+        let result = withUnsafeBytes(of: address) {
+          connect(descriptor, $0.bindMemory(to: sockaddr.self).baseAddress, socklen_t($0.count))
+        }
+        try #require(result == 0)
+        listener.serve { _ in nil }
+      }
+      var received = [UInt8](repeating: 0, count: 8)
+      #expect(read(sockets[0], &received, 8) == 0, "the oldest connection is closed without a byte")
+      for piece: [UInt8] in [[2], [0, 5], [6]] {
+        write(sockets[100], piece, piece.count)
+        listener.serve { $0.reversed() }
+      }
+      #expect(read(sockets[100], &received, 8) == 4 && received.prefix(4) == [2, 0, 6, 5])
+    }
+  }
+}

@@ -1,0 +1,139 @@
+import Control
+import Foundation
+import MeshLab
+import Testing
+
+extension NodeTests {
+  @Suite("Setup, invite and join", .serialized)
+  struct SetupTests {
+    @Test func fiveCommandsPutTheGameOnThreeHostsAndUndoRestoresIt() async throws {
+      try await onOwnThread {
+        guard let scene = try SetupScene(name: "five") else { return }
+        let plain = try scene.homeConfiguration()
+        try scene.succeed(0, "setup", scene.tree(0), "--yes")
+        #expect(try scene.serverPassword() + "\n" == scene.text(scene.node(0) + "/keys/char-link"))
+        #expect(scene.text(scene.tree(0) + "/conf/subnet_athena.conf").contains("\nsubnet: 255.255.0.0"))
+        // The second token is made while the first is still open.
+        let tokens = try (0..<2).map { _ in try scene.succeed(0, "invite", "--class", "0").token }
+        try scene.succeed(1, "join", tokens[0], "--name", "prt", "--rathena", scene.tree(1), "--yes")
+        let bare = try scene.succeed(2, "join", tokens[1], "--name", "pay")
+        #expect(bare.output.contains("holds replicas but runs no maps"), bare.comment)
+        try scene.expectPlayersGetIn(from: 2)
+
+        let log = scene.node(0) + "/invitations.log"
+        try #require(
+          LabClock.wait(upTo: 30) { scene.text(log).contains("the operator key is locked") }, "\(scene.text(log))")
+        #expect((scene.ask(0, .word(.voters)) as VotersReply?)?.voters.count == 3)
+        let placement: PlacementReply = try #require(scene.ask(0, .shards(.explain(map: "prontera"))))
+        #expect(Set(placement.candidates.filter(\.eligible).map(\.host.shown)) == ["home", "prt"])
+
+        try checkRepeats(scene, token: tokens[0])
+        try checkPrivateDatabase(scene)
+        try scene.succeed(0, "pin", "prontera", "prt", "--yes")
+        try #require(
+          LabClock.wait(upTo: 30) {
+            (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.contains {
+              $0.host.name == "prt" && $0.state == .serving
+            } == true
+          })
+        try scene.expectPlayersGetIn(from: 2)
+
+        #expect(try scene.succeed(0, "setup", "--undo", "--yes").errors.contains("moving 1 shard"))
+        #expect(try scene.homeConfiguration() == plain && scene.serverPassword() == "p1")
+        try scene.expectPlayersGetIn(from: 0)
+        try scene.succeed(1, "setup", "--undo", "--yes")
+        #expect(!scene.text(scene.tree(1) + "/conf/import/inter_conf.txt").contains("map_server"))
+        #expect(!FileManager.default.fileExists(atPath: scene.node(1) + "/data/database/data/server.pid"))
+        #expect(try scene.succeed(0, "setup", "--undo").output == "nothing was changed\n")
+      }
+    }
+
+    /// A repeated command restarts nothing.
+    private func checkRepeats(_ scene: SetupScene, token: String) throws {
+      func processes() -> [String] {
+        [0, 1].map { "\((scene.ask($0, .status) as StatusReply?)?.own.processId ?? 0)" }
+          + [scene.text(scene.tree(0) + "/.char-server.pid")]
+      }
+      let before = processes()
+      try scene.succeed(0, "setup", "--yes")
+      try scene.succeed(1, "join", token, "--yes")
+      #expect(processes() == before)
+      #expect((scene.ask(0, .world(.show)) as WorldReply?)?.active == 1)
+    }
+
+    private func checkPrivateDatabase(_ scene: SetupScene) throws {
+      let settings = scene.text(scene.tree(1) + "/conf/import/inter_conf.txt")
+      let password = try #require(settings.firstMatch(of: /map_server_pw: (\w+)/)).1
+      func answers(_ query: String) -> Bool {
+        let words = ["mariadb", "--no-defaults", "-h127.0.0.1", "-P17000", "-uragnarok", "-p\(password)", "-e", query]
+        return (try? scene.run(scene.on(1, words)))?.code == 0
+      }
+      #expect(answers("INSERT INTO ragnarok.picklog VALUES (1)") && !answers("SELECT * FROM mysql.user"))
+      let file = scene.node(1) + "/data/database/data/server.pid"
+      kill(try #require(Int32(scene.text(file).trimmingCharacters(in: .newlines))), SIGKILL)
+      #expect(
+        LabClock.wait(upTo: 30, every: 0.5) {
+          answers("SELECT IF(COUNT(*), 1, (SELECT 1 UNION SELECT 2)) FROM ragnarok.picklog")
+        })
+    }
+
+    @Test func failuresNameTheirCauseAndLeaveTheGameRunning() async throws {
+      try await onOwnThread {
+        guard let scene = try SetupScene(name: "fail") else { return }
+        try checkFailedSetups(scene)
+        try checkTokens(scene)
+        try scene.expectPlayersGetIn(from: 2)
+      }
+    }
+
+    private func checkFailedSetups(_ scene: SetupScene) throws {
+      let (plain, root) = (try scene.homeConfiguration(), scene.tree(0))
+      try scene.succeed(0, "setup", root, "--dry-run")
+      try scene.expect(.confirmationMissing, 0, "setup", root)
+      try scene.expect(.setupBlocked, 0, "setup", root, "--yes", "--no-restart")
+      try scene.database.rows("UPDATE login SET user_pass = 'hashed'", in: "ragnarok")
+      try scene.expect(.setupBlocked, 0, "setup", root, "--yes")
+      try scene.database.rows("UPDATE login SET user_pass = 'p1'", in: "ragnarok")
+      #expect(!FileManager.default.fileExists(atPath: scene.node(0)))
+
+      let killed = try scene.start(scene.command(0, ["setup", root, "--yes"]))
+      try #require(LabClock.wait(upTo: 30, every: 0.001) { access(scene.node(0) + "/keys/operator", F_OK) == 0 })
+      killed.kill()
+      #expect(try scene.isOriginalGameRunning && scene.homeConfiguration() == plain)
+
+      // The char door's port is taken, which shows only in the middle of the switch.
+      try scene.expect(.programFailed, 0, "setup", root, "--yes", "--set", "bridge.char_door=10.77.0.1:7001")
+      #expect(try scene.homeConfiguration() == plain && scene.serverPassword() == "p1")
+      try scene.expectPlayersGetIn(from: 0)
+      try scene.succeed(0, "setup", root, "--yes", "--set", "bridge.char_door=10.77.0.1:6121")
+    }
+
+    private func checkTokens(_ scene: SetupScene) throws {
+      let brief = try scene.succeed(0, "invite", "--for", "1s").token
+      let token = try scene.succeed(0, "invite").token
+      try scene.expect(.tokenDamaged, 1, "join", String(token.dropLast(3)))
+      try scene.expect(.setupBlocked, 0, "join", token)
+      try scene.expect(.enrolmentRefused, 1, "join", token, "--name", "home")
+      try scene.succeed(2, "network", "create", "other", "--passphrase-file", scene.folder + "/passphrase")
+      try scene.expect(.tokenForeign, 2, "join", token)
+
+      // As if the welcome had been lost: the host has its keys and the inviter has used up the token.
+      try scene.succeed(1, "join", token, "--name", "prt")
+      try scene.succeed(1, "leave")
+      try #require(LabClock.wait(upTo: 10) { (scene.ask(1, .status) as StatusReply?) == nil })
+      for name in ["network", "certificate", "invitation"] { unlink("\(scene.node(1))/keys/\(name)") }
+      try scene.succeed(1, "join", token, "--name", "prt")
+
+      let other = scene.folder + "/other"
+      try scene.expect(.tokenUsed, 2, "join", token, directory: other)
+      try scene.expect(.tokenExpired, 2, "join", brief, directory: other)
+      try scene.succeed(0, "invite", "--cancel")
+      try scene.expect(.inviterUnreachable, 2, "join", token, directory: other)
+      try scene.succeed(0, "invite")
+      try scene.expect(.tokenUnknown, 2, "join", token, directory: other)
+
+      try scene.write("a script that home does not have\n", to: scene.tree(1) + "/npc/extra.txt")
+      try scene.expect(.setupFailed, 1, "join", token, "--rathena", scene.tree(1), "--yes")
+    }
+  }
+}
