@@ -1,0 +1,74 @@
+#!/usr/bin/env bash
+# The files of a release. Sourced, in the source folder, by bootstrap/package and bootstrap/install.
+
+release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sandbox mesh-standin)
+
+# Builds programs that need only the C and C++ libraries, and prints their folder.
+build_release() {
+  local build=(-c release --static-swift-stdlib --scratch-path .build-package) program folder others
+  . bootstrap/requirements
+  # shellcheck disable=SC2086  # a list of names
+  requirements $build_packages
+  export MESH_STATIC=1
+  for program in "${release_programs[@]}"; do swift_build "${build[@]}" --product "$program" >&2 || return; done
+  folder=$(swift build "${build[@]}" --show-bin-path) || return
+  for program in "${release_programs[@]}"; do
+    others=$(ldd "$folder/$program" | awk '{ sub(".*/", "", $1); print $1 }' |
+      grep -Ev '^(linux-vdso|ld-linux-[a-z0-9_-]+|libc|libm|libgcc_s|libstdc\+\+)\.so' | xargs) || true
+    [ -z "$others" ] || { echo "error: $program would need these on every host: $others" >&2; return 1; }
+  done
+  echo "$folder"
+}
+
+# require_programs FOLDER
+require_programs() {
+  local program
+  for program in "${release_programs[@]}"; do
+    [ -x "$1/$program" ] || { echo "error: $1 has no program $program" >&2; return 65; }
+  done
+}
+
+# copy_release PROGRAMS TO: the programs, and the files that they look for beside bin.
+copy_release() {
+  local program
+  mkdir -p "$2"/{bin,bootstrap,conf,extension}
+  for program in "${release_programs[@]}"; do
+    strip --remove-section=.comment -o "$2/bin/$program" "$1/$program"
+  done
+  cp -r bootstrap/conf/{p2p_athena.conf,import-tmpl} "$2/conf/"
+  cp -r bootstrap/{rathena,npc,sql} "$2/bootstrap/"
+  if [ -d bootstrap/monitoring ]; then cp -r bootstrap/monitoring "$2/bootstrap/"; fi
+  cp -r extension/{hooks,mesh} "$2/extension/"
+}
+
+# write_manuals PROGRAMS SHARE
+write_manuals() {
+  mkdir -p "$2"/man/man{1,8}
+  "$1/mesh-ctl" manual | gzip -n9 >"$2/man/man1/mesh-ctl.1.gz"
+  "$1/mesh-node" --manual | gzip -n9 >"$2/man/man8/mesh-node.8.gz"
+}
+
+# write_completions PROGRAMS BASH_FILE ZSH_FILE FISH_FILE
+write_completions() {
+  local programs=$1 shell
+  for shell in bash zsh fish; do
+    shift
+    mkdir -p "$(dirname "$1")"
+    "$programs/mesh-ctl" completion $shell >"$1"
+  done
+}
+
+# install_release PROGRAMS PREFIX ZSH_FOLDER: the layout of the Debian package and of bootstrap/install.
+install_release() {
+  local home=$2/lib/athena-mesh share=$2/share program
+  rm -rf "$home.new" "$share/doc/athena-mesh"
+  copy_release "$1" "$home.new"
+  rm -rf "$home"
+  mv "$home.new" "$home"
+  mkdir -p "$2/bin" "$share/doc/athena-mesh"
+  for program in mesh-ctl mesh-node; do ln -sfn "../lib/athena-mesh/bin/$program" "$2/bin/$program"; done
+  write_manuals "$1" "$share"
+  write_completions "$1" "$share/bash-completion/completions/mesh-ctl" "$share/zsh/$3/_mesh-ctl" \
+    "$share/fish/vendor_completions.d/mesh-ctl.fish"
+  cp -r README.md docs "$share/doc/athena-mesh/"
+}
