@@ -59,6 +59,21 @@ import Wire
     return view
   }
 
+  /// Each change of a successor would load another standby.
+  @Test func successorsStayWhileAMoveIsPutOff() throws {
+    var mesh = Mesh(view(shards: 4))
+    let stranger = try #require(mesh.view.hosts.first { mesh.view.shards[0].standing?.members.contains($0.id) == false })
+    mesh.view.shards[0].standing?.members.append(stranger.id)
+    mesh.view.shards[0].standing?.owner = stranger.id
+    mesh.view.shards[0].standing?.since = mesh.now.monotonic
+    _ = mesh.decide()
+    for _ in 0..<25 {
+      mesh.pass(seconds: 1)
+      let decision = mesh.steward.decide(StewardView(placement: mesh.view, admittedHolders: 5), now: mesh.now)
+      #expect(decision.lists.isEmpty)
+    }
+  }
+
   @Test func aPinIsFollowedOnceItsHostHasACopy() throws {
     var mesh = Mesh(view())
     let shard = mesh.view.shards[3]

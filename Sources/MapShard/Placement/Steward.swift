@@ -135,8 +135,12 @@ package struct Steward: Sendable {
     makeForcedMoves(&draft, plan, &moves, now, &decision)
     makeVoluntaryMoves(&draft, view, plan, &moves, now, &decision)
     if decision.actions.contains(where: { $0.plan == plan }) { nextPlan &+= 1 }
-    tell(draft, view, &decision)
     decision.placement = draft.placement
+    // Successors follow from the owners as they are, or they would change with every round in which a move is put off.
+    for move in draft.moves where [.placement, .cap].contains(move.reason) && openMoves[move.shard] == nil {
+      if let row = draft.row(of: move.shard) { draft.stay(row) }
+    }
+    tell(draft, view, &decision)
     return decision
   }
 
