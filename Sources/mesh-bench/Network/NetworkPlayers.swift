@@ -10,8 +10,6 @@ final class NetworkPlayers {
     let host: String?
     var disconnects: Int = 0
     var longestWait: Double = 0
-    /// When the longest wait ended.
-    var resumedAt: Double = 0
   }
 
   private static let cells: [(x: Int, y: Int)] = [(156, 191), (119, 40), (160, 58)]
@@ -65,8 +63,7 @@ final class NetworkPlayers {
     func observe() {
       for (index, guest) in guests.enumerated() {
         guest.update()
-        guard guest.waited > experiences[index].longestWait else { continue }
-        (experiences[index].longestWait, experiences[index].resumedAt) = (guest.waited, LabClock.now)
+        experiences[index].longestWait = max(experiences[index].longestWait, guest.waited)
       }
     }
     let job = try LabJob(event)

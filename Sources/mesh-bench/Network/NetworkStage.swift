@@ -127,24 +127,27 @@ final class NetworkStage {
     let serving = mesh.owners.filter { $0.value != member.name }.compactMap { shard, host in
       lab.members.first { $0.name == host }.flatMap { mesh.play.mapServer(of: shard, at: $0) }
     }
-    var (verdict, backAt): (Verdict?, Double) = (nil, 0)
-    let seen = try players.watch { [lab] in
+    var (verdict, resumed): (Verdict?, Double) = (nil, 0)
+    let seen = try players.watch { [lab, mesh] in
       site.cut()
       member.process?.kill()
       LabClock.pause(seconds)
       verdict = lab.status(of: witness)?.verdict
       site.reconnect()
-      backAt = LabClock.now
+      let start = LabClock.now
       try lab.start(member)
+      _ = LabClock.wait(upTo: NetworkMesh.patience) { mesh.owners.count == NetworkMesh.towns.count }
+      resumed = LabClock.now - start
     }
     let (lost, kept) = (seen.filter { $0.door == member.name }, seen.filter { $0.door != member.name })
     let stopped = serving.count { Glibc.kill($0, 0) != 0 }
-    let resumed = (lost.map(\.resumedAt).max() ?? backAt) - backAt
+    let recovery = member === mesh.home ? "; all shards take logins \(resumed.shown) s after its return" : ""
     defer { LabClock.pause(NetworkStage.holdDown) }
     return NetworkOutcome(
       "\(member === mesh.home ? "home" : member.name) loses power for \(Int(seconds)) s",
-      "\(lost.count) players at its door play again \(resumed.shown) s after its return; \(kept.count) others waited "
-        + "\(kept.longestWait), \(kept.disconnected) disconnected; `status`: \(verdict?.health.rawValue ?? "no answer")",
+      "\(lost.count) players at its door log in again; \(kept.count) others waited "
+        + "\(kept.longestWait), \(kept.disconnected) disconnected; `status`: \(verdict?.health.rawValue ?? "no answer")"
+        + recovery,
       demands: [
         (kept.disconnected == 0, "players at other doors were disconnected"),
         (kept.allSatisfy { $0.longestWait < ($0.host == member.name ? seconds : 2) }, "players at other doors froze"),
