@@ -1,10 +1,11 @@
 /// One line from a bridge's node to `mesh-summary`: how a host or a shard is, or what was measured. As JSON it is an
-/// object with one member, `{"host":{…}}`, `{"shard":{…}}` or `{"sample":{…}}`. Texts and limits are those of the tables
+/// object with one member, `{"host":{…}}`, `{"shard":{…}}`, `{"sample":{…}}` or `{"hours":{…}}`. Texts and limits are those of the tables
 /// (docs/reference/sql.md).
 package enum SummaryLine: Hashable, Sendable {
   case host(Host)
   case shard(Shard)
   case sample(Sample)
+  case hours(Hours)
 
   /// A line is shorter: a shard of all maps that a world may have takes 40 KB.
   package static let sizeLimit = 256 << 10
@@ -78,6 +79,24 @@ package enum SummaryLine: Hashable, Sendable {
 
   package enum Role: String, Codable, Hashable, Sendable { case owner, copy, learner }
 
+  /// What players have spent on a host's map-servers on one day, as far as one run of a bridge has counted.
+  package struct Hours: Codable, Hashable, Sendable {
+    package var host: String
+    package var account: UInt32
+    /// Midnight in UTC.
+    package var day: Timestamp
+    package var run: String
+    package var playerSeconds: UInt64
+
+    package init(host: String, account: UInt32, day: Timestamp, run: String, playerSeconds: UInt64) {
+      self.host = host
+      self.account = account
+      self.day = day
+      self.run = run
+      self.playerSeconds = playerSeconds
+    }
+  }
+
   /// `nil`: not known here.
   package struct Sample: Codable, Hashable, Sendable {
     package var host: String
@@ -102,7 +121,7 @@ package enum SummaryLine: Hashable, Sendable {
 }
 
 extension SummaryLine: Codable {
-  private enum Key: String, CodingKey { case host, shard, sample }
+  private enum Key: String, CodingKey { case host, shard, sample, hours }
 
   package init(from decoder: any Decoder) throws {
     let container = try decoder.container(keyedBy: Key.self)
@@ -110,6 +129,8 @@ extension SummaryLine: Codable {
       self = .host(host)
     } else if let shard = try container.decodeIfPresent(Shard.self, forKey: .shard) {
       self = .shard(shard)
+    } else if let hours = try container.decodeIfPresent(Hours.self, forKey: .hours) {
+      self = .hours(hours)
     } else {
       self = .sample(try container.decode(Sample.self, forKey: .sample))
     }
@@ -121,6 +142,7 @@ extension SummaryLine: Codable {
     case .host(let host): try container.encode(host, forKey: .host)
     case .shard(let shard): try container.encode(shard, forKey: .shard)
     case .sample(let sample): try container.encode(sample, forKey: .sample)
+    case .hours(let hours): try container.encode(hours, forKey: .hours)
     }
   }
 }

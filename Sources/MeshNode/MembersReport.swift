@@ -20,11 +20,13 @@ extension Shell {
     let now = SystemClock.now
     let owned = mapsOwned()
     let views = memberViews
+    let ratings = ratings(of: views)
     let traffic = LinkTraffic(links: links.traffic, hosts: views.filter(\.status.isLive).map(\.endpoint))
     return MembersReply(
       at: Timestamp(nanoseconds: now.wall), network: networkName,
       members: views.map { view in
         var report = report(view, now: now)
+        report.rating = ratings[view.host]
         report.maps = owned.map { $0[view.host] ?? 0 }
         (report.cores, report.memoryBytes, report.uplinkBitsPerSecond) = machine(of: view.host)
         if view.status.isLive, !report.isSelf { report.linkBytes = traffic.bytes(with: view.endpoint) }

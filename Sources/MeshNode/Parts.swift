@@ -53,6 +53,7 @@ struct ShellParts {
   var worldDisk: WorldDisk
   var orders: OrderBook
   var attendance: Attendance
+  var records: HostRecords
   var isNewHost: Bool
   var links: LinkSockets
   var rathena: RathenaHost?

@@ -69,6 +69,8 @@ final class Shell {
   var placementHistory = PlacementHistory()
   var orders: OrderBook
   var attendance: Attendance
+  var records: HostRecords
+  var playerHours: PlayerHours = PlayerHours(run: .random(in: 0 ... .max))
   var uplink = Uplink()
   /// With `network.advertise`.
   var addressWatch: AddressWatch?
@@ -123,6 +125,7 @@ final class Shell {
     options = parts.options
     orders = parts.orders
     attendance = parts.attendance
+    records = parts.records
     isNewHost = parts.isNewHost
     notices = parts.notices
     disk.client = self

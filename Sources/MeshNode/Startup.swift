@@ -131,7 +131,7 @@ package enum Startup {
         loop: loop, identity: identity, settings: settings, node: node, signer: signer, ports: ports, disk: disk,
         storeDisk: StoreDisk(loop, store.path),
         worldDisk: WorldDisk(loop, worldFiles), orders: OrderBook(state.orders),
-        attendance: state.attendance,
+        attendance: state.attendance, records: state.records,
         isNewHost: state.generation == 0, links: links,
         rathena: try RathenaHost(loop, settings, identity.certificate, entropy: entropy),
         audit: AuditLog(loop, folder: folder.data),

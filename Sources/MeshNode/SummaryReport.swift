@@ -27,17 +27,20 @@ extension Shell {
     let isWhole = tick % Shell.summaryTicks == 0 || process.isNew
     guard isWhole || tick % Shell.reportTicks == 0 else { return }
     if isWhole { summaryMemory.measure(bytes: carriedBytes, at: loop.now.monotonic) }
+    playerHours.count(node.rathena.connectedPlayers, now: loop.now)
     let lines = summaryLines()
     let news = summaryMemory.news(in: lines)
-    process.tell(isWhole ? lines : news)
+    process.tell(isWhole ? lines + hourLines : news)
   }
 
   /// The last word, in which this host has left.
   func endSummaries() {
     guard let summaries else { return }
-    summaries.tell(summaryLines())
+    summaries.tell(summaryLines() + hourLines)
     summaries.end()
   }
+
+  private var hourLines: [SummaryLine] { playerHours.lines { identity.roster.certificate(of: $0)?.contributor } }
 
   private func summaryProcess() -> SummaryProcess {
     let database: [String] =
@@ -162,6 +165,7 @@ extension SummaryLine {
       shard.load = 0
       shard.players = [:]
       return .shard(shard)
+    case .hours: return self
     case .sample(let sample):
       return .sample(
         SummaryLine.Sample(

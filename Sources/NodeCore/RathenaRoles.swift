@@ -38,6 +38,8 @@ package struct RathenaRoles {
   package var multiplexer: Multiplexer? { ownBridge?.multiplexer }
   package var bridgeCounters: MultiplexerCounters? { ownBridge?.multiplexer.counters }
   /// Nil unless this host is the serving bridge.
+  /// By the host of their map-server, while this host is the serving bridge.
+  package var connectedPlayers: [HostID: Int] { isActive ? multiplexer?.connectedPlayers ?? [:] : [:] }
   var quarantined: [HostID]? { isActive ? ownBridge?.multiplexer.firewall.quarantined.keys.sorted() : nil }
   package var links: [LinkSight] { mapHost.links.sights }
   /// Players who must leave this host's map-servers before those are stopped.

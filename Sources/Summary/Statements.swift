@@ -59,7 +59,7 @@ struct Statements {
     private let row: String
     private let tail: String
 
-    fileprivate init(into table: String, key: [String], _ columns: [String], _ dialect: Dialect) {
+    init(into table: String, key: [String], _ columns: [String], _ dialect: Dialect) {
       let all = key + columns
       head = "INSERT INTO \(table) (\(all.joined(separator: ", "))) VALUES "
       row = "(" + all.map { _ in "?" }.joined(separator: ", ") + ")"

@@ -26,6 +26,7 @@ package struct SummaryQueue {
   private enum Subject: Hashable {
     case host(String)
     case shard(String)
+    case hours(host: String, day: Timestamp, run: String)
   }
 
   package init() {}
@@ -106,6 +107,7 @@ package struct SummaryQueue {
     switch line {
     case .host(let host): .host(host.id)
     case .shard(let shard): .shard(shard.name)
+    case .hours(let hours): .hours(host: hours.host, day: hours.day, run: hours.run)
     case .sample: nil
     }
   }

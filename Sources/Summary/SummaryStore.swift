@@ -15,6 +15,9 @@ package final class SummaryStore {
 
   private let connection: any DatabaseConnection
   private let statements: Statements
+  private var playerHours: PlayerHoursTable
+  /// Why player-hours were last refused. The node repeats them, so they hold up nothing else.
+  package private(set) var hoursFailure: DatabaseFailure?
   /// What this connection has written of each shard: only what has changed leaves rows behind that are over.
   private var holdings: [String: Holding] = [:]
 
@@ -27,6 +30,7 @@ package final class SummaryStore {
   package init(_ connection: any DatabaseConnection, steps: [Tables.Step] = Tables.steps) throws(DatabaseFailure) {
     self.connection = connection
     statements = Statements(connection.dialect)
+    playerHours = PlayerHoursTable(connection)
     do throws(DatabaseFailure) {
       try bringUpToDate(steps)
     } catch {
@@ -82,7 +86,17 @@ package final class SummaryStore {
         case .shard(let shard): try write(shard)
         // Its hour has its means already.
         case .sample(let sample): if sample.at >= oldest { try write(sample) }
+        case .hours: break
         }
+      }
+    }
+    for case .hours(let hours) in lines {
+      do throws(DatabaseFailure) {
+        try playerHours.write(hours)
+        hoursFailure = nil
+      } catch {
+        hoursFailure = error
+        break
       }
     }
   }
@@ -171,7 +185,7 @@ extension Timestamp {
 extension String {
   /// As the tables take it, whatever their character set: plain letters, cut to the width of the column. A value that they
   /// refuse would come back for ever.
-  fileprivate func cell(_ width: Int) -> String {
+  func cell(_ width: Int) -> String {
     String(decoding: utf8.prefix(width).map { (0x20...0x7e).contains($0) ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
   }
 }

@@ -36,6 +36,7 @@ package final class SummaryWriter: Sendable {
     var unreadable: UInt64 = 0
     /// Measurements that had been dropped when the database was last written to.
     var dropped: UInt64 = 0
+    var lacksHours: Bool = false
   }
 
   /// Until no more comes and everything is written (true), or the last try has failed.
@@ -71,6 +72,10 @@ package final class SummaryWriter: Sendable {
           throw error
         }
         written(&progress)
+        if let failure = store.hoursFailure, !progress.lacksHours {
+          say(.warning, "player-hours are not written to p2p_player_hours: \(failure.description)")
+        }
+        progress.lacksHours = store.hoursFailure != nil
       }
       guard Moment.now >= progress.tidyAt else { continue }
       // Set first: what cannot be tidied must not keep the rest from being written.

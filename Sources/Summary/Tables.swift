@@ -82,6 +82,7 @@ package enum Tables {
       -- may not create tables. No table of rAthena is ever touched.
       """
     let statements = [version] + steps.flatMap { $0.statements(dialect) } + [setVersion(steps.count)]
+      + [PlayerHoursTable.definition]
     return head + "\n\n" + statements.map { $0 + ";\n" }.joined(separator: "\n")
   }
 

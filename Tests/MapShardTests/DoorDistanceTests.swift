@@ -22,6 +22,13 @@ import Testing
     #expect(PlacementCheck.violations(of: placement, on: view) == [])
   }
 
+  @Test(arguments: UInt64(1)...5) func aLowRatingLowersTheShare(seed: UInt64) {
+    var view = view(seed, shards: 16, distances: [0, 0, 0])
+    for (index, score) in [80, 79, 39].enumerated() { view.hosts[index].grade = HostGrade(score: score) }
+    let placement = view.placed()
+    #expect(view.hosts.map { host in placement.shards.count { $0.owner == host.id } } == [8, 6, 2])
+  }
+
   @Test(arguments: UInt64(1)...5) func theNearerReplicaSucceedsADeadOwner(seed: UInt64) {
     var view = view(seed, shards: 1, distances: [0, 90, 40])
     #expect(view.placed().shards[0].owner == view.hosts[0].id)

@@ -30,6 +30,9 @@ struct MariaDBTests {
   @Test("every value has its column; a shard's newest word replaces what was said of its maps")
   func writing() async throws { try await withEmptyDatabase { try $0.writing() } }
 
+  @Test("player-hours count once")
+  func playerHours() async throws { try await withEmptyDatabase { try $0.playerHours() } }
+
   @Test("a day of measurements, thirty days of hours and hosts")
   func forgetting() async throws { try await withEmptyDatabase { try $0.forgetting() } }
 

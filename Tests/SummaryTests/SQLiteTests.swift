@@ -19,6 +19,9 @@ import Testing
   @Test("every value has its column; a shard's newest word replaces what was said of its maps")
   func writing() throws { try withFile { try $0.writing() } }
 
+  @Test("player-hours count once")
+  func playerHours() throws { try withFile { try $0.playerHours() } }
+
   @Test("a day of measurements, thirty days of hours and hosts")
   func forgetting() throws { try withFile { try $0.forgetting() } }
 

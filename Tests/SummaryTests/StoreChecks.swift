@@ -48,6 +48,24 @@ struct StoreChecks {
     #expect(try rows("SELECT status, note FROM p2p_hosts WHERE name = 'host-1'") == [["dead", "mine"]])
   }
 
+  /// Totals replace each other, runs add up, and a table that cannot be written holds up nothing else.
+  func playerHours() throws {
+    func hours(_ seconds: UInt64, run: Int) -> SummaryLine {
+      .hours(.init(host: Samples.id(1), account: 2_000_001, day: Samples.now, run: Samples.id(run), playerSeconds: seconds))
+    }
+    try withStore { try $0.write([hours(100, run: 1), hours(3_000, run: 1), hours(3_000, run: 1)], now: Samples.now) }
+    try withStore { try $0.write([hours(600, run: 2)], now: Samples.now) }
+    let totals = try rows("SELECT account_id, day, SUM(player_seconds) FROM p2p_player_hours GROUP BY 1, 2")
+    #expect(totals == [["2000001", "2026-05-04", "3600"]])
+    #expect(try rows("SELECT version FROM p2p_schema") == [["1"]], "an older bridge still writes")
+    try execute("ALTER TABLE p2p_player_hours RENAME COLUMN player_seconds TO other")
+    try withStore { store in
+      try store.write([hours(700, run: 2), Samples.host(1)], now: Samples.now)
+      #expect(store.hoursFailure?.description.contains("player_seconds") == true)
+    }
+    #expect(try rows("SELECT name FROM p2p_hosts") == [["host-1"]])
+  }
+
   /// Every value stands in its column, and a shard's newest word replaces what was said of its maps.
   func writing() throws {
     try withStore { store in

@@ -47,10 +47,10 @@ extension DoctorCheck {
         """)
     case .nat:
       ErrorCode.Text(
-        "check: nat", "peers see the address that this host advertises", help: "mesh-ctl doctor nat", exit: .unhealthy,
+        "check: nat", "peers reach this host, directly or through a relay", help: "mesh-ctl doctor nat", exit: .unhealthy,
         """
-        Compares the advertised address with the one peers see. If they differ, the host is behind NAT: forward the \
-        port and set network.advertise. If each peer sees a different port, forwarding alone is not enough.
+        A peer tries to connect to this host. If that fails, the host opens its connections itself and uses relays. \
+        It can then hold replicas and own shards. To be a door or a relay, it needs its ports forwarded.
         """)
     case .hardware:
       ErrorCode.Text(

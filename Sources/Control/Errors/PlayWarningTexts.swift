@@ -36,6 +36,6 @@ extension ErrorCode.Text {
     "host lacks the world", "{host} has not activated world {version}: {reason}", help: "mesh-ctl world show",
     """
     The host cannot own shards or vote until it has the world. Run `mesh-ctl world show` on it. A download that never \
-    starts usually means that its mesh port is closed for TCP, or that it is behind NAT; run `mesh-ctl doctor` there.
+    starts usually means that neither it nor its peers accept TCP connections; run `mesh-ctl doctor` there.
     """)
 }

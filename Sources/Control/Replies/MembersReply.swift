@@ -58,6 +58,8 @@ package struct MemberReport: Codable, Hashable, Sendable {
   package var uplinkBitsPerSecond: UInt64?
   /// Sent and received on the open links between that host and this one; `nil` if hosts share its IP address.
   package var linkBytes: UInt64?
+  /// `nil` for the host that answers, and for a revoked one.
+  package var rating: HostRating?
   /// Filled only when something is unusual, a few words: `no ack from 3 of 3`, `1 core < 4 (p2p.conf:6)`.
   package var why: String?
 

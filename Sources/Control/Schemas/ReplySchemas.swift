@@ -14,7 +14,7 @@ package struct ReplySchema: Sendable {
   /// Of this room; commands that print others add theirs.
   package static var all: [ReplySchema] {
     [
-      ReplySchema(StatusReply.self, "status"), ReplySchema(MembersReply.self, "members"),
+      ReplySchema(StatusReply.self, "status"), ReplySchema(MembersReply.self, "members", "ratings"),
       ReplySchema(EventsReply.self, "events"), ReplySchema(DoctorReply.self, "doctor", "rathena check"),
       ReplySchema(NetworkReply.self, "network create"), ReplySchema(InitReply.self, "init"),
       ReplySchema(AdmitReply.self, "admit"), ReplySchema(AcceptReply.self, "accept"),

@@ -43,6 +43,7 @@ const table = new PagedTable("hosts", [
   { title: "Network", class: "number optional", cell: host => [format.traffic(host.load.traffic), trend(host, "traffic")] },
   { title: "Round trip", class: "number optional", cell: host => [host.is_self ? "this host" : format.duration(host.load.rtt)] },
   { title: "Loss", class: "number optional", cell: host => [format.percent(host.loss_ratio)] },
+  { title: "Rating", class: "number optional", cell: host => [format.count(host.rating)] },
 ], host => [host.name, host.state, host.address, ...host.roles].join(" "), "No hosts are known.");
 
 /** @param {HostRow[]} byName */
@@ -110,6 +111,7 @@ async function showDetail() {
     host.address, host.roles.join(", "), host.cores && format.plural(host.cores, "core"),
     host.memory_bytes && format.bytes(host.memory_bytes),
     host.uplink_bits_per_second && `uplink ${format.bitRate(host.uplink_bits_per_second)}`,
+    host.rating_reasons && `rating ${host.rating}: ${host.rating_reasons}`,
   ];
   return show("host-detail",
     html("div", { class: "heading" }, html("h3", {}, host.name), muted(facts.filter(Boolean).join(" · "))),

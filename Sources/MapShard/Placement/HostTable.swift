@@ -16,7 +16,7 @@ final class HostTable: Sendable {
   let weights: [UInt64]
   /// Of all hosts that may own shards of maps.
   let totalWeight: UInt64
-  /// What load is divided by: the weight in eighths, less for a host far from the doors. The total is over owners.
+  /// What load is divided by: the weight in eighths, less for a far or badly rated host. The total is over owners.
   let shares: [UInt64]
   let totalShare: UInt64
   /// Distinct weights of owners, the greatest first.
@@ -44,7 +44,7 @@ final class HostTable: Sendable {
       eligibility.mayHold(sorted[index], .bridge, toMaps: toMaps[index], toBridge: toBridge[index])
     }
     weights = sorted.map { UInt64(Weight.clamped($0.weight)) }
-    shares = zip(weights, sorted).map { $0 * $1.doorDistance.eighths }
+    shares = zip(weights, sorted).map { $0 * $1.eighths }
     totalShare = zip(shares, owns).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }
     var total: UInt64 = 0
     var distinct: Set<UInt64> = []

@@ -26,7 +26,7 @@ package struct Placement: Sendable {
     package var host: HostID
     /// 0: may not own.
     package var weight: UInt64
-    /// Its part of `totalShare`: the weight, reduced by `DoorDistance`.
+    /// Its part of `totalShare`: the weight, reduced by `DoorDistance` and `HostGrade`.
     package var share: UInt64
     package var load: UInt64
     package var maps: Int

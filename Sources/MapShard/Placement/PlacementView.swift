@@ -21,6 +21,7 @@ package struct PlacementHost: Hashable, Sendable {
   /// Its mesh port does not answer from outside, or gossip calls it impaired: holds nothing new, owns nothing.
   package var isImpaired = false
   package var doorDistance: DoorDistance = .none
+  package var grade: HostGrade = .good
 
   /// Only trust class 0 may use the operator's database; with role home the operator states that the host does.
   var hasOperatorDatabase: Bool { trustClass == 0 && roles.contains(.home) }

@@ -74,6 +74,8 @@ extension Shell {
     let hosts = memberViews.map { (host: $0.host, isThere: $0.status.isLive) }
     attendance.look(at: hosts, monotonic: loop.now.monotonic)
     command(.steward(.uptimes(attendance.uptimes)))
-    if tick / Shell.reportTicks % Shell.attendancePeriod == 0 { disk.keep(attendance.encoded, in: .attendance) }
+    let stores = tick / Shell.reportTicks % Shell.attendancePeriod == 0
+    if stores { disk.keep(attendance.encoded, in: .attendance) }
+    keepRatings(stores: stores)
   }
 }

@@ -17,6 +17,7 @@ package struct SavedState {
   /// As `OrderBook` has them.
   package var orders: [UInt8]?
   package var attendance = Attendance()
+  package var records: HostRecords = HostRecords()
   package var peers: [KnownPeer] = []
   package var revocations: [[UInt8]] = []
   /// Files that were of no use and have been set aside, for the log.
@@ -90,6 +91,7 @@ package struct SavedState {
     case .labelFloor: assign(StateBody.number(from: content), to: \.labelFloor)
     case .orders: assign(content, to: \.orders)
     case .attendance: assign(Attendance(content), to: \.attendance)
+    case .hostRecords: assign(HostRecords(content), to: \.records)
     case .store: assign(StateBody.number(from: content), to: \.store)
     case .place: StorePlace(content).map { assign($0, to: \.place) } ?? false
     case .peers: assign(StateBody.peers(from: content), to: \.peers)

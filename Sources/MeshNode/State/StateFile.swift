@@ -20,6 +20,8 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
   case attendance = 7
   /// Where the store lay at the last start.
   case place = 8
+  /// Failures and violations of other hosts.
+  case hostRecords = 9
 
   package var name: String {
     switch self {
@@ -31,6 +33,7 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
     case .orders: "orders"
     case .attendance: "attendance"
     case .place: "place"
+    case .hostRecords: "host-records"
     }
   }
 
@@ -40,6 +43,7 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
     case .generation, .labelFloor, .store: StateEnvelope.overhead + 8
     case .orders: StateEnvelope.overhead + OrderBook.sizeLimit
     case .attendance: StateEnvelope.overhead + Attendance.sizeLimit
+    case .hostRecords: StateEnvelope.overhead + HostRecords.sizeLimit
     case .place: StateEnvelope.overhead + StorePlace.sizeLimit
     case .peers: StateEnvelope.overhead + 2 + StateBody.peerLimit * (HostKey.size + 19)
     case .revocations: StateEnvelope.overhead + 2 + StateBody.revocationLimit * (2 + StateBody.revocationSizeLimit)

@@ -66,6 +66,7 @@ extension Shell {
       if endpoint.port != 0, !hellos.hasAsked(endpoint, at: loop.now.monotonic) { sightings.sessionsFromOutside &+= 1 }
     case .channel(.surveyed(let host, let wall, let roundTrip)):
       for run in doctors { run.surveyed(host, wall: wall, roundTrip: roundTrip, at: SystemClock.wall) }
+    case .channel(.violation(let host, let violation, _)): records.noteViolation(of: host, points: violation.points)
     case .membership(let event): joining.follow(event, own: identity.host)
     case .channel(.identityConflict(let host, _, _)): seen.keyIsCopied(of: host, at: loop.now.monotonic)
     default: break

@@ -16,6 +16,9 @@ package struct HostRow: Encodable, Hashable, Sendable {
   package let fairShare: Double?
   package let load: HostLoad
   package let lossRatio: Double?
+  package let rating: Int?
+  /// Why the rating is below 100.
+  package let ratingReasons: String?
   package let note: String?
 
   static func rows(of observation: Observation, ring: RingReply?, recent: RecentLoad) -> [HostRow] {
@@ -27,6 +30,7 @@ package struct HostRow: Encodable, Hashable, Sendable {
         roles: member.roles, cores: member.cores, memoryBytes: member.memoryBytes,
         uplinkBitsPerSecond: member.uplinkBitsPerSecond, maps: member.maps ?? 0, fairShare: placed[member.id]?.share,
         load: HostLoad(member, traffic: recent.traffic(of: member.id)), lossRatio: member.lossRatio,
+        rating: member.rating?.score, ratingReasons: member.rating?.summary,
         note: member.why ?? (isDraining ? "draining" : member.impaired ? "impaired" : nil))
     }
   }

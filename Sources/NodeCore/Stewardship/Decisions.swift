@@ -80,6 +80,7 @@ extension Node {
     placed.hasActiveWorld = report.world == stewardship.world?.version
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
+    placed.grade = stewardship.grades[host] ?? .good
     let isSuspect = membership.status(of: host) == .suspect
     placed.presence =
       isOwn || stewardship.stable.contains(host)

@@ -7,7 +7,7 @@ import Wire
 ///
 /// Layout: {kind 133, world 8, count 2, per host: id 8, ring seed 16, roles 1, class 1, contributor 4, zone 8, weight 1,
 /// cores 2, memory 8, uplink 8, uptime 2, presence 1, flags 1 (1 drains, 2 has the world, 4 impaired, bits 3 to 5 the door
-/// distance), count 2, per shard:
+/// distance, 6 and 7 the grade), count 2, per shard:
 /// id 8, load 4, class 1, players 2, size 4, pin 8, record 1 (0 none, 2 with a game in progress), owner 8, members (count 1, 8 each), learners (count 1, 8 each)}.
 package struct StewardSight: Sendable {
   /// Version of the world by which it was decided: salt, rules and maps are those of the world.
@@ -64,7 +64,7 @@ package struct StewardSight: Sendable {
     host.resources.write(into: &writer)
     writer.u8(host.presence.rawValue)
     let flags: UInt8 = (host.isDraining ? 1 : 0) | (host.hasActiveWorld ? 2 : 0) | (host.isImpaired ? 4 : 0)
-    writer.u8(flags | UInt8(host.doorDistance.steps << 3))
+    writer.u8(flags | UInt8(host.doorDistance.steps << 3) | host.grade.rawValue << 6)
   }
 
   /// After the kind.
@@ -105,7 +105,7 @@ package struct StewardSight: Sendable {
       throw .invalid
     }
     let flags = try reader.u8()
-    guard flags < 64 else { throw .invalid }
+    guard let grade = HostGrade(rawValue: flags >> 6) else { throw .invalid }
     var host = PlacementHost(
       id: id, ringSeed: seed, roles: roles, trustClass: trustClass, contributor: contributor, zone: zone,
       weight: weight, resources: resources)
@@ -113,7 +113,8 @@ package struct StewardSight: Sendable {
     host.isDraining = flags & 1 != 0
     host.hasActiveWorld = flags & 2 != 0
     host.isImpaired = flags & 4 != 0
-    host.doorDistance = DoorDistance(steps: Int(flags >> 3))
+    host.doorDistance = DoorDistance(steps: Int(flags >> 3 & 7))
+    host.grade = grade
     return host
   }
 }
@@ -178,7 +179,10 @@ extension Node {
       for index in sight.shards.indices { sight.shards[index].staysForGame = false }
     }
     if !understandsPlayReports(host) {
-      for index in sight.hosts.indices { sight.hosts[index].doorDistance = .none }
+      for index in sight.hosts.indices {
+        sight.hosts[index].doorDistance = .none
+        sight.hosts[index].grade = .good
+      }
     }
     guard sight.size <= StewardSight.sizeLimit else {
       stewardship.counters.looksRefused &+= 1

@@ -18,10 +18,12 @@ package struct Stewardship {
   /// What the operator wants, kept by the shell of the steward's node.
   package internal(set) var orders = StewardOrders()
   /// By the serving bridge's firewall. They are drained.
-  private(set) var quarantined: Set<HostID> = []
+  package private(set) var quarantined: Set<HostID> = []
   var residence = ReliefRules.residence
   /// Of hosts that were not always there, in thousandths, as this host has seen it.
   var uptimes: [HostID: Int] = [:]
+  /// By this host's ratings. A host without one is good.
+  var grades: [HostID: HostGrade] = [:]
   package internal(set) var placement = Placement()
   package internal(set) var counters = Counters()
   package internal(set) var games: GameReports = GameReports()
@@ -137,6 +139,7 @@ package enum StewardCommand: Sendable {
   case residence(UInt64)
   /// How much of the time hosts were there, in thousandths; the others always.
   case uptimes([HostID: Int])
+  case grades([HostID: HostGrade])
   /// The operator's signed order that a host takes a shard: the bytes of `UncleanOrder`.
   case carry([UInt8])
   /// A person wants to know what the steward sees.
@@ -170,6 +173,7 @@ extension Node {
       stewardship.isDue = true
     case .residence(let time): stewardship.residence = time
     case .uptimes(let uptimes): stewardship.uptimes = uptimes
+    case .grades(let grades): stewardship.grades = grades
     case .carry(let order): carry(order, now: now, into: &effects)
     case .look: look(now: now, into: &effects)
     }

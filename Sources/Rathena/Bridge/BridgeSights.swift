@@ -157,6 +157,15 @@ extension Multiplexer {
       .map { sight(of: $0.player, $0) }
   }
 
+  /// By the host of their map-server. Shops without a client do not count.
+  package var connectedPlayers: [HostID: Int] {
+    var counts: [HostID: Int] = [:]
+    for row in presence.all where row.state == .playing && sessions.door(of: row.player.account) != nil {
+      counts[row.reign.host, default: 0] += 1
+    }
+    return counts
+  }
+
   /// How many are on which map, as far as their data have told.
   package var playersByMap: [ShardID: [LinkMapName: Int]] {
     var counts: [ShardID: [LinkMapName: Int]] = [:]
