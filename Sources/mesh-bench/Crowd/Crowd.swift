@@ -73,7 +73,7 @@ final class Crowd {
       runner.direct { players, now, _ in players.beginMeasurement(interval: 1_000_000_000 / UInt64(rate), now: now) }
       try play(for: seconds)
     }
-    try step(for: 2)
+    try step(for: 1)
     let before = try processorSeconds()
     try step(for: seconds)
     let measurement = Measurement(

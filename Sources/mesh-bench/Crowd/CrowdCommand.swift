@@ -17,7 +17,7 @@ struct CrowdCommand: ParsableCommand {
   @Option(help: "The folder with mesh-node, mesh-ctl and mesh-standin.") var binaries: String
   @Option(help: "The folder into which Debian's haproxy was unpacked.") var peers: String
   @Option(help: "Players on the bridge.") var players: Int = 5_000
-  @Option(help: "The length of each measurement, in seconds.") var seconds: Double = 35
+  @Option(help: "The length of each measurement, in seconds.") var seconds: Double = 30
   @Option(help: "Run one part only.") var only: Part?
   @Flag(help: "Print JSON.") var json: Bool = false
 

@@ -6,6 +6,8 @@ struct DoorCost {
   private static let players: Int = 1_000
   /// Steps per player and second. At the first rate nearly every packet wakes the proxy.
   private static let rates: [Int] = [1, 10]
+  /// Door and HAProxy take turns, because the cost of a system call varies with the machine's other load.
+  private static let turnSeconds: Double = 3
   private static let allowedRatio: Double = 1.5
 
   let binaries: String
@@ -14,41 +16,41 @@ struct DoorCost {
   let seconds: Double
 
   func rows() throws -> [BenchRow] {
-    let (proxy, mesh) = (try throughProxy(), try throughDoor())
-    return DoorCost.rates.indices.flatMap { index in
-      let reference = proxy[index].microsecondsPerPacket(ofProcess: 0)
-      let packets = 2 * DoorCost.players * DoorCost.rates[index]
+    BenchNote.say("\(DoorCost.players) players at a door, and as many at HAProxy ...")
+    // The bridge's host serves all towns, so all players get the other host, which is only a door.
+    let mesh = try CrowdMesh(binaries: binaries, nodes: 2, copies: 1, owners: [0, 0, 0, 0], players: DoorCost.players)
+    defer { mesh.lab.stop() }
+    let towns = try StockTowns(
+      binaries: binaries, characters: Crowd.characters(count: DoorCost.players), listeningAt: "127.0.0.2")
+    defer { towns.stop() }
+    let proxy = try startProxy(for: towns).identifier
+    let atDoor = try mesh.logIn()
+    let strays = mesh.lab.play?.playerCount(atDoorOf: mesh.lab.members[0])
+    guard strays == 0 else { throw LabError("\(strays ?? 0) players are not at the measured door") }
+    let atProxy = try Crowd(count: DoorCost.players, charServerPort: towns.port)
+    return try DoorCost.rates.flatMap { rate in
+      BenchNote.say("\(rate) steps a second each ...")
+      var (door, owner, reference): ([Double], [Double], [Double]) = ([], [], [])
+      for _ in 0..<max(1, Int(seconds / DoorCost.turnSeconds)) {
+        let nodes = try atDoor.measure(rate: rate, seconds: DoorCost.turnSeconds, watching: mesh.nodes)
+        owner.append(nodes.microsecondsPerPacket(ofProcess: 0))
+        door.append(nodes.microsecondsPerPacket(ofProcess: 1))
+        reference.append(
+          try atProxy.measure(rate: rate, seconds: DoorCost.turnSeconds, watching: [proxy])
+            .microsecondsPerPacket(ofProcess: 0))
+      }
+      func mean(_ values: [Double]) -> Double { values.reduce(0, +) / Double(values.count) }
       return [
         BenchRow(
-          what: "door CPU per packet, \(packets) packets a second",
-          measured: mesh[index].microsecondsPerPacket(ofProcess: 1), unit: "µs", reference: "HAProxy",
-          referenceMeasured: reference, budget: DoorCost.allowedRatio * reference),
-        BenchRow(
-          what: "the same for the owner's node, with its bridge and saves",
-          measured: mesh[index].microsecondsPerPacket(ofProcess: 0), unit: "µs"),
+          what: "door CPU per packet, \(2 * DoorCost.players * rate) packets a second", measured: mean(door),
+          unit: "µs",
+          reference: "HAProxy", referenceMeasured: mean(reference), budget: DoorCost.allowedRatio * mean(reference)),
+        BenchRow(what: "the same for the owner's node, with its bridge and saves", measured: mean(owner), unit: "µs"),
       ]
     }
   }
 
-  /// The bridge's host serves all towns, so all players get the other host, which is only a door.
-  private func throughDoor() throws -> [Crowd.Measurement] {
-    BenchNote.say("\(DoorCost.players) players at one door ...")
-    let mesh = try CrowdMesh(binaries: binaries, nodes: 2, copies: 1, owners: [0, 0, 0, 0], players: DoorCost.players)
-    defer { mesh.lab.stop() }
-    let crowd = try mesh.logIn()
-    let guests = mesh.lab.play?.playerCount(atDoorOf: mesh.lab.members[0])
-    guard guests == 0 else { throw LabError("\(guests ?? 0) players are not at the measured door") }
-    return try DoorCost.rates.map { rate in
-      BenchNote.say("\(rate) steps a second each ...")
-      return try crowd.measure(rate: rate, seconds: seconds, watching: mesh.nodes)
-    }
-  }
-
-  private func throughProxy() throws -> [Crowd.Measurement] {
-    BenchNote.say("\(DoorCost.players) players at HAProxy ...")
-    let towns = try StockTowns(
-      binaries: binaries, characters: Crowd.characters(count: DoorCost.players), listeningAt: "127.0.0.2")
-    defer { towns.stop() }
+  private func startProxy(for towns: StockTowns) throws -> LabProcess {
     // One thread, like a node.
     let general = """
       global
@@ -66,7 +68,6 @@ struct DoorCost {
     let proxy = try towns.start(
       "haproxy", [StatePeers.libraries(in: peers), peers + "/usr/sbin/haproxy", "-db", "-f", file])
     for port in towns.mapPorts { try towns.waitUntilListening(port) }
-    let crowd = try Crowd(count: DoorCost.players, charServerPort: towns.port)
-    return try DoorCost.rates.map { try crowd.measure(rate: $0, seconds: seconds, watching: [proxy.identifier]) }
+    return proxy
   }
 }
