@@ -3,7 +3,9 @@ import Testing
 import Wire
 
 @Suite struct StandbyPauseTests {
-  private let (town, first, second) = (ShardID(rawValue: 1), HostID(rawValue: 1), HostID(rawValue: 2))
+  private let town = ShardID(rawValue: 1)
+  private let first = HostID(rawValue: 1)
+  private let second = HostID(rawValue: 2)
 
   /// Whether standbys wait at each of these seconds, with these living owners of the town.
   private func pauses(players: Int, _ steps: [(second: UInt64, owner: HostID?)]) -> [Bool] {
