@@ -55,6 +55,7 @@ import Testing
     ("bridge.database", ["mariadb://db/mesh", "mariadb://db.example.org:3307/mesh", "\"mariadb://[::1]:3306/mesh\""]),
     ("bridge.database_user", ["root"]), ("bridge.database_password_file", ["keys/db"]),
     ("supervisor.rathena_dir", ["/srv/rathena"]), ("supervisor.inter_config", ["conf/inter.conf"]),
+    ("supervisor.database_port", ["17000"]),
     ("supervisor.warm_standby", ["3"]),
     ("supervisor.sandbox", ["required", "off"]), ("supervisor.sandbox_read", ["[/opt/a, b]"]),
     ("supervisor.sandbox_write", ["/var/log/a"]), ("supervisor.sandbox_sockets", ["/run/a"]),
