@@ -34,6 +34,8 @@ copy_release() {
   mkdir -p "$2"/{bin,bootstrap,conf,extension}
   for program in "${release_programs[@]}"; do
     strip --remove-section=.comment -o "$2/bin/$program" "$1/$program"
+    # Only a program that loads Swift's runtime needs the path of the toolchain.
+    if [[ $(readelf -d "$2/bin/$program") != *libswift* ]]; then chrpath --delete "$2/bin/$program"; fi
   done
   cp -r bootstrap/conf/{p2p_athena.conf,import-tmpl} "$2/conf/"
   cp -r bootstrap/{rathena,npc,sql} "$2/bootstrap/"
@@ -54,7 +56,7 @@ write_completions() {
   for shell in bash zsh fish; do
     shift
     mkdir -p "$(dirname "$1")"
-    "$programs/mesh-ctl" completion $shell >"$1"
+    "$programs/mesh-ctl" completion $shell | sed '1{/^#!/d}' >"$1"
   done
 }
 

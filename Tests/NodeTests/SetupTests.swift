@@ -11,6 +11,7 @@ extension NodeTests {
         guard let scene = try SetupScene(name: "five") else { return }
         let plain = try scene.homeConfiguration()
         try scene.succeed(0, "setup", scene.tree(0), "--yes")
+        #expect((scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.map(\.state) == [.serving])
         #expect(try scene.serverPassword() + "\n" == scene.text(scene.node(0) + "/keys/char-link"))
         #expect(scene.text(scene.tree(0) + "/conf/subnet_athena.conf").contains("\nsubnet: 255.255.0.0"))
         // The second token is made while the first is still open.

@@ -159,10 +159,11 @@ struct HomeSetup: SetupPlan {
   private func waitForMaps() throws(Fault) {
     console.say("waiting for the map-servers to load ...")
     try node.wait(for: "the map-servers", upTo: HomeSetup.loadingTime, .bridge(.status)) { (reply: BridgeReply) in
-      let isServing = reply.maps.map { $0.world > 0 && $0.announced + $0.leftOut >= $0.world } ?? false
+      let served = reply.servers.filter { $0.state == .serving }.map(\.maps).reduce(0, +)
+      if let maps = reply.maps, served >= max(1, maps.world - maps.leftOut), reply.charServer?.linked == true {
+        return nil
+      }
       let waiting = reply.servers.first { $0.state == .missing || $0.state == .starting }
-      let hasAll = Set(reply.servers.map(\.shard)) == Set(reply.servers.filter { $0.state == .serving }.map(\.shard))
-      guard !isServing || !hasAll || reply.charServer?.linked != true else { return nil }
       return reply.verdict.sentence + (waiting?.why.map { ": " + $0 } ?? "")
     }
   }

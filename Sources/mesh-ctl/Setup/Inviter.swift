@@ -18,6 +18,7 @@ final class Inviter: EnrolmentAuthority {
   private let listener: EnrolmentListener
   private let identity: Identity
   private var signer: OperatorSigner?
+  private var lastLogLine: String = ""
 
   init(_ signer: OperatorSigner, _ keyring: Keyring, _ console: Console) throws(Fault) {
     (self.signer, self.keyring, self.console) = (signer, keyring, console)
@@ -137,5 +138,9 @@ final class Inviter: EnrolmentAuthority {
     return false
   }
 
-  private func log(_ text: String) { Console.write("\(console.now) \(text)\n", to: STDERR_FILENO) }
+  /// Leaves out repetitions.
+  private func log(_ text: String) {
+    if text != lastLogLine { Console.write("\(console.now) \(text)\n", to: STDERR_FILENO) }
+    lastLogLine = text
+  }
 }

@@ -56,7 +56,8 @@ struct LocalNode {
   }
 
   func startStep(as account: Account) -> String {
-    "Start the node as the user \(account.name), \(service.method)"
+    (service.status == nil ? "Start the node" : "If its settings or the map-server have changed, restart the node")
+      + " as the user \(account.name), \(service.method)"
       + (service.isPackaged && account.user == 0
         ? ". To avoid root, first give the tree to another user, such as \(SystemInstallation.user)" : "")
   }
