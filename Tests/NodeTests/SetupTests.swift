@@ -4,7 +4,7 @@ import MeshLab
 import Testing
 
 extension NodeTests {
-  @Suite("Setup, invite and join", .serialized)
+  @Suite("Setup, invite and join")
   struct SetupTests {
     @Test func fiveCommandsPutTheGameOnThreeHostsAndUndoRestoresIt() async throws {
       try await onOwnThread {
@@ -130,11 +130,13 @@ extension NodeTests {
       try scene.expect(.tokenExpired, 2, "join", brief, directory: other)
       try scene.succeed(0, "invite", "--cancel")
       try scene.expect(.inviterUnreachable, 2, "join", token, directory: other)
-      try scene.succeed(0, "invite")
+      let last = try scene.succeed(0, "invite").token
       try scene.expect(.tokenUnknown, 2, "join", token, directory: other)
 
-      try scene.write("a script that home does not have\n", to: scene.tree(1) + "/npc/extra.txt")
-      try scene.expect(.setupFailed, 1, "join", token, "--rathena", scene.tree(1), "--yes")
+      for host in [1, 2] { try scene.write("home lacks this script\n", to: scene.tree(host) + "/npc/extra.txt") }
+      try scene.expect(.setupBlocked, 1, "join", token, "--rathena", scene.tree(1), "--yes")
+      try scene.expect(
+        .setupFailed, 2, "join", last, "--name", "pay", "--rathena", scene.tree(2), "--yes", directory: other)
     }
   }
 }

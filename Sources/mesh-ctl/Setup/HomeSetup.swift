@@ -106,6 +106,11 @@ struct HomeSetup: SetupPlan {
       return try node.keyring.withOperator(command.operatorOptions, of: network, command: "setup", console) { $0 }
     }
     signer = nil
+    // Without them no map would be served. This happens after `--undo` on all hosts.
+    try node.wait(for: "a majority of the voters", upTo: .seconds(30), .word(.voters)) { (reply: VotersReply) in
+      let away = reply.missing.map(\.host.shown).joined(separator: ", ")
+      return reply.hasMajority ? nil : "missing: \(away); start their nodes, or see `mesh-ctl voters set --rebuild`"
+    }
     try switchOver(configuration)
     return try report(worldFile)
   }

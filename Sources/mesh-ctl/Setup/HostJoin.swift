@@ -9,6 +9,8 @@ import Wire
 
 /// `mesh-ctl join`. Local checks come before the token is used.
 struct HostJoin: SetupPlan {
+  private static let treeAdvice: String = "`mesh-ctl rathena copy-rules` copies home's scripts and settings."
+
   private let command: JoinCommand
   private let token: InvitationToken
   private let node: LocalNode
@@ -42,9 +44,17 @@ struct HostJoin: SetupPlan {
     let root = try node.tree(command.rathena)
     account = try node.account(for: root)
     let password = try RathenaWriteCommand.newPassword()
+    let stored: WorldReply? = try? console.connect().ask(.world(.show))
+    let world = try stored?.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
     game = try account.run { () throws(Fault) in
       guard let root else { return nil }
       console.say("checking \(root) ...")
+      // A node that already has the world could be given shards which this tree cannot serve.
+      if let world, let difference = try console.difference(of: root, from: world) {
+        throw Fault(
+          .setupBlocked, ["reason": "the tree differs from home's", "command": "join"], at: root,
+          evidence: [difference], notes: [HostJoin.treeAdvice])
+      }
       return try HostTree(
         root: root, settings: node.settings, needsExtension: token.needsExtension, newPassword: password)
     }
@@ -72,7 +82,7 @@ struct HostJoin: SetupPlan {
     try node.wait(for: "the other hosts", upTo: .seconds(60), .status) { (reply: StatusReply) in
       reply.own.state == .member ? nil : "\(reply.verdict.sentence); `mesh-ctl doctor` finds blocked ports"
     }
-    if game != nil { try waitForWorld() }
+    try waitForWorld(port: settings.network.ports.first)
     return try report(settings)
   }
 
@@ -88,28 +98,30 @@ struct HostJoin: SetupPlan {
     try PrivateFile.replace(HostJoin.receipt(node), with: Array(token.identifier.utf8))
   }
 
-  /// A host activates the world only if its tree matches.
-  private func waitForWorld() throws(Fault) {
+  /// Other hosts deliver the world over TCP, so its arrival also proves that they can reach this one.
+  private func waitForWorld(port: UInt16) throws(Fault) {
     console.say("fetching the world ...")
-    var mismatch: String?
-    try node.wait(for: "the world", upTo: .seconds(600), .world(.show)) { (reply: WorldReply) in
-      guard let newest = reply.versions.first else { return "no host has offered a world" }
-      if reply.active == newest.version { return nil }
-      mismatch = newest.mapsHere == newest.maps ? try? difference(from: newest.version) : nil
-      return mismatch == nil ? newest.waits ?? "\(newest.mapsHere) of \(newest.maps) maps have arrived" : nil
+    var version: UInt64 = 0
+    do throws(Fault) {
+      try node.wait(for: "the world", upTo: .seconds(45), .world(.show)) { (reply: WorldReply) in
+        version = reply.versions.first?.version ?? 0
+        return version == 0 ? "this host has joined, but no world has arrived" : nil
+      }
+    } catch {
+      var fault = error
+      fault.notes.insert(
+        "Open or forward port \(port) to this machine, for TCP and UDP, unless home has no world yet.", at: 0)
+      throw fault
     }
-    guard let mismatch, let game else { return }
-    throw Fault(
-      .setupFailed, ["reason": "this host has joined, but serves no maps until its tree matches home's"], at: game.root,
-      evidence: [mismatch],
-      notes: [
-        "`mesh-ctl rathena copy-rules` copies home's scripts and settings. The node notices the change by itself."
-      ])
-  }
-
-  private func difference(from version: UInt64) throws(Fault) -> String? {
-    guard let game else { return nil }
-    return try console.difference(of: game.root, from: console.storedWorld(version))
+    if let game, let difference = try console.difference(of: game.root, from: console.storedWorld(version)) {
+      throw Fault(
+        .setupFailed, ["reason": "this host has joined, but serves no maps until its tree matches home's"],
+        at: game.root, evidence: [difference], notes: [HostJoin.treeAdvice])
+    }
+    try node.wait(for: "the world's maps", upTo: .seconds(600), .world(.show)) { (reply: WorldReply) in
+      guard let newest = reply.versions.first, reply.active ?? 0 < version else { return nil }
+      return newest.waits ?? "\(newest.mapsHere) of \(newest.maps) maps have arrived"
+    }
   }
 
   private func report(_ settings: Settings) throws(Fault) -> (result: String, notes: [String]) {

@@ -127,7 +127,11 @@ final class Inviter: EnrolmentAuthority {
     guard before.voters.count == 1, let first = before.voters.first?.host.id else { return false }
     let members = (try console.connect().ask(.members) as MembersReply).members
     let running = Set(members.filter { $0.trustClass == 0 && $0.state == .alive }.map(\.id))
-    let others = before.candidates.map(\.host.id).filter { running.contains($0) && $0 != first }.prefix(2)
+    // A host has a weight once it has the world, without which it could not vote.
+    let ready = (try console.connect().ask(.shards(.ring)) as RingReply).hosts.filter { $0.weight ?? 0 > 0 }.map(
+      \.host.id)
+    let others = before.candidates.map(\.host.id).filter { running.contains($0) && ready.contains($0) && $0 != first }
+      .prefix(2)
     guard others.count == 2, let command = try? VotersSetCommand.parse([first] + others) else {
       let invited = store.invitations.filter { $0.terms.trustClass == 0 && console.now.seconds < $0.expiry }
       return running.union(invited.compactMap { $0.redemption?.host.hostID.description }).count >= 3
