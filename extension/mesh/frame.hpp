@@ -24,6 +24,8 @@ enum : std::uint16_t {
   load_castles = 0x3040,
   save_quests = 0x3061,
   save_items = 0x308b,
+  variables = 0x3804,
+  party = 0x3821,
   guild = 0x3831,
   castles = 0x3840,
   attachment = 0x384a,

@@ -40,6 +40,7 @@ class BattlegroundQueues : public Module {
   }
 
   void scan(const Budget&) override {
+    arena_.publish_members();
     for (auto entry = consents_.begin(); entry != consents_.end();) {
       entry = gettick() >= entry->second ? consents_.erase(entry) : std::next(entry);
     }

@@ -49,10 +49,10 @@ class Invitations : public Module {
 
   void after_frame(const Frame& frame) override {
     end_answer();
-    if (frame.command() != party_frame && frame.command() != command::guild) return;
+    if (frame.command() != command::party && frame.command() != command::guild) return;
     for (Waiting& waiting : std::exchange(waiting_, {})) {
       const bool is_party = waiting.message.topic == Topic::party_invitation;
-      const bool is_answer = is_party == (frame.command() == party_frame) &&
+      const bool is_answer = is_party == (frame.command() == command::party) &&
                              frame.u32(is_party ? 8 : 4) == static_cast<std::uint32_t>(waiting.group);
       if (is_answer && is_loaded(waiting)) {
         deliver(waiting);
@@ -67,7 +67,6 @@ class Invitations : public Module {
   }
 
  private:
-  static constexpr std::uint16_t party_frame = 0x3821;
   static constexpr std::uint16_t party_member_added = 0x3822;
   static constexpr std::uint16_t guild_member_added = 0x3832;
   static constexpr std::size_t most_waiting = 1000;

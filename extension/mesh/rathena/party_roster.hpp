@@ -43,7 +43,7 @@ class PartyRoster : public Module {
   }
 
   void before_frame(Frame& frame) override {
-    party_data* party = frame.command() == party_frame ? party_search(frame.u32(8)) : nullptr;
+    party_data* party = frame.command() == command::party ? party_search(frame.u32(8)) : nullptr;
     if (party != nullptr) before_ = roster_of(*party);
   }
 
@@ -63,7 +63,6 @@ class PartyRoster : public Module {
 
  private:
   static constexpr std::uint16_t change_leader = 0x3029;
-  static constexpr std::uint16_t party_frame = 0x3821;
 
   struct Roster {
     /// An account.

@@ -44,8 +44,9 @@ class Presence : public Module {
     relay.on(Topic::ready, [this](const RelayMessage&) { sent_.clear(); });
   }
 
+  /// The last frame with variables makes a player active.
   void after_frame(const Frame& frame) override {
-    map_session_data* sd = frame.command() == variables_frame ? map_id2sd(frame.u32(4)) : nullptr;
+    map_session_data* sd = frame.command() == command::variables ? map_id2sd(frame.u32(4)) : nullptr;
     if (sd == nullptr) return;
     directory.erase(sd->status.char_id);
     sent_.erase(sd->status.char_id);
@@ -71,8 +72,6 @@ class Presence : public Module {
   }
 
  private:
-  /// The last of these frames makes a player active.
-  static constexpr std::uint16_t variables_frame = 0x3804;
   /// A new bridge waits 30 s for the doors to report their players.
   static constexpr t_tick longest_confirmation = 35000;
   static constexpr t_tick standing_interval = 1000;

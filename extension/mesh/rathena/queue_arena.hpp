@@ -79,13 +79,16 @@ class QueueArena {
     }
   }
 
-  /// Sends what rAthena has written to the proxies, and publishes who is queued.
+  /// Sends what rAthena has written to the proxies.
   void end_round() {
     for (auto entry = guests_.begin(); entry != guests_.end();) {
       const Writer echo = Echo::encode(entry->second.proxy.take_packets());
       if (!echo.empty()) send(entry->first, Writer().message(queue_field::echo, echo));
       entry = entry->second.proxy->bg_queue_id == 0 ? guests_.erase(entry) : std::next(entry);
     }
+  }
+
+  void publish_members() {
     Writer members;
     for (const auto& queue : bg_queues) {
       for (const auto* team : {&queue->teama_members, &queue->teamb_members}) {

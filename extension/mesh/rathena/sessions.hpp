@@ -51,7 +51,7 @@ class Sessions : public Module {
   void before_frame(Frame& frame) override {
     if (frame.command() == command::entry_accepted) {
       begin_entry(frame);
-    } else if (frame.command() == variables_frame) {
+    } else if (frame.command() == command::variables) {
       if (is_arriving(frame.u32(4))) quiet_.begin_activation();
     } else if (frame.command() == command::guild && frame.size() == 4 + sizeof(mmo_guild)) {
       const auto& guild = *reinterpret_cast<const mmo_guild*>(frame.data() + 4);
@@ -118,7 +118,6 @@ class Sessions : public Module {
 
  private:
   static constexpr const char* record_group = "session";
-  static constexpr std::uint16_t variables_frame = 0x3804;
   static constexpr std::size_t character_offset = 25;
   /// Switches and channels are recorded once a second.
   static constexpr std::uint32_t turns = 10;
