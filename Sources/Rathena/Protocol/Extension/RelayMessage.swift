@@ -11,6 +11,10 @@ package struct RelayMessage: Hashable, Sendable {
     case receipt, hello, ready, leader
     /// From a host to the bridge. The body is a `MissedCall`.
     case miss
+    /// The actor's door is closing, so the actor is to cross to this same map-server. The body is 1 for "at once".
+    case doorChange
+    /// The body of a `carry` message that an earlier map-server was given, but may not have recorded.
+    case carriedAgain
   }
 
   /// What a topic's number says about who may send it.

@@ -162,7 +162,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let doors: LinkRevision = LinkRevision(rawValue: 4)
   /// Adds play reports.
   package static let playReports: LinkRevision = LinkRevision(rawValue: 5)
-  package static let current: LinkRevision = playReports
+  /// Adds the steward's order to close a door, and its answer.
+  package static let drains: LinkRevision = LinkRevision(rawValue: 6)
+  package static let current: LinkRevision = drains
 
   package let rawValue: UInt16
 
