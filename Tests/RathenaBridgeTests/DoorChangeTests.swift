@@ -43,6 +43,32 @@ private struct DoorsRig {
     }
   }
 
+  /// One second passes. Returns whether the extension was told "at once" in each request, and the door's verdicts.
+  mutating func second(_ state: DoorOffer.State) -> (requests: [Bool], verdicts: [DoorVerdict]) {
+    rig.mesh.now.monotonic += Nanoseconds.seconds(1)
+    _ = rig.effects.takeToHosts()
+    offer(3, state)
+    var (requests, verdicts) = ([Bool](), [DoorVerdict]())
+    for message in rig.effects.takeToHosts() {
+      switch message.withUnsafeBytes({ try? CharLinkMessage.FromBridge($0) }) {
+      case .verdict(_, let verdict)?: verdicts.append(verdict)
+      case .relay(_, let request)? where request.topic == RelayMessage.MeshTopic.doorChange.rawValue:
+        #expect(request.actor == DoorsRig.player.key.character)
+        requests.append(request.body == [1])
+      default: break
+      }
+    }
+    return (requests, verdicts)
+  }
+
+  /// The player plays on a map-server with the extension.
+  static func extended() -> DoorsRig {
+    var doors = DoorsRig()
+    doors.rig.receive(.extended(stream: 1, isLogged: true))
+    doors.play()
+    return doors
+  }
+
   /// The player plays through the door of host 3.
   mutating func play(group: UInt8 = 0, isMovable: Bool = true) {
     report(.holds(DoorsRig.player))
@@ -147,6 +173,27 @@ private struct DoorsRig {
     doors.play(group: group, isMovable: isMovable)
     doors.offer(3, .draining)
     #expect(doors.report(nil).isEmpty && doors.clearance(of: 3) == DoorClearance(staying: 1))
+  }
+
+  @Test func anExtensionGetsThirtySecondsForAQuietMomentBeforeTheDoorActs() {
+    var doors = DoorsRig.extended()
+    for _ in 0..<30 { #expect(doors.second(.draining) == ([false], [])) }
+    for _ in 0..<2 { #expect(doors.second(.draining) == ([true], [])) }
+    #expect(doors.second(.draining) == ([], [.leave(atOnce: false)]))
+  }
+
+  @Test func aStopWaitsOnlyBrieflyForAnExtensionThatDoesNotAct() {
+    var doors = DoorsRig.extended()
+    #expect(doors.second(.draining) == ([false], []))
+    for _ in 0..<2 { #expect(doors.second(.stopping) == ([true], [])) }
+    #expect(doors.second(.stopping) == ([], [.leave(atOnce: true)]))
+  }
+
+  @Test func aCancelledDrainDoesNotHurryTheNextOne() {
+    var doors = DoorsRig.extended()
+    #expect(doors.second(.draining) == ([false], []))
+    for _ in 0..<60 { #expect(doors.second(.open) == ([], [])) }
+    #expect(doors.second(.draining) == ([false], []))
   }
 
   @Test func aDrainOrderedAtTheStewardEmptiesTheDoor() {

@@ -188,6 +188,23 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect((rig.relays[StreamID(1)] ?? []).map(\.topic) == (isCrossing ? [17] : []))
   }
 
+  @Test(arguments: [true, false]) func aSessionIsRepeatedUntilItsMapServerHasSavedThePlayer(isSaved: Bool) throws {
+    var rig = Rig.relayStage()
+    rig.login(visitor)
+    rig.relay(message(17, .carry, by: visitor, body: [7]))
+    rig.send(visitor.save())
+    rig.send(Made.changeServer(visitor.key, map: "map1", address: Made.door(1)))
+    rig.down(Made.changeAnswer(try #require(rig.upstream.last)))
+    for attempt in 0..<2 {
+      if attempt == 1, isSaved { rig.send(visitor.save(), from: 1) }
+      rig.send(Made.authRequest(visitor.key), from: 1)
+      rig.down(visitor.entry(changing: true))
+    }
+    let got = rig.relays[StreamID(1)] ?? []
+    #expect(got.map(\.topic) == (isSaved ? [17] : [17, RelayMessage.MeshTopic.carriedAgain.rawValue]))
+    #expect(got.allSatisfy { $0.body == [7] && $0.actor == visitor.character && $0.source == 2 && $0.trustClass == 1 })
+  }
+
   @Test func aWriteThatMissedAnotherIsAConflict() {
     var rig = Rig.relayStage()
     #expect(rig.relay(message(64, .variable, to: key, body: [1])) == [1, 2, 3])

@@ -61,14 +61,46 @@ class Frame {
   /// Whether an outgoing frame needs a checkpoint in its batch. Only the handshake, queries, chat and presence do not.
   bool carries_value() const {
     switch (command()) {
-      case 0x2afa: case 0x2afc: case 0x2afe: case 0x2aff: case 0x2b08: case 0x2b0a: case 0x2b13: case 0x2b19:
-      case 0x2b1a: case 0x2b23: case 0x2b26: case 0x2b2d: case 0x3000: case 0x3001: case 0x3002: case 0x3003:
-      case 0x3005: case 0x3009: case 0x3021: case 0x3025: case 0x3027: case 0x3031: case 0x3035: case 0x3037:
-      case 0x3040: case 0x3048: case 0x304e: case 0x3050: case 0x3060: case 0x3062: case 0x3071: case 0x307d:
-      case 0x3081: case 0x308a: case 0x3091: case 0x30a0: case 0x30a1: case 0x30a2: case 0x30a3:
-        return false;
-      default:
-        return true;
+      case 0x2afa:
+      case 0x2afc:
+      case 0x2afe:
+      case 0x2aff:
+      case 0x2b08:
+      case 0x2b0a:
+      case 0x2b13:
+      case 0x2b19:
+      case 0x2b1a:
+      case 0x2b23:
+      case 0x2b26:
+      case 0x2b2d:
+      case 0x3000:
+      case 0x3001:
+      case 0x3002:
+      case 0x3003:
+      case 0x3005:
+      case 0x3009:
+      case 0x3021:
+      case 0x3025:
+      case 0x3027:
+      case 0x3031:
+      case 0x3035:
+      case 0x3037:
+      case 0x3040:
+      case 0x3048:
+      case 0x304e:
+      case 0x3050:
+      case 0x3060:
+      case 0x3062:
+      case 0x3071:
+      case 0x307d:
+      case 0x3081:
+      case 0x308a:
+      case 0x3091:
+      case 0x30a0:
+      case 0x30a1:
+      case 0x30a2:
+      case 0x30a3: return false;
+      default: return true;
     }
   }
 

@@ -11,6 +11,8 @@ enum class Topic : std::uint8_t {
   hello = 1,
   ready = 2,
   leader = 3,
+  door_change = 5,
+  carried_again = 6,
 
   // 16 to 63: actions and state of a player
   presence = 16,

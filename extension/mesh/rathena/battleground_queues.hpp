@@ -19,7 +19,10 @@ class BattlegroundQueues : public Module {
     relay.on(Topic::queue_news, [this](const RelayMessage& message) { receive_news(message); });
     relay.on(Topic::queue_members, [this](const RelayMessage& message) { receive_members(message); });
     relay.on(Topic::hello, [this](const RelayMessage&) { queued_.clear(); });
-    Sessions::on_departure.push_back([this](map_session_data& sd) { arena_.depart(sd); });
+    Sessions::on_departure.push_back([this](map_session_data& sd) {
+      arena_.depart(sd);
+      places_.hold(sd);
+    });
     Sessions::on_logout.push_back([this](map_session_data& sd) { exits_.log_out(sd); });
   }
 
@@ -36,7 +39,8 @@ class BattlegroundQueues : public Module {
 
   void after_timers() override {
     arena_.end_round();
-    exits_.end_round();
+    places_.end_round();
+    exits_.end_round(places_);
   }
 
   void scan(const Budget&) override {
@@ -188,6 +192,7 @@ class BattlegroundQueues : public Module {
   }
 
   BattlegroundTypes types_;
+  TeamPlaces places_;
   TeamExits exits_;
   QueueArena arena_{exits_};
   /// The members of other shards' queues, by map-server.

@@ -24,10 +24,12 @@ class Players : public Module {
 
   /// For a crossing: the state on one shard, and its use on the next, straight after the entry frame.
   Writer state_of(map_session_data& sd) const { return PlayerState::encode(sd, rules_); }
-  void offer(const map_session_data& sd, const Reader& state) {
-    unclaimed_.insert_or_assign(key_of(sd), PlayerState(state, rules_));
+  void offer(map_session_data& sd, const Reader& state) {
+    unclaimed_.insert_or_assign(key_of(sd), PlayerState(state, rules_)).first->second.return_to_instance(sd);
     claim_deadline_ = gettick() + longest_absence;
   }
+
+  bool has_state_for(const map_session_data& sd) const { return unclaimed_.count(key_of(sd)) > 0; }
 
   void before_frame(Frame& frame) override {
     if (frame.command() != command::statuses) return;

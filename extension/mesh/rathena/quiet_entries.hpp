@@ -52,6 +52,8 @@ class QuietEntries {
 
   /// The player's party and guild are not told that the player is offline.
   void depart(const map_session_data& sd) {
+    // A friend may have crossed earlier in this round, and this player will be gone at its end.
+    take_back_friend_notices();
     withhold_friend_notices(sd, false);
     departed_.insert(sd.status.char_id);
   }
@@ -64,9 +66,7 @@ class QuietEntries {
   /// Before rAthena sends what it has written in this round.
   void end_round() {
     departed_.clear();
-    for (const auto& [account, character, is_online] : std::exchange(friend_notices_, {})) {
-      unsend_friend_state(account, character, is_online);
-    }
+    take_back_friend_notices();
     for (const int32 fd : std::exchange(guild_notices_, {})) {
       auto* sd = session_isValid(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
       if (sd == nullptr) continue;
@@ -81,6 +81,12 @@ class QuietEntries {
   static constexpr std::uint16_t friend_state = 0x206;
   static constexpr std::uint16_t party_member_state = 0x3025;
   static constexpr std::uint16_t guild_member_state = 0x3035;
+
+  void take_back_friend_notices() {
+    for (const auto& [account, character, is_online] : std::exchange(friend_notices_, {})) {
+      unsend_friend_state(account, character, is_online);
+    }
+  }
 
   void lift_guild_skill_delay() {
     if (!guild_skill_delay_) guild_skill_delay_ = std::exchange(battle_config.guild_skill_relog_delay, 0);

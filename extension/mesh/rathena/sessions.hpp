@@ -1,4 +1,4 @@
-// Continues a player's login across a crossing, a planned move and a failover.
+// Continues a player's login across a crossing, a change of doors, a planned move and a failover.
 #pragma once
 
 #include "../fingerprint.hpp"
@@ -17,7 +17,8 @@ class Sessions : public Module {
  public:
   using Listener = std::function<void(map_session_data&)>;
 
-  /// Called when a player is about to leave for another shard, and still stands on the map.
+  /// Called when a player is about to cross, and still stands on the map. Only a player who crosses to this same
+  /// map-server can still have a shop or a battleground team.
   static inline std::vector<Listener> on_departure;
   /// Called when a player logs out.
   static inline std::vector<Listener> on_logout;
@@ -27,7 +28,9 @@ class Sessions : public Module {
   void install() override {
     login_gate_.install();
     logout_gate_.install();
-    relay.on(Topic::session, [this](const RelayMessage& message) { receive(message); });
+    for (const Topic topic : {Topic::session, Topic::carried_again}) {
+      relay.on(topic, [this](const RelayMessage& message) { receive(message); });
+    }
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -128,6 +131,8 @@ class Sessions : public Module {
     /// The rest of a `carry` message.
     std::string message;
     t_tick deadline;
+    /// An earlier map-server was given the same message. Any record that it has left is newer.
+    bool is_repeated = false;
   };
 
   struct Session {
@@ -166,15 +171,16 @@ class Sessions : public Module {
   }
 
   void receive(const RelayMessage& message) {
-    require(message.route == Route::carry, "it is not carried by a player");
-    const SessionSource source =
-        message.trust_class == 0 ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
+    const bool is_repeated = message.topic == Topic::carried_again;
+    require(is_repeated || message.route == Route::carry, "it is not carried by a player");
+    const bool is_trusted = message.trust_class == 0 || message.source == relay.self();
+    const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
     const Reader value(message.body);
     value.flag(checks_cell_field);
     value.bytes(player_field);
     value.bytes(online_friends_field);
     value.bytes(scripts_field);
-    Arrival arrival{{value.bytes(session_field), source}, message.body, gettick() + longest_entry};
+    Arrival arrival{{value.bytes(session_field), source}, message.body, gettick() + longest_entry, is_repeated};
     carried_.erase(message.actor);
     carried_.emplace(message.actor, std::move(arrival));
   }
@@ -212,9 +218,19 @@ class Sessions : public Module {
     const bool is_changing_servers = frame.u8(24) != 0;
     if (!is_changing_servers || (!carried && !restored)) return records.erase(session.key);
     session.arrival.emplace(std::move(carried ? carried.mapped() : restored.mapped()));
+    if (session.arrival->is_repeated && carried && restored) prefer(std::move(restored.mapped()), *session.arrival);
     put(session, session.arrival->state.bytes());
     quiet_.begin_entry(*node->sd);
     if (Reader(session.arrival->message).flag(checks_cell_field)) find_free_cell(*node->sd, character);
+  }
+
+  /// A record has only the session. The player's state still comes from the message, unless it has a record too.
+  static void prefer(Arrival earlier, Arrival& repeated) {
+    if (earlier.message.empty()) {
+      earlier.message = Writer().element(player_field, Reader(repeated.message).bytes(player_field)).bytes();
+    }
+    earlier.is_repeated = true;
+    repeated = std::move(earlier);
   }
 
   /// The node may have moved the destination to the save point; see docs/internals/re-entry.md.
@@ -256,7 +272,8 @@ class Sessions : public Module {
       show_friend_state(*sd, other.account_id, other.char_id, is_online(other));
     }
     try {
-      if (message.has(player_field)) players_.offer(*sd, message.message(player_field));
+      const bool is_outdated = arrival->is_repeated && players_.has_state_for(*sd);
+      if (!message.bytes(player_field).empty() && !is_outdated) players_.offer(*sd, message.message(player_field));
     } catch (const BadRecord& error) {
       report(std::string("Used the saved status changes of ") + sd->status.name + ": " + error.what());
     }
@@ -271,7 +288,8 @@ class Sessions : public Module {
     if (!session.arrival) return true;
     session.arrival->state.apply_on_map(sd);
     quiet_.withhold_friend_notices(sd, true);
-    if (session.arrival->message.empty() || battle_config.guild_notice_changemap == 0) quiet_.withhold_guild_notice(sd);
+    if (session.arrival->message.empty() || session.arrival->is_repeated || battle_config.guild_notice_changemap == 0)
+      quiet_.withhold_guild_notice(sd);
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
     CarriedScripts::resume_soon(sd, std::string(Reader(session.arrival->message).bytes(scripts_field)), is_trusted);
     session.arrival.reset();

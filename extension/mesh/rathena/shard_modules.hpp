@@ -5,6 +5,7 @@
 #include "battleground_queues.hpp"
 #include "channels.hpp"
 #include "crossings.hpp"
+#include "door_changes.hpp"
 #include "forwarded_commands.hpp"
 #include "friends.hpp"
 #include "invitations.hpp"
@@ -24,6 +25,7 @@ inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Pla
   modules.push_back(std::make_unique<Presence>());
   modules.push_back(std::make_unique<Crossings>());
   modules.push_back(std::make_unique<Sessions>(players));
+  modules.push_back(std::make_unique<DoorChanges>());
   modules.push_back(std::make_unique<Invitations>());
   modules.push_back(std::make_unique<PartyRoster>());
   modules.push_back(std::make_unique<Friends>());

@@ -1,15 +1,19 @@
-// Keeps a record for each open shop, and reopens the shops on the next map-server.
+// Keeps a record for each open shop, and reopens the shops on the next map-server or after a change of doors.
 #pragma once
 
 #include <charconv>
 
-#include "players.hpp"
+#include "sessions.hpp"
 #include "shop.hpp"
 
 namespace mesh {
 
 class Shops : public Module {
  public:
+  void install() override {
+    Sessions::on_departure.push_back([this](map_session_data& sd) { keep_for_return(sd); });
+  }
+
   void restore(Phase phase, Restoration& restoration) override {
     if (phase == Phase::early && restoration.has_earlier_state() && !restoration.is_partial()) clear_tables();
     if (phase != Phase::players) return;
@@ -65,7 +69,7 @@ class Shops : public Module {
     record_all(buyingstore_getdb());
     for (auto shop = open_.begin(); shop != open_.end();) {
       const bool has_closed = shop->second.round != round_;
-      if (has_closed) records.erase(key_of(shop->first));
+      if (has_closed && closed_.count(shop->first) == 0) records.erase(key_of(shop->first));
       shop = has_closed ? open_.erase(shop) : std::next(shop);
     }
   }
@@ -85,6 +89,19 @@ class Shops : public Module {
   static void clear_tables() {
     for (const char* table : {vendings_table, buyingstores_table}) {
       if (Sql_Query(mmysql_handle, "DELETE FROM `%s`", table) == SQL_ERROR) Sql_ShowDebug(mmysql_handle);
+    }
+  }
+
+  /// The record stays too, because the player may return to the next map-server.
+  void keep_for_return(map_session_data& sd) {
+    if (!Shop::is_open(sd)) return;
+    try {
+      const Writer value = Shop::encode(sd);
+      closed_.insert_or_assign(sd.status.char_id, Shop(sd.status.char_id, Reader(value.bytes())));
+      records.put(key_of(sd.status.char_id), value);
+      claim_deadline_ = gettick() + longest_absence;
+    } catch (const BadRecord& error) {
+      report(std::string("Did not keep the shop of ") + sd.status.name + ": " + error.what());
     }
   }
 
@@ -121,7 +138,7 @@ class Shops : public Module {
     dbi_destroy(iterator);
   }
 
-  /// Restored shops whose owner has not returned yet, by character.
+  /// Shops whose owner has not returned yet, by character.
   std::map<std::uint32_t, Shop> closed_;
   std::deque<std::uint32_t> to_enter_;
   t_tick claim_deadline_ = 0;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client_packets.hpp"
-#include "crossings.hpp"
+#include "team_places.hpp"
 
 namespace mesh {
 
@@ -19,14 +19,15 @@ class TeamExits {
   /// The player has been called here for a battle.
   void note_origin(std::uint32_t character, const Place& place) { exits_[character] = {place, 0}; }
 
-  void end_round() {
+  void end_round(const TeamPlaces& places) {
     for (const auto& [id, team] : bg_team_db) {
       for (s_battleground_member_data& member : team->members) divert(member);
     }
     for (auto entry = exits_.begin(); entry != exits_.end();) {
       map_session_data* sd = map_charid2sd(entry->first);
       const Exit& exit = entry->second;
-      if (sd != nullptr && (sd->bg_id != 0 || (exit.substitute == 0 && sd->bg_queue_id != 0))) {
+      if (places.is_held(entry->first) ||
+          (sd != nullptr && (sd->bg_id != 0 || (exit.substitute == 0 && sd->bg_queue_id != 0)))) {
         ++entry;
         continue;
       }

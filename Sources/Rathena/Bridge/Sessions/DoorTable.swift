@@ -3,9 +3,6 @@ import Wire
 
 /// The clients at map doors, and what their doors have asked.
 struct DoorTable {
-  /// Through which door a re-entry goes.
-  enum Way { case undecided, asked, here, elsewhere(DoorAddress) }
-
   struct Request {
     let question: DoorReport
     /// Rises with each question.
@@ -17,7 +14,6 @@ struct DoorTable {
     var shard: ShardID?
     /// What that one had saved for the last time when this was looked at.
     var finalSaves: UInt64
-    var way: Way = .undecided
   }
 
   struct Session {
@@ -27,10 +23,8 @@ struct DoorTable {
     var isOnHisWay = false
     /// His map-server sends him away, and does not mean him: it stops, or the char-server has refused to let him cross.
     var isStranded = false
-    /// Nil for a client that cannot be sent to another door.
-    var side: PlayerSide?
-    /// The door was told to take the player off the map-server, though the shard stays where it is.
-    var isVacating: Bool = false
+    var change: DoorChanges.Notes = DoorChanges.Notes()
+    var eviction: Evictions.Notes = Evictions.Notes()
   }
 
   /// As many as can play.

@@ -11,6 +11,7 @@ struct Sessions {
   private(set) var logins: KnownLogins = KnownLogins()
   private(set) var doors: DoorTable = DoorTable()
   private(set) var changes: DoorChanges = DoorChanges()
+  private var evictions: Evictions = Evictions()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// Where accounts will enter by the bridge's own word, while the char-server is away.
@@ -280,7 +281,7 @@ struct Sessions {
 
   private mutating func arrive(_ player: DoorPlayer) {
     if let door = doors.holder(of: player) { doors.update(door) { ($0.isOnHisWay, $0.isStranded) = (false, false) } }
-    if let change = changes[player], doors[change.from] == nil { _ = changes.end(player.key.account) }
+    changes.finish(player, doors)
   }
 
   // MARK: Leaving
@@ -385,18 +386,16 @@ struct Sessions {
   // MARK: Doors
 
   mutating func receive(_ report: DoorReport, of door: DoorID, _ backend: inout Backend, _ step: inout Step) {
-    if case .enter(let player) = report, let change = changes[player], change.to == door.host {
-      return complete(change, at: door, &backend, &step)
-    }
-    // The door has asked again before the answer reached it.
-    if case .reenter(let player, _, _, _, _) = report, let change = changes[player], change.from == door {
-      return step.effects.doors.append(DoorAnswer(door: door, verdict: change.verdict))
+    switch changes.receive(report, of: door, &doors, &step) {
+    case .unrelated: break
+    case .handled: return
+    case .refused: return answer(door, .refused, &step)
+    case .arrived(let request):
+      lookAgain(at: request, of: door, &step)
+      return advance(door, &backend, &step)
     }
     switch report {
-    // A client that is changing doors is reported again once it is in the game.
-    case .movable(let side): doors.update(door) { [changes] in if changes[$0.player] == nil { $0.side = side } }
-    case .intent(.unreadable): doors.update(door) { $0.side = nil }
-    case .intent: break
+    case .movable, .intent: break
     case .closed: close(door, &backend, &step)
     case .holds(let player): if !doors.open(door, player) { step.hitLimit(.doors) }
     case .enter(let player), .reenter(let player, _, _, _, _):
@@ -442,8 +441,7 @@ struct Sessions {
     case .doorsKnown:
       areDoorsUnknown = false
       for row in presence.sorted { endIfUnserved(row, &backend, &step) }
-    case .doorChange:
-      if let change = changes.change(of: account), change.until <= step.time { endChange(of: account, &backend, &step) }
+    case .doorChange: if let old = changes.abandon(account, dueBy: step.time) { close(old, &backend, &step) }
     case .crossing: abandonCrossing(of: account, &backend, &step)
     case .doorAway:
       logins.endKeeping(account: account)
@@ -496,7 +494,7 @@ struct Sessions {
       guard hasLetGo(of: player.key, from, backend), let shard,
         let reign = backend.shards.readyReign(of: shard, at: step.time)
       else { return }
-      if cause == .moved, reign == backend.shards.reignToday(from), doors[door]?.isVacating == false {
+      if cause == .moved, reign == backend.shards.reignToday(from), doors[door]?.eviction.isOrdered == false {
         // The shard is about to have another owner, and the char-server takes seconds for the final saves of a full town.
         let isEmptying = backend.shards[from.shard].finalSaveAnsweredAt.map { step.time < $0 &+ settings.doorLook }
         if step.time &- request.since < settings.moveWait || isEmptying == true { return }
@@ -505,20 +503,15 @@ struct Sessions {
       guard backend.upstream.isReady ? !backend.upstream.hasBacklog : backend.cache.isComplete(player.key) else {
         return
       }
-      switch (request.way, doors[door]?.side) {
-      case (.undecided, let side?):
-        doors.update(door) { $0.request?.way = .asked }
-        step.effects.doorQuestions.append(
-          DoorQuestion(
-            door: door, account: player.key.account, side: side, owner: reign.host,
-            doubted: cause == .crossing || from.host == reign.host ? nil : from.host))
-      case (.asked, _): break
-      case (.elsewhere(let next), _):
-        let change = DoorChanges.Change(
-          player: player, from: door, to: next.host, verdict: .redirect(next.address, goal),
-          reign: from, place: place, isDead: isDead, until: step.time &+ settings.doorWait)
-        begin(change, &backend, &step)
-      case (.here, _), (.undecided, nil): announce(login, at: goal, reign, for: door, &backend, &step)
+      switch changes.passage(of: door, to: reign.host, &doors, &step) {
+      case .undecided: break
+      case .sameDoor: announce(login, at: goal, reign, for: door, &backend, &step)
+      case .otherDoor(let next):
+        evictions.end(at: door, &doors, time: step.time)
+        if let old = changes.abandon(player.key.account) { close(old, &backend, &step) }
+        let verdict = changes.begin(
+          request.question, from: door, to: next, goal: goal, within: settings.doorWait, &step)
+        answer(door, verdict, &step)
       }
     case .holds, .closed, .intent, .movable: break
     }
@@ -586,15 +579,12 @@ struct Sessions {
     _ player: PlayerKey, to reign: Reign, map: LinkMapName, _ door: DoorID, _ step: inout Step
   ) {
     set(PresenceRow(player: player, reign: reign, state: .crossing), &step)
-    doors.update(door) { $0.isVacating = false }
+    evictions.end(at: door, &doors, time: step.time)
     answer(door, .route(reign, map: map), &step)
   }
 
   private mutating func close(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
-    if let player = doors[door]?.player, let change = changes[player] {
-      guard change.from != door else { return }
-      if doors[change.from] == nil { _ = changes.end(player.key.account) }
-    }
+    guard changes.release(door, doors) else { return }
     let isHolder = doors[door].map { doors.holder(of: $0.player) == door } ?? false
     guard let session = doors.close(door), isHolder else { return }
     let account = session.player.key.account
@@ -622,49 +612,16 @@ struct Sessions {
     }
   }
 
-  // MARK: Changing doors
-
-  mutating func vacate(_ door: DoorID, atOnce: Bool, _ step: inout Step) {
-    guard let session = doors[door], session.request == nil else { return }
-    doors.update(door) { $0.isVacating = true }
-    step.effects.doors.append(DoorAnswer(door: door, verdict: .leave(atOnce: atOnce)))
+  /// The door is draining or stopping.
+  mutating func vacate(_ door: DoorID, atOnce: Bool, _ backend: Backend, _ step: inout Step) {
+    let row = doors[door].flatMap { presence.row(account: $0.player.key.account) }
+    let server = row.flatMap { backend.shards.servingStream(of: $0.reign) }.flatMap { backend.servers[$0] }
+    evictions.evict(door, atOnce: atOnce, from: server?.hasRelay == true ? server?.id : nil, &doors, &step)
   }
 
   /// Answers a `DoorQuestion`.
   mutating func decide(_ door: DoorID, next: DoorAddress?, _ backend: inout Backend, _ step: inout Step) {
-    guard case .asked? = doors[door]?.request?.way else { return }
-    doors.update(door) { $0.request?.way = next.map(DoorTable.Way.elsewhere) ?? .here }
-    advance(door, &backend, &step)
-  }
-
-  private mutating func begin(_ change: DoorChanges.Change, _ backend: inout Backend, _ step: inout Step) {
-    endChange(of: change.player.key.account, &backend, &step)
-    changes.begin(change)
-    step.schedule(.doorChange, after: settings.doorWait, subject: UInt64(change.player.key.account))
-    answer(change.from, change.verdict, &step)
-  }
-
-  /// The client has arrived. Its new door takes it for a login, and the bridge makes a re-entry of that.
-  private mutating func complete(
-    _ change: DoorChanges.Change, at door: DoorID, _ backend: inout Backend, _ step: inout Step
-  ) {
-    guard doors.open(door, change.player),
-      let request = doors.ask(door, change.question, finalSaves: 0, now: step.now)
-    else {
-      step.hitLimit(.doors)
-      return answer(door, .refused, &step)
-    }
-    if doors.close(change.from)?.isOnHisWay == true { doors.update(door) { $0.isOnHisWay = true } }
-    guard !change.isRefused else { return answer(door, .refused, &step) }
-    step.effects.doors.append(
-      DoorAnswer(door: door, verdict: .resume(from: change.reign, change.place, isDead: change.isDead)))
-    lookAgain(at: request, of: door, &step)
-    advance(door, &backend, &step)
-  }
-
-  /// A client that has not arrived is gone.
-  private mutating func endChange(of account: UInt32, _ backend: inout Backend, _ step: inout Step) {
-    if let change = changes.end(account) { close(change.from, &backend, &step) }
+    if changes.choose(next, for: door, &doors) { advance(door, &backend, &step) }
   }
 
   // MARK: Logins

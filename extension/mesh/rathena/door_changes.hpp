@@ -1,0 +1,79 @@
+// Lets a player whose door is closing cross to this same map-server, so that the change of doors is not a logout.
+#pragma once
+
+#include "crossings.hpp"
+
+namespace mesh {
+
+/// The bridge repeats its request every second, and decides when a player can no longer be waited for.
+class DoorChanges : public Module {
+ public:
+  void install() override {
+    relay.on(Topic::door_change,
+             [this](const RelayMessage& message) { requests_[message.actor] = message.body == "\1"; });
+  }
+
+  /// There are no scans while the link to the node is congested.
+  void scan(const Budget&) override { allowance_ = crossings_per_scan; }
+
+  /// `QuietEntries` takes back the notices of a logout at the end of the timers.
+  void before_timers(std::int64_t now) override {
+    while (allowance_ > 0 && !requests_.empty()) {
+      const auto request = requests_.extract(requests_.begin());
+      map_session_data* sd = map_charid2sd(request.key());
+      if (sd == nullptr || !can_cross(*sd) || (!request.mapped() && is_busy(*sd, now))) continue;
+      --allowance_;
+      if (pc_isdead(sd)) pc_respawn(sd, CLR_OUTSIGHT);
+      // The save point may be on another shard.
+      if (map_charid2sd(request.key()) != nullptr) cross(*sd);
+    }
+  }
+
+ private:
+  /// Each crossing saves 100 kB.
+  static constexpr int crossings_per_scan = 64;
+  static constexpr t_tick quiet_after_fight = 10000;
+
+  static bool can_cross(const map_session_data& sd) {
+    return relay.is_ready() && sd.state.pc_loaded && !sd.state.autotrade && session_isActive(sd.fd) &&
+           !Crossings::is_pending(sd);
+  }
+
+  /// Whether a loading screen would interrupt something that soon ends by itself.
+  static bool is_busy(const map_session_data& sd, t_tick now) {
+    const bool has_fought = sd.canlog_tick != 0 && now - sd.canlog_tick < quiet_after_fight;
+    return has_fought || block(sd).prev == nullptr || pc_isdead(&sd) || sd.npc_id != 0 || sd.state.trading ||
+           sd.state.storage_flag != 0 || sd.ud.skilltimer != INVALID_TIMER;
+  }
+
+  /// rAthena's steps for a warp to another map-server, without the effects of leaving the map. Frees the player.
+  static void cross(map_session_data& sd) {
+    const map_data& origin = *map_getmapdata(block(sd).m);
+    if (sd.npc_id != 0) npc_event_dequeue(&sd);
+    // `Sessions` tells a crossing from a logout by these.
+    sd.state.warping = sd.state.changemap = 1;
+    sd.state.pmap = origin.m;
+    npc_script_event(either(sd), NPCE_LOGOUT);
+    if (sd.state.vending) vending_closevending(&sd);
+    if (sd.state.buyingstore) buyingstore_close(&sd);
+    // A pet's loot is saved nowhere.
+    if (sd.pd != nullptr) pet_lootitem_drop(*sd.pd, &sd);
+    if (origin.instance_id > 0) instance_delusers(origin.instance_id);
+    unit_remove_map_pc(&sd, CLR_OUTSIGHT);
+    pc_clean_skilltree(&sd);
+    chrif_save(&sd, CSAVE_CHANGE_MAPSERV | CSAVE_INVENTORY | CSAVE_CART);
+    // Only this process knows an instance's maps. The player's state leads back from the template.
+    if (origin.instance_id > 0) sd.mapindex = map_getmapdata(origin.instance_src_map)->index;
+    // rAthena disconnects the player if it knows no other map-server.
+    const auto others = std::exchange(other_mapserver_count, 1);
+    chrif_changemapserver(&sd, clif_getip(), clif_getport());
+    other_mapserver_count = others;
+    unit_free_pc(&sd);
+  }
+
+  /// Whether each character must go at once.
+  std::map<std::uint32_t, bool> requests_;
+  int allowance_ = 0;
+};
+
+}  // namespace mesh
