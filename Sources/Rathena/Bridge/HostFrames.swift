@@ -258,6 +258,7 @@ struct HostFrames {
     }
     if let refusal = parts.take(frame, stream: sender.stream, reign: sender.reign, &step) { return refusal }
     parts.policy.learn(save: frame, from: sender.stream, &step)
+    parts.relay.playerSaved(account: save.player.account)
     if sender.stream != nil {
       parts.sessions.saved(save, at: sender.reign, shards: &parts.backend.shards, &step)
     } else if save.isFinal {

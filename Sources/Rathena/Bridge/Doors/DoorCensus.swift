@@ -12,12 +12,13 @@ struct DoorCensus {
     let sessions = choice.multiplexer.parts.sessions
     let isStopping = choice.directory.state(of: host) == .stopping
     var openDoors: [PlayerSide: [DoorAddress]] = [:]
-    clearance.moving = sessions.changes.all.count { $0.from.host == host || $0.to == host }
+    clearance.moving = sessions.changes.count(fromOrTo: host)
     for door in sessions.doors.doors(of: host) {
-      guard let session = sessions.doors[door], sessions.changes[session.player] == nil else { continue }
+      guard let session = sessions.doors[door], !sessions.changes.isUnderWay(session.player) else { continue }
       let account = session.player.key.account
-      if let side = session.side, openDoors[side] == nil { openDoors[side] = choice.openDoors(for: side) }
-      guard let side = session.side, openDoors[side]?.contains(where: { choice.suits($0, account) }) == true else {
+      if let side = session.change.side, openDoors[side] == nil { openDoors[side] = choice.openDoors(for: side) }
+      guard let side = session.change.side, openDoors[side]?.contains(where: { choice.suits($0, account) }) == true
+      else {
         clearance.staying += 1
         continue
       }

@@ -13,7 +13,7 @@ struct KeptMessages {
 
   /// By account.
   private var players: [UInt32: RelayMessage] = [:]
-  private var carried: [UInt32: RelayMessage] = [:]
+  private var carried: [UInt32: (message: RelayMessage, isDelivered: Bool)] = [:]
   private var shards: [StreamID: Published] = [:]
 
   var all: [RelayMessage] {
@@ -37,9 +37,21 @@ struct KeptMessages {
     return true
   }
 
-  mutating func keep(carried message: RelayMessage, of account: UInt32) { carried[account] = message }
+  mutating func keep(carried message: RelayMessage, of account: UInt32) { carried[account] = (message, false) }
 
-  mutating func takeCarried(by account: UInt32) -> RelayMessage? { carried.removeValue(forKey: account) }
+  /// The message stays, because its map-server may end before the player is in the game there.
+  mutating func deliverCarried(by account: UInt32) -> RelayMessage? {
+    guard let (message, isRepeated) = carried[account] else { return nil }
+    carried[account]?.isDelivered = true
+    guard isRepeated else { return message }
+    var repeated = RelayMessage(.carriedAgain, body: message.body)
+    (repeated.actor, repeated.source, repeated.trustClass) = (message.actor, message.source, message.trustClass)
+    return repeated
+  }
+
+  mutating func forgetCarried(by account: UInt32, ifDelivered: Bool = false) {
+    if !ifDelivered || carried[account]?.isDelivered == true { carried[account] = nil }
+  }
 
   /// The player has left the game. Returns the withdrawal for the map-servers.
   mutating func remove(account: UInt32) -> RelayMessage? {

@@ -89,11 +89,14 @@ struct Relay {
 
   /// Comes before the player's entry frame.
   mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: StreamID, _ step: inout Step) {
-    guard let carried = kept.takeCarried(by: entry.player.account), entry.isChangingServers,
+    guard let carried = kept.deliverCarried(by: entry.player.account), entry.isChangingServers,
       carried.actor == entry.player.character, members.contains(stream)
-    else { return }
+    else { return kept.forgetCarried(by: entry.player.account) }
     step.relay(carried, to: [stream])
   }
+
+  /// A map-server's records of a player are in the same batch as its first save, and replace what the player carried.
+  mutating func playerSaved(account: UInt32) { kept.forgetCarried(by: account, ifDelivered: true) }
 
   // MARK: Messages
 
@@ -209,7 +212,7 @@ struct Relay {
 
 extension Step {
   /// Keeps its place among the frames for map-servers.
-  fileprivate mutating func relay(_ message: RelayMessage, to receivers: [StreamID]) {
+  mutating func relay(_ message: RelayMessage, to receivers: [StreamID]) {
     for id in receivers { effects.relays.append((id, message, effects.downstream.count)) }
   }
 }
