@@ -21,6 +21,13 @@ struct FakeExtension {
   private(set) var replacesAll: Bool = false
   private var counts: (applied: UInt32, dropped: UInt32) = (0, 0)
   private var pending: [UInt8] = []
+  private var doorChanges: [(character: UInt32, atOnce: Bool)] = []
+
+  /// The characters that the bridge has asked to cross to this map-server.
+  mutating func takeDoorChanges() -> [(character: UInt32, atOnce: Bool)] {
+    defer { doorChanges = [] }
+    return doorChanges
+  }
 
   mutating func noteChange(of accounts: [UInt32], now: UInt64) {
     changed.formUnion(accounts)
@@ -51,6 +58,8 @@ struct FakeExtension {
             .encoded()
         }
         (replacesAll, isPlaying, maySendRecords) = (isPlaying, true, true)
+      case .relay(let message) where message.topic == RelayMessage.MeshTopic.doorChange.rawValue:
+        doorChanges.append((message.actor, message.body == [1]))
       case .change, .address, .relay: break
       case .commit, .restored, .report, .miss: throw .invalid
       }

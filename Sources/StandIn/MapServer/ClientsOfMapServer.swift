@@ -213,6 +213,20 @@ extension StockMapServer {
     }
     guard let address = routes[place.map] else { return say("Map not found.", to: connection, into: &effects) }
     guard others > 0 else { return disconnect(player.account, code: 0, now, into: &effects) }
+    cross(player, to: place, address, now, into: &effects)
+  }
+
+  /// The extension's part in a change of doors.
+  mutating func crossInPlace(_ character: UInt32, atOnce: Bool, _ now: UInt64, into effects: inout PartEffects) {
+    guard let player = players.values.first(where: { $0.character.player.character == character }),
+      player.state == .playing, player.connection != nil, player.missingStorage.isEmpty, atOnce || player.staysUntil <= now
+    else { return }
+    cross(player, to: player.character.place, settings.address, now, into: &effects)
+  }
+
+  private mutating func cross(
+    _ player: MapPlayer, to place: Place, _ address: LinkAddress, _ now: UInt64, into effects: inout PartEffects
+  ) {
     save(player, .crossing, into: &effects)
     players[player.account]?.state = .crossing(place, address)
     players[player.account]?.since = now

@@ -87,6 +87,9 @@ package struct StockMapServer: Part {
     case .received(charServer, let bytes):
       guard let frames = try? meshExtension?.receive(bytes) else { return effects.report("bad frame") }
       frames.withUnsafeBytes { handleAsStock(.received(charServer, $0), now, into: &stock) }
+      for change in meshExtension?.takeDoorChanges() ?? [] {
+        crossInPlace(change.character, atOnce: change.atOnce, now, into: &stock)
+      }
     // The players stay where they are, and their doors take them to the next map-server.
     case .stop: (stock.steps, isDue) = ([.end(0)], true)
     default: handleAsStock(input, now, into: &stock)
