@@ -199,7 +199,8 @@ extension Shell {
     let now = holdings(of: host)
     let door = (wanted ? node.clearance(ofDoor: host, now: loop.now) : nil) ?? DoorClearance()
     let isEmpty = now.shards == 0 && now.copies == 0
-    let isDone = isEmpty && door.moving == 0
+    let isDoorUnknown = node.awaitsClearance(ofDoor: host)
+    let isDone = isEmpty && door.moving == 0 && !isDoorUnknown
     // Its own word, which only that host takes back, or its leaving.
     let drainsItself = !wanted && host != identity.host && node.stewardship.isDraining(host)
     var reply = DrainReply(
@@ -209,7 +210,12 @@ extension Shell {
       waitsFor: drainsItself
         ? "\(name(of: host)) drains by its own order or leaves: `mesh-ctl undrain` there ends that"
         : wanted && !isDone ? waitsFor(host, now.shards) : nil)
-    if isEmpty, !isDone { reply.waitsFor = "moving \(Plural.of(door.moving, "player")) to other doors" }
+    if isEmpty, !isDone {
+      reply.waitsFor =
+        isDoorUnknown
+        ? "\(name(of: host)) has not reported the players at its door yet"
+        : "moving \(Plural.of(door.moving, "player")) to other doors"
+    }
     if door.moving + door.staying > 0 { reply.players = door.moving + door.staying }
     return reply
   }

@@ -141,6 +141,27 @@ extension NodeTests {
       }
     }
 
+    @Test("a drain that is ordered at a steward which is not the serving bridge empties the door")
+    func drainFromAfar() async throws {
+      try await onOwnThread {
+        var options = Lab.Options(binaries: try binaries())
+        (options.plays, options.bridges) = (true, 2)
+        let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
+        defer { lab.stop() }
+        let (play, steward) = (try #require(lab.play), lab.members[0])
+        try lab.pin("@bridge", to: lab.members[1], within: 30)
+        try #require(LabClock.wait(upTo: 60) { play.bridge === lab.members[1] && play.hasAllServers })
+        try play.startPlayers(16)
+        let door = try #require(lab.members.dropFirst(2).max { play.playerCount(atDoorOf: $0) < play.playerCount(atDoorOf: $1) })
+        try #require(play.playerCount(atDoorOf: door) > 0)
+        try lab.control(["drain", door.name, "--yes", "--no-input", "--for", "90s", "--socket", steward.socket])
+        #expect(play.playerCount(atDoorOf: door) == 0 && play.bridge === lab.members[1])
+        door.process?.kill()
+        let report = try play.stopPlayers()
+        #expect(report.disconnected == 0 && report.playing == 16, "\(report)")
+      }
+    }
+
     @Test("a bridge that begins anew brings players who came before onto another map-server")
     func bridgeBeginsAnew() async throws {
       try await onOwnThread {
