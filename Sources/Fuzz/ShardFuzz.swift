@@ -100,7 +100,7 @@ enum FuzzShards {
       .directory(DirectoryPart(after: 0, mark: mark, entries: [entry])),
       .move(MoveWish(shard: shard, to: follower.host, reason: .relief, plan: 4)),
       .order([UInt8](repeating: 3, count: UncleanOrder.size)),
-      .look,
+      .look, .closeDoor, .clearance(.init(moving: 3, staying: 1)),
       .sight(sight),
       .games(GameReport(extensionState: .mismatch(version: 2), shardsInPlay: [shard])),
       .play(PlayReport(shards: [shard: PlayReport.Shard(server: .serving, users: 3, served: 2, waiting: 1)])),
@@ -155,7 +155,8 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
     keep(directory.take(part).count)
   case .move(let wish)?: keep(wish.plan)
   case .order(let order)?: precondition(order.count == UncleanOrder.size, "an order has one size")
-  case .look?: break
+  case .look?, .closeDoor?: break
+  case .clearance(let clearance)?: keep(clearance.moving + clearance.staying)
   case .quarantined(let hosts)?: keep(hosts.count)
   case .games(let report)?: keep(report.shardsInPlay.count)
   case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")

@@ -18,6 +18,11 @@ extension Membership {
     greet(peer, into: &effects)
   }
 
+  mutating func greetIfDead(_ host: HostID, into effects: inout MembershipEffects) {
+    guard phase == .running, let slot = table.slot(of: host), table[slot].status == .dead else { return }
+    greet(Peer(host: host, endpoint: table[slot].record.endpoint), into: &effects)
+  }
+
   /// One of the dead, or of the ways in that nobody in the table lives at, by chance.
   private mutating func chooseLost() -> Peer? {
     var lost = (0..<table.slots).filter { table.isUsed($0) && table[$0].status == .dead }.map {

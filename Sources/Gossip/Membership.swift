@@ -107,6 +107,7 @@ package struct Membership {
     case .start(let peers): start(peers, now: now, into: &effects)
     case .introduce(let peers): introduce(peers, now: now, into: &effects)
     case .peerMoved(let peer): tellWhereItIs(peer, into: &effects)
+    case .linked(let host): greetIfDead(host, into: &effects)
     case .leave: leave(now: now, into: &effects)
     case .setLoad(let load): setLoad(load, now: now, into: &effects)
     case .metadataChanged(let version): ownMetadataChanged(version, now: now, into: &effects)

@@ -24,6 +24,8 @@ package enum MembershipCommand {
   case introduce([Peer])
   /// This host is at another address than before and has proven it: it is told, because it may not know.
   case peerMoved(Peer)
+  /// A link to this host has opened, so it lives, whatever the table says.
+  case linked(HostID)
   /// Say goodbye; `.left` follows when the drain is over.
   case leave
   case setLoad(LoadRecord)

@@ -22,6 +22,7 @@ extension Node {
   }
 
   mutating func follow(_ event: ChannelEvent, now: Now, into effects: inout NodeEffects) {
+    if case .linkUp(let host) = event { membership.handle(.command(.linked(host)), now: now, into: &effects.membership) }
     if followForRathena(event, now: now, into: &effects) || followForShards(event, now: now, into: &effects) { return }
     switch event {
     case .transferReceived(let host, let purpose, let content):

@@ -37,9 +37,9 @@ extension Node {
   /// The addresses of map doors that the shell should probe.
   package mutating func doorsToProbe(now: Now) -> [LinkAddress] { withRoles(now) { $0.doorsToProbe($1) } }
 
-  /// The players who are left at a drained door. Nil for another host's door, unless this host is the serving bridge.
+  /// The players who are left at a drained door. Of other doors, only the serving bridge and the steward know.
   package mutating func clearance(ofDoor host: HostID, now: Now) -> DoorClearance? {
-    withRoles(now) { $0.clearance(ofDoor: host, $1) }
+    withRoles(now) { $0.clearance(ofDoor: host, $1) } ?? stewardship.doors.clearance(of: host)
   }
 
   /// After `RathenaInput.closeDoor`: the players who would be disconnected by a stop now, but not by a later one.
@@ -48,6 +48,11 @@ extension Node {
   // MARK: Into the roles
 
   mutating func handle(_ input: RathenaInput, now: Now, into effects: inout NodeEffects) {
+    var input = input
+    if case .site(var site) = input, stewardship.doors.isOrdered(now: now) {
+      site.drained.insert(membership.host)
+      input = .site(site)
+    }
     run(now, &effects) { $0.handle(input, $1, &$2) }
     if case .begin = input { worldChanged(isActivated: true, now: now, into: &effects) }
   }

@@ -1,4 +1,5 @@
 package import MapShard
+package import RathenaProtocol
 package import Wire
 
 /// What hosts and the steward say to each other on the link's register channel, beside the register's own messages, whose
@@ -14,6 +15,8 @@ package enum StewardMessage: Sendable {
     case quarantined = 134
     case games = 135
     case play = 160
+    case closeDoor = 161
+    case clearance = 162
   }
 
   case report(HostReport)
@@ -31,6 +34,10 @@ package enum StewardMessage: Sendable {
   case games(GameReport)
   /// Only over links of revision `playReports` or later.
   case play(PlayReport)
+  /// {kind 161}: from the steward to a host that it drains, and only over links of revision `drains` or later.
+  case closeDoor
+  /// {kind 162, moving 2, staying 2}: the answer.
+  case clearance(DoorClearance)
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -62,6 +69,8 @@ package enum StewardMessage: Sendable {
       self = .quarantined(try (0..<count).map { _ throws(WireError) in try reader.hostID() })
     case .games: self = .games(try GameReport(&reader))
     case .play: self = .play(try PlayReport(&reader))
+    case .closeDoor: self = .closeDoor
+    case .clearance: self = try .clearance(DoorClearance(moving: Int(reader.u16()), staying: Int(reader.u16())))
     case nil: throw .invalid
     }
     try reader.expectEnd()
@@ -75,7 +84,8 @@ package enum StewardMessage: Sendable {
       case .directory(let part): part.sizeLimit
       case .move: MoveWish.size
       case .order(let order): 1 + order.count
-      case .look: 1
+      case .look, .closeDoor: 1
+      case .clearance: 5
       case .sight(let sight): sight.size
       case .quarantined(let hosts): 3 + 8 * hosts.count
       case .games(let report): report.size
@@ -94,6 +104,10 @@ package enum StewardMessage: Sendable {
       case .sight(let sight): sight.write(into: &writer)
       case .games(let report): report.write(into: &writer)
       case .play(let report): report.write(into: &writer)
+      case .closeDoor: writer.u8(Kind.closeDoor.rawValue)
+      case .clearance(let clearance):
+        writer.u8(Kind.clearance.rawValue)
+        for count in [clearance.moving, clearance.staying] { writer.u16(UInt16(clamping: count)) }
       case .quarantined(let hosts):
         writer.u8(Kind.quarantined.rawValue)
         writer.u16(UInt16(min(hosts.count, PlacementView.hostsLimit)))

@@ -26,6 +26,7 @@ package struct Stewardship {
   package internal(set) var counters = Counters()
   package internal(set) var games: GameReports = GameReports()
   package internal(set) var play: PlayReports = PlayReports()
+  var doors: DoorDrains = DoorDrains()
   var hasOtherTree: Bool = false
 
   /// What the last decision was made of. At other hosts than the steward's: what it has told of that, and when
@@ -167,6 +168,7 @@ extension Node {
     case .games(let report): announce(report, now: now, into: &effects)
     case .order(let orders):
       stewardship.orders = orders
+      orderDoorsClosed(now: now, into: &effects)
       stewardship.isDue = true
     case .residence(let time): stewardship.residence = time
     case .uptimes(let uptimes): stewardship.uptimes = uptimes
@@ -242,6 +244,7 @@ extension Node {
       noteHolders(now: now, into: &effects)
       stewardship.stopFollowingTheSilent(now: now.monotonic)
       stewardship.forgetOldSight(now: now.monotonic)
+      orderDoorsClosed(now: now, into: &effects)
       stewardship.isDue = true
       decideIfDue(now: now, into: &effects)
     case nil: break
@@ -253,8 +256,10 @@ extension Node {
   mutating func noteStability(_ event: MembershipEvent, now: Now, into effects: inout NodeEffects) {
     switch event {
     case .alive(let host, _), .refuted(let host):
-      stewardship.living.insert(host)
-      return
+      // A bridge that is back serves only once it has been given a copy of its shard.
+      guard stewardship.living.insert(host).inserted, stewardship.reports[host] != nil,
+        hosts?.certified(host)?.roles.contains(.bridge) == true
+      else { return }
     case .dead(let host, _, _), .left(let host):
       stewardship.living.remove(host)
       return
@@ -317,7 +322,7 @@ extension Node {
       stewardship.loads[load.shard]?.size = load.size
     }
     let isNews =
-      before == nil || before?.weight != report.weight || before?.isDraining != report.isDraining
+      known?.isRecent(at: now) != true || before?.weight != report.weight || before?.isDraining != report.isDraining
       || before?.world != report.world || before?.resources != report.resources
     if isNews { stewardship.isDue = true }
   }
@@ -377,6 +382,8 @@ extension Node {
       stewardship.noteQuarantined(quarantined)
     case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
     case .play(let report): stewardship.play.note(report, from: sender.host, now: now)
+    case .closeDoor: closeDoor(orderedBy: sender.host, now: now, into: &effects)
+    case .clearance(let clearance): note(clearance, ofDoor: sender.host)
     case .look: showSight(to: sender.host, now: now, into: &effects)
     case .sight(let sight): see(sight, of: sender.host, now: now, into: &effects)
     }
