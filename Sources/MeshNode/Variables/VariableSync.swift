@@ -1,9 +1,6 @@
 import Configuration
-import Control
 import EventLoop
 import GameLogs
-import KeyStore
-import Logging
 import MapShard
 import NodeCore
 import RathenaBridge
@@ -11,7 +8,7 @@ import RathenaMapHost
 import Wire
 import WorldData
 
-/// What `VariableSync` needs from its node.
+/// What `VariableSync` and `MapregMirror` need from its node.
 protocol VariableSyncNode: AnyObject {
   /// The state of each shard of which this host has a copy.
   var heldStates: [(shard: ShardID, state: MapShard.ShardState, isOwned: Bool)] { get }
@@ -23,51 +20,45 @@ protocol VariableSyncNode: AnyObject {
 }
 
 /// Carries `$` variables between this host's database and its shards' state, for map-servers without the extension.
-/// With the extension, it only writes what `MapregMirror` finds.
+/// With the extension, `MapregMirror` runs instead.
 final class VariableSync {
   private static let period: UInt64 = Nanoseconds.seconds(2)
-  private static let pauseAfterFailure: UInt64 = Nanoseconds.seconds(30)
 
   private unowned let node: any VariableSyncNode
   private let loop: Loop
-  private let own: HostID
-  private let helper: LogHelper
+  private let table: MapregTable
+  private let mirror: MapregMirror
   private var exchange: VariableExchange = VariableExchange()
-  private var mirror: MapregMirror = MapregMirror()
   private var nextAt: UInt64 = 0
-  private var warnedAt: UInt64?
 
   init(_ loop: Loop, _ settings: Settings, own: HostID, isOperators: Bool, node: any VariableSyncNode) {
-    (self.loop, self.own, self.node) = (loop, own, node)
-    let inter = settings.supervisor.interConfiguration
-    helper = LogHelper(
-      loop, program: ProgramFolder.path + "/mesh-logs",
-      arguments: ["--rathena=\(settings.supervisor.rathenaDirectory)", "--variables"]
-        + (inter.isEmpty ? [] : ["--inter-config=\(inter)"]) + (isOperators ? ["--operators"] : []))
+    (self.loop, self.node) = (loop, node)
+    table = MapregTable(loop, settings, own: own, isOperators: isOperators, node: node)
+    mirror = MapregMirror(MapregTable(loop, settings, own: own, isOperators: isOperators, node: node), node: node)
   }
 
   /// Once a second.
   func tick(isNeeded: Bool) {
-    guard isNeeded else { return tickMirror() }
-    helper.tick()
-    guard !helper.isBusy, loop.now.monotonic >= nextAt else { return }
+    guard isNeeded else {
+      stopExchange()
+      return mirror.tick()
+    }
+    mirror.stop()
+    table.tick()
+    guard table.isReady, loop.now.monotonic >= nextAt else { return }
     nextAt = loop.now.monotonic &+ VariableSync.period
     let stored = storedBuckets()
-    ask(exchange.unmerged(of: stored) + [[]], stored)
+    merge(exchange.unmerged(of: stored) + [[]], stored)
   }
 
   func stop() {
-    helper.stop()
-    (exchange, mirror) = (VariableExchange(), MapregMirror())
+    stopExchange()
+    mirror.stop()
   }
 
-  private func tickMirror() {
-    helper.tick()
-    guard !helper.isBusy, loop.now.monotonic >= nextAt else { return }
-    let (messages, unfit) = mirror.messages(
-      for: node.unwrittenVariables(after: mirror.version), at: SystemClock.wall / 1_000_000_000)
-    if unfit > 0 { tell("\(Plural.of(unfit, "value")) in another encoding than UTF-8 cannot be written to mapreg") }
-    if !messages.isEmpty { ask(messages, nil) }
+  private func stopExchange() {
+    table.stop()
+    exchange = VariableExchange()
   }
 
   private func storedBuckets() -> [VariableExchange.Place: [UInt8]] {
@@ -82,38 +73,17 @@ final class VariableSync {
     return stored
   }
 
-  /// Sends the messages from last to first. Without `stored`, nothing is written to the shards.
-  private func ask(_ messages: [[UInt8]], _ stored: [VariableExchange.Place: [UInt8]]?) {
-    helper.ask(messages.last ?? []) { [weak self] result in
+  /// Sends the messages from last to first, and then writes the database's changes to the owned shards.
+  private func merge(_ messages: [[UInt8]], _ stored: [VariableExchange.Place: [UInt8]]) {
+    table.ask(messages.last ?? []) { [weak self] answer in
       guard let self else { return }
-      let answer: VariableAnswer =
-        switch result {
-        case .success(let bytes): (try? VariableAnswer(bytes)) ?? VariableAnswer(.failed, problem: "malformed answer")
-        case .failure(let failure): VariableAnswer(.failed, problem: failure.reason)
-        }
-      if !answer.problem.isEmpty { tell(answer.problem) }
-      guard answer.state == .current || answer.state == .more else {
-        nextAt = loop.now.monotonic &+ VariableSync.pauseAfterFailure
-        return stop()
-      }
+      guard let answer else { return stopExchange() }
       exchange.note(answer)
-      guard let stored else { return messages.count > 1 ? ask(messages.dropLast(), nil) : () }
-      guard messages.count <= 1, answer.state == .current else { return ask(messages.dropLast(), stored) }
+      guard messages.count <= 1, answer.state == .current else { return merge(messages.dropLast(), stored) }
       exchange.noteMerged(stored)
       let owned = node.heldStates.filter(\.isOwned).map(\.shard)
       for (place, bytes) in exchange.writes(to: owned, stored: storedBuckets()) { node.write(bytes, at: place) }
     }
-  }
-
-  /// At most once in ten minutes.
-  private func tell(_ problem: String) {
-    let now = loop.now.monotonic
-    guard warnedAt.map({ now &- $0 >= Nanoseconds.seconds(600) }) ?? true else { return }
-    warnedAt = now
-    node.tell(
-      Announcement(
-        name: EventName(rawValue: "variables.failed"), level: .warning, subject: own,
-        text: "`$` variables may be outdated after a failover: \(problem.printable(limit: 300))"))
   }
 }
 
