@@ -49,6 +49,15 @@ import Wire
     }
   }
 
+  @Test(arguments: 1...tier(quick: 2, full: 12) as ClosedRange<UInt64>)
+  func withTheExtensionAChangeOfDoorsLogsNobodyOut(seed: UInt64) {
+    let span = Nanoseconds.seconds(20)
+    let result = GameSoak.run(
+      seed: seed, kind: .moves, faults: [seed.isMultiple(of: 2) ? .drain(2, for: span) : .stopHost(2, for: span)])
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+    #expect(result.redirects > 0 && result.logouts == 0, "seed \(seed)")
+  }
+
   @Test func aFullTownLosesNothing() {
     let stop = GameFault.stopMapServer(shard: 0)
     let result = GameSoak.run(

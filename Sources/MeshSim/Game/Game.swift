@@ -15,6 +15,7 @@ package struct GameSettings: Sendable {
   var scenario: GameScenario?
   /// Players stay on their maps.
   var isSedentary: Bool = false
+  var prefersNearDoors: Bool = true
 
   package init() {}
 

@@ -74,6 +74,8 @@ struct GameLedger {
   var longestGap: UInt64 = 0
   var saves = 0
   var reentries: [LimboCause: Int] = [:]
+  /// Also those that ended at another door.
+  var limbos: [LimboCause: Int] = [:]
 
   init(players: Int) { self.players = ContiguousArray(repeating: Player(), count: players) }
 
@@ -224,6 +226,7 @@ extension Simulation {
     case .bridge(.multiplexer(.leftSaveRefused(_, let refusal, _))):
       checkRefusal(refusal, of: "a recovered save", machine)
     case .mapHost(.mapState(_, .reduced(let reason, _))): game.economy.excuse = "\(reason)"
+    case .door(.mapDoor(_, .limbo(let cause, _))): game.ledger.limbos[cause, default: 0] += 1
     case .door(.mapDoor(_, .reentered(let cause, _))): game.ledger.reentries[cause, default: 0] += 1
     default: break
     }

@@ -49,12 +49,8 @@ package struct GameScenario: Sendable {
   }
 
   package func run() -> Outcome {
-    guard let world = SecureSimulation(secure: worldSettings), let game = world.whole?.game else {
-      preconditionFailure("no memory for the secrets of a simulated world")
-    }
     var chance = Chance(seed: seed)
-    world.startAll(within: Nanoseconds.seconds(1))
-    world.startGame(game, &chance)
+    let (world, game) = SecureSimulation.playing(worldSettings, &chance)
     world.awaitRecovery(game)
     for round in rounds where world.violation == nil {
       for fault in round {
@@ -70,10 +66,7 @@ package struct GameScenario: Sendable {
     world.endPlay(game)
     world.run(for: GameSoak.leaving)
     world.expectNobodyLeft(game, isSaved: !endsInLimbo)
-    var violation = world.violation
-    violation?.seed = seed
-    violation?.lines += game.ledger.story + world.situation(game)
-    violation?.replay = "the test that runs this scenario"
+    let violation = world.explainedViolation(game, seed: seed, replay: "the test that runs this scenario")
     return Outcome(
       violation: violation, reentries: game.ledger.reentries, disconnects: disconnects,
       logins: game.ledger.entries, redirects: game.ledger.redirects, playersAtOwner: playersAtOwner,
@@ -84,6 +77,7 @@ package struct GameScenario: Sendable {
     var game = GameSettings()
     game.scenario = self
     game.planted = planted
+    game.prefersNearDoors = prefersNearDoors
     var whole = WholeSettings()
     whole.shards = shards
     whole.clients = 0

@@ -60,7 +60,7 @@ extension Simulation {
     #endif
     if machine < game.settings.bridges {
       var bridge = MultiplexerSettings(user: "s1", password: "p1")
-      bridge.prefersNearDoors = game.settings.scenario?.prefersNearDoors ?? true
+      bridge.prefersNearDoors = game.settings.prefersNearDoors
       #if MESH_PLANTED_BUGS
         bridge.planted = game.settings.planted
       #endif

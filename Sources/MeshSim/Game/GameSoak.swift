@@ -14,6 +14,10 @@ package struct GameSoakResult: Sendable {
   package let faults: [String]
   /// What players, servers and nodes have said, the last 10,000 lines at least.
   package let diary: [String]
+  /// Changes of door.
+  package let redirects: Int
+  /// How often doors have taken a player off a running map-server, which logs the player out.
+  package let logouts: Int
   package let figures: String
   package let violation: Violation?
 
@@ -65,11 +69,7 @@ package enum GameSoak {
   private static func play(
     _ settings: WorldSettings, _ whole: WholeSettings, seed: UInt64, _ wanted: [GameFault]?, _ chance: inout Chance
   ) -> GameSoakResult {
-    guard let world = SecureSimulation(secure: settings), let game = world.whole?.game else {
-      preconditionFailure("no memory for the secrets of a simulated world")
-    }
-    world.startAll(within: Nanoseconds.seconds(1))
-    world.startGame(game, &chance)
+    let (world, game) = SecureSimulation.playing(settings, &chance)
     // Brief runs, so that many seeds are cheap.
     let isBrief = game.settings.kind == .economy
     let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
@@ -108,14 +108,12 @@ package enum GameSoak {
       if !isBrief { world.expectStandbys(game) }
       if game.settings.isEconomy { world.expectTotalsKept(game) }
     }
-    var violation = world.violation
-    violation?.seed = seed
-    if violation != nil { violation?.lines += game.ledger.story + world.situation(game) }
-    violation?.replay = "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)"
+    let violation = world.explainedViolation(
+      game, seed: seed, replay: "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)")
     let ledger = game.ledger
     return GameSoakResult(
       seed: seed, hosts: settings.hosts, hash: world.trace.hash, events: world.counters.events, faults: faults,
-      diary: ledger.diary,
+      diary: ledger.diary, redirects: ledger.redirects, logouts: ledger.limbos[.moved] ?? 0,
       figures:
         "\(ledger.entries) logins, \(ledger.disconnects) disconnects, \(ledger.mapChanges) changes of map, \(ledger.gains) gains, "
         + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
@@ -156,8 +154,28 @@ extension Game {
   static let largestGain: UInt32 = 9
 }
 
+extension SecureSimulation {
+  /// A world whose hosts, servers and players are starting.
+  static func playing(_ settings: WorldSettings, _ chance: inout Chance) -> (world: SecureSimulation, game: Game) {
+    guard let world = SecureSimulation(secure: settings), let game = world.whole?.game else {
+      preconditionFailure("no memory for the secrets of a simulated world")
+    }
+    world.startAll(within: Nanoseconds.seconds(1))
+    world.startGame(game, &chance)
+    return (world, game)
+  }
+}
+
 extension Simulation {
-  func startGame(_ game: Game, _ chance: inout Chance) {
+  /// With what led to it, and how to repeat it.
+  func explainedViolation(_ game: Game, seed: UInt64, replay: String) -> Violation? {
+    guard var explained = violation else { return nil }
+    (explained.seed, explained.replay) = (seed, replay)
+    explained.lines += game.ledger.story + situation(game)
+    return explained
+  }
+
+  fileprivate func startGame(_ game: Game, _ chance: inout Chance) {
     guard let whole else { return }
     let world = whole.document.world
     let town = world.shards.first { game.settings.kind == .crowd && $0.id == whole.shards[0] }

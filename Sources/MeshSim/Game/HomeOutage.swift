@@ -16,6 +16,8 @@ package struct HomeOutage: Sendable {
     package var resumedAfter: UInt64 = 0
     /// How many players `longestPause` covers.
     package var bystanders: Int = 0
+    /// Players at other doors whose shard was on home. They wait for the bridge.
+    package var stranded: Int = 0
     /// Shards of other hosts that changed their owner.
     package var shardsMoved: Int = 0
     /// Shards of other hosts, or taken over by them, that went to home.
@@ -36,8 +38,11 @@ package struct HomeOutage: Sendable {
   private let voters: Int
   private let kind: Kind
   private let span: UInt64
+  private let hasFixedDoors: Bool
 
-  package init(seed: UInt64, voters: Int, _ kind: Kind, for span: UInt64) {
+  /// - Parameter hasFixedDoors: by default each player uses the door of the shard's owner, and nobody is stranded.
+  package init(seed: UInt64, voters: Int, _ kind: Kind, for span: UInt64, hasFixedDoors: Bool) {
+    self.hasFixedDoors = hasFixedDoors
     self.seed = seed
     self.voters = voters
     self.kind = kind
@@ -45,12 +50,8 @@ package struct HomeOutage: Sendable {
   }
 
   package func run() -> Outcome {
-    guard let world = SecureSimulation(secure: worldSettings), let game = world.whole?.game else {
-      preconditionFailure("no memory for the secrets of a simulated world")
-    }
     var chance = Chance(seed: seed)
-    world.startAll(within: Nanoseconds.seconds(1))
-    world.startGame(game, &chance)
+    let (world, game) = SecureSimulation.playing(worldSettings, &chance)
     // Every host gets a shard, whichever of them started first.
     world.run(until: Nanoseconds.seconds(15))
     for shard in 0..<HomeOutage.shards {
@@ -59,10 +60,7 @@ package struct HomeOutage: Sendable {
     world.run(until: HomeOutage.settling + chance.below(Nanoseconds.seconds(5)))
     var outcome = watchOutage(world, game)
     world.expectEverybodyIn(game)
-    outcome.violation = world.violation
-    outcome.violation?.seed = seed
-    outcome.violation?.lines += game.ledger.story + world.situation(game)
-    outcome.violation?.replay = "the test that runs this outage"
+    outcome.violation = world.explainedViolation(game, seed: seed, replay: "the test that runs this outage")
     return outcome
   }
 
@@ -73,7 +71,7 @@ package struct HomeOutage: Sendable {
     let bystanders = away.filter { player in
       servers.contains { ($0.part as? StockMapServer)?.playing[Game.firstAccount + UInt32(player)] != nil }
     }
-    var outcome = Outcome(bystanders: bystanders.count)
+    var outcome = Outcome(bystanders: bystanders.count, stranded: away.count - bystanders.count)
     var owners = currentOwners()
     let back = world.time + span
     let fault: GameFault = kind == .cutOff ? .cutOff(0, for: span) : .killHost(0, for: span, losesPower: true)
@@ -104,6 +102,7 @@ package struct HomeOutage: Sendable {
     (whole.replicationFactor, whole.minimum) = (3, 2)
     whole.game = GameSettings()
     whole.game?.isSedentary = true
+    whole.game?.prefersNearDoors = !hasFixedDoors
     var settings = WorldSettings(seed: mix64(seed), hosts: 3)
     settings.network.delay = Nanoseconds.milliseconds(19)...Nanoseconds.milliseconds(21)
     settings.whole = whole
