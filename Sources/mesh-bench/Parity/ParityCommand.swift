@@ -103,14 +103,30 @@ struct ParityCommand: ParsableCommand {
   private func play(
     _ scenes: [any ParityScene.Type], _ games: ParityGames, setting: String?, into results: inout [ParityResult]
   ) throws {
-    guard !scenes.isEmpty, !BenchInterrupt.came else { return }
-    let contents = [.common] + scenes.map { $0.content }
-    _ = try games.run(contents, battleSettings: setting.map { [$0] } ?? []) { mesh, stage, startSingle in
+    for group in [Disturbance.ofShards, Disturbance.ofDoors] {
+      let wanted = Disturbance.allCases.filter {
+        group.contains($0) && (disturbances.isEmpty || disturbances.contains($0))
+      }
+      let concerned = scenes.filter { !$0.disturbances.isDisjoint(with: wanted) }
+      if !concerned.isEmpty, !BenchInterrupt.came {
+        try play(concerned, through: wanted, games, setting: setting, into: &results)
+      }
+    }
+  }
+
+  private func play(
+    _ scenes: [any ParityScene.Type], through disturbances: [Disturbance], _ games: ParityGames, setting: String?,
+    into results: inout [ParityResult]
+  ) throws {
+    _ = try games.run(
+      [.common] + scenes.map { $0.content }, battleSettings: setting.map { [$0] } ?? [],
+      hasDoorsEverywhere: Disturbance.ofDoors.isSuperset(of: disturbances)
+    ) { mesh, stage, startSingle in
       let run = try ParityRun(scenes, single: try startSingle().0, meshed: stage, mesh: mesh) { name in
         rows.isEmpty || rows.contains(name) || rows.contains(ParityCommand.scene(of: name))
       }
       let earlier = results.count
-      for disturbance in Disturbance.allCases where disturbances.isEmpty || disturbances.contains(disturbance) {
+      for disturbance in disturbances {
         results += try run.play(disturbance, occasion: disturbance.rawValue + (setting.map { ", \($0)" } ?? ""))
       }
       return results.dropFirst(earlier).allSatisfy(\.isSame)

@@ -10,13 +10,13 @@ struct ParityGames {
 
   /// `body` gets the stage of the mesh and a way to start the single map-server. It returns whether the run passed.
   func run(
-    _ contents: [ParityContent], battleSettings: [String] = [],
+    _ contents: [ParityContent], battleSettings: [String] = [], hasDoorsEverywhere: Bool = false,
     _ body: (ParityMesh, ParityStage, _ startSingle: () throws -> (ParityStage, LabProcess)) throws -> Bool
   ) throws -> Bool {
     var options = Lab.Options(binaries: binaries)
     options.profile = "lan"
     options.plays = true
-    options.hasDoorsEverywhere = false
+    options.hasDoorsEverywhere = hasDoorsEverywhere
     options.rathena = tree
     options.rathenaAdditions = ParityContent.additions(of: contents, battleSettings: battleSettings)
     options.rathenaExcerpt = isLight ? ParityContent.excerpt(of: contents) : nil

@@ -6,8 +6,8 @@ import WorldData
 
 /// Three hosts with a map database each, and the ways to disturb them.
 ///
-/// Home is the bridge, the only voter and the only door. Each disturbance hits one of the other two hosts, which are of
-/// class 1; any host may take over.
+/// Home is the bridge, the only voter and, except for `Disturbance.ofDoors`, the only door. Each disturbance hits one of
+/// the other two hosts, which are of class 1; any host may take over.
 final class ParityMesh {
   /// Seconds for map-servers to load on a busy machine.
   static let loadingLimit: Double = 600
@@ -61,8 +61,7 @@ final class ParityMesh {
       lastKilled = member
     }
     try loop.serve { [self] in
-      let missing = lab.waitForOwners(copies: 3, within: 180).missing
-      guard missing.isEmpty else { throw LabError("the mesh is incomplete: \(missing)") }
+      try awaitCopies()
       if lab.shards().first?.owner?.name == home.name {
         try move(to: lab.members[lastKilled === lab.members[1] ? 2 : 1])
       }
@@ -81,6 +80,12 @@ final class ParityMesh {
       return { [loop] in try loop.serve(during: move) }
     case .newWorld: return { try self.publish(editedScript) }
     case .restart: return restart
+    case .drainDoor, .stopDoor, .drainOwner, .killDrained:
+      let door = lab.members[2]
+      let ownsShard = disturbance == .drainOwner || disturbance == .killDrained
+      try gatherPlayers(at: door, withShardOn: ownsShard ? door : lab.members[1])
+      let process = try owner().process
+      return { [self] in try loop.serve { try self.close(door, by: disturbance, mapServer: process) } }
     }
   }
 
@@ -97,6 +102,46 @@ final class ParityMesh {
   /// The lines of all hosts' logs that contain `marker`.
   func logLines(containing marker: String) -> [Substring] {
     lab.members.flatMap { (readText($0.logPath) ?? "").split(separator: "\n") }.filter { $0.contains(marker) }.sorted()
+  }
+
+  /// Empties the other doors.
+  private func gatherPlayers(at door: Lab.Member, withShardOn owner: Lab.Member) throws {
+    try loop.serve { [self] in
+      // A player may pass through one of these on the way.
+      let others = lab.members.filter { $0 !== door }
+      for host in others { try lab.drain(host, waits: false) }
+      try wait(for: "all players at \(door.name)") { others.allSatisfy { play.playerCount(atDoorOf: $0) == 0 } }
+      for host in others { try lab.undrain(host) }
+      try awaitCopies()
+      try move(to: owner)
+    }
+    try settle()
+  }
+
+  private func close(_ door: Lab.Member, by disturbance: Disturbance, mapServer: pid_t) throws {
+    switch disturbance {
+    case .stopDoor:
+      guard door.process?.terminate(within: 90) == .exited(0) else {
+        throw LabError("\(door.name) did not stop cleanly")
+      }
+      return
+    case .killDrained:
+      // The frozen map-server can neither hand over its players nor stop in good order.
+      kill(mapServer, SIGSTOP)
+      try lab.drain(door, waits: false)
+      // Doors make their offers once a second.
+      usleep(2_000_000)
+      kill(mapServer, SIGKILL)
+    default: break
+    }
+    try lab.drain(door, waits: true)
+    guard play.playerCount(atDoorOf: door) == 0 else { throw LabError("the drain has left players at the door") }
+    try lab.undrain(door)
+  }
+
+  private func awaitCopies() throws {
+    let missing = lab.waitForOwners(copies: 3, within: 180).missing
+    guard missing.isEmpty else { throw LabError("the mesh is incomplete: \(missing)") }
   }
 
   /// Without the pin afterwards, the shard does not move back after a later failover.

@@ -10,11 +10,20 @@ enum Disturbance: String, CaseIterable, ExpressibleByArgument {
   case newWorld = "new-world"
   /// Last, because it ends all sessions.
   case restart
+  /// The host with all players' door is drained, or its node is stopped. The shard stays on another host.
+  case drainDoor = "drain-door"
+  case stopDoor = "stop-door"
+  /// The same host also has the shard, so players change doors during a planned move, or during a failover.
+  case drainOwner = "drain-owner"
+  case killDrained = "kill-drained"
 
+  /// These are played on a mesh of their own, in which every host is a door.
+  static let ofDoors: Set<Disturbance> = [.drainDoor, .stopDoor, .drainOwner, .killDrained]
+  static let ofShards: Set<Disturbance> = Set(allCases).subtracting(ofDoors)
   /// Over within seconds, so that a short timer is still running afterwards.
   static let brief: Set<Disturbance> = [.move, .kill, .killHost]
-  static let keepingSessions: Set<Disturbance> = brief.union([.newWorld])
-  static let orderly: Set<Disturbance> = [.move, .newWorld, .restart]
+  static let keepingSessions: Set<Disturbance> = brief.union([.newWorld]).union(ofDoors)
+  static let orderly: Set<Disturbance> = [.move, .newWorld, .restart, .drainDoor, .stopDoor, .drainOwner]
 }
 
 /// One thing that must be the same on a single map-server and on the mesh.

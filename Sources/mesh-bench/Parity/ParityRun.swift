@@ -13,8 +13,8 @@ final class ParityRun {
   /// In the order of their rows. Ground items come first, because they expire.
   static var allScenes: [any ParityScene.Type] {
     [
-      ItemScene.self, PlayerScene.self, MonsterScene.self, ScriptScene.self, ShopScene.self, WarScene.self,
-      TowerScene.self, WorldScene.self,
+      ItemScene.self, PlayerScene.self, SessionScene.self, MonsterScene.self, ScriptScene.self, ShopScene.self,
+      WarScene.self, TowerScene.self, WorldScene.self,
     ]
   }
 
@@ -51,6 +51,8 @@ final class ParityRun {
       stage.disturbance = disturbance
       try stage.reconnect()
     }
+    let movesPlayers = Disturbance.ofDoors.contains(disturbance)
+    if movesPlayers { try stages[1].awaitAnswers() }
     // A scene whose preparation fails gets another chance in the next round.
     let failures = pairs.map(\.failure)
     defer { for index in pairs.indices { pairs[index].failure = failures[index] } }
@@ -58,6 +60,7 @@ final class ParityRun {
     // On an overloaded machine, a host may have lost its copy or its standby meanwhile.
     try mesh.settle()
     let disturb = try mesh.plan(disturbance, editedScript: editedScript)
+    if movesPlayers { try stages[1].awaitAnswers() }
     let observations = try begin(disturbance, occasion: occasion, disturb)
     let successor = try? mesh.owner().process
     defer {

@@ -7,6 +7,7 @@ protocol ParityScene: AnyObject {
   static var content: ParityContent { get }
   /// The scene is repeated with `dynamic_mobs: no`.
   static var dependsOnSpawning: Bool { get }
+  static var disturbances: Set<Disturbance> { get }
 
   init(_ stage: ParityStage)
   var rows: [ParityRow] { get }
@@ -23,6 +24,7 @@ protocol ParityScene: AnyObject {
 
 extension ParityScene {
   static var dependsOnSpawning: Bool { false }
+  static var disturbances: Set<Disturbance> { Disturbance.ofShards }
   func setUp() throws {}
   func prepare() throws {}
   func startTimers() throws {}

@@ -96,6 +96,16 @@ final class ParityStage {
     }
   }
 
+  /// Waits until every player gets an answer. What a player types during a re-entry is dropped.
+  func awaitAnswers() throws {
+    var silent = players
+    try loop.wait(for: "an answer for every player", upTo: 120, every: 0.5) {
+      silent.removeAll { !$0.takeAll { $0.text(after: "probe=") }.isEmpty }
+      for player in silent { player.say("@parity probe zeny") }
+      return silent.isEmpty
+    }
+  }
+
   // MARK: Actions
 
   /// Calls a verb of `ParityContent` as this player, and returns its reply.

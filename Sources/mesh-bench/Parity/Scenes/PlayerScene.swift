@@ -7,6 +7,7 @@ final class PlayerScene: ParityScene {
   private static let place: ParityStage.Place = ParityStage.Place("prontera", 156, 60)
 
   static let name: String = "players"
+  static let disturbances: Set<Disturbance> = Set(Disturbance.allCases)
   static let content: ParityContent = ParityContent(verbs: [
     "bless": """
     sc_end SC_BLESSING;

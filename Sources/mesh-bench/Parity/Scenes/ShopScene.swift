@@ -18,6 +18,7 @@ final class ShopScene: ParityScene {
   private static let item: Int = 909
 
   static let name: String = "shops"
+  static let disturbances: Set<Disturbance> = Set(Disturbance.allCases)
   static let content: ParityContent = ParityContent(verbs: [
     // Some servers allow @autotrade only on marked maps.
     "market": #"if (getbattleflag("at_mapflag")) setmapflag "prontera", MF_AUTOTRADE;"#,

@@ -6,6 +6,7 @@ final class TowerScene: ParityScene {
   private static let gates: [String] = ["12 393", "96 393"]
 
   static let name: String = "tower"
+  static let disturbances: Set<Disturbance> = Set(Disturbance.allCases)
   static let content: ParityContent = ParityContent(
     maps: ["e_tower", "alberta"] + (1...6).map { "\($0)@tower" },
     stockScripts: ["npc/instances/EndlessTower.txt", "npc/mapflag/nosave.txt"],

@@ -4,11 +4,13 @@ enum ShardLayout: String, CaseIterable {
   case towns = "3 shards"
   /// The analysis of `world build` chooses six shards, and the mesh places all twelve.
   case twelve = "12 shards"
+  /// The shards of `towns`, all on the operator's host. Every host is a door.
+  case doors = "3 doors"
 
   /// The shards that are set by hand. The first map gives each its name.
   var fixedShards: [[String]] {
     switch self {
-    case .towns:
+    case .towns, .doors:
       [
         ["prontera", "prt_fild08", "guild_vs1"], ["geffen", "gef_fild07", "prtg_cas01"],
         ["payon", "guild_vs5", "sec_pri"],
@@ -18,8 +20,10 @@ enum ShardLayout: String, CaseIterable {
     }
   }
 
-  /// The shard that each host serves, in the order of the hosts.
-  var pins: [String] { self == .towns ? fixedShards.map { $0[0] } : [] }
+  /// Shards with the index of the host that serves each.
+  var pins: [(shard: String, host: Int)] {
+    self == .twelve ? [] : fixedShards.enumerated().map { ($1[0], self == .doors ? 0 : $0) }
+  }
 
   /// The text of a shard file. In a whole world, the remaining maps of `towns` form a fourth shard.
   func rules(isLight: Bool) -> String {

@@ -29,8 +29,8 @@ final class ShardMesh {
     world = try lab.publishedWorld()
     guard let profile = world.tree?.profile else { throw LabError("the world has no build profile") }
     packets = profile.toClient
-    for (shard, host) in zip(layout.pins, lab.members) { try lab.pin(shard, to: host, within: 60) }
-    try wait(for: "the pinned shards") { zip(layout.pins, lab.members).allSatisfy { play.serving($0) === $1 } }
+    for (shard, host) in layout.pins { try lab.pin(shard, to: lab.members[host], within: 60) }
+    try wait(for: "the pinned shards") { layout.pins.allSatisfy { play.serving($0.shard) === lab.members[$0.host] } }
     try settle()
   }
 
@@ -61,6 +61,22 @@ final class ShardMesh {
     guard let next = play.standby(shard) else { throw LabError("\(shard) has no standby") }
     try loop.serve { [lab] in try lab.pin(shard, to: next, within: 60) }
     try wait(for: "the move of \(shard)") { [play] in play.serving(shard) === next }
+  }
+
+  /// Starts to drain a volunteer that has players at its door.
+  func drainDoor() throws -> Lab.Member {
+    guard let door = lab.members.dropFirst().first(where: { play.playerCount(atDoorOf: $0) > 0 }) else {
+      throw LabError("nobody plays through a volunteer's door")
+    }
+    try lab.drain(door, waits: false)
+    return door
+  }
+
+  /// Ends the drain, which must have emptied the door.
+  func reopen(_ door: Lab.Member) throws {
+    let players = play.playerCount(atDoorOf: door)
+    try lab.undrain(door)
+    guard players == 0 else { throw LabError("\(players) players are still at the drained door") }
   }
 
   /// What `mesh-ctl bridge calls` lists.

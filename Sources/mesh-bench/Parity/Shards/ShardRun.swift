@@ -9,7 +9,7 @@ struct ShardRun {
   static var allScenes: [any ShardScene.Type] {
     [
       CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, CommandScene.self, OutageScene.self,
-      CustomScriptScene.self,
+      CustomScriptScene.self, DoorScene.self,
     ]
   }
 
@@ -76,7 +76,8 @@ struct ShardRun {
   ) throws {
     let contents = [.common, ParityContent(maps: layout.fixedShards.flatMap { $0 })] + scenes.map { $0.content }
     var options = Lab.Options(binaries: games.binaries)
-    (options.profile, options.plays, options.hasDoorsEverywhere, options.rathena) = ("lan", true, false, games.tree)
+    (options.profile, options.plays, options.rathena) = ("lan", true, games.tree)
+    options.hasDoorsEverywhere = layout == .doors
     options.rathenaAdditions = ParityContent.additions(of: contents, battleSettings: [])
     options.rathenaExcerpt = games.isLight ? ParityContent.excerpt(of: contents) : nil
     options.keepsStandbys = scenes.contains { $0.needsStandbys }
