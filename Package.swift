@@ -106,7 +106,7 @@ let package = Package(
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),
-    room("RathenaDoor", roleDependencies, path: "Sources/Rathena/Door"),
+    room("RathenaDoor", roleDependencies + ["Hashing"], path: "Sources/Rathena/Door"),
     room("RathenaMapHost", roleDependencies, path: "Sources/Rathena/MapHost"),
     room("RathenaBridge", roleDependencies + ["RathenaFirewall"], path: "Sources/Rathena/Bridge"),
     room("ShardSim", ["Wire", "Hashing", "MapShard"]),

@@ -93,11 +93,14 @@ enum FuzzPlayers {
         .moving(home.shard, home.epoch, to: stranger.host), .leaving(home.shard, home.epoch), .prepare(home.shard),
         .chosen(player.key, map, isExposed: false), .hello(.current), .request(topic: 1, frame),
         .door(number: 1, .enter(player)), .door(number: 1, .closed),
-        .door(number: 1, .movable(.lan(1))),
+        .door(number: 1, .movable(.lan(1))), .door(number: 1, .tookOver(player)),
+        .door(number: 1, .claim(player, from: DoorID(host: stranger.host, number: 1))),
         .offer(DoorOffer(publicPort: 1, local: [.virtual], checks: [DoorOffer.Check(.virtual, isOpen: true)])),
         .door(number: 1, .reenter(player, from: home, place: place, isDead: false, cause: .lost)),
       ].map { (message: CharLinkMessage.FromHost) in message.encoded() }
     }
+    let spares = SpareDoors(
+      key: [UInt8](repeating: 1, count: SpareDoors.keySize), entries: [.init(host: home.host, address: .virtual)])
     let fromBridge = frame.withUnsafeBytes { frame in
       [
         .frame(stream: 1, frame), .taken(home, sequence: 1), .close(stream: 1, isOutdated: true),
@@ -105,14 +108,16 @@ enum FuzzPlayers {
         .verdict(door: 1, .resume(from: home, place, isDead: true)),
         .order(.check([.virtual])), .order(.clearance(DoorClearance(moving: 1))),
         .verdict(door: 1, .redirect(.virtual, place)), .verdict(door: 1, .leave(atOnce: true)),
-        .verdict(door: 1, .outage), .leave(home, atOnce: false),
+        .order(.spares(spares)), .verdict(door: 1, .granted), .verdict(door: 1, .outage), .leave(home, atOnce: false),
         .leave(home, atOnce: true), .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,
         .probe, .reply(topic: 1, frame),
       ].map { (message: CharLinkMessage.FromBridge) in message.encoded() }
     }
     let players = frame.withUnsafeBytes { frame in
-      [PlayerMessage.open(1, home.shard, home.epoch), .toServer(1, frame), .leave(1), .opened(1), .toClient(1, frame)]
+      [PlayerMessage.open(1, home.shard, home.epoch), .toServer(1, frame), .leave(1), .opened(1), .toClient(1, frame),
+      .keep(1, token: 2), .mark(1, offset: 2), .takenOver(1, delivered: 2), .passedOn(1),
+      .takeOver(2, from: PlayerStream(door: home.host, number: 1), token: 2, offset: 0)]
         .map { $0.encoded() }
     }
     return fromHost + fromBridge + players

@@ -24,6 +24,7 @@ package enum FuzzSeeds {
     case .link: return link()
     case .transfer: return transfer()
     case .tunnel: return TunnelFuzz.seeds
+    case .clientTunnel: return ClientTunnelFuzz.seeds
     case .stream: return [[48] + [UInt8](repeating: 3, count: 48), [16] + [UInt8](repeating: 4, count: 16)]
     case .compression: return [compressed()]
     case .gossip: return gossip()

@@ -18,6 +18,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case link
   case transfer
   case tunnel
+  case clientTunnel = "client-tunnel"
   case compression
   case gossip
   case roster
@@ -67,6 +68,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .link: fuzzLink(bytes)
     case .transfer: fuzzTransfer(bytes)
     case .tunnel: TunnelFuzz.run(bytes)
+    case .clientTunnel: ClientTunnelFuzz.run(bytes)
     case .compression: fuzzCompression(bytes)
     case .gossip: fuzzGossip(bytes)
     case .roster: fuzzRoster(bytes)

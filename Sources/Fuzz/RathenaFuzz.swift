@@ -70,7 +70,7 @@ func fuzzMapDoor(_ bytes: UnsafeRawBufferPointer) {
     for report in reports {
       switch report {
       case .enter, .reenter: return handle(.verdict(.route(FuzzPlayers.home, map: FuzzPlayers.map)))
-      case .holds, .closed, .intent, .movable: continue
+      case .holds, .closed, .intent, .movable, .claim, .tookOver: continue
       }
     }
     return true

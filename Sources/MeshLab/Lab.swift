@@ -271,6 +271,8 @@ package final class Lab {
   /// The first of neighbouring ports: one for a server of home, then a door for each bridge.
   func homePorts() throws(LabError) -> UInt16 { try ports.take(1 + UInt16(options.bridges)) }
 
+  func takePort() throws(LabError) -> UInt16 { try ports.take() }
+
   // MARK: mesh-ctl
 
   package struct Output {

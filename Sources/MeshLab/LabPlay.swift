@@ -36,6 +36,8 @@ package final class LabPlay {
   private var runs = 0
   private var playersCount = 0
   private var news: LabPlayerLog?
+  private var fakeLogin: LabProcess?
+  private var connect: LabConnect?
 
   /// Installs the servers of home and starts them.
   init(_ lab: Lab) throws(LabError) {
@@ -45,7 +47,7 @@ package final class LabPlay {
       if let tree = lab.options.rathena {
         try LabRathena(
           tree: tree, shards: lab.options.rathenaShards, excerpt: lab.options.rathenaExcerpt,
-          additions: lab.options.rathenaAdditions, folder: folder, binaries: binaries, port: port)
+          additions: lab.options.rathenaAdditions, folder: folder, binaries: binaries, address: lab.options.address, port: port)
       } else {
         try StandInHome(folder: folder, binaries: binaries, port: port)
       }
@@ -70,19 +72,38 @@ package final class LabPlay {
 
   // MARK: players
 
+  /// From now on, players log in through one `mesh-connect`.
+  package func useMeshConnect() throws(LabError) {
+    let port = try rathena?.loginPort ?? lab.takePort()
+    if rathena == nil {
+      fakeLogin = try LabProcess(
+        name: "login-server", executable: lab.options.binaries + "/mesh-standin",
+        arguments: ["login-server", "--port", "\(port)", "--char", "127.0.0.1:\(home.doorPort)"],
+        logPath: lab.folder + "/login-server.log")
+    }
+    connect = try LabConnect("mesh-connect", server: "127.0.0.1:\(port)", port: try lab.takePort(), lab)
+  }
+
+  /// Players who have a door and a map-server, as the bridge knows them.
+  package var servedPlayers: Int {
+    let reply: PlayersReply? = bridge.flatMap { lab.ask($0, .bridge(.players(on: nil, after: 0)), within: 5) }
+    return reply?.players.count { $0.state == .playing && $0.door != nil } ?? 0
+  }
+
   /// So many players log in, walk, and say something after each step, until `stopPlayers`. Returns when all are in the
   /// game.
   package func startPlayers(
     _ count: Int, saying words: [String] = [], interval milliseconds: Int = 100, repeats: Bool = true,
     within seconds: Double = 30
   ) throws(LabError) {
-    let logins = try nextLogins()
+    var logins = try nextLogins() + ["--char", "127.0.0.1:\(home.doorPort)"]
+    if let connect { logins = try ["--login", connect.address, "--password", LabRathena.password] + packetOptions() }
     playersCount = count
     news = LabPlayerLog(path: playersLog)
     players = try LabProcess(
       name: "players", executable: lab.options.binaries + "/mesh-standin",
       arguments: [
-        "player", "--char", "127.0.0.1:\(home.doorPort)", "--count", "\(count)", "--interval", "\(milliseconds)",
+        "player", "--count", "\(count)", "--interval", "\(milliseconds)",
         "--no-positions", "--json",
       ] + logins + words.flatMap { ["--say", $0] } + (words.isEmpty || !repeats ? [] : ["--again"]),
       logPath: playersLog)
@@ -280,7 +301,7 @@ package final class LabPlay {
   }
 
   func stop() {
-    players?.kill()
+    for process in [players, connect?.process, fakeLogin] { process?.kill() }
     home.stop()
   }
 }

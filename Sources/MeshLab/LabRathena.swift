@@ -34,6 +34,8 @@ package final class LabRathena: LabHome {
   private static let charAddress = "127.0.0.2"
   private let sql: LabDatabase
   private var hostDatabases: [LabDatabase] = []
+  /// At which players reach home.
+  private let address: String
   private var loginServer: LabProcess?
   private var charServer: LabProcess?
 
@@ -43,9 +45,10 @@ package final class LabRathena: LabHome {
   ///   - port: of the login-server; the next one is the char-server's, and the door's.
   init(
     tree: String, shards: String?, excerpt: LabExcerpt?, additions: LabAdditions?, folder: String, binaries: String,
-    port: UInt16
+    address: String, port: UInt16
   ) throws(LabError) {
     self.folder = folder
+    self.address = address
     root = folder + "/rathena"
     let shardFile = folder + "/shards.txt"
     self.shards = shards ?? shardFile
@@ -152,7 +155,7 @@ package final class LabRathena: LabHome {
     try LabCommand.demand(["sed", "-i", "/^subnet:/d", root + "/conf/subnet_athena.conf"], folder: folder)
     try LabCommand.demand(
       [
-        binaries + "/mesh-ctl", "rathena", "write", root, "--char-ip", "127.0.0.1", "--password-file", passwordFile,
+        binaries + "/mesh-ctl", "rathena", "write", root, "--char-ip", address, "--password-file", passwordFile,
         "--script", try LabRathena.meshScript(near: binaries), "--yes", "--no-input",
       ], folder: folder)
     try LabFiles.write(LabDatabase.password, to: databasePasswordFile)

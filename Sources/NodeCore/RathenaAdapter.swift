@@ -364,6 +364,9 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
 
   func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { node.pointee.channel.key(of: host)?.seal(bytes) }
   func unseal(_ bytes: [UInt8]) -> [UInt8]? { node.pointee.channel.opened(bytes) }
+  func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool {
+    message.withUnsafeBytes { SigningKeyPair.verify(signature, $0, publicKey: key) }
+  }
 }
 
 extension ShardPlacement {

@@ -16,6 +16,8 @@ package struct RathenaDuties: Sendable {
   /// Hosts up to this trust class are told their players' addresses.
   package var addressTrustClass: UInt8 = 0
   package var doors: MapDoorSettings = MapDoorSettings()
+  /// See `Door.Settings.secret`.
+  package var doorSecret: [UInt8]?
   /// Overrides the client date of the world's build profile.
   package var clientDate: Int?
 
@@ -53,6 +55,8 @@ package enum RathenaInput {
   case site(DoorSite)
   /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.
   case probed(LinkAddress, isOpen: Bool)
+  /// Answers a `fetch` action. Nil: there is no such object.
+  case fetched(PlainConnectionID, ClientObject, [UInt8]?)
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,
   /// and lost with a link, so the sender repeats it until a reply comes.
   case request(topic: UInt8, [UInt8])

@@ -113,6 +113,7 @@ package struct RathenaRoles {
     case .probed(let address, let isOpen):
       offers.note(address, isOpen: isOpen)
       tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
+    case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if canSendRequest(mesh) { body.withUnsafeBytes { effects.sendToBridge(.request(topic: topic, $0)) } }
@@ -171,6 +172,7 @@ package struct RathenaRoles {
       duties.isDoor, duties.doorLimit, duties.doors
     )
     door.settings.addressTrustClass = duties.addressTrustClass
+    door.settings.secret = duties.doorSecret
     if duties.runsMapServers { tell(.begin, mesh, &effects) }
     defer { if probes { for host in mesh.linkedHosts { effects.send(.probe, to: host) } } }
     guard let settings = duties.bridge, ownBridge == nil else { return }
@@ -255,6 +257,7 @@ package struct RathenaRoles {
     if probes { effects.send(.probe, to: host) }
     tellBridge(.linkUp(host), mesh, &effects)
     door.handle(.linkUp(host), in: mesh, into: &effects)
+    tell(.linkUp(host), mesh, &effects)
   }
 
   mutating func linkDown(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -344,6 +347,7 @@ package struct RathenaRoles {
     case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
     case .order(.check(let addresses)): offers.check(addresses, for: host, in: mesh)
     case .order(.clearance(let clearance)): offers.note(clearance)
+    case .order(.spares(let spares)): door.handle(.spares(spares), in: mesh, into: &effects)
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)
@@ -362,6 +366,7 @@ package struct RathenaRoles {
     door.handle(.bridgeMovesPlayers(revision >= .doors), in: mesh, into: &effects)
     door.handle(.bridgeReadsIntents(revision >= .trust), in: mesh, into: &effects)
     door.handle(.bridgeReadsTypedText(revision >= .relay), in: mesh, into: &effects)
+    door.handle(.bridgeKnowsTickets(revision >= .tunnels), in: mesh, into: &effects)
     tell(.bridgeUnderstands(revision), mesh, &effects)
   }
 

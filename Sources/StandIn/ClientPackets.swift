@@ -6,6 +6,8 @@ enum ClientPacket {
   // To the login-server, and its answers.
   static let logIn: UInt16 = 0x0064
   static let loggedIn: UInt16 = 0x0ac4
+  /// In `loggedIn`.
+  static let charServerListOffset: Int = 64
   static let loginRefused: UInt16 = 0x083e
   // To the char-server.
   static let enter: UInt16 = 0x0065

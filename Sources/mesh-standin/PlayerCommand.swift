@@ -10,8 +10,8 @@ struct PlayerCommand: ParsableCommand {
     commandName: "player", abstract: "Players who log in, play, and tell what they see.",
     discussion: "Exit codes: 0 all were in the game at the end, 1 not all.")
 
-  @Option(name: .customLong("char"), help: "HOST:PORT of the char-server, or of a door in front of it.") var server:
-    String
+  @Option(name: .customLong("char"), help: "HOST:PORT of the char-server, or of a door in front of it. Default: as the login-server says.") var server:
+    String?
   @Option(
     name: .customLong("login"),
     help: "HOST:PORT of a login-server to log in to first; the stand-in of a char-server needs none.")
@@ -34,7 +34,8 @@ struct PlayerCommand: ParsableCommand {
   @Flag(help: "Print JSON lines.") var json = false
 
   func run() throws {
-    let address = try PlayerCommand.address(server)
+    let address = try server.map(PlayerCommand.address)
+    guard server != nil || loginServer != nil else { throw ValidationError("give --char, --login or both") }
     guard (1...100_000).contains(count) else { throw ValidationError("--count must be 1 to 100000") }
     guard say.allSatisfy({ $0.utf8.count <= 200 }) else { throw ValidationError("--say takes 200 bytes") }
     var settings = Players.Settings(charServer: address, account: account)
@@ -61,7 +62,7 @@ struct PlayerCommand: ParsableCommand {
     throw ExitCode(try StandInProcess.run(Players(settings: settings), output: json ? .json : .text))
   }
 
-  private static func address(_ text: String) throws -> LinkAddress {
+  static func address(_ text: String) throws -> LinkAddress {
     guard let endpoint = Endpoint(text), let address = LinkAddress(endpoint) else {
       throw ValidationError("\(text) is not an IPv4 address and a port")
     }

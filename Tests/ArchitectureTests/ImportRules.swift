@@ -13,7 +13,7 @@ private let allowedImports: [String: Set<String>] = [
   "MapShard": ["Wire", "Hashing", "CLZ4"],
   "Rathena/Protocol": ["Wire", "Hashing", "DequeModule"],
   "Rathena/Firewall": ["Wire", "Hashing", "CLZ4", "RathenaProtocol"],
-  "Rathena/Door": ["Wire", "RathenaProtocol", "DequeModule"],
+  "Rathena/Door": ["Wire", "Hashing", "RathenaProtocol", "DequeModule"],
   "Rathena/MapHost": ["Wire", "RathenaProtocol", "DequeModule"],
   "Rathena/Bridge": ["Wire", "RathenaProtocol", "RathenaFirewall", "DequeModule"],
   "ShardSim": ["Wire", "Hashing", "MapShard"],

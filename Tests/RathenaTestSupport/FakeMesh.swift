@@ -8,7 +8,7 @@ struct FakeMesh: MeshView {
   /// Passes over all hosts.
   let scans = Counter()
   var now: Now = Now(monotonic: 1_000_000_000_000, wall: 1_000)
-  let ownHost: HostID = HostID(rawValue: 1)
+  var ownHost: HostID = HostID(rawValue: 1)
   var hosts: [HostID: MeshHost] = [:]
   var dead: Set<HostID> = []
   /// In place of the usual ones.
@@ -54,6 +54,15 @@ struct FakeMesh: MeshView {
   }
   func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { bytes }
   func unseal(_ bytes: [UInt8]) -> [UInt8]? { bytes }
+  func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool {
+    signature == FakeMesh.signature(of: message, key: key)
+  }
+
+  /// A checksum that stands in for Ed25519.
+  static func signature(of message: [UInt8], key: [UInt8]) -> Signature {
+    let sum = (key + message).reduce(UInt64(7)) { $0 &* 1_099_511_628_211 ^ UInt64($1) }
+    return Signature { $0.storeBytes(of: sum, as: UInt64.self) }
+  }
 }
 
 // Each call returns the encoded messages since the last one.

@@ -11,6 +11,7 @@ package final class LabGuest {
   package private(set) var servedAt: Double = 0
 
   private let process: LabProcess
+  private let connect: LabConnect?
   private let log: Int32
   private var line: [UInt8] = []
   private var summary: String = ""
@@ -19,16 +20,23 @@ package final class LabGuest {
   package static func account(of number: Int) -> UInt32 { 2_000_000 + UInt32(number) * 10 + 1 }
 
   /// - Parameter servers: `HOST:PORT` of each.
-  package init(_ number: Int, at site: LabSite, servers: (login: String, char: String), _ lab: Lab) throws(LabError) {
+  package init(_ number: Int, at site: LabSite, servers: (login: String, char: String), usesConnect: Bool, _ lab: Lab)
+    throws(LabError)
+  {
     account = LabGuest.account(of: number)
     let path = "\(lab.folder)/guest-\(number).log"
     unlink(path)
-    let command = [
-      lab.options.binaries + "/mesh-standin", "player", "--json", "--login", servers.login, "--char", servers.char,
-      "--user", "player\(number)", "--password", LabRathena.password, "--interval", "\(LabGuest.stepMilliseconds)",
-      // The login-server blocks an address that connects five times, each within 3 s of the last.
-      "--pause", "3500",
-    ]
+    connect =
+      usesConnect
+      ? try LabConnect("connect-\(number)", server: servers.login, port: 6_900, in: site.namespace, lab) : nil
+    let target = connect.map { ["--login", $0.address] } ?? ["--login", servers.login, "--char", servers.char]
+    let command =
+      [
+        lab.options.binaries + "/mesh-standin", "player", "--json",
+        "--user", "player\(number)", "--password", LabRathena.password, "--interval", "\(LabGuest.stepMilliseconds)",
+        // The login-server blocks an address that connects five times, each within 3 s of the last.
+        "--pause", "3500",
+      ] + target
     process = try LabProcess(
       name: "guest \(number)", executable: "/usr/bin/env",
       arguments: site.namespace.prefix + command + (lab.play?.packetOptions() ?? []), logPath: path)
@@ -65,6 +73,7 @@ package final class LabGuest {
   /// Logs out, and returns the median time from a step to its answer, in milliseconds.
   @discardableResult package func leave() throws(LabError) -> Double {
     _ = process.terminate(within: 10)
+    _ = connect?.process.terminate(within: 10)
     update()
     guard let median = LabPlay.number("answer_p50_us", in: summary[...]) else {
       throw LabError("\(process.name) has not reported: \(summary)")

@@ -200,6 +200,10 @@ struct RathenaAnnouncer {
     case .redirected(let address):
       Announcement(
         name: .playerRedirected, level: .info, subject: own, text: "account \(account) moves to the door at \(address)")
+    case .resumed(let keptStream):
+      Announcement(
+        name: .playerRedirected, level: .info, subject: own,
+        text: "account \(account) has resumed at this door\(keptStream ? "" : ", and needs a new map-server")")
     case .opaque, .movePostponed: nil
     }
   }
@@ -253,6 +257,8 @@ extension MapDoorEnd {
     case .lostTooOften: "its map-servers closed too often"
     case .limboTooLong: "nobody has served its map for too long"
     case .tooMuch: "it sent more than is kept while it waits"
+    case .passedOn: "the client has resumed at another door"
+    case .heldElsewhere: "another door still has its session"
     }
   }
 }

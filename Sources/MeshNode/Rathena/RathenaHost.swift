@@ -51,12 +51,14 @@ final class RathenaHost {
     duties.doorLimit = settings.network.maximumConnections
     duties.doors.limboLimit = settings.maps.holdLimit.nanoseconds
     duties.addressTrustClass = UInt8(settings.maps.addressTrustClass)
+    duties.doorSecret = RathenaHost.secret(from: entropy)
     duties.clientDate = settings.bridge.clientDate
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
       duties.bridge?.policy = PolicySettings(settings.bridge)
       duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
+      duties.bridge?.ticketKey = RathenaHost.secret(from: entropy)
       duties.bridge?.doorAway = duties.doors.limboLimit
       if let door = settings.bridge.charDoor {
         try RathenaHost.listen(sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: 4_096)
@@ -66,7 +68,7 @@ final class RathenaHost {
       let port = settings.network.ports.first &+ 1
       let listen = settings.network.listenAddress
       try RathenaHost.listen(
-        sockets, on: Endpoint(address: listen, port: port), .mapDoor, limit: settings.network.maximumConnections)
+        sockets, on: Endpoint(address: listen, port: port), .mapDoor, limit: settings.network.maximumConnections * (1 + Door.tunnelsPerPlayer))
     }
     if runsMapServers {
       let own = try RathenaHost.listen(
@@ -91,6 +93,12 @@ final class RathenaHost {
   }
 
   @discardableResult
+  private static func secret(from entropy: any Entropy) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: SpareDoors.keySize)
+    bytes.withUnsafeMutableBytes(entropy.fill)
+    return bytes
+  }
+
   private static func listen(
     _ sockets: PlainSockets, on endpoint: Endpoint?, _ port: PlainSockets.Port, limit: Int
   ) throws(Fault) -> Endpoint {

@@ -57,7 +57,13 @@ extension Shell {
           text: "the map-server of \(name(of: shard)) is killed on purpose: the bridge holds a drill"))
       rathena.supervisor?.kill(shard)
     case .stop(let shard): rathena.supervisor?.stop(shard)
+    case .fetch(let connection, let object): fetch(object, for: connection)
     }
+  }
+
+  private func fetch(_ object: ClientObject, for connection: PlainConnectionID) {
+    guard object.type == ClientObject.map else { return gather(.rathena(.fetched(connection, object, nil))) }
+    worldDisk.readObject(object.hash) { [weak self] in self?.gather(.rathena(.fetched(connection, object, $0))) }
   }
 
   /// Which map-servers this host should have now; asked for when shards change hands, and once a second.

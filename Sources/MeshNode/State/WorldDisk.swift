@@ -15,6 +15,8 @@ final class WorldDisk {
   weak var client: (any WorldDiskClient)?
   let files: WorldFiles
   private let lane: Lane
+  /// Separate, so that clients cannot crowd out the worlds' own work.
+  private let clientLane: Lane
 
   /// Batches of objects for up to eight peers, and a few writes.
   private static let waiting = 64
@@ -22,6 +24,13 @@ final class WorldDisk {
   init(_ loop: Loop, _ files: WorldFiles) {
     self.files = files
     lane = loop.lane(atOnce: 1, waiting: WorldDisk.waiting)
+    clientLane = loop.lane(atOnce: 1, waiting: 1_024)
+  }
+
+  /// For a client. `done` runs on the loop, with nil for an object that is missing or damaged.
+  func readObject(_ address: Digest, then done: @escaping ([UInt8]?) -> Void) {
+    let files = files
+    if !clientLane.run({ files.object(address) }, then: { done($0 ?? nil) }) { done(nil) }
   }
 
   func keep(_ persist: WorldEffects.Persist) {

@@ -141,6 +141,7 @@ extension Simulation {
       close(id, machine, process, game)
     // Nobody here says half a packet.
     case .greeted: break
+    case .fetch: preconditionFailure("simulated doors accept no tunnels")
     case .outdated(let id):
       if let server = process.whole.mapServers?.links[id] { keep(.news(.outdated, of: server), machine, process, game) }
       close(id, machine, process, game)

@@ -85,6 +85,7 @@ package struct Bridge {
   private var streams: HostStreams = HostStreams()
   private var histories: [HostID: SaveHistory] = [:]
   private var doors: DoorDirectory = DoorDirectory()
+  private var spares: SpareDoorOrders = SpareDoorOrders()
   /// By account, as this host's char door saw them.
   private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
   private var unprovenChoices: UInt64 = 0
@@ -124,12 +125,18 @@ package struct Bridge {
     case .linkDown(let host):
       (deferred[host], histories[host]) = (nil, nil)
       doors.linkDown(host)
+      spares.linkDown(host)
       closeStreams(of: host, mesh, &effects)
       if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
       let hosts = mesh.hosts(withRole: .door)
       for change in doors.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
+      }
+      if isActive, let key = multiplexer.settings.ticketKey {
+        spares.publish(key: key, to: hosts, doors, mesh, &effects)
+      } else {
+        spares.reset()
       }
       for host in hosts { vacate(host, mesh, &effects) }
     case .ending: isEnding = true

@@ -9,6 +9,8 @@ package struct MultiplexerSettings: Sendable {
   package var policy: PolicySettings = PolicySettings()
   /// False: players keep the door of their login, whatever the latency.
   package var prefersNearDoors: Bool = true
+  /// Random bytes with which doors authenticate their clients' tickets. Nil: doors issue none.
+  package var ticketKey: [UInt8]?
   /// What the char-server is told; the same for all bridges.
   package var address = LinkAddress.virtual
   /// A char-server that gets 2,047 maps in one 2afa overruns a buffer; 2,040 were seen to be fine.

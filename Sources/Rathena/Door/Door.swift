@@ -1,3 +1,4 @@
+package import Hashing
 package import RathenaProtocol
 package import Wire
 
@@ -22,6 +23,13 @@ package enum DoorInput {
   case bridgeReadsIntents(Bool)
   /// Whether the serving bridge understands `ClientIntent.typed`.
   case bridgeReadsTypedText(Bool)
+  /// Whether the serving bridge understands `DoorReport.claim` and `tookOver`.
+  case bridgeKnowsTickets(Bool)
+  case spares(SpareDoors)
+  /// The active world's catalogue for clients.
+  case catalogue(version: UInt64, root: Digest)
+  /// Answers a `fetch` action. Nil: there is no such object.
+  case fetched(PlainConnectionID, ClientObject, [UInt8]?)
   case linkUp(HostID)
   case linkDown(HostID)
   case placementChanged
@@ -43,6 +51,8 @@ package struct DoorGuest: Hashable, Sendable {
   package var reign: Reign?
   package var place: DoorPlace?
   package var isServed: Bool
+  /// Of a client with `libmeshclient`.
+  package var report: ClientReport?
 
   package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool) {
     self.player = player
@@ -63,12 +73,18 @@ package struct Door {
     package var sessions: MapDoorSettings = MapDoorSettings()
     /// The map-server address that the bridge announces to the char-server.
     package var announcedAddress: LinkAddress = .virtual
+    /// 32 random bytes for the challenges and tokens of tunnels. Nil: the door accepts no tunnels.
+    package var secret: [UInt8]?
     /// Nil when client connections cannot be split into packets.
     package var packets: (received: FrameTable, sent: FrameTable)?
   }
 
+  /// A door holds spare tunnels for the players of other doors.
+  package static let tunnelsPerPlayer: Int = 2
   /// Clients leave the char door within seconds.
   private static let charClientLimit: Int = 4_096
+  /// Lower kinds belong to `MapDoor`.
+  private static let tunnelTimer: UInt8 = 16
 
   private struct CharSession {
     var door: CharDoor
@@ -80,10 +96,19 @@ package struct Door {
   private struct Session {
     var door: MapDoor
     let client: PlainConnectionID
-    let alias: AddressAlias?
-    let address: UInt32?
-    let side: PlayerSide
+    let origin: ClientOrigin
     var stream: Stream?
+    var tunnel: TunnelSession?
+
+    /// Sends the client's part of `output`, and tells the owner where the map-server's part ends.
+    mutating func sendThroughTunnel(
+      _ output: MapDoorEffects, keys: TicketKeys, now: Now, _ effects: inout RathenaEffects
+    ) {
+      if !output.toServer.isEmpty, let stream, stream.isKept, let offset = tunnel?.clientOffset(of: door) {
+        effects.send(.mark(stream.number, offset: offset), to: stream.reign.host)
+      }
+      tunnel?.send(output, of: door, stream: stream?.number, keys: keys, to: client, now: now, &effects)
+    }
   }
 
   private struct Stream {
@@ -91,12 +116,17 @@ package struct Door {
     let reign: Reign
     /// The link to the owner is not up yet.
     var isWaiting: Bool
+    /// The owner keeps the stream for another door.
+    var isKept: Bool = false
   }
 
   private enum Connection {
     case charClient
     case charServer(client: PlainConnectionID)
+    /// The client has sent nothing but this many bytes of a tunnel's preamble.
+    case newcomer(session: UInt64, matched: Int)
     case player(session: UInt64)
+    case tunnel
   }
 
   package var settings: Settings = Settings()
@@ -110,6 +140,8 @@ package struct Door {
   private var sessions: [UInt64: Session] = [:]
   /// The session of each open stream, and the only host that may answer on it.
   private var streams: [UInt64: (session: UInt64, host: HostID)] = [:]
+  private var tunnels: Tunnels = Tunnels()
+  private var isWatchingTunnels: Bool = false
   /// Reused, so that a packet allocates nothing.
   private var spareOutput: MapDoorEffects?
   private var wantedLinks: Set<HostID> = []
@@ -117,6 +149,7 @@ package struct Door {
   private var isBridgeReached: Bool = false
   private var bridgeReadsIntents: Bool = false
   private var bridgeReadsTypedText: Bool = false
+  private var bridgeKnowsTickets: Bool = false
   private var lastSession: UInt64 = 0
   private var lastStream: UInt64 = 0
   private var lastConnection: UInt64 = RathenaRole.door.connectionBase
@@ -133,8 +166,10 @@ package struct Door {
   package var unsortedGuests: [DoorGuest] {
     sessions.values.compactMap { session in
       guard let key = session.door.player?.key else { return nil }
-      return DoorGuest(
+      var guest = DoorGuest(
         player: key, reign: session.door.reign, place: session.door.place, isServed: session.door.isServed)
+      guest.report = session.tunnel?.report
+      return guest
     }
   }
 
@@ -151,7 +186,9 @@ package struct Door {
       charSessions[client] = CharSession(
         door: CharDoor(mapServers: settings.announcedAddress), alias: alias, side: side)
     case .player(let client, let alias, let address, let side):
-      openSession(client, alias, address, side, mesh, &effects)
+      guard !isFull else { return effects.actions.append(.close(client)) }
+      let number = openSession(client, ClientOrigin(alias: alias, address: address, side: side), mesh, &effects)
+      connections[client] = settings.secret == nil ? .player(session: number) : .newcomer(session: number, matched: 0)
     case .chosen(let client, let address): run(.door(address), client, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
     case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
@@ -178,6 +215,15 @@ package struct Door {
         effects.sendToBridge(.door(number: number, .intent(.unreadable)))
       }
     case .bridgeReadsTypedText(let reads): bridgeReadsTypedText = reads
+    case .bridgeKnowsTickets(let knows):
+      guard knows != bridgeKnowsTickets else { return }
+      bridgeKnowsTickets = knows
+      guard knows, isBridgeReached else { return }
+      for number in sessions(where: { $0.door.isResuming }) { run(.bridgeOpened, number, mesh, &effects) }
+    case .spares(let spares): tunnels.note(spares, mesh, &effects)
+    case .catalogue(let version, let root): tunnels.noteCatalogue(version: version, root: root, &effects)
+    case .fetched(let client, let object, let bytes):
+      tunnels.deliver(bytes, as: object, on: client, now: mesh.now, &effects)
     case .linkUp(let host):
       for number in sessions(where: { $0.stream?.isWaiting == true && $0.stream?.reign.host == host }) {
         sessions[number]?.stream?.isWaiting = false
@@ -186,6 +232,7 @@ package struct Door {
       }
     case .linkDown(let host): loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
     case .placementChanged: if settings.isOpen { wantLinks(mesh, &effects) }
+    case .deadline(let timer) where timer.kind == Door.tunnelTimer: watchTunnels(mesh, &effects)
     case .deadline(let timer): run(.deadline(timer), timer.subject, mesh, &effects)
     }
   }
@@ -198,13 +245,17 @@ package struct Door {
     if case .closed = input { connections[id] = nil }
     switch (connection, input) {
     case (.player(let number), .received(let bytes)): run(.client(bytes), number, mesh, &effects)
-    case (.player(let number), .closed): run(.clientClosed, number, mesh, &effects)
+    case (.player(let number), .closed), (.newcomer(let number, _), .closed): run(.clientClosed, number, mesh, &effects)
+    case (.newcomer(let number, let matched), .received(let bytes)):
+      classify(id, session: number, matched: matched, bytes, mesh, &effects)
+    case (.tunnel, .received(let bytes)): receive(bytes, ofTunnel: id, mesh, &effects)
+    case (.tunnel, .closed): loseTunnel(of: tunnels.forget(id), mesh, &effects)
     case (.charClient, .received(let bytes)): run(.client(bytes), id, &effects)
     case (.charClient, .closed): run(.clientClosed, id, &effects)
     case (.charServer(let client), .opened): run(.serverOpened, client, &effects)
     case (.charServer(let client), .received(let bytes)): run(.server(bytes), client, &effects)
     case (.charServer(let client), .closed): run(.serverClosed, client, &effects)
-    case (.player, .opened), (.charClient, .opened): break
+    case (.player, .opened), (.newcomer, .opened), (.tunnel, .opened), (.charClient, .opened): break
     }
     return true
   }
@@ -236,18 +287,16 @@ package struct Door {
   // MARK: Map door
 
   private mutating func openSession(
-    _ client: PlainConnectionID, _ alias: AddressAlias?, _ address: UInt32?, _ side: PlayerSide,
-    _ mesh: any MeshView, _ effects: inout RathenaEffects
-  ) {
-    guard !isFull else { return effects.actions.append(.close(client)) }
+    _ client: PlainConnectionID, _ origin: ClientOrigin, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> UInt64 {
     // Starting from the clock keeps the numbers apart from those of this host's previous run.
     lastSession = (lastSession == 0 ? mesh.now.wall : lastSession) &+ 1
     let door = MapDoor(
       id: DoorID(host: mesh.ownHost, number: lastSession), packets: settings.packets?.sent,
       fromClient: settings.packets?.received, settings: settings.sessions)
-    sessions[lastSession] = Session(door: door, client: client, alias: alias, address: address, side: side)
-    connections[client] = .player(session: lastSession)
+    sessions[lastSession] = Session(door: door, client: client, origin: origin)
     if !isBridgeReached { run(.bridgeClosed, lastSession, mesh, &effects) }
+    return lastSession
   }
 
   private mutating func run(
@@ -259,18 +308,18 @@ package struct Door {
     defer { spareOutput = output }
     // In place: each read of a session from the table copies all of it.
     func handle(_ session: inout Session, _ reportsTypedText: Bool)
-      -> (PlainConnectionID, Bool, Bool, DoorPlayer?, Stream?)
+      -> (PlainConnectionID, Bool, Bool, DoorPlayer?, Stream?, Bool)
     {
       let (wasKnown, wasMovable) = (session.door.player != nil, session.door.isMovable)
       session.door.reportsTypedText = reportsTypedText
       session.door.handle(input, now: mesh.now, into: &output)
-      return (session.client, wasKnown, wasMovable, session.door.player, session.stream)
+      return (session.client, wasKnown, wasMovable, session.door.player, session.stream, session.tunnel != nil)
     }
-    let (client, wasKnown, wasMovable, player, stream) = handle(&sessions.values[index], bridgeReadsTypedText)
+    let (client, wasKnown, wasMovable, player, stream, isTunnelled) = handle(
+      &sessions.values[index], bridgeReadsTypedText)
     if !wasKnown, player != nil { effects.actions.append(.greeted(client)) }
     for report in output.reports {
-      if case .intent = report, !bridgeReadsIntents { continue }
-      effects.sendToBridge(.door(number: number, report))
+      if let report = understood(report) { effects.sendToBridge(.door(number: number, report)) }
     }
     // The bridge keeps this with the session that the reports above have opened.
     if case .bridgeOpened = input {
@@ -278,27 +327,157 @@ package struct Door {
     } else if !wasMovable {
       reportMovable(number, &effects)
     }
-    for message in output.toClient { effects.actions.append(.write(client, message)) }
+    if isTunnelled {
+      sessions.values[index].sendThroughTunnel(output, keys: tunnels.keys, now: mesh.now, &effects)
+    } else {
+      for message in output.toClient { effects.actions.append(.write(client, message)) }
+    }
     if let stream { for packets in output.toServer { effects.send(packets, on: stream.number, to: stream.reign.host) } }
     if output.closesServer { closeStream(of: number, &effects) }
     if let reign = output.opensServer { openStream(of: number, to: reign, mesh, &effects) }
     effects.schedule(output.deadlines, for: .door)
     let account = player?.key.account ?? 0
     for event in output.events { events.append(.mapDoor(account, event)) }
-    guard let end = output.closesClient else { return }
+    guard let end = output.closesClient else {
+      if isTunnelled { confirmReEntry(of: number, mesh, &effects) }
+      return
+    }
     closeStream(of: number, &effects)
-    sessions[number] = nil
-    if end != .clientClosed { effects.actions.append(.close(client)) }
+    if let tunnel = sessions.removeValue(forKey: number)?.tunnel {
+      tunnels.close(client, tunnel.reason(for: end), &effects)
+    } else if end != .clientClosed {
+      effects.actions.append(.close(client))
+    }
     events.append(.mapDoorEnded(account, end))
+  }
+
+  /// The report as the serving bridge can read it.
+  private func understood(_ report: DoorReport) -> DoorReport? {
+    switch report {
+    case .intent where !bridgeReadsIntents, .claim where !bridgeKnowsTickets: nil
+    case .tookOver(let player) where !bridgeKnowsTickets: .holds(player)
+    default: report
+    }
   }
 
   private func reportMovable(_ number: UInt64, _ effects: inout RathenaEffects) {
     guard bridgeMovesPlayers, let session = sessions[number], session.door.isMovable else { return }
-    effects.sendToBridge(.door(number: number, .movable(session.side)))
+    effects.sendToBridge(.door(number: number, .movable(session.origin.side)))
   }
 
   private func sessions(where isIncluded: (Session) -> Bool) -> [UInt64] {
     sessions.compactMap { isIncluded($0.value) ? $0.key : nil }.sorted()
+  }
+
+  // MARK: Tunnels
+
+  /// Tells a tunnel from a game client by its first bytes.
+  private mutating func classify(
+    _ client: PlainConnectionID, session number: UInt64, matched: Int, _ bytes: UnsafeRawBufferPointer,
+    _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    let expected = TunnelReader.preamble[matched...]
+    guard zip(expected, bytes).allSatisfy({ $0 == $1 }) else {
+      connections[client] = .player(session: number)
+      return (TunnelReader.preamble.prefix(matched) + bytes).withUnsafeBytes {
+        run(.client($0), number, mesh, &effects)
+      }
+    }
+    guard bytes.count >= expected.count else {
+      connections[client] = .newcomer(session: number, matched: matched + bytes.count)
+      return
+    }
+    guard let origin = sessions.removeValue(forKey: number)?.origin, let secret = settings.secret else { return }
+    connections[client] = .tunnel
+    tunnels.secret = secret
+    tunnels.open(client, from: origin, now: mesh.now)
+    guard tunnels.count <= Door.tunnelsPerPlayer * settings.playerLimit else {
+      tunnels.close(client, .full, &effects)
+      return
+    }
+    if !isWatchingTunnels { watchTunnels(mesh, &effects) }
+    receive(UnsafeRawBufferPointer(rebasing: bytes[expected.count...]), ofTunnel: client, mesh, &effects)
+  }
+
+  private mutating func receive(
+    _ bytes: UnsafeRawBufferPointer, ofTunnel client: PlainConnectionID, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) {
+    do throws(TunnelEnd) {
+      guard let requests = try? tunnels.read(bytes, on: client, now: mesh.now) else { throw .protocolError }
+      for request in requests {
+        for order in try tunnels.handle(request, on: client, mesh, &effects) {
+          try carryOut(order, of: client, mesh, &effects)
+        }
+      }
+    } catch {
+      if let number = tunnels.close(client, error, &effects) { run(.clientClosed, number, mesh, &effects) }
+    }
+  }
+
+  private mutating func carryOut(
+    _ order: Tunnels.Order, of client: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) throws(TunnelEnd) {
+    switch (order, tunnels.session(on: client)) {
+    case (.open(let tunnel, let origin), _):
+      guard !isFull else { throw .full }
+      let number = openSession(client, origin, mesh, &effects)
+      sessions[number]?.tunnel = tunnel
+      tunnels.attach(number, to: client, &effects)
+      guard var session = tunnel.resumption?.ticket.session else { return }
+      let owner = mesh.host(session.checkpoint.reign.host)
+      if owner.id != mesh.ownHost, !mesh.isLinked(to: owner.id) || owner.revision < .tunnels {
+        session.checkpoint.isServed = false
+      }
+      run(.resume(session), number, mesh, &effects)
+    case (.data(let bytes), let number?):
+      guard sessions[number]?.tunnel?.resumption == nil else { throw .protocolError }
+      bytes.withUnsafeBytes { run(.client($0), number, mesh, &effects) }
+    case (.report(let report), let number?): sessions[number]?.tunnel?.report = report
+    case (.ping, let number?):
+      sessions[number]?.sendThroughTunnel(
+        MapDoorEffects(buffer: effects.buffer), keys: tunnels.keys, now: mesh.now, &effects)
+    case (.bye, _): throw .sessionOver
+    case (_, nil): break
+    }
+  }
+
+  /// A session whose stream is gone continues once the bridge has granted it. While no bridge serves, the client is kept waiting
+  /// like any other, and the claim is judged later.
+  private mutating func confirmReEntry(of number: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard sessions[number]?.tunnel?.resumption != nil, let session = sessions[number], session.stream == nil,
+      !session.door.isResuming || !isBridgeReached
+    else { return }
+    confirm(number, delivered: nil, mesh, &effects)
+  }
+
+  private mutating func confirm(
+    _ number: UInt64, delivered: UInt64?, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard let client = sessions[number]?.client,
+      let backlog = sessions[number]?.tunnel?.confirm(delivered: delivered, to: client, &effects)
+    else { return }
+    backlog.withUnsafeBytes { run(.client($0), number, mesh, &effects) }
+  }
+
+  /// The tunnel has closed without `bye`. A client with a ticket may come back, here or at another door.
+  private mutating func loseTunnel(of session: UInt64?, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let session else { return }
+    guard sessions[session]?.tunnel?.hasTicket == true else { return run(.clientClosed, session, mesh, &effects) }
+    sessions[session]?.tunnel?.lostAt = mesh.now.monotonic
+  }
+
+  /// Once a second, while there are tunnels or sessions that have lost theirs.
+  private mutating func watchTunnels(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let now = mesh.now
+    for client in tunnels.silent(now: now) { loseTunnel(of: tunnels.close(client, nil, &effects), mesh, &effects) }
+    let lost = sessions(where: { $0.tunnel?.lostAt != nil })
+    for number in lost where sessions[number]?.tunnel?.isAbandoned(now: now) == true {
+      run(.clientClosed, number, mesh, &effects)
+    }
+    isWatchingTunnels = tunnels.count > 0 || !lost.isEmpty
+    guard isWatchingTunnels else { return }
+    effects.schedule(Door.tunnelTimer, for: .door, at: now.monotonic &+ Nanoseconds.seconds(1))
   }
 
   // MARK: Streams to map hosts
@@ -309,11 +488,14 @@ package struct Door {
     // A session has one stream at a time.
     if let former = sessions[session]?.stream { streams[former.number] = nil }
     lastStream &+= 1
-    let number = sessions[session]?.alias?.stream(counter: lastStream) ?? lastStream
+    let number = sessions[session]?.origin.alias?.stream(counter: lastStream) ?? lastStream
     let isReachable = reign.host == mesh.ownHost || mesh.isLinked(to: reign.host)
     sessions[session]?.stream = Stream(number: number, reign: reign, isWaiting: !isReachable)
     streams[number] = (session, reign.host)
-    if isReachable {
+    if sessions[session]?.door.isResuming == true, let ticket = sessions[session]?.tunnel?.resumption?.ticket {
+      let old = PlayerStream(door: ticket.session.door.host, number: ticket.stream)
+      effects.send(.takeOver(number, from: old, token: ticket.token, offset: ticket.serverOffset), to: reign.host)
+    } else if isReachable {
       effects.send(.open(number, reign.shard, reign.epoch), to: reign.host)
     } else if wantedLinks.insert(reign.host).inserted {
       effects.commands.append(.wantLink(reign.host, true, forPlayers: true))
@@ -342,18 +524,32 @@ package struct Door {
     switch message {
     case .opened:
       let owner = mesh.host(host)
-      if let address = sessions[number]?.address, owner.revision >= .mapState,
+      if let address = sessions[number]?.origin.address, owner.revision >= .mapState,
         owner.trustClass <= settings.addressTrustClass
       {
         effects.send(.address(message.stream, address), to: host)
       }
+      sessions[number]?.tunnel?.beginStream()
+      if let token = sessions[number]?.tunnel?.token, owner.revision >= .tunnels {
+        sessions[number]?.stream?.isKept = true
+        effects.send(.keep(message.stream, token: token), to: host)
+      }
       run(.serverOpened, number, mesh, &effects)
+    case .takenOver(_, let delivered):
+      guard sessions[number]?.door.isResuming == true else { return }
+      sessions[number]?.stream?.isKept = true
+      run(.serverTakenOver, number, mesh, &effects)
+      confirm(number, delivered: delivered, mesh, &effects)
+    case .passedOn: if sessions[number]?.stream?.isKept == true { run(.serverPassedOn, number, mesh, &effects) }
     case .toClient(_, let bytes): run(.server(bytes), number, mesh, &effects)
     case .ended:
+      // The owner would keep the last output for another door.
+      if sessions[number]?.stream?.isKept == true { effects.send(.leave(message.stream), to: host) }
       streams[message.stream] = nil
       sessions[number]?.stream = nil
       run(.serverClosed, number, mesh, &effects)
-    case .open, .toServer, .leave, .address: assertionFailure("a door's message was routed to a door")
+    case .open, .toServer, .leave, .address, .keep, .mark, .takeOver:
+      assertionFailure("a door's message was routed to a door")
     }
   }
 

@@ -54,6 +54,10 @@ package struct MapDoor {
   private var isIn: Bool = false
   /// It comes from another door, and has not been let in here yet.
   private var isArriving: Bool = false
+  /// The session began at another door.
+  private var isResumed: Bool = false
+  /// Bytes that have come from the client, and on the current stream.
+  private var consumed: (client: UInt64, server: UInt64) = (0, 0)
   /// It has been told that it may go.
   private var isLeaving: Bool = false
   /// It loads a map. What it says of the world before that is void, and a map-server answers nothing until it is there.
@@ -99,6 +103,13 @@ package struct MapDoor {
       receiveOfClient(bytes, now: now, into: &effects)
       if isUnreadable, !wasUnreadable { effects.reports.append(.intent(.unreadable)) }
     case .clientClosed: end(.clientClosed, into: &effects)
+    case .resume(let session): resume(session, now: now, into: &effects)
+    case .serverTakenOver:
+      guard phase == .opening, isResuming, let player else { return }
+      (phase, limbo) = (.playing, nil)
+      effects.reports.append(.tookOver(player))
+      effects.events.append(.resumed(keptStream: true))
+    case .serverPassedOn: end(.passedOn, into: &effects)
     case .verdict(let verdict): receive(verdict, now: now, into: &effects)
     case .serverOpened: openServer(now: now, into: &effects)
     case .server(let bytes): receiveOfServer(bytes, now: now, into: &effects)
@@ -111,7 +122,7 @@ package struct MapDoor {
       isBridgeAway = false
       waitAnew(now)
       guard let player else { return }
-      effects.reports.append(limbo?.question ?? .holds(player))
+      effects.reports.append(limbo?.question ?? (isResumed ? .tookOver(player) : .holds(player)))
       if isUnreadable { effects.reports.append(.intent(.unreadable)) }
     case .deadline(let timer): fire(timer, now: now, into: &effects)
     }
@@ -125,7 +136,32 @@ package struct MapDoor {
   var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
 
   var isMovable: Bool {
-    player != nil && !isClientRaw && !isServerRaw && !isArriving && phase != .redirected && phase != .ended
+    player != nil && !isClientRaw && !isServerRaw && !isArriving && !isResuming && phase != .redirected
+      && phase != .ended
+  }
+
+  /// The ends of the last whole packets of the client and of the current stream.
+  var offsets: (client: UInt64, server: UInt64) {
+    (consumed.client &- UInt64(ofClient.remainder.count), consumed.server &- UInt64(ofServer.remainder.count))
+  }
+
+  /// Neither the owner nor the bridge has confirmed that the session may continue here.
+  var isResuming: Bool { if case .claim? = limbo?.question { true } else { false } }
+
+  /// Nil while no other door could continue the session.
+  var checkpoint: DoorCheckpoint? {
+    guard isIn, isMovable, !isLeaving, let reign, let place else { return nil }
+    var checkpoint = DoorCheckpoint(reign: reign, place: place)
+    (checkpoint.isDead, checkpoint.isServed) = (standing.isDead, isServed)
+    (checkpoint.isLoading, checkpoint.isRepeatingLogin) = (isLoading, isRepeatingLogin)
+    if case .reenter(_, let from, let goal, let isDead, _)? = limbo?.question {
+      (checkpoint.reign, checkpoint.place, checkpoint.isDead) = (from, goal, isDead)
+    }
+    return checkpoint
+  }
+
+  func session(at checkpoint: DoorCheckpoint, now: Now) -> ResumedSession {
+    ResumedSession(door: id, first: first, checkpoint: checkpoint, tick: standing.tick(now))
   }
 
   /// For whoever looks for a mistake.
@@ -159,6 +195,7 @@ package struct MapDoor {
     _ bytes: UnsafeRawBufferPointer, now: Now, into effects: inout MapDoorEffects
   ) {
     lastHeard = now.monotonic
+    consumed.client &+= UInt64(bytes.count)
     switch phase {
     case .greeting: greet(bytes, now: now, into: &effects)
     case .playing,
@@ -291,6 +328,7 @@ package struct MapDoor {
   ) {
     guard phase == .entering || phase == .playing else { return }
     limbo?.hasHeardServer = true
+    consumed.server &+= UInt64(bytes.count)
     serverLastHeard = now.monotonic
     unansweredSince = nil
     // A re-entry adds 0091 and 007f to what it has held.
@@ -359,6 +397,24 @@ package struct MapDoor {
     let until = now.monotonic &+ settings.enterLimit
     let limbo = Limbo(cause: nil, since: now.monotonic, until: until, question: .enter(player), dismissal: [])
     begin(limbo, into: &effects)
+  }
+
+  /// The end of a loading screen may have passed the old door after the checkpoint, so the client is not taken to be loading.
+  private mutating func resume(_ session: ResumedSession, now: Now, into effects: inout MapDoorEffects) {
+    guard phase == .greeting, !isClientRaw,
+      let player = session.first.withUnsafeBytes({ try? ClientPacket.player(inFirst: $0) })
+    else { return end(.refused, into: &effects) }
+    (self.player, first, reign) = (player, session.first, session.checkpoint.reign)
+    (isIn, isResumed, isRepeatingLogin) = (true, true, session.checkpoint.isRepeatingLogin)
+    (lastHeard, serverLastHeard) = (now.monotonic, now.monotonic)
+    standing.restore(session, now: now)
+    let until = now.monotonic &+ settings.limboLimit
+    limbo = Limbo(
+      cause: .lost, since: now.monotonic, until: until, question: .claim(player, from: session.door), dismissal: [])
+    arm(.limit, at: until, into: &effects)
+    guard session.checkpoint.isServed else { return ask(into: &effects) }
+    phase = .opening
+    effects.opensServer = reign
   }
 
   private mutating func begin(_ limbo: Limbo, into effects: inout MapDoorEffects) {
@@ -436,6 +492,15 @@ package struct MapDoor {
       effects.events.append(.redirected(address))
       life &+= 1
       arm(.limit, at: now.monotonic &+ settings.redirectLimit, into: &effects)
+    case .granted:
+      guard phase == .asking, isResuming else { return }
+      effects.events.append(.resumed(keptStream: false))
+      beginLimbo(.lost, now: now, into: &effects)
+    case .notYet where isResuming:
+      guard phase == .asking, let since = limbo?.since else { return }
+      guard now.monotonic &- since < settings.claimLimit else { return end(.heldElsewhere, into: &effects) }
+      limbo?.pauses = 0
+      pause(now: now, into: &effects)
     case .notYet, .outage:
       guard phase == .asking else { return }
       if verdict == .outage { waitAnew(now) }
@@ -464,6 +529,7 @@ package struct MapDoor {
     guard phase == .opening else { return }
     phase = .entering
     ofServer = FrameCutter(table: ofServer.table)
+    consumed.server = 0
     let bytes = isIn ? first : first + early
     write(.toServer, upTo: bytes.count, into: &effects) { door, writer, _ in
       writer.append(bytes)
@@ -475,6 +541,7 @@ package struct MapDoor {
 
   private mutating func loseServer(now: Now, into effects: inout MapDoorEffects) {
     switch phase {
+    case .opening where isResuming: ask(into: &effects)
     case .opening, .entering:
       // A map-server that has answered a newcomer has used up his login.
       guard isIn || isArriving || limbo?.hasHeardServer == false else { return end(.serverLost, into: &effects) }

@@ -7,6 +7,12 @@ package import Wire
 package enum MapDoorInput {
   case client(UnsafeRawBufferPointer)
   case clientClosed
+  /// Instead of the first packet. If the session is served, `opensServer` asks for its stream to be taken over.
+  case resume(ResumedSession)
+  /// The stream has been taken over.
+  case serverTakenOver
+  /// Another door has taken the stream over.
+  case serverPassedOn
   /// What the bridge says to this door.
   case verdict(DoorVerdict)
   /// The stream to a map-server that `opensServer` asked for is there.
@@ -71,6 +77,8 @@ package enum MapDoorEvent: Hashable, Sendable {
   case movePostponed
   /// The client has been sent to this door.
   case redirected(LinkAddress)
+  /// A session of another door continues here, on its old stream or by a re-entry.
+  case resumed(keptStream: Bool)
 }
 
 /// Why a client's connection ends.
@@ -90,6 +98,10 @@ package enum MapDoorEnd: Hashable, Sendable {
   case limboTooLong
   /// More than is kept while he waits.
   case tooMuch
+  /// The client has resumed the session at another door.
+  case passedOn
+  /// The client wanted to resume a session that its old door still has.
+  case heldElsewhere
 }
 
 /// Settings of a map door. Times in nanoseconds.
@@ -106,6 +118,8 @@ package struct MapDoorSettings: Sendable {
   package var moveLimit = Nanoseconds.seconds(30)
   /// How long a client that was sent to another door may keep its connection.
   package var redirectLimit: UInt64 = Nanoseconds.seconds(10)
+  /// How long a resuming client waits for the bridge to notice the loss of its old door, before it tries anew.
+  package var claimLimit: UInt64 = Nanoseconds.seconds(3)
   /// First pause before the bridge is asked again; it doubles up to sixteen times that.
   package var pause = Nanoseconds.milliseconds(100)
   /// Map-servers that a player may lose in `lossSpan`. More: it is he who makes them close.

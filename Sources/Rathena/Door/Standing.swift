@@ -20,6 +20,12 @@ struct Standing {
     tick &+ UInt32(truncatingIfNeeded: (now.monotonic &- tickHeard) / Nanoseconds.milliseconds(1))
   }
 
+  mutating func restore(_ session: ResumedSession, now: Now) {
+    let place = session.checkpoint.place
+    (map, x, y, isDead) = (place.map, place.x, place.y, session.checkpoint.isDead)
+    note(tick: session.tick, now)
+  }
+
   /// A packet towards the client.
   mutating func note(_ packet: Frame, account: UInt32, now: Now) throws(WireError) {
     switch packet.command {

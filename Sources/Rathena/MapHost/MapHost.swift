@@ -40,6 +40,7 @@ package enum MapHostInput {
   case bridge(CharLinkMessage.FromBridge)
   /// A door's message about a player stream.
   case stream(PlayerMessage, from: HostID)
+  case linkUp(HostID)
   case linkDown(HostID)
   case deadline(Timer)
 }
@@ -58,12 +59,16 @@ package enum MapHostEvent: Sendable {
 /// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
 /// their shards.
 package struct MapHost {
-  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying }
+  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked }
+
+  /// Of the output that a new door gets in one message.
+  private static let replayPart: Int = 32 << 10
 
   package private(set) var links: MapServerLinks
   private var isRunning: Bool = false
   private var bridge: HostID?
   private var players: PlayerServers = PlayerServers()
+  private var kept: KeptStreams = KeptStreams()
   /// Shards whose players wait until the map-server has admitted the players before them.
   private var crowded: Set<ShardID> = []
   private var handovers: PlannedHandovers = PlannedHandovers()
@@ -130,7 +135,12 @@ package struct MapHost {
       links.bridgeClosed(mesh, &effects)
     case .bridge(let message): receive(message, mesh, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
-    case .linkDown(let host): for stream in players.streams where stream.door == host { close(stream, mesh, &effects) }
+    // A door that has only lost its link re-enters its players, and waits for their final saves.
+    case .linkUp(let host): for stream in kept.parked(of: host) { close(stream, mesh, &effects) }
+    case .linkDown(let host):
+      for stream in players.streams where stream.door == host && !park(stream, mesh, &effects) {
+        close(stream, mesh, &effects)
+      }
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -143,10 +153,14 @@ package struct MapHost {
     switch input {
     case .opened: effects.send(.opened(stream.number), to: stream.door)
     case .received(let bytes):
-      effects.send(.toClient(stream.number, bytes), to: stream.door)
+      if kept.record(bytes, of: stream, now: mesh.now) {
+        effects.send(.toClient(stream.number, bytes), to: stream.door)
+      }
       if let shard = players.answered(stream) { admitPlayers(to: shard, mesh, &effects) }
     case .closed:
       effects.send(.ended(stream.number), to: stream.door)
+      // The door may be dead, and the last output may be a kick.
+      _ = park(stream, mesh, &effects)
       if let shard = players.remove(stream)?.shard { admitPlayers(to: shard, mesh, &effects) }
     }
     return true
@@ -176,6 +190,7 @@ package struct MapHost {
     case .ping: ping(mesh, &effects)
     case .entrance: admitPlayers(to: shard, mesh, &effects)
     case .emptying: stopWhenEmpty(shard, mesh, &effects)
+    case .parked: for stream in kept.expired(now: mesh.now) { close(stream, mesh, &effects) }
     case nil: assertionFailure("unknown timer \(timer.kind)")
     }
   }
@@ -223,12 +238,45 @@ package struct MapHost {
       admitPlayers(to: shard, mesh, &effects)
     case .toServer(_, let bytes):
       if let connection = players.connection(of: stream) { effects.write(bytes, to: connection) }
+      kept.noteDelivery(on: stream)
+    case .keep(_, let token): if players.contains(stream) { kept.keep(stream, token: token, now: mesh.now) }
+    case .mark(_, let offset): kept.announce(offset, on: stream)
+    case .takeOver(_, let old, let token, let offset):
+      handOver(old, to: stream, token: token, offset: offset, mesh, &effects)
     case .address(let number, let address):
       guard let shard = players.shard(of: stream), let alias = AddressAlias(stream: number) else { return }
       links.tell(address: address, of: alias, to: shard, &effects)
     case .leave: close(stream, mesh, &effects)
-    case .opened, .toClient, .ended: assertionFailure("a map host's message was routed to a map host")
+    case .opened, .toClient, .ended, .takenOver, .passedOn:
+      assertionFailure("a map host's message was routed to a map host")
     }
+  }
+
+  /// False unless another door may take the stream over.
+  private mutating func park(_ stream: PlayerStream, _ mesh: any MeshView, _ effects: inout RathenaEffects) -> Bool {
+    guard let expiry = kept.park(stream, now: mesh.now) else { return false }
+    effects.schedule(TimerKind.parked.rawValue, for: .mapHost, at: expiry)
+    return true
+  }
+
+  private mutating func handOver(
+    _ old: PlayerStream, to new: PlayerStream, token: UInt64, offset: UInt64, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) {
+    let door = mesh.host(new.door)
+    guard door.roles.contains(.door), door.trustClass <= mesh.host(old.door).trustClass, !players.contains(new),
+      let handover = kept.handOver(old, to: new, token: token, offset: offset)
+    else { return effects.send(.ended(new.number), to: new.door) }
+    effects.send(.passedOn(old.number), to: old.door)
+    effects.send(.takenOver(new.number, delivered: handover.delivered), to: new.door)
+    for start in stride(from: 0, to: handover.output.count, by: MapHost.replayPart) {
+      handover.output[start...].prefix(MapHost.replayPart).withUnsafeBytes {
+        effects.send(.toClient(new.number, $0), to: new.door)
+      }
+    }
+    guard !players.rename(old, to: new) else { return }
+    kept.remove(new)
+    effects.send(.ended(new.number), to: new.door)
   }
 
   private mutating func admitPlayers(to shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -247,6 +295,7 @@ package struct MapHost {
   }
 
   private mutating func close(_ stream: PlayerStream, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    kept.remove(stream)
     guard let (connection, shard) = players.remove(stream) else { return }
     if let connection { effects.actions.append(.close(connection)) }
     admitPlayers(to: shard, mesh, &effects)

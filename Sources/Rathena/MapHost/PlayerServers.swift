@@ -68,6 +68,13 @@ package struct PlayerServers: Sendable {
     return shard
   }
 
+  /// Another door continues the stream. False unless its connection is open.
+  mutating func rename(_ old: PlayerStream, to new: PlayerStream) -> Bool {
+    guard let entry = entries[old], let connection = entry.connection else { return false }
+    (entries[old], entries[new], streamOfConnection[connection]) = (nil, entry, new)
+    return true
+  }
+
   /// Returns his connection, if it was opened, and the shard that may let in another one.
   package mutating func remove(_ stream: PlayerStream) -> (connection: PlainConnectionID?, shard: ShardID)? {
     guard let entry = entries.removeValue(forKey: stream) else { return nil }

@@ -65,6 +65,10 @@ package enum DoorReport: Hashable, Sendable {
   case intent(ClientIntent)
   /// The client can be sent to another door that works from this side. Needs `LinkRevision.doors`.
   case movable(PlayerSide)
+  /// A question: the client has a ticket of this other door, and its stream is gone. Needs `LinkRevision.tunnels`.
+  case claim(DoorPlayer, from: DoorID)
+  /// Like `holds`, for a session that began at another door. Needs `LinkRevision.tunnels`.
+  case tookOver(DoorPlayer)
 }
 
 extension DoorReport {
@@ -91,6 +95,8 @@ package enum DoorVerdict: Hashable, Sendable {
   case redirect(LinkAddress, DoorPlace)
   /// Precedes the answer to `enter`: the client comes from another door, and a failed entry is repeated as this re-entry.
   case resume(from: Reign, DoorPlace, isDead: Bool)
+  /// Answers `claim`. `notYet` means that the other door still has the session.
+  case granted
 }
 
 package struct DoorAnswer: Hashable, Sendable {
@@ -132,6 +138,14 @@ extension DoorReport {
     case .movable(.lan(let address)):
       writer.u8(8)
       writer.u32(address)
+    case .claim(let player, let door):
+      writer.u8(9)
+      writer.doorPlayer(player)
+      writer.hostID(door.host)
+      writer.u64(door.number)
+    case .tookOver(let player):
+      writer.u8(10)
+      writer.doorPlayer(player)
     }
   }
 
@@ -151,6 +165,8 @@ extension DoorReport {
     case 6: self = .movable(.unknown)
     case 7: self = .movable(.internet)
     case 8: self = .movable(.lan(try reader.u32()))
+    case 9: self = try .claim(reader.doorPlayer(), from: DoorID(host: reader.hostID(), number: reader.u64()))
+    case 10: self = .tookOver(try reader.doorPlayer())
     default: throw .invalid
     }
     guard reader.isAtEnd else { throw .trailing }
@@ -170,6 +186,7 @@ extension DoorVerdict {
     case .notYet: writer.u8(2)
     case .refused: writer.u8(3)
     case .outage: writer.u8(4)
+    case .granted: writer.u8(10)
     case .leave(let atOnce): writer.u8(atOnce ? 6 : 5)
     case .redirect(let address, let place):
       writer.u8(7)
@@ -189,6 +206,7 @@ extension DoorVerdict {
     case 2: self = .notYet
     case 3: self = .refused
     case 4: self = .outage
+    case 10: self = .granted
     case 5: self = .leave(atOnce: false)
     case 6: self = .leave(atOnce: true)
     case 7: self = .redirect(try reader.linkAddress(), try reader.doorPlace())

@@ -6,4 +6,6 @@ package enum LinkLimits {
   package static let guilds: Int = 16_384
   /// The longest time in nanoseconds that a door holds a player without a map-server.
   package static let limbo: UInt64 = 120_000_000_000
+  /// How long, in nanoseconds, the session of a client with a ticket outlives its connection.
+  package static let resumption: UInt64 = 15_000_000_000
 }

@@ -40,7 +40,8 @@ struct Player {
 
   private(set) var account: UInt32
   private let login: Login?
-  private let charServer: LinkAddress
+  /// Nil: the first one that the login-server lists.
+  private let charServer: LinkAddress?
   let wantedCharacter: UInt32?
   private(set) var state = State.offline
   /// The connection that counts; others are closing.
@@ -73,7 +74,7 @@ struct Player {
   private var awaited: UInt16 = 0
 
   init(
-    account: UInt32, character: UInt32?, charServer: LinkAddress, login: Login?, packets: FrameTable, firstTry: UInt64
+    account: UInt32, character: UInt32?, charServer: LinkAddress?, login: Login?, packets: FrameTable, firstTry: UInt64
   ) {
     cutter = FrameCutter(table: packets)
     self.account = account
@@ -98,7 +99,8 @@ struct Player {
     use(connection, login == nil ? .choosing : .loggingIn)
     heard = now
     loginIDs = (loginID1, ~loginID1)
-    effects.steps.append(.connect(connection, login?.server ?? charServer))
+    guard let server = login?.server ?? charServer else { preconditionFailure("a player needs a server") }
+    effects.steps.append(.connect(connection, server))
   }
 
   func opened(_ now: UInt64, _ effects: inout PartEffects) {
@@ -262,7 +264,8 @@ struct Player {
     case ClientPacket.loggedIn:
       loginIDs = (try packet.u32(at: 4), try packet.u32(at: 12))
       account = try packet.u32(at: 8)
-      follow(to: charServer, as: .choosing, from: connection, next, &effects)
+      let server = try charServer ?? packet.clientAddress(at: ClientPacket.charServerListOffset)
+      follow(to: server, as: .choosing, from: connection, next, &effects)
     case ClientPacket.pincode: effects.send(connection, 2) { $0.u16(ClientPacket.askCharacters) }
     case ClientPacket.characterPage: try choose(packet, on: connection, &effects)
     case ClientPacket.towns: try chooseTown(packet, on: connection, &effects)

@@ -13,7 +13,7 @@ package struct Players: Part {
   }
 
   package struct Settings: Sendable {
-    package var charServer: LinkAddress
+    package var charServer: LinkAddress?
     /// Nil: they come with made-up ids, which only the stand-in of a char-server takes.
     package var loginServer: LinkAddress?
     /// What their accounts are called there, followed by 1, 2 and so on.
@@ -41,7 +41,7 @@ package struct Players: Part {
     /// Makes login ids that no earlier run had.
     package var seed: UInt64 = 0
 
-    package init(charServer: LinkAddress, account: UInt32) {
+    package init(charServer: LinkAddress?, account: UInt32) {
       self.charServer = charServer
       self.account = account
     }

@@ -14,6 +14,9 @@ struct NetworkCommand: ParsableCommand {
   @Option(help: "Of packets in each direction, in percent.") var loss: Double = 1
   @Option(parsing: .upToNextOption, help: ArgumentHelp("Only these scenes.", valueName: "scene"))
   var scenes: [NetworkScene] = []
+  @Flag(help: "Each player uses mesh-connect, so nobody may be disconnected.") var connect: Bool = false
+  @Flag(help: "Set bridge.door_choice to fixed, so that doors and owners are different hosts.") var fixedDoors: Bool =
+    false
   @Flag(help: "Keep the folder with logs and data.") var keep: Bool = false
 
   func validate() throws {
@@ -29,9 +32,10 @@ struct NetworkCommand: ParsableCommand {
     }
     BenchInterrupt.watch()
     let internet = try LabInternet(roundTrip: roundTrip / 1_000, loss: loss / 100, folder: scratch)
-    let mesh = try NetworkMesh(on: internet, binaries: binaries, tree: tree, keepsFolder: keep)
+    let mesh = try NetworkMesh(
+      on: internet, binaries: binaries, tree: tree, hasFixedDoors: fixedDoors, keepsFolder: keep)
     defer { mesh.stop() }
-    let stage = NetworkStage(mesh, try NetworkPlayers(on: internet, mesh))
+    let stage = NetworkStage(mesh, try NetworkPlayers(on: internet, mesh, usesConnect: connect))
     BenchNote.say("starting the mesh ...")
     try mesh.start()
     var outcomes: [NetworkOutcome] = []

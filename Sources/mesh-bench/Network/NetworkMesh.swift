@@ -27,14 +27,14 @@ final class NetworkMesh {
     ("\(homeSite.address):\(rathena.loginPort)", "\(homeSite.address):\(rathena.doorPort)")
   }
 
-  init(on internet: LabInternet, binaries: String, tree: String, keepsFolder: Bool) throws {
+  init(on internet: LabInternet, binaries: String, tree: String, hasFixedDoors: Bool, keepsFolder: Bool) throws {
     self.internet = internet
     homeSite = try internet.addSite()
     homeMachine = try homeSite.addMachine()
     visit = try LabVisit(homeMachine.namespace)
     var options = Lab.Options(binaries: binaries)
     (options.plays, options.rathena, options.keepsFolder) = (true, tree, keepsFolder)
-    (options.profile, options.hasFixedDoors, options.trustClass) = ("lan", false, 0)
+    (options.profile, options.hasFixedDoors, options.trustClass) = ("lan", hasFixedDoors, 0)
     (options.address, options.ports) = (homeSite.address, NetworkMesh.ports)
     options.waivedRequirements = ["min_cpu_cores", "min_memory_gb"]
     lab = try Lab(options)

@@ -15,12 +15,13 @@ final class NetworkPlayers {
   private static let cells: [(x: Int, y: Int)] = [(156, 191), (119, 40), (160, 58)]
   static let count: Int = 3 * NetworkMesh.towns.count
 
+  let usesConnect: Bool
   private let mesh: NetworkMesh
   private let sites: [LabSite]
   private var guests: [LabGuest] = []
 
-  init(on internet: LabInternet, _ mesh: NetworkMesh) throws {
-    self.mesh = mesh
+  init(on internet: LabInternet, _ mesh: NetworkMesh, usesConnect: Bool) throws {
+    (self.mesh, self.usesConnect) = (mesh, usesConnect)
     sites = try (0..<NetworkPlayers.count).map { _ in try internet.addSite() }
     for index in sites.indices {
       let (town, cell) = (NetworkMesh.towns[index / 3], NetworkPlayers.cells[index / 3])
@@ -33,8 +34,10 @@ final class NetworkPlayers {
   var arePresent: Bool { !guests.isEmpty }
 
   /// Returns how many got into the game.
-  @discardableResult func logIn(at servers: (login: String, char: String)) throws -> Int {
-    guests = try sites.enumerated().map { try LabGuest($0 + 1, at: $1, servers: servers, mesh.lab) }
+  @discardableResult func logIn(at servers: (login: String, char: String), isStock: Bool = false) throws -> Int {
+    guests = try sites.enumerated().map {
+      try LabGuest($0 + 1, at: $1, servers: servers, usesConnect: usesConnect && !isStock, mesh.lab)
+    }
     _ = LabClock.wait(upTo: 60) {
       for guest in guests { guest.update() }
       return guests.allSatisfy { $0.servedAt > 0 }

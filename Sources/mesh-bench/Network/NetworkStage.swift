@@ -42,7 +42,7 @@ final class NetworkStage {
     try players.logOut()
     _ = lab.stopAll(within: 90)
     return try mesh.withStockServer { server, servers in
-      guard try players.logIn(at: servers) == NetworkPlayers.count else {
+      guard try players.logIn(at: servers, isStock: true) == NetworkPlayers.count else {
         throw LabError("players miss the stock server")
       }
       let memory = ProcessCost(of: server.identifier)?.resident ?? 0
@@ -142,14 +142,17 @@ final class NetworkStage {
     let (lost, kept) = (seen.filter { $0.door == member.name }, seen.filter { $0.door != member.name })
     let stopped = serving.count { Glibc.kill($0, 0) != 0 }
     let recovery = member === mesh.home ? "; all shards take logins \(resumed.shown) s after its return" : ""
+    let fate =
+      players.usesConnect ? "waited \(lost.longestWait), \(lost.disconnected) disconnected" : "log in again"
     defer { LabClock.pause(NetworkStage.holdDown) }
     return NetworkOutcome(
       "\(member === mesh.home ? "home" : member.name) loses power for \(Int(seconds)) s",
-      "\(lost.count) players at its door log in again; \(kept.count) others waited "
+      "\(lost.count) players at its door \(fate); \(kept.count) others waited "
         + "\(kept.longestWait), \(kept.disconnected) disconnected; `status`: \(verdict?.health.rawValue ?? "no answer")"
         + recovery,
       demands: [
         (kept.disconnected == 0, "players at other doors were disconnected"),
+        (!players.usesConnect || lost.disconnected == 0, "players at its door were disconnected"),
         (kept.allSatisfy { $0.longestWait < ($0.host == member.name ? seconds : 2) }, "players at other doors froze"),
         (stopped == 0, "\(stopped) serving map-servers were stopped"), (verdict?.health != .ok, "`status` says OK"),
       ])

@@ -111,6 +111,12 @@ struct DoorDirectory {
     return entries.compactMap { $0.door(at: address(of: $0, inLANOf: nil)) }
   }
 
+  /// Every address that has been shown to work from some side. A client that can measure them finds its own.
+  func provenDoors(_ mesh: any MeshView) -> [DoorAddress] {
+    let local = entries(mesh).compactMap { $0.door(at: address(of: $0, inLANOf: nil)) }
+    return doors(for: .internet, mesh) + local.filter { !$0.address.isPublic }
+  }
+
   /// All living doors, or those with a public address if there are any.
   func unprovenDoors(_ mesh: any MeshView) -> [DoorAddress] {
     let doors = entries(mesh).compactMap { $0.door(at: $0.publicAddress ?? $0.advertised ?? $0.local.first) }

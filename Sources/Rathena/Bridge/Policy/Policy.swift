@@ -210,11 +210,12 @@ struct Policy {
   mutating func receive(_ report: DoorReport, of door: DoorID, sessions: Sessions, _ step: inout Step) {
     switch report {
     case .closed, .movable: break
-    case .enter(let player), .holds(let player), .reenter(let player, _, _, _, _):
-      if case .enter = report {
-        expose(player, .secret, sessions, &step)
-        evidence.noteEntry(of: player, at: door)
-      }
+    // A volunteer that is both a door and a map host could forge a ticket, so a resumed session counts as an entry.
+    case .enter(let player), .claim(let player, _), .tookOver(let player):
+      expose(player, .secret, sessions, &step)
+      evidence.noteEntry(of: player, at: door)
+      fallthrough
+    case .holds(let player), .reenter(let player, _, _, _, _):
       expose(player, isVolunteer(door.host) ? .compromised : .secret, sessions, &step)
     case .intent(let intent):
       guard let player = sessions.doors[door]?.player else { return }

@@ -132,7 +132,7 @@ struct DoorChanges {
     // A client that is changing doors is reported again once it is in the game.
     case .movable(let side): doors.update(door) { if !isUnderWay($0.player) { $0.change.side = side } }
     case .intent(.unreadable): doors.update(door) { $0.change.side = nil }
-    case .intent, .holds, .closed: return .unrelated
+    case .intent, .holds, .closed, .claim, .tookOver: return .unrelated
     }
     return .handled
   }

@@ -12,6 +12,7 @@ struct Sessions {
   private(set) var doors: DoorTable = DoorTable()
   private(set) var changes: DoorChanges = DoorChanges()
   private var evictions: Evictions = Evictions()
+  private var lost: LostSessions = LostSessions()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// Where accounts will enter by the bridge's own word, while the char-server is away.
@@ -62,6 +63,7 @@ struct Sessions {
     for login in known {
       guard logins.set(login) else { return step.hitLimit(.players) }
       keepLogin(of: login.player.key.account, &step)
+      lost.add(login.player, at: nil)
     }
   }
 
@@ -399,8 +401,15 @@ struct Sessions {
     switch report {
     case .movable, .intent: break
     case .closed: close(door, &backend, &step)
-    case .holds(let player): if !doors.open(door, player) { step.hitLimit(.doors) }
+    case .holds(let player), .tookOver(let player):
+      lost.noteHeld(player)
+      if !doors.open(door, player) { step.hitLimit(.doors) }
+    case .claim(let player, let former):
+      let verdict = lost.judge(player, from: former, by: door, holder: doors.holder(of: player))
+      if verdict == .granted { receive(.holds(player), of: door, &backend, &step) }
+      step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
     case .enter(let player), .reenter(let player, _, _, _, _):
+      lost.noteHeld(player)
       let finalSaves = report.from.map { backend.shards[$0.shard].finalSaves } ?? 0
       let isKnown = doors[door]?.player == player
       guard doors.open(door, player), let request = doors.ask(door, report, finalSaves: finalSaves, now: step.now)
@@ -447,6 +456,7 @@ struct Sessions {
     case .crossing: abandonCrossing(of: account, &backend, &step)
     case .doorAway:
       logins.endKeeping(account: account)
+      lost.expire(account)
       forgetLogin(account, &backend, &step)
     default: assertionFailure("not a timer of sessions")
     }
@@ -515,7 +525,7 @@ struct Sessions {
           request.question, from: door, to: next, goal: goal, within: settings.doorWait, &step)
         answer(door, verdict, &step)
       }
-    case .holds, .closed, .intent, .movable: break
+    case .holds, .closed, .intent, .movable, .claim, .tookOver: break
     }
   }
 
@@ -609,7 +619,10 @@ struct Sessions {
   /// The host is dead or cut off. In the second case its doors still hold their players, so the logins are kept.
   mutating func closeDoors(of host: HostID, _ backend: inout Backend, _ step: inout Step) {
     for door in doors.doors(of: host) {
-      if let account = doors[door]?.player.key.account { keepLogin(of: account, &step) }
+      if let player = doors[door]?.player {
+        keepLogin(of: player.key.account, &step)
+        if doors.holder(of: player) == door { lost.add(player, at: door) }
+      }
       close(door, &backend, &step)
     }
   }

@@ -164,7 +164,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let playReports: LinkRevision = LinkRevision(rawValue: 5)
   /// Adds the steward's order to close a door, and its answer.
   package static let drains: LinkRevision = LinkRevision(rawValue: 6)
-  package static let current: LinkRevision = drains
+  /// Adds what resumes a client's session at another door: spare doors, claims and the takeover of streams.
+  package static let tunnels: LinkRevision = LinkRevision(rawValue: 8)
+  package static let current: LinkRevision = tunnels
 
   package let rawValue: UInt16
 

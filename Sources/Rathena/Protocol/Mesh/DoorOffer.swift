@@ -102,13 +102,15 @@ package enum DoorOrder: Hashable, Sendable {
   case check([LinkAddress])
   /// Once a second, to a door that is draining or stopping.
   case clearance(DoorClearance)
+  case spares(SpareDoors)
 
-  static let sizeLimit: Int = 2 + 6 * DoorOffer.addressLimit
+  static let sizeLimit: Int = max(2 + 6 * DoorOffer.addressLimit, 1 + SpareDoors.sizeLimit)
 
   init(from reader: inout Reader) throws(WireError) {
     switch try reader.u8() {
     case 1: self = .check(try reader.addresses())
     case 2: self = try .clearance(DoorClearance(moving: Int(reader.u16()), staying: Int(reader.u16())))
+    case 3: self = .spares(try SpareDoors(from: &reader))
     default: throw .invalid
     }
   }
@@ -121,6 +123,9 @@ package enum DoorOrder: Hashable, Sendable {
     case .clearance(let clearance):
       writer.u8(2)
       for count in [clearance.moving, clearance.staying] { writer.u16(UInt16(clamping: count)) }
+    case .spares(let spares):
+      writer.u8(3)
+      spares.write(into: &writer)
     }
   }
 }

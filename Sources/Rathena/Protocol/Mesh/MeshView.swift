@@ -37,6 +37,8 @@ package protocol MeshView {
   func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]?
   /// Nil unless the bytes were sealed for this host.
   func unseal(_ bytes: [UInt8]) -> [UInt8]?
+  /// Checks an Ed25519 signature.
+  func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool
 }
 
 /// A host as its certificate and its link describe it.

@@ -23,6 +23,17 @@ package enum PlayerMessage: MeshMessage {
   case leave(UInt64)
   /// The player's IPv4 address, ahead of the first packet. Needs `LinkRevision.mapState`.
   case address(UInt64, UInt32)
+  /// Ahead of the first packet: a door that knows the token may take the stream over. This and the next two need
+  /// `LinkRevision.tunnels`.
+  case keep(UInt64, token: UInt64)
+  /// The next `toServer` ends at this offset of the client's bytes.
+  case mark(UInt64, offset: UInt64)
+  /// Instead of `open`: continue another door's stream, with the map-server's output from `offset` on.
+  case takeOver(UInt64, from: PlayerStream, token: UInt64, offset: UInt64)
+  /// Answers `takeOver` with the last offset that was marked and delivered.
+  case takenOver(UInt64, delivered: UInt64)
+  /// Another door has taken the stream over.
+  case passedOn(UInt64)
   case opened(UInt64)
   case toClient(UInt64, UnsafeRawBufferPointer)
   /// The map-server has closed, or there is none.
@@ -38,6 +49,14 @@ package enum PlayerMessage: MeshMessage {
       self = kind == 2 ? .toServer(stream, bytes) : .toClient(stream, bytes)
     case 3: self = .leave(stream)
     case 4: self = .address(stream, try reader.u32())
+    case 5: self = .keep(stream, token: try reader.u64())
+    case 6: self = .mark(stream, offset: try reader.u64())
+    case 7:
+      self = try .takeOver(
+        stream, from: PlayerStream(door: reader.hostID(), number: reader.u64()), token: reader.u64(),
+        offset: reader.u64())
+    case 0x44: self = .takenOver(stream, delivered: try reader.u64())
+    case 0x45: self = .passedOn(stream)
     case 0x41: self = .opened(stream)
     case 0x43: self = .ended(stream)
     default: throw .invalid
@@ -49,17 +68,24 @@ package enum PlayerMessage: MeshMessage {
 
   package var stream: UInt64 { fields.stream }
   package var isFromDoor: Bool { fields.kind & 0x40 == 0 }
-  package var sizeLimit: Int { PlayerMessage.headerSize + (fields.body?.count ?? 16) }
+  package var sizeLimit: Int { PlayerMessage.headerSize + (fields.body?.count ?? 32) }
 
   package func write(into writer: inout Writer) {
     let (kind, stream, body) = fields
     writer.u8(kind)
     writer.u64(stream)
     if let body { writer.append(body) }
-    if case .address(_, let address) = self { writer.u32(address) }
-    guard case .open(_, let shard, let epoch) = self else { return }
-    writer.shardID(shard)
-    writer.u64(epoch.rawValue)
+    switch self {
+    case .open(_, let shard, let epoch):
+      writer.shardID(shard)
+      writer.u64(epoch.rawValue)
+    case .address(_, let address): writer.u32(address)
+    case .keep(_, let value), .mark(_, let value), .takenOver(_, let value): writer.u64(value)
+    case .takeOver(_, let from, let token, let offset):
+      writer.hostID(from.door)
+      for value in [from.number, token, offset] { writer.u64(value) }
+    case .toServer, .leave, .opened, .toClient, .ended, .passedOn: break
+    }
   }
 
   private var fields: (kind: UInt8, stream: UInt64, body: UnsafeRawBufferPointer?) {
@@ -68,6 +94,11 @@ package enum PlayerMessage: MeshMessage {
     case .toServer(let stream, let bytes): (2, stream, bytes)
     case .leave(let stream): (3, stream, nil)
     case .address(let stream, _): (4, stream, nil)
+    case .keep(let stream, _): (5, stream, nil)
+    case .mark(let stream, _): (6, stream, nil)
+    case .takeOver(let stream, _, _, _): (7, stream, nil)
+    case .takenOver(let stream, _): (0x44, stream, nil)
+    case .passedOn(let stream): (0x45, stream, nil)
     case .opened(let stream): (0x41, stream, nil)
     case .toClient(let stream, let bytes): (0x42, stream, bytes)
     case .ended(let stream): (0x43, stream, nil)

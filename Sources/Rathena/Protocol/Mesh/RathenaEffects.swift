@@ -91,6 +91,8 @@ package struct RathenaEffects {
     case kill(ShardID)
     /// Stop the shard's map-server gracefully.
     case stop(ShardID)
+    /// Read an object for a client; `fetched` follows.
+    case fetch(PlainConnectionID, ClientObject)
   }
 
   package enum Target: Hashable, Sendable {

@@ -1,0 +1,49 @@
+package import Hashing
+package import Wire
+
+/// What a client with `libmeshclient` says about its connection and its files. A modified client can say anything.
+package struct ClientReport: Hashable, Sendable {
+  package enum FileCheck: UInt8, Sendable { case notRun, passed, failed }
+
+  package var roundTripMicroseconds: UInt32 = 0
+  package var jitterMicroseconds: UInt32 = 0
+  package var longestSilenceMilliseconds: UInt32 = 0
+  package var resumes: UInt16 = 0
+  package var fileCheck: FileCheck = .notRun
+  package var differingFiles: UInt16 = 0
+  /// The world whose list the files were checked against.
+  package var worldVersion: UInt64 = 0
+
+  package static let size: Int = 25
+
+  package init() {}
+
+  package init(from reader: inout Reader) throws(WireError) {
+    (roundTripMicroseconds, jitterMicroseconds) = (try reader.u32(), try reader.u32())
+    (longestSilenceMilliseconds, resumes) = (try reader.u32(), try reader.u16())
+    guard let check = FileCheck(rawValue: try reader.u8()) else { throw .invalid }
+    (fileCheck, differingFiles, worldVersion) = (check, try reader.u16(), try reader.u64())
+  }
+
+  package func write(into writer: inout Writer) {
+    for value in [roundTripMicroseconds, jitterMicroseconds, longestSilenceMilliseconds] { writer.u32(value) }
+    writer.u16(resumes)
+    writer.u8(fileCheck.rawValue)
+    writer.u16(differingFiles)
+    writer.u64(worldVersion)
+  }
+}
+
+/// Something that a client fetches from a door by its hash.
+package struct ClientObject: Hashable, Sendable {
+  package static let catalogue: UInt8 = 1
+  package static let map: UInt8 = 2
+
+  package let type: UInt8
+  package let hash: Digest
+
+  package init(type: UInt8, hash: Digest) {
+    self.type = type
+    self.hash = hash
+  }
+}
