@@ -32,15 +32,18 @@ final class Exchange: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard answer == nil, case .head(let head) = unwrapInboundIn(data) else { return }
     deadline?.cancel()
-    answer = Task { [site, channel = context.channel] in
-      let response =
-        head.method == .GET || head.method == .HEAD
-        ? await site.respond(to: Request(head))
-        : Response(refusing: .methodNotAllowed, "the dashboard is read-only").with("Allow", "GET, HEAD")
-      // A write fails only when the client has gone.
-      try? await Self.send(response, for: head, to: channel)
-      channel.close(promise: nil)
-    }
+    let (site, channel) = (site, context.channel)
+    answer = Task { await Exchange.answer(head, from: site, on: channel) }
+  }
+
+  private static func answer(_ head: HTTPRequestHead, from site: any Site, on channel: any Channel) async {
+    let response =
+      head.method == .GET || head.method == .HEAD
+      ? await site.respond(to: Request(head))
+      : Response(refusing: .methodNotAllowed, "the dashboard is read-only").with("Allow", "GET, HEAD")
+    // A write fails only when the client has gone.
+    try? await send(response, for: head, to: channel)
+    channel.close(promise: nil)
   }
 
   private static func send(_ response: Response, for request: HTTPRequestHead, to channel: any Channel) async throws {
