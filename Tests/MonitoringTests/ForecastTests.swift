@@ -101,7 +101,7 @@ struct ForecastTests {
     let weeks = SyntheticWeeks(seed: 1) { age, record in record.hosts[2].memory = age <= 2 ? 0.7 : 0.3 }
     #expect(
       weeks.forecast.warnings.map(\.sentence) == [
-        "memory use of h3 was 70% in the last hour; usual at this time of the week is 30% ± 15%, from 15 comparable hours"
+        "memory use of h3 was 70% in the last hour; usual at this time of the week is 30% ± 15%, from 16 comparable hours"
       ])
   }
 

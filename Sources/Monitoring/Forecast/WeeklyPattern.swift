@@ -1,4 +1,4 @@
-/// Models an hourly series as the shape of a typical week, times a level that changes linearly from week to week.
+/// Models an hourly series as the shape of a typical week, times a level that changes linearly.
 ///
 /// Every estimate is a median, so that a single event or outage does not bend the forecast.
 struct WeeklyPattern {
@@ -10,7 +10,7 @@ struct WeeklyPattern {
 
   let weeks: Int
   private let shape: [Double?]
-  /// Of the week that has just ended, and its change per week.
+  /// At the hour in progress, and its change per week.
   private let level: Double
   private let slope: Double
 
@@ -31,21 +31,25 @@ struct WeeklyPattern {
     let levels = usable.map { week in
       median(busy.compactMap { slot in week.values[slot].map { $0 / typical[slot] } }) ?? 1
     }
-    shape = (0..<Self.hours).map { slot in
-      let scaled = zip(usable, levels).compactMap { week, level in
-        level > 0 ? week.values[slot].map { $0 / level } : nil
-      }
-      // Of two weeks the lower counts: a peak has to repeat.
-      return scaled.count == 2 ? scaled.min() : median(scaled)
-    }
 
     // The Theil-Sen estimator: the median slope between all pairs of weeks.
     let recent = 0..<min(usable.count, Self.trendWeeks)
     let slopes = recent.flatMap { older in
       (0..<older).map { newer in (levels[newer] - levels[older]) / Double(usable[older].age - usable[newer].age) }
     }
-    slope = median(slopes) ?? 0
-    level = levels[0] + slope * Double(usable[0].age)
+    let slope = median(slopes) ?? 0
+    // A week's level holds at the middle of its busy hours. Growth within the week is not part of the shape.
+    let middle = Double(busy.reduce(0, +)) / Double(max(1, busy.count))
+    shape = (0..<Self.hours).map { slot in
+      let drift = slope * (Double(slot) - middle) / Double(Self.hours)
+      let scaled = zip(usable, levels).compactMap { week, level -> Double? in
+        level + drift > 0 ? week.values[slot].map { $0 / (level + drift) } : nil
+      }
+      // Of two weeks the lower counts: a peak has to repeat.
+      return scaled.count == 2 ? scaled.min() : median(scaled)
+    }
+    self.slope = slope
+    level = levels[0] + slope * (Double(usable[0].age + 1) - middle / Double(Self.hours))
   }
 
   /// As a share of the current level.
@@ -53,7 +57,7 @@ struct WeeklyPattern {
 
   /// Offset 0 is the hour in progress. Nil for an hour of the week that was never recorded.
   func value(hoursAhead offset: Int) -> Double? {
-    shape[offset % Self.hours].map { $0 * max(0, level + slope * Double(offset / Self.hours + 1)) }
+    shape[offset % Self.hours].map { $0 * max(0, level + slope * Double(offset) / Double(Self.hours)) }
   }
 
   /// How far off this method was for the last week, as a share of that week's mean. Needs three weeks.
