@@ -8,6 +8,7 @@ import socketserver
 import struct
 import threading
 import time
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -35,9 +36,10 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
 
         class Handler(socketserver.StreamRequestHandler):
             def handle(self) -> None:
-                for line in self.rfile:
-                    if not node.is_frozen:
-                        self.wfile.write(json.dumps(node.answer(json.loads(line)["request"])).encode() + b"\n")
+                with suppress(ConnectionError):
+                    for line in self.rfile:
+                        if not node.is_frozen:
+                            self.wfile.write(json.dumps(node.answer(json.loads(line)["request"])).encode() + b"\n")
 
         super().__init__(str(self.path), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()

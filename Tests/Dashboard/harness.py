@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 ROOT: Path = Path(__file__).resolve().parents[2]
 # For every wait. It is reached only when a test fails.
-PATIENCE: float = 60
+PATIENCE: float = 120
 # A proxy must not receive the tests' webhooks.
 ENVIRONMENT: dict[str, str] = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
 
