@@ -58,7 +58,9 @@ class Process:
     def __enter__(self) -> Any:
         return self
 
-    def __exit__(self, *error: object) -> None:
+    def __exit__(self, failure: object, *details: object) -> None:
+        if failure:
+            print(f"end of {self._log.name}:\n{self.output[-1500:]}")
         self.stop()
 
 
