@@ -37,8 +37,8 @@ def check_metrics(url, **headers):
     return text
 
 
-def start_prometheus(folder, dashboard):
-    job = {"job_name": "mesh", "static_configs": [{"targets": [urlsplit(dashboard.url).netloc]}],
+def start_prometheus(folder, *dashboards):
+    job = {"job_name": "mesh", "static_configs": [{"targets": [urlsplit(each.url).netloc for each in dashboards]}],
            "authorization": {"credentials_file": str(folder / "data/token")}}
     settings = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "scrape_configs": [job],
                 "rule_files": [str(MONITORING / "alerts.yml")]}
@@ -66,7 +66,7 @@ def check_prometheus(prometheus, victim):
 
     wait_for(lambda: f"samples of {missing()}", lambda: not missing())
     for expression in expressions:
-        assert query(expression.replace("$instance", ".*").replace("$__rate_interval", "1m")), expression
+        wait_for(expression, lambda: query(expression.replace("$instance", ".*").replace("$__rate_interval", "1m")))
 
 
 def test_failover_of_a_real_mesh(folder, stack, browser):
@@ -74,7 +74,6 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     webhook = stack.enter_context(Webhook())
     hooks = write_private(folder / "hooks", f"webhook: {webhook.url}/flaky\n")
     second = stack.enter_context(Dashboard(programs, folder, "--dir", demo.node, "--token", "--hooks", hooks))
-    prometheus = stack.enter_context(start_prometheus(folder, second))
     token = {"Authorization": "Bearer " + (folder / "data/token").read_text().strip()}
 
     documented = re.findall(r"^\| `(mesh_\w+)`", (ROOT / "docs/reference/monitoring.md").read_text(), re.MULTILINE)
@@ -86,7 +85,6 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
 
     browser.open(demo.url)
     browser.expect("#tiles", "4 of 4")
-    browser.expect("#connections", "Median round trip")
     browser.expect("#forecast", "Too little history")
     browser.expect("#host-detail", "Mesh traffic")
     wait_for("all shards are served", lambda: "down" not in browser.text("#shards"))
@@ -109,7 +107,16 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     wait_for("notices of the failover and the dead host", lambda: {"failover", "alert.raised"} <= {
         notice["event"] for body in webhook.received.get("/flaky", []) for notice in body["notices"]
         if notice.get("host", {}).get("name") == demo.victim})
-    check_prometheus(prometheus, demo.victim)
+
+    # Which doors have players depends on the owner of their shard.
+    name = wait_for("a door with players", lambda: next((
+        door["host"]["name"] for door in get_json(demo.url + "api/v1/status")["play"]["doors"]
+        if door["players"] and door["host"]["name"] != demo.victim), None))
+    (folder / "door").mkdir()
+    door = stack.enter_context(Dashboard(programs, folder / "door", "--dir", Path(demo.node).with_name(name)))
+    browser.open(door.url)
+    browser.expect("#connections", "Median round trip")
+    check_prometheus(stack.enter_context(start_prometheus(folder, second, door)), demo.victim)
 
 
 def test_markup_in_names_stays_text(folder, stack, browser):
