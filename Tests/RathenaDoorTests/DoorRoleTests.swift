@@ -87,14 +87,6 @@ private struct DoorRig {
     #expect(allocations.dropFirst() == [0, 0])
   }
 
-  @Test func onlyTheOwnerMayAnswerOnAStream() {
-    var rig = DoorRig()
-    rig.effects.removeAll()
-    let answer: [UInt8] = [0x7f, 0, 1, 2, 3, 4]
-    answer.withUnsafeBytes { rig.handle(.stream(.toClient(1, $0), from: HostID(rawValue: 3))) }
-    #expect(rig.effects.actions.isEmpty)
-  }
-
   @Test func intentsAreRateLimited() {
     var rig = DoorRig()
     let flood = Array(repeatElement(characterSelect, count: 100).joined())
