@@ -45,6 +45,44 @@ extension Node {
   /// After `RathenaInput.closeDoor`: the players who would be disconnected by a stop now, but not by a later one.
   package mutating func playersToMove(now: Now) -> Int { withRoles(now) { $0.playersToMove($1) } }
 
+  // MARK: Drains of other doors
+
+  /// Whether the steward cannot tell yet how many players are left at the door of a host that it drains.
+  package func awaitsClearance(ofDoor host: HostID) -> Bool {
+    drainedDoors.contains(host) && stewardship.doors.clearance(of: host) == nil
+  }
+
+  /// At the steward, every second and after each order.
+  mutating func orderDoorsClosed(now: Now, into effects: inout NodeEffects) {
+    let linked = drainedDoors.filter { linkQueues.revision(of: $0) != nil }
+    stewardship.doors.keep(only: linked)
+    for host in linked { send(.closeDoor, to: host, now: now, into: &effects) }
+  }
+
+  mutating func closeDoor(orderedBy host: HostID, now: Now, into effects: inout NodeEffects) {
+    guard host == stewardship.stewardHost(seenBy: membership.host) else {
+      stewardship.counters.notFromSteward &+= 1
+      return
+    }
+    stewardship.doors.noteOrder(now: now)
+    guard let clearance = clearance(ofDoor: membership.host, now: now) else { return }
+    send(.clearance(clearance), to: host, now: now, into: &effects)
+  }
+
+  mutating func note(_ clearance: DoorClearance, ofDoor host: HostID) {
+    if drainedDoors.contains(host) { stewardship.doors.note(clearance, of: host) }
+  }
+
+  /// The living doors that this host drains as the steward, except those known to be too old for the order.
+  private var drainedDoors: [HostID] {
+    guard !stewardship.orders.drained.isEmpty, stewardship.stewardHost(seenBy: membership.host) == membership.host
+    else { return [] }
+    return stewardship.orders.drained.sorted().filter { host in
+      hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
+        && linkQueues.revision(of: host) ?? .current >= .drains
+    }
+  }
+
   // MARK: Into the roles
 
   mutating func handle(_ input: RathenaInput, now: Now, into effects: inout NodeEffects) {
