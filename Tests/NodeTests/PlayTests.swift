@@ -149,9 +149,9 @@ extension NodeTests {
         let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
         defer { lab.stop() }
         let (play, steward) = (try #require(lab.play), lab.members[0])
-        try lab.pin("@bridge", to: lab.members[1], within: 30)
-        try #require(LabClock.wait(upTo: 60) { play.bridge === lab.members[1] && play.hasAllServers })
         try play.startPlayers(16)
+        try lab.control(["drain", "--yes", "--no-input", "--for", "90s", "--socket", steward.socket])
+        try #require(LabClock.wait(upTo: 30) { play.bridge === lab.members[1] })
         let door = try #require(lab.members.dropFirst(2).max { play.playerCount(atDoorOf: $0) < play.playerCount(atDoorOf: $1) })
         try #require(play.playerCount(atDoorOf: door) > 0)
         try lab.control(["drain", door.name, "--yes", "--no-input", "--for", "90s", "--socket", steward.socket])
