@@ -4,7 +4,7 @@ import MeshLab
 import Testing
 
 extension NodeTests {
-  @Suite("Setup, invite and join")
+  @Suite("Setup, invite and join", .serialized)
   struct SetupTests {
     @Test func fiveCommandsPutTheGameOnThreeHostsAndUndoRestoresIt() async throws {
       try await onOwnThread {

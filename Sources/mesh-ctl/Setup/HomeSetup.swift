@@ -106,10 +106,15 @@ struct HomeSetup: SetupPlan {
       return try node.keyring.withOperator(command.operatorOptions, of: network, command: "setup", console) { $0 }
     }
     signer = nil
+    let own = node.service.status?.own.id
     // Without them no map would be served. This happens after `--undo` on all hosts.
     try node.wait(for: "a majority of the voters", upTo: .seconds(30), .word(.voters)) { (reply: VotersReply) in
-      let away = reply.missing.map(\.host.shown).joined(separator: ", ")
-      return reply.hasMajority ? nil : "missing: \(away); start their nodes, or see `mesh-ctl voters set --rebuild`"
+      // Only a voter hears from the others, so elsewhere `unknown` means alive.
+      let isVoter = reply.voters.contains { $0.host.id == own }
+      let away = isVoter ? reply.voters.filter { $0.state != .voting } : reply.missing
+      let names = away.map(\.host.shown).joined(separator: ", ")
+      return 2 * away.count < reply.voters.count
+        ? nil : "missing: \(names); start their nodes, or see `mesh-ctl voters set --rebuild`"
     }
     try switchOver(configuration)
     return try report(worldFile)
