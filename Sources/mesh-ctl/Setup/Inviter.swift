@@ -127,8 +127,10 @@ final class Inviter: EnrolmentAuthority {
     guard before.voters.count == 1, let first = before.voters.first?.host.id else { return false }
     let members = (try console.connect().ask(.members) as MembersReply).members
     let running = Set(members.filter { $0.trustClass == 0 && $0.state == .alive }.map(\.id))
-    // A host has a weight once it has the world, without which it could not vote.
-    let ready = (try console.connect().ask(.shards(.ring)) as RingReply).hosts.filter { $0.weight ?? 0 > 0 }.map(
+    // Only a host that has the world can vote. Such a host may own shards or holds copies.
+    let ready = (try console.connect().ask(.shards(.ring)) as RingReply).hosts.filter {
+      $0.weight ?? 0 > 0 || $0.copies > 0
+    }.map(
       \.host.id)
     let others = before.candidates.map(\.host.id).filter { running.contains($0) && ready.contains($0) && $0 != first }
       .prefix(2)
