@@ -50,3 +50,12 @@ CREATE TABLE IF NOT EXISTS p2p_performance_hourly (
 ) WITHOUT ROWID;
 
 REPLACE INTO p2p_schema (version) VALUES (1);
+
+CREATE TABLE IF NOT EXISTS p2p_player_hours (
+  account_id INT UNSIGNED NOT NULL,
+  day DATE NOT NULL,
+  host_id CHAR(16) NOT NULL,
+  bridge_run CHAR(16) NOT NULL,
+  player_seconds BIGINT UNSIGNED NOT NULL,
+  PRIMARY KEY (account_id, day, host_id, bridge_run)
+);
