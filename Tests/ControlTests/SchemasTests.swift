@@ -199,7 +199,7 @@ struct ManualsTests {
   @Test func schemasAreListedAndPrinted() async throws {
     let list = try await Program.run(["schema", "--json"])
     let reply = try #require(JSONLine.decode(SchemasReply.self, from: Array(list.output.utf8)))
-    #expect(reply.schemas.count == ReplySchema.all.count + 1, "this room's and the lab's")
+    #expect(reply.schemas.count == ReplySchema.all.count + 2, "this room's, the lab's and the dashboard's")
     for name in ["mesh.members/1", "members"] {
       let outcome = try await Program.run(["schema", name])
       #expect(outcome.output == ReplySchema.all.first { $0.name == "mesh.members/1" }?.document)

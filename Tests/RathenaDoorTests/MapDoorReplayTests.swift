@@ -157,7 +157,7 @@ struct DoorMessageTests {
       let bytes = written(DoorVerdict.sizeLimit) { verdict.write(into: &$0) }
       #expect(try Self.read(bytes) { reader throws(WireError) in try DoorVerdict(from: &reader) } == verdict)
     }
-    for odd in [[UInt8](hex: "00"), [10], []] {
+    for odd in [[UInt8](hex: "00"), [255], []] {
       #expect(throws: WireError.self) {
         try Self.read(odd) { reader throws(WireError) in try DoorReport(from: &reader) }
       }

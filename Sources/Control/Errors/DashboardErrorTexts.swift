@@ -30,7 +30,7 @@ extension ErrorCode.Text {
     """)
 
   static let hookFailed: ErrorCode.Text = ErrorCode.Text(
-    "notification not delivered", "{hook} failed: {reason}", help: "mesh-ctl dashboard test-hooks",
+    "notification not delivered", "{hook} failed: {reason}", help: "mesh-ctl dashboard test-hooks --help",
     """
     A notification is tried three times and then dropped. Webhooks need `curl` and a 2xx response; programs must exit \
     with 0. Each attempt may take 10 s. The warning ends with the next delivery.

@@ -1,6 +1,6 @@
 /// How good a host is, by what the node that answers has measured. No host rates itself.
 package struct HostRating: Codable, Hashable, Sendable {
-  package enum Topic: String, Codable, Sendable { case uptime, latency, failures, violations }
+  package enum Topic: String, Codable, Sendable, CaseIterable { case uptime, latency, failures, violations }
 
   package struct Reason: Codable, Hashable, Sendable {
     package var topic: Topic
