@@ -236,6 +236,10 @@ extension Schema {
       "Port on 127.0.0.1 of a private MariaDB server that the node creates in its data folder and runs for its map-servers. `mesh-ctl join` sets it, and points the rAthena tree to it. 0: no private server."
     ),
     Setting(
+      "supervisor.receive", \.supervisor.receives, words(ReceivedFiles.self), .restart,
+      "What the node installs in `rathena_dir` after a `mesh-ctl deploy`. rules: scripts, databases and game settings. everything: also the operator's map-server program and SQL schema. `mesh-ctl join` sets it."
+    ),
+    Setting(
       "supervisor.warm_standby", \.supervisor.warmStandbys, .number(.count, 0...64), .live,
       "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves rAthena's startup time at failover and uses about 120 to 300 MB. None is started if that would leave less than a quarter of memory free."
     ),

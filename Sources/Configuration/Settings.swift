@@ -134,6 +134,7 @@ package struct Settings: Sendable {
     package var interConfiguration = ""
     /// Of the MariaDB server that the node runs for its map-servers; 0: none.
     package var databasePort: Int = 0
+    package var receives: ReceivedFiles = .nothing
     /// Map-servers that this host keeps loaded for shards of others.
     package var warmStandbys = 64
     package var sandbox: SandboxPolicy = .wanted
@@ -143,6 +144,9 @@ package struct Settings: Sendable {
     package var sandboxSockets: [String] = []
   }
 }
+
+/// `supervisor.receive`.
+package enum ReceivedFiles: String, CaseIterable, Sendable { case nothing, rules, everything }
 
 /// `supervisor.sandbox`.
 package enum SandboxPolicy: String, CaseIterable, Sendable { case required, wanted, off }

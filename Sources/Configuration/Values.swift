@@ -81,6 +81,7 @@ extension SettingValue where Self: RawRepresentable, RawValue == String {
 extension SecurityLevel: SettingValue {}
 extension LockedMemory: SettingValue {}
 extension SandboxPolicy: SettingValue {}
+extension ReceivedFiles: SettingValue {}
 extension FirewallOptions.Response: SettingValue {}
 extension NetworkProfile: SettingValue {}
 extension LogFormat: SettingValue {}

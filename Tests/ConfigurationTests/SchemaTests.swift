@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 67)
+    #expect(Schema.settings.count == 68)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -55,9 +55,11 @@ import Testing
     ("bridge.database", ["mariadb://db/mesh", "mariadb://db.example.org:3307/mesh", "\"mariadb://[::1]:3306/mesh\""]),
     ("bridge.database_user", ["root"]), ("bridge.database_password_file", ["keys/db"]),
     ("supervisor.rathena_dir", ["/srv/rathena"]), ("supervisor.inter_config", ["conf/inter.conf"]),
+    ("supervisor.database_port", ["17000"]),
     ("supervisor.warm_standby", ["3"]),
     ("supervisor.sandbox", ["required", "off"]), ("supervisor.sandbox_read", ["[/opt/a, b]"]),
     ("supervisor.sandbox_write", ["/var/log/a"]), ("supervisor.sandbox_sockets", ["/run/a"]),
+    ("supervisor.receive", ["rules", "everything"]),
     ("bridge.log_config", ["conf/logs.conf"]), ("bridge.log_rows_per_day", ["0", "100000000"]),
     ("bridge.player_groups", ["[0, 7]", "[]"]), ("bridge.custom_frames", ["[0x30b0, \"0x30b1 account 4\"]"]),
   ]

@@ -178,6 +178,13 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case programFailed = "M230"
   case privateDatabaseDown = "M231"
 
+  // Deploys.
+  case deployBlocked = "M250"
+  case trialFailed = "M251"
+  case deployInterrupted = "M252"
+  case rollOutFailed = "M253"
+  case releaseRefused = "M254"
+
   /// How bad a warning with this code makes the verdict.
   package enum Severity: Int, Comparable, Sendable {
     case notice, degraded, unhealthy

@@ -57,6 +57,13 @@ extension ErrorCode {
     case .programFailed: .programFailed
     case .privateDatabaseDown: .privateDatabaseDown
 
+    // MARK: Deploys
+    case .deployBlocked: .deployBlocked
+    case .trialFailed: .trialFailed
+    case .deployInterrupted: .deployInterrupted
+    case .rollOutFailed: .rollOutFailed
+    case .releaseRefused: .releaseRefused
+
     // MARK: Keys, pastes and certificates
     case .requestDamaged: .requestDamaged
     case .welcomeDamaged: .welcomeDamaged

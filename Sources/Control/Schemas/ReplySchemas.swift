@@ -19,6 +19,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(NetworkReply.self, "network create"), ReplySchema(InitReply.self, "init"),
       ReplySchema(AdmitReply.self, "admit"), ReplySchema(AcceptReply.self, "accept"),
       ReplySchema(SetupReply.self, "setup", "join"), ReplySchema(InviteReply.self, "invite"),
+      ReplySchema(DeployReply.self, "deploy"), ReplySchema(GameFilesReply.self),
       ReplySchema(KeyReply.self, "key"), ReplySchema(CertificatesReply.self), ReplySchema(RenewReply.self, "renew"),
       ReplySchema(RevokeReply.self, "revoke"), ReplySchema(LeaveReply.self, "leave"),
       ReplySchema(ReloadReply.self, "reload"), ReplySchema(AuditReply.self, "audit show"),

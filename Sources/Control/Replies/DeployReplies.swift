@@ -1,0 +1,46 @@
+/// `mesh-ctl deploy --status`: how far hosts are with the game's files. The serving bridge lists all hosts that run
+/// map-servers; another host lists itself.
+package struct GameFilesReply: Reply, Hashable {
+  package struct Host: Codable, Hashable, Sendable {
+    package var host: HostName
+    /// The host installs deployed files by itself.
+    package var receives: Bool
+    /// The active world, and the installed release. 0: none.
+    package var world: UInt64 = 0
+    package var release: UInt64 = 0
+    /// Of the current download.
+    package var fetchedBytes: UInt64 = 0
+    package var wantedBytes: UInt64 = 0
+    /// Map-servers that serve players with older files.
+    package var outdatedServers: Int = 0
+    package var problem: String?
+
+    package init(host: HostName, receives: Bool) { (self.host, self.receives) = (host, receives) }
+  }
+
+  package static let schemaName: String = "mesh.game-files/1"
+  package var schema: String = GameFilesReply.schemaName
+  /// This host is the serving bridge, from which the others download.
+  package var isSource: Bool
+  /// This host comes first.
+  package var hosts: [Host]
+
+  package init(isSource: Bool, hosts: [Host]) { (self.isSource, self.hosts) = (isSource, hosts) }
+}
+
+/// `mesh-ctl deploy`
+package struct DeployReply: Reply, Hashable {
+  package static let schemaName: String = "mesh.deploy/1"
+  package var schema: String = DeployReply.schemaName
+  /// False with `--dry-run`, and without changes.
+  package var applied: Bool = false
+  package var version: UInt64
+  /// One line for each file or setting.
+  package var changes: [String] = []
+  package var result: String = ""
+  package var notes: [String] = []
+
+  package init(version: UInt64) { self.version = version }
+
+  package var text: String { result + "\n" + notes.map { "  \($0)\n" }.joined() }
+}
