@@ -57,6 +57,7 @@ extension Shell {
     bringRenewals(tick: ticks)
     keepSummaries(tick: ticks)
     gameLogs?.tick(hasWorld: activeWorld() != nil)
+    keepGameFiles()
     keepDrills()
     rathena?.firewall?.tick(settings.firewall)
     control?.tick(at: now.monotonic)

@@ -56,7 +56,8 @@ extension Shell {
   /// A host without a tree offers no cores to a world of rAthena maps, so `min_cpu_cores` keeps it from owning shards that
   /// it could not serve.
   private var canServeMaps: Bool {
-    rathena?.supervisor != nil || activeWorld().map { $0.world.tree?.rules == nil } ?? false
+    rathena?.supervisor != nil && gameFiles?.isTreeReady != false
+      || activeWorld().map { $0.world.tree?.rules == nil } ?? false
   }
 
   /// Events of shards that change what people see; `true` when it was one.
@@ -68,6 +69,12 @@ extension Shell {
       tellDrains()
       wishMapServers()
     case .world(.activated) where rathena?.supervisor == nil: reportToSteward()
+    case .world(.activated):
+      if gameFiles?.isTreeReady == false { reportToSteward() }
+      tellWorldsOfTree()
+      wishMapServers()
+      keepGameFiles()
+    case .world(.whole): keepGameFiles()
     case .stewardSeen: tellWaits()
     case .shard(.acting), .shard(.held), .shard(.lost): wishMapServers()
     case .transferEnded(.speedTest, _, _): uplink.testEnded()

@@ -82,6 +82,7 @@ final class Shell {
   /// At the bridge only.
   var summaries: SummaryProcess?
   var gameLogs: LogForwarding?
+  var gameFiles: GameFileHost?
   /// Replays map journals for `mesh-ctl map`.
   lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: 4)
   var summaryMemory = SummaryMemory()

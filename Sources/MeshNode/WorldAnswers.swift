@@ -51,6 +51,8 @@ extension Shell: WorldDiskClient {
     case .activate(let version):
       return askWorlds(.activate(version), version: version, for: connection)
     case .publish(let file): return publish(file, for: connection)
+    case .files: return .line(gameFilesReply.line())
+    case .loadFiles(let version): return loadRelease(version, for: connection)
     }
   }
 

@@ -20,7 +20,7 @@ package struct PrivateTables {
 
   package init(of root: String, interConfiguration: String, port: UInt16) throws(Fault) {
     let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(interConfiguration), of: root)
-    password = inter["map_server_port"]?.port == port ? inter["map_server_pw"]?.value : nil
+    password = try PrivateTables.password(of: root, interConfiguration: interConfiguration, port: port)
     let dumpPath = "\(root)/\(PrivateTables.dumpFile)"
     dump = PrivateFile.exists(dumpPath) ? dumpPath : nil
     let tables = try StaticTables(of: root, inter: inter)
@@ -35,6 +35,11 @@ package struct PrivateTables {
     if let missing = schemaFiles.first(where: { !PrivateFile.exists($0) }) {
       throw Fault(.cannotRead, ["file": missing, "reason": "there is no such file"], at: missing)
     }
+  }
+
+  package static func password(of root: String, interConfiguration: String, port: UInt16) throws(Fault) -> String? {
+    let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(interConfiguration), of: root)
+    return inter["map_server_port"]?.port == port ? inter["map_server_pw"]?.value : nil
   }
 
   package static var isMariaDBInstalled: Bool {

@@ -1,9 +1,9 @@
 import Configuration
-import Control
+package import Control
 import KeyStore
 
 /// Paths as rAthena's configuration writes them: absolute, or relative to the root of the tree.
-enum TreePath {
+package enum TreePath {
   static func resolved(_ path: String, in root: String) -> String { path.hasPrefix("/") ? path : "\(root)/\(path)" }
 
   /// Without empty components, `.`, and inner `..`.
@@ -21,7 +21,11 @@ enum TreePath {
   }
 
   /// `nil` if the file does not exist.
-  static func content(_ path: String, in root: String, limit: Int = FolderWalk.sizeLimit) throws(Fault) -> [UInt8]? {
+  static func content(_ path: String, in root: String) throws(Fault) -> [UInt8]? {
+    try content(path, in: root, limit: FolderWalk.sizeLimit)
+  }
+
+  package static func content(_ path: String, in root: String, limit: Int) throws(Fault) -> [UInt8]? {
     let place = resolved(path, in: root)
     switch SystemFiles().read(place, limit: limit) {
     case .found(let facts, let bytes):

@@ -33,7 +33,7 @@ package enum TreeWriter {
   }
 
   /// The fault for the current `errno`.
-  static func failure(_ path: String) -> Fault {
+  package static func failure(_ path: String) -> Fault {
     Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
   }
 

@@ -28,6 +28,11 @@ struct DatabaseFolder {
   let path: String
   let port: UInt16
 
+  init(_ settings: Settings) {
+    (path, port) = (settings.node.dataDirectory + "/database", UInt16(settings.supervisor.databasePort))
+  }
+
+  var hasSchema: Bool { PrivateFile.exists(path + "/schema") }
   private var log: String { path + "/server.log" }
   private var administrator: String { Account.current.name }
 
@@ -60,7 +65,7 @@ struct DatabaseFolder {
   /// Loads what is missing. The map-servers' account comes last, so that none of them sees a partial database.
   func provision(_ tables: PrivateTables, password: String) throws(Fault) {
     let account = "'\(PrivateTables.user)'@'127.0.0.1'"
-    if !PrivateFile.exists(path + "/schema") {
+    if !hasSchema {
       try administer("DROP USER IF EXISTS \(account); CREATE OR REPLACE DATABASE \(PrivateTables.database);")
       try load(tables.schemaFiles)
       try PrivateFile.replace(path + "/schema", with: [])

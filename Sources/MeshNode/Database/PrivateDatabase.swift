@@ -29,7 +29,7 @@ final class PrivateDatabase: Sendable {
   init?(_ settings: Settings, log: Logger) throws(Fault) {
     supervisor = settings.supervisor
     guard supervisor.databasePort != 0, !supervisor.rathenaDirectory.isEmpty else { return nil }
-    folder = DatabaseFolder(path: settings.node.dataDirectory + "/database", port: UInt16(supervisor.databasePort))
+    folder = DatabaseFolder(settings)
     self.log = log
     var thread = pthread_t()
     let result = pthread_create(
@@ -51,6 +51,13 @@ final class PrivateDatabase: Sendable {
   private var isStopping: Bool { state.withLock { $0.isStopping } }
 
   private func supervise() {
+    // The schema comes with the first release, just before the program.
+    while supervisor.receives == .everything, !isStopping,
+      !PrivateFile.exists(supervisor.rathenaDirectory + "/map-server")
+    {
+      state.withLock { $0.hasTried = true }
+      usleep(200_000)
+    }
     var pause: Duration = .seconds(1)
     while !isStopping {
       let start = ContinuousClock.now

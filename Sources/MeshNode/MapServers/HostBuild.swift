@@ -24,10 +24,13 @@ final class HostBuild: Sendable {
   }
 
   private let root: String
+  /// A program that came from home was measured there.
+  private let hasSources: Bool
   private let probe: BuildProbe
   private let state: Mutex<State> = Mutex(State())
 
-  init(root: String, cacheFolder: String) {
+  init(root: String, cacheFolder: String, hasSources: Bool) {
+    self.hasSources = hasSources
     self.root = root
     probe = BuildProbe(root: root, cacheFolder: cacheFolder)
   }
@@ -56,7 +59,7 @@ final class HostBuild: Sendable {
     let (stamp, before) = (stamp(), state.withLock { $0 })
     let isRetryDue = isSuspect && SystemClock.monotonic &- before.measuredAt >= HostBuild.retryInterval
     let isBuilt = access("\(root)/map-server", F_OK) == 0
-    guard stamp != before.stamp || isRetryDue, isBuilt, !before.isCancelled else { return nil }
+    guard stamp != before.stamp || isRetryDue, isBuilt, hasSources, !before.isCancelled else { return nil }
     let result = Result { () throws(Fault) in try probe.measure { self.state.withLock { $0.isCancelled } } }
     let report = try? result.get()
     let sentence: String =

@@ -31,11 +31,11 @@ final class MapServerTree: Sendable {
   let builtExtension: BuiltExtension
   private let state = Mutex<State?>(nil)
 
-  init(root: String, interConfiguration: String, dataFolder: String) {
+  init(root: String, interConfiguration: String, dataFolder: String, hasOwnBuild: Bool) {
     self.interConfiguration = interConfiguration
     self.root = root
     builtExtension = BuiltExtension(root: root)
-    build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache")
+    build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache", hasSources: hasOwnBuild)
   }
 
   /// As it was read last.
@@ -48,10 +48,10 @@ final class MapServerTree: Sendable {
   /// The current files, bypassing the cached reading.
   func readFiles() throws(Fault) -> WorldTree { try WorldTree(reading: root, interConfiguration: interConfiguration) }
 
-  func read() throws(Fault) -> Reading {
+  func read(afresh: Bool = false) throws(Fault) -> Reading {
     let now = SystemClock.monotonic
     let known = state.withLock { $0 }
-    if let known, now &- known.readAt < MapServerTree.freshness { return known.reading }
+    if let known, !afresh, now &- known.readAt < MapServerTree.freshness { return known.reading }
     let files = try readFiles()
     let reading = Reading(files: files, maps: try MapServerTree.maps(root))
     state.withLock { $0 = State(reading: reading, readAt: now) }

@@ -2,6 +2,7 @@ package import Configuration
 package import Control
 package import EventLoop
 import Glibc
+import Hashing
 package import RathenaMapHost
 import RathenaProtocol
 import RathenaTree
@@ -37,6 +38,8 @@ package final class Supervisor {
     let child: Child
     let output: MapServerOutput
     let sandbox: SandboxStatus
+    let edition: UInt32
+    let folder: String
     var exit: MapServerExit?
   }
 
@@ -62,7 +65,12 @@ package final class Supervisor {
   private var edition: UInt32 = 0
   /// Of this host's own files (`TreeFiles.ownCheck`).
   private var ownFiles: UInt64?
-  private var toldTree: WorldTree?
+  private var looks: Int = 0
+  private(set) var toldTree: WorldTree?
+  private var comparison: (world: UInt64, mismatch: TreeMismatch?)?
+  /// Of the next change of the world's tree.
+  var reloadPlan: ReloadPlan?
+  private var reloads: ScriptReloads = ScriptReloads()
   private var running: [ShardID: Running] = [:]
   private var logins: [MapServer: MapServerLogin] = [:]
   private var names: [ShardID: String] = [:]
@@ -92,7 +100,7 @@ package final class Supervisor {
     self.isOperators = isOperators
     tree = MapServerTree(
       root: settings.supervisor.rathenaDirectory, interConfiguration: settings.supervisor.interConfiguration,
-      dataFolder: dataFolder)
+      dataFolder: dataFolder, hasOwnBuild: settings.supervisor.receives != .everything)
     measuring = loop.lane(atOnce: 1, waiting: 1)
     inspecting = loop.lane(atOnce: 1, waiting: 0)
     preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 2)
@@ -118,17 +126,41 @@ package final class Supervisor {
   ///   - tree: of the active world; when it changes, all map-servers are replaced.
   ///   - next: of the one after it. With another tree than these two here nothing is started.
   package func wish(_ wishes: [MapServerWish], of tree: WorldTree?, next: WorldTree? = nil) {
-    if tree != wantedTree { edition &+= 1 }
+    if tree != wantedTree {
+      edition &+= 1
+      reloadScripts(for: tree)
+    }
+    for shard in reloads.expire(now: loop.now) { client?.supervisorDid(.reloaded(shard: name(shard), isDone: false)) }
     wantedTree = tree
     nextTree = next
     for wish in wishes { names[wish.shard] = wish.name }
     var current = wishes
-    for index in current.indices { current[index].edition = edition }
+    for index in current.indices { current[index].edition = reloads.edition(edition, of: current[index].shard) }
     handle(.wishes(current))
     let known = Set(wishes.map(\.shard)).union(running.keys)
     names = names.filter { known.contains($0.key) || keeper.server(of: $0.key) != nil }
     refusals = refusals.filter { names[$0.key] != nil }
     ends = ends.filter { names[$0.key] != nil }
+  }
+
+  /// Only map-servers with players reload. Standbys are replaced, because they run no scripts.
+  private func reloadScripts(for new: WorldTree?) {
+    guard let plan = reloadPlan, !plan.scripts.isEmpty, tree.builtExtension.latest == .active, let new,
+      let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
+    else { return }
+    for (shard, running) in running where keeper.hasServed(shard) && !reloads.isPending(shard) {
+      let (request, path) = (reloads.begin(plan.scripts, of: shard, now: loop.now), running.folder + "/reload")
+      // A request that cannot be written gets no answer, which ends in a replacement.
+      writing.run({ _ = try? MapServerPlace.write(request, to: path) }) { _ in }
+    }
+  }
+
+  private func noteOutput(of server: MapServer) {
+    note(.printed, of: server)
+    guard let output = running[server.shard]?.output,
+      let isDone = reloads.answer(of: server.shard, printed: output.hasPrinted)
+    else { return }
+    client?.supervisorDid(.reloaded(shard: name(server.shard), isDone: isDone))
   }
 
   /// Whose 2af8 this is: the first frame of a connection, whole. `nil`: a stranger, or a process that has been given up.
@@ -201,6 +233,7 @@ package final class Supervisor {
     case .exited(let server, let exit, let stop, let restart):
       let lines = running.removeValue(forKey: server.shard)?.output.lastLines ?? []
       logins[server] = nil
+      reloads.processEnded(of: server.shard)
       let event = SupervisorEvent.exited(
         shard: name(server.shard), server, exit, stop: stop, restart: restart, lastLines: lines)
       ends[server.shard] = event.sentence
@@ -225,21 +258,23 @@ package final class Supervisor {
       server: server, wish: wish, login: login, place: place, tree: tree, sandbox: sandbox, wantedTree: wantedTree,
       nextTree: nextTree, isOperators: isOperators)
     let hasBegun = preparing.run({ start.prepare() }) { [weak self] outcome in
-      self?.prepared(server, login, outcome)
+      self?.prepared(server, login, outcome, edition: wish.edition)
     }
     // The lane has room for every shard, and each has one start at a time.
     if !hasBegun { handle(.notStarted(server, .refused)) }
   }
 
   /// `nil`: the loop closes, and nobody waits any more.
-  private func prepared(_ server: MapServer, _ login: MapServerLogin, _ outcome: MapServerStart.Outcome?) {
+  private func prepared(
+    _ server: MapServer, _ login: MapServerLogin, _ outcome: MapServerStart.Outcome?, edition: UInt32
+  ) {
     tellTree()
     measureBuild()
     switch outcome {
     case .ready(let plan, let status, let folder):
       note(status)
       do throws(UVError) {
-        try start(server, login, plan, status, folder)
+        try start(server, login, plan, status, folder, edition: edition)
         refusals[server.shard] = nil
         handle(.started(server))
       } catch {
@@ -269,7 +304,8 @@ package final class Supervisor {
   }
 
   private func start(
-    _ server: MapServer, _ login: MapServerLogin, _ plan: ChildPlan, _ sandbox: SandboxStatus, _ folder: String
+    _ server: MapServer, _ login: MapServerLogin, _ plan: ChildPlan, _ sandbox: SandboxStatus, _ folder: String,
+    edition: UInt32
   ) throws(UVError) {
     let output = MapServerOutput(folder + "/output", writing)
     var plan = plan
@@ -278,11 +314,12 @@ package final class Supervisor {
     let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
     output.follow(child)
     output.printed = { [weak self] in
-      self?.note(.printed, of: server)
+      self?.noteOutput(of: server)
       self?.schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
     }
     output.closed = { [weak self] in self?.reportEnd(server) }
-    running[server.shard] = Running(server: server, child: child, output: output, sandbox: sandbox)
+    running[server.shard] = Running(
+      server: server, child: child, output: output, sandbox: sandbox, edition: edition, folder: folder)
     logins[server] = login
   }
 
@@ -332,6 +369,31 @@ package final class Supervisor {
     measureBuild()
   }
 
+  /// After its files have changed.
+  func rereadTree(then done: @escaping () -> Void = {}) {
+    let hasBegun = preparing.run({ [tree] in _ = try? tree.read(afresh: true) }) { [weak self] _ in
+      self?.tellTree()
+      done()
+    }
+    if !hasBegun { done() }
+  }
+
+  /// The first difference between the tree, as it was read last, and a world.
+  func mismatch(with world: World) -> TreeMismatch? {
+    if comparison?.world != world.version {
+      comparison = (world.version, world.tree.flatMap { toldTree?.mismatches(with: $0).first })
+    }
+    return comparison?.mismatch
+  }
+
+  /// Map-servers that serve players with older files, or may do so.
+  var outdatedCount: Int {
+    running.count { shard, running in
+      keeper.hasServed(shard)
+        && (looks > 0 || reloads.isPending(shard) || running.edition != reloads.edition(edition, of: shard))
+    }
+  }
+
   /// Why no map-server could be started from the tree as it was read last.
   var treeDrift: TreeMismatch? { toldTree?.mismatch(withActive: wantedTree, next: nextTree) }
 
@@ -358,7 +420,9 @@ package final class Supervisor {
     let look: @Sendable () -> (check: UInt64?, files: WorldTree?) = { [tree] in
       (try? TreeFiles.ownCheck(of: tree.root), hasRules ? try? tree.readFiles() : nil)
     }
+    looks += 1
     preparing.run(look) { [weak self] result in
+      self?.looks -= 1
       guard let self, let found = result?.check else { return }
       // A replacement could not start, so stopping the running map-servers would take their maps down.
       if let difference = result?.files?.mismatch(withActive: wantedTree, next: nextTree) {
@@ -381,7 +445,7 @@ package final class Supervisor {
     {
       edition &+= 1
     }
-    toldTree = latest
+    (toldTree, comparison) = (latest, nil)
     client?.rathenaTreeRead(latest)
   }
 

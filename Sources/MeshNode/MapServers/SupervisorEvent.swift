@@ -18,6 +18,8 @@ package enum SupervisorEvent: Sendable {
   case tooMany(Int)
   /// Of this host's own, and all map-servers are replaced.
   case otherFiles
+  /// The answer to a request to reload deployed scripts. Without success, the map-server is replaced.
+  case reloaded(shard: String, isDone: Bool)
   /// A reload found game rules that are not the world's.
   case rulesDiffer(String)
   /// The result of measuring this host's rAthena build.
@@ -39,6 +41,8 @@ package enum SupervisorEvent: Sendable {
       "the map-server of \(shard) cannot be started: \(fault.sentence)" + fault.notes.map { "; \($0)" }.joined()
     case .noPort(let shard): "the map-server of \(shard) waits: no port is free for it"
     case .otherFiles: "rAthena has other files in conf/import, or another map-server: those that run here are replaced"
+    case .reloaded(let shard, true): "the map-server of \(shard) has reloaded the deployed scripts"
+    case .reloaded(let shard, false): "the map-server of \(shard) cannot reload the deployed scripts, so it is replaced"
     case .rulesDiffer(let difference):
       "map-servers were not reloaded: \(difference). None can start here until you undo the change or publish a new world"
     case .buildMeasured(let text, _): "rAthena build: \(text)"
@@ -79,6 +83,7 @@ extension EventName {
   static let mapServerExited = EventName(rawValue: "map-server.exited")
   static let mapServerRenewed = EventName(rawValue: "map-server.renewed")
   static let mapServerRefused = EventName(rawValue: "map-server.refused")
+  static let mapServerReloaded: EventName = EventName(rawValue: "map-server.reloaded")
   static let mapServerBuild: EventName = EventName(rawValue: "map-server.build")
   static let mapServerSandbox: EventName = EventName(rawValue: "map-server.sandbox")
 }
@@ -97,6 +102,7 @@ extension Announcement {
       case .exited: (.mapServerExited, .info, .ok, nil)
       case .refused(_, let fault): (.mapServerRefused, .error, .unhealthy, ErrorCode(rawValue: fault.code))
       case .otherFiles: (.mapServerRenewed, .notice, .ok, nil)
+      case .reloaded: (.mapServerReloaded, .notice, .ok, nil)
       case .rulesDiffer: (.mapServerRefused, .warning, .degraded, .worldTree)
       case .buildMeasured(_, let hasProblems): (.mapServerBuild, hasProblems ? .warning : .info, .ok, nil)
       case .sandbox(let status) where status.isComplete: (.mapServerSandbox, .info, .ok, nil)

@@ -19,6 +19,8 @@ extension Shell {
     gameLogs = LogForwarding(
       loop, settings, own: identity.host, runsMapServers: rathena.supervisor != nil,
       isBridge: rathena.duties.bridge != nil, node: self)
+    gameFiles = GameFileHost(
+      loop, settings, network: identity.network, runsMapServers: rathena.supervisor != nil, node: self)
     if rathena.supervisor != nil {
       rathena.variables = VariableSync(
         loop, settings, own: identity.host, isOperators: rathena.hasOperatorDatabase, node: self)
@@ -62,7 +64,9 @@ extension Shell {
 
   /// Which map-servers this host should have now; asked for when shards change hands, and once a second.
   func wishMapServers() {
-    guard let supervisor = rathena?.supervisor, let (world, _) = activeWorld(), !ending.hasBegun else { return }
+    guard let supervisor = rathena?.supervisor, let (world, _) = activeWorld(), !ending.hasBegun,
+      gameFiles?.isTreeReady != false
+    else { return }
     let standbys = StandbyRoom.allowed(
       wanted: settings.supervisor.warmStandbys, standing: supervisor.standbyCount, loading: supervisor.loadingCount,
       memoryRatio: host.memoryRatio, limit: host.memoryLimit)
@@ -112,6 +116,7 @@ extension Shell {
     if case .bridge(.firewall(let effect)) = event { return rathena.firewall?.follow(effect) ?? () }
     rathena.notes.follow(event, at: SystemClock.wall)
     followGameLogs(event)
+    followGameFiles(event)
     if case .mapHost(.mayInherit) = event { wishMapServers() }
     if case .bridge(.drilled(let drill)) = event { noteDrill(drill) }
     if case .bridge(.refusedSave(let save)) = event {
@@ -162,7 +167,10 @@ extension Shell: SupervisorClient {
 
   func mapServerIsOutdated(_ server: MapServer) { gather(.rathena(.empty(server.shard))) }
 
-  func supervisorDid(_ event: SupervisorEvent) { tell(Announcement(event, own: identity.host)) }
+  func supervisorDid(_ event: SupervisorEvent) {
+    tell(Announcement(event, own: identity.host))
+    if case .reloaded(_, true) = event { keepGameFiles() }
+  }
 
-  func rathenaTreeRead(_ tree: WorldTree) { gather(.world(.tree(tree))) }
+  func rathenaTreeRead(_ tree: WorldTree) { tellWorldsOfTree() }
 }

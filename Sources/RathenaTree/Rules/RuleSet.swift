@@ -38,6 +38,9 @@ struct RuleSet {
   private(set) var files: [String: File] = [:]
   /// The byte-exact listing that format-1 worlds compare.
   private(set) var exactFiles: [TreeListing.File] = []
+  /// With `keepsContent`: each file as it may leave this host.
+  private(set) var contents: [String: [UInt8]] = [:]
+  private let keepsContent: Bool
   private let referencesOnly: Bool
   private var excluded: Set<String> = []
   private var roles: [String: Role] = [:]
@@ -52,7 +55,10 @@ struct RuleSet {
   private var dataFolder: String { TreePath.normalized(map.configuration?["db_path"]?.value ?? "db") }
 
   /// - Parameter referencesOnly: skips scripts and hashing. Only `referencedPaths` and the settings are valid then.
-  init(of root: String, interConfiguration: String, referencesOnly: Bool = false) throws(Fault) {
+  init(of root: String, interConfiguration: String, referencesOnly: Bool = false, keepsContent: Bool = false)
+    throws(Fault)
+  {
+    self.keepsContent = keepsContent
     self.referencesOnly = referencesOnly
     self.root = root
     map = try MixedSettings(.map, of: root, interConfiguration: interConfiguration)
@@ -158,6 +164,7 @@ struct RuleSet {
       isFiltered = true
       changed = PrivateSettings.removed(from: changed ?? content)
     }
+    if keepsContent { contents[path] = isFiltered ? changed : content }
     let check = changed.map(RuleSet.check) ?? exact ?? RuleSet.check(content)
     files[path] = File(check: (changed ?? content).isEmpty ? nil : check, isFiltered: isFiltered)
   }

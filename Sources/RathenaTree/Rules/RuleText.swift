@@ -23,7 +23,7 @@ package enum RuleText {
   static func isBinary(_ content: [UInt8]) -> Bool { offset(of: "\0", in: content) != nil }
 
   /// Each line without its LF.
-  static func lines(_ content: [UInt8]) -> [ArraySlice<UInt8>] {
+  package static func lines(_ content: [UInt8]) -> [ArraySlice<UInt8>] {
     var lines: [ArraySlice<UInt8>] = []
     var start = 0
     while start < content.count {
@@ -61,7 +61,7 @@ package enum RuleText {
     return paths
   }
 
-  static func offset(of text: String, in content: [UInt8], from start: Int = 0) -> Int? {
+  package static func offset(of text: String, in content: [UInt8], from start: Int = 0) -> Int? {
     var text = text
     return text.withUTF8 { needle in
       content.withUnsafeBytes { bytes -> Int? in

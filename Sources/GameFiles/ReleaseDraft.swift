@@ -1,0 +1,103 @@
+package import Control
+import Hashing
+import RathenaTree
+package import Wire
+package import WorldData
+
+/// The files of home's tree that a release distributes, read once and without passwords.
+package struct ReleaseDraft {
+  package let rules: TreeListing
+  /// Rules that each host must get by hand, because of their place.
+  package let withheld: [String]
+  private let files: [Release.File]
+  private let contents: [String: [UInt8]]
+
+  package init(of root: String, interConfiguration: String) throws(Fault) {
+    let export = try RuleExport(of: root, interConfiguration: interConfiguration)
+    rules = export.rules
+    var contents = export.files
+    withheld = contents.keys.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
+    for path in withheld { contents[path] = nil }
+    for path in [ReleasePath.program] + ReleasePath.schemaFiles {
+      let content = try TreePath.content(path, in: root, limit: Release.fileSizeLimit)
+      contents[path] = path == "sql-files/main.sql" ? content.map(ReleaseDraft.withoutAccounts) : content
+    }
+    self.contents = contents
+    files = contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+  }
+
+  /// The schema creates the server account, and operators put its password there.
+  private static func withoutAccounts(_ schema: [UInt8]) -> [UInt8] {
+    var (schema, start) = (schema, 0)
+    while let found = RuleText.offset(of: "INSERT INTO `login`", in: schema, from: start) {
+      let ends = [";\n", ";\r\n"].compactMap { RuleText.offset(of: $0, in: schema, from: found) }
+      schema.removeSubrange(found..<(ends.min().map { $0 + 1 } ?? schema.count))
+      start = found
+    }
+    return schema
+  }
+
+  /// The program and schema files that differ from those of a release.
+  package func programChanges(since release: Release) -> [String] {
+    ([ReleasePath.program] + ReleasePath.schemaFiles).filter { path in files.first { $0.path == path } != release[path]
+    }
+  }
+
+  /// Stores the files, and returns their list for signing.
+  ///
+  /// - Parameters:
+  ///   - deployed: the release that map-servers run now.
+  ///   - changes: how the rules differ from that release's.
+  package func store(
+    in store: ReleaseStore, network: NetworkID, version: UInt64, after deployed: Release?,
+    changes: [TreeListing.Difference]
+  ) throws(Fault) -> Release {
+    var release = Release(network: network, version: version, rules: rules.digest, files: files)
+    if let flaw = release.flaw { throw Fault(.deployBlocked, ["reason": flaw.printable(limit: 400)]) }
+    try store.create()
+    for file in files {
+      // A deploy without changes to the rules also repairs damaged objects.
+      guard changes.isEmpty ? (try? store.content(of: file)) == nil : !store.has(file) else { continue }
+      try store.add(contents[file.path] ?? [], as: file)
+    }
+    guard let deployed else { return release }
+    release.previous = deployed.version
+    if changes.count <= Release.reloadLimit, programChanges(since: deployed).isEmpty,
+      changes.allSatisfy({ isReloadable($0, since: deployed, store) })
+    {
+      (release.base, release.reloads) = (deployed.rules, changes.map(\.path))
+    }
+    return release
+  }
+
+  private func isReloadable(_ change: TreeListing.Difference, since deployed: Release, _ store: ReleaseStore) -> Bool {
+    guard case .changed(let path) = change, ReleasePath.isScript(path), let new = contents[path],
+      let file = deployed[path], let old = try? store.content(of: file)
+    else { return false }
+    return ScriptReload.isSafe(old) && ScriptReload.isSafe(new)
+  }
+
+  /// The lines that differ in a text file, as `diff` shows them, between the first and the last difference.
+  package func changedLines(of path: String, since deployed: Release, _ store: ReleaseStore, limit: Int) -> [String] {
+    guard let new = contents[path], let file = deployed[path], let old = try? store.content(of: file),
+      RuleText.offset(of: "\0", in: new) == nil
+    else { return [] }
+    let (before, after) = (RuleText.lines(old), RuleText.lines(new))
+    let head = zip(before, after).prefix { $0 == $1 }.count
+    let tail = zip(before[head...].reversed(), after[head...].reversed()).prefix { $0 == $1 }.count
+    // The comparison takes quadratic time.
+    let (removed, added) = (before[head...].dropLast(tail).prefix(500), after[head...].dropLast(tail).prefix(500))
+    let lines = Array(added).difference(from: Array(removed)).map {
+      change -> (number: Int, sign: String, text: [UInt8]) in
+      switch change {
+      case .remove(let offset, let line, _): (head + offset + 1, "-", Array(line))
+      case .insert(let offset, let line, _): (head + offset + 1, "+", Array(line))
+      }
+    }
+    let shown = lines.sorted { ($0.number, $1.sign) < ($1.number, $0.sign) }.prefix(limit).map { line in
+      let text = String(decoding: line.text.map { $0 == 0x09 || $0 == 0x0d ? 0x20 : $0 }, as: UTF8.self)
+      return "\(line.number) \(line.sign) \(text.printable(limit: 100))"
+    }
+    return shown + (lines.count > limit ? ["..."] : [])
+  }
+}
