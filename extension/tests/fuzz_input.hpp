@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdlib>
+#include <sstream>
 
 #include "../mesh/call.hpp"
 #include "../mesh/call_site.hpp"
@@ -14,6 +15,7 @@
 #include "../mesh/module.hpp"
 #include "../mesh/npc_index.hpp"
 #include "../mesh/relay_message.hpp"
+#include "../mesh/reload_request.hpp"
 #include "../mesh/renames.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/war.hpp"
@@ -108,6 +110,8 @@ inline void parse_relay(std::string_view bytes) {
 inline void parse(std::string_view bytes) {
   parse_relay(bytes);
   parse_war(bytes);
+  std::istringstream request{std::string(bytes)};
+  if (const auto reload = mesh::ReloadRequest::parse(request)) mesh::ReloadRequest::names(reload->paths, request.str());
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
   mesh::Store store;

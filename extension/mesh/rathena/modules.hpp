@@ -21,6 +21,7 @@
 #include "shard_modules.hpp"
 
 // Scripts across shards
+#include "deployed_scripts.hpp"
 #include "script_calls.hpp"
 #include "shared_sales.hpp"
 
@@ -33,7 +34,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
 
   // Scripts and the world
   modules.push_back(std::make_unique<PromotionEvents>());
-  modules.push_back(std::make_unique<Scripts>());
+  auto& scripts = static_cast<Scripts&>(*modules.emplace_back(std::make_unique<Scripts>()));
 
   // Monsters and ground items
   modules.push_back(std::make_unique<Monsters>());
@@ -49,8 +50,9 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
 
   // Scripts across shards. These come last, so that the other modules' wrappers see the calls of other shards.
   modules.push_back(std::make_unique<SharedSales>());
-  modules.push_back(std::make_unique<ScriptCalls>());
+  auto& calls = static_cast<ScriptCalls&>(*modules.emplace_back(std::make_unique<ScriptCalls>()));
   modules.push_back(std::make_unique<SharedVariables>());
+  modules.push_back(std::make_unique<DeployedScripts>(scripts, calls));
 
   return modules;
 }

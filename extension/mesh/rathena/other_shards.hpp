@@ -69,6 +69,8 @@ class OtherShards {
     return definition != nullptr && foreign_map(definition->map) ? definition : nullptr;
   }
 
+  const std::string& file_of(const NpcDefinition& definition) const { return files_.at(definition.file); }
+
   /// The definition from its second field on. Throws `BadRecord`.
   std::string text_of(const NpcDefinition& definition) const {
     std::ifstream file(files_.at(definition.file), std::ios::binary);

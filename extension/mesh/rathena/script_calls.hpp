@@ -24,14 +24,20 @@ class ScriptCalls : public Module {
       wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
                                    const char* message) {
         if (other_shards.is_starting()) return original(fd, sd, command, message);
-        other_shards.begin_reload();
-        const int32 result = original(fd, sd, command, message);
-        other_shards.end_reload();
-        forwarding_.start_up.send_now();
-        mapless_.settle();
+        int32 result = 0;
+        around_file_reload([&] { result = original(fd, sd, command, message); });
         return result;
       });
     }
+  }
+
+  template <typename Reload>
+  void around_file_reload(Reload reload) {
+    other_shards.begin_reload();
+    reload();
+    other_shards.end_reload();
+    forwarding_.start_up.send_now();
+    mapless_.settle();
   }
 
   void baseline() override {

@@ -1,0 +1,28 @@
+#include "../mesh/reload_request.hpp"
+
+#include <sstream>
+
+#include "check.hpp"
+
+namespace {
+
+std::optional<mesh::ReloadRequest> parse(const std::string& text) {
+  std::istringstream input(text);
+  return mesh::ReloadRequest::parse(input);
+}
+
+}  // namespace
+
+TEST(a_reload_request_names_scripts_however_a_list_spells_them) {
+  const auto request = parse("17\nnpc/custom/a b.txt\nnpc/b.txt\n");
+  CHECK(request && request->number == "17");
+  CHECK(mesh::ReloadRequest::names(request->paths, "npc/custom/a b.txt"));
+  CHECK(mesh::ReloadRequest::names(request->paths, "./npc/re/..//b.txt"));
+  CHECK(!mesh::ReloadRequest::names(request->paths, "npc/re/b.txt"));
+}
+
+TEST(a_reload_request_needs_a_number_and_few_paths) {
+  CHECK(!parse(""));
+  CHECK(!parse("%s\nnpc/a.txt\n"));
+  CHECK(!parse("1" + std::string(34, '\n')));
+}
