@@ -1,0 +1,178 @@
+import ArgumentParser
+import Configuration
+import Control
+import GameFiles
+import Glibc
+import KeyStore
+import SecureChannel
+import WorldData
+
+/// `mesh-ctl deploy` at home. It holds a lock until the process ends.
+struct Deploy {
+  private let command: DeployCommand
+  private let console: Console
+  private let keyring: Keyring
+  private let network: Network
+  private let store: ReleaseStore
+  private let root: String
+  private let inter: String
+  /// The newest one.
+  private let world: World
+
+  init(_ command: DeployCommand, _ console: Console) throws(Fault) {
+    (self.command, self.console) = (command, console)
+    let settings = try console.setup().settings.supervisor
+    Interruption.report("nothing was deployed, and the game is unchanged", console)
+    let files: GameFilesReply = try console.connect().ask(.world(.files))
+    guard files.isSource, !settings.rathenaDirectory.isEmpty, settings.receives != .everything else {
+      throw Fault(
+        .deployBlocked, ["reason": "this host is not home, or is not the serving bridge"],
+        notes: ["`mesh-ctl bridge status` names the serving bridge."])
+    }
+    (root, inter) = (try PrivateFile.whole(settings.rathenaDirectory), settings.interConfiguration)
+    keyring = try Keyring(console)
+    network = try keyring.files.network()
+    store = try console.releaseStore(of: network)
+    try store.create()
+    guard flock(open(store.folder, O_RDONLY | O_CLOEXEC), LOCK_EX | LOCK_NB) == 0 else {
+      throw Fault(.deployBlocked, ["reason": "another deploy is running"])
+    }
+    let worlds: WorldReply = try console.connect().ask(.world(.show))
+    guard let newest = worlds.versions.first else { throw Fault(.deployBlocked, ["reason": "there is no world"]) }
+    world = try console.storedWorld(newest.version)
+  }
+
+  func run() throws(Fault) -> DeployReply {
+    let publication = try Publication(of: root, after: world, in: network, console)
+    // The map-server loads while the world is built.
+    var trial = publication.isDeployed ? nil : try startTrial()
+    let built = try build()
+    let changes = DeployChanges(publication, from: world, to: built.world, now: console.now)
+    var reply = DeployReply(version: world.version)
+    reply.changes = changes.lines
+    guard !changes.lines.isEmpty else {
+      return try finish(reply, "nothing to deploy; version \(world.version) is live")
+    }
+    if !console.options.json { console.say(changes.text) }
+    if let report = built.report, !report.cut.isEmpty {
+      console.say(ScriptReportScreen.text(report, isComplete: false))
+    }
+    for path in publication.draft.withheld {
+      console.say("warning: \(path.printable(limit: 255)) cannot be distributed; move it into conf, db or npc")
+    }
+    if trial == nil, changes.hasOtherMaps { trial = try startTrial() }
+    if let trial {
+      console.say("trying it on a standby ...")
+      try trial.finish(changed: Set(publication.ruleChanges.map(\.path)))
+    }
+    let passed = trial == nil ? "" : "The standby has loaded without new errors. "
+    guard try command.order.confirm("\(passed)This deploys version \(built.world.version).", command: "deploy", console)
+    else {
+      reply.result = "nothing was changed"
+      return reply
+    }
+    let signer = try unlock()
+    try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, previous: nil) }
+    (reply.applied, reply.version) = (true, built.world.version)
+    if let count = try trial?.acceptErrors(), count > 0, let log = trial?.log {
+      reply.notes.append("note: the map-server reports \(Plural.of(count, "older error")); see \(log)")
+    } else if command.noTrial {
+      Trial.forgetErrors(in: store)
+    }
+    return try finish(reply, "version \(reply.version) is live")
+  }
+
+  func rollBack() throws(Fault) -> DeployReply {
+    guard let deployed = store.release(of: world), let target = try store.release(deployed.previous)?.release else {
+      throw Fault(.deployBlocked, ["reason": "there is no earlier deploy to return to"])
+    }
+    var reply = DeployReply(version: world.version)
+    let (before, after) = (Set(deployed.files), Set(target.files))
+    reply.changes = Set(before.symmetricDifference(after).map { "restore " + $0.path.printable(limit: 255) }).sorted()
+    let plan =
+      DeployChanges.shortened(reply.changes) + ["This restores version \(target.version), in \(root) and on all hosts."]
+    guard try command.order.confirm(plan.joined(separator: "\n"), command: "deploy", console) else {
+      reply.result = "nothing was changed"
+      return reply
+    }
+    let signer = try unlock()
+    try LocalNode.uninterrupted { () throws(Fault) in
+      reply.notes = try restore(target)
+      let publication = try Publication(of: root, after: world, in: network, console)
+      let built = try build()
+      try publish(built, publication, signer, previous: target.previous)
+      (reply.applied, reply.version) = (true, built.world.version)
+    }
+    Trial.forgetErrors(in: store)
+    return try finish(reply, "the files of version \(target.version) are live again, as version \(reply.version)")
+  }
+
+  func discard() throws(Fault) -> DeployReply {
+    let publication = try Publication(of: root, after: world, in: network, console)
+    guard let deployed = publication.deployed else {
+      throw Fault(.deployBlocked, ["reason": "version \(world.version) was published without its files"])
+    }
+    var reply = DeployReply(version: world.version)
+    let changes = DeployChanges(publication, from: world, to: world, now: nil)
+    (reply.changes, reply.result) = (changes.lines, "nothing was changed")
+    guard !publication.isDeployed,
+      try command.order.confirm("\(changes.text)\nThis undoes these changes in \(root).", command: "deploy", console)
+    else { return reply }
+    try LocalNode.uninterrupted { () throws(Fault) in reply.notes = try restore(deployed) }
+    (reply.applied, reply.result) = (true, "\(root) has the files of version \(deployed.version) again")
+    return reply
+  }
+
+  // MARK: Steps
+
+  private typealias Built = (world: World, objects: [MapObject], report: ScriptReport?)
+
+  private func build() throws(Fault) -> Built {
+    guard let builder = try? WorldBuildCommand.parse(["--rathena=\(root)", "--shards=auto \(world.shards.count)"])
+    else {
+      preconditionFailure("a world has a valid number of shards")
+    }
+    return try builder.build(after: world, network, keyring, console)
+  }
+
+  private func startTrial() throws(Fault) -> Trial? {
+    command.noTrial ? nil : try Trial(root: root, interConfiguration: inter, store: store)
+  }
+
+  private func unlock() throws(Fault) -> OperatorSigner {
+    Interruption.stopReporting()
+    return try keyring.withOperator(command.operatorOptions, of: network, command: "deploy", console) { $0 }
+  }
+
+  private func restore(_ release: Release) throws(Fault) -> [String] {
+    let installer = ReleaseInstaller(store, root: root, interConfiguration: inter, includesProgram: true)
+    return try installer.restore(release).map { ["The replaced files are kept in \($0)."] } ?? []
+  }
+
+  private func publish(_ built: Built, _ publication: Publication, _ signer: OperatorSigner, previous: UInt64?)
+    throws(Fault)
+  {
+    let folder = try LocalNode.absolute(console.nodeDirectory)
+    func path(_ version: UInt64) -> String { "\(folder)/\(network.name)-\(version).world" }
+    let version = built.world.version
+    try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: path(version))
+    let _: GameFilesReply = try console.connect().ask(.world(.loadFiles(version: version)))
+    _ = try WorldPublishCommand.publish(path(version), console)
+    Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
+    for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(path(old)) }
+    try store.prune()
+  }
+
+  private func finish(_ reply: DeployReply, _ success: String) throws(Fault) -> DeployReply {
+    var reply = reply
+    guard !command.noWait, !command.order.dryRun else {
+      reply.result = reply.applied ? "version \(reply.version) is published" : "nothing to deploy"
+      return reply
+    }
+    let release = reply.applied ? reply.version : store.release(of: world)?.version ?? 0
+    let outcome = try RollOut(world: reply.version, release: release, console: console).wait()
+    reply.result = "\(success) on \(Plural.of(outcome.hosts, "host"))"
+    reply.notes += outcome.notes
+    return reply
+  }
+}

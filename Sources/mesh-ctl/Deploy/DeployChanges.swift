@@ -1,0 +1,51 @@
+import Control
+import GameFiles
+import WorldData
+
+/// What a deploy changes, for people.
+struct DeployChanges {
+  private static let shownFiles: Int = 40
+  private static let shownLines: Int = 12
+  /// With more files than this, their lines are left out.
+  private static let detailedFiles: Int = 5
+
+  /// One for each file, setting or map. Empty if there is nothing to deploy.
+  let lines: [String]
+  let text: String
+  let hasOtherMaps: Bool
+
+  /// - Parameter now: `nil` ignores the world's expiry.
+  init(_ publication: Publication, from before: World, to after: World, now: Timestamp?) {
+    let rules = publication.ruleChanges.map { change -> String in
+      switch change {
+      case .changed(let path): "change " + path
+      case .extra(let path): "add " + path
+      case .missing(let path): "remove " + path
+      }
+    }
+    let difference = WorldDifference(from: before, to: after)
+    let maps =
+      difference.addedMaps.map { "add the map \($0)" } + difference.removedMaps.map { "remove the map \($0)" }
+      + difference.changedMaps.map { "change the map \($0)" }
+    var others = publication.programChanges.map { "change " + $0 } + maps
+    if before.settings != after.settings { others.append("change the world's settings") }
+    if publication.deployed == nil { others.append("offer all of the game's files to the hosts") }
+    if let now, before.term(at: now.seconds) != .valid { others.append("renew the world, which expires") }
+    lines = (rules + others).map { $0.printable(limit: 300) }
+    hasOtherMaps = !maps.isEmpty
+    var shown = DeployChanges.shortened(lines)
+    if let deployed = publication.deployed, rules.count <= DeployChanges.detailedFiles {
+      for (index, change) in publication.ruleChanges.enumerated().reversed() {
+        let details = publication.draft.changedLines(
+          of: change.path, since: deployed, publication.store, limit: DeployChanges.shownLines)
+        shown.insert(contentsOf: details.map { "      " + $0 }, at: index + 1)
+      }
+    }
+    text = (["Changes since version \(before.version):"] + shown).joined(separator: "\n")
+  }
+
+  static func shortened(_ lines: [String]) -> [String] {
+    let rest = lines.count - shownFiles
+    return lines.prefix(shownFiles).map { "  " + $0 } + (rest > 0 ? ["  and \(rest) more (see --json)"] : [])
+  }
+}

@@ -1,0 +1,51 @@
+import ArgumentParser
+import Control
+
+struct DeployCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "deploy", abstract: "Bring the changes in home's rAthena tree to all hosts.",
+    discussion: """
+        mesh-ctl deploy
+        mesh-ctl deploy --dry-run
+        mesh-ctl deploy --rollback
+
+      Shows the difference, loads the tree in a standby map-server, asks once, publishes a new world and waits for the \
+      hosts. A new error in the trial stops the command before any host changes. With the extension, edited scripts \
+      are reloaded in place; otherwise map-servers are replaced one at a time. Players stay connected.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+  @OptionGroup var operatorOptions: OperatorOptions
+
+  @Flag(name: .long, help: "Restore the previous deploy, in home's tree and on all hosts.")
+  var rollback: Bool = false
+
+  @Flag(name: .long, help: "Restore the deployed files in home's tree. No host changes.")
+  var discard: Bool = false
+
+  @Flag(name: .long, help: "Show how far the hosts are.")
+  var status: Bool = false
+
+  @Flag(name: .long, help: "Skip the trial on a standby.")
+  var noTrial: Bool = false
+
+  @Flag(name: .long, help: "End once the world is published.")
+  var noWait: Bool = false
+
+  func validate() throws {
+    guard [rollback, discard, status].count(where: \.self) <= 1 else {
+      throw ValidationError("give only one of --rollback, --discard and --status.")
+    }
+  }
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      if status { return try console.repeating { () throws(Fault) in try RollOut.showStatus(console) } }
+      let deploy = try Deploy(self, console)
+      let reply = rollback ? try deploy.rollBack() : discard ? try deploy.discard() : try deploy.run()
+      console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
+      return .ok
+    }
+  }
+}

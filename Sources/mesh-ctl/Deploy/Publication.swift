@@ -1,0 +1,71 @@
+import Configuration
+import Control
+import GameFiles
+import Glibc
+import Hashing
+import KeyStore
+import SecureChannel
+import WorldData
+
+/// Home's tree as it was read once, compared with the newest world, and the way to publish it.
+struct Publication {
+  let draft: ReleaseDraft
+  /// The release of the newest world; `nil` if that was published by hand.
+  let deployed: Release?
+  let ruleChanges: [TreeListing.Difference]
+  let programChanges: [String]
+  let store: ReleaseStore
+  private let console: Console
+
+  init(of root: String, after world: World?, in network: Network, _ console: Console) throws(Fault) {
+    self.console = console
+    store = try console.releaseStore(of: network)
+    draft = try ReleaseDraft(of: root, interConfiguration: console.setup().settings.supervisor.interConfiguration)
+    deployed = world.flatMap(store.release(of:))
+    ruleChanges = world?.tree?.rules.map { [draft] in draft.rules.differences(from: $0, limit: .max) } ?? []
+    programChanges = deployed.map(draft.programChanges) ?? []
+  }
+
+  var isDeployed: Bool { deployed != nil && ruleChanges.isEmpty && programChanges.isEmpty }
+
+  /// Stores the files with their signed list, and the signed world. Nothing takes effect before that is published.
+  ///
+  /// - Parameter previous: the release that a later rollback restores, if it is not the deployed one.
+  func sign(
+    _ world: World, objects: [MapObject], with signer: OperatorSigner, previous: UInt64? = nil, to path: String
+  ) throws(Fault) {
+    guard world.tree?.rules == draft.rules else {
+      throw Fault(.deployBlocked, ["reason": "the tree was edited while it was read; repeat the command"])
+    }
+    let document: SignedWorld
+    do throws(World.Flaw) {
+      document = try signer.sign(world)
+    } catch {
+      throw Fault(.worldInput, ["reason": error.cause])
+    }
+    guard let bundle = WorldBundle(document, objects: objects) else {
+      preconditionFailure("a builder gives the object of every map")
+    }
+    var release = try draft.store(
+      in: store, network: world.network, version: world.version, after: deployed, changes: ruleChanges)
+    release.previous = previous ?? release.previous
+    try store.add(SignedRelease(release, keyID: signer.key.id) { signer.sign(domain: SignedRelease.domain, $0) })
+    try WorldFile.write(bundle.bytes, to: path)
+  }
+}
+
+extension Console {
+  func releaseStore(of network: Network) throws(Fault) -> ReleaseStore {
+    let keys = network.operators
+    return ReleaseStore(dataFolder: try setup().settings.node.dataDirectory, network: network.id) {
+      id, signature, body in
+      keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
+    }
+  }
+}
+
+extension ReleaseStore {
+  func release(of world: World) -> Release? {
+    world.tree?.rules.flatMap { release(forWorld: world.version, rules: $0.digest)?.release }
+  }
+}

@@ -1,0 +1,77 @@
+import Control
+import Foundation
+import MeshLab
+import Testing
+
+extension NodeTests {
+  @Suite("Deploy", .serialized)
+  struct DeployTests {
+    @Test func hostsFetchTheGameAndFollowDeploysAndRollbacks() async throws {
+      try await onOwnThread {
+        guard let scene = try SetupScene(name: "deploy") else { return }
+        let script = "/npc/custom/guide.txt"
+        try scene.write("mes \"one\";\n", to: scene.tree(0) + script)
+        // Like rAthena, it reports a broken script and loads on.
+        try scene.write(
+          """
+          #!/bin/sh
+          grep -rn BROKEN npc | sed 's/^\\([^:]*\\):\\([0-9]*\\):.*/[Error]: \\nscript error on \\1 line \\2/'
+          ! grep -rq SLOW npc || sleep 60
+          exec \(scene.programs)/mesh-standin map-server "$@"
+
+          """, to: scene.tree(0) + "/trial-server", mode: 0o755)
+        try scene.succeed(0, "setup", scene.tree(0), "--yes")
+        let tokens = try (0..<2).map { _ in try scene.succeed(0, "invite", "--class", "0").token }
+        try scene.expect(.confirmationMissing, 1, "join", tokens[0], "--name", "prt")
+        try scene.succeed(1, "join", tokens[0], "--name", "prt", "--yes")
+        try scene.succeed(2, "join", tokens[1], "--name", "pay", "--rathena", scene.tree(2), "--yes")
+        func scripts() -> Set<String> {
+          Set([scene.tree(0), scene.node(1) + "/rathena", scene.tree(2)].map { scene.text($0 + script) })
+        }
+        #expect(scripts() == ["mes \"one\";\n"])
+        #expect(try scene.succeed(0, "deploy").output.contains("nothing to deploy"))
+
+        try scene.succeed(0, "pin", "prontera", "prt", "--yes")
+        try #require(LabClock.wait(upTo: 60) { servingHost(scene) == "prt" })
+        try scene.expectPlayersGetIn(from: 2)
+        try checkFailures(scene, script: scene.tree(0) + script)
+        #expect(scripts() == ["mes \"one\";\n"])
+
+        try scene.write("mes \"two\";\n", to: scene.tree(0) + script)
+        let deploy = try scene.succeed(0, "deploy", "--yes")
+        #expect(deploy.errors.contains("1 + mes \"two\";") && deploy.output.contains("live on 3 hosts"), deploy.comment)
+        #expect(scripts() == ["mes \"two\";\n"])
+        try scene.succeed(0, "deploy", "--rollback", "--yes", "--no-wait")
+        #expect(LabClock.wait(upTo: 30) { scripts() == ["mes \"one\";\n"] })
+        try scene.expect(.deployBlocked, 0, "deploy", "--rollback", "--yes")
+        try scene.expect(.deployBlocked, 1, "deploy", "--yes")
+      }
+    }
+
+    private func servingHost(_ scene: SetupScene) -> String? {
+      (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.first { $0.state == .serving }?.host.name
+    }
+
+    /// A broken script and an interruption leave the game as it was.
+    private func checkFailures(_ scene: SetupScene, script: String) throws {
+      let (program, log) = (scene.tree(0) + "/map-server", scene.node(0) + "/data/game-files/trial.log")
+      let original = scene.text(program)
+      try scene.write(scene.text(scene.tree(0) + "/trial-server"), to: program, mode: 0o755)
+      try scene.write("mes \"one\";\nBROKEN\n", to: script)
+      let broken = try scene.run(scene.command(0, ["deploy", "--yes"]))
+      #expect(broken.code == 65 && broken.errors.contains("npc/custom/guide.txt:2"), broken.comment)
+
+      try scene.write("BROKEN SLOW\n", to: script)
+      let slow = try scene.start(scene.command(0, ["deploy", "--yes"]))
+      try #require(LabClock.wait(upTo: 30) { scene.text(log).contains("line 1") })
+      try scene.expect(.deployBlocked, 0, "deploy", "--yes")
+      _ = slow.terminate(within: 10)
+      #expect(scene.text(slow.logPath + ".err").contains(ErrorCode.deployInterrupted.rawValue))
+
+      try scene.succeed(0, "deploy", "--discard", "--yes")
+      #expect(scene.text(program) == original)
+      #expect((scene.ask(0, .world(.show)) as WorldReply?)?.versions.map(\.version) == [1])
+      try scene.expectPlayersGetIn(from: 2)
+    }
+  }
+}
