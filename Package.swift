@@ -123,11 +123,12 @@ let package = Package(
     shell("RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database"]),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
+    shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",
       [
-        "GameLogs",
+        "GameLogs", "GameFiles",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
@@ -156,7 +157,7 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis",
-        "Enrolment", "HostSetup", "EventLoop",
+        "Enrolment", "HostSetup", "EventLoop", "GameFiles",
       ]),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
@@ -164,7 +165,7 @@ let package = Package(
     shell(
       "Fuzz",
       [
-        "GameLogs",
+        "GameLogs", "GameFiles",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "Control", "RathenaTree", "Enrolment",
@@ -217,6 +218,7 @@ let package = Package(
       exclude: ["Golden"]
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
+    tests("GameFilesTests", ["GameFiles", "RathenaTree", "WorldData", "Control", "MeshLab", "Hashing", "Wire"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "Wire"]),
     tests("EnrolmentTests", ["Enrolment", "SecureChannel", "KeyStore", "Configuration", "Control", "MeshLab", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),

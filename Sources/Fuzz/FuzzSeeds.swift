@@ -45,6 +45,7 @@ package enum FuzzSeeds {
     case .world: return [FuzzMaps.shared.bundle.document.bytes, BuildFuzz.world]
     case .rathenaBuild: return texts(BuildFuzz.texts)
     case .enrolment: return EnrolmentFuzz.seeds
+    case .gameFiles: return GameFilesFuzz.seeds
     case .firewall: return FirewallFuzz.seeds
     case .worldBundle: return [FuzzMaps.shared.bundle.bytes]
     case .worldMessage: return FuzzMaps.shared.messages

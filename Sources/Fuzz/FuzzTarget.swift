@@ -10,6 +10,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case revocation
   case admission
   case enrolment
+  case gameFiles = "game-files"
   case datagram
   case handshake
   case frames
@@ -57,6 +58,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .revocation: fuzzRevocation(bytes)
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
+    case .gameFiles: GameFilesFuzz.run(bytes)
     case .datagram: fuzzDatagram(bytes)
     case .handshake: fuzzHandshake(bytes)
     case .frames: fuzzFrames(bytes)

@@ -29,11 +29,14 @@ private let allowedImports: [String: Set<String>] = [
   "Database": ["CMariaDB", "Glibc"],
   "RathenaTree": ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "Glibc"],
   "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc"],
+  "GameFiles": [
+    "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "Glibc", "Synchronization",
+  ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
-    "GameLogs",
+    "GameLogs", "GameFiles",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
@@ -51,10 +54,10 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
-    "Enrolment", "HostSetup", "EventLoop",
+    "Enrolment", "HostSetup", "EventLoop", "GameFiles",
   ],
   "Fuzz": [
-    "GameLogs",
+    "GameLogs", "GameFiles",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "RathenaTree", "Enrolment", "Glibc",
