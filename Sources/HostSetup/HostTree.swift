@@ -10,17 +10,24 @@ package struct HostTree {
   /// The tree is a plain copy of home's.
   package let hasHomesPasswords: Bool
   private let databasePort: UInt16
-  private let imports: ImportPlan
+  /// The node fetches the whole tree, with the map-server program.
+  package let isReceived: Bool
+  private let wishes: ImportPlan.Wishes
+  private let editSteps: [String]
   private let extensionBuild: ExtensionBuild?
 
   /// Checks the tree and plans the changes.
   ///
   /// - Parameter newPassword: for the database, unless the tree has one for it.
-  package init(root: String, settings: Settings, needsExtension: Bool, newPassword: String) throws(Fault) {
-    self.root = root
-    try TreeFiles.requireTree(root)
-    try TreeCheck(root: root, machine: .mapHost, bridge: nil, settings: settings)
-      .demand([.version, .syntax], command: "join")
+  package init(root: String, isReceived: Bool, settings: Settings, needsExtension: Bool, newPassword: String)
+    throws(Fault)
+  {
+    (self.root, self.isReceived) = (root, isReceived)
+    if !isReceived {
+      try TreeFiles.requireTree(root)
+      try TreeCheck(root: root, machine: .mapHost, bridge: nil, settings: settings)
+        .demand([.version, .syntax], command: "join")
+    }
     guard PrivateTables.isMariaDBInstalled else {
       throw Fault(
         .setupBlocked, ["reason": "map-servers need MariaDB, which is not installed", "command": "join"],
@@ -36,28 +43,41 @@ package struct HostTree {
     let usual = Int(settings.network.ports.first) + (settings.network.ports.first < 55_000 ? 10_000 : -10_000)
     databasePort = UInt16(settings.supervisor.databasePort == 0 ? usual : settings.supervisor.databasePort)
     let inter = settings.supervisor.interConfiguration
-    let tables = try PrivateTables(of: root, interConfiguration: inter, port: databasePort)
+    let password =
+      isReceived
+      ? try? PrivateTables.password(of: root, interConfiguration: inter, port: databasePort)
+      : try PrivateTables(of: root, interConfiguration: inter, port: databasePort).password
     var wishes = ImportPlan.Wishes()
     (wishes.machine, wishes.interConfiguration) = (.mapHost, inter)
     wishes.database = ImportPlan.Database(
       host: "127.0.0.1", port: databasePort, name: PrivateTables.database, user: PrivateTables.user,
-      password: tables.password ?? newPassword)
-    imports = try ImportPlan(wishes, root: root)
-    extensionBuild = needsExtension ? try ExtensionBuild(root: root) : nil
+      password: password ?? newPassword)
+    self.wishes = wishes
+    editSteps =
+      isReceived
+      ? ["Download the game to \(root), and run the operator's map-server program and its updates in a sandbox"]
+      : try ImportPlan(wishes, root: root).files.map {
+        "Edit \(root)/\($0.path): \(Plural.of($0.difference.count, "line")) for this host"
+      } + ["Let the operator's deploys replace the scripts, game data and game settings in \(root)"]
+    extensionBuild = needsExtension && !isReceived ? try ExtensionBuild(root: root) : nil
   }
 
   /// The node must be restarted after a change to one of these.
-  package var startupFiles: [String] { ["conf/import/inter_conf.txt", "map-server"].map { "\(root)/\($0)" } }
+  package var startupFiles: [String] {
+    (["conf/import/inter_conf.txt"] + (isReceived ? [] : ["map-server"])).map { "\(root)/\($0)" }
+  }
 
   package var steps: [String] {
     (extensionBuild.map { [$0.step] } ?? [])
-      + imports.files.map { "Edit \(root)/\($0.path): \(Plural.of($0.difference.count, "line")) for this host" }
+      + editSteps
       + ["Let the node run a private MariaDB server on 127.0.0.1:\(databasePort), and map-servers from \(root)"]
   }
 
   package func apply(to configuration: inout NodeConfigurationFile) throws(Fault) {
     try extensionBuild?.run()
-    try imports.write()
+    if isReceived { try ReceivedTree.create(at: root) }
+    try ImportPlan(wishes, root: root).write()
+    configuration.set("supervisor.receive", isReceived ? "everything" : "rules")
     configuration.set("supervisor.rathena_dir", text: root)
     configuration.set("supervisor.database_port", "\(databasePort)")
   }
@@ -66,7 +86,7 @@ package struct HostTree {
   package func verifyDatabase(_ settings: Settings, log: String) throws(Fault) {
     let check = TreeCheck(root: root, machine: .mapHost, bridge: nil, settings: settings)
     var finding: Finding?
-    let isUsable = Polling.wait(upTo: .seconds(30), every: .milliseconds(500)) {
+    let isUsable = Polling.wait(upTo: .seconds(120), every: .milliseconds(500)) {
       finding = check.findings([.shops]).first
       return finding?.status == .ok
     }

@@ -143,7 +143,7 @@ final class SetupScene {
   func on(_ host: Int, _ words: [String]) -> [String] { machines[host].prefix + words }
 
   func command(_ host: Int, _ words: [String], directory: String? = nil) -> [String] {
-    let signs = ["setup", "invite"].contains(words[0]) ? ["--passphrase-file", folder + "/passphrase"] : []
+    let signs = ["setup", "invite", "deploy"].contains(words[0]) ? ["--passphrase-file", folder + "/passphrase"] : []
     return on(host, [programs + "/mesh-ctl"] + words + signs + ["--dir", directory ?? node(host)])
   }
 

@@ -16,7 +16,7 @@ extension NodeTests {
         // The second token is made while the first is still open.
         let tokens = try (0..<2).map { _ in try scene.succeed(0, "invite", "--class", "0").token }
         try scene.succeed(1, "join", tokens[0], "--name", "prt", "--rathena", scene.tree(1), "--yes")
-        let bare = try scene.succeed(2, "join", tokens[1], "--name", "pay")
+        let bare = try scene.succeed(2, "join", tokens[1], "--name", "pay", "--no-maps")
         #expect(bare.output.contains("holds replicas but runs no maps"), bare.comment)
         try scene.expectPlayersGetIn(from: 2)
 
@@ -24,8 +24,11 @@ extension NodeTests {
         try #require(
           LabClock.wait(upTo: 30) { scene.text(log).contains("the operator key is locked") }, "\(scene.text(log))")
         #expect((scene.ask(0, .word(.voters)) as VotersReply?)?.voters.count == 3)
-        let placement: PlacementReply = try #require(scene.ask(0, .shards(.explain(map: "prontera"))))
-        #expect(Set(placement.candidates.filter(\.eligible).map(\.host.shown)) == ["home", "prt"])
+        let isPlaced = LabClock.wait(upTo: 30) {
+          let placement: PlacementReply? = scene.ask(0, .shards(.explain(map: "prontera")))
+          return Set(placement?.candidates.filter(\.eligible).map(\.host.shown) ?? []) == ["home", "prt"]
+        }
+        #expect(isPlaced)
 
         try checkRepeats(scene, token: tokens[0])
         try checkPrivateDatabase(scene)

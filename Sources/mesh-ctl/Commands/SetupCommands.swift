@@ -113,12 +113,12 @@ struct JoinCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "join", abstract: "Join a network with a token from `mesh-ctl invite`, and start the node.",
     discussion: """
-        mesh-ctl join TOKEN --rathena /srv/rathena
-        mesh-ctl join TOKEN --name prt-2 --address 198.51.100.5
+        mesh-ctl join TOKEN
+        mesh-ctl join TOKEN --rathena /srv/rathena --name prt-2 --address 198.51.100.5
 
-      With --rathena, shows a plan and asks once; the node then runs map-servers and a private MariaDB server for them. \
-      Without it, the host holds replicas only. This host can repeat the command with the same token, also after an \
-      interruption. Settings given with --set are kept.
+      Shows a plan and asks once. The node then downloads the game, and runs the operator's map-server program and a \
+      private MariaDB server. With --rathena, it runs this host's own build and downloads only the game's rules. This \
+      host can repeat the command with the same token, also after an interruption. Settings given with --set are kept.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -130,6 +130,9 @@ struct JoinCommand: ParsableCommand {
   @Option(name: .long, help: ArgumentHelp("This host's built copy of the rAthena tree.", valueName: "folder"))
   var rathena: String?
 
+  @Flag(name: .long, help: "Hold replicas only, and run no map-servers.")
+  var noMaps: Bool = false
+
   @Option(name: .long, help: ArgumentHelp("The name of this host (default: the machine's).", valueName: "host"))
   var name: NameArgument?
 
@@ -139,6 +142,10 @@ struct JoinCommand: ParsableCommand {
       "The IPv4 address or DNS name at which others reach this machine (default: as other hosts see it).",
       valueName: "address"))
   var address: PublicAddressArgument?
+
+  func validate() throws {
+    guard !noMaps || rathena == nil else { throw ValidationError("--no-maps takes no --rathena.") }
+  }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in

@@ -19,7 +19,8 @@ struct HomeWorld {
   func publish(of network: Network, signer: () throws(Fault) -> OperatorSigner) throws(Fault) -> String? {
     let stored: WorldReply = try console.connect().ask(.world(.show))
     let before = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
-    if let before, shards == nil, try fits(before) { return nil }
+    let publication = try Publication(of: root, after: before, in: network, console)
+    if let before, shards == nil, publication.isDeployed, try fits(before) { return nil }
     console.say("building the world ...")
     let count = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
     var built = try build(shards ?? "auto \(count)", after: before, network)
@@ -28,18 +29,8 @@ struct HomeWorld {
       built = try build("auto 1", after: nil, network)
     }
     if shards != nil, let report = built.report { console.say(ScriptReportScreen.text(report, isComplete: false)) }
-    let key = try signer()
-    let document: SignedWorld
-    do throws(World.Flaw) {
-      document = try key.sign(built.world)
-    } catch {
-      throw Fault(.worldInput, ["reason": error.cause])
-    }
-    guard let bundle = WorldBundle(document, objects: built.objects) else {
-      preconditionFailure("a builder gives the object of every map")
-    }
     let path = "\(node.directory)/\(network.name)-\(built.world.version).world"
-    try WorldFile.write(bundle.bytes, to: path)
+    try publication.sign(built.world, objects: built.objects, with: signer(), to: path)
     _ = try WorldPublishCommand.publish(path, console)
     return path
   }

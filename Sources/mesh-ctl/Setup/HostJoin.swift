@@ -39,14 +39,16 @@ struct HostJoin: SetupPlan {
       throw Fault(.tokenExpired, ["time": "\(Timestamp(seconds: token.expiry))"])
     }
     name = command.name?.text ?? certificate?.name ?? ThisMachine.name
-    let root = try node.tree(command.rathena)
-    account = try node.account(for: root)
+    let (own, received) = (try node.tree(command.rathena), ReceivedTree.root(inNodeFolder: node.directory))
+    let root = command.noMaps ? nil : own ?? received
+    account = try node.account(for: own)
     let password = try RathenaWriteCommand.newPassword()
     game = try account.run { () throws(Fault) in
       guard let root else { return nil }
       console.say("checking \(root) ...")
       return try HostTree(
-        root: root, settings: node.settings, needsExtension: token.needsExtension, newPassword: password)
+        root: root, isReceived: root == received, settings: node.settings, needsExtension: token.needsExtension,
+        newPassword: password)
     }
     steps =
       (isEnrolled
@@ -64,13 +66,19 @@ struct HostJoin: SetupPlan {
     var configuration = node.configuration
     configuration.set("network.profile", token.profile.rawValue)
     if let address = command.address { configuration.set("network.advertise", text: address.text) }
+    if game == nil { configuration.removeGame() }
     try game?.apply(to: &configuration)
     console.say("starting the node ...")
     let changing = [HostJoin.receipt(node)] + (game?.startupFiles ?? [])
     let settings = try node.start(with: configuration, alsoAfterChangesTo: changing)
-    try game?.verifyDatabase(settings, log: node.service.log)
     try node.wait(for: "the other hosts", upTo: .seconds(60), .status) { (reply: StatusReply) in
       reply.own.state == .member ? nil : "\(reply.verdict.sentence); `mesh-ctl doctor` finds blocked ports"
+    }
+    if let game, try node.keyring.files.certificate().roles.contains(.host) {
+      try FirstDownload(console: console).wait { version throws(Fault) in
+        game.isReceived ? true : try console.difference(of: game.root, from: console.storedWorld(version)) != nil
+      }
+      try game.verifyDatabase(settings, log: node.service.log)
     }
     if game != nil { try waitForWorld() }
     return try report(settings)
@@ -120,7 +128,7 @@ struct HostJoin: SetupPlan {
       "Open these ports: \(port) UDP and TCP (hosts)\(certificate.roles.contains(.door) ? ", \(port + 1) TCP (players)" : "").",
     ]
     if game == nil {
-      notes.append("This host holds replicas but runs no maps. For maps, repeat with --rathena FOLDER.")
+      notes.append("This host holds replicas but runs no maps. For maps, repeat without --no-maps.")
     }
     if game?.hasHomesPasswords == true {
       notes.append("warning: the tree contains home's passwords; other people's hosts get `rathena copy-rules` instead")

@@ -58,12 +58,14 @@ enum InviterProcess {
   /// A function of its own, so that only the inviter refers to the key afterwards.
   private static func makeInviter(_ command: InviteCommand, _ console: Console) throws(Fault) -> Inviter {
     let keyring = try Keyring(console)
-    guard let buffer = keyring.arena.allocate(Passphrase.range.upperBound) else { throw Keyring.memoryFull }
-    let signer = try buffer.withMutableBytes { bytes throws(Fault) in
-      let count = max(0, recv(STDIN_FILENO, bytes.baseAddress, bytes.count, Int32(MSG_WAITALL)))
-      return try keyring.openOperatorKey(
-        at: command.operatorOptions.operatorKey, passphrase: UnsafeRawBufferPointer(rebasing: bytes[..<count]))
+    let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: Passphrase.range.upperBound, alignment: 1)
+    defer {
+      Sodium.wipe(bytes)
+      bytes.deallocate()
     }
+    let count = max(0, recv(STDIN_FILENO, bytes.baseAddress, bytes.count, Int32(MSG_WAITALL)))
+    let signer = try keyring.openOperatorKey(
+      at: command.operatorOptions.operatorKey, passphrase: UnsafeRawBufferPointer(rebasing: bytes[..<count]))
     return try Inviter(signer, keyring, console)
   }
 }
