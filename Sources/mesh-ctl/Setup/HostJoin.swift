@@ -41,22 +41,16 @@ struct HostJoin: SetupPlan {
       throw Fault(.tokenExpired, ["time": "\(Timestamp(seconds: token.expiry))"])
     }
     name = command.name?.text ?? certificate?.name ?? ThisMachine.name
-    let root = try node.tree(command.rathena)
-    account = try node.account(for: root)
+    let (own, received) = (try node.tree(command.rathena), ReceivedTree.root(inNodeFolder: node.directory))
+    let root = command.noMaps ? nil : own ?? received
+    account = try node.account(for: own)
     let password = try RathenaWriteCommand.newPassword()
-    let stored: WorldReply? = try? console.connect().ask(.world(.show))
-    let world = try stored?.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
     game = try account.run { () throws(Fault) in
       guard let root else { return nil }
       console.say("checking \(root) ...")
-      // A node that already has the world could be given shards which this tree cannot serve.
-      if let world, let difference = try console.difference(of: root, from: world) {
-        throw Fault(
-          .setupBlocked, ["reason": "the tree differs from home's", "command": "join"], at: root,
-          evidence: [difference], notes: [HostJoin.treeAdvice])
-      }
       return try HostTree(
-        root: root, settings: node.settings, needsExtension: token.needsExtension, newPassword: password)
+        root: root, isReceived: root == received, settings: node.settings, needsExtension: token.needsExtension,
+        newPassword: password)
     }
     steps =
       (isEnrolled
@@ -74,15 +68,22 @@ struct HostJoin: SetupPlan {
     var configuration = node.configuration
     configuration.set("network.profile", token.profile.rawValue)
     if let address = command.address { configuration.set("network.advertise", text: address.text) }
+    if game == nil { configuration.removeGame() }
     try game?.apply(to: &configuration)
     console.say("starting the node ...")
     let changing = [HostJoin.receipt(node)] + (game?.startupFiles ?? [])
     let settings = try node.start(with: configuration, alsoAfterChangesTo: changing)
-    try game?.verifyDatabase(settings, log: node.service.log)
     try node.wait(for: "the other hosts", upTo: .seconds(60), .status) { (reply: StatusReply) in
       reply.own.state == .member ? nil : "\(reply.verdict.sentence); `mesh-ctl doctor` finds blocked ports"
     }
-    try waitForWorld(port: settings.network.ports.first)
+    let version = try waitForWorld()
+    if let game, try node.keyring.files.certificate().roles.contains(.host) {
+      try FirstDownload(console: console).wait { version throws(Fault) in
+        game.isReceived ? true : try console.difference(of: game.root, from: console.storedWorld(version)) != nil
+      }
+      try game.verifyDatabase(settings, log: node.service.log)
+    }
+    try waitForActivation(of: version)
     return try report(settings)
   }
 
@@ -98,21 +99,19 @@ struct HostJoin: SetupPlan {
     try PrivateFile.replace(HostJoin.receipt(node), with: Array(token.identifier.utf8))
   }
 
-  /// Other hosts deliver the world over TCP, so its arrival also proves that they can reach this one.
-  private func waitForWorld(port: UInt16) throws(Fault) {
+  /// Returns the version.
+  private func waitForWorld() throws(Fault) -> UInt64 {
     console.say("fetching the world ...")
     var version: UInt64 = 0
-    do throws(Fault) {
-      try node.wait(for: "the world", upTo: .seconds(45), .world(.show)) { (reply: WorldReply) in
-        version = reply.versions.first?.version ?? 0
-        return version == 0 ? "this host has joined, but no world has arrived" : nil
-      }
-    } catch {
-      var fault = error
-      fault.notes.insert(
-        "Open or forward port \(port) to this machine, for TCP and UDP, unless home has no world yet.", at: 0)
-      throw fault
+    try node.wait(for: "the world", upTo: .seconds(90), .world(.show)) { (reply: WorldReply) in
+      version = reply.versions.first?.version ?? 0
+      return version == 0
+        ? "this host has joined, but no world has arrived; `mesh-ctl doctor` finds blocked ports" : nil
     }
+    return version
+  }
+
+  private func waitForActivation(of version: UInt64) throws(Fault) {
     if let game, let difference = try console.difference(of: game.root, from: console.storedWorld(version)) {
       throw Fault(
         .setupFailed, ["reason": "this host has joined, but serves no maps until its tree matches home's"],
@@ -132,7 +131,7 @@ struct HostJoin: SetupPlan {
       "Open these ports: \(port) UDP and TCP (hosts)\(certificate.roles.contains(.door) ? ", \(port + 1) TCP (players)" : "").",
     ]
     if game == nil {
-      notes.append("This host holds replicas but runs no maps. For maps, repeat with --rathena FOLDER.")
+      notes.append("This host holds replicas but runs no maps. For maps, repeat without --no-maps.")
     }
     if game?.hasHomesPasswords == true {
       notes.append("warning: the tree contains home's passwords; other people's hosts get `rathena copy-rules` instead")
