@@ -42,6 +42,24 @@ private struct ClaimRig {
     #expect(claims.claim(by: 5, from: DoorID(host: HostID(rawValue: 4), number: 1)) == [.granted])
   }
 
+  @Test func aDeadDoorNeedNotHaveLostItsLink() {
+    var claims = ClaimRig()
+    claims.rig.mesh.dead = [ClaimRig.door.host]
+    #expect(claims.claim(by: 4) == [.refused, .granted], "the old door is told too")
+  }
+
+  @Test func aDoorWhoseHostHasLostThePlayersShardIsNotWaitedFor() {
+    var claims = ClaimRig()
+    let own = DoorID(host: BridgeRig.owner, number: 1)
+    claims.rig.mesh.admit(2, [.host, .door], class: 0)
+    claims.rig.receive(.door(number: 1, .holds(ClaimRig.player)))
+    #expect(claims.claim(by: 4, from: own) == [.notYet])
+    let (shard, next) = (BridgeRig.reign.shard, Made.reign(BridgeRig.reign.shard.rawValue, host: 5, epoch: 9))
+    claims.rig.mesh.placements = [ShardPlacement(shard: shard, owner: next, members: [], succession: [])]
+    claims.rig.handle(.ownerChanged(shard))
+    #expect(claims.claim(by: 4, from: own) == [.refused, .granted])
+  }
+
   @Test func aSessionThatItsClientHasLeftIsNotGranted() {
     var claims = ClaimRig()
     claims.rig.receive(.door(number: 1, .closed), from: ClaimRig.door.host)

@@ -78,6 +78,23 @@ import Wire
     #expect(rig.reports.last?.report == MapDoorRig.question(.lost, "geffen", 10, 20, from: TunnelRig.reign))
   }
 
+  @Test(arguments: [true, false])
+  func aTakeoverDoesNotWaitForTheLinkOfADeadOwner(hasSuccessor: Bool) {
+    var rig = TunnelRig()
+    rig.cutLinks.insert(TunnelRig.owner)
+    rig.resume(0, at: TunnelRig.second)
+    #expect(rig.reports.last?.report != claim(in: rig))
+    if hasSuccessor {
+      let next = Made.reign(1, host: 5, epoch: 2)
+      rig.mesh.placements = [ShardPlacement(shard: next.shard, owner: next, members: [], succession: [])]
+      rig.tell(TunnelRig.second, .placementChanged)
+    } else {
+      rig.mesh.dead = [TunnelRig.owner]
+      rig.pass(milliseconds: 1_000)
+    }
+    #expect(rig.reports.last?.report == claim(in: rig))
+  }
+
   @Test func aClaimIsGivenUpWhileTheOldDoorHasTheSession() {
     var rig = TunnelRig()
     rig.socket(.closed)

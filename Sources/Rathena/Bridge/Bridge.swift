@@ -425,6 +425,7 @@ package struct Bridge {
       if multiplexer.owner(of: shard) == reign(shard, epoch) { evacuate(reign(shard, epoch), mesh, &effects) }
     case .door(let number, let report):
       doorHosts.insert(host)
+      if case .claim(_, let former) = report, !mesh.isAlive(former.host) { run(.doorLost(former), mesh, &effects) }
       run(.door(DoorID(host: host, number: number), report), mesh, &effects)
     case .chosen(let player, let map, let isExposed):
       // A bridge of the first release chooses among all doors, and does not say which.

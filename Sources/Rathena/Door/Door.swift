@@ -231,7 +231,9 @@ package struct Door {
         effects.send(.open(stream.number, stream.reign.shard, stream.reign.epoch), to: host)
       }
     case .linkDown(let host): loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
-    case .placementChanged: if settings.isOpen { wantLinks(mesh, &effects) }
+    case .placementChanged:
+      if settings.isOpen { wantLinks(mesh, &effects) }
+      abandonTakeovers(mesh, &effects)
     case .deadline(let timer) where timer.kind == Door.tunnelTimer: watchTunnels(mesh, &effects)
     case .deadline(let timer): run(.deadline(timer), timer.subject, mesh, &effects)
     }
@@ -425,10 +427,7 @@ package struct Door {
       sessions[number]?.tunnel = tunnel
       tunnels.attach(number, to: client, &effects)
       guard var session = tunnel.resumption?.ticket.session else { return }
-      let owner = mesh.host(session.checkpoint.reign.host)
-      if owner.id != mesh.ownHost, !mesh.isLinked(to: owner.id) || owner.revision < .tunnels {
-        session.checkpoint.isServed = false
-      }
+      if !mesh.mayKeepStreams(session.checkpoint.reign) { session.checkpoint.isServed = false }
       run(.resume(session), number, mesh, &effects)
     case (.data(let bytes), let number?):
       guard sessions[number]?.tunnel?.resumption == nil else { throw .protocolError }
@@ -460,6 +459,15 @@ package struct Door {
     backlog.withUnsafeBytes { run(.client($0), number, mesh, &effects) }
   }
 
+  /// A link to a dead host stays up for a long time, and without a bridge nobody announces the next reign.
+  private mutating func abandonTakeovers(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard isWatchingTunnels else { return }
+    for number in sessions(where: { $0.door.isResuming && $0.stream.map { mesh.mayKeepStreams($0.reign) } == false }) {
+      closeStream(of: number, &effects)
+      run(.serverClosed, number, mesh, &effects)
+    }
+  }
+
   /// The tunnel has closed without `bye`. A client with a ticket may come back, here or at another door.
   private mutating func loseTunnel(of session: UInt64?, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard let session else { return }
@@ -471,6 +479,7 @@ package struct Door {
   private mutating func watchTunnels(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let now = mesh.now
     for client in tunnels.silent(now: now) { loseTunnel(of: tunnels.close(client, nil, &effects), mesh, &effects) }
+    abandonTakeovers(mesh, &effects)
     let lost = sessions(where: { $0.tunnel?.lostAt != nil })
     for number in lost where sessions[number]?.tunnel?.isAbandoned(now: now) == true {
       run(.clientClosed, number, mesh, &effects)
@@ -564,5 +573,16 @@ package struct Door {
       effects.commands.append(.wantLink(host, wanted.contains(host), forPlayers: true))
     }
     wantedLinks = wanted
+  }
+}
+
+extension MeshView {
+  /// Whether a stream of this reign may still be there to take over.
+  fileprivate func mayKeepStreams(_ reign: Reign) -> Bool {
+    if let owner = placement(of: reign.shard)?.owner, owner.epoch > reign.epoch, owner.host != reign.host {
+      return false
+    }
+    return reign.host == ownHost
+      || isAlive(reign.host) && isLinked(to: reign.host) && host(reign.host).revision >= .tunnels
   }
 }

@@ -56,7 +56,11 @@ final class NetworkPlayers {
   }
 
   /// Watches all players during `event`, and until each has been answered after it.
-  func watch(_ event: @escaping () throws -> Void) throws -> [Experience] {
+  ///
+  /// - Parameter restart: runs on this thread after the event, because a node dies with the thread that has started it.
+  func watch(
+    _ event: @escaping () throws -> Void, restart: () throws -> Void = {}, recovery: @escaping () throws -> Void = {}
+  ) throws -> [Experience] {
     let reports = mesh.players
     var experiences = guests.map { guest in
       guest.update()
@@ -69,12 +73,16 @@ final class NetworkPlayers {
         experiences[index].longestWait = max(experiences[index].longestWait, guest.waited)
       }
     }
-    let job = try LabJob(event)
-    while !job.isDone {
-      observe()
-      LabClock.pause(0.02)
+    func observe(during job: LabJob<Void>) throws {
+      while !job.isDone {
+        observe()
+        LabClock.pause(0.02)
+      }
+      try job.finish()
     }
-    try job.finish()
+    try observe(during: LabJob(event))
+    try restart()
+    try observe(during: LabJob(recovery))
     let end = LabClock.now
     let havePlayed = LabClock.wait(upTo: 120, every: 0.02) {
       observe()

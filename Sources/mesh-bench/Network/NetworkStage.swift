@@ -128,14 +128,16 @@ final class NetworkStage {
       lab.members.first { $0.name == host }.flatMap { mesh.play.mapServer(of: shard, at: $0) }
     }
     var (verdict, resumed): (Verdict?, Double) = (nil, 0)
-    let seen = try players.watch { [lab, mesh] in
+    let seen = try players.watch { [lab] in
       site.cut()
       member.process?.kill()
       LabClock.pause(seconds)
       verdict = lab.status(of: witness)?.verdict
+    } restart: {
       site.reconnect()
-      let start = LabClock.now
       try lab.start(member)
+    } recovery: { [mesh] in
+      let start = LabClock.now
       _ = LabClock.wait(upTo: NetworkMesh.patience) { mesh.owners.count == NetworkMesh.towns.count }
       resumed = LabClock.now - start
     }

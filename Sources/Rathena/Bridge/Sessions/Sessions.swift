@@ -405,8 +405,11 @@ struct Sessions {
       lost.noteHeld(player)
       if !doors.open(door, player) { step.hitLimit(.doors) }
     case .claim(let player, let former):
-      let verdict = lost.judge(player, from: former, by: door, holder: doors.holder(of: player))
+      let holder = doors.holder(of: player)
+      let hasFailed = holder == former && hasFailedWithItsShard(former, backend.shards)
+      let verdict = hasFailed ? .granted : lost.judge(player, from: former, by: door, holder: holder)
       if verdict == .granted { receive(.holds(player), of: door, &backend, &step) }
+      if hasFailed { giveUp(former, &backend, &step) }
       step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
     case .enter(let player), .reenter(let player, _, _, _, _):
       lost.noteHeld(player)
@@ -618,13 +621,31 @@ struct Sessions {
 
   /// The host is dead or cut off. In the second case its doors still hold their players, so the logins are kept.
   mutating func closeDoors(of host: HostID, _ backend: inout Backend, _ step: inout Step) {
-    for door in doors.doors(of: host) {
-      if let player = doors[door]?.player {
-        keepLogin(of: player.key.account, &step)
-        if doors.holder(of: player) == door { lost.add(player, at: door) }
-      }
-      close(door, &backend, &step)
+    for door in doors.doors(of: host) { lose(door, &backend, &step) }
+  }
+
+  /// If the door's host comes back, it closes the session.
+  mutating func giveUp(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
+    guard doors[door] != nil else { return }
+    step.effects.doors.append(DoorAnswer(door: door, verdict: .refused))
+    lose(door, &backend, &step)
+  }
+
+  private mutating func lose(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
+    if let player = doors[door]?.player {
+      keepLogin(of: player.key.account, &step)
+      if doors.holder(of: player) == door { lost.add(player, at: door) }
     }
+    close(door, &backend, &step)
+  }
+
+  /// The door's host has lost the player's shard, and the door has not asked for another map-server. This shows a failure
+  /// seconds before gossip does.
+  private func hasFailedWithItsShard(_ door: DoorID, _ shards: ShardTable) -> Bool {
+    guard let session = doors[door], session.request == nil, !session.isOnHisWay, !changes.isUnderWay(session.player),
+      let reign = presence.row(account: session.player.key.account)?.reign
+    else { return false }
+    return reign.host == door.host && shards[reign.shard].owner.map { $0.host != door.host } == true
   }
 
   /// The door is draining or stopping.
