@@ -59,6 +59,10 @@ $(SHARED): $(SHARED_OBJECTS)
 $(BUILD)/mesh-connect$(EXE): $(PROGRAM:%.c=$(BUILD)/%.o) $(BUILD)/libmeshclient.a
 	$(CC) $(CFLAGS) $(LDFLAGS) $(PROGRAM_FLAGS) $^ $(PROGRAM_LIBS) -o $@
 
+$(BUILD)/unit-tests: $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/*.c) connect/rewrite.c connect/settings.c connect/unicode.c) \
+    $(BUILD)/libmeshclient.a
+	$(CC) $(CFLAGS) $(LDFLAGS) $^ $(DEPENDENCY_LIBS) -o $@
+
 install: all
 	install -d "$(DESTDIR)$(PREFIX)/bin" "$(DESTDIR)$(PREFIX)/include" "$(DESTDIR)$(PREFIX)/share/man/man1" \
 	  "$(DESTDIR)$(LIBDIR)/pkgconfig"
@@ -78,6 +82,6 @@ endif
 	  meshclient.pc.in >"$(DESTDIR)$(LIBDIR)/pkgconfig/meshclient.pc"
 
 clean:
-	rm -rf $(addprefix $(BUILD)/,core io connect shared tests mesh-connect$(EXE) libmeshclient.* meshclient.dll)
+	rm -rf $(addprefix $(BUILD)/,core io connect shared tests unit-tests mesh-connect$(EXE) libmeshclient.* meshclient.dll)
 
 -include $(wildcard $(BUILD)/*/*.d $(BUILD)/shared/*/*.d)

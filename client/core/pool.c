@@ -5,6 +5,7 @@
 
 static const uint64_t WELCOME_TIMEOUT = 2500 * MILLISECOND; /* Allows for one lost SYN. */
 static const uint64_t PROBE_TIMEOUT = 6 * SECOND;
+static const uint64_t SECOND_PROBE_DELAY = 250 * MILLISECOND;
 static const uint64_t MEASURE_INTERVAL = 600 * SECOND;
 static const uint64_t RETRY_LIMIT = 16 * SECOND;
 
@@ -141,17 +142,21 @@ static bool is_due(const Pool *pool, const KnownDoor *known, bool has_spare, boo
   return now - known->tried_at >= mc_min(wait, RETRY_LIMIT);
 }
 
-/* Lower is better. */
+/* Lower is better. A door that has failed gets its turn once the others have declined a few times. */
 static uint64_t rank(const Pool *pool, const KnownDoor *known) {
   uint64_t round_trip = known->door.round_trip_us ? known->door.round_trip_us : UINT32_MAX;
-  return (uint64_t)(known->door.host != pool->wanted_host) << 48 | mc_min(known->failures, 255) << 40 |
-         mc_min(known->declines, 255) << 32 | round_trip;
+  uint64_t setbacks = mc_min(3 * (uint64_t)known->failures + known->declines, UINT16_MAX);
+  return (uint64_t)(known->door.host != pool->wanted_host) << 48 | setbacks << 32 | round_trip;
 }
 
 static void open_probe(Pool *pool, bool urgent, uint64_t now) {
   bool has_spare = mc_pool_find(pool, ROLE_SPARE) != NULL;
   size_t probes = 0;
-  for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) probes += pool->tunnels[i].role == ROLE_PROBE;
+  for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
+    if (pool->tunnels[i].role != ROLE_PROBE) continue;
+    if (now - pool->tunnels[i].opened_at < SECOND_PROBE_DELAY) return;
+    probes++;
+  }
   /* Doors limit connections per address, and players may share one. A second probe keeps an address that never answers
    * from delaying a resume. */
   size_t allowed = !urgent ? 1 : has_spare ? 0 : mc_pool_find(pool, ROLE_CANDIDATE) ? 1 : 2;

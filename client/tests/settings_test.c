@@ -1,0 +1,50 @@
+#include <string.h>
+
+#include "connect/settings.h"
+#include "tests/check.h"
+
+#define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191A1B1C1D1E1F"
+
+static Settings settings;
+
+static bool parse(Reader file) {
+  settings_init(&settings);
+  return settings_parse(&settings, file, "base");
+}
+
+static bool refuses(Reader file, const char *message) { return !parse(file) && strstr(settings.error, message); }
+
+TEST(reads_settings_as_people_save_them) {
+  CHECK(parse(TEXT("\xef\xbb\xbf// note\r\n\r\n  Server :\xc2\xa0play.example.org:6901 # ours\r# note\n"
+                   "operator_key: " KEY "\t\nOperator-Key = '" KEY "'\nlisten:localhost:7000\n"
+                   "game_dir: \"C:\\Tom's RO #2\" // quoted\ncache_dir: RO#2/cache\x1a")));
+  CHECK(!strcmp(settings.server_name, "play.example.org") && settings.server_port == 6901 && settings.listen.port == 7000);
+  CHECK(settings.key_count == 1 && settings.keys[31] == 0x1f);
+  CHECK(!strcmp(settings.game_dir, "C:\\Tom's RO #2") && !strcmp(settings.cache_dir, "base/RO#2/cache"));
+  CHECK(parse(TEXT("server: 127.000.000.010:1\ngame_dir:\nlisten:\ncache_dir: //host/share")));
+  CHECK(!strcmp(settings.server_name, "127.0.0.10") && !settings.game_dir[0] && settings.listen.port == 6900);
+  CHECK(!strcmp(settings.cache_dir, "//host/share"));
+}
+
+TEST(reads_utf16_of_both_orders) {
+  static const uint16_t text[] = u"\ufeffgame_dir: /\u00e9\ub77c\U0001f600\r\n";
+  for (size_t form = 0; form < 4; form++) {
+    Buffer file = {0};
+    for (const uint16_t *unit = text + form / 2; *unit; unit++) {
+      mc_buffer_number(&file, (uint16_t)(form % 2 ? *unit >> 8 | *unit << 8 : *unit), 2);
+    }
+    CHECK(parse(check_reader(&file)) && !strcmp(settings.game_dir, "/\u00e9\ub77c\U0001f600"));
+    mc_buffer_free(&file);
+  }
+}
+
+TEST(names_the_line_and_the_fault) {
+  CHECK(refuses(TEXT("\r\n\r\nsever: a:1"), "line 3: 'sever' is not a setting"));
+  CHECK(refuses(TEXT("server: a"), "and a port") && refuses(TEXT("server: a:65536"), "and a port"));
+  CHECK(refuses(TEXT("server: :1"), "and a port") && refuses(TEXT("server: 1.2.3:1"), "and a port"));
+  CHECK(refuses(TEXT("server: a:1\nserver: b:1"), "line 2: server is set twice"));
+  CHECK(refuses(TEXT("listen: 0.0.0.0:6900"), "loopback"));
+  CHECK(refuses(TEXT("operator_key: 0001"), "64 hexadecimal") && refuses(TEXT("operator_key: " KEY "00"), "64 hexadecimal"));
+  CHECK(refuses(TEXT("game_dir: \"C:\\RO"), "closing quote") && refuses(TEXT("My settings"), "no colon"));
+  CHECK(refuses(TEXT("PK\3\4\0\0"), "not a text file"));
+}
