@@ -70,7 +70,7 @@ def read_step(logs: Path, step: str, status: int) -> Results:
             results.failed.append(f"{step}: no test ran")
         results.failed += [f"unjustified skip: {skip}" for skip in results.skipped if not may_skip(skip, step)]
         results.skipped = [skip for skip in results.skipped if may_skip(skip, step)]
-    elif step in ("extension", "dashboard"):
+    elif step in ("extension", "client", "client-fuzz", "dashboard"):
         lines = (logs / f"{step}.log").read_text(errors="replace").splitlines()
         results.passed = sum(line.startswith("passed: ") for line in lines)
         results.failed = [line.removeprefix("failed: ") for line in lines if line.startswith("failed: ")]

@@ -41,6 +41,12 @@ copy_release() {
   cp -r extension/{hooks,mesh} "$2/extension/"
 }
 
+# install_client PREFIX [DESTDIR]: mesh-connect, libmeshclient, its headers and its pkg-config file.
+install_client() {
+  debian_packages gcc make pkg-config libsodium-dev zlib1g-dev
+  make -s -j"$(nproc)" -C client install BUILD=../.build-client/release STATIC=1 LDFLAGS=-s PREFIX="$1" DESTDIR="${2:-}" >&2
+}
+
 # write_manuals PROGRAMS SHARE
 write_manuals() {
   mkdir -p "$2"/man/man{1,8}
