@@ -8,6 +8,7 @@ static const uint64_t PROBE_TIMEOUT = 6 * SECOND;
 static const uint64_t SECOND_PROBE_DELAY = 250 * MILLISECOND;
 static const uint64_t MEASURE_INTERVAL = 600 * SECOND;
 static const uint64_t RETRY_LIMIT = 16 * SECOND;
+enum { STALLED_LIMIT = 2 };
 
 Tunnel *mc_pool_find(const Pool *pool, Role role) {
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
@@ -64,12 +65,34 @@ void mc_pool_begin_resume(Pool *pool, uint64_t now) {
       (KnownDoor){.door = {main->host, main->address, main->best_round_trip}, .failures = 1, .tried_at = now};
 }
 
-void mc_pool_failed(Pool *pool, Tunnel *tunnel, uint64_t now) {
+static void count_failure(Pool *pool, const Tunnel *tunnel, uint64_t now) {
   KnownDoor *known = find_door(pool, tunnel->host, tunnel->address);
-  if (known) {
-    known->failures++;
-    known->tried_at = now;
+  if (!known) return;
+  known->failures++;
+  known->tried_at = now;
+}
+
+void mc_pool_stall(Pool *pool, Tunnel *candidate, uint64_t now) {
+  Tunnel *oldest = NULL;
+  size_t count = 0;
+  for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
+    Tunnel *tunnel = &pool->tunnels[i];
+    if (tunnel->role != ROLE_STALLED) continue;
+    if (count++ == 0 || tunnel->heard_at < oldest->heard_at) oldest = tunnel;
   }
+  if (count == STALLED_LIMIT) mc_tunnel_close(oldest);
+  candidate->role = ROLE_STALLED;
+  count_failure(pool, candidate, now);
+}
+
+void mc_pool_close_all(Pool *pool, Role role) {
+  for (Tunnel *tunnel; (tunnel = mc_pool_find(pool, role));) mc_tunnel_close(tunnel);
+}
+
+bool mc_pool_awaits_answer(const Pool *pool) { return mc_pool_find(pool, ROLE_CANDIDATE) || mc_pool_find(pool, ROLE_STALLED); }
+
+void mc_pool_failed(Pool *pool, Tunnel *tunnel, uint64_t now) {
+  count_failure(pool, tunnel, now);
   if (tunnel->host == pool->wanted_host) pool->wanted_host = 0;
   mc_tunnel_close(tunnel);
 }
@@ -128,7 +151,7 @@ static void tend(Pool *pool, Tunnel *tunnel, bool urgent, uint64_t now) {
 static bool is_in_use(const Pool *pool, const MeshDoor *door, bool urgent) {
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
     const Tunnel *tunnel = &pool->tunnels[i];
-    if (tunnel->role == ROLE_FREE || tunnel->host != door->host) continue;
+    if (tunnel->role == ROLE_FREE || tunnel->role == ROLE_STALLED || tunnel->host != door->host) continue;
     if (tunnel->role == ROLE_MAIN ? !urgent : tunnel->role == ROLE_CANDIDATE) return true;
     if (tunnel->role != ROLE_MAIN && mc_same_address(tunnel->address, door->address)) return true;
   }

@@ -31,6 +31,11 @@ void mc_pool_begin_resume(Pool *pool, uint64_t now);
 /* Both close the tunnel, and make its door a later choice. */
 void mc_pool_failed(Pool *pool, Tunnel *tunnel, uint64_t now);
 void mc_pool_declined(Pool *pool, Tunnel *tunnel, uint64_t now);
+/* Keeps a silent candidate open. The silence may be the player's own network, and then its `resume` can still arrive
+ * and use up the ticket. Closes the oldest beyond two. */
+void mc_pool_stall(Pool *pool, Tunnel *candidate, uint64_t now);
+void mc_pool_close_all(Pool *pool, Role role);
+bool mc_pool_awaits_answer(const Pool *pool);
 /* `urgent` while the session needs another door. */
 void mc_pool_tick(Pool *pool, bool urgent, uint64_t now);
 

@@ -6,6 +6,7 @@
 static const uint64_t CONNECT_TIMEOUT = 10 * SECOND;
 static const uint64_t WELCOME_TIMEOUT = 8 * SECOND;
 static const uint64_t RESUME_TIMEOUT = 30 * SECOND;
+static const uint64_t STALL_PATIENCE = 10 * SECOND; /* TCP retransmits seldom after an outage. */
 static const uint64_t CLOSE_TIMEOUT = 2 * SECOND;
 /* A game stops reading while it loads a map. Beyond this, TCP holds the door back. */
 enum { INBOX_LIMIT = 1 << 20 };
@@ -49,7 +50,7 @@ void mc_session_close(Session *session, uint64_t now) {
   if (mc_session_has_ended(session)) return;
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
     Tunnel *tunnel = &session->pool.tunnels[i];
-    if (tunnel->role != ROLE_MAIN && tunnel->role != ROLE_CANDIDATE) continue;
+    if (tunnel->role != ROLE_MAIN && !mc_tunnel_awaits_answer(tunnel)) continue;
     if (!session->status.direct) mc_write_bye(&tunnel->out);
     tunnel->role = ROLE_CLOSING;
   }
@@ -92,6 +93,7 @@ static void deliver(Session *session, const uint8_t *bytes, size_t size) {
 static void begin_resume(Session *session, uint64_t now) {
   session->status.state = MESH_RESUMING;
   session->lost_at = session->next_attempt_at = now;
+  session->declined_at = 0;
   mc_pool_begin_resume(&session->pool, now);
 }
 
@@ -104,9 +106,10 @@ static void continue_playing(Session *session, uint64_t now) {
 }
 
 static void resumed(Session *session, Tunnel *tunnel, uint64_t now) {
-  Tunnel *old = find(session, ROLE_MAIN);
-  if (old) mc_tunnel_close(old);
+  mc_pool_close_all(&session->pool, ROLE_MAIN);
   tunnel->role = ROLE_MAIN;
+  mc_pool_close_all(&session->pool, ROLE_CANDIDATE);
+  mc_pool_close_all(&session->pool, ROLE_STALLED);
   session->status.door = tunnel->address;
   session->status.door_host = tunnel->host;
   session->status.resumes++;
@@ -122,7 +125,12 @@ static void pause_attempts(Session *session, uint64_t now) {
 
 static void tick_resume(Session *session, uint64_t now) {
   const char *obstacle = mc_stream_is_resumable(&session->stream) ? session->refusal : "the session cannot be resumed";
-  if (now - session->lost_at >= RESUME_TIMEOUT || (obstacle && !find(session, ROLE_MAIN))) {
+  /* An answer shows that the player's network works, so a tunnel that stays silent after it has lost its door. */
+  if (session->declined_at != 0 && now - session->declined_at >= STALL_PATIENCE) {
+    mc_pool_close_all(&session->pool, ROLE_STALLED);
+  }
+  bool is_hopeless = obstacle && !find(session, ROLE_MAIN) && !mc_pool_awaits_answer(&session->pool);
+  if (is_hopeless || now - session->lost_at >= RESUME_TIMEOUT) {
     fail(session, "Lost the door at", obstacle ? obstacle : "no door resumed the session within 30 s", now);
     return;
   }
@@ -185,7 +193,7 @@ void mc_session_disconnected(Session *session, Tunnel *tunnel, const char *cause
     lose_main(session, tunnel, cause, now);
     return;
   }
-  if (tunnel->role == ROLE_CANDIDATE) {
+  if (mc_tunnel_awaits_answer(tunnel)) {
     mc_log(&session->log, MESH_WARNING, "Could not resume at door " MC_HOST ": %s.", tunnel->host, cause);
     session->next_attempt_at = now;
   }
@@ -203,15 +211,16 @@ static const char *describe_end(uint8_t reason) {
 }
 
 static void handle_end(Session *session, Tunnel *tunnel, uint8_t reason, uint64_t now) {
-  bool is_main = tunnel->role == ROLE_MAIN, is_answer = tunnel->role == ROLE_CANDIDATE;
+  bool is_main = tunnel->role == ROLE_MAIN, is_answer = mc_tunnel_awaits_answer(tunnel);
   if (reason == END_OVER && (is_main || is_answer)) {
     finish(session, MESH_CLOSED, now);
   } else if (is_main && !(reason == END_NOT_NOW && tunnel->welcomed)) {
     fail(session, "Disconnected by the door at", describe_end(reason), now);
   } else if (is_answer) {
-    if (reason == END_REFUSED || reason == END_VIOLATION) session->refusal = describe_end(reason);
     pause_attempts(session, now);
     mc_pool_declined(&session->pool, tunnel, now);
+    if (reason == END_REFUSED || reason == END_VIOLATION) session->refusal = describe_end(reason);
+    if (session->declined_at == 0) session->declined_at = now;
   } else {
     mc_session_disconnected(session, tunnel, describe_end(reason), now);
   }
@@ -265,7 +274,7 @@ static const char *handle_frame(Session *session, Tunnel *tunnel, const Frame *f
     if (session->on_object) session->on_object(session->object_context, tunnel, frame, now);
   } else if (tunnel->role == ROLE_MAIN) {
     return handle_session_frame(session, frame, now);
-  } else if (tunnel->role == ROLE_CANDIDATE) {
+  } else if (mc_tunnel_awaits_answer(tunnel)) {
     if (frame->kind == FRAME_RESUMED) resumed(session, tunnel, now);
     else if (frame->kind == FRAME_DOORS || frame->kind == FRAME_PLACE) return handle_session_frame(session, frame, now);
     else if (frame->kind == FRAME_DATA || frame->kind == FRAME_TICKET) return "it sent game bytes before resuming";
@@ -288,7 +297,7 @@ static void read_frames(Session *session, Tunnel *tunnel, uint64_t now) {
 
 /* The count of received bytes in a pending `resume` must stay true, so the old tunnel waits for the answer. */
 bool mc_session_wants_input(const Session *session, const Tunnel *tunnel) {
-  return tunnel->role != ROLE_MAIN || (session->inbox.size < INBOX_LIMIT && !find(session, ROLE_CANDIDATE));
+  return tunnel->role != ROLE_MAIN || (session->inbox.size < INBOX_LIMIT && !mc_pool_awaits_answer(&session->pool));
 }
 
 void mc_session_input(Session *session, Tunnel *tunnel, const uint8_t *bytes, size_t size, uint64_t now) {
@@ -345,19 +354,20 @@ static bool is_out_of_memory(const Session *session) {
 void mc_session_tick(Session *session, uint64_t now) {
   Tunnel *main = find(session, ROLE_MAIN), *candidate = find(session, ROLE_CANDIDATE);
   if (mc_session_has_ended(session)) {
-    while (now - session->ended_at >= CLOSE_TIMEOUT && find(session, ROLE_CLOSING)) {
-      mc_tunnel_close(find(session, ROLE_CLOSING));
-    }
+    if (now - session->ended_at >= CLOSE_TIMEOUT) mc_pool_close_all(&session->pool, ROLE_CLOSING);
   } else if (is_out_of_memory(session)) {
     fail(session, "Closed the connection to", "out of memory", now);
   } else if (session->status.state == MESH_CONNECTING) {
     uint64_t limit = main->connected ? WELCOME_TIMEOUT : CONNECT_TIMEOUT;
     if (now - main->opened_at >= limit) lose_main(session, main, "it does not answer", now);
   } else if (!session->status.direct) {
-    if (main) mc_tunnel_ping(main, has_started(session), now);
-    if (candidate) mc_tunnel_ping(candidate, true, now);
+    for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
+      Tunnel *tunnel = &session->pool.tunnels[i];
+      if (tunnel == main || mc_tunnel_awaits_answer(tunnel)) mc_tunnel_ping(tunnel, has_started(session), now);
+    }
     if (candidate && mc_tunnel_is_silent(candidate, true, now)) {
-      mc_session_disconnected(session, candidate, "it does not answer", now);
+      mc_pool_stall(&session->pool, candidate, now);
+      session->declined_at = 0;
     }
     if (session->status.state == MESH_CONNECTED) tick_connected(session, main, now);
     if (has_started(session)) mc_pool_tick(&session->pool, session->status.state == MESH_RESUMING, now);

@@ -11,6 +11,7 @@ typedef enum {
   ROLE_FREE,
   ROLE_MAIN,      /* Carries the session */
   ROLE_CANDIDATE, /* Waits for the answer to `resume` */
+  ROLE_STALLED,   /* The same, but has fallen silent, so other doors are asked too */
   ROLE_SPARE,
   ROLE_PROBE,  /* Measures a door, and may become the spare */
   ROLE_CLOSING /* Delivers its last bytes */
@@ -36,6 +37,7 @@ void mc_tunnel_heard(Tunnel *tunnel, uint64_t now);
 void mc_tunnel_pong(Tunnel *tunnel, uint64_t token, uint64_t now);
 /* Sends a ping if one is due. */
 void mc_tunnel_ping(Tunnel *tunnel, bool in_session, uint64_t now);
+bool mc_tunnel_awaits_answer(const Tunnel *tunnel);
 bool mc_tunnel_is_measured(const Tunnel *tunnel);
 bool mc_tunnel_is_silent(const Tunnel *tunnel, bool in_session, uint64_t now);
 

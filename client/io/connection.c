@@ -12,6 +12,7 @@ typedef struct {
   Socket socket;
   uint32_t serial;
   bool is_write_closed;
+  bool awaits_answer; /* Its `resume` must not arrive after it is abandoned, and use up the ticket. */
 } Link;
 
 struct MeshConnection {
@@ -44,12 +45,14 @@ static void synchronise(MeshConnection *connection, uint64_t now) {
     Link *link = &connection->links[i];
     Tunnel *tunnel = tunnel_at(connection, i);
     while (link->serial != tunnel->serial) {
+      if (link->awaits_answer) mc_net_discard_on_close(link->socket);
       mc_net_close(&link->socket);
       *link = (Link){.socket = tunnel->serial ? mc_net_connect(tunnel->address) : NO_SOCKET, .serial = tunnel->serial};
       if (link->serial && link->socket == NO_SOCKET) {
         mc_session_disconnected(&connection->session, tunnel, mc_net_error(), now);
       }
     }
+    link->awaits_answer = mc_tunnel_awaits_answer(tunnel);
     flush(link, tunnel);
   }
 }

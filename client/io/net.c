@@ -164,6 +164,11 @@ long mc_net_write(Socket socket, const void *bytes, size_t size) {
 
 void mc_net_end_writing(Socket socket) { shutdown((Native)socket, SHUT_WR); }
 
+void mc_net_discard_on_close(Socket socket) {
+  struct linger at_once = {.l_onoff = 1};
+  setsockopt((Native)socket, SOL_SOCKET, SO_LINGER, (const char *)&at_once, sizeof at_once);
+}
+
 void mc_net_poll(MeshSocket *sockets, size_t count, int wait_ms) {
   struct pollfd native[NET_POLL_LIMIT];
   size_t used = 0;

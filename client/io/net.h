@@ -7,7 +7,7 @@
 typedef intptr_t Socket;
 #define NO_SOCKET ((Socket)-1)
 
-enum { NET_AGAIN = -1, NET_ERROR = -2, NET_POLL_LIMIT = 1024 };
+enum { NET_AGAIN = -1, NET_ERROR = -2, NET_POLL_LIMIT = 1280 };
 
 bool mc_net_start(void);
 void mc_net_stop(void);
@@ -28,6 +28,8 @@ bool mc_net_is_connected(Socket socket);
 long mc_net_read(Socket socket, void *bytes, size_t capacity);
 long mc_net_write(Socket socket, const void *bytes, size_t size);
 void mc_net_end_writing(Socket socket);
+/* Makes closing discard the bytes that have not been delivered. */
+void mc_net_discard_on_close(Socket socket);
 /* Sets the socket to NO_SOCKET, which it may already be. */
 void mc_net_close(Socket *socket);
 

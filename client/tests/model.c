@@ -24,14 +24,15 @@ static Buffer *begin(ModelLink *link, FrameKind kind, size_t size) {
   return &link->to_client;
 }
 
-/* The ticket is the acknowledged count. */
+/* The ticket is the acknowledged count and the number of handovers. */
 static void send_ticket(Model *model, ModelLink *link) {
   link->ticket_at = model->now;
   if (!model->issues_tickets) return;
   Buffer *out = begin(link, FRAME_TICKET, 18);
   mc_buffer_number(out, model->stream.size, 8);
   mc_buffer_number(out, 8, 2);
-  mc_buffer_number(out, model->stream.size, 8);
+  mc_buffer_number(out, model->stream.size, 4);
+  mc_buffer_number(out, model->handovers, 4);
 }
 
 static void adopt(Model *model, ModelLink *link) {
@@ -53,17 +54,19 @@ static void resume(Model *model, ModelLink *link, Reader body) {
   message[13] = (uint8_t)link->serial;
   CHECK(mc_read_number(&body, 2) == 8);
   memcpy(message + 13 + CHALLENGE_SIZE, body.next, 8);
-  size_t acknowledged = (size_t)mc_read_number(&body, 8);
+  size_t acknowledged = (size_t)mc_read_number(&body, 4);
+  uint8_t answer = mc_read_number(&body, 4) == model->handovers ? link->door->answer : END_REFUSED;
   CHECK(!crypto_sign_verify_detached(mc_read_bytes(&body, 64), message, sizeof message, model->session.pool.public_key));
   size_t received = (size_t)mc_read_number(&body, 8), known = model->stream.size - acknowledged;
   link->door->resumes_asked++;
   link->due_at += link->door->answer_delay;
-  if (link->door->answer) {
-    mc_buffer_number(begin(link, FRAME_END, 1), link->door->answer, 1);
+  if (answer) {
+    mc_buffer_number(begin(link, FRAME_END, 1), answer, 1);
     return;
   }
   CHECK(known <= body.left && memcmp(body.next, mc_buffer_bytes(&model->stream) + acknowledged, known) == 0);
   mc_buffer_append(&model->stream, body.next + known, body.left - known);
+  model->handovers++;
   begin(link, FRAME_RESUMED, 0);
   adopt(model, link);
   size_t missed = model->stream.size - received;
@@ -147,6 +150,11 @@ static bool holds(const Buffer *buffer, Reader bytes) {
 }
 
 bool model_echoed(const Model *model, Reader bytes) { return holds(&model->stream, bytes) && holds(&model->session.inbox, bytes); }
+
+bool model_has_valid_ticket(const Model *model) {
+  Reader handovers = mc_reader(model->session.stream.ticket + 4, 4);
+  return mc_read_number(&handovers, 4) == model->handovers;
+}
 
 void model_free(Model *model) {
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) reset(&model->links[i]);

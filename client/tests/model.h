@@ -27,6 +27,7 @@ typedef struct {
   ModelDoor doors[MODEL_DOORS]; /* Door n has host id n + 1 and port n + 1. The session starts at door 0. */
   ModelLink links[MESH_SOCKET_LIMIT];
   uint32_t owner; /* The serial of the tunnel that has the stream */
+  uint32_t handovers; /* A ticket is valid until the next. */
   Buffer stream;
   bool issues_tickets, splits_frames;
   unsigned reports, most_tunnels;
@@ -39,6 +40,8 @@ void model_send(Model *model, const char *text);
 MeshStatus model_status(const Model *model);
 /* Whether the map-server and the game have each got exactly these bytes. */
 bool model_echoed(const Model *model, Reader bytes);
+/* Whether the client's ticket is unused. If not, the session depends on the door that took the stream. */
+bool model_has_valid_ticket(const Model *model);
 void model_free(Model *model);
 
 #endif

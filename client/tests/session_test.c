@@ -104,6 +104,38 @@ TEST(does_not_read_the_old_tunnel_while_a_resume_is_pending) {
   CHECK(model_echoed(&model, TEXT("login step")) && model_status(&model).door_host == 3);
 }
 
+TEST(waits_for_a_late_answer_that_has_used_up_the_ticket) {
+  settle();
+  model.doors[2].answer_delay = 6 * SECOND;
+  model.doors[0].is_dead = true;
+  model_send(&model, " step");
+  model_run(&model, 6200);
+  CHECK(model.doors[3].resumes_asked == 1 && model_echoed(&model, TEXT("login step")) && model_status(&model).door_host == 3);
+}
+
+TEST(survives_an_outage_of_its_own_network) {
+  for (unsigned outage = 500; outage < 19000; outage += 900) {
+    settle();
+    for (size_t i = 0; i < MODEL_DOORS; i++) model.doors[i].is_silent = true;
+    model_send(&model, " step");
+    model_run(&model, outage);
+    for (size_t i = 0; i < MODEL_DOORS; i++) model.doors[i].is_silent = false;
+    model_run(&model, 100);
+    CHECK(model_echoed(&model, TEXT("login step")));
+  }
+}
+
+TEST(returns_to_the_old_tunnel_when_the_spare_stays_silent_and_the_rest_decline) {
+  settle();
+  set_answers(END_NOT_NOW);
+  model.doors[0].is_silent = model.doors[2].is_silent = true;
+  model_run(&model, 1500);
+  model.doors[0].is_silent = false;
+  model_send(&model, " held");
+  model_run(&model, 12000);
+  CHECK(model_echoed(&model, TEXT("login held")) && model_status(&model).door_host == 1);
+}
+
 TEST(gives_up_after_30_seconds_of_few_attempts) {
   settle();
   set_answers(END_NOT_NOW);
@@ -191,17 +223,15 @@ TEST(random_failures_lose_and_repeat_no_byte) {
       mc_buffer_append(&sent, text, strlen(text));
       ModelDoor *door = &model.doors[check_random(MODEL_DOORS)];
       uint32_t fate = check_random(8);
-      door->is_dead = fate == 0;
+      door->is_dead = fate == 0 && model_has_valid_ticket(&model);
       door->is_silent = fate == 1;
+      /* Nothing stays silent for longer than the client waits. */
+      for (size_t i = 0; step % 20 == 0 && i < MODEL_DOORS; i++) model.doors[i].is_silent = false;
       door->answer = fate == 2 ? END_NOT_NOW : 0;
       model_run(&model, check_random(4) ? check_random(40) : check_random(900));
     }
     set_answers(0);
     for (size_t i = 0; i < MODEL_DOORS; i++) model.doors[i].is_dead = model.doors[i].is_silent = false;
-    model_run(&model, 5000);
-    /* A door that hands the stream over and dies before its answer arrives leaves the old tunnel without it. A real
-     * door then closes that tunnel. */
-    model.doors[model_status(&model).door_host - 1].is_dead = true;
     model_run(&model, 5000);
     CHECK(model_echoed(&model, check_reader(&sent)));
     resumes += model_status(&model).resumes;
