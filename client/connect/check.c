@@ -29,7 +29,9 @@ static bool obtain_world(MeshClient *client, MeshAddress door) {
 }
 
 int run_check(const Settings *settings, MeshClient *client, const MeshAddress *door) {
-  Memory memory = door ? (Memory){.doors = {*door}} : memory_load(settings);
+  Memory memory = {0};
+  if (door) memory.doors[0] = *door;
+  else memory = memory_load(settings);
   display_contact(memory.contact);
   if (settings->key_count == 0) {
     display_say(MESH_ERROR, "The file check needs an operator_key. Ask the operator for mesh-connect.conf.");

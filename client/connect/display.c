@@ -123,7 +123,8 @@ void display_describe(const MeshStatus *status, char text[STATUS_LIMIT]) {
   } else {
     char place[48] = "entering", ping[32] = "";
     if (status->map[0]) snprintf(place, sizeof place, "%s on host %08" PRIx64, status->map, status->map_host >> 32);
-    if (status->round_trip_us) snprintf(ping, sizeof ping, "ping %u ms, ", (unsigned)(status->round_trip_us + 500) / 1000);
+    if (status->round_trip_us)
+      snprintf(ping, sizeof ping, "ping %u ms, ", (unsigned)(status->round_trip_us + 500) / 1000);
     snprintf(text, STATUS_LIMIT, "%s, %s%s, door %08" PRIx64 ", %s", place, ping, qualities[status->quality],
              status->door_host >> 32,
              !status->resumable ? "no failover" : status->spare_host ? "spare ready" : "no spare");

@@ -65,7 +65,9 @@ static void parse_flags(Flags *flags, char **arguments) {
   for (char *flag; (flag = *arguments++);) {
     if (!strcmp(flag, "--help") || !strcmp(flag, "-h") || !strcmp(flag, "/?")) print_and_exit(HELP);
     if (!strcmp(flag, "--version")) print_and_exit("mesh-connect " MESH_VERSION "\n");
-    bool *toggle = !strcmp(flag, "--check") ? &flags->check : !strcmp(flag, "--show-settings") ? &flags->show_settings : NULL;
+    bool *toggle = !strcmp(flag, "--check")           ? &flags->check
+                   : !strcmp(flag, "--show-settings") ? &flags->show_settings
+                                                      : NULL;
     if (toggle) {
       *toggle = true;
       continue;
@@ -124,11 +126,13 @@ static void load_settings(Settings *settings, const Flags *flags) {
       has_own_keys = true;
       settings->key_count = 0;
     }
-    if (!settings_set(settings, flags->overrides[i].key, flags->overrides[i].value, NULL)) quit(EXIT_USAGE, "%s", settings->error);
+    if (!settings_set(settings, flags->overrides[i].key, flags->overrides[i].value, NULL))
+      quit(EXIT_USAGE, "%s", settings->error);
   }
   if (!settings->server_name[0] && !flags->door) {
     if (path) quit(EXIT_SETTINGS, "%s names no server. Add a line such as 'server: play.example.org:6900'", path);
-    quit(EXIT_SETTINGS, "%s was not found. Get it from the server's operator, and put it in the game's folder", SETTINGS_NAME);
+    quit(EXIT_SETTINGS, "%s was not found. Get it from the server's operator, and put it in the game's folder",
+         SETTINGS_NAME);
   }
   if (!settings->game_dir[0]) memcpy(settings->game_dir, folder, sizeof folder);
   if (!settings->cache_dir[0] && !system_cache_folder(settings->cache_dir)) {
@@ -142,7 +146,8 @@ static _Noreturn void show_settings(const Settings *settings) {
            mc_address_text(settings->listen).text);
   for (size_t i = 0; i < settings->key_count; i++) {
     system_write(stdout, text);
-    snprintf(text, sizeof text, "operator_key: %s\n", sodium_bin2hex(key, sizeof key, settings->keys + i * MESH_KEY_SIZE, MESH_KEY_SIZE));
+    snprintf(text, sizeof text, "operator_key: %s\n",
+             sodium_bin2hex(key, sizeof key, settings->keys + i * MESH_KEY_SIZE, MESH_KEY_SIZE));
   }
   system_write(stdout, text);
   snprintf(text, sizeof text, "game_dir: %s\ncache_dir: %s\n", settings->game_dir, settings->cache_dir);

@@ -47,7 +47,8 @@ void memory_update(Memory *memory, const Settings *settings, MeshAddress door, c
   for (size_t i = 0; i < REMEMBERED_DOOR_LIMIT; i++) mc_put_address(content + 6 * i, memory->doors[i]);
   memcpy(content + DOORS_SIZE, memory->contact, sizeof memory->contact);
   file_name(settings, name);
-  if (settings->cache_dir[0] && !mc_file_store(settings->cache_dir, name, mc_reader(content, DOORS_SIZE + strlen(memory->contact)))) {
+  if (settings->cache_dir[0] &&
+      !mc_file_store(settings->cache_dir, name, mc_reader(content, DOORS_SIZE + strlen(memory->contact)))) {
     display_say(MESH_WARNING, "Cannot remember the door in %s: %s.", settings->cache_dir, strerror(errno));
   }
 }

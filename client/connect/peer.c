@@ -8,7 +8,8 @@ bool peer_is_open(const Peer *peer) { return peer->socket != NO_SOCKET; }
 bool peer_has_room(const Peer *peer) { return peer->out.size < PEER_QUEUE_LIMIT; }
 
 MeshSocket peer_interest(const Peer *peer, bool read) {
-  return (MeshSocket){peer->socket, peer_is_open(peer) && (read || peer->close_by), peer_is_open(peer) && peer->out.size > 0};
+  return (MeshSocket){peer->socket, peer_is_open(peer) && (read || peer->close_by),
+                      peer_is_open(peer) && peer->out.size > 0};
 }
 
 void peer_free(Peer *peer) {

@@ -8,7 +8,8 @@
 static const uint64_t LOG_INTERVAL = 60 * SECOND;
 
 bool player_start(Player *player, Socket game, MeshClient *client, MeshAddress door, Routes *routes, unsigned number) {
-  *player = (Player){.game.socket = game, .connection = mesh_connection_open(client, door), .routes = routes, .number = number};
+  *player = (Player){
+      .game.socket = game, .connection = mesh_connection_open(client, door), .routes = routes, .number = number};
   return player->connection != NULL;
 }
 
@@ -54,7 +55,8 @@ static void end_session(Player *player, const MeshStatus *status) {
 bool player_serve(Player *player, const MeshSocket ready[PLAYER_SOCKETS]) {
   MeshConnection *connection = player->connection;
   uint8_t bytes[16384];
-  size_t space = player->has_ended ? sizeof bytes : (size_t)mc_min(sizeof bytes, mesh_connection_send_space(connection));
+  size_t space =
+      player->has_ended ? sizeof bytes : (size_t)mc_min(sizeof bytes, mesh_connection_send_space(connection));
   if (ready[0].read && space > 0) mesh_connection_send(connection, bytes, peer_read(&player->game, bytes, space));
   if (!peer_is_open(&player->game)) mesh_connection_close(connection);
 

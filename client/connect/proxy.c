@@ -7,7 +7,11 @@
 #include "connect/relay.h"
 #include "core/tunnel.h"
 
-enum { RELAY_LIMIT = 64, PLAYER_LIMIT = 128, SOCKET_LIMIT = ROUTE_LIMIT + 2 * RELAY_LIMIT + PLAYER_SOCKETS * PLAYER_LIMIT };
+enum {
+  RELAY_LIMIT = 64,
+  PLAYER_LIMIT = 128,
+  SOCKET_LIMIT = ROUTE_LIMIT + 2 * RELAY_LIMIT + PLAYER_SOCKETS * PLAYER_LIMIT
+};
 _Static_assert((int)SOCKET_LIMIT <= NET_POLL_LIMIT, "one poll covers all sockets");
 static const uint64_t REFRESH_INTERVAL = 200 * MILLISECOND;
 
@@ -21,7 +25,8 @@ typedef struct {
   size_t relay_count, player_count;
   unsigned sessions;
   uint64_t refreshed_at;
-  bool accept_failed; /* The listeners rest until the next refresh, or a lack of descriptors would make the loop spin. */
+  bool
+      accept_failed; /* The listeners rest until the next refresh, or a lack of descriptors would make the loop spin. */
   Relay relays[RELAY_LIMIT];
   Player players[PLAYER_LIMIT];
 } Proxy;
@@ -39,7 +44,8 @@ static void accept_game(Proxy *proxy, Route *route) {
                           ++proxy->sessions)) {
     proxy->player_count++;
   } else {
-    display_say(MESH_ERROR, "Refused a game client: the limit is %d in the game and %d logging in.", PLAYER_LIMIT, RELAY_LIMIT);
+    display_say(MESH_ERROR, "Refused a game client: the limit is %d in the game and %d logging in.", PLAYER_LIMIT,
+                RELAY_LIMIT);
     mc_net_close(&game);
   }
 }
@@ -49,7 +55,8 @@ static void serve(Proxy *proxy) {
   size_t route_count = proxy->routes.count;
   MeshSocket *relays = sockets + route_count, *players = relays + 2 * proxy->relay_count;
   int wait = (int)(REFRESH_INTERVAL / MILLISECOND);
-  for (size_t i = 0; i < route_count; i++) sockets[i] = (MeshSocket){proxy->routes.list[i].listener, !proxy->accept_failed, false};
+  for (size_t i = 0; i < route_count; i++)
+    sockets[i] = (MeshSocket){proxy->routes.list[i].listener, !proxy->accept_failed, false};
   for (size_t i = 0; i < proxy->relay_count; i++) {
     int limit = relay_interests(&proxy->relays[i], relays + 2 * i);
     if (limit < wait) wait = limit;
@@ -85,7 +92,8 @@ static void refresh(Proxy *proxy) {
     if (status.state >= MESH_TRANSFER) continue;
     player_log_status(&proxy->players[i], &status);
     if (i == 0 && status.door_host != 0) memory_update(&proxy->memory, proxy->settings, status.door, proxy->client);
-    if (playing++ == 0 || status.state > worst.state || (status.state == worst.state && status.quality > worst.quality)) {
+    if (playing++ == 0 || status.state > worst.state ||
+        (status.state == worst.state && status.quality > worst.quality)) {
       worst = status;
     }
   }
@@ -115,7 +123,8 @@ int run_proxy(const Settings *settings, MeshClient *client) {
   display_say(MESH_INFO, "Listening on %s for the server %s:%u. Start the game, and keep mesh-connect running.",
               mc_address_text(proxy->routes.list[0].local).text, settings->server_name, settings->server_port);
   display_contact(proxy->memory.contact);
-  if (settings->key_count == 0) display_say(MESH_WARNING, "No operator_key is set, so files are not checked and maps are not fetched.");
+  if (settings->key_count == 0)
+    display_say(MESH_WARNING, "No operator_key is set, so files are not checked and maps are not fetched.");
 
   while (!system_stop_requested()) {
     serve(proxy);

@@ -26,7 +26,8 @@ static void connect_next(Relay *relay, const char *cause) {
   }
   relay->phase = RELAY_OPEN;
   if (relay->tried == 0) {
-    display_say(MESH_ERROR, "Cannot find the server %s. Check the name and your internet connection.", relay->resolver->name);
+    display_say(MESH_ERROR, "Cannot find the server %s. Check the name and your internet connection.",
+                relay->resolver->name);
   } else {
     display_say(MESH_ERROR, "Cannot reach the %s at %s: %s.", server_name(relay),
                 mc_address_text(relay->addresses.list[relay->tried - 1]).text, cause);

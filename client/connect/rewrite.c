@@ -29,7 +29,8 @@ static const Packet PACKETS[] = {
 
 Rewriter rewriter_new(Service service, Redirect redirect, void *context) {
   /* The char-server starts with the bare account id. */
-  return (Rewriter){.service = service, .redirect = redirect, .context = context, .passing = service == SERVICE_CHAR ? 4 : 0};
+  return (Rewriter){
+      .service = service, .redirect = redirect, .context = context, .passing = service == SERVICE_CHAR ? 4 : 0};
 }
 
 static const Packet *find_packet(Service service, uint16_t id) {
@@ -49,7 +50,8 @@ static void replace_addresses(const Rewriter *rewriter, const Packet *packet, ui
     rewriter->redirect(rewriter->context, packet->from == SERVICE_LOGIN ? SERVICE_CHAR : SERVICE_MAP, &address);
     mc_put_address(bytes + at, address);
     /* A host name would take precedence over the address. */
-    if (packet->host_name && !mc_same_address(address, original)) memset(bytes + at + packet->host_name, 0, HOST_NAME_SIZE);
+    if (packet->host_name && !mc_same_address(address, original))
+      memset(bytes + at + packet->host_name, 0, HOST_NAME_SIZE);
   }
 }
 
@@ -89,7 +91,8 @@ void rewriter_from_server(Rewriter *rewriter, const uint8_t *bytes, size_t size,
 /* Both protocols alternate between request and reply, so the server's next byte starts a packet. A keep-alive can make
  * that guess wrong; the choice of a character then corrects it. */
 void rewriter_from_game(Rewriter *rewriter, const uint8_t *bytes, size_t size) {
-  if (rewriter->was_lost && size >= 2 && bytes[0] == SELECT_CHAR && bytes[1] == 0) rewriter->passing = rewriter->held.size;
+  if (rewriter->was_lost && size >= 2 && bytes[0] == SELECT_CHAR && bytes[1] == 0)
+    rewriter->passing = rewriter->held.size;
   rewriter->is_lost = false;
 }
 

@@ -35,7 +35,8 @@ void routes_redirect(void *context, Service service, MeshAddress *address) {
   Routes *routes = context;
   Route *route = NULL;
   for (size_t i = 1; i < routes->count; i++) {
-    if (routes->list[i].service == service && mc_same_address(routes->list[i].remote, *address)) route = &routes->list[i];
+    if (routes->list[i].service == service && mc_same_address(routes->list[i].remote, *address))
+      route = &routes->list[i];
   }
   if (!route) route = add(routes, service, *address);
   if (!route) {

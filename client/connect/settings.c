@@ -36,7 +36,8 @@ static bool set_server(Settings *settings, const char *value) {
   }
   /* The system's resolver would read leading zeros as octal. */
   if (is_numeric) {
-    snprintf(settings->server_name, HOST_NAME_LIMIT, "%u.%u.%u.%u", address.ip[0], address.ip[1], address.ip[2], address.ip[3]);
+    snprintf(settings->server_name, HOST_NAME_LIMIT, "%u.%u.%u.%u", address.ip[0], address.ip[1], address.ip[2],
+             address.ip[3]);
   } else {
     snprintf(settings->server_name, HOST_NAME_LIMIT, "%.*s", (int)length, value);
   }
@@ -50,7 +51,8 @@ static bool set_listen(Settings *settings, const char *value) {
     return true;
   }
   if (mesh_address_parse(value, &settings->listen) && settings->listen.ip[0] == 127) return true;
-  return refuse(settings, "listen is '%.100s', but must be a loopback address and a port, such as 127.0.0.1:6900", value);
+  return refuse(settings, "listen is '%.100s', but must be a loopback address and a port, such as 127.0.0.1:6900",
+                value);
 }
 
 static bool add_key(Settings *settings, const char *value) {
@@ -62,7 +64,8 @@ static bool add_key(Settings *settings, const char *value) {
   for (size_t i = 0; i < settings->key_count; i++) {
     if (memcmp(settings->keys + i * MESH_KEY_SIZE, key, sizeof key) == 0) return true;
   }
-  if (settings->key_count == MESH_KEY_LIMIT) return refuse(settings, "there are more than %d operator keys", MESH_KEY_LIMIT);
+  if (settings->key_count == MESH_KEY_LIMIT)
+    return refuse(settings, "there are more than %d operator keys", MESH_KEY_LIMIT);
   memcpy(settings->keys + settings->key_count++ * MESH_KEY_SIZE, key, sizeof key);
   return true;
 }
@@ -79,7 +82,8 @@ static size_t find_key(const char *key) {
   size_t index = 0;
   for (; index < KEY_COUNT; index++) {
     size_t at = 0;
-    while (key[at] && (key[at] == '-' || key[at] == ' ' ? '_' : tolower((unsigned char)key[at])) == KEYS[index][at]) at++;
+    while (key[at] && (key[at] == '-' || key[at] == ' ' ? '_' : tolower((unsigned char)key[at])) == KEYS[index][at])
+      at++;
     if (!key[at] && !KEYS[index][at]) break;
   }
   return index;
@@ -134,7 +138,8 @@ static bool parse_line(Settings *settings, char *line, const char *base, const c
   size_t index = find_key(key);
   if (index == KEY_COUNT || index == OPERATOR_KEY) return settings_set(settings, key, value, base);
   if (seen[index] && strcmp(seen[index], value) != 0) {
-    return refuse(settings, "%s is set twice, to '%.100s' and to '%.100s'. Delete one line", KEYS[index], seen[index], value);
+    return refuse(settings, "%s is set twice, to '%.100s' and to '%.100s'. Delete one line", KEYS[index], seen[index],
+                  value);
   }
   seen[index] = value;
   return (index == LISTEN && !*value) || settings_set(settings, key, value, base);

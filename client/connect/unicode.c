@@ -21,7 +21,8 @@ bool unicode_decode(Reader file, Buffer *text) {
   if (big_endian || (first == 0xff && second == 0xfe) || second == 0) {
     while (file.left > 0 && !file.failed) {
       uint32_t code = read_unit(&file, big_endian);
-      if (code >= 0xd800 && code < 0xdc00) code = 0x10000 + ((code & 0x3ff) << 10 | (read_unit(&file, big_endian) & 0x3ff));
+      if (code >= 0xd800 && code < 0xdc00)
+        code = 0x10000 + ((code & 0x3ff) << 10 | (read_unit(&file, big_endian) & 0x3ff));
       append_character(text, code);
     }
   } else {

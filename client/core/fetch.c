@@ -19,7 +19,8 @@ void mc_fetch_reject(Fetch *fetch, uint64_t host, uint64_t now) {
   fetch->due_at = now + fetch->failures++ * SECOND;
 }
 
-/* A download on the main tunnel delays play, so that is used only when no spare is coming, or the spare answered badly. */
+/* A download on the main tunnel delays play, so that is used only when no spare is coming, or the spare answered badly.
+ */
 static Tunnel *choose(const Fetch *fetch, const Session *session, uint64_t now) {
   Tunnel *main = mc_pool_find(&session->pool, ROLE_MAIN), *spare = mc_pool_find(&session->pool, ROLE_SPARE);
   if (spare && !spare->fetching && (spare->host != fetch->bad_host || main->fetching)) return spare;

@@ -20,7 +20,8 @@ Tunnel *mc_pool_find(const Pool *pool, Role role) {
 Tunnel *mc_pool_open(Pool *pool, Role role, MeshAddress address, uint64_t now) {
   Tunnel *tunnel = mc_pool_find(pool, ROLE_FREE);
   assert(tunnel);
-  *tunnel = (Tunnel){.role = role, .serial = ++pool->last_serial, .address = address, .opened_at = now, .heard_at = now};
+  *tunnel =
+      (Tunnel){.role = role, .serial = ++pool->last_serial, .address = address, .opened_at = now, .heard_at = now};
   return tunnel;
 }
 
@@ -89,7 +90,9 @@ void mc_pool_close_all(Pool *pool, Role role) {
   for (Tunnel *tunnel; (tunnel = mc_pool_find(pool, role));) mc_tunnel_close(tunnel);
 }
 
-bool mc_pool_awaits_answer(const Pool *pool) { return mc_pool_find(pool, ROLE_CANDIDATE) || mc_pool_find(pool, ROLE_STALLED); }
+bool mc_pool_awaits_answer(const Pool *pool) {
+  return mc_pool_find(pool, ROLE_CANDIDATE) || mc_pool_find(pool, ROLE_STALLED);
+}
 
 void mc_pool_failed(Pool *pool, Tunnel *tunnel, uint64_t now) {
   count_failure(pool, tunnel, now);

@@ -288,7 +288,8 @@ static void read_frames(Session *session, Tunnel *tunnel, uint64_t now) {
   Frame frame;
   DecodeResult result;
   while ((result = mc_frame_decode(&input, &frame)) != DECODE_INCOMPLETE) {
-    const char *fault = result == DECODE_FRAME ? handle_frame(session, tunnel, &frame, now) : "it sent a malformed frame";
+    const char *fault =
+        result == DECODE_FRAME ? handle_frame(session, tunnel, &frame, now) : "it sent a malformed frame";
     if (fault) mc_session_disconnected(session, tunnel, fault, now);
     if (tunnel->serial != serial) return;
   }

@@ -40,7 +40,8 @@ void mc_stream_write_resume(const Stream *stream, const uint8_t challenge[CHALLE
   memcpy(message, domain, DOMAIN_SIZE);
   memcpy(message + DOMAIN_SIZE, challenge, CHALLENGE_SIZE);
   memcpy(message + DOMAIN_SIZE + CHALLENGE_SIZE, stream->ticket, stream->ticket_size);
-  crypto_sign_detached(signature, NULL, message, DOMAIN_SIZE + CHALLENGE_SIZE + stream->ticket_size, stream->secret_key);
+  crypto_sign_detached(signature, NULL, message, DOMAIN_SIZE + CHALLENGE_SIZE + stream->ticket_size,
+                       stream->secret_key);
   size_t backlog = (size_t)(stream->sent - stream->acknowledged);
   mc_write_resume(out, mc_reader(stream->ticket, stream->ticket_size), signature, stream->received,
                   mc_reader(mc_buffer_bytes(&stream->history) + stream->history.size - backlog, backlog));

@@ -30,7 +30,9 @@ void mc_tunnel_pong(Tunnel *tunnel, uint64_t token, uint64_t now) {
   if (sample < tunnel->best_round_trip) tunnel->best_round_trip = sample;
 }
 
-bool mc_tunnel_awaits_answer(const Tunnel *tunnel) { return tunnel->role == ROLE_CANDIDATE || tunnel->role == ROLE_STALLED; }
+bool mc_tunnel_awaits_answer(const Tunnel *tunnel) {
+  return tunnel->role == ROLE_CANDIDATE || tunnel->role == ROLE_STALLED;
+}
 bool mc_tunnel_is_measured(const Tunnel *tunnel) { return tunnel->pongs >= MEASURING_PINGS; }
 
 void mc_tunnel_ping(Tunnel *tunnel, bool in_session, uint64_t now) {

@@ -158,7 +158,8 @@ typedef enum {
 /* Returns NULL if the client has no catalogue that lists files, or without memory. */
 MESH_API MeshFileCheck *mesh_file_check_new(const MeshClient *client, const char *game_dir);
 MESH_API void mesh_file_check_free(MeshFileCheck *check);
-/* Opens one file or hashes 64 KiB, and returns false when all are done. It may run on another thread than the client. */
+/* Opens one file or hashes 64 KiB, and returns false when all are done. It may run on another thread than the client.
+ */
 MESH_API bool mesh_file_check_step(MeshFileCheck *check);
 /* Starts again, skipping intact files whose size and time are unchanged. Returns false if the client's world now lists
  * other files, which need a new check. */

@@ -3,6 +3,7 @@
 #define MESHCLIENT_HPP
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -38,11 +39,11 @@ public:
   bool handleMapTransfer() {
     const MeshStatus now = status();
     if (now.state != MESH_TRANSFER) return false;
-    uint8_t bytes[4096];
-    while (size_t size = mesh_connection_receive(connection_.get(), bytes, sizeof bytes)) {
-      unread_.insert(unread_.end(), bytes, bytes + size);
+    uint8_t bytes[MESH_TRANSFER_PACKET_LIMIT];
+    while (size_t size = mesh_connection_receive(connection(), bytes, sizeof bytes)) {
+      std::copy_n(bytes, size, std::back_inserter(unread_));
     }
-    unread_.insert(unread_.end(), bytes, bytes + mesh_connection_transfer_packet(connection_.get(), now.door, bytes));
+    std::copy_n(bytes, mesh_connection_transfer_packet(connection(), now.door, bytes), std::back_inserter(unread_));
     return open(now.door);
   }
 

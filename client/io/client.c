@@ -66,7 +66,8 @@ static Acceptance adopt_world(MeshClient *client, const uint8_t root[HASH_SIZE],
     return OBJECT_REJECTED;
   }
   if (world.mark.version > newest) {
-    mc_cache_note_version(&client->cache, client->keys + world.signer * MESH_KEY_SIZE, world.network, world.mark.version);
+    mc_cache_note_version(&client->cache, client->keys + world.signer * MESH_KEY_SIZE, world.network,
+                          world.mark.version);
   }
   mc_world_free(&client->world);
   client->world = world;

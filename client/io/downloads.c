@@ -42,7 +42,8 @@ static void give_up(Downloads *downloads, uint64_t now) {
   if (downloads->fetch.name.type == OBJECT_MAP) {
     mc_log(log, MESH_WARNING, "Could not fetch map %s. Play is not affected.", downloads->fetched_map.name);
   } else if (downloads->was_untrusted) {
-    mc_log(log, MESH_ERROR, "The server's world is not signed by a known operator key. Ask the operator for the current key.");
+    mc_log(log, MESH_ERROR,
+           "The server's world is not signed by a known operator key. Ask the operator for the current key.");
   } else {
     mc_log(log, MESH_WARNING, "Could not fetch the server's world. Trying again in 5 minutes.");
     downloads->retry_settled_at = now + WORLD_RETRY_INTERVAL;

@@ -95,7 +95,9 @@ static void match_case(char *path, size_t root_length) {
   }
 }
 
-static MeshFileState absence(void) { return errno == ENOENT || errno == ENOTDIR ? MESH_FILE_MISSING : MESH_FILE_UNREADABLE; }
+static MeshFileState absence(void) {
+  return errno == ENOENT || errno == ENOTDIR ? MESH_FILE_MISSING : MESH_FILE_UNREADABLE;
+}
 
 /* Returns MESH_FILE_UNCHECKED once the file is open for hashing. */
 static MeshFileState open_next(MeshFileCheck *check, CheckedFile *file) {

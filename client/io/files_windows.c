@@ -33,7 +33,8 @@ static bool narrow(const wchar_t *wide, char path[PATH_LIMIT]) {
 
 static bool failure(void) {
   DWORD error = GetLastError();
-  errno = error == ERROR_FILE_NOT_FOUND || error == ERROR_PATH_NOT_FOUND || error == ERROR_INVALID_NAME ? ENOENT : EACCES;
+  errno =
+      error == ERROR_FILE_NOT_FOUND || error == ERROR_PATH_NOT_FOUND || error == ERROR_INVALID_NAME ? ENOENT : EACCES;
   return false;
 }
 

@@ -24,7 +24,8 @@ uint64_t mc_now(void) {
   LARGE_INTEGER count, rate;
   QueryPerformanceCounter(&count);
   QueryPerformanceFrequency(&rate);
-  return 1 + (uint64_t)(count.QuadPart / rate.QuadPart * 1000000 + count.QuadPart % rate.QuadPart * 1000000 / rate.QuadPart);
+  return 1 + (uint64_t)(count.QuadPart / rate.QuadPart * 1000000 +
+                        count.QuadPart % rate.QuadPart * 1000000 / rate.QuadPart);
 }
 
 static bool configure(Native socket) {

@@ -81,7 +81,8 @@ static bool run_world(Reader input) {
   for (size_t i = 0; i < world.file_count; i++) {
     WorldFile file;
     mc_world_read_file(&files, &file);
-    assert(!files.failed && !(file.is_safe && (file.path[0] == '/' || strstr(file.path, "/../") || !strncmp(file.path, "../", 3))));
+    assert(!files.failed &&
+           !(file.is_safe && (file.path[0] == '/' || strstr(file.path, "/../") || !strncmp(file.path, "../", 3))));
   }
   bool has_catalogue = world.has_catalogue;
   mc_world_free(&world);
@@ -143,8 +144,12 @@ static bool run_rewrite(Reader input) {
   return was_called;
 }
 
-static void write_login(Buffer *sample) { APPEND(sample, "\x10\x81\0\0\x69\0\x4f\0" ZEROS_32 ZEROS_8 "\0\0\0\1\2\3\4\5\6" ZEROS_32); }
-static void write_char(Buffer *sample) { APPEND(sample, "\x11\1\2\3\4\x6b\0\5\0\0\x71\0\1\0\0\0prontera" ZEROS_8 "\1\2\3\4\5\6"); }
+static void write_login(Buffer *sample) {
+  APPEND(sample, "\x10\x81\0\0\x69\0\x4f\0" ZEROS_32 ZEROS_8 "\0\0\0\1\2\3\4\5\6" ZEROS_32);
+}
+static void write_char(Buffer *sample) {
+  APPEND(sample, "\x11\1\2\3\4\x6b\0\5\0\0\x71\0\1\0\0\0prontera" ZEROS_8 "\1\2\3\4\5\6");
+}
 
 static bool run_settings(Reader input) {
   static Settings settings;
@@ -155,8 +160,9 @@ static bool run_settings(Reader input) {
 }
 
 static void write_settings(Buffer *sample) {
-  APPEND(sample, "\xef\xbb\xbfserver: a.example:6900 # note\r\nlisten: 127.0.0.1:1\ngame_dir: \"C:\\RO\"\noperator_key: "
-                 "0000000000000000000000000000000000000000000000000000000000000000\n");
+  APPEND(sample,
+         "\xef\xbb\xbfserver: a.example:6900 # note\r\nlisten: 127.0.0.1:1\ngame_dir: \"C:\\RO\"\noperator_key: "
+         "0000000000000000000000000000000000000000000000000000000000000000\n");
 }
 
 const FuzzTarget FUZZ_TARGETS[] = {{"frames", run_frames, write_frames},

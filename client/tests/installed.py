@@ -5,7 +5,7 @@ import sys
 import tempfile
 
 from fakes import Mesh
-from harness import PATIENCE, wait_for
+from game import PATIENCE, wait_for
 from world import OPERATOR, World
 
 
@@ -30,11 +30,15 @@ def the_example_resumes_and_follows_a_transfer(mesh, example):
 def the_class_moves_reports_and_reads_a_map(mesh, mover):
     with tempfile.TemporaryDirectory() as cache:
         command = [mover, f"127.0.0.1:{mesh.doors[0].port}", str(mesh.doors[2].host), cache]
-        output = subprocess.run(command, input=OPERATOR.key, stdout=subprocess.PIPE, timeout=PATIENCE, check=True).stdout
+        output = subprocess.run(
+            command, input=OPERATOR.key, stdout=subprocess.PIPE, timeout=PATIENCE, check=True
+        ).stdout
     assert output == b"200 150" and mesh.sessions[0].tunnel.door is mesh.doors[2]
     wait_for(lambda: mesh.sessions[0].has_said_bye and mesh.reports[-1][3] == 1)
 
 
-for test, program in zip((the_example_resumes_and_follows_a_transfer, the_class_moves_reports_and_reads_a_map), sys.argv[1:]):
+for test, program in zip(
+    (the_example_resumes_and_follows_a_transfer, the_class_moves_reports_and_reads_a_map), sys.argv[1:]
+):
     test(Mesh(World(), 3), program)
     print(f"passed: {test.__name__}")

@@ -56,7 +56,8 @@ static void resume(Model *model, ModelLink *link, Reader body) {
   memcpy(message + 13 + CHALLENGE_SIZE, body.next, 8);
   size_t acknowledged = (size_t)mc_read_number(&body, 4);
   uint8_t answer = mc_read_number(&body, 4) == model->handovers ? link->door->answer : END_REFUSED;
-  CHECK(!crypto_sign_verify_detached(mc_read_bytes(&body, 64), message, sizeof message, model->session.pool.public_key));
+  CHECK(
+      !crypto_sign_verify_detached(mc_read_bytes(&body, 64), message, sizeof message, model->session.pool.public_key));
   size_t received = (size_t)mc_read_number(&body, 8), known = model->stream.size - acknowledged;
   link->door->resumes_asked++;
   link->due_at += link->door->answer_delay;
@@ -123,7 +124,8 @@ static void step(Model *model, ModelLink *link, Tunnel *tunnel) {
   mc_buffer_append(&link->to_door, mc_buffer_bytes(&tunnel->out), tunnel->out.size);
   mc_buffer_consume(&tunnel->out, tunnel->out.size);
   run_door(model, link);
-  if (link->to_client.size == 0 || model->now < link->due_at || !mc_session_wants_input(&model->session, tunnel)) return;
+  if (link->to_client.size == 0 || model->now < link->due_at || !mc_session_wants_input(&model->session, tunnel))
+    return;
   size_t size = model->splits_frames ? 1 + check_random((uint32_t)link->to_client.size) : link->to_client.size;
   mc_session_input(&model->session, tunnel, mc_buffer_bytes(&link->to_client), size, model->now);
   mc_buffer_consume(&link->to_client, size);
@@ -149,7 +151,9 @@ static bool holds(const Buffer *buffer, Reader bytes) {
   return buffer->size == bytes.left && memcmp(mc_buffer_bytes(buffer), bytes.next, bytes.left) == 0;
 }
 
-bool model_echoed(const Model *model, Reader bytes) { return holds(&model->stream, bytes) && holds(&model->session.inbox, bytes); }
+bool model_echoed(const Model *model, Reader bytes) {
+  return holds(&model->stream, bytes) && holds(&model->session.inbox, bytes);
+}
 
 bool model_has_valid_ticket(const Model *model) {
   Reader handovers = mc_reader(model->session.stream.ticket + 4, 4);

@@ -10,7 +10,8 @@ int main(int, char **arguments) {
   options.cache_dir = arguments[3];
   const uint64_t host = std::stoull(arguments[2]);
   P2PConnection connection(options);
-  if (connection.connectToHost(host) || !connection.connectToHost(arguments[1]) || connection.send("login", 5) != 5) return 1;
+  if (connection.connectToHost(host) || !connection.connectToHost(arguments[1]) || connection.send("login", 5) != 5)
+    return 1;
 
   std::vector<uint8_t> cells(MESH_MAP_CELL_LIMIT);
   uint16_t width, height;

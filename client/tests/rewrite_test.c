@@ -43,7 +43,8 @@ static void check_all_splits(Streams *streams, Service service, size_t reply_at,
       if (at == reply_at) rewriter_from_game(&rewriter, (const uint8_t *)"\x66\0\0", 3);
       rewriter_from_server(&rewriter, mc_buffer_bytes(&streams->original) + at, size, &out);
     }
-    CHECK(out.size == streams->expected.size && !memcmp(mc_buffer_bytes(&out), mc_buffer_bytes(&streams->expected), out.size));
+    CHECK(out.size == streams->expected.size &&
+          !memcmp(mc_buffer_bytes(&out), mc_buffer_bytes(&streams->expected), out.size));
     CHECK(rewriter.unknown == unknown);
     rewriter_finish(&rewriter, &out);
     mc_buffer_free(&out);

@@ -14,7 +14,7 @@ import traceback
 from pathlib import Path
 
 from fakes import OldDoor, read, unpack_address
-from harness import PATIENCE, Scene, connect, echo, wait_for
+from game import PATIENCE, Scene, connect, echo, wait_for
 from world import MAPS, Operator, World
 
 FILES = {"data.grf": random.Random(1).randbytes(300_000), "System/é item.lub": b"items", "empty": b""}
@@ -231,7 +231,9 @@ def test_checks_nothing_outside_the_game_folder(scene):
         (game / "up").symlink_to("..")
         unsafe += ["link", "up/secret"]
     os.mkfifo(game / "pipe")
-    mesh = scene.serve(World(files=dict.fromkeys(unsafe, b"secret") | {"data.grf": b"grf", "pipe": b"x"}, contact="\x1b[2Jé"))
+    mesh = scene.serve(
+        World(files=dict.fromkeys(unsafe, b"secret") | {"data.grf": b"grf", "pipe": b"x"}, contact="\x1b[2Jé")
+    )
     status, output = scene.run("--check", f"--door=127.0.0.1:{mesh.doors[0].port}", "--game-dir", str(game))
     assert status == 1 and output.count("leads outside") == len(unsafe) and "Support: ?[2Jé" in output
     assert f"failed for {len(unsafe) + 1} of {len(unsafe) + 2}" in output

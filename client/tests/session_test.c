@@ -110,7 +110,8 @@ TEST(waits_for_a_late_answer_that_has_used_up_the_ticket) {
   model.doors[0].is_dead = true;
   model_send(&model, " step");
   model_run(&model, 6200);
-  CHECK(model.doors[3].resumes_asked == 1 && model_echoed(&model, TEXT("login step")) && model_status(&model).door_host == 3);
+  CHECK(model.doors[3].resumes_asked == 1 && model_echoed(&model, TEXT("login step")) &&
+        model_status(&model).door_host == 3);
 }
 
 TEST(survives_an_outage_of_its_own_network) {

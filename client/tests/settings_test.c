@@ -18,7 +18,8 @@ TEST(reads_settings_as_people_save_them) {
   CHECK(parse(TEXT("\xef\xbb\xbf// note\r\n\r\n  Server :\xc2\xa0play.example.org:6901 # ours\r# note\n"
                    "operator_key: " KEY "\t\nOperator-Key = '" KEY "'\nlisten:localhost:7000\n"
                    "game_dir: \"C:\\Tom's RO #2\" // quoted\ncache_dir: RO#2/cache\x1a")));
-  CHECK(!strcmp(settings.server_name, "play.example.org") && settings.server_port == 6901 && settings.listen.port == 7000);
+  CHECK(!strcmp(settings.server_name, "play.example.org") && settings.server_port == 6901 &&
+        settings.listen.port == 7000);
   CHECK(settings.key_count == 1 && settings.keys[31] == 0x1f);
   CHECK(!strcmp(settings.game_dir, "C:\\Tom's RO #2") && !strcmp(settings.cache_dir, "base/RO#2/cache"));
   CHECK(parse(TEXT("server: 127.000.000.010:1\ngame_dir:\nlisten:\ncache_dir: //host/share")));
@@ -44,7 +45,8 @@ TEST(names_the_line_and_the_fault) {
   CHECK(refuses(TEXT("server: :1"), "and a port") && refuses(TEXT("server: 1.2.3:1"), "and a port"));
   CHECK(refuses(TEXT("server: a:1\nserver: b:1"), "line 2: server is set twice"));
   CHECK(refuses(TEXT("listen: 0.0.0.0:6900"), "loopback"));
-  CHECK(refuses(TEXT("operator_key: 0001"), "64 hexadecimal") && refuses(TEXT("operator_key: " KEY "00"), "64 hexadecimal"));
+  CHECK(refuses(TEXT("operator_key: 0001"), "64 hexadecimal") &&
+        refuses(TEXT("operator_key: " KEY "00"), "64 hexadecimal"));
   CHECK(refuses(TEXT("game_dir: \"C:\\RO"), "closing quote") && refuses(TEXT("My settings"), "no colon"));
   CHECK(refuses(TEXT("PK\3\4\0\0"), "not a text file"));
 }

@@ -1,4 +1,4 @@
-"""Measures what mesh-connect adds to a round trip, its memory, and what a lost door costs. Usage: bench.py PROGRAM"""
+"""Measures what mesh-connect adds to a round trip, its memory, and what a lost door costs. Usage: measure.py PROGRAM"""
 
 import hashlib
 import multiprocessing
@@ -13,7 +13,7 @@ import types
 from pathlib import Path
 
 from fakes import PREAMBLE, Server, read
-from harness import Scene, connect, echo, wait_for
+from game import Scene, connect, echo, wait_for
 from world import World
 
 PACKET = bytes(32)
@@ -55,8 +55,10 @@ def round_trips(connections, count):
 
 def print_latency(title, direct, proxied):
     for name, index in (("median", len(direct) // 2), ("p99", len(direct) * 99 // 100)):
-        print(f"{title}, {name}: direct {direct[index]:.3f} ms, mesh-connect {proxied[index]:.3f} ms, "
-              f"added {proxied[index] - direct[index]:.3f} ms")
+        print(
+            f"{title}, {name}: direct {direct[index]:.3f} ms, mesh-connect {proxied[index]:.3f} ms, "
+            f"added {proxied[index] - direct[index]:.3f} ms"
+        )
 
 
 def print_memory(title, scene):
@@ -91,7 +93,7 @@ def measure(scene, door_port):
     start = time.monotonic()
     print_latency("During the file check", *round_trips(pair, 500))
     assert "File check" not in "".join(scene.lines), "the check ended before the measurement"
-    scene.expect("File check passed")
+    assert scene.expect(r"File check (\w+)", 600)[1] == "passed"
     print(f"File check of 3 GiB in 8,192 files: {time.monotonic() - start:.1f} s")
     print_memory("After the largest file list", scene)
 
@@ -107,7 +109,9 @@ def measure(scene, door_port):
             echo(game, PACKET)
             costs.append((time.perf_counter() - start) * 1000)
             door.is_frozen = False
-        print(f"Door {'silent' if is_silent else 'closed'}: median {statistics.median(costs):.0f} ms, longest {max(costs):.0f} ms")
+        print(
+            f"Door {'silent' if is_silent else 'closed'}: median {statistics.median(costs):.0f} ms, longest {max(costs):.0f} ms"
+        )
 
     games = [scene.enter(index % 3) for index in range(18)]
     wait_for(lambda: sum(len(door.connections) for door in mesh.doors) == 2 * (len(games) + 1))

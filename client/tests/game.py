@@ -13,8 +13,8 @@ from world import OPERATOR, World
 PATIENCE = 30
 
 
-def wait_for(condition):
-    deadline = time.monotonic() + PATIENCE
+def wait_for(condition, patience=PATIENCE):
+    deadline = time.monotonic() + patience
     while not (result := condition()):
         assert time.monotonic() < deadline, "the condition never held"
         time.sleep(0.02)
@@ -65,13 +65,15 @@ class Scene:
 
     def start(self, *flags):
         self.lines = []
-        self.process = subprocess.Popen(self.command(*flags), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.process = subprocess.Popen(
+            self.command(*flags), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
         self.reader = threading.Thread(target=lambda: [self.lines.append(line) for line in self.process.stdout])
         self.reader.start()
         self.port = int(self.expect(r"Listening on 127.0.0.1:(\d+)")[1])
 
-    def expect(self, pattern):
-        return wait_for(lambda: re.search(pattern, "".join(self.lines)))
+    def expect(self, pattern, patience=PATIENCE):
+        return wait_for(lambda: re.search(pattern, "".join(self.lines)), patience)
 
     def choose(self, slot=0):
         """Logs in, and returns the map address that the game is given."""
