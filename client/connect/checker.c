@@ -3,11 +3,14 @@
 #include "connect/display.h"
 
 enum { NAMED_FILE_LIMIT = 20 };
+/* A check this short takes milliseconds, and need not wait for a busy machine to become idle. */
+enum { PROMPT_STEPS = 64 };
 
 static void run(void *context) {
   Checker *checker = context;
-  system_thread_lower_priority();
-  while (!checker->is_cancelled && mesh_file_check_step(checker->check)) continue;
+  for (uint64_t steps = 1; !checker->is_cancelled && mesh_file_check_step(checker->check); steps++) {
+    if (steps == PROMPT_STEPS) system_thread_lower_priority();
+  }
   checker->is_done = true;
 }
 
@@ -21,7 +24,8 @@ static void announce(Checker *checker) {
   checker->has_result = true;
   checker->differing = differing;
   MeshFileState state;
-  for (const char *path; (path = mesh_file_check_file(checker->check, count, &state)); count++) {
+  char path[MESH_FILE_PATH_SIZE];
+  for (; mesh_file_check_file(checker->check, count, path, &state); count++) {
     if (problems[state] && named++ < NAMED_FILE_LIMIT) display_say(MESH_WARNING, "%s %s.", path, problems[state]);
   }
   if (differing == 0) {

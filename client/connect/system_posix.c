@@ -1,8 +1,9 @@
+#define _GNU_SOURCE /* For SCHED_IDLE */
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "connect/system.h"
@@ -37,9 +38,9 @@ void system_thread_join(Thread *thread) {
 }
 
 void system_thread_lower_priority(void) {
-  /* Only Linux applies this to the thread instead of the process. */
-#ifdef __linux__
-  setpriority(PRIO_PROCESS, 0, 19);
+  /* Unlike a high nice value, this yields the processor as soon as another thread wakes. */
+#ifdef SCHED_IDLE
+  pthread_setschedparam(pthread_self(), SCHED_IDLE, &(struct sched_param){0});
 #endif
 }
 

@@ -25,7 +25,7 @@ typedef struct {
 } World;
 
 typedef struct {
-  char path[256];
+  char path[MESH_FILE_PATH_SIZE];
   bool is_safe; /* A relative path that stays in its folder on every system */
   uint64_t size;
   uint8_t hash[HASH_SIZE];

@@ -25,6 +25,7 @@ enum {
   MESH_KEY_LIMIT = 16,
   MESH_SOCKET_LIMIT = 7,
   MESH_DOOR_LIMIT = 9,
+  MESH_FILE_PATH_SIZE = 256,
   MESH_MAP_CELL_LIMIT = 512 * 512,
   MESH_TRANSFER_PACKET_LIMIT = 256
 };
@@ -164,8 +165,9 @@ MESH_API bool mesh_file_check_step(MeshFileCheck *check);
 /* Starts again, skipping intact files whose size and time are unchanged. Returns false if the client's world now lists
  * other files, which need a new check. */
 MESH_API bool mesh_file_check_restart(MeshFileCheck *check, const MeshClient *client);
-/* Returns the path of a file, or NULL after the last. */
-MESH_API const char *mesh_file_check_file(const MeshFileCheck *check, size_t index, MeshFileState *state);
+/* Gives the result for one listed file. Returns false after the last. */
+MESH_API bool mesh_file_check_file(const MeshFileCheck *check, size_t index, char path[MESH_FILE_PATH_SIZE],
+                                   MeshFileState *state);
 /* Makes a finished check part of the client's reports, and returns the number of files that are not intact. */
 MESH_API size_t mesh_file_check_report(const MeshFileCheck *check, MeshClient *client);
 

@@ -9,8 +9,7 @@
 #include "io/client.h"
 
 typedef struct {
-  char *path;
-  size_t listed_at; /* In MeshFileCheck.list */
+  uint32_t listed_at; /* In MeshFileCheck.list */
   MeshFileState state;
   int64_t modified;
 } CheckedFile;
@@ -41,18 +40,21 @@ MeshFileCheck *mesh_file_check_new(const MeshClient *client, const char *game_di
   memcpy(check->game_dir, game_dir, strlen(game_dir));
   mc_buffer_append(&check->list, mc_buffer_bytes(&world->files), world->files.size);
   check->files = check->list.failed ? NULL : calloc(world->file_count, sizeof *check->files);
-  Reader list = mc_reader(mc_buffer_bytes(&check->list), check->list.size);
-  while (check->files && check->count < world->file_count) {
-    CheckedFile *file = &check->files[check->count];
-    file->listed_at = check->list.size - list.left;
-    mc_world_read_file(&list, &check->expected);
-    file->path = strdup(check->expected.path);
-    if (!file->path) break;
-    check->count++;
+  if (!check->files) {
+    mesh_file_check_free(check);
+    return NULL;
   }
-  if (check->count == world->file_count) return check;
-  mesh_file_check_free(check);
-  return NULL;
+  Reader list = mc_reader(mc_buffer_bytes(&check->list), check->list.size);
+  for (; check->count < world->file_count; check->count++) {
+    check->files[check->count].listed_at = (uint32_t)(check->list.size - list.left);
+    mc_world_read_file(&list, &check->expected);
+  }
+  return check;
+}
+
+static void describe(const MeshFileCheck *check, const CheckedFile *file, WorldFile *description) {
+  Reader list = mc_reader(mc_buffer_bytes(&check->list) + file->listed_at, check->list.size - file->listed_at);
+  mc_world_read_file(&list, description);
 }
 
 static void close_file(MeshFileCheck *check) {
@@ -63,7 +65,6 @@ static void close_file(MeshFileCheck *check) {
 void mesh_file_check_free(MeshFileCheck *check) {
   if (!check) return;
   close_file(check);
-  for (size_t i = 0; i < check->count; i++) free(check->files[i].path);
   free(check->files);
   mc_buffer_free(&check->list);
   free(check);
@@ -103,13 +104,12 @@ static MeshFileState absence(void) {
 static MeshFileState open_next(MeshFileCheck *check, CheckedFile *file) {
   char root[PATH_LIMIT], path[PATH_LIMIT], resolved[PATH_LIMIT];
   FileFacts facts;
-  Reader list = mc_reader(mc_buffer_bytes(&check->list) + file->listed_at, check->list.size - file->listed_at);
-  mc_world_read_file(&list, &check->expected);
+  describe(check, file, &check->expected);
   if (!check->expected.is_safe) return MESH_FILE_OUTSIDE;
   if (!mc_path_resolve(check->game_dir, root)) return absence();
   size_t length = strlen(root);
   if (root[length - 1] == '/') root[--length] = '\0';
-  if (!mc_path_join(path, root, file->path)) return absence();
+  if (!mc_path_join(path, root, check->expected.path)) return absence();
   match_case(path, length);
   if (!mc_path_resolve(path, resolved)) return absence();
   if (strncmp(resolved, root, length) != 0 || resolved[length] != '/') return MESH_FILE_OUTSIDE;
@@ -163,10 +163,14 @@ bool mesh_file_check_restart(MeshFileCheck *check, const MeshClient *client) {
   return is_current(check, client);
 }
 
-const char *mesh_file_check_file(const MeshFileCheck *check, size_t index, MeshFileState *state) {
-  if (index >= check->count) return NULL;
+bool mesh_file_check_file(const MeshFileCheck *check, size_t index, char path[MESH_FILE_PATH_SIZE],
+                          MeshFileState *state) {
+  if (index >= check->count) return false;
+  WorldFile description;
+  describe(check, &check->files[index], &description);
+  memcpy(path, description.path, strlen(description.path) + 1);
   *state = check->files[index].state;
-  return check->files[index].path;
+  return true;
 }
 
 size_t mesh_file_check_report(const MeshFileCheck *check, MeshClient *client) {

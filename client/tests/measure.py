@@ -109,9 +109,8 @@ def measure(scene, door_port):
             echo(game, PACKET)
             costs.append((time.perf_counter() - start) * 1000)
             door.is_frozen = False
-        print(
-            f"Door {'silent' if is_silent else 'closed'}: median {statistics.median(costs):.0f} ms, longest {max(costs):.0f} ms"
-        )
+        title = "Door silent" if is_silent else "Door closed"
+        print(f"{title}: median {statistics.median(costs):.0f} ms, longest {max(costs):.0f} ms")
 
     games = [scene.enter(index % 3) for index in range(18)]
     wait_for(lambda: sum(len(door.connections) for door in mesh.doors) == 2 * (len(games) + 1))
