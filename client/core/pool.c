@@ -5,8 +5,10 @@
 
 static const uint64_t WELCOME_TIMEOUT = 2500 * MILLISECOND; /* Allows for one lost SYN. */
 static const uint64_t PROBE_TIMEOUT = 6 * SECOND;
+static const uint64_t SECOND_PROBE_DELAY = 250 * MILLISECOND;
 static const uint64_t MEASURE_INTERVAL = 600 * SECOND;
 static const uint64_t RETRY_LIMIT = 16 * SECOND;
+enum { STALLED_LIMIT = 2 };
 
 Tunnel *mc_pool_find(const Pool *pool, Role role) {
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
@@ -18,7 +20,8 @@ Tunnel *mc_pool_find(const Pool *pool, Role role) {
 Tunnel *mc_pool_open(Pool *pool, Role role, MeshAddress address, uint64_t now) {
   Tunnel *tunnel = mc_pool_find(pool, ROLE_FREE);
   assert(tunnel);
-  *tunnel = (Tunnel){.role = role, .serial = ++pool->last_serial, .address = address, .opened_at = now, .heard_at = now};
+  *tunnel =
+      (Tunnel){.role = role, .serial = ++pool->last_serial, .address = address, .opened_at = now, .heard_at = now};
   return tunnel;
 }
 
@@ -63,12 +66,36 @@ void mc_pool_begin_resume(Pool *pool, uint64_t now) {
       (KnownDoor){.door = {main->host, main->address, main->best_round_trip}, .failures = 1, .tried_at = now};
 }
 
-void mc_pool_failed(Pool *pool, Tunnel *tunnel, uint64_t now) {
+static void count_failure(Pool *pool, const Tunnel *tunnel, uint64_t now) {
   KnownDoor *known = find_door(pool, tunnel->host, tunnel->address);
-  if (known) {
-    known->failures++;
-    known->tried_at = now;
+  if (!known) return;
+  known->failures++;
+  known->tried_at = now;
+}
+
+void mc_pool_stall(Pool *pool, Tunnel *candidate, uint64_t now) {
+  Tunnel *oldest = NULL;
+  size_t count = 0;
+  for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
+    Tunnel *tunnel = &pool->tunnels[i];
+    if (tunnel->role != ROLE_STALLED) continue;
+    if (count++ == 0 || tunnel->heard_at < oldest->heard_at) oldest = tunnel;
   }
+  if (count == STALLED_LIMIT) mc_tunnel_close(oldest);
+  candidate->role = ROLE_STALLED;
+  count_failure(pool, candidate, now);
+}
+
+void mc_pool_close_all(Pool *pool, Role role) {
+  for (Tunnel *tunnel; (tunnel = mc_pool_find(pool, role));) mc_tunnel_close(tunnel);
+}
+
+bool mc_pool_awaits_answer(const Pool *pool) {
+  return mc_pool_find(pool, ROLE_CANDIDATE) || mc_pool_find(pool, ROLE_STALLED);
+}
+
+void mc_pool_failed(Pool *pool, Tunnel *tunnel, uint64_t now) {
+  count_failure(pool, tunnel, now);
   if (tunnel->host == pool->wanted_host) pool->wanted_host = 0;
   mc_tunnel_close(tunnel);
 }
@@ -127,7 +154,7 @@ static void tend(Pool *pool, Tunnel *tunnel, bool urgent, uint64_t now) {
 static bool is_in_use(const Pool *pool, const MeshDoor *door, bool urgent) {
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
     const Tunnel *tunnel = &pool->tunnels[i];
-    if (tunnel->role == ROLE_FREE || tunnel->host != door->host) continue;
+    if (tunnel->role == ROLE_FREE || tunnel->role == ROLE_STALLED || tunnel->host != door->host) continue;
     if (tunnel->role == ROLE_MAIN ? !urgent : tunnel->role == ROLE_CANDIDATE) return true;
     if (tunnel->role != ROLE_MAIN && mc_same_address(tunnel->address, door->address)) return true;
   }
@@ -141,17 +168,21 @@ static bool is_due(const Pool *pool, const KnownDoor *known, bool has_spare, boo
   return now - known->tried_at >= mc_min(wait, RETRY_LIMIT);
 }
 
-/* Lower is better. */
+/* Lower is better. A door that has failed gets its turn once the others have declined a few times. */
 static uint64_t rank(const Pool *pool, const KnownDoor *known) {
   uint64_t round_trip = known->door.round_trip_us ? known->door.round_trip_us : UINT32_MAX;
-  return (uint64_t)(known->door.host != pool->wanted_host) << 48 | mc_min(known->failures, 255) << 40 |
-         mc_min(known->declines, 255) << 32 | round_trip;
+  uint64_t setbacks = mc_min(3 * (uint64_t)known->failures + known->declines, UINT16_MAX);
+  return (uint64_t)(known->door.host != pool->wanted_host) << 48 | setbacks << 32 | round_trip;
 }
 
 static void open_probe(Pool *pool, bool urgent, uint64_t now) {
   bool has_spare = mc_pool_find(pool, ROLE_SPARE) != NULL;
   size_t probes = 0;
-  for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) probes += pool->tunnels[i].role == ROLE_PROBE;
+  for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) {
+    if (pool->tunnels[i].role != ROLE_PROBE) continue;
+    if (now - pool->tunnels[i].opened_at < SECOND_PROBE_DELAY) return;
+    probes++;
+  }
   /* Doors limit connections per address, and players may share one. A second probe keeps an address that never answers
    * from delaying a resume. */
   size_t allowed = !urgent ? 1 : has_spare ? 0 : mc_pool_find(pool, ROLE_CANDIDATE) ? 1 : 2;

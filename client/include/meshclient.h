@@ -23,8 +23,9 @@ extern "C" {
 enum {
   MESH_KEY_SIZE = 32,
   MESH_KEY_LIMIT = 16,
-  MESH_SOCKET_LIMIT = 5,
+  MESH_SOCKET_LIMIT = 7,
   MESH_DOOR_LIMIT = 9,
+  MESH_FILE_PATH_SIZE = 256,
   MESH_MAP_CELL_LIMIT = 512 * 512,
   MESH_TRANSFER_PACKET_LIMIT = 256
 };
@@ -158,13 +159,15 @@ typedef enum {
 /* Returns NULL if the client has no catalogue that lists files, or without memory. */
 MESH_API MeshFileCheck *mesh_file_check_new(const MeshClient *client, const char *game_dir);
 MESH_API void mesh_file_check_free(MeshFileCheck *check);
-/* Opens one file or hashes 64 KiB, and returns false when all are done. It may run on another thread than the client. */
+/* Opens one file or hashes 64 KiB, and returns false when all are done. It may run on another thread than the client.
+ */
 MESH_API bool mesh_file_check_step(MeshFileCheck *check);
 /* Starts again, skipping intact files whose size and time are unchanged. Returns false if the client's world now lists
  * other files, which need a new check. */
 MESH_API bool mesh_file_check_restart(MeshFileCheck *check, const MeshClient *client);
-/* Returns the path of a file, or NULL after the last. */
-MESH_API const char *mesh_file_check_file(const MeshFileCheck *check, size_t index, MeshFileState *state);
+/* Gives the result for one listed file. Returns false after the last. */
+MESH_API bool mesh_file_check_file(const MeshFileCheck *check, size_t index, char path[MESH_FILE_PATH_SIZE],
+                                   MeshFileState *state);
 /* Makes a finished check part of the client's reports, and returns the number of files that are not intact. */
 MESH_API size_t mesh_file_check_report(const MeshFileCheck *check, MeshClient *client);
 
