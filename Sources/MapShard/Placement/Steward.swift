@@ -136,8 +136,8 @@ package struct Steward: Sendable {
     makeVoluntaryMoves(&draft, view, plan, &moves, now, &decision)
     if decision.actions.contains(where: { $0.plan == plan }) { nextPlan &+= 1 }
     decision.placement = draft.placement
-    // Successors follow from the owners as they are, or they would change with every round in which a move is put off.
-    for move in draft.moves where [.placement, .cap].contains(move.reason) && openMoves[move.shard] == nil {
+    // Successors follow from the owners as they are, or they would change whenever a move is asked for or put off.
+    for move in draft.moves where [.placement, .cap, .relief].contains(move.reason) {
       if let row = draft.row(of: move.shard) { draft.stay(row) }
     }
     tell(draft, view, &decision)
