@@ -15,6 +15,7 @@ package struct Settings: Sendable {
   package var bridge = Bridge()
   package var supervisor = Supervisor()
   package var firewall: FirewallOptions = FirewallOptions()
+  package var clients: ClientOptions = ClientOptions()
 
   package init() {}
 

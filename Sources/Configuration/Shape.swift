@@ -20,14 +20,14 @@ enum Shape: Sendable {
   case word(mayBeEmpty: Bool, limit: Int)
   case shards
   case database
-  /// Lists like `paths`, of rAthena group ids and of `CustomFrameRule`s.
-  case groups, frameRules
+  /// Lists like `paths`, of rAthena group ids, of `CustomFrameRule`s and of addresses or networks.
+  case groups, frameRules, ranges
 
   /// Nil for a single value.
   var listLimit: Int? {
     switch self {
     case .paths(let limit): limit
-    case .groups, .frameRules: 256
+    case .groups, .frameRules, .ranges: 256
     default: nil
     }
   }
@@ -81,7 +81,7 @@ extension Shape {
     case .endpoint: .text(try readTextual(text, as: HostAndPort.self, .badAddress))
     case .doorOrNone: .text(try readDoor(text))
     case .path(let mayBeEmpty, let limit): .text(try readPath(text, mayBeEmpty: mayBeEmpty, limit: limit))
-    case .paths, .groups, .frameRules: .texts([text])
+    case .paths, .groups, .frameRules, .ranges: .texts([text])
     case .word(let mayBeEmpty, let limit): .text(try readWord(text, mayBeEmpty: mayBeEmpty, limit: limit))
     case .shards: .text(try readShards(text))
     case .database: .text(try readDatabase(text))
@@ -255,6 +255,8 @@ extension Shape {
   private func readElement(_ text: String) throws(Mistake) -> String {
     switch self {
     case .groups: return String(try readNumber(text, .count, 0...Int(Int32.max)))
+    case .ranges where !ClientOptions.isRange(text):
+      throw Mistake(code: .badAddress, text: "`\(Printable.text(text))` is not an address or network", help: "write \(wanted)")
     case .frameRules where CustomFrameRule(text) == nil:
       throw Mistake(code: .unknownChoice, text: "`\(Printable.text(text))` is not a frame rule", help: "write \(wanted)")
     default: return text
@@ -368,6 +370,7 @@ extension Shape {
     case .word(let mayBeEmpty, let limit):
       "up to \(limit) letters, digits, `_`, `-` or `.`" + (mayBeEmpty ? ", or `\"\"` for none" : "")
     case .shards: "`auto N` (N from 1 to \(ShardRule.shardLimit)), `per-map` or the path of a file"
+    case .ranges: "a list of addresses or networks, as in `[192.0.2.7, 198.51.100.0/24]`"
     case .groups: "a list of group ids, as in `[0, 5]`"
     case .frameRules: "a list as in `[0x30b0, \"0x30b1 account 4\", \"0x30b2 character 2\"]`"
     case .database: "`sqlite` or `mariadb://HOST/NAME`"

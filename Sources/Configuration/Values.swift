@@ -82,6 +82,7 @@ extension SecurityLevel: SettingValue {}
 extension LockedMemory: SettingValue {}
 extension SandboxPolicy: SettingValue {}
 extension FirewallOptions.Response: SettingValue {}
+extension ClientOptions.Response: SettingValue {}
 extension NetworkProfile: SettingValue {}
 extension LogFormat: SettingValue {}
 extension DoorPreference: SettingValue {}

@@ -22,14 +22,21 @@ package enum BridgeRequest: Hashable, Sendable {
   case drills
   /// Every day at this minute of the day by the bridge's clock; `nil`: no more. -> `DrillsReply`
   case scheduleDrill(minute: Int?)
+  /// Of the whole mesh, or about one account id or address. -> `ClientsReply`
+  case clients(about: String?)
+  /// -> `ClientsReply` about the account id or address
+  case blockClient(String, seconds: Int)
+  /// -> `ClientsReply` about the account id or address
+  case unblockClient(String)
 
   /// Most players of one answer: a node must not stand still for its screens.
   package static let playersLimit = 500
+  package static let blockSeconds: ClosedRange<Int> = 1...86_400
 
   package var changesSomething: Bool {
     switch self {
-    case .drill, .scheduleDrill: true
-    case .status, .frames, .queue, .logs, .calls, .players, .player, .drills: false
+    case .drill, .scheduleDrill, .blockClient, .unblockClient: true
+    case .status, .frames, .queue, .logs, .calls, .players, .player, .drills, .clients: false
     }
   }
 
@@ -45,6 +52,9 @@ package enum BridgeRequest: Hashable, Sendable {
     case .drill: "drill.run"
     case .drills: "drill.history"
     case .scheduleDrill: "drill.schedule"
+    case .clients: "clients"
+    case .blockClient: "clients.block"
+    case .unblockClient: "clients.unblock"
     }
   }
 }
@@ -56,6 +66,7 @@ extension BridgeRequest {
     var after: UInt32?
     var name: String?
     var minute: Int?
+    var seconds: Int?
   }
 
   var form: Form {
@@ -64,13 +75,15 @@ extension BridgeRequest {
     case .drill(let shard): Form(name: shard)
     case .scheduleDrill(let minute): Form(minute: minute)
     case .players(let map, let after): Form(map: map, after: after == 0 ? nil : after)
-    case .player(let name): Form(name: name)
+    case .player(let name), .unblockClient(let name): Form(name: name)
+    case .clients(let name): Form(name: name)
+    case .blockClient(let name, let seconds): Form(name: name, seconds: seconds)
     }
   }
 
   static let verbs: Set = [
     "bridge.status", "bridge.frames", "bridge.queue", "players", "player", "drill.run", "drill.history",
-    "drill.schedule", "bridge.logs", "bridge.calls",
+    "drill.schedule", "bridge.logs", "bridge.calls", "clients", "clients.block", "clients.unblock",
   ]
 
   /// `nil` when the verb is none of these.
@@ -92,6 +105,13 @@ extension BridgeRequest {
         throw Fault(.badRequest, ["reason": "`minute` is no minute of a day"])
       }
       self = .scheduleDrill(minute: form.minute)
+    case "clients": self = .clients(about: try form.name.map { name throws(Fault) in try Self.word(name, "name") })
+    case "clients.block":
+      guard let seconds = form.seconds, Self.blockSeconds.contains(seconds) else {
+        throw Fault(.badRequest, ["reason": "`seconds` is missing or not from 1 to 86400"])
+      }
+      self = .blockClient(try Self.word(form.name, "name"), seconds: seconds)
+    case "clients.unblock": self = .unblockClient(try Self.word(form.name, "name"))
     default: return nil
     }
   }

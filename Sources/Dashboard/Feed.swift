@@ -78,6 +78,7 @@ struct PagePublisher {
     add("failovers", monitor.failovers.all)
     add("events", monitor.journal.notable)
     add("firewall", FirewallSummary(monitor.details))
+    add("clients", ClientsSummary(monitor.details.clients))
     add("sparklines", monitor.recent.sparklines)
     if let forecast = monitor.forecast { add("forecast", forecast) }
     feed.publish(frames)

@@ -95,6 +95,7 @@ enum FuzzPlayers {
         .door(number: 1, .enter(player)), .door(number: 1, .closed),
         .door(number: 1, .movable(.lan(1))),
         .offer(DoorOffer(publicPort: 1, local: [.virtual], checks: [DoorOffer.Check(.virtual, isOpen: true)])),
+        .clients(ClientsFuzz.report),
         .door(number: 1, .reenter(player, from: home, place: place, isDead: false, cause: .lost)),
       ].map { (message: CharLinkMessage.FromHost) in message.encoded() }
     }
@@ -108,6 +109,7 @@ enum FuzzPlayers {
         .verdict(door: 1, .outage), .leave(home, atOnce: false),
         .leave(home, atOnce: true), .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,
+        .blocks(BlockList(acknowledged: 1, blocks: ClientsFuzz.report.blocks)),
         .probe, .reply(topic: 1, frame),
       ].map { (message: CharLinkMessage.FromBridge) in message.encoded() }
     }

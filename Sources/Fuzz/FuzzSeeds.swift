@@ -12,7 +12,7 @@ package enum FuzzSeeds {
     switch target {
     case .wire:
       return [[0, 1, 2, 3, 0x80, 1, 5, 4, 127, 0, 0, 1, 0x58, 0x1b, 6, 1, 2, 3], [3, 0xff, 0xff, 0x7f, 4, 9]]
-    case .endpoint: return texts(["127.0.0.1:7000", "[2001:db8::1]:7000", "[::ffff:1.2.3.4]:5", "[fe80::1:0:0:1]:9"])
+    case .endpoint: return texts(["127.0.0.1:7000", "[2001:db8::1]:7000", "[::ffff:1.2.3.4]:5", "[fe80::1:0:0:1]:9", "2001:db8::/64"])
     case .certificate: return [world.certificate.bytes, world.otherCertificate.bytes]
     case .metadata: return [metadata()]
     case .revocation: return [revocation()]
@@ -63,7 +63,7 @@ package enum FuzzSeeds {
     case .mapServerFrames: return [0, 1].map { [$0] + led(FuzzPlayers.frames) }
     case .routeTable: return [Array("eth0\t00000000\t0101A8C0\t0003\n".utf8)]
     case .authorisation: return AuthorisationFuzz.seeds
-    case .mapDoor: return [0, 1].map { [$0] + FuzzPlayers.connection }
+    case .mapDoor: return [0, 1, 2].map { [$0] + FuzzPlayers.connection }
     case .keyFiles: return [world.own.withFile { [UInt8]($0) }, world.network.withFile { [UInt8]($0) }]
     }
   }

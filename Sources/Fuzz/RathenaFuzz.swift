@@ -42,13 +42,16 @@ func fuzzMapServerFrames(_ bytes: UnsafeRawBufferPointer) {
 }
 
 /// Both sides of a player's connection at a map door; marked pieces are the map-server's. A second passes at each empty
-/// one, and the bridge lets him in wherever he asks. The first byte: bit 0, his client's version is not known.
+/// one, and the bridge lets him in wherever he asks. The first byte: bit 0, his client's version is not known; bit 1,
+/// packets are checked.
 func fuzzMapDoor(_ bytes: UnsafeRawBufferPointer) {
   var reader = Reader(bytes)
   guard let mode = try? reader.u8() else { return }
   let id = DoorID(host: FuzzPlayers.home.host, number: 1)
+  var settings = MapDoorSettings()
+  if mode & 2 != 0 { settings.checks = PacketRules(ClientRules()) }
   var door = MapDoor(
-    id: id, packets: mode & 1 == 0 ? FrameTable.client(date: 2021_11_03) : nil, settings: MapDoorSettings())
+    id: id, packets: mode & 1 == 0 ? FrameTable.client(date: 2021_11_03) : nil, settings: settings)
   var effects = MapDoorEffects(buffer: MessageBuffer())
   var now = FuzzWorld.shared.now
   var deadlines: [Deadline] = []

@@ -23,6 +23,7 @@ func fuzzWire(_ bytes: UnsafeRawBufferPointer) {
 /// What reads as an endpoint reads the same after it was written.
 func fuzzEndpoint(_ bytes: UnsafeRawBufferPointer) {
   let text = String(decoding: bytes, as: UTF8.self)
+  ClientsFuzz.read(text)
   guard let endpoint = Endpoint(text) else { return }
   precondition(Endpoint(endpoint.description) == endpoint)
   keep(endpoint.low)

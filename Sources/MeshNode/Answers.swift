@@ -42,6 +42,10 @@ extension Shell: ControlAnswering {
     case .word(let word) where word.changesSomething:
       return audited(request, connection) { obey(word, for: connection) }
     case .word(let request): return answer(request, for: connection)
+    case .bridge(.blockClient(let subject, let seconds)):
+      return audited(request, connection) { changeBlock(of: subject, seconds: seconds) }
+    case .bridge(.unblockClient(let subject)):
+      return audited(request, connection) { changeBlock(of: subject, seconds: nil) }
     case .bridge(let bridge) where bridge.changesSomething:
       return audited(request, connection) { (answer(bridge, for: connection), Change(.done)) }
     case .bridge(let request): return answer(request, for: connection)

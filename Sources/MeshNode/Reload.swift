@@ -46,6 +46,7 @@ extension Shell {
     settings.adopt(fresh)
     Telemetry.set(level: settings.node.logLevel)
     rathena?.supervisor?.lookAtOwnFiles()
+    applyClientRules()
     lookup.adopt(listed)
     if joining.state.seeksPeers(alive: node.membership.liveCount), !lookup.isEmpty {
       joining.peersFound()

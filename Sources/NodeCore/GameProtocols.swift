@@ -9,6 +9,8 @@ package struct GameProtocols: Sendable {
   package let link: LinkDialect
   /// Nil when doors cannot split the client connection into packets. Players then have no failover.
   package let client: (received: FrameTable, sent: FrameTable)?
+  /// The client's lengths come from the build profile, not from a shipped table.
+  private(set) var isClientMeasured: Bool = false
 
   /// A `clientDate` other than the profile's replaces the measured packet lengths with the shipped ones of that date.
   package init(profile: BuildProfile?, clientDate: Int?) {
@@ -21,6 +23,7 @@ package struct GameProtocols: Sendable {
       client = nil
     } else if let profile, profile.clientDate == date, !profile.fromClient.isEmpty, !profile.toClient.isEmpty {
       client = (FrameTable(lengths: profile.fromClient), FrameTable(lengths: profile.toClient))
+      isClientMeasured = true
     } else {
       client = FrameTable.client(date: date).map { ($0, $0) }
     }

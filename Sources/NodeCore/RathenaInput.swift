@@ -49,6 +49,9 @@ package enum RathenaInput {
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)
+  case clientRules(ClientRules)
+  /// The operator's order to the serving bridge.
+  case block(BlockOrder)
   /// Comes once a second.
   case site(DoorSite)
   /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.

@@ -18,6 +18,8 @@ package struct RathenaRoles {
   private var door: Door = Door()
   private var offers: DoorOffers = DoorOffers()
   private var site: DoorSite = DoorSite()
+  private var clientRules: ClientRules = ClientRules()
+  private var isClientTableMeasured: Bool = false
   private var isStopping: Bool = false
   private var mapHost: MapHost
   private var standbyPause: StandbyPause = StandbyPause()
@@ -63,6 +65,9 @@ package struct RathenaRoles {
   /// Nil unless this host is the serving bridge.
   package var relay: RelaySight? { isActive ? ownBridge?.multiplexer.relay : nil }
 
+  /// Nil unless this host is the serving bridge.
+  package var clients: ClientLedger? { isActive ? ownBridge?.clients : nil }
+
   /// Empty unless this host is the serving bridge.
   package func sharedVariables(after version: UInt32) -> [SharedVariable] {
     isActive ? ownBridge?.multiplexer.sharedVariables(after: version) ?? [] : []
@@ -84,6 +89,7 @@ package struct RathenaRoles {
     switch input {
     case .begin(let duties): begin(duties, mesh, &effects)
     case .accepted(let id, let guest, let peer):
+      guard admits(id, guest, from: peer, mesh, &effects) else { return }
       let alias = peer.map { AddressAlias(of: $0, key: aliasKey) }
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
@@ -102,10 +108,16 @@ package struct RathenaRoles {
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
     case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
+    case .clientRules(let rules):
+      clientRules = rules
+      applyClientRules(mesh, &effects)
+    case .block(let order): tellBridge(.block(order), mesh, &effects)
     case .site(let site):
       self.site = site
       publishOffer(mesh, &effects)
       tellBridge(.site(site), mesh, &effects)
+      let canReport = bridge.map { mesh.host($0).revision >= .clientChecks && !mesh.isCongested($0) } ?? false
+      door.handle(.tick(canReport: canReport), in: mesh, into: &effects)
     case .closeDoor:
       isStopping = true
       tellBridge(.ending, mesh, &effects)
@@ -122,6 +134,19 @@ package struct RathenaRoles {
         body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
       }
     }
+  }
+
+  private mutating func admits(
+    _ id: PlainConnectionID, _ guest: RathenaGuest, from peer: Endpoint?, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) -> Bool {
+    if case .mapServer = guest { return true }
+    let isRelay = peer.flatMap(LinkAddress.init).map { site.gateways.contains($0.ipv4) } ?? false
+    return door.admits(id, to: guest == .player ? .map : .char, from: peer, isRelay: isRelay, in: mesh, into: &effects)
+  }
+
+  private mutating func applyClientRules(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    door.handle(.clientRules(clientRules, isTableMeasured: isClientTableMeasured), in: mesh, into: &effects)
   }
 
   private mutating func publishOffer(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -171,6 +196,7 @@ package struct RathenaRoles {
       duties.isDoor, duties.doorLimit, duties.doors
     )
     door.settings.addressTrustClass = duties.addressTrustClass
+    applyClientRules(mesh, &effects)
     if duties.runsMapServers { tell(.begin, mesh, &effects) }
     defer { if probes { for host in mesh.linkedHosts { effects.send(.probe, to: host) } } }
     guard let settings = duties.bridge, ownBridge == nil else { return }
@@ -219,6 +245,8 @@ package struct RathenaRoles {
   mutating func adopt(_ world: World?, isActive: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let protocols = GameProtocols(profile: world?.tree?.profile, clientDate: duties.clientDate)
     door.settings.packets = protocols.client
+    isClientTableMeasured = protocols.isClientMeasured
+    applyClientRules(mesh, &effects)
     aliasKey = world?.salt ?? []
     tell(.dialect(protocols.link), mesh, &effects)
     tellBridge(.dialect(protocols.link), mesh, &effects)
@@ -344,6 +372,7 @@ package struct RathenaRoles {
     case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
     case .order(.check(let addresses)): offers.check(addresses, for: host, in: mesh)
     case .order(.clearance(let clearance)): offers.note(clearance)
+    case .blocks(let list): door.handle(.blocks(list), in: mesh, into: &effects)
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)

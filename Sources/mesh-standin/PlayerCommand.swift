@@ -23,6 +23,7 @@ struct PlayerCommand: ParsableCommand {
   @Option(help: "Players.") var count = 1
   @Option(help: "What they do: walk, idle, or ask the char-server.") var script = Players.Script.walk
   @Option(help: "Between two steps, in milliseconds.") var interval: UInt64 = 500
+  @Option(help: "Send each step this many times, to flood a door.") var repeatSteps: Int = 1
   @Option(help: "Before the next login after a disconnect, in milliseconds.") var pause: UInt64 = 500
   @Option(help: "For how long; without it until they are stopped.") var seconds: Double?
   @Option(help: "Something that each says, one after the other, in place of steps: also @warp, @zeny, @item, @save.")
@@ -36,6 +37,7 @@ struct PlayerCommand: ParsableCommand {
   func run() throws {
     let address = try PlayerCommand.address(server)
     guard (1...100_000).contains(count) else { throw ValidationError("--count must be 1 to 100000") }
+    guard (1...10_000).contains(repeatSteps) else { throw ValidationError("--repeat-steps must be 1 to 10000") }
     guard say.allSatisfy({ $0.utf8.count <= 200 }) else { throw ValidationError("--say takes 200 bytes") }
     var settings = Players.Settings(charServer: address, account: account)
     settings.loginServer = try loginServer.map(PlayerCommand.address)
@@ -51,6 +53,7 @@ struct PlayerCommand: ParsableCommand {
     settings.character = character
     settings.count = count
     settings.script = script
+    settings.packetsPerStep = repeatSteps
     settings.interval = Nanoseconds.milliseconds(max(1, interval))
     settings.pause = Nanoseconds.milliseconds(max(1, pause))
     settings.time = seconds.map { UInt64(max(0, min($0, 1e6)) * 1e9) }

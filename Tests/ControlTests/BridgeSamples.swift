@@ -170,6 +170,7 @@ enum BridgeSamples {
     case .frames: return [frames.line()]
     case .logs: return [GameLogsScreenTests.reply.line()]
     case .calls: return [CallsScreenTests.reply.line()]
+    case .clients, .blockClient, .unblockClient: return [ClientsScreenTests.reply.line()]
     case .queue: return [queue.line()]
     case .players("prontera", _): return [who.line()]
     case .players(let map?, _): return [Fault(.mapUnknown, ["name": map]).line()]

@@ -80,7 +80,8 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     documented = re.findall(r"^\| `(mesh_\w+)`", (ROOT / "docs/reference/monitoring.md").read_text(), re.MULTILINE)
     assert documented == re.findall(r"^# TYPE (\w+)", check_metrics(second.url, **token), re.MULTILINE)
     for command in ("status", "members", "events", "ring", "maps", "voters", "players", "bridge status", "bridge frames",
-                    "bridge queue", "bridge logs", "bridge calls", "drill history", "firewall status", "firewall list"):
+                    "bridge queue", "bridge logs", "bridge calls", "drill history", "firewall status", "firewall list",
+                    "clients"):
         expected = json.loads(run(ctl, *command.split(), "--json", "-q", "--dir", demo.node).stdout)
         assert get_json(f"{demo.url}api/v1/{command.replace(' ', '/')}")["schema"] == expected["schema"], command
 

@@ -15,6 +15,7 @@ struct Capture {
     let relay: Int
     let connection: Int
     let kind: Kind
+    let microseconds: UInt64
     let bytes: [UInt8]
   }
 
@@ -34,10 +35,12 @@ struct Capture {
       while !reader.isAtEnd {
         let (relay, connection) = (try reader.u8(), try reader.u8())
         let kind = try #require(Kind(rawValue: try reader.u8()))
-        _ = try reader.u64()
+        let microseconds = try reader.u64()
         let count = Int(try reader.u32())
         records.append(
-          Record(relay: Int(relay), connection: Int(connection), kind: kind, bytes: [UInt8](try reader.take(count))))
+          Record(
+            relay: Int(relay), connection: Int(connection), kind: kind, microseconds: microseconds,
+            bytes: [UInt8](try reader.take(count))))
       }
       return records
     }

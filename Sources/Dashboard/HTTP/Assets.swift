@@ -9,7 +9,7 @@ enum Assets {
   static let ofOperator: [String: [UInt8]] = shared.merging([
     "/": PackageResources.index_html, "/app.js": PackageResources.app_js, "/charts.js": PackageResources.charts_js,
     "/hosts.js": PackageResources.hosts_js, "/panels.js": PackageResources.panels_js,
-    "/stream.js": PackageResources.stream_js,
+    "/stream.js": PackageResources.stream_js, "/clients.js": PackageResources.clients_js,
   ]) { $1 }
   static let ofPublic: [String: [UInt8]] = shared.merging([
     "/": PackageResources.public_html, "/public.js": PackageResources.public_js,

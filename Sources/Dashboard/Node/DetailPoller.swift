@@ -1,7 +1,7 @@
 import Control
 import Monitoring
 
-/// Asks for the ring and the firewall's state. The ring can wait for a failed steward, which must not delay the verdict.
+/// Asks for the ring, the clients and the firewall's state. The ring can wait for a failed steward, which must not delay the verdict.
 enum DetailPoller {
   private static let interval: Double = 5
   private static let incidentLimit: Int = 20
@@ -20,6 +20,7 @@ enum DetailPoller {
     let client = try ControlClient(socket: socket, timeout: .seconds(10))
     var details = Details()
     details.ring = try client.askIfAvailable(.shards(.ring))
+    details.clients = try client.askIfAvailable(.bridge(.clients(about: nil)))
     details.firewall = try client.askIfAvailable(.firewall(.status))
     guard details.firewall != nil else { return details }
     // Incidents on display are fetched again, because their state changes.

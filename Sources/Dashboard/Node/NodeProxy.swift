@@ -24,6 +24,7 @@ final class NodeProxy: Sendable {
       case "bridge/queue": (request, reply) = (.bridge(.queue), BridgeQueueReply.self)
       case "bridge/logs": (request, reply) = (.bridge(.logs), GameLogsReply.self)
       case "bridge/calls": (request, reply) = (.bridge(.calls), CallsReply.self)
+      case "clients": (request, reply) = (.bridge(.clients(about: nil)), ClientsReply.self)
       case "drill/history": (request, reply) = (.bridge(.drills), DrillsReply.self)
       case "firewall/status": (request, reply) = (.firewall(.status), FirewallReply.self)
       case "firewall/list":

@@ -1,5 +1,6 @@
 // Connects the stream's sections to the panels.
 
+import { showClients } from "./clients.js";
 import { byId, show } from "./dom.js";
 import * as format from "./format.js";
 import { showHosts, showSparklines } from "./hosts.js";
@@ -42,6 +43,7 @@ const sections = {
   shards: showShards,
   events: showEvents,
   firewall: showFirewall,
+  clients: showClients,
   forecast: showForecast,
 };
 

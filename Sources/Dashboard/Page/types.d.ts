@@ -55,6 +55,19 @@ interface FirewallSummary {
   is_active: boolean; checked: number; held: number; quarantined: string[]; incidents: Incident[];
 }
 
+interface ClientRate { packets_per_second: number; bytes_per_second: number }
+
+interface ClientsSummary {
+  is_active: boolean; blocked: number;
+  kinds: (ClientRate & { kind: string })[];
+  sources: (ClientRate & { address: string; door: HostName; connections: number })[];
+  counts: { check: string; count: number }[];
+  blocks: { subject: string; until: string; cause: string; door?: HostName }[];
+  findings: {
+    at: string; door: HostName; trusted: boolean; response: string; account?: number; address?: string; evidence: string;
+  }[];
+}
+
 interface Outlook {
   resource: "players" | "cores" | "memory_bytes" | "cpu" | "memory"; host?: HostName;
   limit?: number; limit_basis?: string; reaches_limit_at?: string; peak: number; last_week_peak?: number;

@@ -30,6 +30,9 @@ extension Shell {
       case .logs: return .line(gameLogsReply.line())
       case .calls: return .line(callsReply(bridgeReporter.view).line())
       case .drills: return .line(drillsReply.line())
+      case .clients(let subject): return .line(try clientsReply(about: subject, bridgeReporter.view).line())
+      case .blockClient(let subject, let seconds): return changeBlock(of: subject, seconds: seconds).0
+      case .unblockClient(let subject): return changeBlock(of: subject, seconds: nil).0
       case .scheduleDrill(let minute): return try scheduleDrill(minute)
       }
     } catch {
@@ -44,7 +47,7 @@ extension Shell {
     return BridgeReporter.Place(shard: try names.find(name).id, map: isMap ? name : nil)
   }
 
-  private var bridgeReporter: BridgeReporter {
+  var bridgeReporter: BridgeReporter {
     let shards = Dictionary(
       (activeWorld()?.world.shards ?? []).map {
         ($0.id, BridgeReporter.Shard(name: $0.name.text, maps: $0.maps.count))

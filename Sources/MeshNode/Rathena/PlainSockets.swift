@@ -62,6 +62,8 @@ package final class PlainSockets {
   }
 
   package weak var client: (any PlainSocketsClient)?
+  /// Whether `strangersLimit` does not apply to a peer.
+  var isExempt: (Endpoint) -> Bool = { _ in false }
   private var counted = TurnedAway()
 
   private let loop: Loop
@@ -174,7 +176,7 @@ extension PlainSockets: ListenerClient {
       return nil
     }
     if port != .charLink, let home = PlainSockets.home(of: stream) {
-      guard strangers[home, default: 0] < PlainSockets.strangersLimit else {
+      guard strangers[home, default: 0] < PlainSockets.strangersLimit || stream.peer.map(isExempt) == true else {
         counted.crowded &+= 1
         return nil
       }

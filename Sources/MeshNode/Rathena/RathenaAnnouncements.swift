@@ -62,6 +62,7 @@ struct RathenaAnnouncer {
           + "Check network.advertise and the forwarded ports (such logins since the node started: \(count))")
     case .door(.mapDoor(let account, let event)): announcement(of: event, account)
     case .door(.mapDoorEnded(let account, let end)): announcement(of: end, account)
+    case .door(.finding(let finding)): Announcement(finding, own: own, hostName: names)
     // Told with its figures by `noteDrill`.
     case .bridge(.drilled): nil
     // Told by `FirewallDesk`.
@@ -206,7 +207,8 @@ struct RathenaAnnouncer {
 
   private func announcement(of end: MapDoorEnd, _ account: UInt32) -> Announcement? {
     switch end {
-    case .clientClosed, .left: nil
+    // A finding has told of an expelled client.
+    case .clientClosed, .left, .expelled: nil
     default:
       Announcement(
         name: .playerLost, level: .notice, subject: own, text: "account \(account) was disconnected: \(end.words)")
@@ -253,6 +255,7 @@ extension MapDoorEnd {
     case .lostTooOften: "its map-servers closed too often"
     case .limboTooLong: "nobody has served its map for too long"
     case .tooMuch: "it sent more than is kept while it waits"
+    case .expelled: "it has failed a check or is blocked"
     }
   }
 }

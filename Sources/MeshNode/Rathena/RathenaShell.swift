@@ -33,6 +33,7 @@ extension Shell {
           text: "refused saves are not journaled: \(fault.sentence)", code: .stateNotWritten))
     }
     gather(.rathena(.begin(rathena.duties)))
+    applyClientRules()
     rathena.firewall?.begin(self, settings.firewall)
   }
 

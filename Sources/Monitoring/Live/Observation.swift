@@ -32,6 +32,7 @@ package struct Observation: Sendable {
 package struct Details: Sendable {
   package var ring: RingReply?
   package var firewall: FirewallReply?
+  package var clients: ClientsReply?
   /// Newest first.
   package var incidents: [Incident] = []
 

@@ -44,6 +44,28 @@ package struct FirewallSummary: Encodable, Hashable, Sendable {
   }
 }
 
+package struct ClientsSummary: Encodable, Hashable, Sendable {
+  /// False unless the observed host is the active bridge.
+  let isActive: Bool
+  let kinds: [ClientsReply.Kind]
+  let sources: [ClientsReply.Source]
+  let counts: [ClientsReply.Count]
+  let blocked: Int
+  let blocks: [ClientsReply.Block]
+  let findings: [ClientsReply.Finding]
+
+  package init(_ reply: ClientsReply?) {
+    isActive = reply?.view.role == .active
+    (kinds, sources, counts) = (reply?.kinds ?? [], reply?.sources ?? [], reply?.counts ?? [])
+    (blocked, blocks) = (reply?.blocked ?? 0, reply?.blocks ?? [])
+    findings = (reply?.findings ?? []).map {
+      var finding = $0
+      finding.packets = []
+      return finding
+    }
+  }
+}
+
 /// What anyone may see. It has no sentence from the node, because sentences can name addresses, hosts and players.
 package struct PublicStatus: Encodable, Sendable {
   package enum State: String, Encodable, Sendable {

@@ -13,6 +13,7 @@ package struct MeshMetrics {
     addHosts(monitor.observation?.members.members ?? [])
     addShards(monitor.shards, monitor.failoverCounts)
     addBridge(monitor.observation?.bridge, monitor.details.firewall)
+    addClients(monitor.details.clients.flatMap { $0.view.role == .active ? $0 : nil })
     addDashboard(monitor.forecast, counts)
   }
 
@@ -128,6 +129,20 @@ package struct MeshMetrics {
     out.gauge("mesh_firewall_held_saves", "Saves that wait for the operator.", firewall?.held.metric)
     out.gauge(
       "mesh_firewall_quarantined_hosts", "Hosts in quarantine.", firewall?.hosts.count(where: \.quarantined).metric)
+  }
+
+  private mutating func addClients(_ clients: ClientsReply?) {
+    let kinds = clients?.kinds ?? []
+    out.counter(
+      "mesh_client_packets_total", "Packets from clients at all map doors.",
+      kinds.map { ([("kind", $0.kind)], $0.packets.metric) })
+    out.counter(
+      "mesh_client_bytes_total", "Bytes from clients at all map doors.",
+      kinds.map { ([("kind", $0.kind)], $0.bytes.metric) })
+    out.counter(
+      "mesh_client_failed_checks_total", "Failed client checks at all doors.",
+      (clients?.counts ?? []).map { ([("check", $0.check)], $0.count.metric) })
+    out.gauge("mesh_client_blocks", "Blocked accounts and addresses.", clients?.blocked.metric)
   }
 
   private mutating func addDashboard(_ forecast: ForecastReply?, _ counts: DashboardCounts) {

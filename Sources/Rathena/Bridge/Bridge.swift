@@ -26,6 +26,7 @@ package enum BridgeInput {
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)
+  case block(BlockOrder)
   case deadline(Timer)
 }
 
@@ -77,6 +78,7 @@ package struct Bridge {
 
   package private(set) var multiplexer: Multiplexer
   package private(set) var isActive: Bool = false
+  package private(set) var clients: ClientLedger = ClientLedger()
   /// The owner of this role empties the list.
   package var events: [BridgeEvent] = []
 
@@ -124,6 +126,7 @@ package struct Bridge {
     case .linkDown(let host):
       (deferred[host], histories[host]) = (nil, nil)
       doors.linkDown(host)
+      clients.linkDown(host)
       closeStreams(of: host, mesh, &effects)
       if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
@@ -132,6 +135,10 @@ package struct Bridge {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
       }
       for host in hosts { vacate(host, mesh, &effects) }
+      if isActive { clients.distribute(mesh, &effects) }
+    case .block(let order):
+      guard isActive, clients.obey(order, at: mesh.now.monotonic) else { return }
+      clients.distribute(mesh, &effects)
     case .ending: isEnding = true
     case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
     case .drill(let reign):
@@ -218,6 +225,7 @@ package struct Bridge {
 
   private mutating func beginServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isActive = true
+    clients = ClientLedger()
     // Restored players and saves may belong to hosts that never speak to this bridge.
     for host in mesh.hosts(withRole: []) { updateTrust(of: host, mesh, &effects) }
     for input in BridgeState.restore(from: mesh, &effects) + [.active(true)] { run(input, mesh, &effects) }
@@ -276,6 +284,7 @@ package struct Bridge {
     guard isActive else { return }
     let host = mesh.host(id)
     guard isAllowed(message, from: host, mesh, &effects) else { return }
+    if case .clients(let report) = message { return clients.note(report, of: host, now: mesh.now) }
     if case .request(let topic, let body) = message {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }
@@ -323,6 +332,10 @@ package struct Bridge {
       if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
       effects.commands.append(.report(host.id))
       events.append(.missingRole(host.id, .bridge))
+    // A bridge's char door reports too.
+    case .clients:
+      if host.roles.contains(.door) || host.roles.contains(.bridge) { return true }
+      events.append(.missingRole(host.id, .door))
     case .offer:
       if host.roles.contains(.door) { return true }
       events.append(.missingRole(host.id, .door))
@@ -423,7 +436,7 @@ package struct Bridge {
       // A bridge of the first release chooses among all doors, and does not say which.
       let mayBeExposed = sender.revision < .trust && mesh.hosts(withRole: .door).contains { $0.trustClass != 0 }
       run(.chosen(player, map, isExposed: isExposed || mayBeExposed), mesh, &effects)
-    case .prepare, .hello, .offer, .request, .update: break  // handled earlier
+    case .prepare, .hello, .offer, .clients, .request, .update: break  // handled earlier
     }
   }
 

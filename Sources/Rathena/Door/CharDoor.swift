@@ -30,7 +30,7 @@ package struct CharDoor {
 
   package private(set) var counters = CharDoorCounters()
   private var phase = Phase.entering
-  private var account: UInt32 = 0
+  private(set) var account: UInt32 = 0
   /// Of the client, until the char-server is there.
   private var early: [UInt8] = []
   /// Of the char-server: the packet whose door is asked for and what came behind it, or its beginning.

@@ -16,6 +16,8 @@ enum ClientPacket {
   static let tick: UInt16 = 0x007f
   static let vanished: UInt16 = 0x0080
   static let dismissal: UInt16 = 0x0081
+  /// The reason in a dismissal that clients show as a disconnect by the staff.
+  static let dismissedByStaff: UInt8 = 15
   static let walks: UInt16 = 0x0087
   static let stops: UInt16 = 0x0088
   static let mapChange: UInt16 = 0x0091
@@ -30,6 +32,7 @@ enum ClientPacket {
   static let slides: UInt16 = 0x08d2
   static let otherServer: UInt16 = 0x0ac7
   static let otherServerSize: Int = 156
+  static let otherServerBefore2017: UInt16 = 0x0092
   static let inventorySize: UInt16 = 0x0b18
   /// The character's attributes; follows the map-server's login steps.
   static let initialStatus: UInt16 = 0x00bd

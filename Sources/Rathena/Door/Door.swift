@@ -2,6 +2,7 @@ package import RathenaProtocol
 package import Wire
 
 package enum DoorInput {
+  /// For each accepted connection, `Door.admits` comes first.
   case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown)
   /// `address` is the IPv4 address behind the alias.
   case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
@@ -22,6 +23,10 @@ package enum DoorInput {
   case bridgeReadsIntents(Bool)
   /// Whether the serving bridge understands `ClientIntent.typed`.
   case bridgeReadsTypedText(Bool)
+  case clientRules(ClientRules, isTableMeasured: Bool)
+  case blocks(BlockList)
+  /// Comes once a second. `canReport`: the serving bridge understands `ClientReport`.
+  case tick(canReport: Bool)
   case linkUp(HostID)
   case linkDown(HostID)
   case placementChanged
@@ -34,6 +39,7 @@ package enum DoorEvent: Sendable {
   /// Of a player at the map door, by account.
   case mapDoor(UInt32, MapDoorEvent)
   case mapDoorEnded(UInt32, MapDoorEnd)
+  case finding(ClientFinding)
 }
 
 /// A player whose socket is at this host's map door.
@@ -106,6 +112,7 @@ package struct Door {
   package var questions: [(client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)] = []
 
   private var connections: [PlainConnectionID: Connection] = [:]
+  private var clients: ClientGuard = ClientGuard()
   private var charSessions: [PlainConnectionID: CharSession] = [:]
   private var sessions: [UInt64: Session] = [:]
   /// The session of each open stream, and the only host that may answer on it.
@@ -143,6 +150,14 @@ package struct Door {
     sessions(where: { $0.door.player?.key.account == account }).compactMap { sessions[$0]?.door.situation }
   }
 
+  /// Applies the connection limits. A refused connection is reset.
+  package mutating func admits(
+    _ id: PlainConnectionID, to port: ClientPort, from peer: Endpoint?, isRelay: Bool, in mesh: any MeshView,
+    into effects: inout RathenaEffects
+  ) -> Bool {
+    clients.admit(id, to: port, from: peer, isRelay: isRelay, at: mesh.now.monotonic, &effects)
+  }
+
   package mutating func handle(_ input: DoorInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
     case .charClient(let client, let alias, let side):
@@ -152,7 +167,7 @@ package struct Door {
         door: CharDoor(mapServers: settings.announcedAddress), alias: alias, side: side)
     case .player(let client, let alias, let address, let side):
       openSession(client, alias, address, side, mesh, &effects)
-    case .chosen(let client, let address): run(.door(address), client, &effects)
+    case .chosen(let client, let address): run(.door(address), client, mesh, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
     case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
     case .reignBegan(let new):
@@ -164,6 +179,7 @@ package struct Door {
       for number in sessions(where: { $0.door.reign == reign }) { run(.move(atOnce: atOnce), number, mesh, &effects) }
     case .bridgeOpened, .bridgeClosed:
       isBridgeReached = if case .bridgeOpened = input { true } else { false }
+      if isBridgeReached { clients.bridgeOpened() }
       for number in sessions.keys.sorted() {
         run(isBridgeReached ? .bridgeOpened : .bridgeClosed, number, mesh, &effects)
       }
@@ -178,6 +194,11 @@ package struct Door {
         effects.sendToBridge(.door(number: number, .intent(.unreadable)))
       }
     case .bridgeReadsTypedText(let reads): bridgeReadsTypedText = reads
+    case .clientRules(let rules, let isTableMeasured):
+      clients.adopt(rules, isTableMeasured: isTableMeasured)
+      settings.sessions.checks = clients.packetRules
+    case .blocks(let list): clients.adopt(list, at: mesh.now.monotonic)
+    case .tick(let canReport): checkClients(canReport: canReport && isBridgeReached, mesh, &effects)
     case .linkUp(let host):
       for number in sessions(where: { $0.stream?.isWaiting == true && $0.stream?.reign.host == host }) {
         sessions[number]?.stream?.isWaiting = false
@@ -186,6 +207,8 @@ package struct Door {
       }
     case .linkDown(let host): loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
     case .placementChanged: if settings.isOpen { wantLinks(mesh, &effects) }
+    case .deadline(let timer) where timer.kind == ClientGuard.resumeTimer:
+      clients.resume(PlainConnectionID(timer.subject), &effects)
     case .deadline(let timer): run(.deadline(timer), timer.subject, mesh, &effects)
     }
   }
@@ -194,27 +217,50 @@ package struct Door {
   package mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> Bool {
+    defer { if case .closed = input { clients.release(id) } }
     guard let connection = connections[id] else { return false }
+    if case .received(let bytes) = input, !clients.meter(bytes.count, on: id, at: mesh.now.monotonic, &effects) {
+      return true
+    }
     if case .closed = input { connections[id] = nil }
     switch (connection, input) {
     case (.player(let number), .received(let bytes)): run(.client(bytes), number, mesh, &effects)
     case (.player(let number), .closed): run(.clientClosed, number, mesh, &effects)
-    case (.charClient, .received(let bytes)): run(.client(bytes), id, &effects)
-    case (.charClient, .closed): run(.clientClosed, id, &effects)
-    case (.charServer(let client), .opened): run(.serverOpened, client, &effects)
-    case (.charServer(let client), .received(let bytes)): run(.server(bytes), client, &effects)
-    case (.charServer(let client), .closed): run(.serverClosed, client, &effects)
+    case (.charClient, .received(let bytes)): run(.client(bytes), id, mesh, &effects)
+    case (.charClient, .closed): run(.clientClosed, id, mesh, &effects)
+    case (.charServer(let client), .opened): run(.serverOpened, client, mesh, &effects)
+    case (.charServer(let client), .received(let bytes)): run(.server(bytes), client, mesh, &effects)
+    case (.charServer(let client), .closed): run(.serverClosed, client, mesh, &effects)
     case (.player, .opened), (.charClient, .opened): break
     }
     return true
   }
 
+  private mutating func checkClients(canReport: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let now = mesh.now.monotonic
+    for number in sessions.keys.sorted() {
+      guard let index = sessions.index(forKey: number) else { continue }
+      let (client, player) = (sessions.values[index].client, sessions.values[index].door.player)
+      clients.collect(from: &sessions.values[index].door.inspector, of: client, at: now)
+      if let player, clients.isBlocked(account: player.key.account, at: now) { run(.expel, number, mesh, &effects) }
+    }
+    clients.tick(canReport: canReport, mesh, &effects)
+    if settings.sessions.checks != nil { settings.sessions.checks = clients.packetRules }
+    events += clients.takeEvents().map(DoorEvent.finding)
+  }
+
   // MARK: Char door
 
-  private mutating func run(_ input: CharDoorInput, _ client: PlainConnectionID, _ effects: inout RathenaEffects) {
+  private mutating func run(
+    _ input: CharDoorInput, _ client: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
     var output = CharDoorEffects(buffer: effects.buffer)
     charSessions[client]?.door.handle(input, into: &output)
-    if output.opensServer {
+    if output.opensServer, let account = charSessions[client]?.door.account {
+      guard clients.identify(client, as: account, at: mesh.now.monotonic, &effects) else {
+        charSessions[client] = nil
+        return
+      }
       lastConnection += 1
       let server = PlainConnectionID(lastConnection)
       connections[server] = .charServer(client: client)
@@ -225,6 +271,7 @@ package struct Door {
     if let server { for message in output.toServer { effects.actions.append(.write(server, message)) } }
     for message in output.toClient { effects.actions.append(.write(client, message)) }
     if let reason = output.closes {
+      clients.note(reason, of: client, at: mesh.now.monotonic)
       charSessions[client] = nil
       for case let connection? in [client, server] { effects.actions.append(.close(connection)) }
       if reason != .clientClosed, reason != .serverClosed { events.append(.charDoor(reason)) }
@@ -267,7 +314,16 @@ package struct Door {
       return (session.client, wasKnown, wasMovable, session.door.player, session.stream)
     }
     let (client, wasKnown, wasMovable, player, stream) = handle(&sessions.values[index], bridgeReadsTypedText)
-    if !wasKnown, player != nil { effects.actions.append(.greeted(client)) }
+    if !wasKnown, let player {
+      guard clients.identify(client, as: player.key.account, at: mesh.now.monotonic, &effects) else {
+        sessions[number] = nil
+        return
+      }
+      effects.actions.append(.greeted(client))
+    }
+    if output.closesClient != nil || sessions.values[index].door.inspector?.hasNews == true {
+      clients.collect(from: &sessions.values[index].door.inspector, of: client, at: mesh.now.monotonic)
+    }
     for report in output.reports {
       if case .intent = report, !bridgeReadsIntents { continue }
       effects.sendToBridge(.door(number: number, report))
@@ -286,6 +342,7 @@ package struct Door {
     let account = player?.key.account ?? 0
     for event in output.events { events.append(.mapDoor(account, event)) }
     guard let end = output.closesClient else { return }
+    clients.note(end, of: client, at: mesh.now.monotonic, &effects)
     closeStream(of: number, &effects)
     sessions[number] = nil
     if end != .clientClosed { effects.actions.append(.close(client)) }
@@ -342,6 +399,7 @@ package struct Door {
     switch message {
     case .opened:
       let owner = mesh.host(host)
+      sessions[number]?.door.inspector?.untrustedHost = owner.trustClass == 0 ? nil : host
       if let address = sessions[number]?.address, owner.revision >= .mapState,
         owner.trustClass <= settings.addressTrustClass
       {

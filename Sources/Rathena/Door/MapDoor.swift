@@ -10,6 +10,8 @@ package struct MapDoor {
   package static let earlyLimit: Int = 8_192
   /// What a map-server says before it lets a player in: a few bytes.
   package static let heldLimit: Int = 1_024
+  /// Limits the intents that one client can make its door report.
+  private static let intentRate: Rate = Rate(4, burst: 16)
 
   private enum Phase: Hashable {
     /// Its first packet is not whole yet.
@@ -39,6 +41,7 @@ package struct MapDoor {
 
   /// Whether the bridge understands `ClientIntent.typed`.
   package var reportsTypedText: Bool = false
+  var inspector: PacketInspector?
 
   private var phase: Phase = .greeting
   private var ofClient: FrameCutter
@@ -71,9 +74,9 @@ package struct MapDoor {
   /// Since when he is to leave his map-server.
   private var movesSince: UInt64?
   private var losses: (since: UInt64, count: Int) = (0, 0)
-  private var intentBudget: IntentBudget = IntentBudget()
+  private var intentBudget: Allowance = Allowance()
   /// Separate, so that chat cannot crowd out a request.
-  private var typedBudget: IntentBudget = IntentBudget()
+  private var typedBudget: Allowance = Allowance()
   /// Timers of earlier lives are late.
   private var life: UInt32 = 0
 
@@ -84,6 +87,7 @@ package struct MapDoor {
   ) {
     self.id = id
     self.settings = settings
+    inspector = settings.checks.map(PacketInspector.init)
     isClientRaw = packets == nil
     isServerRaw = packets == nil
     ofClient = FrameCutter(table: fromClient ?? packets ?? .toMapServer)
@@ -98,6 +102,8 @@ package struct MapDoor {
       let wasUnreadable = isUnreadable
       receiveOfClient(bytes, now: now, into: &effects)
       if isUnreadable, !wasUnreadable { effects.reports.append(.intent(.unreadable)) }
+      if inspector?.expels == true { expel(into: &effects) }
+    case .expel: expel(into: &effects)
     case .clientClosed: end(.clientClosed, into: &effects)
     case .verdict(let verdict): receive(verdict, now: now, into: &effects)
     case .serverOpened: openServer(now: now, into: &effects)
@@ -141,6 +147,18 @@ package struct MapDoor {
     if player != nil { effects.reports.append(.closed) }
     limbo = nil
     early = []
+  }
+
+  private mutating func expel(into effects: inout MapDoorEffects) {
+    guard phase != .ended else { return }
+    effects.toServer.clear()
+    if !isServerRaw {
+      write(.toClient, upTo: 3, into: &effects) { _, writer, _ in
+        writer.command(ClientPacket.dismissal)
+        writer.u8(ClientPacket.dismissedByStaff)
+      }
+    }
+    end(.expelled, into: &effects)
   }
 
   /// One message for the client or the map-server with all that `body` writes; none when it writes nothing.
@@ -188,18 +206,24 @@ package struct MapDoor {
     _ bytes: UnsafeRawBufferPointer, into effects: inout MapDoorEffects,
     _ body: (inout MapDoor, UnsafeRawBufferPointer, inout MapDoorEffects) -> Void
   ) {
-    guard !isClientRaw else { return body(&self, bytes, &effects) }
+    guard !isClientRaw else {
+      inspector?.noteUnreadable(bytes.count)
+      return body(&self, bytes, &effects)
+    }
     // Out of the state while its packets are handled, so that it is not copied.
     var cutter = ofClient
     ofClient = FrameCutter(table: cutter.table)
     do {
       try cutter.cut(bytes) { packet in
+        guard inspector?.passes(packet, isIn: isIn, at: lastHeard) ?? true else { return }
         reportIntent(in: packet, into: &effects)
         body(&self, packet, &effects)
       }
       ofClient = cutter
     } catch {
       guard phase != .ended else { return }
+      inspector?.note(error, at: lastHeard)
+      guard inspector?.expels != true else { return }
       isClientRaw = true
       noteFault(error, into: &effects)
       // Nobody could find the end of his limbo.
@@ -210,11 +234,13 @@ package struct MapDoor {
 
   private mutating func reportIntent(in packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
     guard player != nil, phase != .ended else { return }
-    if reportsTypedText, let typed = ClientIntent.typed(in: packet), typedBudget.take(at: lastHeard) {
+    if reportsTypedText, let typed = ClientIntent.typed(in: packet),
+      typedBudget.take(of: MapDoor.intentRate, at: lastHeard)
+    {
       effects.reports.append(.intent(typed))
     }
     guard let intent = ClientIntent(packet: packet) else { return }
-    if intentBudget.take(at: lastHeard) {
+    if intentBudget.take(of: MapDoor.intentRate, at: lastHeard) {
       effects.reports.append(.intent(intent))
     } else {
       counters.intentsDropped &+= 1
@@ -233,6 +259,7 @@ package struct MapDoor {
       // A client of another version than this door was told, or an obfuscated one.
       (isClientRaw, isServerRaw) = (true, true)
       first = begun
+      inspector?.note(.unknown(command), at: lastHeard)
       noteFault(.unknown(command), into: &effects)
     }
     cutOfClient(bytes, into: &effects) { door, packet, effects in
@@ -292,6 +319,7 @@ package struct MapDoor {
     guard phase == .entering || phase == .playing else { return }
     limbo?.hasHeardServer = true
     serverLastHeard = now.monotonic
+    inspector?.noteHostOutput(bytes.count, at: now.monotonic)
     unansweredSince = nil
     // A re-entry adds 0091 and 007f to what it has held.
     let room = ofServer.remainder.count + bytes.count + (limbo?.held.count ?? 0) + 28
@@ -322,6 +350,7 @@ package struct MapDoor {
       guard phase == .entering || phase == .playing else { return }
       if isIn || isArriving, phase == .entering { return end(.serverLost, into: &effects) }
       isServerRaw = true
+      inspector?.noteOfHost(error, at: now.monotonic)
       noteFault(error, into: &effects)
       if phase == .entering { enterWorld(now: now, into: &effects) }
       cutter.remainder.withUnsafeBytes { writer.append($0) }
@@ -340,7 +369,7 @@ package struct MapDoor {
     case ClientPacket.charSelectAnswer: isLeaving = true
     case ClientPacket.otherServer where canReturn(now) && !settings.breaks(.crossingNotHidden):
       guard let place = try? DoorPlace(map: packet.clientMapName(at: 2), x: packet.u16(at: 18), y: packet.u16(at: 20))
-      else { return true }
+      else { break }
       effects.closesServer = true
       beginLimbo(.crossing, place: place, now: now, into: &effects)
       return false
@@ -350,7 +379,7 @@ package struct MapDoor {
       return false
     default: break
     }
-    return true
+    return inspector?.passesFromHost(packet, at: now.monotonic) ?? true
   }
 
   // MARK: Entering a map-server
@@ -530,6 +559,7 @@ package struct MapDoor {
       writer.append(held)
       enterWorld(now: now, into: &effects)
     default:
+      guard inspector?.passesFromHost(packet, at: now.monotonic) ?? true else { return }
       guard let held = limbo?.held, held.count + packet.count <= MapDoor.heldLimit else {
         return end(.tooMuch, into: &effects)
       }

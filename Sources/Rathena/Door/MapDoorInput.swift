@@ -20,6 +20,8 @@ package enum MapDoorInput {
   case bridgeOpened
   /// No bridge serves, or none can be reached: who has no map-server waits for one however long that takes.
   case bridgeClosed
+  /// The client's account is blocked.
+  case expel
   case deadline(Timer)
 }
 
@@ -90,6 +92,8 @@ package enum MapDoorEnd: Hashable, Sendable {
   case limboTooLong
   /// More than is kept while he waits.
   case tooMuch
+  /// The client has failed a check, or its account is blocked.
+  case expelled
 }
 
 /// Settings of a map door. Times in nanoseconds.
@@ -114,6 +118,8 @@ package struct MapDoorSettings: Sendable {
   /// A map-server that has not answered a client's tick for so long is left. Clients ask every ten seconds or so, and give
   /// up after half a minute; a door answers them.
   package var serverSilence = Nanoseconds.seconds(15)
+  /// Nil: packets are not checked.
+  package var checks: PacketRules?
 
   #if MESH_PLANTED_BUGS
     package var planted: DoorBugs = []
@@ -133,7 +139,7 @@ package struct MapDoorCounters: Hashable, Sendable {
   /// Answered here while there was no map-server.
   package var ticksAnswered: UInt64 = 0
   package var unknownPackets: UInt64 = 0
-  /// Not reported, because the client exceeded its `IntentBudget`.
+  /// Not reported, because the client sent too many.
   package var intentsDropped: UInt64 = 0
 
   package init() {}

@@ -137,7 +137,7 @@ struct Player {
   // MARK: Playing
 
   /// One step to the east or back, or a question.
-  mutating func move(_ script: Players.Script, _ now: UInt64, _ effects: inout PartEffects) {
+  mutating func move(_ script: Players.Script, times: Int = 1, _ now: UInt64, _ effects: inout PartEffects) {
     guard state == .playing, !isLoading, let connection, let place else { return }
     if unansweredSince == nil { unansweredSince = now }
     switch script {
@@ -151,9 +151,11 @@ struct Player {
       return say("@ask", &effects)
     }
     stepsEast.toggle()
-    effects.send(connection, 5) {
-      $0.u16(ClientPacket.walk)
-      $0.cell(x: stepsEast ? place.x &+ 1 : max(1, place.x) - 1, y: place.y)
+    effects.send(connection, 5 * times) {
+      for _ in 0..<times {
+        $0.u16(ClientPacket.walk)
+        $0.cell(x: stepsEast ? place.x &+ 1 : max(1, place.x) - 1, y: place.y)
+      }
     }
   }
 

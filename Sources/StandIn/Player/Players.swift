@@ -29,6 +29,8 @@ package struct Players: Part {
     package var script = Script.walk
     /// Between two steps.
     package var interval = Nanoseconds.milliseconds(500)
+    /// Copies of each step's packet. Many make a flood.
+    package var packetsPerStep: Int = 1
     /// Before the next login after a disconnect or a refusal.
     package var pause = Nanoseconds.milliseconds(500)
     /// Nil: until they are stopped.
@@ -199,7 +201,7 @@ package struct Players: Part {
         if let words = nextWords(of: index) {
           players[index].say(words, &effects)
         } else {
-          players[index].move(isHeard ? settings.script : .idle, now, &effects)
+          players[index].move(isHeard ? settings.script : .idle, times: settings.packetsPerStep, now, &effects)
         }
       }
     }

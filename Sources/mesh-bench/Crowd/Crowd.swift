@@ -25,7 +25,7 @@ final class Crowd {
     }
   }
 
-  private static let firstAccount: UInt32 = 2_000_000
+  static let firstAccount: UInt32 = 2_000_000
 
   private let count: Int
   private let stage: PartLoop
@@ -66,8 +66,10 @@ final class Crowd {
   /// Logins that had to be repeated.
   var refusals: Int { runner.part.refusals }
 
-  /// Each player steps `rate` times a second. Fails when anybody is disconnected.
-  func measure(rate: Int, seconds: Double, watching processes: [pid_t] = []) throws -> Measurement {
+  /// Each player steps `rate` times a second. Fails when anybody is disconnected. `begin` runs after the warm-up.
+  func measure(rate: Int, seconds: Double, watching processes: [pid_t] = [], begin: () throws -> Void = {}) throws
+    -> Measurement
+  {
     func processorSeconds() throws -> [Double] { try processes.map { try ProcessCost.ofLiving($0).processorSeconds } }
     func step(for seconds: Double) throws {
       runner.direct { players, now, _ in players.beginMeasurement(interval: 1_000_000_000 / UInt64(rate), now: now) }
@@ -75,6 +77,7 @@ final class Crowd {
     }
     try step(for: 1)
     let before = try processorSeconds()
+    try begin()
     try step(for: seconds)
     let measurement = Measurement(
       answerTimes: runner.part.answerTimes, processorSeconds: zip(try processorSeconds(), before).map { $0 - $1 })

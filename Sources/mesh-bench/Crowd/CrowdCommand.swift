@@ -3,11 +3,12 @@ import Glibc
 import MeshLab
 
 struct CrowdCommand: ParsableCommand {
-  enum Part: String, CaseIterable, ExpressibleByArgument { case door, bridge }
+  enum Part: String, CaseIterable, ExpressibleByArgument { case door, bridge, flood }
 
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "crowd",
-    abstract: "A door's CPU time per packet beside HAProxy, and the delay and memory of a crowd on one bridge.",
+    abstract:
+      "A door's CPU time per packet beside HAProxy, a crowd on one bridge, and players beside flooding clients.",
     discussion: "Players and rAthena's servers are fakes. Needs root, because other users may not read a node's memory."
   )
 
@@ -26,7 +27,7 @@ struct CrowdCommand: ParsableCommand {
       throw ValidationError("--players is a number from 1 to \(CrowdCommand.playerLimit)")
     }
     guard (2...3_600).contains(seconds) else { throw ValidationError("--seconds is a number from 2 to 3600") }
-    guard only == .bridge || access(peers + "/usr/sbin/haproxy", X_OK) == 0 else {
+    guard !runs(.door) || access(peers + "/usr/sbin/haproxy", X_OK) == 0 else {
       throw ValidationError("\(peers) has no usr/sbin/haproxy; use --only bridge to do without")
     }
   }
@@ -35,10 +36,13 @@ struct CrowdCommand: ParsableCommand {
     try raiseFileLimit()
     BenchInterrupt.watch()
     var rows: [BenchRow] = []
-    if only != .bridge { rows += try DoorCost(binaries: binaries, peers: peers, seconds: seconds).rows() }
-    if only != .door { rows += try BridgeCapacity(binaries: binaries, players: players, seconds: seconds).rows() }
+    if runs(.door) { rows += try DoorCost(binaries: binaries, peers: peers, seconds: seconds).rows() }
+    if runs(.bridge) { rows += try BridgeCapacity(binaries: binaries, players: players, seconds: seconds).rows() }
+    if runs(.flood) { rows += try ClientFlood(binaries: binaries, seconds: seconds).rows() }
     try BenchOutput.print(rows, json: json)
   }
+
+  private func runs(_ part: Part) -> Bool { only == nil || only == part }
 
   /// Child processes inherit the limit.
   private func raiseFileLimit() throws(LabError) {

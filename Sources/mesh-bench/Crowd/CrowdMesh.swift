@@ -38,5 +38,7 @@ struct CrowdMesh {
 
   var nodes: [pid_t] { lab.members.compactMap(\.process?.identifier) }
 
-  func logIn() throws -> Crowd { try Crowd(count: players, charServerPort: play.charDoorPort) }
+  var charDoorPort: UInt16 { play.charDoorPort }
+
+  func logIn() throws -> Crowd { try Crowd(count: players, charServerPort: charDoorPort) }
 }

@@ -28,6 +28,8 @@ package enum CharLinkMessage {
     case door(number: UInt64, DoorReport)
     /// To every bridge, serving or not. Needs `LinkRevision.doors`.
     case offer(DoorOffer)
+    /// Needs `LinkRevision.clientChecks`.
+    case clients(ClientReport)
     /// The char door of a bridge, which may be another one than the bridge that serves, has sent a player to a map door: he
     /// will ask for this map. `isExposed`: that door is not of class 0. Setting it needs `LinkRevision.trust`.
     case chosen(PlayerKey, LinkMapName, isExposed: Bool)
@@ -56,6 +58,8 @@ package enum CharLinkMessage {
     case verdict(door: UInt64, DoorVerdict)
     /// Needs `LinkRevision.doors`.
     case order(DoorOrder)
+    /// Needs `LinkRevision.clientChecks`.
+    case blocks(BlockList)
     /// Players of this reign are to leave their map-server as soon as each can, or at once.
     case leave(Reign, atOnce: Bool)
     /// No player of the reign is on its map-server any more, and all that it saved has come.
@@ -94,6 +98,7 @@ package enum CharLinkMessage {
     case gone = 6
     case door = 7
     case offer = 24
+    case clients = 32
     case moving = 8
     case prepare = 9
     case begin = 10
@@ -110,6 +115,7 @@ package enum CharLinkMessage {
     case closeDown = 0x43
     case verdict = 0x44
     case order = 0x58
+    case blocks = 0x60
     case reign = 0x45
     case leave = 0x46
     case empty = 0x47
@@ -164,7 +170,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let playReports: LinkRevision = LinkRevision(rawValue: 5)
   /// Adds the steward's order to close a door, and its answer.
   package static let drains: LinkRevision = LinkRevision(rawValue: 6)
-  package static let current: LinkRevision = drains
+  /// Adds doors' reports about clients, and lists of blocks.
+  package static let clientChecks: LinkRevision = LinkRevision(rawValue: 7)
+  package static let current: LinkRevision = clientChecks
 
   package let rawValue: UInt16
 
@@ -203,6 +211,7 @@ extension CharLinkMessage.FromHost {
     case .prepare: self = try .prepare(reader.shardID())
     case .door: self = try .door(number: reader.u64(), DoorReport(from: &reader))
     case .offer: self = try .offer(DoorOffer(from: &reader))
+    case .clients: self = try .clients(ClientReport(from: &reader))
     case .chosen, .chosenExposed:
       let player = try PlayerKey(account: reader.u32(), character: reader.u32())
       self = try .chosen(player, reader.linkMapName(), isExposed: kind == .chosenExposed)
@@ -224,6 +233,7 @@ extension CharLinkMessage.FromHost {
   package var sizeLimit: Int {
     switch self {
     case .offer(let offer): 1 + offer.size
+    case .clients(let report): 1 + report.sizeLimit
     case .frame(_, _, _, let body), .left(_, _, _, let body), .request(_, let body):
       CharLinkMessage.fieldsLimit + body.count
     case .relay(_, let message): CharLinkMessage.fieldsLimit + message.size
@@ -266,6 +276,9 @@ extension CharLinkMessage.FromHost {
     case .offer(let offer):
       writer.start(.offer)
       offer.write(into: &writer)
+    case .clients(let report):
+      writer.start(.clients)
+      report.write(into: &writer)
     case .chosen(let player, let map, let isExposed):
       writer.start(isExposed ? .chosenExposed : .chosen, player.account)
       writer.u32(player.character)
@@ -304,6 +317,7 @@ extension CharLinkMessage.FromBridge {
     case .closeDown: self = try .close(stream: reader.u32(), isOutdated: reader.u8() != 0)
     case .verdict: self = try .verdict(door: reader.u64(), DoorVerdict(from: &reader))
     case .order: self = try .order(DoorOrder(from: &reader))
+    case .blocks: self = try .blocks(BlockList(from: &reader))
     case .reign: self = try .reign(reader.reign())
     case .leave: self = try .leave(reader.reign(), atOnce: false)
     case .leaveAtOnce: self = try .leave(reader.reign(), atOnce: true)
@@ -323,6 +337,7 @@ extension CharLinkMessage.FromBridge {
   package var sizeLimit: Int {
     switch self {
     case .order: 1 + DoorOrder.sizeLimit
+    case .blocks(let list): 1 + list.sizeLimit
     case .frame(_, let body), .comeAlong(_, let body), .reply(_, let body): CharLinkMessage.fieldsLimit + body.count
     case .relay(_, let message): CharLinkMessage.fieldsLimit + message.size
     default: CharLinkMessage.fieldsLimit
@@ -350,6 +365,9 @@ extension CharLinkMessage.FromBridge {
     case .order(let order):
       writer.start(.order)
       order.write(into: &writer)
+    case .blocks(let list):
+      writer.start(.blocks)
+      list.write(into: &writer)
     case .reign(let reign): writer.start(.reign, reign)
     case .leave(let reign, let atOnce): writer.start(atOnce ? .leaveAtOnce : .leave, reign)
     case .empty(let shard, let epoch): writer.start(.empty, shard, epoch)

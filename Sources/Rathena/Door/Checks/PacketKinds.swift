@@ -1,0 +1,72 @@
+import RathenaProtocol
+
+/// The kind and the rate limit of each client packet.
+///
+/// The ids hold for all clients since 20180620. They include the ids of older clients, which rAthena still accepts.
+extension PacketKind {
+  private static let ids: [PacketKind: [UInt16]] = [
+    .move: [0x035f, 0x0361, 0x00a7, 0x0881, 0x0953, 0x0085, 0x0871, 0x0890, 0x0897, 0x0960],
+    .action: [0x0437, 0x0362, 0x0118, 0x0190, 0x088e, 0x08aa, 0x00f5, 0x0865, 0x089f, 0x0933],
+    .skill: [
+      0x0438, 0x0366, 0x0367, 0x0af4, 0x0b10, 0x0b11, 0x011b, 0x0072, 0x0862, 0x089b, 0x0113, 0x0863, 0x0959, 0x007e,
+      0x085a, 0x0889, 0x08ad,
+    ],
+    .item: [0x0439, 0x0363, 0x00a9, 0x00ab, 0x0998, 0x009f, 0x0116, 0x0891, 0x089e],
+    .chat: [0x00f3, 0x0096, 0x0108, 0x017e, 0x02db, 0x098d],
+    .invite: [
+      0x00e4, 0x00fc, 0x02c4, 0x0168, 0x0916, 0x0170, 0x0202, 0x01f9, 0x086d, 0x088d, 0x091c, 0x0929, 0x086f, 0x089c,
+    ],
+    .storage: [
+      0x0364, 0x0365, 0x0126, 0x0127, 0x0128, 0x0129, 0x0094, 0x07ec, 0x086c, 0x0893, 0x08a0, 0x08ac, 0x093b, 0x00f7,
+      0x0861, 0x0874, 0x08a6, 0x0963,
+    ],
+    .npc: [0x0090, 0x00b8, 0x00b9, 0x00c5, 0x00c8, 0x00c9, 0x0143, 0x0146, 0x01d5],
+    .name: [0x0368, 0x0369, 0x008c, 0x088a, 0x0898, 0x094a, 0x096a, 0x00a2, 0x0884, 0x094c],
+    .emote: [0x00bf],
+    .tick: [0x0360, 0x0b1c, 0x0089, 0x0887],
+    .staff: [
+      0x0099, 0x00cc, 0x00ce, 0x013f, 0x0140, 0x0149, 0x0197, 0x0198, 0x019c, 0x019d, 0x01ba, 0x01bb, 0x01bc, 0x01bd,
+      0x01df, 0x0212, 0x0213, 0x07f5, 0x0842, 0x0843, 0x09ce,
+    ],
+  ]
+
+  private static let byID: [PacketKind] = ids.reduce(into: Array(repeating: .other, count: 0x0c00)) { table, entry in
+    for id in entry.value { table[Int(id)] = entry.key }
+  }
+
+  init(id: UInt16) { self = Int(id) < PacketKind.byID.count ? PacketKind.byID[Int(id)] : .other }
+
+  /// A held key repeats 30 times a second, and a crowded town needs hundreds of names at once.
+  var rate: Rate? {
+    switch self {
+    case .move, .action, .npc, .storage: Rate(20)
+    case .skill, .item: Rate(35)
+    case .name: Rate(40)
+    case .chat, .emote, .tick, .staff: Rate(4)
+    case .invite: Rate(2)
+    case .other, .unreadable: nil
+    }
+  }
+}
+
+extension ClientPacket {
+  /// A session cannot go on or end properly without these packets, and clients send some of them early.
+  static func isEssential(_ id: UInt16) -> Bool {
+    switch id {
+    case loadEnd, askTick, ping, 0x00b2, 0x018a: true
+    default: false
+    }
+  }
+
+  /// Where a packet's text starts: chat, whispers, NPC input, guild notices, and titles of chat rooms and shops.
+  static func textOffset(_ id: UInt16) -> Int? {
+    switch id {
+    case 0x00f3, 0x0108, guildTalk, 0x02db, 0x098d, 0x01b2: 4
+    case 0x016e: 6
+    case 0x01d5: 8
+    case 0x00d5, 0x00de: 15
+    case 0x0096: 28
+    default: nil
+    }
+  }
+}
