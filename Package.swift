@@ -142,7 +142,7 @@ let package = Package(
         .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
       ], exclude: ["Page/types.d.ts"],
       resources: [
-        "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "dom.js", "format.js", "hosts.js",
+        "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "clients.js", "dom.js", "format.js", "hosts.js",
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
     shell("MeshLab", ["Control", "WorldData"]),

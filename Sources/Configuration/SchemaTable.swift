@@ -10,6 +10,7 @@ extension Schema {
     (root + ".bridge", "The node beside the char-server"),
     (root + ".supervisor", "Map-servers on this host"),
     (root + ".firewall", "Limits on what hosts may create; read by bridges"),
+    (root + ".clients", "Checks of game clients; read by doors and bridges"),
   ]
 
   private static func seconds(_ range: ClosedRange<Int>) -> Shape {
@@ -295,5 +296,32 @@ extension Schema {
       "firewall.history_gb", \.firewall.historyBytes, .number(.gigabytes, 1_000_000...1_000_000_000_000), .live,
       "Disk space for the saves that `mesh-ctl char restore` uses. Beyond it, the characters that have been away longest lose their history."
     ),
+
+    // MARK: Clients
+    Setting(
+      "clients.allow", \.clients.allow, .ranges, .live,
+      "Addresses and networks without connection limits or address blocks, such as a proxy in front of the door. Add to the default with `+allow:`."
+    ),
+    Setting(
+      "clients.players_per_address", \.clients.playersPerAddress, .number(.count, 1...65535), .live,
+      "Players from one address at each door. A subnet may have four times as many. The limits on new connections scale with it."
+    ),
+    Setting(
+      "clients.packet_rate", \.clients.packetRate, .number(.count, 10...10_000), .live,
+      "Packets a second from one client, with a burst of ten seconds' worth. The byte limit scales with it."),
+    Setting(
+      "clients.on_flood", \.clients.onFlood, words(ClientOptions.Response.self), .live,
+      "The hardest response to too many packets, bytes or refused connections."),
+    Setting(
+      "clients.on_kind_rate", \.clients.onKindRate, words(ClientOptions.Response.self), .live,
+      "Response to too many packets of one kind, such as skills. Keep `log` until `mesh-ctl clients` has shown what your players send."
+    ),
+    Setting(
+      "clients.on_clock", \.clients.onClock, .choice(["log", "disconnect", "block"]), .live,
+      "Response to a client whose clock runs at least 20% fast for three minutes."),
+    Setting(
+      "clients.on_regularity", \.clients.onRegularity, .choice(["log", "disconnect", "block"]), .live,
+      "Response to half an hour of bot-like timing. Macros and accessibility tools can look the same."),
+    Setting("clients.block_time", \.clients.blockTime, seconds(1...86400), .live, "Length of an automatic block."),
   ]
 }

@@ -165,6 +165,8 @@ extension ErrorCode {
     case .playerUnknown: .playerUnknown
     case .drillRefused: .drillRefused
     case .callsMissed: .callsMissed
+    case .clientBlockRefused: .clientBlockRefused
+    case .clientSubjectInvalid: .clientSubjectInvalid
 
     // MARK: The dashboard
     case .dashboardCannotListen: .dashboardCannotListen

@@ -41,6 +41,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(BridgeQueueReply.self, "bridge queue"), ReplySchema(PlayersReply.self, "players", "who"),
       ReplySchema(PlayerReply.self, "player"), ReplySchema(DrillReply.self, "drill run"),
       ReplySchema(GameLogsReply.self, "bridge logs"), ReplySchema(CallsReply.self, "bridge calls"),
+      ReplySchema(ClientsReply.self, "clients"),
       ReplySchema(DrillsReply.self, "drill history", "drill schedule"),
       ReplySchema(FirewallReply.self, "firewall status"),
       ReplySchema(IncidentsReply.self, "firewall list", "firewall show"),
