@@ -3,7 +3,7 @@ import Wire
 
 /// The checks of a door that go beyond one session: it limits connections and reads, applies blocks and informs the bridge.
 ///
-/// Where a method returns false, the guard has closed the connection, and `release` follows as for any other.
+/// When `admit` or `meter` returns false, the guard has reset the connection. `release` follows as for any other.
 struct ClientGuard {
   /// The subject is a connection whose reading is paused.
   static let resumeTimer: UInt8 = 32
@@ -76,10 +76,8 @@ struct ClientGuard {
     return true
   }
 
-  /// The connection claims to be this account's.
-  mutating func identify(_ id: PlainConnectionID, as account: UInt32, at now: UInt64, _ effects: inout RathenaEffects)
-    -> Bool
-  {
+  /// The connection claims to be this account's. False when the caller must close it.
+  mutating func identify(_ id: PlainConnectionID, as account: UInt32, at now: UInt64) -> Bool {
     guard var connection = connections[id] else { return true }
     defer { connections[id] = connection }
     if isBlocked(account: account, at: now) {
@@ -92,7 +90,6 @@ struct ClientGuard {
       return true
     }
     connection.isClosed = true
-    effects.actions.append(.reset(id))
     return false
   }
 

@@ -172,7 +172,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let drains: LinkRevision = LinkRevision(rawValue: 6)
   /// Adds doors' reports about clients, and lists of blocks.
   package static let clientChecks: LinkRevision = LinkRevision(rawValue: 7)
-  package static let current: LinkRevision = clientChecks
+  /// Adds what resumes a client's session at another door: spare doors, claims and the takeover of streams.
+  package static let tunnels: LinkRevision = LinkRevision(rawValue: 8)
+  package static let current: LinkRevision = tunnels
 
   package let rawValue: UInt16
 
