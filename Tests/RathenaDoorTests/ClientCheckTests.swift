@@ -277,8 +277,8 @@ struct BlockTests {
     var rig = flooded(doorClass: 0)
     let liar = rig.mesh.host(rig.mesh.admit(3, .door, class: 2))
     for round in 0..<UInt32(10) {
-      var report = ClientReport()
-      report.findings = Array(repeating: ClientFinding(.text, .log), count: ClientReport.findingLimit)
+      var report = CheckReport()
+      report.findings = Array(repeating: ClientFinding(.text, .log), count: CheckReport.findingLimit)
       report.blocks = (0..<1_000).map { ClientBlock(.account(round * 1_000 + $0), seconds: 600, cause: .text) }
       rig.ledger.note(report, of: liar, now: rig.mesh.now)
     }

@@ -37,7 +37,7 @@ struct ClientsReporter {
 
   private func isShown(_ other: BlockSubject?) -> Bool { subject == nil || other == subject }
 
-  private func sources(in reports: [(door: HostID, report: ClientReport)]) -> [ClientsReply.Source] {
+  private func sources(in reports: [(door: HostID, report: CheckReport)]) -> [ClientsReply.Source] {
     let all = reports.flatMap { door, report in
       report.sources.filter { isShown(.address($0.address)) }.map { (door, $0, report.perSecond($0.traffic)) }
     }
@@ -62,7 +62,7 @@ struct ClientsReporter {
   }
 }
 
-extension ClientReport {
+extension CheckReport {
   fileprivate func perSecond(_ traffic: ClientTraffic) -> (packets: Double, bytes: Double) {
     let seconds = Double(max(1, milliseconds)) / 1_000
     return (Double(traffic.packets) / seconds, Double(traffic.bytes) / seconds)

@@ -33,7 +33,7 @@ package enum DoorInput {
   case fetched(PlainConnectionID, ClientObject, [UInt8]?)
   case clientRules(ClientRules, isTableMeasured: Bool)
   case blocks(BlockList)
-  /// Comes once a second. `canReport`: the serving bridge understands `ClientReport`.
+  /// Comes once a second. `canReport`: the serving bridge understands `CheckReport`.
   case tick(canReport: Bool)
   case linkUp(HostID)
   case linkDown(HostID)

@@ -356,7 +356,7 @@ package struct MapServerLinks {
       }
       effects.write(ExtensionMessage.relay(message), to: id)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
-    case .verdict, .order, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply:
+    case .verdict, .order, .blocks, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply:
       break  // of doors and moves
     }
   }

@@ -20,7 +20,7 @@ package struct ClientLedger {
 
   private struct DoorRecord {
     /// Without its findings and blocks.
-    var latest: (report: ClientReport, at: UInt64)?
+    var latest: (report: CheckReport, at: UInt64)?
     var findings: Deque<Finding> = []
     var acknowledged: UInt32 = 0
     /// The version of the blocks that the door has. Nil when it needs a list.
@@ -48,13 +48,13 @@ package struct ClientLedger {
   package func blocks(at now: UInt64) -> [BlockSight] { table.sights(at: now) }
 
   /// The latest report of each door that has clients.
-  package func currentReports(at now: UInt64) -> [(door: HostID, report: ClientReport)] {
+  package func currentReports(at now: UInt64) -> [(door: HostID, report: CheckReport)] {
     doors.sorted { $0.key < $1.key }.compactMap { door, record in
-      record.latest.flatMap { now &- $0.at < 2 * ClientReport.period ? (door, $0.report) : nil }
+      record.latest.flatMap { now &- $0.at < 2 * CheckReport.period ? (door, $0.report) : nil }
     }
   }
 
-  package mutating func note(_ report: ClientReport, of door: MeshHost, now: Now) {
+  package mutating func note(_ report: CheckReport, of door: MeshHost, now: Now) {
     var record = doors.removeValue(forKey: door.id) ?? DoorRecord()
     for index in traffic.indices { traffic[index].add(report.kinds[index]) }
     for index in counts.indices { counts[index] &+= UInt64(report.counts[index]) }

@@ -10,8 +10,8 @@ struct ClientReporter {
   /// Findings for the node's log. A flood must not push everything else out of it.
   var events: [ClientFinding] = []
 
-  private var report: ClientReport = ClientReport()
-  private var sources: [ClientAddress: ClientReport.Source] = [:]
+  private var report: CheckReport = CheckReport()
+  private var sources: [ClientAddress: CheckReport.Source] = [:]
   private var eventAllowance: Allowance = Allowance()
   private var since: UInt64?
   private var lastNumber: UInt32 = 0
@@ -27,7 +27,7 @@ struct ClientReporter {
 
   mutating func list(_ finding: ClientFinding, at now: UInt64) {
     if eventAllowance.take(of: ClientReporter.eventRate, at: now) { events.append(finding) }
-    if report.findings.count < ClientReport.findingLimit {
+    if report.findings.count < CheckReport.findingLimit {
       report.findings.append(finding)
     } else if let index = report.findings.firstIndex(where: { $0.response < finding.response }) {
       report.findings[index] = finding
@@ -36,7 +36,7 @@ struct ClientReporter {
 
   mutating func note(_ traffic: ClientTraffic, connections: Int, from address: ClientAddress?) {
     guard let address, sources.count < ClientReporter.addressLimit || sources[address] != nil else { return }
-    var source = sources[address] ?? ClientReport.Source(address: address, connections: 0, traffic: ClientTraffic())
+    var source = sources[address] ?? CheckReport.Source(address: address, connections: 0, traffic: ClientTraffic())
     source.traffic.add(traffic)
     source.connections += connections
     sources[address] = source
@@ -48,16 +48,16 @@ struct ClientReporter {
       since = now
       return false
     }
-    return hasBlocks || !report.findings.isEmpty || now &- since >= ClientReport.period
+    return hasBlocks || !report.findings.isEmpty || now &- since >= CheckReport.period
   }
 
   /// Nil when there is nothing to say.
-  mutating func finish(blocks: [ClientBlock], at now: UInt64) -> ClientReport? {
-    defer { (report, sources, since) = (ClientReport(), [:], now) }
+  mutating func finish(blocks: [ClientBlock], at now: UInt64) -> CheckReport? {
+    defer { (report, sources, since) = (CheckReport(), [:], now) }
     let ranked = sources.values.sorted { ($1.traffic.bytes, $0.address) < ($0.traffic.bytes, $1.address) }
-    report.sources = Array(ranked.prefix(ClientReport.sourceLimit))
+    report.sources = Array(ranked.prefix(CheckReport.sourceLimit))
     report.blocks = blocks
-    guard report != ClientReport() else { return nil }
+    guard report != CheckReport() else { return nil }
     lastNumber += 1
     report.number = lastNumber
     report.milliseconds = UInt32(clamping: (now &- (since ?? now)) / Nanoseconds.milliseconds(1))

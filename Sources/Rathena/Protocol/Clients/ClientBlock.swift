@@ -1,4 +1,4 @@
-package import Wire
+import Wire
 
 package enum BlockSubject: Hashable, Comparable, Sendable, CustomStringConvertible {
   case account(UInt32)

@@ -29,7 +29,7 @@ package enum CharLinkMessage {
     /// To every bridge, serving or not. Needs `LinkRevision.doors`.
     case offer(DoorOffer)
     /// Needs `LinkRevision.clientChecks`.
-    case clients(ClientReport)
+    case clients(CheckReport)
     /// The char door of a bridge, which may be another one than the bridge that serves, has sent a player to a map door: he
     /// will ask for this map. `isExposed`: that door is not of class 0. Setting it needs `LinkRevision.trust`.
     case chosen(PlayerKey, LinkMapName, isExposed: Bool)
@@ -213,7 +213,7 @@ extension CharLinkMessage.FromHost {
     case .prepare: self = try .prepare(reader.shardID())
     case .door: self = try .door(number: reader.u64(), DoorReport(from: &reader))
     case .offer: self = try .offer(DoorOffer(from: &reader))
-    case .clients: self = try .clients(ClientReport(from: &reader))
+    case .clients: self = try .clients(CheckReport(from: &reader))
     case .chosen, .chosenExposed:
       let player = try PlayerKey(account: reader.u32(), character: reader.u32())
       self = try .chosen(player, reader.linkMapName(), isExposed: kind == .chosenExposed)

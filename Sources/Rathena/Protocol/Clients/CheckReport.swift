@@ -1,4 +1,4 @@
-package import Wire
+import Wire
 
 /// What clients have sent.
 package struct ClientTraffic: Hashable, Sendable {
@@ -26,7 +26,7 @@ package struct ClientTraffic: Hashable, Sendable {
 }
 
 /// What a door has seen of its clients since its last report. Needs `LinkRevision.clientChecks`.
-package struct ClientReport: Hashable, Sendable {
+package struct CheckReport: Hashable, Sendable {
   package struct Source: Hashable, Sendable {
     package var address: ClientAddress
     package var connections: Int
@@ -64,12 +64,12 @@ package struct ClientReport: Hashable, Sendable {
     (number, milliseconds) = try (reader.u32(), reader.u32())
     for index in kinds.indices { kinds[index] = try ClientTraffic(from: &reader) }
     for index in counts.indices { counts[index] = try reader.u32() }
-    for _ in 0..<(try reader.count(atMost: ClientReport.sourceLimit)) {
+    for _ in 0..<(try reader.count(atMost: CheckReport.sourceLimit)) {
       sources.append(
         try Source(
           address: ClientAddress(from: &reader), connections: Int(reader.u16()), traffic: ClientTraffic(from: &reader)))
     }
-    for _ in 0..<(try reader.count(atMost: ClientReport.findingLimit)) {
+    for _ in 0..<(try reader.count(atMost: CheckReport.findingLimit)) {
       findings.append(try ClientFinding(from: &reader))
     }
     blocks = try ClientBlock.list(from: &reader, atMost: ClientBlock.listLimit)
@@ -81,7 +81,7 @@ package struct ClientReport: Hashable, Sendable {
   }
 
   func write(into writer: inout Writer) {
-    assert(sources.count <= ClientReport.sourceLimit && findings.count <= ClientReport.findingLimit)
+    assert(sources.count <= CheckReport.sourceLimit && findings.count <= CheckReport.findingLimit)
     assert(blocks.count <= ClientBlock.listLimit)
     writer.u32(number)
     writer.u32(milliseconds)
