@@ -74,7 +74,7 @@ package final class LabPlay {
 
   /// From now on, players log in through one `mesh-connect`.
   package func useMeshConnect() throws(LabError) {
-    let port = try rathena?.loginPort ?? lab.takePort()
+    let port = if let rathena { rathena.loginPort } else { try lab.takePort() }
     if rathena == nil {
       fakeLogin = try LabProcess(
         name: "login-server", executable: lab.options.binaries + "/mesh-standin",

@@ -35,7 +35,7 @@ package final class LabRathena: LabHome {
   private let sql: LabDatabase
   private var hostDatabases: [LabDatabase] = []
   /// At which players reach home.
-  private let address: String
+  private let publicAddress: String
   private var loginServer: LabProcess?
   private var charServer: LabProcess?
 
@@ -48,7 +48,7 @@ package final class LabRathena: LabHome {
     address: String, port: UInt16
   ) throws(LabError) {
     self.folder = folder
-    self.address = address
+    publicAddress = address
     root = folder + "/rathena"
     let shardFile = folder + "/shards.txt"
     self.shards = shards ?? shardFile
@@ -155,7 +155,7 @@ package final class LabRathena: LabHome {
     try LabCommand.demand(["sed", "-i", "/^subnet:/d", root + "/conf/subnet_athena.conf"], folder: folder)
     try LabCommand.demand(
       [
-        binaries + "/mesh-ctl", "rathena", "write", root, "--char-ip", address, "--password-file", passwordFile,
+        binaries + "/mesh-ctl", "rathena", "write", root, "--char-ip", publicAddress, "--password-file", passwordFile,
         "--script", try LabRathena.meshScript(near: binaries), "--yes", "--no-input",
       ], folder: folder)
     try LabFiles.write(LabDatabase.password, to: databasePasswordFile)

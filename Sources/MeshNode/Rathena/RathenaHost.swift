@@ -92,13 +92,13 @@ final class RathenaHost {
     notes = BridgeNotes(at: SystemClock.wall)
   }
 
-  @discardableResult
   private static func secret(from entropy: any Entropy) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: SpareDoors.keySize)
     bytes.withUnsafeMutableBytes(entropy.fill)
     return bytes
   }
 
+  @discardableResult
   private static func listen(
     _ sockets: PlainSockets, on endpoint: Endpoint?, _ port: PlainSockets.Port, limit: Int
   ) throws(Fault) -> Endpoint {

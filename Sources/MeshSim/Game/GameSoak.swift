@@ -175,7 +175,7 @@ extension Simulation {
     return explained
   }
 
-  fileprivate func startGame(_ game: Game, _ chance: inout Chance) {
+  func startGame(_ game: Game, _ chance: inout Chance) {
     guard let whole else { return }
     let world = whole.document.world
     let town = world.shards.first { game.settings.kind == .crowd && $0.id == whole.shards[0] }

@@ -266,7 +266,7 @@ struct Player {
     case ClientPacket.loggedIn:
       loginIDs = (try packet.u32(at: 4), try packet.u32(at: 12))
       account = try packet.u32(at: 8)
-      let server = try charServer ?? packet.clientAddress(at: ClientPacket.charServerListOffset)
+      let server = if let charServer { charServer } else { try packet.clientAddress(at: ClientPacket.charServerListOffset) }
       follow(to: server, as: .choosing, from: connection, next, &effects)
     case ClientPacket.pincode: effects.send(connection, 2) { $0.u16(ClientPacket.askCharacters) }
     case ClientPacket.characterPage: try choose(packet, on: connection, &effects)
