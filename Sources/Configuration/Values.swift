@@ -83,6 +83,7 @@ extension LockedMemory: SettingValue {}
 extension SandboxPolicy: SettingValue {}
 extension ReceivedFiles: SettingValue {}
 extension FirewallOptions.Response: SettingValue {}
+extension ClientOptions.Response: SettingValue {}
 extension NetworkProfile: SettingValue {}
 extension LogFormat: SettingValue {}
 extension DoorPreference: SettingValue {}

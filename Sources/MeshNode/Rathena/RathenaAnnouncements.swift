@@ -62,6 +62,7 @@ struct RathenaAnnouncer {
           + "Check network.advertise and the forwarded ports (such logins since the node started: \(count))")
     case .door(.mapDoor(let account, let event)): announcement(of: event, account)
     case .door(.mapDoorEnded(let account, let end)): announcement(of: end, account)
+    case .door(.finding(let finding)): Announcement(finding, own: own, hostName: names)
     // Told with its figures by `noteDrill`.
     case .bridge(.drilled): nil
     // Told by `FirewallDesk`.
@@ -210,7 +211,8 @@ struct RathenaAnnouncer {
 
   private func announcement(of end: MapDoorEnd, _ account: UInt32) -> Announcement? {
     switch end {
-    case .clientClosed, .left: nil
+    // A finding has told of an expelled client.
+    case .clientClosed, .left, .expelled: nil
     default:
       Announcement(
         name: .playerLost, level: .notice, subject: own, text: "account \(account) was disconnected: \(end.words)")
@@ -259,6 +261,7 @@ extension MapDoorEnd {
     case .tooMuch: "it sent more than is kept while it waits"
     case .passedOn: "the client has resumed at another door"
     case .heldElsewhere: "another door still has its session"
+    case .expelled: "it has failed a check or is blocked"
     }
   }
 }
