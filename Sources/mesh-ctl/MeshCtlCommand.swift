@@ -29,7 +29,7 @@ struct MeshCtlCommand: ParsableCommand {
       InitCommand.self, AdmitCommand.self, AcceptCommand.self, RenewCommand.self, RevokeCommand.self, LeaveCommand.self,
       ReloadCommand.self, AuditCommand.self,
       KeyCommand.self, WorldCommand.self, RathenaCommand.self, ConfigCommand.self, ExplainCommand.self,
-      VersionCommand.self, ServiceCommand.self,
+      VersionCommand.self, ServiceCommand.self, ConnectConfigCommand.self,
       SchemaCommand.self, CompletionCommand.self, ManualCommand.self,
       LabCommand.self,
     ],

@@ -188,6 +188,10 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case programFailed = "M230"
   case privateDatabaseDown = "M231"
 
+  // The client catalogue.
+  case clientFilesRefused = "M290"
+  case loginServerUnknown = "M291"
+
   /// How bad a warning with this code makes the verdict.
   package enum Severity: Int, Comparable, Sendable {
     case notice, degraded, unhealthy

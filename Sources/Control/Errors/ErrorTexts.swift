@@ -57,6 +57,10 @@ extension ErrorCode {
     case .programFailed: .programFailed
     case .privateDatabaseDown: .privateDatabaseDown
 
+    // MARK: The client catalogue
+    case .clientFilesRefused: .clientFilesRefused
+    case .loginServerUnknown: .loginServerUnknown
+
     // MARK: Keys, pastes and certificates
     case .requestDamaged: .requestDamaged
     case .welcomeDamaged: .welcomeDamaged

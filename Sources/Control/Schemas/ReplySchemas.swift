@@ -35,6 +35,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(WorldReply.self, "world show", "world history"), ReplySchema(WorldDocumentReply.self),
       ReplySchema(WorldChangeReply.self, "world publish", "world activate"),
       ReplySchema(WorldFileReply.self, "world show FILE"), ReplySchema(WorldDiffReply.self, "world diff"),
+      ReplySchema(ConnectConfigReply.self, "connect-config"),
       ReplySchema(VotersReply.self, "voters", "voters set"),
       ReplySchema(TakeoverReply.self, "takeover"), ReplySchema(RathenaReply.self, "rathena write"),
       ReplySchema(BridgeReply.self, "bridge status"), ReplySchema(BridgeFramesReply.self, "bridge frames"),
