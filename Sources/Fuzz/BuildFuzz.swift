@@ -24,6 +24,11 @@ enum BuildFuzz {
     world.tree?.instanceMaps = maps
     world.tree?.facts.castles[3] = maps.first
     world.tree?.facts.bonusScripts = [Array("bonus bStr,1;".utf8)]
+    var catalogue = ClientCatalogue()
+    (catalogue.supportContact, catalogue.exclusions) = ("help@example.org", ["*.ini"])
+    catalogue.files = ["BGM/01.mp3", "data.grf"].map { ClientFile(path: $0, size: 3, hash: world.maps[0].address) }
+    catalogue.neighbours = [maps[0]: [maps[1], maps[2]], maps[2]: [maps[0]]]
+    world.catalogue = catalogue
     guard let document = try? SignedWorld(unsigned: world) else { preconditionFailure("the seed is a valid world") }
     return document.bytes
   }

@@ -69,7 +69,12 @@ func fuzzMapObject(_ bytes: UnsafeRawBufferPointer) {
 func fuzzWorld(_ bytes: UnsafeRawBufferPointer) {
   var reader = Reader(bytes)
   guard let document = try? SignedWorld(&reader) else { return }
-  let again = try? SignedWorld(document.world, operatorKeyID: document.operatorKeyID) { _ in document.signature }
+  let again = try? SignedWorld(document.world, operatorKeyID: document.operatorKeyID) { body in
+    guard let catalogue = document.clientCatalogue?.bytes, catalogue.starts(with: body) else {
+      return document.signature
+    }
+    return Signature { $0.copyBytes(from: catalogue.suffix(Signature.size)) }
+  }
   precondition(again?.bytes.elementsEqual(bytes) ?? false, "one world, one encoding")
   let other = FuzzMaps.shared.bundle.document.world
   keep(WorldDifference(from: other, to: document.world).changes.count)

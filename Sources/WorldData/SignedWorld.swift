@@ -76,26 +76,37 @@ package struct SignedWorld: Hashable, Sendable {
   package let signature: Signature
   /// The whole document.
   package let bytes: [UInt8]
+  private let catalogue: CatalogueDocument?
 
-  /// Encodes and signs.
-  /// - Throws: a flaw of the world; then nothing is signed.
+  /// The whole signed document that doors serve to clients, and its root.
+  package var clientCatalogue: (root: Digest, bytes: [UInt8])? { catalogue.map { ($0.root, $0.bytes) } }
+
+  /// Encodes and signs: first the client catalogue, if there is one, and then the world.
+  /// - Throws: a flaw of the world; then no signature is kept.
   package init(
     _ world: World, operatorKeyID: UInt32, sign: (UnsafeRawBufferPointer) -> Signature
   ) throws(World.Flaw) {
     if let flaw = world.flaw { throw flaw }
-    let body = written(world.encodedSize) { world.write(to: &$0) }
+    let catalogue = CatalogueDocument(of: world, operatorKeyID: operatorKeyID, sign: sign)
+    let body = written(world.encodedSize + Signature.size) { writer in
+      world.write(to: &writer)
+      if let catalogue { writer.signature(catalogue.signature) }
+    }
     guard body.count + SignedWorld.trailerSize <= World.sizeLimit else { throw .size(body.count) }
     let signature = body.withUnsafeBytes(sign)
     self.world = world
     self.operatorKeyID = operatorKeyID
     self.signature = signature
     mark = WorldMark(version: world.version, root: body.withUnsafeBytes(SignedWorld.root))
-    bytes =
-      body
-      + written(SignedWorld.trailerSize) { writer in
-        writer.u32(operatorKeyID)
-        writer.signature(signature)
-      }
+    self.catalogue = catalogue
+    bytes = body + SignedWorld.trailer(operatorKeyID, signature)
+  }
+
+  static func trailer(_ operatorKeyID: UInt32, _ signature: Signature) -> [UInt8] {
+    written(trailerSize) { writer in
+      writer.u32(operatorKeyID)
+      writer.signature(signature)
+    }
   }
 
   /// As `world build` leaves it: the signature is zero and no host takes it.
@@ -115,6 +126,9 @@ package struct SignedWorld: Hashable, Sendable {
     signature = try reader.signature()
     var inner = Reader(body)
     world = try World(&inner)
+    let catalogueSignature = world.catalogue == nil ? Signature() : try inner.signature()
+    try inner.expectEnd()
+    catalogue = CatalogueDocument(of: world, operatorKeyID: operatorKeyID) { _ in catalogueSignature }
     mark = WorldMark(version: world.version, root: SignedWorld.root(body))
     bytes = [UInt8](reader.slice(from: start))
   }
@@ -152,7 +166,7 @@ package struct SignedWorld: Hashable, Sendable {
     }
   }
 
-  private static func root(_ body: UnsafeRawBufferPointer) -> Digest {
+  static func root(_ body: UnsafeRawBufferPointer) -> Digest {
     var hash = Blake2b()
     hash.update("world/1")
     hash.update(body)

@@ -125,6 +125,7 @@ package struct World: Hashable, Sendable {
   package var maps: [WorldMap]
   /// Sorted by name, each name once; every map is in exactly one.
   package var shards: [WorldShard]
+  package var catalogue: ClientCatalogue?
 
   package init(
     network: NetworkID, version: UInt64, notBefore: UInt64, expiry: UInt64, salt: [UInt8], voters: [WorldVoter],
@@ -204,6 +205,7 @@ extension World {
     /// Two names give one shard id: one of them must be another.
     case shardsCollide(ShardName, ShardName)
     case tree
+    case catalogue
     /// The document would be larger than a manifest may be.
     case size(Int)
   }
@@ -221,6 +223,7 @@ extension World {
     for (before, after) in zip(maps, maps.dropFirst()) where !(before.name < after.name) {
       return .mapOrder(after.name)
     }
+    if catalogue?.isValid(in: self) == false { return .catalogue }
     return shardFlaw
   }
 

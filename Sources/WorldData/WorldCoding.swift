@@ -16,7 +16,9 @@ package import Wire
 //
 // {for each shard: needs the operator's database 1,
 //  with a tree: rules: 0, or 1 and a listing; profile: 0, or 1 and a profile;
-//               instance maps: count (varint), each {length of the name 1, name}}
+//               instance maps: count (varint), each {length of the name 1, name},
+//  with a client catalogue: its contact, files and neighbours as in docs/internals/client-protocol.md;
+//               exclusions: count (varint), each {length 1, pattern}; signature of the clients' document 64}
 
 extension World {
   /// "MW1\0"
@@ -29,7 +31,7 @@ extension World {
   package var format: Int {
     let treeNeeds2 =
       tree.map { $0.rules != nil || $0.profile != nil || !$0.instanceMaps.isEmpty || $0.facts != GameFacts() } ?? false
-    return treeNeeds2 || shards.contains(where: \.needsOperatorDatabase) ? 2 : 1
+    return treeNeeds2 || catalogue != nil || shards.contains(where: \.needsOperatorDatabase) ? 2 : 1
   }
 
   /// This world without the fields that format 1 lacks.
@@ -37,6 +39,7 @@ extension World {
     var world = self
     world.tree = tree.map { WorldTree(listing: $0.listing, charStatusSize: $0.charStatusSize) }
     world.shards = shards.map { WorldShard(name: $0.name, maps: $0.maps) }
+    world.catalogue = nil
     return world
   }
 
@@ -46,11 +49,13 @@ extension World {
       size += 4 + tree.listing.encodedSizeBound + 12 + tree.instanceMaps.count * (1 + MapName.limit)
       size += (tree.rules?.encodedSizeBound ?? 0) + (tree.profile?.encodedSizeBound ?? 0) + tree.facts.encodedSizeBound
     }
-    size += shards.count
+    size += shards.count + (catalogue?.encodedSizeBound(mapCount: maps.count) ?? 0)
     size += maps.reduce(10) { $0 + 1 + $1.name.text.utf8.count + 4 + Digest.size }
     return size + shards.reduce(10) { $0 + 1 + $1.name.text.utf8.count + 10 + $1.maps.count * 3 }
   }
 
+  /// `SignedWorld` adds the catalogue's signature.
+  ///
   /// - Precondition: `flaw` is nil.
   package func write(to writer: inout Writer) {
     writer.u32(format == 1 ? World.magic : World.magicOfFormat2)
@@ -70,13 +75,7 @@ extension World {
       writer.u32(tree.charStatusSize)
       tree.listing.write(to: &writer)
     }
-    writer.varint(UInt64(maps.count))
-    for map in maps {
-      writer.shortText(map.name.text)
-      writer.u16(map.size.width)
-      writer.u16(map.size.height)
-      writer.digest(map.address)
-    }
+    writeMapTable(to: &writer)
     writer.varint(UInt64(shards.count))
     for shard in shards {
       writer.shortText(shard.name.text)
@@ -90,10 +89,21 @@ extension World {
     guard format == 2 else { return }
     for shard in shards { writer.u8(shard.needsOperatorDatabase ? 1 : 0) }
     tree?.writeFormat2Fields(to: &writer)
+    catalogue?.write(to: &writer, in: self)
   }
 
-  /// Reads to the end of the reader; everything that `flaw` forbids is refused too.
-  package init(_ reader: inout Reader) throws(WireError) {
+  func writeMapTable(to writer: inout Writer) {
+    writer.varint(UInt64(maps.count))
+    for map in maps {
+      writer.shortText(map.name.text)
+      writer.u16(map.size.width)
+      writer.u16(map.size.height)
+      writer.digest(map.address)
+    }
+  }
+
+  /// Reads a body up to the catalogue's signature; everything that `flaw` forbids is refused too.
+  init(_ reader: inout Reader) throws(WireError) {
     guard reader.remaining <= World.sizeLimit else { throw .tooLarge }
     let magic = try reader.u32()
     guard magic == World.magic || magic == World.magicOfFormat2 else { throw .invalid }
@@ -123,9 +133,9 @@ extension World {
     if magic == World.magicOfFormat2 {
       for index in shards.indices { shards[index].needsOperatorDatabase = try reader.strictBool() }
       try tree?.readFormat2Fields(&reader)
+      if !reader.isAtEnd { catalogue = try ClientCatalogue(&reader, maps: maps) }
       guard format == 2 else { throw .invalid }
     }
-    try reader.expectEnd()
     guard flaw == nil else { throw .invalid }
   }
 }

@@ -90,6 +90,8 @@ package struct WorldDifference: Hashable, Sendable {
     compare("operator_database") { $0.shards.filter(\.needsOperatorDatabase).map(\.name.text).joined(separator: " ") }
     compare("build") { $0.tree?.profile?.summary }
     if let old = before.tree?.profile, let new = after.tree?.profile { changes += old.changes(to: new) }
+    compare("client_catalogue") { $0.catalogue == nil ? nil : "present" }
+    changes += (before.catalogue ?? ClientCatalogue()).changes(to: after.catalogue ?? ClientCatalogue())
   }
 
   private mutating func add(

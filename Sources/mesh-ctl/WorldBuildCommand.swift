@@ -60,6 +60,7 @@ struct WorldBuildCommand: ParsableCommand {
   var regroup = false
 
   @OptionGroup var scriptOptions: ScriptOptions
+  @OptionGroup var catalogueOptions: CatalogueOptions
 
   @Flag(name: .long, help: "With --previous: a new salt. Nearly every shard moves.")
   var newSalt = false
@@ -90,7 +91,7 @@ struct WorldBuildCommand: ParsableCommand {
     name: .long,
     help: ArgumentHelp(
       "The newest format to use. Format 1 is for meshes with older nodes; it omits the build profile, the game rules, "
-        + "instance maps and database placement.", valueName: "1|2"))
+        + "instance maps, database placement and the client catalogue.", valueName: "1|2"))
   var worldFormat: Int = World.newestFormat
 
   @Option(
@@ -103,6 +104,9 @@ struct WorldBuildCommand: ParsableCommand {
       throw ValidationError("--regroup and --new-salt go with --previous.")
     }
     guard (1...World.newestFormat).contains(worldFormat) else { throw ValidationError("--world-format is 1 or 2.") }
+    guard worldFormat > 1 || !catalogueOptions.isGiven else {
+      throw ValidationError("--world-format 1 has no client files and no support contact.")
+    }
     guard number != 0 else { throw ValidationError("--number begins with 1.") }
     guard voter.isEmpty || World.voterCounts.contains(voter.count) else { throw ValidationError("1, 3 or 5 --voter.") }
   }
@@ -120,6 +124,8 @@ struct WorldBuildCommand: ParsableCommand {
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
   {
+    let hasCatalogue = rathena != nil || before?.catalogue != nil || catalogueOptions.isGiven
+    let catalogue = hasCatalogue ? try catalogueOptions.apply(to: before?.catalogue, console) : nil
     let profile = try measureBuild(console)
     let isRenewal = !preRenewal && profile?.isRenewal != false
     let inputs = try WorldInputs(
@@ -147,10 +153,12 @@ struct WorldBuildCommand: ParsableCommand {
       shards: shards)
     let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !scriptOptions.ignoreScriptSql)
     world.tree?.profile = profile
+    world.catalogue = catalogue
+    world.catalogue?.neighbours = scripts?.neighbours ?? [:]
     if world.format > worldFormat {
       console.say(
-        "note: format 1 omits the build profile, the game rules, instance maps and database placement; "
-          + "doors use bridge.client_date")
+        "note: format 1 omits the build profile, the game rules, instance maps, database placement and the client "
+          + "catalogue; doors use bridge.client_date")
     }
     return (worldFormat == 1 ? world.inFormat1 : world, objects, report)
   }

@@ -115,10 +115,16 @@ struct WorldShowCommand: ParsableCommand {
   @Flag(name: .long, help: "With a file: the packet and frame lengths of its build profile.")
   var lengths: Bool = false
 
+  @Flag(name: .long, help: "List the client files with their BLAKE2b-256 hashes.")
+  var clientFiles: Bool = false
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       guard let file else {
-        let reply: WorldReply = try console.connect().ask(.world(.show))
+        var reply: WorldReply = try console.connect().ask(.world(.show))
+        if let active = reply.active, reply.newestFormat != nil {
+          reply.catalogue = try console.storedWorld(active).catalogue?.summary(listsFiles: clientFiles)
+        }
         let screen = WorldScreen(for: console.terminal)
         console.show(
           reply, text: screen.text(reply), plain: WorldScreen.plain(reply), verdict: screen.verdict(reply) + "\n")
@@ -131,6 +137,7 @@ struct WorldShowCommand: ParsableCommand {
         keyring.files.hasNetwork
         ? world.bundle.document.isValid(try keyring.files.network().worldVerification) : world.bundle.document.isSigned
       var reply = world.reply(isSigned: isSigned)
+      if clientFiles { reply.catalogue = world.world.catalogue?.summary(listsFiles: true) }
       if lengths { reply.build?.lengths = world.world.tree?.profile.map(LengthOverrides.lines) }
       reply.shardMaps = world.world.shards.map { shard in
         WorldFileReply.Shard(

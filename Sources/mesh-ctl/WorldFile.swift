@@ -69,6 +69,7 @@ struct WorldFile {
       }
     }
     reply.format = world.format
+    reply.catalogue = world.catalogue?.summary(listsFiles: false)
     let databaseShards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
     reply.operatorDatabaseShards = databaseShards.isEmpty ? nil : databaseShards
     return reply
@@ -116,7 +117,10 @@ extension World.Flaw {
     case .mapInNoShard(let name): "map `\(name)` is in no shard"
     case .shardsCollide(let one, let other): "the names `\(one)` and `\(other)` give one shard id: rename one of them"
     case .tree: "the description of the rAthena tree is out of order or exceeds a limit"
-    case .size(let size): "its document would have \(size) bytes; it may have \(World.sizeLimit)"
+    case .catalogue: "the client catalogue has an invalid entry or exceeds a limit"
+    case .size(let size):
+      "its document, which lists the game's rules and the client's files, would have \(size) bytes; "
+        + "it may have \(World.sizeLimit)"
     }
   }
 }

@@ -41,6 +41,8 @@ struct WorldScripts {
     }
   }
 
+  var neighbours: [MapName: Set<MapName>] { ties.neighbours }
+
   /// Records the instance maps and the shards that need the operator's database. Returns `nil` without scripts.
   func complete(_ world: inout World, marksDatabaseShards: Bool) -> ScriptReport? {
     world.tree?.instanceMaps = ties.instanceMaps

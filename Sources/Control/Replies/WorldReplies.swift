@@ -17,6 +17,8 @@ package struct WorldReply: Reply, Hashable {
   package var outdatedHosts: [String]?
   /// Three voters for a first world, this host first; `nil` until two more class 0 hosts have reported.
   package var suggestedVoters: [VotersReply.Candidate]?
+  /// Of the active version. `mesh-ctl world show` adds it to the node's reply.
+  package var catalogue: CatalogueSummary?
 
   package enum State: String, Codable, Sendable, CaseIterable {
     case active
@@ -157,6 +159,7 @@ package struct WorldFileReply: Reply, Hashable {
   package var instanceMaps: [String]?
   /// Shards that run only on hosts with the operator's database.
   package var operatorDatabaseShards: [String]?
+  package var catalogue: CatalogueSummary?
 
   /// The build profile.
   package struct Build: Codable, Hashable, Sendable {

@@ -39,9 +39,10 @@ package struct WorldScreen {
     if let build = reply.versions.first(where: { $0.version == reply.active })?.build {
       text += "build: \(build.printable(limit: 200))\n"
     }
+    for (title, value) in reply.catalogue?.rows ?? [] { text += "\(title): \(value)\n" }
     if let warning = WorldScreen.outdatedHosts(reply) { text += warning + "\n" }
     if !reply.versions.isEmpty { text += "\n" + history(reply) }
-    return text + "\nas a voter this node is \(reply.voter.printable(limit: 40))\n"
+    return text + "\nas a voter this node is \(reply.voter.printable(limit: 40))\n" + (reply.catalogue?.fileList ?? "")
   }
 
   package static func outdatedHosts(_ reply: WorldReply) -> String? {
@@ -105,8 +106,10 @@ package struct WorldScreen {
     if let names = reply.operatorDatabaseShards {
       lines.append(("database", "needed by " + names.joined(separator: " ").printable(limit: 400)))
     }
+    lines += reply.catalogue?.rows ?? []
     var text = lines.map { "\($0.0)\(String(repeating: " ", count: 13 - $0.0.count))\($0.1)\n" }.joined()
     if let lengths = reply.build?.lengths { text += "\n" + lengths.map { $0.printable(limit: 40) + "\n" }.joined() }
+    text += reply.catalogue?.fileList ?? ""
     if shards, let shardMaps = reply.shardMaps {
       text += "\n"
       for shard in shardMaps {
@@ -143,7 +146,8 @@ package struct WorldScreen {
     list(reply.removedShards, "shards removed")
     list(reply.movedMaps.map { "\($0.map):\($0.before)->\($0.after)" }, "maps in other shards")
     for change in reply.changes {
-      text += "\(change.what): \(change.before.printable(limit: 120)) -> \(change.after.printable(limit: 120))\n"
+      text += change.what.printable(limit: 300)
+      text += ": \(change.before.printable(limit: 120)) -> \(change.after.printable(limit: 120))\n"
     }
     return text
   }

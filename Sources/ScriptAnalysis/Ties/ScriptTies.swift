@@ -10,6 +10,11 @@ package struct ScriptTies {
   package let instanceMaps: [MapName]
   let graph: MapGraph
 
+  /// The other maps to which each map's warp portals lead.
+  package var neighbours: [MapName: Set<MapName>] {
+    graph.portals.reduce(into: [:]) { $0[graph.maps[$1.one], default: []].insert(graph.maps[$1.other]) }
+  }
+
   /// - Parameter hasExtension: the map-servers forward calls and share variables, so most ties do not apply.
   package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, hasExtension: Bool = false) {
     let sorted = maps.sorted()

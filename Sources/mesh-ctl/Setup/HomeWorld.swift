@@ -45,7 +45,7 @@ struct HomeWorld {
   }
 
   private func fits(_ world: World) throws(Fault) -> Bool {
-    guard world.tree != nil, world.term(at: console.now.seconds) == .valid else { return false }
+    guard world.tree != nil, world.catalogue != nil, world.term(at: console.now.seconds) == .valid else { return false }
     return try console.difference(of: root, from: world) == nil
   }
 

@@ -1,0 +1,83 @@
+import ArgumentParser
+import Configuration
+import Control
+import KeyStore
+import RathenaTree
+import SecureChannel
+import WorldData
+
+struct ConnectConfigCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "connect-config", abstract: "Print the mesh-connect.conf to ship to players.",
+    discussion: """
+        mesh-ctl connect-config > mesh-connect.conf
+        mesh-ctl connect-config --server ro.example.org:6900
+
+      The file names the login-server and the operator's public keys. It contains no secret, and stays valid for later \
+      worlds.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "Where players reach the login-server (default: home's public address and rAthena's login_port).",
+      valueName: "host[:port]"))
+  var server: ServerArgument?
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let network = try Keyring(console).files.network()
+      let settings = try console.setup().settings
+      let (host, port) = (try host(settings), try port(settings))
+      if host == "localhost" || IPv4Range.number(host).map({ $0 >> 24 == 127 }) == true {
+        console.say("warning: players on other machines cannot reach \(host); see --server")
+      }
+      let reply = ConnectConfigReply(
+        network: network.name, server: "\(host):\(port)", operatorKeys: network.operators.map(\.bytes.hex))
+      console.show(reply, text: reply.text, plain: reply.text, verdict: reply.text, ends: false)
+      return .ok
+    }
+  }
+
+  private func host(_ settings: Settings) throws(Fault) -> String {
+    if let server { return server.host }
+    guard settings.bridge.isEnabled else { throw unknown("this host is not home") }
+    var name = settings.network.advertised?.host
+    if name == nil, !settings.supervisor.rathenaDirectory.isEmpty {
+      name = try CharServerSettings(of: settings.supervisor.rathenaDirectory).publicAddress
+    }
+    guard let name else { throw unknown("neither network.advertise nor rAthena's char_ip names a public address") }
+    guard PublicAddressArgument(argument: name) != nil else {
+      throw unknown("`\(name.printable(limit: 60))` is not an IPv4 address or a DNS name")
+    }
+    return name
+  }
+
+  private func port(_ settings: Settings) throws(Fault) -> UInt16 {
+    if let port = server?.port { return port }
+    let root = settings.supervisor.rathenaDirectory
+    guard settings.bridge.isEnabled, !root.isEmpty else { throw unknown("only home's rAthena tree has its port") }
+    let port = try LoginServerSettings(of: root).port
+    guard port != 0 else { throw unknown("rAthena's login_port is not a port") }
+    return port
+  }
+
+  private func unknown(_ reason: String) -> Fault {
+    Fault(.loginServerUnknown, ["reason": reason], notes: ["Give --server HOST:PORT."])
+  }
+}
+
+/// An IPv4 address or a DNS name, with or without a port.
+struct ServerArgument: ExpressibleByArgument {
+  let host: String
+  let port: UInt16?
+
+  init?(argument: String) {
+    let parts = argument.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    guard let address = PublicAddressArgument(argument: String(parts[0])) else { return nil }
+    (host, port) = (address.text, parts.count == 2 ? UInt16(parts[1]) ?? 0 : nil)
+    guard port != 0 else { return nil }
+  }
+}
