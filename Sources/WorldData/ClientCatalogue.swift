@@ -20,7 +20,7 @@ package struct ClientCatalogue: Hashable, Sendable {
 
   package init() {}
 
-  /// Whether text can be a support contact or an exclusion: one line that fits behind a length byte.
+  /// Whether text has no control characters and fits behind a length byte.
   package static func isShortLine(_ text: String) -> Bool {
     text.utf8.count <= contactLimit
       && !text.unicodeScalars.contains { $0.value < 0x20 || (0x7f...0x9f).contains($0.value) }

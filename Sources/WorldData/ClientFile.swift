@@ -5,7 +5,7 @@ package struct ClientFile: Hashable, Sendable {
   package static let pathLimit: Int = 255
   private static let forbiddenBytes: Set<UInt8> = Set(#"\:*?"<>|"#.utf8)
   private static let devices: Set<[UInt8]> = Set(
-    (["con", "prn", "aux", "nul", "conin$", "conout$"] + (1...9).flatMap { ["com\($0)", "lpt\($0)"] })
+    (["con", "prn", "aux", "nul", "conin$", "conout$"] + (0...9).flatMap { ["com\($0)", "lpt\($0)"] })
       .map { Array($0.utf8) })
 
   /// Relative to the game's folder, with `/` between the parts.
@@ -22,7 +22,7 @@ package struct ClientFile: Hashable, Sendable {
   package static func problem(ofPath path: String) -> String? {
     let bytes = lowercased(path)
     guard bytes.count <= pathLimit else { return "its path is longer than \(pathLimit) bytes" }
-    guard !bytes.contains(where: { $0 < 0x20 || $0 == 0x7f || forbiddenBytes.contains($0) }) else {
+    guard ClientCatalogue.isShortLine(path), forbiddenBytes.isDisjoint(with: bytes) else {
       return #"its path contains a control character or one of \ : * ? " < > |"#
     }
     let (dot, space) = (UInt8(ascii: "."), UInt8(ascii: " "))

@@ -75,7 +75,7 @@ import WorldData
 
   @Test(arguments: [
     "", "/etc/passwd", "../a", "a/../../b", "a/./b", "a//b", "a/", "a\\..\\b", "C:/a", "a:stream", ".. /a", "a.", "a ",
-    "NUL", "data/con.txt", "Com1 .dll", "a\0b", "a\nb", "a*", String(repeating: "é", count: 128),
+    "NUL", "data/con.txt", "Com1 .dll", "a\0b", "a\nb", "a*", "LPT0", "a\u{81}", String(repeating: "é", count: 128),
   ])
   func refusesAPath(_ path: String) {
     var world = world

@@ -31,7 +31,7 @@ struct ClientFolder {
 
   /// Reads every file, and returns the list in a catalogue's order.
   func hashFiles(_ console: Console) throws(Fault) -> [ClientFile] {
-    let progress = ProgressLine("client files: MiB", of: entries.reduce(0) { $0 + $1.size } >> 20, console)
+    let progress = ProgressLine("MiB of client files", of: entries.reduce(0) { $0 + $1.size } >> 20, console)
     defer { progress.end() }
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkSize, alignment: 1)
     defer { buffer.deallocate() }
