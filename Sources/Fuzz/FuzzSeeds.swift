@@ -24,6 +24,7 @@ package enum FuzzSeeds {
     case .link: return link()
     case .transfer: return transfer()
     case .tunnel: return TunnelFuzz.seeds
+    case .clientTunnel: return ClientTunnelFuzz.seeds
     case .stream: return [[48] + [UInt8](repeating: 3, count: 48), [16] + [UInt8](repeating: 4, count: 16)]
     case .compression: return [compressed()]
     case .gossip: return gossip()
@@ -46,6 +47,7 @@ package enum FuzzSeeds {
     case .world: return [FuzzMaps.shared.bundle.document.bytes, BuildFuzz.world]
     case .rathenaBuild: return texts(BuildFuzz.texts)
     case .enrolment: return EnrolmentFuzz.seeds
+    case .gameFiles: return GameFilesFuzz.seeds
     case .firewall: return FirewallFuzz.seeds
     case .worldBundle: return [FuzzMaps.shared.bundle.bytes]
     case .worldMessage: return FuzzMaps.shared.messages

@@ -10,6 +10,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case revocation
   case admission
   case enrolment
+  case gameFiles = "game-files"
   case datagram
   case handshake
   case frames
@@ -18,6 +19,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case link
   case transfer
   case tunnel
+  case clientTunnel = "client-tunnel"
   case compression
   case gossip
   case roster
@@ -59,6 +61,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .revocation: fuzzRevocation(bytes)
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
+    case .gameFiles: GameFilesFuzz.run(bytes)
     case .datagram: fuzzDatagram(bytes)
     case .handshake: fuzzHandshake(bytes)
     case .frames: fuzzFrames(bytes)
@@ -67,6 +70,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .link: fuzzLink(bytes)
     case .transfer: fuzzTransfer(bytes)
     case .tunnel: TunnelFuzz.run(bytes)
+    case .clientTunnel: ClientTunnelFuzz.run(bytes)
     case .compression: fuzzCompression(bytes)
     case .gossip: fuzzGossip(bytes)
     case .roster: fuzzRoster(bytes)

@@ -61,6 +61,13 @@ extension ErrorCode {
     case .clientFilesRefused: .clientFilesRefused
     case .loginServerUnknown: .loginServerUnknown
 
+    // MARK: Deploys
+    case .deployBlocked: .deployBlocked
+    case .trialFailed: .trialFailed
+    case .deployInterrupted: .deployInterrupted
+    case .rollOutFailed: .rollOutFailed
+    case .releaseRefused: .releaseRefused
+
     // MARK: Keys, pastes and certificates
     case .requestDamaged: .requestDamaged
     case .welcomeDamaged: .welcomeDamaged

@@ -19,6 +19,8 @@ extension Shell {
     gameLogs = LogForwarding(
       loop, settings, own: identity.host, runsMapServers: rathena.supervisor != nil,
       isBridge: rathena.duties.bridge != nil, node: self)
+    gameFiles = GameFileHost(
+      loop, settings, network: identity.network, runsMapServers: rathena.supervisor != nil, node: self)
     if rathena.supervisor != nil {
       rathena.variables = VariableSync(
         loop, settings, own: identity.host, isOperators: rathena.hasOperatorDatabase, node: self)
@@ -57,12 +59,20 @@ extension Shell {
           text: "the map-server of \(name(of: shard)) is killed on purpose: the bridge holds a drill"))
       rathena.supervisor?.kill(shard)
     case .stop(let shard): rathena.supervisor?.stop(shard)
+    case .fetch(let connection, let object): fetch(object, for: connection)
     }
+  }
+
+  private func fetch(_ object: ClientObject, for connection: PlainConnectionID) {
+    guard object.type == ClientObject.map else { return gather(.rathena(.fetched(connection, object, nil))) }
+    worldDisk.readObject(object.hash) { [weak self] in self?.gather(.rathena(.fetched(connection, object, $0))) }
   }
 
   /// Which map-servers this host should have now; asked for when shards change hands, and once a second.
   func wishMapServers() {
-    guard let supervisor = rathena?.supervisor, let (world, _) = activeWorld(), !ending.hasBegun else { return }
+    guard let supervisor = rathena?.supervisor, let (world, _) = activeWorld(), !ending.hasBegun,
+      gameFiles?.isTreeReady != false
+    else { return }
     let standbys = StandbyRoom.allowed(
       wanted: settings.supervisor.warmStandbys, standing: supervisor.standbyCount, loading: supervisor.loadingCount,
       memoryRatio: host.memoryRatio, limit: host.memoryLimit)
@@ -112,6 +122,7 @@ extension Shell {
     if case .bridge(.firewall(let effect)) = event { return rathena.firewall?.follow(effect) ?? () }
     rathena.notes.follow(event, at: SystemClock.wall)
     followGameLogs(event)
+    followGameFiles(event)
     if case .mapHost(.mayInherit) = event { wishMapServers() }
     if case .bridge(.drilled(let drill)) = event { noteDrill(drill) }
     if case .bridge(.refusedSave(let save)) = event {
@@ -162,7 +173,10 @@ extension Shell: SupervisorClient {
 
   func mapServerIsOutdated(_ server: MapServer) { gather(.rathena(.empty(server.shard))) }
 
-  func supervisorDid(_ event: SupervisorEvent) { tell(Announcement(event, own: identity.host)) }
+  func supervisorDid(_ event: SupervisorEvent) {
+    tell(Announcement(event, own: identity.host))
+    if case .reloaded(_, true) = event { keepGameFiles() }
+  }
 
-  func rathenaTreeRead(_ tree: WorldTree) { gather(.world(.tree(tree))) }
+  func rathenaTreeRead(_ tree: WorldTree) { tellWorldsOfTree() }
 }
