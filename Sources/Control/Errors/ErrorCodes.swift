@@ -188,6 +188,10 @@ package enum ErrorCode: String, CaseIterable, Sendable {
   case programFailed = "M230"
   case privateDatabaseDown = "M231"
 
+  // The client catalogue.
+  case clientFilesRefused = "M290"
+  case loginServerUnknown = "M291"
+
   // Deploys.
   case deployBlocked = "M250"
   case trialFailed = "M251"
