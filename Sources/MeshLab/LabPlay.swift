@@ -37,7 +37,7 @@ package final class LabPlay {
   private var playersCount = 0
   private var news: LabPlayerLog?
   private var fakeLogin: LabProcess?
-  private var connect: LabConnect?
+  package private(set) var connect: LabConnect?
 
   /// Installs the servers of home and starts them.
   init(_ lab: Lab) throws(LabError) {

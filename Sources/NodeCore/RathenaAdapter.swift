@@ -111,9 +111,10 @@ extension Node {
   }
 
   mutating func worldChanged(isActivated: Bool, now: Now, into effects: inout NodeEffects) {
-    let world = (worlds.store.active ?? worlds.store.newestWhole)?.world
+    let world = worlds.store.active ?? worlds.store.newestWhole
     let isActive = isActivated && worlds.store.active != nil
-    run(now, &effects) { $0.adopt(world, isActive: isActive, $1, &$2) }
+    run(now, &effects) { $0.adopt(world?.world, isActive: isActive, $1, &$2) }
+    if let world { run(now, &effects) { $0.offerCatalogue(of: world, $1, &$2) } }
   }
 
   mutating func directoryChanged(now: Now, into effects: inout NodeEffects) {

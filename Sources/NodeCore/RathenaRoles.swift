@@ -267,6 +267,11 @@ package struct RathenaRoles {
     tellBridge(.world(served, rules), mesh, &effects)
   }
 
+  mutating func offerCatalogue(of world: SignedWorld, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let root = world.clientCatalogue?.root else { return }
+    door.handle(.catalogue(version: world.mark.version, root: root), in: mesh, into: &effects)
+  }
+
   mutating func placementChanged(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     if ownBridge != nil { for entry in mesh.placements { tellBridge(.ownerChanged(entry.shard), mesh, &effects) } }
     findBridge(mesh, &effects)

@@ -12,6 +12,7 @@ struct ClientsScreenTests {
     reply.sources = [
       .init(address: "192.0.2.7", door: home, connections: 20, packetsPerSecond: 61, bytesPerSecond: 400)
     ]
+    reply.connect = [.init(door: home, good: 12, fair: 2, poor: 1)]
     reply.counts = [.init(check: "packet_rate", count: 2), .init(check: "clock", count: 0)]
     var flood = ClientsReply.Finding(
       id: 2, at: Samples.now, door: home, check: "packet_rate", response: .block, evidence: "over 300 packets a second")

@@ -1,4 +1,5 @@
 import Control
+import Foundation
 import MeshLab
 import Testing
 
@@ -29,6 +30,15 @@ extension NodeTests {
           try lab.start(victim)
           #expect(lab.waitForOwners(copies: 3, within: 60).missing.isEmpty)
         }
+        let connect = try #require(play.connect)
+        let cached = try FileManager.default.subpathsOfDirectory(atPath: connect.cacheFolder)
+        let kinds = Set(cached.map { $0.drop { $0 != "." } })
+        #expect(kinds.isSuperset(of: [".world", ".map"]), "\(cached): \(connect.process.logTail(lines: 10))")
+        let areReported = LabClock.wait(upTo: 40, every: 0.5) {
+          let clients: ClientsReply? = lab.ask(lab.members[0], .bridge(.clients(about: nil)), within: 5)
+          return clients?.connect.contains { $0.resumed > 0 } == true
+        }
+        #expect(areReported)
         let report = try play.stopPlayers()
         #expect(report.disconnected == 0 && report.entered == 20 && report.playing == 20, "\(report)")
         #expect(doorsLost > 0 && doorAndOwnerLost > 0, "\(doorsLost), \(doorAndOwnerLost)")

@@ -51,6 +51,7 @@ struct TunnelRig {
   var atServer: [UInt8] = []
   var isServerClosed = false
   var reports: [(door: DoorID, report: DoorReport)] = []
+  var checkReports: [CheckReport] = []
   var fetches: [ClientObject] = []
   /// All game bytes that the client has sent.
   var sent: [UInt8] = []
@@ -199,10 +200,11 @@ struct TunnelRig {
     timers += effects.deadlines.map { (host, $0) }
     for action in effects.actions { perform(action, of: host, effects) }
     for message in effects.takeToBridge() {
-      guard case .door(let number, let report)? = message.withUnsafeBytes({ try? CharLinkMessage.FromHost($0) }) else {
-        continue
+      switch message.withUnsafeBytes({ try? CharLinkMessage.FromHost($0) }) {
+      case .door(let number, let report)?: reports.append((DoorID(host: host, number: number), report))
+      case .clients(let report)?: checkReports.append(report)
+      default: break
       }
-      reports.append((DoorID(host: host, number: number), report))
     }
     guard !cutLinks.contains(host) else { return }
     for (peer, range) in effects.toPlayerLinks where !cutLinks.contains(peer) {

@@ -229,10 +229,16 @@ import Wire
     #expect(rig.tunnels[0].frames.filter { $0.kind == 0x87 }.map { $0.body[33] } == [0, 0, 0, 0, 2, 2])
   }
 
-  @Test func aReportIsKeptWithThePlayer() {
+  @Test func reportsReachTheBridge() {
     var (rig, report) = (TunnelRig(), ClientReport())
     (report.roundTripMicroseconds, report.fileCheck, report.differingFiles) = (41_000, .failed, 2)
     rig.send(6, written(ClientReport.size) { report.write(into: &$0) }, on: 0)
-    #expect(rig.doors[TunnelRig.first]?.guests.map(\.report) == [report])
+    for _ in 1...2 {
+      rig.tell(TunnelRig.first, .tick(canReport: true))
+      rig.pass(milliseconds: 5_000)
+    }
+    var tally = ReportTally()
+    (tally.good, tally.filesFailed) = (1, 1)
+    #expect(rig.checkReports.map(\.tally) == [tally])
   }
 }

@@ -28,6 +28,23 @@ package struct ClientsReply: Reply, Hashable {
     }
   }
 
+  /// What the players at one door report through `mesh-connect` or its library.
+  package struct ConnectUsers: Codable, Hashable, Sendable {
+    package var door: HostName
+    /// By their round trip: under 100 ms, under 250 ms, and more.
+    package var good: Int
+    package var fair: Int
+    package var poor: Int
+    /// Their session has been resumed at least once.
+    package var resumed: Int = 0
+    package var filesPassed: Int = 0
+    package var filesFailed: Int = 0
+
+    package init(door: HostName, good: Int, fair: Int, poor: Int) {
+      (self.door, self.good, self.fair, self.poor) = (door, good, fair, poor)
+    }
+  }
+
   /// How often a check has failed, including findings that are not listed.
   package struct Count: Codable, Hashable, Sendable {
     package var check: String
@@ -96,6 +113,7 @@ package struct ClientsReply: Reply, Hashable {
   package var kinds: [Kind] = []
   /// The busiest first.
   package var sources: [Source] = []
+  package var connect: [ConnectUsers] = []
   package var counts: [Count] = []
   /// The newest first.
   package var findings: [Finding] = []

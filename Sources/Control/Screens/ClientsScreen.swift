@@ -22,8 +22,10 @@ package struct ClientsScreen {
 
   package var text: String {
     let isOverview = reply.subject == nil
-    var tables = (isOverview ? [kinds, sources, counts, blocks, findings] : [sources, blocks, findings])
-    if isOverview { for index in [1, 3, 4] { tables[index].rows = Array(tables[index].rows.prefix(Self.rowLimit)) } }
+    var tables = (isOverview ? [kinds, sources, connect, counts, blocks, findings] : [sources, blocks, findings])
+    if isOverview {
+      for index in [1, 2, 4, 5] { tables[index].rows = Array(tables[index].rows.prefix(Self.rowLimit)) }
+    }
     var parts = [verdict] + tables.filter { !$0.rows.isEmpty }.map { $0.text(for: terminal) }
     if reply.findings.contains(where: { !$0.trusted }) {
       parts.append("* A volunteer's door. Its findings are unproven, and its blocks apply at that door only.\n")
@@ -70,6 +72,16 @@ package struct ClientsScreen {
       [.init(title: "SOURCE"), .init(title: "DOOR"), .init(title: "CONNECTIONS", isNumber: true)] + rateColumns,
       reply.sources.map {
         [$0.address, $0.door.shown, "\($0.connections)"] + rates($0.packetsPerSecond, $0.bytesPerSecond)
+      })
+  }
+
+  private var connect: Table {
+    let titles = ["GOOD", "FAIR", "POOR", "RESUMED", "FILES OK", "FILES DIFFER"]
+    return table(
+      [.init(title: "MESH-CONNECT AT")] + titles.map { .init(title: $0, isNumber: true) },
+      reply.connect.map { users in
+        let counts = [users.good, users.fair, users.poor, users.resumed, users.filesPassed, users.filesFailed]
+        return [users.door.shown] + counts.map { "\($0)" }
       })
   }
 

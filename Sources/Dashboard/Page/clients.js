@@ -22,13 +22,15 @@ function table(label, titles, rows) {
 const rates = rate => [format.count(rate.packets_per_second), format.traffic(rate.bytes_per_second)];
 
 /** @param {ClientsSummary} clients */
-function showTraffic({ kinds, sources }) {
+function showTraffic({ kinds, sources, connect }) {
   const busy = kinds.filter(kind => kind.packets_per_second > 0).sort((left, right) => right.packets_per_second - left.packets_per_second);
   if (!busy.length && !sources.length) return show("client-traffic", muted("No client is connected."));
   return show("client-traffic",
     table("Traffic by kind", ["Kind", "Packets/s", "Traffic"], busy.map(kind => [kind.kind, ...rates(kind)])),
     table("Traffic by source", ["Source", "Connections", "Packets/s", "Traffic"], sources.map(source =>
-      [`${source.address} at ${format.hostName(source.door)}`, source.connections, ...rates(source)])));
+      [`${source.address} at ${format.hostName(source.door)}`, source.connections, ...rates(source)])),
+    connect.length > 0 && table("Players with mesh-connect", ["mesh-connect at", "Good", "Fair", "Poor", "Resumed", "Files differ"],
+      connect.map(users => [format.hostName(users.door), users.good, users.fair, users.poor, users.resumed, users.files_failed])));
 }
 
 /** @param {ClientsSummary} clients */

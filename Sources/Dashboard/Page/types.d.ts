@@ -61,6 +61,7 @@ interface ClientsSummary {
   is_active: boolean; blocked: number;
   kinds: (ClientRate & { kind: string })[];
   sources: (ClientRate & { address: string; door: HostName; connections: number })[];
+  connect: { door: HostName; good: number; fair: number; poor: number; resumed: number; files_failed: number }[];
   counts: { check: string; count: number }[];
   blocks: { subject: string; until: string; cause: string; door?: HostName }[];
   findings: {

@@ -57,6 +57,7 @@ extension ClientCheck {
     case .hostTransfer: "host_transfer"
     case .hostRate: "host_rate"
     case .hostPacket: "host_packet"
+    case .files: "files"
     }
   }
 }
@@ -93,6 +94,7 @@ extension ClientFinding {
     case .hostTransfer: "\(mapHost) tried to send the client to \(Endpoint(ipv4: measured, port: 0).addressText)"
     case .hostRate: "\(mapHost) sent over \(limit) bytes a second"
     case .hostPacket: "\(mapHost) sent the unknown or malformed packet \(id)"
+    case .files: "mesh-connect reports \(Plural.of(Int(measured), "file")) missing or changed"
     }
   }
 

@@ -22,6 +22,12 @@ struct ClientsReporter {
     }
     reply.counts = zip(ClientCheck.allCases, ledger.counts).map { ClientsReply.Count(check: $0.name, count: $1) }
     reply.sources = sources(in: reports)
+    reply.connect = reports.filter { $0.report.tally != ReportTally() }.prefix(ClientsReply.listLimit).map {
+      let tally = $0.report.tally
+      var users = ClientsReply.ConnectUsers(door: names($0.door), good: tally.good, fair: tally.fair, poor: tally.poor)
+      (users.resumed, users.filesPassed, users.filesFailed) = (tally.resumed, tally.filesPassed, tally.filesFailed)
+      return users
+    }
     let findings = ledger.findings.filter {
       isShown($0.finding.account.map(BlockSubject.account)) || isShown($0.finding.address.map(BlockSubject.address))
     }

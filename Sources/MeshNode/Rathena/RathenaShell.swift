@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import Hashing
 import Logging
 import MapShard
 import NodeCore
@@ -65,7 +66,10 @@ extension Shell {
   }
 
   private func fetch(_ object: ClientObject, for connection: PlainConnectionID) {
-    guard object.type == ClientObject.map else { return gather(.rathena(.fetched(connection, object, nil))) }
+    guard object.type == ClientObject.map else {
+      let catalogues = object.type == ClientObject.catalogue ? node.worlds.store.worlds.compactMap(\.clientCatalogue) : []
+      return gather(.rathena(.fetched(connection, object, catalogues.first { $0.root == object.hash }?.bytes)))
+    }
     worldDisk.readObject(object.hash) { [weak self] in self?.gather(.rathena(.fetched(connection, object, $0))) }
   }
 

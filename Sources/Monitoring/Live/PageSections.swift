@@ -49,6 +49,7 @@ package struct ClientsSummary: Encodable, Hashable, Sendable {
   let isActive: Bool
   let kinds: [ClientsReply.Kind]
   let sources: [ClientsReply.Source]
+  let connect: [ClientsReply.ConnectUsers]
   let counts: [ClientsReply.Count]
   let blocked: Int
   let blocks: [ClientsReply.Block]
@@ -57,7 +58,7 @@ package struct ClientsSummary: Encodable, Hashable, Sendable {
   package init(_ reply: ClientsReply?) {
     isActive = reply?.view.role == .active
     (kinds, sources, counts) = (reply?.kinds ?? [], reply?.sources ?? [], reply?.counts ?? [])
-    (blocked, blocks) = (reply?.blocked ?? 0, reply?.blocks ?? [])
+    (blocked, blocks, connect) = (reply?.blocked ?? 0, reply?.blocks ?? [], reply?.connect ?? [])
     findings = (reply?.findings ?? []).map {
       var finding = $0
       finding.packets = []

@@ -57,8 +57,6 @@ package struct DoorGuest: Hashable, Sendable {
   package var reign: Reign?
   package var place: DoorPlace?
   package var isServed: Bool
-  /// Of a client with `libmeshclient`.
-  package var report: ClientReport?
 
   package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool) {
     self.player = player
@@ -173,10 +171,8 @@ package struct Door {
   package var unsortedGuests: [DoorGuest] {
     sessions.values.compactMap { session in
       guard let key = session.door.player?.key else { return nil }
-      var guest = DoorGuest(
+      return DoorGuest(
         player: key, reign: session.door.reign, place: session.door.place, isServed: session.door.isServed)
-      guest.report = session.tunnel?.report
-      return guest
     }
   }
 
@@ -291,13 +287,15 @@ package struct Door {
 
   private mutating func checkClients(canReport: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let now = mesh.now.monotonic
+    var tally = ReportTally()
     for number in sessions.keys.sorted() {
       guard let index = sessions.index(forKey: number) else { continue }
+      if let report = sessions.values[index].tunnel?.report { tally.add(report) }
       let (client, player) = (sessions.values[index].client, sessions.values[index].door.player)
       clients.collect(from: &sessions.values[index].door.inspector, of: client, at: now)
       if let player, clients.isBlocked(account: player.key.account, at: now) { run(.expel, number, mesh, &effects) }
     }
-    clients.tick(canReport: canReport, mesh, &effects)
+    clients.tick(canReport: canReport, tally: tally, mesh, &effects)
     if settings.sessions.checks != nil { settings.sessions.checks = clients.packetRules }
     events += clients.takeEvents().map(DoorEvent.finding)
   }
@@ -489,7 +487,9 @@ package struct Door {
     case (.data(let bytes), let number?):
       guard sessions[number]?.tunnel?.resumption == nil else { throw .protocolError }
       bytes.withUnsafeBytes { run(.client($0), number, mesh, &effects) }
-    case (.report(let report), let number?): sessions[number]?.tunnel?.report = report
+    case (.report(let report), let number?):
+      clients.note(report, after: sessions[number]?.tunnel?.report, of: client, at: mesh.now.monotonic)
+      sessions[number]?.tunnel?.report = report
     case (.ping, let number?):
       sessions[number]?.sendThroughTunnel(
         MapDoorEffects(buffer: effects.buffer), keys: tunnels.keys, now: mesh.now, &effects)

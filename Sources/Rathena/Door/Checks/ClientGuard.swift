@@ -153,12 +153,20 @@ struct ClientGuard {
     }
   }
 
+  /// A failed file check is a finding, which only the operator can judge.
+  mutating func note(_ report: ClientReport, after earlier: ClientReport?, of id: PlainConnectionID, at now: UInt64) {
+    guard report.fileCheck == .failed, earlier?.fileCheck != .failed,
+      connections[id]?.repeats.isNew(.files, .log, at: now) == true
+    else { return }
+    record(ClientFinding(.files, .log, measured: Int(report.differingFiles)), id, now)
+  }
+
   mutating func note(_ end: CharDoorEnd, of id: PlainConnectionID, at now: UInt64) {
     if end == .wrongFirstPacket { record(ClientFinding(.state, .disconnect), id, now) }
   }
 
   /// Called once a second. Without `canReport`, findings and traffic reach this node's log only.
-  mutating func tick(canReport: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+  mutating func tick(canReport: Bool, tally: ReportTally, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let now = mesh.now.monotonic
     guard reporter.isDue(hasBlocks: canReport && blocks.hasUnreported, at: now) else { return }
     blocks.forgetExpired(at: now)
@@ -170,7 +178,9 @@ struct ClientGuard {
       connections.values[index].traffic = ClientTraffic()
     }
     let unreported = canReport ? blocks.takeUnreported(for: reporter.nextNumber, at: now) : []
-    if let report = reporter.finish(blocks: unreported, at: now), canReport { effects.sendToBridge(.clients(report)) }
+    if let report = reporter.finish(blocks: unreported, tally: tally, at: now), canReport {
+      effects.sendToBridge(.clients(report))
+    }
   }
 
   // MARK: Responses

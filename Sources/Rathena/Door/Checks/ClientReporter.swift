@@ -52,11 +52,11 @@ struct ClientReporter {
   }
 
   /// Nil when there is nothing to say.
-  mutating func finish(blocks: [ClientBlock], at now: UInt64) -> CheckReport? {
+  mutating func finish(blocks: [ClientBlock], tally: ReportTally, at now: UInt64) -> CheckReport? {
     defer { (report, sources, since) = (CheckReport(), [:], now) }
     let ranked = sources.values.sorted { ($1.traffic.bytes, $0.address) < ($0.traffic.bytes, $1.address) }
     report.sources = Array(ranked.prefix(CheckReport.sourceLimit))
-    report.blocks = blocks
+    (report.blocks, report.tally) = (blocks, tally)
     guard report != CheckReport() else { return nil }
     lastNumber += 1
     report.number = lastNumber

@@ -57,6 +57,7 @@ package struct CheckReport: Hashable, Sendable {
   package var findings: [ClientFinding] = []
   /// Blocks at this door that the bridge may not know.
   package var blocks: [ClientBlock] = []
+  package var tally: ReportTally = ReportTally()
 
   package init() {}
 
@@ -73,10 +74,11 @@ package struct CheckReport: Hashable, Sendable {
       findings.append(try ClientFinding(from: &reader))
     }
     blocks = try ClientBlock.list(from: &reader, atMost: ClientBlock.listLimit)
+    tally = try ReportTally(from: &reader)
   }
 
   var sizeLimit: Int {
-    10 + 8 * kinds.count + 4 * counts.count + (10 + ClientAddress.sizeLimit) * sources.count
+    10 + ReportTally.size + 8 * kinds.count + 4 * counts.count + (10 + ClientAddress.sizeLimit) * sources.count
       + ClientFinding.sizeLimit * findings.count + ClientBlock.sizeLimit(ofList: blocks.count)
   }
 
@@ -96,5 +98,6 @@ package struct CheckReport: Hashable, Sendable {
     writer.varint(UInt64(findings.count))
     for finding in findings { finding.write(into: &writer) }
     ClientBlock.write(blocks, into: &writer)
+    tally.write(into: &writer)
   }
 }

@@ -3,7 +3,7 @@ package import Wire
 /// A rule that doors apply to clients, or to what an untrusted map host sends them.
 package enum ClientCheck: UInt8, CaseIterable, Sendable {
   case connections, connectionRate, blocked, login, state, length, unknownPacket, text, packetRate, byteRate
-  case kindRate, clock, regularity, idle, hostTransfer, hostRate, hostPacket
+  case kindRate, clock, regularity, idle, hostTransfer, hostRate, hostPacket, files
 }
 
 /// What a door does about a finding, from mildest to hardest.

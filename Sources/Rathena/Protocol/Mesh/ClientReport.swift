@@ -47,3 +47,39 @@ package struct ClientObject: Hashable, Sendable {
     self.hash = hash
   }
 }
+
+/// The latest reports of a door's clients, counted.
+package struct ReportTally: Hashable, Sendable {
+  /// Players by their round trip: under 100 ms, under 250 ms, and more.
+  package var good: Int = 0
+  package var fair: Int = 0
+  package var poor: Int = 0
+  /// Players whose session has been resumed at least once.
+  package var resumed: Int = 0
+  package var filesPassed: Int = 0
+  package var filesFailed: Int = 0
+
+  static let size: Int = 12
+
+  package init() {}
+
+  package mutating func add(_ report: ClientReport) {
+    switch report.roundTripMicroseconds {
+    case ..<100_000: good += 1
+    case ..<250_000: fair += 1
+    default: poor += 1
+    }
+    if report.resumes > 0 { resumed += 1 }
+    if report.fileCheck == .passed { filesPassed += 1 }
+    if report.fileCheck == .failed { filesFailed += 1 }
+  }
+
+  init(from reader: inout Reader) throws(WireError) {
+    (good, fair, poor) = try (Int(reader.u16()), Int(reader.u16()), Int(reader.u16()))
+    (resumed, filesPassed, filesFailed) = try (Int(reader.u16()), Int(reader.u16()), Int(reader.u16()))
+  }
+
+  func write(into writer: inout Writer) {
+    for count in [good, fair, poor, resumed, filesPassed, filesFailed] { writer.u16(UInt16(clamping: count)) }
+  }
+}
