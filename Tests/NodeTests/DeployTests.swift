@@ -2,6 +2,7 @@ import Control
 import Foundation
 import MeshLab
 import Testing
+import WorldData
 
 extension NodeTests {
   @Suite("Deploy", .serialized)
@@ -37,12 +38,16 @@ extension NodeTests {
         try checkFailures(scene, script: scene.tree(0) + script)
         #expect(scripts() == ["mes \"one\";\n"])
 
+        try checkCatalogue(scene)
+
         try scene.write("mes \"two\";\n", to: scene.tree(0) + script)
         let deploy = try scene.succeed(0, "deploy", "--yes")
         #expect(deploy.errors.contains("1 + mes \"two\";") && deploy.output.contains("live on 3 hosts"), deploy.comment)
         #expect(scripts() == ["mes \"two\";\n"])
+        #expect(try catalogue(scene).supportContact == "help@example.org" && catalogue(scene).files.map(\.size) == [3])
         try scene.succeed(0, "deploy", "--rollback", "--yes", "--no-wait")
         #expect(LabClock.wait(upTo: 30) { scripts() == ["mes \"one\";\n"] })
+        try scene.succeed(0, "deploy", "--rollback", "--yes", "--no-wait")
         try scene.expect(.deployBlocked, 0, "deploy", "--rollback", "--yes")
         try scene.expect(.deployBlocked, 1, "deploy", "--yes")
       }
@@ -50,6 +55,31 @@ extension NodeTests {
 
     private func servingHost(_ scene: SetupScene) -> String? {
       (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.first { $0.state == .serving }?.host.name
+    }
+
+    /// Of the active world on a host other than home.
+    private func catalogue(_ scene: SetupScene) throws -> ClientCatalogue {
+      let version = try #require((scene.ask(1, .world(.show)) as WorldReply?)?.active)
+      let bytes = try #require((scene.ask(1, .world(.document(version: version))) as WorldDocumentReply?)?.bytes)
+      return try #require(SignedWorld(bytes).world.catalogue)
+    }
+
+    /// Client files and the contact change, and roll back, without a new map-server. Leaves one more deploy.
+    private func checkCatalogue(_ scene: SetupScene) throws {
+      let (client, servers) = (scene.folder + "/client", try scene.mapServerProcesses(1))
+      #expect(try !servers.isEmpty && catalogue(scene).files.isEmpty)
+      try scene.write("one", to: client + "/data.grf")
+      try scene.succeed(0, "deploy", "--yes", "--client-files", client, "--support-contact", "help@example.org")
+      let first = try catalogue(scene)
+      #expect(try scene.succeed(1, "world", "show").output.contains("support: help@example.org"))
+      #expect(try scene.succeed(0, "deploy", "--client-files", client).output.contains("nothing to deploy"))
+      try scene.write("patched", to: client + "/data.grf")
+      let patch = try scene.succeed(0, "deploy", "--yes", "--client-files", client)
+      #expect(patch.errors.contains("client_file data.grf") && !patch.errors.contains("standby"), patch.comment)
+      #expect(try catalogue(scene).files.map(\.size) == [7])
+      try scene.succeed(0, "deploy", "--rollback", "--yes")
+      #expect(try catalogue(scene) == first && scene.mapServerProcesses(1) == servers)
+      #expect(try scene.succeed(0, "connect-config").output.contains("\nserver: 10.77.0.1:6900\n"))
     }
 
     /// A broken script and an interruption leave the game as it was.

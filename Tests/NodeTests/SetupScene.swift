@@ -114,6 +114,14 @@ final class SetupScene {
     }
   }
 
+  func mapServerProcesses(_ host: Int) throws -> Set<Substring> {
+    let all = try run(["ip", "netns", "pids", machines[host].name]).output.split(separator: "\n")
+    return Set(
+      all.filter {
+        FileManager.default.contents(atPath: "/proc/\($0)/cmdline")?.contains(Data("map-server".utf8)) == true
+      })
+  }
+
   var isOriginalGameRunning: Bool { plainServers.allSatisfy(\.isRunning) }
 
   func serverPassword() throws -> String { try database.rows("SELECT user_pass FROM login", in: "ragnarok").joined() }

@@ -46,7 +46,7 @@ struct Deploy {
     let publication = try Publication(of: root, after: world, in: network, console)
     // The map-server loads while the world is built.
     var trial = publication.isDeployed ? nil : try startTrial()
-    let built = try build()
+    let built = try build(catalogue: world.catalogue)
     let changes = DeployChanges(publication, from: world, to: built.world, now: console.now)
     var reply = DeployReply(version: world.version)
     reply.changes = changes.lines
@@ -89,6 +89,11 @@ struct Deploy {
     var reply = DeployReply(version: world.version)
     let (before, after) = (Set(deployed.files), Set(target.files))
     reply.changes = Set(before.symmetricDifference(after).map { "restore " + $0.path.printable(limit: 255) }).sorted()
+    // The node keeps fewer worlds than releases, so the catalogue comes from the file of that deploy.
+    let hasFile = PrivateFile.exists(try worldPath(target.version))
+    let catalogue = hasFile ? try WorldFile(worldPath(target.version)).world.catalogue : world.catalogue
+    if !hasFile { console.say("note: the client files and the support contact stay as they are") }
+    reply.changes += DeployChanges.lines(from: world.catalogue, to: catalogue)
     let plan =
       DeployChanges.shortened(reply.changes) + ["This restores version \(target.version), in \(root) and on all hosts."]
     guard try command.order.confirm(plan.joined(separator: "\n"), command: "deploy", console) else {
@@ -99,7 +104,7 @@ struct Deploy {
     try LocalNode.uninterrupted { () throws(Fault) in
       reply.notes = try restore(target)
       let publication = try Publication(of: root, after: world, in: network, console)
-      let built = try build()
+      let built = try build(catalogue: catalogue)
       try publish(built, publication, signer, previous: target.previous)
       (reply.applied, reply.version) = (true, built.world.version)
     }
@@ -127,12 +132,20 @@ struct Deploy {
 
   private typealias Built = (world: World, objects: [MapObject], report: ScriptReport?)
 
-  private func build() throws(Fault) -> Built {
-    guard let builder = try? WorldBuildCommand.parse(["--rathena=\(root)", "--shards=auto \(world.shards.count)"])
+  /// - Parameter catalogue: the one to which the command's options apply.
+  private func build(catalogue: ClientCatalogue?) throws(Fault) -> Built {
+    guard var builder = try? WorldBuildCommand.parse(["--rathena=\(root)", "--shards=auto \(world.shards.count)"])
     else {
       preconditionFailure("a world has a valid number of shards")
     }
-    return try builder.build(after: world, network, keyring, console)
+    builder.catalogueOptions = command.catalogueOptions
+    var before = world
+    before.catalogue = catalogue
+    return try builder.build(after: before, network, keyring, console)
+  }
+
+  private func worldPath(_ version: UInt64) throws(Fault) -> String {
+    "\(try LocalNode.absolute(console.nodeDirectory))/\(network.name)-\(version).world"
   }
 
   private func startTrial() throws(Fault) -> Trial? {
@@ -152,14 +165,12 @@ struct Deploy {
   private func publish(_ built: Built, _ publication: Publication, _ signer: OperatorSigner, previous: UInt64?)
     throws(Fault)
   {
-    let folder = try LocalNode.absolute(console.nodeDirectory)
-    func path(_ version: UInt64) -> String { "\(folder)/\(network.name)-\(version).world" }
     let version = built.world.version
-    try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: path(version))
+    try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: worldPath(version))
     let _: GameFilesReply = try console.connect().ask(.world(.loadFiles(version: version)))
-    _ = try WorldPublishCommand.publish(path(version), console)
+    _ = try WorldPublishCommand.publish(worldPath(version), console)
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
-    for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(path(old)) }
+    for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(try worldPath(old)) }
     try store.prune()
   }
 

@@ -29,6 +29,8 @@ struct DeployChanges {
       + difference.changedMaps.map { "change the map \($0)" }
     var others = publication.programChanges.map { "change " + $0 } + maps
     if before.settings != after.settings { others.append("change the world's settings") }
+    if before.catalogue == nil, after.catalogue != nil { others.append("add the client catalogue") }
+    others += DeployChanges.lines(from: before.catalogue, to: after.catalogue)
     if publication.deployed == nil { others.append("offer all of the game's files to the hosts") }
     if let now, before.term(at: now.seconds) != .valid { others.append("renew the world, which expires") }
     lines = (rules + others).map { $0.printable(limit: 300) }
@@ -42,6 +44,13 @@ struct DeployChanges {
       }
     }
     text = (["Changes since version \(before.version):"] + shown).joined(separator: "\n")
+  }
+
+  /// Without the neighbours, which only follow the scripts.
+  static func lines(from before: ClientCatalogue?, to after: ClientCatalogue?) -> [String] {
+    var (old, new) = (before ?? ClientCatalogue(), after ?? ClientCatalogue())
+    (old.neighbours, new.neighbours) = ([:], [:])
+    return old.changes(to: new).map { "change \($0.what): \($0.before) -> \($0.after)".printable(limit: 300) }
   }
 
   static func shortened(_ lines: [String]) -> [String] {

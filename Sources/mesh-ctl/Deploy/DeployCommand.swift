@@ -7,6 +7,7 @@ struct DeployCommand: ParsableCommand {
     discussion: """
         mesh-ctl deploy
         mesh-ctl deploy --dry-run
+        mesh-ctl deploy --client-files /srv/client --support-contact https://ro.example.org/help
         mesh-ctl deploy --rollback
 
       Shows the difference, loads the tree in a standby map-server, asks once, publishes a new world and waits for the \
@@ -17,6 +18,7 @@ struct DeployCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
   @OptionGroup var operatorOptions: OperatorOptions
+  @OptionGroup var catalogueOptions: CatalogueOptions
 
   @Flag(name: .long, help: "Restore the previous deploy, in home's tree and on all hosts.")
   var rollback: Bool = false
@@ -36,6 +38,9 @@ struct DeployCommand: ParsableCommand {
   func validate() throws {
     guard [rollback, discard, status].count(where: \.self) <= 1 else {
       throw ValidationError("give only one of --rollback, --discard and --status.")
+    }
+    guard !catalogueOptions.isGiven || !(rollback || discard || status) else {
+      throw ValidationError("--rollback, --discard and --status take no client files and no support contact.")
     }
   }
 
