@@ -26,7 +26,7 @@ extension Lab {
   /// Runs `mesh-ctl deploy` at the first member.
   @discardableResult
   package func deploy(_ root: String, options: [String] = []) throws(LabError) -> Output {
-    let settings = Lab.requirements + ["supervisor.rathena_dir=\(root)"]
+    let settings = requirements + ["supervisor.rathena_dir=\(root)"]
     return try control(
       ["deploy", "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input", "--yes"] + options
         + settings.flatMap { ["--set", $0] })
