@@ -103,7 +103,7 @@ struct CatalogueCommandsTests {
       #expect(outcome.errors.split(whereSeparator: \.isWhitespace).joined(separator: " ").contains(cause))
     }
     try await expect("not a game's folder", in: "ra")
-    for (name, cause) in [("DATA.grf", "cannot tell it from"), ("..\\a", "one of \\"), ("aux.txt", "device")] {
+    for (name, cause) in [("DATA.grf", "cannot tell it from"), ("a\\..\\b", "one of \\"), ("aux.txt", "device")] {
       try put("client/" + name, "x")
       try await expect(cause)
       unlink("\(folder.path)/client/\(name)")
