@@ -146,6 +146,8 @@ final class NetworkStage {
     let recovery = member === mesh.home ? "; all shards take logins \(resumed.shown) s after its return" : ""
     let fate =
       players.usesConnect ? "waited \(lost.longestWait), \(lost.disconnected) disconnected" : "log in again"
+    // A re-entry needs the bridge, so the players of home's shards wait for home.
+    let reEntryLimit = member === mesh.home ? seconds + 10 : seconds
     defer { LabClock.pause(NetworkStage.holdDown) }
     return NetworkOutcome(
       "\(member === mesh.home ? "home" : member.name) loses power for \(Int(seconds)) s",
@@ -155,7 +157,10 @@ final class NetworkStage {
       demands: [
         (kept.disconnected == 0, "players at other doors were disconnected"),
         (!players.usesConnect || lost.disconnected == 0, "players at its door were disconnected"),
-        (kept.allSatisfy { $0.longestWait < ($0.host == member.name ? seconds : 2) }, "players at other doors froze"),
+        (
+          kept.allSatisfy { $0.longestWait < ($0.host == member.name ? reEntryLimit : 2) },
+          "players at other doors froze"
+        ),
         (stopped == 0, "\(stopped) serving map-servers were stopped"), (verdict?.health != .ok, "`status` says OK"),
       ])
   }

@@ -74,7 +74,9 @@ struct TicketKeys {
   func open(_ bytes: [UInt8], now: Now) -> ResumeTicket? {
     let (body, tag) = (Array(bytes.dropLast(Digest.size)), bytes.suffix(Digest.size))
     // Without an early exit, the time taken says nothing about the right tag.
-    let isAuthentic = keys.contains { zip(TicketKeys.tag(of: body, key: $0), tag).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0 }
+    let isAuthentic = keys.contains { key in
+      zip(TicketKeys.tag(of: body, key: key), tag).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
+    }
     guard !body.isEmpty, isAuthentic else { return nil }
     let ticket = body.withUnsafeBytes { bytes in
       var reader = Reader(bytes)
