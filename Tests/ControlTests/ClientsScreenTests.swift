@@ -14,7 +14,7 @@ struct ClientsScreenTests {
     ]
     reply.counts = [.init(check: "packet_rate", count: 2), .init(check: "clock", count: 0)]
     var flood = ClientsReply.Finding(
-      id: 2, at: Samples.now, door: home, check: "packet_rate", response: .block, evidence: "over 300 packets a second")
+      id: 2, at: Samples.now, door: home, check: "packet_rate", response: .block, evidence: "over 240 packets a second")
     (flood.account, flood.address) = (2_000_001, "192.0.2.7")
     flood.packets = [
       .init(id: "035f", length: 5, millisecondsBefore: 3), .init(id: "035f", length: 5, millisecondsBefore: 0),

@@ -90,7 +90,7 @@ struct RequestsTests {
       RequestsTests.all.filter(\.changesSomething).map(\.verb)
         == [
           "leave", "revoke", "reload", "renew", "world-publish", "world-activate", "state.put", "state.delete",
-          "drain", "undrain", "pin", "unpin", "state.restore", "drill.run",
+          "drain", "undrain", "pin", "unpin", "state.restore", "clients.block", "clients.unblock", "drill.run",
           "drill.run", "drill.schedule", "drill.schedule", "firewall.release", "firewall.release", "char.restore",
         ])
   }

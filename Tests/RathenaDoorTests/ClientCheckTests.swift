@@ -129,11 +129,12 @@ struct PacketCheckTests {
     }
     rig.pass(milliseconds: 100)
     let passed = rig.clients[0].toServer.count / 5
-    #expect((1_790...1_810).contains(passed) && rig.clients[0].pauses > 0, "\(passed)")
-    rig.pass(milliseconds: 100)
+    // The burst lasts 4.3 s, and then 13 of 200 packets a second pass.
+    #expect((1_000...1_120).contains(passed) && rig.clients[0].pauses > 0, "\(passed)")
+    rig.pass(milliseconds: 200)
     rig.send(Array(repeatElement(GuardRig.walk, count: 50).joined()) + [0x8a, 0x01, 0, 0])
     #expect(rig.clients[0].toServer.suffix(4) == [0x8a, 0x01, 0, 0] && rig.clients[0].isOpen)
-    #expect(rig.outcomes() == ["kindRate log", "packetRate throttle", "packetRate throttle"])
+    #expect(rig.outcomes() == ["kindRate log", "packetRate throttle"])
   }
 
   @Test(arguments: ClientResponse.allCases)

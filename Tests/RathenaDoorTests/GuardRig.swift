@@ -105,7 +105,7 @@ struct GuardRig {
   }
 
   mutating func send(_ bytes: [UInt8], times: Int = 1, from index: Int = 0) {
-    let all = Array(repeatElement(bytes, count: times).joined())
+    let all = times == 1 ? bytes : Array(repeatElement(bytes, count: times).joined())
     guard clients[index].isOpen else { return }
     guard !clients[index].isPaused else { return clients[index].unread += all }
     current = index

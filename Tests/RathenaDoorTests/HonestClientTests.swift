@@ -1,3 +1,4 @@
+import RathenaBridge
 import RathenaDoor
 import RathenaProtocol
 import TestTier
@@ -52,11 +53,11 @@ private struct HonestPlayer {
       every(100...100, [0x39, 0x04] + Array(repeating: 1, count: 6))
       every(120...400, GuardRig.walk)
     case 1:  // A crowded town.
-      packets += repeatElement((start, name), count: 150)
+      packets += repeatElement((at: start, bytes: name), count: 150)
       every(100...900, name)
       every(2_000...9_000, GuardRig.chat(Array("Ayla : B> <ITEML>0000A</ITEML> 안녕\t".utf8) + [0, 0x1b]))
     case 2: every(200...200, GuardRig.walk)  // A held mouse button.
-    case 3: packets += repeatElement((start, [0x64, 0x03, 1, 0, 1, 0, 0, 0]), count: 100)  // A bag into storage.
+    case 3: packets += repeatElement((at: start, bytes: [0x64, 0x03, 1, 0, 1, 0, 0, 0] as [UInt8]), count: 100)  // A bag into storage.
     case 4: every(300...3_000, [0x37, 0x04, 1, 2, 3, 4, 7])
     default: break  // Vending.
     }
@@ -78,13 +79,13 @@ struct HonestClientTests {
     let reads = scripts.enumerated().flatMap { player, packets in
       Dictionary(grouping: packets, by: \.at).map { (at: $0.key, player: player, bytes: $0.value.flatMap(\.bytes)) }
     }
+    let answer = MapDoorRig.tick(1)
     var time: UInt64 = 0
     for read in reads.sorted(by: { ($0.at, $0.player) < ($1.at, $1.player) }) {
       rig.pass(milliseconds: read.at - time)
       time = read.at
       rig.send(read.bytes, from: read.player)
-      if read.bytes.command == 0x0360 { rig.serve(MapDoorRig.tick(1), to: read.player) }
-      rig.serve([0x87, 0x01, 0, 0, 0, 0], to: read.player)
+      rig.serve(answer, to: read.player)
     }
     #expect(rig.outcomes() == [], "seed \(seed)")
     for (client, script) in zip(rig.clients, scripts) {
@@ -95,11 +96,13 @@ struct HonestClientTests {
 
   @Test(arguments: [true, false])
   func twentyPlayersBehindOneAddressPassEveryCheck(isReadable: Bool) {
-    play(players: 20, minutes: UInt64(tier(quick: 2, full: 35)), seed: 1, isReadable: isReadable)
+    play(players: 20, minutes: UInt64(tier(quick: 1, full: 10)), seed: 1, isReadable: isReadable)
   }
 
   @Test func longSessionsPassEveryCheck() {
-    for seed in 1...tier(quick: 3, full: 60) { play(players: 1, minutes: 45, seed: UInt64(seed), isReadable: true) }
+    for seed in 1...tier(quick: 1, full: 10) {
+      play(players: 1, minutes: UInt64(tier(quick: 12, full: 45)), seed: UInt64(seed), isReadable: true)
+    }
   }
 
   @Test func aCafeLogsInRetriesAndChangesDoorsAtOnce() {

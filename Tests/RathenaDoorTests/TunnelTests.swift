@@ -123,6 +123,14 @@ import Wire
     #expect(!rig.tunnels[honest].isClosed && !rig.isServerClosed)
   }
 
+  @Test func aBlockedAccountCannotResume() {
+    var rig = TunnelRig()
+    let block = ClientBlock(.account(MapDoorRig.player.key.account), seconds: 60, cause: nil)
+    rig.tell(TunnelRig.second, .blocks(BlockList(acknowledged: 0, blocks: [block])))
+    let attempt = rig.resume(0, at: TunnelRig.second)
+    #expect(rig.tunnels[attempt].endReason == 4 && !rig.tunnels[attempt].isResumed)
+  }
+
   @Test func foreignEditedAndExpiredTicketsAreRefused() {
     var rig = TunnelRig()
     var attempts = [

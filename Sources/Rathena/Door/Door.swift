@@ -292,7 +292,7 @@ package struct Door {
     for number in sessions.keys.sorted() {
       guard let index = sessions.index(forKey: number) else { continue }
       let (client, player) = (sessions.values[index].client, sessions.values[index].door.player)
-      clients.collect(from: &sessions.values[index].door.inspector, of: client, at: now)
+      clients.collect(from: &sessions.values[index].door.inspector, of: client, at: now, &effects)
       if let player, clients.isBlocked(account: player.key.account, at: now) { run(.expel, number, mesh, &effects) }
     }
     clients.tick(canReport: canReport, mesh, &effects)
@@ -372,7 +372,7 @@ package struct Door {
       effects.actions.append(.greeted(client))
     }
     if output.closesClient != nil || sessions.values[index].door.inspector?.hasNews == true {
-      clients.collect(from: &sessions.values[index].door.inspector, of: client, at: mesh.now.monotonic)
+      clients.collect(from: &sessions.values[index].door.inspector, of: client, at: mesh.now.monotonic, &effects)
     }
     for report in output.reports {
       if let report = understood(report) { effects.sendToBridge(.door(number: number, report)) }

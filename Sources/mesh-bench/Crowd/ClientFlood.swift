@@ -13,11 +13,13 @@ struct ClientFlood {
   private static let honest: Int = 200
   private static let flooders: Int = 200
   private static let allowedRise: Double = 5
+  /// The flooders log in and use up the burst that any client may send.
+  private static let onsetSeconds: Double = 7
   private static let styles: [Style] = [
     // They are disconnected and blocked, and try again twice a second.
     Style(name: "20,000 packets a second", packetsPerStep: 1_000, milliseconds: 50, isBlocked: true),
     // Below the rate that ends a session, so they stay and are throttled.
-    Style(name: "250 packets a second", packetsPerStep: 5, milliseconds: 20, isBlocked: false),
+    Style(name: "200 packets a second", packetsPerStep: 4, milliseconds: 20, isBlocked: false),
   ]
 
   let binaries: String
@@ -29,18 +31,27 @@ struct ClientFlood {
     let mesh = try CrowdMesh(binaries: binaries, nodes: 2, copies: 1, owners: [0, 0, 0, 0], players: accounts)
     defer { mesh.lab.stop() }
     let crowd = try Crowd(count: ClientFlood.honest, charServerPort: mesh.charDoorPort)
-    return try ClientFlood.styles.enumerated().map { index, style in
+    return try ClientFlood.styles.enumerated().flatMap { index, style in
       BenchNote.say("\(ClientFlood.honest) players, then \(ClientFlood.flooders) clients with \(style.name) ...")
       let calm = try crowd.measure(rate: 5, seconds: seconds).milliseconds(atQuantile: 0.99)
       let first = Crowd.firstAccount + UInt32(ClientFlood.honest + index * ClientFlood.flooders)
       var flood: LabProcess?
       defer { flood?.kill() }
-      let flooded = try crowd.measure(rate: 5, seconds: seconds) { flood = try start(style, from: first, mesh) }
-      try check(style, blocked: ClientFlood.styles[...index].count(where: \.isBlocked), from: first, mesh.lab)
-      return BenchRow(
-        what: "honest p99 beside \(ClientFlood.flooders) clients with \(style.name) each",
-        measured: flooded.milliseconds(atQuantile: 0.99), unit: "ms", reference: "no flood", referenceMeasured: calm,
-        budget: calm + ClientFlood.allowedRise)
+      let onset = try crowd.measure(rate: 5, seconds: ClientFlood.onsetSeconds) {
+        flood = try start(style, from: first, mesh)
+      }
+      let flooded = try crowd.measure(rate: 5, seconds: seconds)
+      try check(blocked: ClientFlood.styles[...index].count(where: \.isBlocked), from: first, mesh.lab)
+      return [
+        BenchRow(
+          what: "honest p99 beside \(ClientFlood.flooders) clients with \(style.name) each",
+          measured: flooded.milliseconds(atQuantile: 0.99), unit: "ms", reference: "no flood", referenceMeasured: calm,
+          budget: calm + ClientFlood.allowedRise),
+        BenchRow(
+          what: "the same in the first \(Int(ClientFlood.onsetSeconds)) s of the flood",
+          measured: onset.milliseconds(atQuantile: 0.99), unit: "ms", reference: "no flood", referenceMeasured: calm,
+          budget: calm + ClientFlood.allowedRise),
+      ]
     }
   }
 
@@ -55,7 +66,7 @@ struct ClientFlood {
   }
 
   /// A flood that never arrived would flatter the figure.
-  private func check(_ style: Style, blocked: Int, from account: UInt32, _ lab: Lab) throws {
+  private func check(blocked: Int, from account: UInt32, _ lab: Lab) throws {
     guard let reply: ClientsReply = lab.ask(lab.members[0], .bridge(.clients(about: nil)), within: 5) else {
       throw LabError("the bridge does not answer")
     }

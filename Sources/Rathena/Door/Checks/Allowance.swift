@@ -31,4 +31,9 @@ struct Allowance {
     fullAt = next
     return true
   }
+
+  /// Takes a quarter of a unit even from an empty bucket. The debt never exceeds one second.
+  mutating func fine(_ rate: Rate, at now: UInt64) {
+    fullAt = min(fullAt &+ rate.interval / 4, now &+ UInt64(rate.burst) &* rate.interval &+ Nanoseconds.seconds(1))
+  }
 }

@@ -78,19 +78,17 @@ struct ClientGuard {
 
   /// The connection claims to be this account's. False when the caller must close it.
   mutating func identify(_ id: PlainConnectionID, as account: UInt32, at now: UInt64) -> Bool {
-    guard var connection = connections[id] else { return true }
-    defer { connections[id] = connection }
     if isBlocked(account: account, at: now) {
       reporter.count(.blocked)
-    } else if let place = connection.place, !place.isPlayer, let finding = limits.identify(place) {
-      refuse(place.address, finding, now)
-    } else {
-      connection.place?.isPlayer = true
-      connection.account = account
-      return true
+      return false
     }
-    connection.isClosed = true
-    return false
+    if let place = connections[id]?.place, !place.isPlayer, let finding = limits.identify(place) {
+      refuse(place.address, finding, now)
+      return false
+    }
+    connections[id]?.place?.isPlayer = true
+    connections[id]?.account = account
+    return true
   }
 
   /// Ignores connections that were not admitted.
@@ -114,12 +112,15 @@ struct ClientGuard {
       effects.actions.append(.reset(id))
       return false
     }
-    if finding.response == .throttle, connections[id]?.isPaused == false {
-      connections[id]?.isPaused = true
-      effects.actions.append(.read(id, false))
-      effects.schedule(ClientGuard.resumeTimer, for: .door, subject: id.rawValue, at: now &+ ClientGuard.pause)
-    }
+    if finding.response == .throttle { pause(id, now, &effects) }
     return true
+  }
+
+  private mutating func pause(_ id: PlainConnectionID, _ now: UInt64, _ effects: inout RathenaEffects) {
+    guard connections[id]?.isPaused == false else { return }
+    connections[id]?.isPaused = true
+    effects.actions.append(.read(id, false))
+    effects.schedule(ClientGuard.resumeTimer, for: .door, subject: id.rawValue, at: now &+ ClientGuard.pause)
   }
 
   mutating func resume(_ id: PlainConnectionID, _ effects: inout RathenaEffects) {
@@ -131,13 +132,16 @@ struct ClientGuard {
   // MARK: Sessions
 
   /// Takes the inspector's findings and traffic, and gives it the current rules.
-  mutating func collect(from inspector: inout PacketInspector?, of id: PlainConnectionID, at now: UInt64) {
+  mutating func collect(
+    from inspector: inout PacketInspector?, of id: PlainConnectionID, at now: UInt64, _ effects: inout RathenaEffects
+  ) {
     guard var current = inspector.take() else { return }
     let packets = reporter.takeTraffic(from: &current)
     connections[id]?.traffic.packets &+= packets
     connections[id]?.isVerified = current.isVerified
     for finding in current.findings { record(finding, id, now) }
-    (current.findings, current.hasNews, current.rules) = ([], false, packetRules)
+    if current.isThrottled { pause(id, now, &effects) }
+    (current.findings, current.isThrottled, current.hasNews, current.rules) = ([], false, false, packetRules)
     inspector = current
   }
 

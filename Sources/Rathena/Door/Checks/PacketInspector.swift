@@ -16,7 +16,9 @@ struct PacketInspector {
   /// The serving map host, unless it is of class 0.
   var untrustedHost: HostID?
   var findings: [ClientFinding] = []
-  /// There are findings, or `isVerified` has changed.
+  /// Packets over the total rate were dropped.
+  var isThrottled: Bool = false
+  /// There are findings, or `isThrottled` or `isVerified` has been set.
   var hasNews: Bool = false
   /// A map-server has accepted the login, so the client has not merely claimed its account.
   private(set) var isVerified: Bool = false
@@ -81,7 +83,12 @@ struct PacketInspector {
     if ClientPacket.isEssential(id), essential.take(of: PacketInspector.essentialRate, at: now) { return true }
     let isFlood = !excess.take(of: rules.excess, at: now)
     let response = isFlood ? rules.onFlood : min(rules.onFlood, .throttle)
-    let limit = rules.packets.perSecond + (isFlood ? rules.excess.perSecond : 0)
+    if response == .throttle {
+      // The faster a client floods, the less reaches the map-server.
+      total.fine(rules.packets, at: now)
+      (isThrottled, hasNews) = (true, true)
+    }
+    let limit = (isFlood ? rules.excess : rules.packets).perSecond
     return find(ClientFinding(.packetRate, response, limit: limit, packet: id), now)
   }
 
