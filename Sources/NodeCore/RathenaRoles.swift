@@ -216,7 +216,7 @@ package struct RathenaRoles {
     if !door.handle(input, on: id, in: mesh, into: &effects), !mapHost.handle(input, on: id, in: mesh, into: &effects) {
       ownBridge?.handle(input, on: id, in: mesh, into: &effects)
     }
-    while let (client, question, side) = door.questions.popLast() {
+    while let (client, question, side) = door.takeQuestion() {
       let address = ownBridge?.chooseDoor(
         for: question.player, on: question.map, from: side, servingBridge: bridge, in: mesh, into: &effects)
       door.handle(.chosen(client, address), in: mesh, into: &effects)

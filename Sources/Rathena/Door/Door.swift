@@ -1,70 +1,5 @@
-package import Hashing
 package import RathenaProtocol
 package import Wire
-
-package enum DoorInput {
-  /// For each accepted connection, `Door.admits` comes first.
-  case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown)
-  /// `address` is the IPv4 address behind the alias.
-  case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
-  /// Answers one of `questions`. Nil: there is no map door.
-  case chosen(PlainConnectionID, LinkAddress?)
-  /// A map host's message about a player stream.
-  case stream(PlayerMessage, from: HostID)
-  case verdict(door: UInt64, DoorVerdict)
-  /// This reign has begun, so earlier reigns of other hosts have ended.
-  case reignBegan(Reign)
-  /// The players of this reign must leave their map-server.
-  case leave(Reign, atOnce: Bool)
-  case bridgeOpened
-  case bridgeClosed
-  /// Whether the serving bridge understands `DoorReport.movable`.
-  case bridgeMovesPlayers(Bool)
-  /// Whether the serving bridge understands `DoorReport.intent`.
-  case bridgeReadsIntents(Bool)
-  /// Whether the serving bridge understands `ClientIntent.typed`.
-  case bridgeReadsTypedText(Bool)
-  /// Whether the serving bridge understands `DoorReport.claim` and `tookOver`.
-  case bridgeKnowsTickets(Bool)
-  case spares(SpareDoors)
-  /// The active world's catalogue for clients.
-  case catalogue(version: UInt64, root: Digest)
-  /// Answers a `fetch` action. Nil: there is no such object.
-  case fetched(PlainConnectionID, ClientObject, [UInt8]?)
-  case clientRules(ClientRules, isTableMeasured: Bool)
-  case blocks(BlockList)
-  /// Comes once a second. `canReport`: the serving bridge understands `CheckReport`.
-  case tick(canReport: Bool)
-  case linkUp(HostID)
-  case linkDown(HostID)
-  case placementChanged
-  case deadline(Timer)
-}
-
-package enum DoorEvent: Sendable {
-  /// A client was rejected at the char door.
-  case charDoor(CharDoorEnd)
-  /// Of a player at the map door, by account.
-  case mapDoor(UInt32, MapDoorEvent)
-  case mapDoorEnded(UInt32, MapDoorEnd)
-  case finding(ClientFinding)
-}
-
-/// A player whose socket is at this host's map door.
-package struct DoorGuest: Hashable, Sendable {
-  package var player: PlayerKey
-  /// The reign that serves the player, or did so last.
-  package var reign: Reign?
-  package var place: DoorPlace?
-  package var isServed: Bool
-
-  package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool) {
-    self.player = player
-    self.reign = reign
-    self.place = place
-    self.isServed = isServed
-  }
-}
 
 /// The door role: the client sockets of this host and their streams to map-servers and the char-server.
 package struct Door {
@@ -85,48 +20,10 @@ package struct Door {
 
   /// A door holds spare tunnels for the players of other doors.
   package static let tunnelsPerPlayer: Int = 2
-  /// Clients leave the char door within seconds.
-  private static let charClientLimit: Int = 4_096
   /// Lower kinds belong to `MapDoor`.
   private static let tunnelTimer: UInt8 = 16
 
-  private struct CharSession {
-    var door: CharDoor
-    let alias: AddressAlias?
-    let side: PlayerSide
-    var server: PlainConnectionID?
-  }
-
-  private struct Session {
-    var door: MapDoor
-    let client: PlainConnectionID
-    let origin: ClientOrigin
-    var stream: Stream?
-    var tunnel: TunnelSession?
-
-    /// Sends the client's part of `output`, and tells the owner where the map-server's part ends.
-    mutating func sendThroughTunnel(
-      _ output: MapDoorEffects, keys: TicketKeys, now: Now, _ effects: inout RathenaEffects
-    ) {
-      if !output.toServer.isEmpty, let stream, stream.isKept, let offset = tunnel?.clientOffset(of: door) {
-        effects.send(.mark(stream.number, offset: offset), to: stream.reign.host)
-      }
-      tunnel?.send(output, of: door, stream: stream?.number, keys: keys, to: client, now: now, &effects)
-    }
-  }
-
-  private struct Stream {
-    let number: UInt64
-    let reign: Reign
-    /// The link to the owner is not up yet.
-    var isWaiting: Bool
-    /// The owner keeps the stream for another door.
-    var isKept: Bool = false
-  }
-
   private enum Connection {
-    case charClient
-    case charServer(client: PlainConnectionID)
     /// The client has sent nothing but this many bytes of a tunnel's preamble.
     case newcomer(session: UInt64, matched: Int)
     case player(session: UInt64)
@@ -134,22 +31,20 @@ package struct Door {
   }
 
   package var settings: Settings = Settings()
-  /// The owner of this role empties both lists.
+  /// The owner of this role empties the list.
   package var events: [DoorEvent] = []
-  /// Clients that have selected a character and need a map door.
-  package var questions: [(client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)] = []
 
   private var connections: [PlainConnectionID: Connection] = [:]
   private var clients: ClientGuard = ClientGuard()
-  private var charSessions: [PlainConnectionID: CharSession] = [:]
-  private var sessions: [UInt64: Session] = [:]
+  private var charDoors: CharDoors = CharDoors()
+  private var sessions: [UInt64: DoorSession] = [:]
   /// The session of each open stream, and the only host that may answer on it.
   private var streams: [UInt64: (session: UInt64, host: HostID)] = [:]
   private var tunnels: Tunnels = Tunnels()
   private var isWatchingTunnels: Bool = false
   /// Reused, so that a packet allocates nothing.
   private var spareOutput: MapDoorEffects?
-  private var wantedLinks: Set<HostID> = []
+  private var links: PlayerLinks = PlayerLinks()
   private var bridgeMovesPlayers: Bool = false
   private var isBridgeReached: Bool = false
   private var bridgeReadsIntents: Bool = false
@@ -157,7 +52,6 @@ package struct Door {
   private var bridgeKnowsTickets: Bool = false
   private var lastSession: UInt64 = 0
   private var lastStream: UInt64 = 0
-  private var lastConnection: UInt64 = RathenaRole.door.connectionBase
 
   package init() {}
 
@@ -181,6 +75,11 @@ package struct Door {
     sessions(where: { $0.door.player?.key.account == account }).compactMap { sessions[$0]?.door.situation }
   }
 
+  /// A client that has selected a character and needs a map door.
+  package mutating func takeQuestion() -> (client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)? {
+    charDoors.questions.popLast()
+  }
+
   /// Applies the connection limits. A refused connection is reset.
   package mutating func admits(
     _ id: PlainConnectionID, to port: ClientPort, from peer: Endpoint?, isRelay: Bool, in mesh: any MeshView,
@@ -192,15 +91,14 @@ package struct Door {
   package mutating func handle(_ input: DoorInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
     case .charClient(let client, let alias, let side):
-      guard charSessions.count < Door.charClientLimit else { return effects.actions.append(.close(client)) }
-      connections[client] = .charClient
-      charSessions[client] = CharSession(
-        door: CharDoor(mapServers: settings.announcedAddress), alias: alias, side: side)
+      charDoors.accept(client, from: alias, side: side, mapServers: settings.announcedAddress, &effects)
     case .player(let client, let alias, let address, let side):
       guard !isFull else { return effects.actions.append(.close(client)) }
       let number = openSession(client, ClientOrigin(alias: alias, address: address, side: side), mesh, &effects)
       connections[client] = settings.secret == nil ? .player(session: number) : .newcomer(session: number, matched: 0)
-    case .chosen(let client, let address): run(.door(address), client, mesh, &effects)
+    case .chosen(let client, let address):
+      charDoors.run(.door(address), client, checks: &clients, now: mesh.now, &effects)
+      noteRejections()
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
     case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
     case .reignBegan(let new):
@@ -249,7 +147,7 @@ package struct Door {
       }
     case .linkDown(let host): loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
     case .placementChanged:
-      if settings.isOpen { wantLinks(mesh, &effects) }
+      if settings.isOpen { links.update(owners: sessions.values.compactMap(\.stream?.reign.host), mesh, &effects) }
       abandonTakeovers(mesh, &effects)
     case .deadline(let timer) where timer.kind == Door.tunnelTimer: watchTunnels(mesh, &effects)
     case .deadline(let timer) where timer.kind == ClientGuard.resumeTimer:
@@ -263,8 +161,14 @@ package struct Door {
     _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> Bool {
     defer { if case .closed = input { clients.release(id) } }
-    guard let connection = connections[id] else { return false }
+    let connection = connections[id]
+    guard connection != nil || charDoors.contains(id) else { return false }
     if case .received(let bytes) = input, !clients.meter(bytes.count, on: id, at: mesh.now.monotonic, &effects) {
+      return true
+    }
+    guard let connection else {
+      charDoors.handle(input, on: id, checks: &clients, now: mesh.now, &effects)
+      noteRejections()
       return true
     }
     if case .closed = input { connections[id] = nil }
@@ -275,14 +179,14 @@ package struct Door {
       classify(id, session: number, matched: matched, bytes, mesh, &effects)
     case (.tunnel, .received(let bytes)): receive(bytes, ofTunnel: id, mesh, &effects)
     case (.tunnel, .closed): loseTunnel(of: tunnels.forget(id), mesh, &effects)
-    case (.charClient, .received(let bytes)): run(.client(bytes), id, mesh, &effects)
-    case (.charClient, .closed): run(.clientClosed, id, mesh, &effects)
-    case (.charServer(let client), .opened): run(.serverOpened, client, mesh, &effects)
-    case (.charServer(let client), .received(let bytes)): run(.server(bytes), client, mesh, &effects)
-    case (.charServer(let client), .closed): run(.serverClosed, client, mesh, &effects)
-    case (.player, .opened), (.newcomer, .opened), (.tunnel, .opened), (.charClient, .opened): break
+    case (.player, .opened), (.newcomer, .opened), (.tunnel, .opened): break
     }
     return true
+  }
+
+  private mutating func noteRejections() {
+    events += charDoors.rejections.map(DoorEvent.charDoor)
+    charDoors.rejections.clear()
   }
 
   private mutating func checkClients(canReport: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -300,37 +204,6 @@ package struct Door {
     events += clients.takeEvents().map(DoorEvent.finding)
   }
 
-  // MARK: Char door
-
-  private mutating func run(
-    _ input: CharDoorInput, _ client: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
-  ) {
-    var output = CharDoorEffects(buffer: effects.buffer)
-    charSessions[client]?.door.handle(input, into: &output)
-    if output.opensServer, let account = charSessions[client]?.door.account {
-      guard clients.identify(client, as: account, at: mesh.now.monotonic) else {
-        charSessions[client] = nil
-        return effects.actions.append(.reset(client))
-      }
-      lastConnection += 1
-      let server = PlainConnectionID(lastConnection)
-      connections[server] = .charServer(client: client)
-      charSessions[client]?.server = server
-      effects.actions += [.greeted(client), .open(server, .charServer(from: charSessions[client]?.alias))]
-    }
-    let server = charSessions[client]?.server
-    if let server { for message in output.toServer { effects.actions.append(.write(server, message)) } }
-    for message in output.toClient { effects.actions.append(.write(client, message)) }
-    if let reason = output.closes {
-      clients.note(reason, of: client, at: mesh.now.monotonic)
-      charSessions[client] = nil
-      for case let connection? in [client, server] { effects.actions.append(.close(connection)) }
-      if reason != .clientClosed, reason != .serverClosed { events.append(.charDoor(reason)) }
-    } else if let question = output.asksForDoor, let side = charSessions[client]?.side {
-      questions.append((client, question, side))
-    }
-  }
-
   // MARK: Map door
 
   private mutating func openSession(
@@ -341,7 +214,7 @@ package struct Door {
     let door = MapDoor(
       id: DoorID(host: mesh.ownHost, number: lastSession), packets: settings.packets?.sent,
       fromClient: settings.packets?.received, settings: settings.sessions)
-    sessions[lastSession] = Session(door: door, client: client, origin: origin)
+    sessions[lastSession] = DoorSession(door: door, client: client, origin: origin)
     if !isBridgeReached { run(.bridgeClosed, lastSession, mesh, &effects) }
     return lastSession
   }
@@ -354,8 +227,8 @@ package struct Door {
     output.reuse(with: effects.buffer)
     defer { spareOutput = output }
     // In place: each read of a session from the table copies all of it.
-    func handle(_ session: inout Session, _ reportsTypedText: Bool)
-      -> (PlainConnectionID, Bool, Bool, DoorPlayer?, Stream?, Bool)
+    func handle(_ session: inout DoorSession, _ reportsTypedText: Bool)
+      -> (PlainConnectionID, Bool, Bool, DoorPlayer?, DoorSession.Stream?, Bool)
     {
       let (wasKnown, wasMovable) = (session.door.player != nil, session.door.isMovable)
       session.door.reportsTypedText = reportsTypedText
@@ -375,7 +248,11 @@ package struct Door {
       clients.collect(from: &sessions.values[index].door.inspector, of: client, at: mesh.now.monotonic, &effects)
     }
     for report in output.reports {
-      if let report = understood(report) { effects.sendToBridge(.door(number: number, report)) }
+      switch report {
+      case .intent where !bridgeReadsIntents, .claim where !bridgeKnowsTickets: break
+      case .tookOver(let player) where !bridgeKnowsTickets: effects.sendToBridge(.door(number: number, .holds(player)))
+      default: effects.sendToBridge(.door(number: number, report))
+      }
     }
     // The bridge keeps this with the session that the reports above have opened.
     if case .bridgeOpened = input {
@@ -408,21 +285,12 @@ package struct Door {
     events.append(.mapDoorEnded(account, end))
   }
 
-  /// The report as the serving bridge can read it.
-  private func understood(_ report: DoorReport) -> DoorReport? {
-    switch report {
-    case .intent where !bridgeReadsIntents, .claim where !bridgeKnowsTickets: nil
-    case .tookOver(let player) where !bridgeKnowsTickets: .holds(player)
-    default: report
-    }
-  }
-
   private func reportMovable(_ number: UInt64, _ effects: inout RathenaEffects) {
     guard bridgeMovesPlayers, let session = sessions[number], session.door.isMovable else { return }
     effects.sendToBridge(.door(number: number, .movable(session.origin.side)))
   }
 
-  private func sessions(where isIncluded: (Session) -> Bool) -> [UInt64] {
+  private func sessions(where isIncluded: (DoorSession) -> Bool) -> [UInt64] {
     sessions.compactMap { isIncluded($0.value) ? $0.key : nil }.sorted()
   }
 
@@ -555,18 +423,9 @@ package struct Door {
     if let former = sessions[session]?.stream { streams[former.number] = nil }
     lastStream &+= 1
     let number = sessions[session]?.origin.alias?.stream(counter: lastStream) ?? lastStream
-    let isReachable = reign.host == mesh.ownHost || mesh.isLinked(to: reign.host)
-    sessions[session]?.stream = Stream(number: number, reign: reign, isWaiting: !isReachable)
     streams[number] = (session, reign.host)
-    sessions[session]?.door.inspector?.untrustedHost = mesh.host(reign.host).trustClass == 0 ? nil : reign.host
-    if sessions[session]?.door.isResuming == true, let ticket = sessions[session]?.tunnel?.resumption?.ticket {
-      let old = PlayerStream(door: ticket.session.door.host, number: ticket.stream)
-      effects.send(.takeOver(number, from: old, token: ticket.token, offset: ticket.serverOffset), to: reign.host)
-    } else if isReachable {
-      effects.send(.open(number, reign.shard, reign.epoch), to: reign.host)
-    } else if wantedLinks.insert(reign.host).inserted {
-      effects.commands.append(.wantLink(reign.host, true, forPlayers: true))
-    }
+    sessions[session]?.openStream(number, to: reign, mesh, &effects)
+    if sessions[session]?.stream?.isWaiting == true { links.want(reign.host, &effects) }
   }
 
   private mutating func closeStream(of session: UInt64, _ effects: inout RathenaEffects) {
@@ -576,7 +435,7 @@ package struct Door {
   }
 
   private mutating func loseStreams(
-    _ mesh: any MeshView, _ effects: inout RathenaEffects, where isLost: (Stream) -> Bool
+    _ mesh: any MeshView, _ effects: inout RathenaEffects, where isLost: (DoorSession.Stream) -> Bool
   ) {
     for number in sessions(where: { $0.stream.map(isLost) ?? false }) {
       closeStream(of: number, &effects)
@@ -590,17 +449,7 @@ package struct Door {
     guard let (number, peer) = streams[message.stream], peer == host else { return }
     switch message {
     case .opened:
-      let owner = mesh.host(host)
-      if let address = sessions[number]?.origin.address, owner.revision >= .mapState,
-        owner.trustClass <= settings.addressTrustClass
-      {
-        effects.send(.address(message.stream, address), to: host)
-      }
-      sessions[number]?.tunnel?.beginStream()
-      if let token = sessions[number]?.tunnel?.token, owner.revision >= .tunnels {
-        sessions[number]?.stream?.isKept = true
-        effects.send(.keep(message.stream, token: token), to: host)
-      }
+      sessions[number]?.introduce(to: mesh.host(host), addressTrustClass: settings.addressTrustClass, &effects)
       run(.serverOpened, number, mesh, &effects)
     case .takenOver(_, let delivered):
       guard sessions[number]?.door.isResuming == true else { return }
@@ -618,19 +467,6 @@ package struct Door {
     case .open, .toServer, .leave, .address, .keep, .mark, .takeOver:
       assertionFailure("a door's message was routed to a door")
     }
-  }
-
-  /// Keeps links to all hosts that may serve this door's players, so that no player waits for a handshake.
-  private mutating func wantLinks(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    var wanted = Set(mesh.placements.filter { $0.shard != .bridge }.flatMap(\.members))
-    wanted.formUnion(sessions.values.compactMap { $0.stream?.reign.host })
-    // A standby bridge also sends players to doors, so it needs their offers.
-    wanted.formUnion(mesh.hosts(withRole: .bridge).map(\.id).filter(mesh.isAlive))
-    wanted.remove(mesh.ownHost)
-    for host in wantedLinks.subtracting(wanted).sorted() + wanted.subtracting(wantedLinks).sorted() {
-      effects.commands.append(.wantLink(host, wanted.contains(host), forPlayers: true))
-    }
-    wantedLinks = wanted
   }
 }
 

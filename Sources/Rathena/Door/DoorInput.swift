@@ -1,0 +1,67 @@
+package import Hashing
+package import RathenaProtocol
+package import Wire
+
+package enum DoorInput {
+  /// For each accepted connection, `Door.admits` comes first.
+  case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown)
+  /// `address` is the IPv4 address behind the alias.
+  case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
+  /// Answers one of `questions`. Nil: there is no map door.
+  case chosen(PlainConnectionID, LinkAddress?)
+  /// A map host's message about a player stream.
+  case stream(PlayerMessage, from: HostID)
+  case verdict(door: UInt64, DoorVerdict)
+  /// This reign has begun, so earlier reigns of other hosts have ended.
+  case reignBegan(Reign)
+  /// The players of this reign must leave their map-server.
+  case leave(Reign, atOnce: Bool)
+  case bridgeOpened
+  case bridgeClosed
+  /// Whether the serving bridge understands `DoorReport.movable`.
+  case bridgeMovesPlayers(Bool)
+  /// Whether the serving bridge understands `DoorReport.intent`.
+  case bridgeReadsIntents(Bool)
+  /// Whether the serving bridge understands `ClientIntent.typed`.
+  case bridgeReadsTypedText(Bool)
+  /// Whether the serving bridge understands `DoorReport.claim` and `tookOver`.
+  case bridgeKnowsTickets(Bool)
+  case spares(SpareDoors)
+  /// The active world's catalogue for clients.
+  case catalogue(version: UInt64, root: Digest)
+  /// Answers a `fetch` action. Nil: there is no such object.
+  case fetched(PlainConnectionID, ClientObject, [UInt8]?)
+  case clientRules(ClientRules, isTableMeasured: Bool)
+  case blocks(BlockList)
+  /// Comes once a second. `canReport`: the serving bridge understands `CheckReport`.
+  case tick(canReport: Bool)
+  case linkUp(HostID)
+  case linkDown(HostID)
+  case placementChanged
+  case deadline(Timer)
+}
+
+package enum DoorEvent: Sendable {
+  /// A client was rejected at the char door.
+  case charDoor(CharDoorEnd)
+  /// Of a player at the map door, by account.
+  case mapDoor(UInt32, MapDoorEvent)
+  case mapDoorEnded(UInt32, MapDoorEnd)
+  case finding(ClientFinding)
+}
+
+/// A player whose socket is at this host's map door.
+package struct DoorGuest: Hashable, Sendable {
+  package var player: PlayerKey
+  /// The reign that serves the player, or did so last.
+  package var reign: Reign?
+  package var place: DoorPlace?
+  package var isServed: Bool
+
+  package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool) {
+    self.player = player
+    self.reign = reign
+    self.place = place
+    self.isServed = isServed
+  }
+}
