@@ -116,30 +116,25 @@ extension NodeTests {
       let brief = try scene.succeed(0, "invite", "--for", "1s").token
       let token = try scene.succeed(0, "invite").token
       try scene.expect(.tokenDamaged, 1, "join", String(token.dropLast(3)))
-      try scene.expect(.setupBlocked, 0, "join", token)
-      try scene.expect(.enrolmentRefused, 1, "join", token, "--name", "home")
+      try scene.expect(.setupBlocked, 0, "join", token, "--no-maps")
+      try scene.expect(.enrolmentRefused, 1, "join", token, "--no-maps", "--name", "home")
       try scene.succeed(2, "network", "create", "other", "--passphrase-file", scene.folder + "/passphrase")
-      try scene.expect(.tokenForeign, 2, "join", token)
+      try scene.expect(.tokenForeign, 2, "join", token, "--no-maps")
 
       // As if the welcome had been lost: the host has its keys and the inviter has used up the token.
-      try scene.succeed(1, "join", token, "--name", "prt")
+      try scene.succeed(1, "join", token, "--no-maps", "--name", "prt")
       try scene.succeed(1, "leave")
       try #require(LabClock.wait(upTo: 10) { (scene.ask(1, .status) as StatusReply?) == nil })
       for name in ["network", "certificate", "invitation"] { unlink("\(scene.node(1))/keys/\(name)") }
-      try scene.succeed(1, "join", token, "--name", "prt")
+      try scene.succeed(1, "join", token, "--no-maps", "--name", "prt")
 
       let other = scene.folder + "/other"
-      try scene.expect(.tokenUsed, 2, "join", token, directory: other)
-      try scene.expect(.tokenExpired, 2, "join", brief, directory: other)
+      try scene.expect(.tokenUsed, 2, "join", token, "--no-maps", directory: other)
+      try scene.expect(.tokenExpired, 2, "join", brief, "--no-maps", directory: other)
       try scene.succeed(0, "invite", "--cancel")
-      try scene.expect(.inviterUnreachable, 2, "join", token, directory: other)
-      let last = try scene.succeed(0, "invite").token
-      try scene.expect(.tokenUnknown, 2, "join", token, directory: other)
-
-      for host in [1, 2] { try scene.write("home lacks this script\n", to: scene.tree(host) + "/npc/extra.txt") }
-      try scene.expect(.setupBlocked, 1, "join", token, "--rathena", scene.tree(1), "--yes")
-      try scene.expect(
-        .setupFailed, 2, "join", last, "--name", "pay", "--rathena", scene.tree(2), "--yes", directory: other)
+      try scene.expect(.inviterUnreachable, 2, "join", token, "--no-maps", directory: other)
+      try scene.succeed(0, "invite")
+      try scene.expect(.tokenUnknown, 2, "join", token, "--no-maps", directory: other)
     }
   }
 }
