@@ -300,7 +300,7 @@ extension Schema {
     // MARK: Clients
     Setting(
       "clients.allow", \.clients.allow, .ranges, .live,
-      "Addresses and networks without connection limits or address blocks, such as a proxy in front of the door. Add to the default with `+allow:`."
+      "Addresses and networks without connection limits or address blocks, such as a proxy in front of the door. Keep loopback in the list if local programs connect."
     ),
     Setting(
       "clients.players_per_address", \.clients.playersPerAddress, .number(.count, 1...65535), .live,
@@ -322,6 +322,6 @@ extension Schema {
     Setting(
       "clients.on_regularity", \.clients.onRegularity, .choice(["log", "disconnect", "block"]), .live,
       "Response to half an hour of bot-like timing. Macros and accessibility tools can look the same."),
-    Setting("clients.block_time", \.clients.blockTime, seconds(1...86400), .live, "Length of an automatic block."),
+    Setting("clients.block_time", \.clients.blockTime, seconds(1...86400), .live, "How long an account or address stays blocked after a door has blocked it."),
   ]
 }

@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 67)
+    #expect(Schema.settings.count == 75)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -60,6 +60,9 @@ import Testing
     ("supervisor.sandbox", ["required", "off"]), ("supervisor.sandbox_read", ["[/opt/a, b]"]),
     ("supervisor.sandbox_write", ["/var/log/a"]), ("supervisor.sandbox_sockets", ["/run/a"]),
     ("bridge.log_config", ["conf/logs.conf"]), ("bridge.log_rows_per_day", ["0", "100000000"]),
+    ("clients.allow", ["[192.0.2.7, 2001:db8::/32]", "[]"]), ("clients.players_per_address", ["1"]),
+    ("clients.packet_rate", ["10000"]), ("clients.on_flood", ["log"]), ("clients.on_kind_rate", ["throttle"]),
+    ("clients.on_clock", ["block"]), ("clients.on_regularity", ["disconnect"]), ("clients.block_time", ["1h"]),
     ("bridge.player_groups", ["[0, 7]", "[]"]), ("bridge.custom_frames", ["[0x30b0, \"0x30b1 account 4\"]"]),
   ]
 
@@ -78,6 +81,11 @@ import Testing
         #expect(try #require(again.settings).canonicalBytes == settings.canonicalBytes)
       }
     }
+  }
+
+  @Test(arguments: ["192.0.2.0/33", "::/129", "192.0.2.0/", "proxy.example.org"])
+  func anAllowedRangeIsChecked(text: String) {
+    #expect(load("p2p_settings.clients.allow: [\(text)]").messages.description.contains("not an address or network"))
   }
 
   @Test func theRoundTripCoversEverySetting() {
