@@ -57,7 +57,8 @@ private struct HonestPlayer {
       every(100...900, name)
       every(2_000...9_000, GuardRig.chat(Array("Ayla : B> <ITEML>0000A</ITEML> 안녕\t".utf8) + [0, 0x1b]))
     case 2: every(200...200, GuardRig.walk)  // A held mouse button.
-    case 3: packets += repeatElement((at: start, bytes: [0x64, 0x03, 1, 0, 1, 0, 0, 0] as [UInt8]), count: 100)  // A bag into storage.
+    case 3:  // A bag into storage.
+      packets += repeatElement((at: start, bytes: [0x64, 0x03, 1, 0, 1, 0, 0, 0] as [UInt8]), count: 100)
     case 4: every(300...3_000, [0x37, 0x04, 1, 2, 3, 4, 7])
     default: break  // Vending.
     }
