@@ -53,6 +53,7 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
             "status": ("status", self._status), "members": ("members", self._members), "maps": ("maps", self._maps),
             "bridge.status": ("bridge", self._bridge), "events": ("events", self._events), "ring": ("ring", self._ring),
             "firewall.status": ("firewall", self._firewall), "firewall.list": ("incidents", self._incidents),
+            "clients": ("clients", self._clients),
         }[verb]
         return {"schema": f"mesh.{schema}/1", "at": now(), "network": self._network, **build()}
 
@@ -117,6 +118,17 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
         return {"active": True, "limits": [], "on_duplicate": "hold", "hosts": [], "warnings": [],
                 **dict.fromkeys(["held", "checked", "without_baseline", "unknown_layout", "limits_hit", "history_bytes",
                                  "history_characters", "versions_lost"], 1)}
+
+    def _clients(self) -> dict[str, Any]:
+        door, rates = self.hosts[0], {"packets_per_second": 12, "bytes_per_second": 90}
+        return {
+            "view": {"host": door, "role": "active"}, "blocked": 1, "counts": [{"check": "length", "count": 1}],
+            "kinds": [{"kind": "walk", "packets": 100, "bytes": 500, **rates}],
+            "sources": [{"address": "192.0.2.77", "door": door, "connections": 2, **rates}],
+            "connect": [{"door": door, **dict.fromkeys(["good", "fair", "poor", "resumed", "files_passed", "files_failed"], 1)}],
+            "findings": [{"id": 1, "at": now(), "door": door, "trusted": True, "check": "length", "response": "disconnect",
+                          "account": 2000001, "evidence": f"sent a short packet{self.suffix}", "packets": []}],
+            "blocks": [{"subject": "192.0.2.77", "until": now(), "cause": "length", "door": door}]}
 
     def _incidents(self) -> dict[str, Any]:
         return {"more": False, "incidents": [

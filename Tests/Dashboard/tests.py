@@ -77,7 +77,8 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     token = {"Authorization": "Bearer " + (folder / "data/token").read_text().strip()}
 
     documented = re.findall(r"^\| `(mesh_\w+)`", (ROOT / "docs/reference/monitoring.md").read_text(), re.MULTILINE)
-    assert documented == re.findall(r"^# TYPE (\w+)", check_metrics(second.url, **token), re.MULTILINE)
+    exported = re.findall(r"^# TYPE (\w+)", check_metrics(second.url, **token), re.MULTILINE)
+    assert documented == exported, f"the reference lists other metrics, or another order: {set(documented) ^ set(exported)}"
     for command in ("status", "members", "events", "ring", "maps", "voters", "players", "bridge status", "bridge frames",
                     "bridge queue", "bridge logs", "bridge calls", "drill history", "firewall status", "firewall list",
                     "clients"):
@@ -127,7 +128,8 @@ def test_markup_in_names_stays_text(folder, stack, browser):
     browser.open(dashboard.url)
     browser.expect("#forecast", "Limit reached")
     node.dead.add(2)
-    for panel in "network", "warnings", "hosts", "host-detail", "shards", "failovers", "firewall", "events", "connections", "ring":
+    for panel in ("network", "warnings", "hosts", "host-detail", "shards", "failovers", "firewall", "events", "connections", "ring",
+                  "client-traffic", "client-findings"):
         browser.expect(f"#{panel}", MARKUP[:20])
     browser.expect("#warnings", "last week's peak")
     assert browser.run("document.images.length") == 1
