@@ -76,14 +76,15 @@ bool player_serve(Player *player, const MeshSocket ready[PLAYER_SOCKETS]) {
   return peer_is_open(&player->game) || mesh_connection_sockets(connection, sockets) > 0;
 }
 
-/* A terminal has the status line for all but the choice of door. */
+/* A terminal has the status line for all but the choice of door. An improved quality waits for the next regular line,
+ * so that a connection near a threshold does not fill the log. */
 void player_log_status(Player *player, const MeshStatus *status) {
   const MeshStatus *logged = &player->logged;
   if (status->state != MESH_CONNECTED) return;
   bool is_news = player->logged_at == 0 || status->door_host != logged->door_host;
   if (!display_is_terminal()) {
     is_news |= strcmp(status->map, logged->map) != 0 || status->map_host != logged->map_host ||
-               status->quality != logged->quality || status->resumable != logged->resumable ||
+               status->quality > logged->quality || status->resumable != logged->resumable ||
                !status->spare_host != !logged->spare_host || mc_now() - player->logged_at >= LOG_INTERVAL;
   }
   if (!is_news) return;
