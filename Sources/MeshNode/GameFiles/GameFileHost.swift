@@ -24,6 +24,8 @@ final class GameFileHost {
   private let settings: Settings
   private var reports: [HostID: (progress: FileProgress, at: UInt64)] = [:]
   private var sent: (progress: FileProgress, at: UInt64)?
+  /// The release that `mesh-ctl deploy` announced last.
+  private var loadedVersion: UInt64?
   /// Once true, it stays so: later differences are handled like those of any other tree.
   private(set) var isTreeReady: Bool
 
@@ -48,8 +50,12 @@ final class GameFileHost {
     isTreeReady = settings.supervisor.databasePort == 0 || DatabaseFolder(settings).hasSchema
   }
 
+  /// Whether the tree will match that world without the operator's help.
+  func expectsFiles(ofWorld version: UInt64) -> Bool { receiver != nil || loadedVersion == version }
+
   /// Returns false if the disk is too busy.
   func load(_ version: UInt64, then done: @escaping (Result<Release, Fault>) -> Void) -> Bool {
+    loadedVersion = version
     let read: @Sendable () throws(Fault) -> Release = { [store] () throws(Fault) in
       guard let signed = try store.release(version) else {
         throw Fault(.releaseRefused, ["reason": "there is no release \(version)"], at: store.folder)

@@ -23,7 +23,9 @@ extension Shell {
     rathena.playHistory.note(players: players, monotonic: loop.now.monotonic)
     if isReportDue { rathena.supervisor?.readBuiltExtension() }
     guard let state = ownExtension else { return }
-    rathena.variables?.tick(isNeeded: state != .active && rathena.supervisor?.builtExtension != nil)
+    if gameFiles?.isTreeReady != false {
+      rathena.variables?.tick(isNeeded: state != .active && rathena.supervisor?.builtExtension != nil)
+    }
     guard isReportDue else { return }
     command(.steward(.games(GameReport(extensionState: state, shardsInPlay: rathena.playHistory.shardsInPlay))))
   }

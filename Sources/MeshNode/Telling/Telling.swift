@@ -5,6 +5,7 @@ import Logging
 import NodeCore
 import SecureChannel
 package import Wire
+import WorldData
 
 /// The shell tells what happens: event log, followers, log, service manager, exit.
 extension Shell {
@@ -27,6 +28,8 @@ extension Shell {
   }
 
   private func announce(_ event: NodeEvent) {
+    // A deploy's world arrives before its files. `game-files.failed` and `status` report files that stay away.
+    if case .world(.waits(let mark, .tree)) = event, gameFiles?.expectsFiles(ofWorld: mark.version) == true { return }
     let announcer = Announcer(
       own: identity.host, names: { self.name(of: $0) }, shards: { self.name(of: $0) },
       silence: { self.node.membership.member($0)?.silence })
