@@ -61,4 +61,5 @@ struct ShellParts {
   var lookup: PeerSource
   var options: RunOptions
   var notices: [Announcement]
+  var database: PrivateDatabase?
 }

@@ -85,6 +85,7 @@ final class Shell {
   var summaries: SummaryProcess?
   var gameLogs: LogForwarding?
   var gameFiles: GameFileHost?
+  let database: PrivateDatabase?
   /// Replays map journals for `mesh-ctl map`.
   lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: 4)
   var summaryMemory = SummaryMemory()
@@ -122,6 +123,7 @@ final class Shell {
     links = parts.links
     rathena = parts.rathena
     audit = parts.audit
+    database = parts.database
     lookup = parts.lookup
     options = parts.options
     orders = parts.orders

@@ -38,7 +38,8 @@ package enum Startup {
       defer { lock.release() }
       let database = try PrivateDatabase(settings, log: log)
       defer { database?.stop() }
-      let parts = try assemble(settings, options)
+      var parts = try assemble(settings, options)
+      parts.database = database
       return live(parts, begin: begin)
     } catch {
       tell(error, settings.node.logFormat, log)

@@ -135,7 +135,7 @@ extension Shell {
       warnings.append(
         Warning(.stateNotWritten, ["file": storeDisk.path, "reason": "no space is left"], subject: own))
     }
-    warnings += (seen.ofDisk + [renewals.fault].compactMap { $0 }).map { Warning($0, subject: own) }
+    warnings += (seen.ofDisk + [renewals.fault, database?.fault].compactMap { $0 }).map { Warning($0, subject: own) }
     for (shard, why) in node.shards.stoppedShards.prefix(Shell.warningsOfAKind) {
       warnings.append(Warning(.shardStopped, ["shard": name(of: shard), "why": why], subject: own))
     }

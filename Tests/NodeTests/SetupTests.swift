@@ -74,7 +74,16 @@ extension NodeTests {
       }
       #expect(answers("INSERT INTO ragnarok.picklog VALUES (1)") && !answers("SELECT * FROM mysql.user"))
       let file = scene.node(1) + "/data/database/data/server.pid"
+      func warns() -> Bool? {
+        (scene.ask(1, .status) as StatusReply?)?.warnings.contains { $0.code == ErrorCode.privateDatabaseDown.rawValue }
+      }
+      // Without its settings, the server cannot be restarted.
+      let path = scene.tree(1) + "/conf/import/inter_conf.txt"
+      try FileManager.default.moveItem(atPath: path, toPath: path + ".away")
       kill(try #require(Int32(scene.text(file).trimmingCharacters(in: .newlines))), SIGKILL)
+      #expect(LabClock.wait(upTo: 30, every: 0.2) { warns() == true })
+      try FileManager.default.moveItem(atPath: path + ".away", toPath: path)
+      #expect(LabClock.wait(upTo: 60, every: 0.2) { warns() == false })
       #expect(
         LabClock.wait(upTo: 30, every: 0.5) {
           answers("SELECT IF(COUNT(*), 1, (SELECT 1 UNION SELECT 2)) FROM ragnarok.picklog")

@@ -13,6 +13,7 @@ final class PrivateDatabase: Sendable {
     var hasTried: Bool = false
     var isStopping: Bool = false
     var hasStopped: Bool = false
+    var fault: Fault?
   }
 
   /// Below the 90 s that systemd waits for a service.
@@ -48,6 +49,9 @@ final class PrivateDatabase: Sendable {
     _ = Polling.wait(upTo: PrivateDatabase.stopTime) { state.withLock { $0.hasStopped } }
   }
 
+  /// From a failure until the server answers again.
+  var fault: Fault? { state.withLock { $0.fault } }
+
   private var isStopping: Bool { state.withLock { $0.isStopping } }
 
   private func supervise() {
@@ -65,6 +69,7 @@ final class PrivateDatabase: Sendable {
         try runServer()
       } catch {
         let fault = Fault(.privateDatabaseDown, ["reason": error.sentence])
+        state.withLock { $0.fault = fault }
         let evidence = (error.evidence + error.notes).joined(separator: "; ")
         log.error(
           "\(fault.sentence)", metadata: ["event": "database.down", "code": "\(fault.code)", "evidence": "\(evidence)"])
@@ -94,7 +99,7 @@ final class PrivateDatabase: Sendable {
     if !isOver() {
       try folder.provision(tables, password: password)
       log.notice("the private database is ready on 127.0.0.1:\(folder.port)", metadata: ["event": "database.ready"])
-      state.withLock { $0.hasTried = true }
+      state.withLock { ($0.hasTried, $0.fault) = (true, nil) }
     }
     while !isOver() { usleep(250_000) }
     if !isStopping { throw Fault(.setupFailed, ["reason": "mariadbd has ended"], evidence: server.failure().evidence) }
