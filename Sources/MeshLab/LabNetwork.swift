@@ -8,7 +8,9 @@ package final class LabNamespace {
 
   /// Whether namespaces can be made here.
   package static func isPossible(folder: String) -> Bool {
-    guard getuid() == 0, let probe = try? LabNamespace("mesh-probe-\(getpid())", folder: folder) else { return false }
+    // Tests of one process probe at the same time.
+    let name = "mesh-probe-\(getpid())-\(UInt32.random(in: 0 ... .max))"
+    guard getuid() == 0, let probe = try? LabNamespace(name, folder: folder) else { return false }
     defer { probe.remove() }
     return (try? probe.filter("")) != nil
   }
