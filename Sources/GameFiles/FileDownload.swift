@@ -6,8 +6,9 @@ package struct FileDownload: Sendable {
   package let wantedBytes: Int
   package private(set) var fetchedBytes: Int = 0
   private var files: ArraySlice<Release.File>
-  /// The beginning of the first file.
-  private var partial: [UInt8] = []
+  /// The beginning of the first file. It stays in pieces, so that a copy of this value does not copy their bytes.
+  private var partial: [ArraySlice<UInt8>] = []
+  private var partialSize: Int = 0
 
   /// Files with equal content are fetched once.
   package init(_ wanted: [Release.File]) {
@@ -18,7 +19,7 @@ package struct FileDownload: Sendable {
 
   /// Empty when all files have arrived.
   package var nextPieces: [FilePiece] {
-    var (pieces, room, offset) = ([FilePiece](), FilePiece.byteLimit, partial.count)
+    var (pieces, room, offset) = ([FilePiece](), FilePiece.byteLimit, partialSize)
     for file in files.prefix(FilePiece.countLimit) where room > 0 {
       let count = min(room, file.size - offset)
       pieces.append(FilePiece(address: file.address, offset: offset, count: count))
@@ -35,14 +36,18 @@ package struct FileDownload: Sendable {
     }
     var (rest, complete) = (content[...], [(file: Release.File, content: [UInt8])]())
     for piece in pieces {
-      partial += rest.prefix(piece.count)
+      partial.append(rest.prefix(piece.count))
+      partialSize += piece.count
       rest = rest.dropFirst(piece.count)
-      guard let file = files.first, partial.count == file.size else { break }
-      guard Digest(ofFile: partial) == file.address else {
+      guard let file = files.first, partialSize == file.size else { break }
+      var whole: [UInt8] = []
+      whole.reserveCapacity(partialSize)
+      for part in partial { whole += part }
+      guard Digest(ofFile: whole) == file.address else {
         throw Fault(.releaseRefused, ["reason": "the bridge's copy of \(file.path) is damaged"])
       }
-      complete.append((file, partial))
-      (files, partial) = (files.dropFirst(), [])
+      complete.append((file, whole))
+      (files, partial, partialSize) = (files.dropFirst(), [], 0)
     }
     fetchedBytes += content.count
     return complete

@@ -51,8 +51,6 @@ package struct ReleaseFetch: Sendable {
       stage = .list(download)
       if let list = arrived.first { try begin(installer.store.verified(list.content)) }
     case (.files(var download, let signed), .pieces(_, let content)):
-      // Leaves one reference to the partial file, which would otherwise be copied for every piece.
-      stage = .finding
       for (file, bytes) in try download.take(content) { try installer.store.add(bytes, as: file) }
       stage = .files(download, signed)
     default: throw Fault(.releaseRefused, ["reason": "the bridge lacks some of them; run `mesh-ctl deploy` at home"])
