@@ -10,20 +10,27 @@ package struct ReleaseDraft {
   /// Rules that each host must get by hand, because of their place.
   package let withheld: [String]
   private let files: [Release.File]
+  /// Without the program, if that is stored already.
   private let contents: [String: [UInt8]]
 
-  package init(of root: String, interConfiguration: String) throws(Fault) {
+  /// - Parameter now: Unix seconds.
+  package init(of root: String, interConfiguration: String, after deployed: Release?, in store: ReleaseStore, now: Int)
+    throws(Fault)
+  {
     let export = try RuleExport(of: root, interConfiguration: interConfiguration)
     rules = export.rules
     var contents = export.files
     withheld = contents.keys.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
     for path in withheld { contents[path] = nil }
-    for path in [ReleasePath.program] + ReleasePath.schemaFiles {
+    let stamp = ProgramStamp(root: root, store: store, now: now)
+    let known = deployed?[ReleasePath.program].flatMap { store.has($0) && stamp.matches($0) ? [$0] : nil } ?? []
+    for path in (known.isEmpty ? [ReleasePath.program] : []) + ReleasePath.schemaFiles {
       let content = try TreePath.content(path, in: root, limit: Release.fileSizeLimit)
       contents[path] = path == "sql-files/main.sql" ? content.map(ReleaseDraft.withoutAccounts) : content
     }
     self.contents = contents
-    files = contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+    files = known + contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+    if known.isEmpty, let program = files.first(where: { $0.path == ReleasePath.program }) { stamp.record(program) }
   }
 
   /// The schema creates the server account, and operators put its password there.
@@ -58,7 +65,10 @@ package struct ReleaseDraft {
     for file in files {
       // A deploy without changes to the rules also repairs damaged objects.
       guard changes.isEmpty ? (try? store.content(of: file)) == nil : !store.has(file) else { continue }
-      try store.add(contents[file.path] ?? [], as: file)
+      guard let content = contents[file.path] else {
+        throw Fault(.deployBlocked, ["reason": "the stored copy of \(file.path) was damaged; repeat the command"])
+      }
+      try store.add(content, as: file)
     }
     guard let deployed else { return release }
     release.previous = deployed.version

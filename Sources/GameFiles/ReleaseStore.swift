@@ -13,6 +13,7 @@ import WorldData
 ///   7.release            the signed list of a version
 ///   objects/ADDRESS      the content of a file
 ///   installed            the version in this host's tree
+///   program-stamp        at home, the inode, size, time and address of the tree's program
 ///   staging/             the rules of one release, as links to objects
 /// ```
 package struct ReleaseStore: Sendable {

@@ -94,6 +94,7 @@ package struct SystemFiles: FileSource {
     // What is not regular is refused by its facts; nothing is read from a pipe or a folder.
     guard facts.isRegular else { return .found(facts, bytes: []) }
     var bytes: [UInt8] = []
+    bytes.reserveCapacity(min(Int(status.st_size), limit))
     var chunk = [UInt8](repeating: 0, count: 64 << 10)
     while bytes.count <= limit {
       let count = Glibc.read(descriptor, &chunk, min(chunk.count, limit + 1 - bytes.count))

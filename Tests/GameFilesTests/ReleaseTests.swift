@@ -4,6 +4,7 @@ import GameFiles
 import Hashing
 import Testing
 import Wire
+import WorldData
 
 @Suite("Releases")
 struct ReleaseTests {
@@ -39,6 +40,24 @@ struct ReleaseTests {
     let backup = try #require(try home.installer().restore(first))
     #expect(try home.rules() == first.rules && home.text("conf/battle_athena.conf")?.contains("hook-secret") == true)
     #expect(try String(contentsOfFile: backup + "/npc/b.txt", encoding: .utf8) == "new")
+  }
+
+  @Test func aRebuiltProgramIsNoticedDespiteItsStamp() throws {
+    let home = try Site.home()
+    let stamp = home.store.folder + "/program-stamp"
+    try home.write("map-server", "one")
+    let first = try #require(try home.deploy()["map-server"])
+    #expect(try home.deploy(now: 0)["map-server"] == first && !FileManager.default.fileExists(atPath: stamp))
+    #expect(try home.deploy()["map-server"] == first && FileManager.default.fileExists(atPath: stamp))
+
+    // A damaged copy stops one deploy, and the next repairs it.
+    try Data("bad".utf8).write(to: URL(filePath: "\(home.store.folder)/objects/\(first.address.hex)"))
+    #expect(throws: Fault.self) { try home.deploy() }
+    #expect(try home.deploy()["map-server"] == first && home.store.content(of: first) == Array("one".utf8))
+
+    try home.write("rebuilt", "two")
+    #expect(rename(home.root + "/rebuilt", home.root + "/map-server") == 0)
+    #expect(try home.store.content(of: #require(try home.deploy()["map-server"])) == Array("two".utf8))
   }
 
   @Test func aHostWithItsOwnBuildKeepsIt() throws {

@@ -56,8 +56,9 @@ final class Site {
 
   private var last: (release: Release, rules: TreeListing)?
 
-  func deploy() throws -> Release {
-    let draft = try ReleaseDraft(of: root, interConfiguration: "")
+  /// By default, the program counts as unchanged for a while.
+  func deploy(now: Int = time(nil) + 60) throws -> Release {
+    let draft = try ReleaseDraft(of: root, interConfiguration: "", after: last?.release, in: store, now: now)
     let release = try draft.store(
       in: store, network: Site.network, version: (last?.release.version ?? 0) + 1, after: last?.release,
       changes: last.map { draft.rules.differences(from: $0.rules, limit: .max) } ?? [])

@@ -51,8 +51,12 @@ package struct ScriptSource {
 extension String {
   /// Decodes UTF-8, or else Latin-1, so that distinct names in a legacy encoding stay distinct.
   init(scriptBytes bytes: ArraySlice<UInt8>) {
+    // Validation is slow, and nearly all words are ASCII.
     self =
-      bytes.withUnsafeBufferPointer { String(validating: $0, as: UTF8.self) }
+      bytes.withUnsafeBufferPointer { bytes in
+        bytes.allSatisfy { $0 < 0x80 }
+          ? String(decoding: bytes, as: UTF8.self) : String(validating: bytes, as: UTF8.self)
+      }
       ?? String(decoding: bytes.map { UInt16($0) }, as: UTF16.self)
   }
 

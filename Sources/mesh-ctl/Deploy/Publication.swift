@@ -20,8 +20,10 @@ struct Publication {
   init(of root: String, after world: World?, in network: Network, _ console: Console) throws(Fault) {
     self.console = console
     store = try console.releaseStore(of: network)
-    draft = try ReleaseDraft(of: root, interConfiguration: console.setup().settings.supervisor.interConfiguration)
     deployed = world.flatMap(store.release(of:))
+    draft = try ReleaseDraft(
+      of: root, interConfiguration: console.setup().settings.supervisor.interConfiguration, after: deployed, in: store,
+      now: time(nil))
     ruleChanges = world?.tree?.rules.map { [draft] in draft.rules.differences(from: $0, limit: .max) } ?? []
     programChanges = deployed.map(draft.programChanges) ?? []
   }
