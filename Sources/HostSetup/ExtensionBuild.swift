@@ -10,11 +10,12 @@ package struct ExtensionBuild {
   private let root: String
   private let sources: ExtensionPlan
 
-  /// Returns `nil` if the tree's map-server already has the extension.
+  /// Returns `nil` if the tree's map-server already has this release's extension.
   package init?(root: String) throws(Fault) {
-    guard try !ExtensionBuild.isBuilt(in: root) else { return nil }
+    let folder = ExtensionSources.shippedFolder
+    guard try !ExtensionCheck.isCurrent(in: root, extensionFolder: folder) else { return nil }
     self.root = root
-    sources = try ExtensionPlan(installing: ExtensionSources(folder: ExtensionSources.shippedFolder), in: root)
+    sources = try ExtensionPlan(installing: ExtensionSources(folder: folder), in: root)
   }
 
   package static func isBuilt(in root: String) throws(Fault) -> Bool {

@@ -140,6 +140,7 @@ struct ExtensionTests {
     func expect(_ status: Finding.Status, _ words: String, line: Int = #line) throws {
       let found = try finding()
       #expect(found.status == status && found.sentence.contains(words), "line \(line): \(found.sentence)")
+      #expect(try ExtensionCheck.isCurrent(in: tree.root, extensionFolder: release) == (status == .ok), "line \(line)")
     }
     func build(_ version: Int, at time: Date = .now + 1) throws {
       // The version straddles two reads.

@@ -1,14 +1,22 @@
-import Control
+import Configuration
+package import Control
 import KeyStore
 
 /// The `extension` finding: whether the tree's map-server was built with this release's extension.
-struct ExtensionCheck {
+package struct ExtensionCheck {
   private static let consequence: String =
     "Without the extension, every failover or move resets bosses, ground items, instances and script state."
 
   private let check: TreeCheck
   private let tree: SourceTree
   private let install: String
+
+  /// Whether installing the extension and rebuilding would change nothing that matters.
+  package static func isCurrent(in root: String, extensionFolder: String) throws(Fault) -> Bool {
+    let check = TreeCheck(
+      root: root, machine: .mapHost, bridge: nil, settings: Settings(), extensionFolder: extensionFolder)
+    return try ExtensionCheck(check).finding().status == .ok
+  }
 
   init(_ check: TreeCheck) {
     self.check = check
