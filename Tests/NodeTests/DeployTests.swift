@@ -50,7 +50,23 @@ extension NodeTests {
         try scene.succeed(0, "deploy", "--rollback", "--yes", "--no-wait")
         try scene.expect(.deployBlocked, 0, "deploy", "--rollback", "--yes")
         try scene.expect(.deployBlocked, 1, "deploy", "--yes")
+        try checkBlockedHost(scene, script: "/npc/custom/new.txt")
       }
+    }
+
+    /// `status` names a host that cannot install the files, at home and on that host, until the cause is gone.
+    private func checkBlockedHost(_ scene: SetupScene, script: String) throws {
+      func blockedHosts(seenFrom host: Int) -> [String?]? {
+        (scene.ask(host, .status) as StatusReply?)?.warnings.filter { $0.code == ErrorCode.rollOutFailed.rawValue }
+          .map(\.subject?.name)
+      }
+      let obstacle = scene.node(1) + "/rathena" + script
+      try scene.write("", to: obstacle + "/file")
+      try scene.write("mes \"three\";\n", to: scene.tree(0) + script)
+      try scene.succeed(0, "deploy", "--yes", "--no-trial", "--no-wait")
+      #expect(LabClock.wait(upTo: 30) { (0...1).allSatisfy { blockedHosts(seenFrom: $0) == ["prt"] } })
+      try FileManager.default.removeItem(atPath: obstacle)
+      #expect(LabClock.wait(upTo: 60) { (0...1).allSatisfy { blockedHosts(seenFrom: $0) == [] } })
     }
 
     private func servingHost(_ scene: SetupScene) -> String? {

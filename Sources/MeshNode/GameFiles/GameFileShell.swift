@@ -104,6 +104,17 @@ extension Shell: ReleaseReceiverNode {
     return progress
   }
 
+  /// About this host, and at the serving bridge about all hosts.
+  var gameFileWarnings: [Warning] {
+    guard let version = node.worlds.store.newestWhole?.mark.version else { return [] }
+    return gameFilesReply.hosts.compactMap { entry in
+      entry.problem.map {
+        let reason = "\(entry.host.shown) cannot follow: \($0)"
+        return Warning(.rollOutFailed, ["version": "\(version)", "reason": reason], subject: entry.host)
+      }
+    }
+  }
+
   var gameFilesReply: GameFilesReply {
     func entry(_ host: HostID, _ progress: FileProgress) -> GameFilesReply.Host {
       var entry = GameFilesReply.Host(host: hostName(host), receives: progress.receives)

@@ -11,6 +11,7 @@ import WorldData
 extension Shell {
   /// `nil` if this host runs no map-servers. Running processes count before the program, which may have been rebuilt.
   private var ownExtension: ExtensionState? {
+    guard gameFiles?.isTreeReady != false else { return nil }
     let running = node.rathena.links.filter { $0.state != .gone }.map(\.extensionState)
     return running.first { $0 != .active } ?? running.first ?? rathena?.supervisor?.builtExtension
   }
@@ -23,9 +24,7 @@ extension Shell {
     rathena.playHistory.note(players: players, monotonic: loop.now.monotonic)
     if isReportDue { rathena.supervisor?.readBuiltExtension() }
     guard let state = ownExtension else { return }
-    if gameFiles?.isTreeReady != false {
-      rathena.variables?.tick(isNeeded: state != .active && rathena.supervisor?.builtExtension != nil)
-    }
+    rathena.variables?.tick(isNeeded: state != .active && rathena.supervisor?.builtExtension != nil)
     guard isReportDue else { return }
     command(.steward(.games(GameReport(extensionState: state, shardsInPlay: rathena.playHistory.shardsInPlay))))
   }

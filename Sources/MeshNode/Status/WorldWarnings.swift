@@ -24,6 +24,7 @@ extension Shell {
 
   func worldWarnings(_ views: [MemberView], _ reports: [HostID: PlayReport], now: Now) -> [Warning] {
     [endingWarning(now: now), ownWorldWarning(now: now)].compactMap(\.self)
+      + gameFileWarnings.prefix(Shell.warningsOfAKind)
       + hostsWithoutWorld(views, now: now).prefix(Shell.warningsOfAKind)
       + driftWarnings(reports).prefix(Shell.warningsOfAKind)
   }
