@@ -9,6 +9,8 @@ package struct NodeService {
   private static let stopTime: Duration = .seconds(120)
   private static let startTime: Duration = .seconds(90)
   private static let userFile: String = "/etc/systemd/system/\(SystemInstallation.unit).d/user.conf"
+  /// In a folder that only root can write.
+  private static let journalFile: String = "/run/athena-mesh-start.log"
 
   private let directory: String
   private let socket: String
@@ -54,7 +56,7 @@ package struct NodeService {
     if usesSystemd { try systemctl("enable", "--quiet", SystemInstallation.unit) }
     if process?.isOlder(thanAnyOf: files) == false { return }
     try stop()
-    if usesSystemd { return try systemctl("start", SystemInstallation.unit) }
+    if usesSystemd { return try startUnit() }
     let node = try Subprocess([ProgramFolder.path + "/mesh-node"] + options, output: .log(log), isDetached: true)
     let hasAnswered = Polling.wait(upTo: NodeService.startTime) { node.status != nil || status != nil }
     guard hasAnswered, node.status == nil else { throw node.failure(hasAnswered ? nil : "does not answer") }
@@ -68,6 +70,31 @@ package struct NodeService {
   package func stopAndDisable() throws(Fault) {
     try stop()
     if usesSystemd { try systemctl("disable", "--quiet", SystemInstallation.unit) }
+  }
+
+  private func startUnit() throws(Fault) {
+    // After several failed starts, systemd refuses more for two minutes. A unit that is not loaded has no such record.
+    try? systemctl("reset-failed", "--quiet", SystemInstallation.unit)
+    let began = time(nil)
+    do throws(Fault) {
+      try systemctl("start", "--quiet", SystemInstallation.unit)
+    } catch {
+      try stop()
+      throw Fault(
+        .programFailed, ["program": "mesh-node", "reason": "does not start"], at: log,
+        evidence: try journal(since: began) + [error.sentence])
+    }
+  }
+
+  /// The node's last lines.
+  private func journal(since time: Int) throws(Fault) -> [String] {
+    try Account.root.run { () throws(Fault) in
+      defer { unlink(NodeService.journalFile) }
+      let words = ["journalctl", "--quiet", "--output=cat", "--lines=2", "--since=@\(time)", "--identifier=mesh-node"]
+      let reader = try Subprocess(words, output: .log(NodeService.journalFile))
+      _ = Polling.wait(upTo: .seconds(10)) { reader.status != nil }
+      return reader.failure().evidence
+    }
   }
 
   private func systemctl(_ words: String...) throws(Fault) {

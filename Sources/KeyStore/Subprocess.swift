@@ -58,8 +58,12 @@ package final class Subprocess {
     let command = directory == "." ? words : ["/usr/bin/env", "-C", directory] + words
     var pointers: [UnsafeMutablePointer<CChar>?] = command.map { strdup($0) } + [nil]
     defer { for pointer in pointers { free(pointer) } }
+    // MariaDB would report its own state to the node's systemd unit.
+    let variables = sequence(first: environ) { $0 + 1 }.lazy.map(\.pointee).prefix { $0 != nil }
+    var environment =
+      Array(variables.filter { $0.map { !String(cString: $0).hasPrefix("NOTIFY_SOCKET=") } == true }) + [nil]
     var child: pid_t = 0
-    let result = posix_spawnp(&child, command[0], &actions, &attributes, &pointers, environ)
+    let result = posix_spawnp(&child, command[0], &actions, &attributes, &pointers, &environment)
     guard result == 0 else {
       let reason = "cannot be started: \(String(cString: strerror(result)))"
       throw Fault(.programFailed, ["program": name, "reason": reason], at: log)

@@ -129,7 +129,8 @@ extension ErrorCode.Text {
     "memory not locked", "keys may be written to swap: {reason}", help: "mesh-ctl explain M022", severity: .notice,
     """
     The node keeps its keys in memory that is locked, so that it never reaches a swap file. The limit on locked \
-    memory (ulimit -l, LimitMEMLOCK= of a unit) was too small. With security_level high the node refuses to start.
+    memory (ulimit -l, LimitMEMLOCK= of a unit) was too small, or a container forbids locking (give it \
+    CAP_IPC_LOCK). With security_level high the node refuses to start.
     """)
 
   static let limitHit = ErrorCode.Text(

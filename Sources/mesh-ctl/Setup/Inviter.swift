@@ -69,7 +69,7 @@ final class Inviter: EnrolmentAuthority {
       """
       This token admits one host of class \(terms.trustClass) within \(Figures.coarse(command.validity.seconds)). \
       Send it privately, and keep TCP port \(token.endpoint.port) of \(own.addressText) open.
-      On the new host:  mesh-ctl join TOKEN --rathena FOLDER
+      On the new host:  mesh-ctl join TOKEN
       """)
     let reply = InviteReply(token: token.text, expires: Timestamp(seconds: expiry), address: "\(token.endpoint)")
     console.show(reply, text: reply.token + "\n", plain: reply.token + "\n", verdict: reply.token + "\n")
