@@ -55,7 +55,11 @@ struct WorldPublishCommand: ParsableCommand {
   }
 
   static func publish(_ file: String, _ console: Console) throws(Fault) -> WorldChangeReply {
-    let document = try WorldFile(file).bundle.document
+    try publish(file, with: WorldFile(file).bundle.document, console)
+  }
+
+  /// For a file that this process has just written, whose maps need no second check.
+  static func publish(_ file: String, with document: SignedWorld, _ console: Console) throws(Fault) -> WorldChangeReply {
     guard document.isSigned else {
       throw Fault(
         .worldUntrusted, ["version": "\(document.world.version)", "network": document.world.network.description],

@@ -166,9 +166,10 @@ struct Deploy {
     throws(Fault)
   {
     let version = built.world.version
-    try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: worldPath(version))
+    let path = try worldPath(version)
+    let document = try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: path)
     let _: GameFilesReply = try console.connect().ask(.world(.loadFiles(version: version)))
-    _ = try WorldPublishCommand.publish(worldPath(version), console)
+    _ = try WorldPublishCommand.publish(path, with: document, console)
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
     for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(try worldPath(old)) }
     try store.prune()

@@ -35,7 +35,7 @@ struct Publication {
   /// - Parameter previous: the release that a later rollback restores, if it is not the deployed one.
   func sign(
     _ world: World, objects: [MapObject], with signer: OperatorSigner, previous: UInt64? = nil, to path: String
-  ) throws(Fault) {
+  ) throws(Fault) -> SignedWorld {
     guard world.tree?.rules == draft.rules else {
       throw Fault(.deployBlocked, ["reason": "the tree was edited while it was read; repeat the command"])
     }
@@ -53,6 +53,7 @@ struct Publication {
     release.previous = previous ?? release.previous
     try store.add(SignedRelease(release, keyID: signer.key.id) { signer.sign(domain: SignedRelease.domain, $0) })
     try WorldFile.write(bundle.bytes, to: path)
+    return document
   }
 }
 

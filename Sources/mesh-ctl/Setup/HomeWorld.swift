@@ -30,8 +30,8 @@ struct HomeWorld {
     }
     if shards != nil, let report = built.report { console.say(ScriptReportScreen.text(report, isComplete: false)) }
     let path = "\(node.directory)/\(network.name)-\(built.world.version).world"
-    try publication.sign(built.world, objects: built.objects, with: signer(), to: path)
-    _ = try WorldPublishCommand.publish(path, console)
+    let document = try publication.sign(built.world, objects: built.objects, with: signer(), to: path)
+    _ = try WorldPublishCommand.publish(path, with: document, console)
     return path
   }
 
