@@ -131,8 +131,8 @@ extension ShardHost {
     guard let index = index(of: shard) else { return .failure(.init(refusal: .unknownShard)) }
     guard isOwner(index) else { return .failure(.init(refusal: .notOwner(replicas[index].rec?.record.owner))) }
     guard acts(index) else { return .failure(.init(refusal: .held(holdReason(index)))) }
-    let found = replicas[index].state.content(of: shard).items.filter { item in
-      item.key.starts(with: prefix) && (after.map { $0.lexicographicallyPrecedes(item.key) } ?? true)
+    let found = replicas[index].state.items(withPrefix: prefix).filter { item in
+      after.map { $0.lexicographicallyPrecedes(item.key) } ?? true
     }
     return .success((Array(found.prefix(limit)), found.count > limit))
   }

@@ -39,6 +39,14 @@ import Wire
     #expect(marks.first?.client == 11)
   }
 
+  @Test func itemsWithAPrefixAreSortedByKey() {
+    let keys: [[UInt8]] = [[2, 9], [1], [2], [3, 2], [2, 0, 7], [2, 1]]
+    let items = keys.map { ShardContent.Item(key: $0, value: [], entryClass: .normal, sequence: 1) }
+    let state = ShardState(ShardContent(shard: ShardID(rawValue: 1), position: .start, items: items, clients: []))
+    #expect(state.items(withPrefix: [2]).map(\.key) == [[2], [2, 0, 7], [2, 1], [2, 9]])
+    #expect(state.items(withPrefix: []).count == keys.count && state.items(withPrefix: [1, 0]).isEmpty)
+  }
+
   @Test func aDeletedKeyIsGone() {
     let world = TestWorld.settled()
     world.write(1, "k", "1")

@@ -91,16 +91,21 @@ package struct ShardState: Hashable, Sendable {
 
   /// The state as the log and other hosts get it.
   package func content(of shard: ShardID) -> ShardContent {
+    ShardContent(shard: shard, position: position, items: items(withPrefix: []), clients: clients.marks)
+  }
+
+  /// Sorted by key. Only the matches are copied and sorted, because the bridge looks up a prefix at every logout.
+  package func items(withPrefix prefix: [UInt8]) -> [ShardContent.Item] {
     var items: [ShardContent.Item] = []
-    items.reserveCapacity(count)
+    if prefix.isEmpty { items.reserveCapacity(count) }
     for segment in segments {
-      for (key, item) in segment {
+      for (key, item) in segment where key.starts(with: prefix) {
         items.append(
           ShardContent.Item(key: key, value: item.value, entryClass: item.entryClass, sequence: item.sequence))
       }
     }
     items.sort { $0.key.lexicographicallyPrecedes($1.key) }
-    return ShardContent(shard: shard, position: position, items: items, clients: clients.marks)
+    return items
   }
 
   /// Takes over hashes of segments that have not changed since `frozen` was this state.

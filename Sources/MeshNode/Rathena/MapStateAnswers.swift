@@ -31,7 +31,7 @@ extension Shell {
     reply.source = .replica
     let replay: @Sendable () -> MapStateReply = { [reply] in
       var (reply, journal) = (reply, MapJournal())
-      let entries = state.content(of: shard.id).items.filter { $0.key.starts(with: JournalEntry.prefix) }
+      let entries = state.items(withPrefix: JournalEntry.prefix)
       _ = journal.recover(from: entries.map { ($0.key, $0.value) })
       reply.summarise(journal.all())
       return reply
