@@ -81,6 +81,8 @@ class QueueArena {
 
   /// Sends what rAthena has written to the proxies.
   void end_round() {
+    // A guest's shard must know of the membership before the guest can answer an invitation.
+    if (!guests_.empty()) publish_members();
     for (auto entry = guests_.begin(); entry != guests_.end();) {
       const Writer echo = Echo::encode(entry->second.proxy.take_packets());
       if (!echo.empty()) send(entry->first, Writer().message(queue_field::echo, echo));
