@@ -51,7 +51,7 @@ final class ScratchFolder {
       mkdir(String(full[..<slash]), 0o700)
       end = full.index(after: slash)
     }
-    let descriptor = open(full, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
+    let descriptor = open(full, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
     precondition(descriptor >= 0)
     bytes.withUnsafeBytes { precondition(Glibc.write(descriptor, $0.baseAddress, $0.count) == $0.count) }
     fchmod(descriptor, mode)

@@ -67,8 +67,10 @@ final class SetupScene {
   func write(_ text: String, to path: String, mode: Int = 0o644) throws {
     try FileManager.default.createDirectory(
       at: URL(filePath: path).deletingLastPathComponent(), withIntermediateDirectories: true)
-    try #require(
-      FileManager.default.createFile(atPath: path, contents: Data(text.utf8), attributes: [.posixPermissions: mode]))
+    // Foundation's descriptor could pass to another test's child process, and a script would then be too busy to run.
+    let draft = folder + "/draft"
+    try LabFiles.write(text, to: draft)
+    try #require(chmod(draft, mode_t(mode)) == 0 && rename(draft, path) == 0)
   }
 
   private func installTree(_ host: Int) throws {
