@@ -107,7 +107,7 @@ extension Shell: ReleaseReceiverNode {
   /// About this host, and at the serving bridge about all hosts.
   var gameFileWarnings: [Warning] {
     guard let version = node.worlds.store.newestWhole?.mark.version else { return [] }
-    return gameFilesReply.hosts.compactMap { entry in
+    return fileEntries { !$0.problem.isEmpty }.compactMap { entry in
       entry.problem.map {
         let reason = "\(entry.host.shown) cannot follow: \($0)"
         return Warning(.rollOutFailed, ["version": "\(version)", "reason": reason], subject: entry.host)
@@ -116,6 +116,11 @@ extension Shell: ReleaseReceiverNode {
   }
 
   var gameFilesReply: GameFilesReply {
+    GameFilesReply(isSource: node.rathena.isActive, hosts: fileEntries { _ in true })
+  }
+
+  /// This host, and then those of the others that pass the filter, by name.
+  private func fileEntries(ofOthersWhere isIncluded: (FileProgress) -> Bool) -> [GameFilesReply.Host] {
     func entry(_ host: HostID, _ progress: FileProgress) -> GameFilesReply.Host {
       var entry = GameFilesReply.Host(host: hostName(host), receives: progress.receives)
       (entry.world, entry.release) = (progress.world, progress.release)
@@ -124,10 +129,9 @@ extension Shell: ReleaseReceiverNode {
       entry.problem = progress.problem.isEmpty ? nil : progress.problem.printable(limit: FileProgress.problemLimit)
       return entry
     }
-    let others = gameFiles?.currentReports(now: loop.now.monotonic).filter { $0.key != identity.host } ?? [:]
-    return GameFilesReply(
-      isSource: node.rathena.isActive,
-      hosts: [entry(identity.host, fileProgress)] + others.map(entry).sorted { $0.host.shown < $1.host.shown })
+    let reports = gameFiles?.currentReports(now: loop.now.monotonic) ?? [:]
+    let others = reports.filter { $0.key != identity.host && isIncluded($0.value) }
+    return [entry(identity.host, fileProgress)] + others.map(entry).sorted { $0.host.shown < $1.host.shown }
   }
 
   func loadRelease(_ version: UInt64, for connection: ControlConnection) -> ControlAnswer {
