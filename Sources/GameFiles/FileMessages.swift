@@ -1,5 +1,6 @@
 package import Hashing
 import Wire
+import WorldData
 
 /// A part of a file or of a signed release.
 package struct FilePiece: Hashable, Sendable {
@@ -62,18 +63,18 @@ package enum FileMessage: Hashable, Sendable {
       case .wantRelease(let number, let world, let rules):
         begin(2, number)
         writer.u64(world)
-        writer.address(rules)
+        writer.digest(rules)
       case .wantPieces(let number, let pieces):
         begin(3, number)
         writer.varint(UInt64(pieces.count))
         for piece in pieces {
-          writer.address(piece.address)
+          writer.digest(piece.address)
           writer.varint(UInt64(piece.offset))
           writer.varint(UInt64(piece.count))
         }
       case .release(let number, let address, let size):
         begin(4, number)
-        writer.address(address)
+        writer.digest(address)
         writer.varint(UInt64(size))
       case .pieces(let number, let content):
         begin(5, number)
@@ -100,19 +101,19 @@ package enum FileMessage: Hashable, Sendable {
       progress.problem = try reader.text(atMost: 4 * FileProgress.problemLimit)
       guard progress.problem.unicodeScalars.count <= FileProgress.problemLimit else { throw .tooLarge }
       self = .progress(progress)
-    case 2: self = .wantRelease(number: number, world: try reader.u64(), rules: try reader.address())
+    case 2: self = .wantRelease(number: number, world: try reader.u64(), rules: try reader.digest())
     case 3:
       var (pieces, room) = ([FilePiece](), FilePiece.byteLimit)
       for _ in 0..<(try reader.count(atMost: FilePiece.countLimit)) {
         let piece = FilePiece(
-          address: try reader.address(), offset: try reader.count(atMost: Release.fileSizeLimit),
+          address: try reader.digest(), offset: try reader.count(atMost: Release.fileSizeLimit),
           count: try reader.count(atMost: room))
         room -= piece.count
         pieces.append(piece)
       }
       self = .wantPieces(number: number, pieces)
     case 4:
-      self = .release(number: number, try reader.address(), size: try reader.count(atMost: SignedRelease.sizeLimit))
+      self = .release(number: number, try reader.digest(), size: try reader.count(atMost: SignedRelease.sizeLimit))
     case 5: self = .pieces(number: number, Array(try reader.take(min(reader.remaining, FilePiece.byteLimit))))
     case 6: self = .missing(number: number)
     default: throw .invalid

@@ -67,15 +67,15 @@ package struct Release: Hashable, Sendable {
       writer.u64(network.rawValue)
       writer.u64(version)
       writer.u64(previous)
-      writer.address(rules)
-      writer.address(base)
+      writer.digest(rules)
+      writer.digest(base)
       writer.varint(UInt64(reloads.count))
       for path in reloads { writer.text(path) }
       writer.varint(UInt64(files.count))
       for file in files {
         writer.text(file.path)
         writer.varint(UInt64(file.size))
-        writer.address(file.address)
+        writer.digest(file.address)
       }
     }
   }
@@ -83,7 +83,7 @@ package struct Release: Hashable, Sendable {
   package init(body: UnsafeRawBufferPointer) throws(WireError) {
     var reader = Reader(body)
     (network, version, previous) = (NetworkID(rawValue: try reader.u64()), try reader.u64(), try reader.u64())
-    (rules, base, files) = (try reader.address(), try reader.address(), [])
+    (rules, base, files) = (try reader.digest(), try reader.digest(), [])
     for _ in 0..<(try reader.count(atMost: Release.reloadLimit)) {
       reloads.append(try reader.text(atMost: TreeListing.pathLimit))
     }
@@ -91,7 +91,7 @@ package struct Release: Hashable, Sendable {
       files.append(
         File(
           path: try reader.text(atMost: TreeListing.pathLimit), size: try reader.count(atMost: Release.fileSizeLimit),
-          address: try reader.address()))
+          address: try reader.digest()))
     }
     try reader.expectEnd()
     guard flaw == nil else { throw .invalid }
@@ -99,11 +99,6 @@ package struct Release: Hashable, Sendable {
 }
 
 extension Reader {
-  mutating func address() throws(WireError) -> Digest {
-    guard let digest = Digest(bytes: try take(Digest.size)) else { throw .invalid }
-    return digest
-  }
-
   mutating func text(atMost limit: Int) throws(WireError) -> String {
     guard let text = String(validating: try take(try count(atMost: limit)), as: UTF8.self) else { throw .invalid }
     return text
@@ -111,8 +106,6 @@ extension Reader {
 }
 
 extension Writer {
-  mutating func address(_ digest: Digest) { digest.withBytes { append($0) } }
-
   mutating func text(_ text: String) {
     varint(UInt64(text.utf8.count))
     append(Array(text.utf8))

@@ -230,6 +230,14 @@ package final class LabPlay {
     return lab.members.first { $0.name == name }
   }
 
+  /// Pins a town's shard to a host and waits until the host's map-server serves the town. A pin alone returns earlier.
+  package func move(_ town: String, to host: Lab.Member, within seconds: Double) throws(LabError) {
+    try lab.pin(town, to: host, within: seconds)
+    guard LabClock.wait(upTo: seconds, for: { serving(town) === host }) else {
+      throw LabError("\(host.name) does not serve \(town): \(unready)")
+    }
+  }
+
   /// The host that has a map-server of the shard loaded and waiting.
   package func standby(_ shard: String) -> Lab.Member? {
     let name = servers(.standby).first { $0.shard == shard }?.host.name

@@ -20,7 +20,7 @@ package struct PrivateTables {
 
   package init(of root: String, interConfiguration: String, port: UInt16) throws(Fault) {
     let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(interConfiguration), of: root)
-    password = try PrivateTables.password(of: root, interConfiguration: interConfiguration, port: port)
+    password = PrivateTables.password(in: inter, port: port)
     let dumpPath = "\(root)/\(PrivateTables.dumpFile)"
     dump = PrivateFile.exists(dumpPath) ? dumpPath : nil
     let tables = try StaticTables(of: root, inter: inter)
@@ -39,7 +39,11 @@ package struct PrivateTables {
 
   package static func password(of root: String, interConfiguration: String, port: UInt16) throws(Fault) -> String? {
     let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(interConfiguration), of: root)
-    return inter["map_server_port"]?.port == port ? inter["map_server_pw"]?.value : nil
+    return password(in: inter, port: port)
+  }
+
+  private static func password(in inter: ServerConfiguration, port: UInt16) -> String? {
+    inter["map_server_port"]?.port == port ? inter["map_server_pw"]?.value : nil
   }
 
   package static var isMariaDBInstalled: Bool {

@@ -175,12 +175,12 @@ extension Digest {
 }
 
 extension Reader {
-  mutating func digest() throws(WireError) -> Digest {
+  package mutating func digest() throws(WireError) -> Digest {
     guard let digest = Digest(bytes: try take(Digest.size)) else { throw .truncated }
     return digest
   }
 }
 
 extension Writer {
-  mutating func digest(_ digest: Digest) { digest.withBytes { append($0) } }
+  package mutating func digest(_ digest: Digest) { digest.withBytes { append($0) } }
 }

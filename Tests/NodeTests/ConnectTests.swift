@@ -6,6 +6,9 @@ import Testing
 extension NodeTests {
   @Suite("mesh-connect", .serialized)
   struct ConnectTests {
+    /// Doors are chosen by a hash of random host IDs. With 30 players, one of three doors stays empty in 1 of 60,000 runs.
+    private let players: Int = 30
+
     @Test("each host but home dies in turn, doors and owners alike: nobody behind mesh-connect is disconnected")
     func hostsDie() async throws {
       try await onOwnThread {
@@ -15,17 +18,19 @@ extension NodeTests {
         defer { lab.stop() }
         let play = try #require(lab.play)
         try play.useMeshConnect()
-        try play.startPlayers(20, saying: ["@zeny 10"])
-        var (doorsLost, doorAndOwnerLost) = (0, 0)
-        for (round, victim) in lab.members.dropFirst().enumerated() {
+        // A login avoids the door of the town's owner. With the town at home, every victim's door gets players.
+        let town = LabPlay.maps[0]
+        try play.move(town, to: lab.members[0], within: 60)
+        try play.startPlayers(players, saying: ["@zeny 10"])
+        for victim in lab.members.dropFirst() {
           // The last victim also owns the players' town, so their streams die with it.
-          let isOwner = round == 2
-          try lab.pin(LabPlay.maps[0], to: isOwner ? victim : lab.members[0], within: 60)
-          #expect(LabClock.wait(upTo: 60) { play.servedPlayers == 20 }, "\(play.report)")
-          let guests = play.playerCount(atDoorOf: victim)
-          if isOwner { doorAndOwnerLost += guests } else { doorsLost += guests }
+          if victim === lab.members.last { try play.move(town, to: victim, within: 60) }
+          #expect(LabClock.wait(upTo: 60) { play.servedPlayers == players }, "\(play.report)")
+          #expect(play.playerCount(atDoorOf: victim) > 0, "the door of \(victim.name) has no players")
           victim.process?.kill()
-          let areBack = LabClock.wait(upTo: 60) { play.playerCount(atDoorOf: victim) == 0 && play.servedPlayers == 20 }
+          let areBack = LabClock.wait(upTo: 60) {
+            play.playerCount(atDoorOf: victim) == 0 && play.servedPlayers == players
+          }
           #expect(areBack, "\(victim.name): \(play.servedPlayers) players, \(play.report)")
           try lab.start(victim)
           #expect(lab.waitForOwners(copies: 3, within: 60).missing.isEmpty)
@@ -40,8 +45,7 @@ extension NodeTests {
         }
         #expect(areReported)
         let report = try play.stopPlayers()
-        #expect(report.disconnected == 0 && report.entered == 20 && report.playing == 20, "\(report)")
-        #expect(doorsLost > 0 && doorAndOwnerLost > 0, "\(doorsLost), \(doorAndOwnerLost)")
+        #expect(report.disconnected == 0 && report.entered == players && report.playing == players, "\(report)")
       }
     }
   }

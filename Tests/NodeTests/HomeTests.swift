@@ -20,7 +20,7 @@ extension NodeTests {
 
     /// Starts the players on a shard of the second host.
     private func fill(_ lab: Lab, _ play: LabPlay) throws {
-      try lab.pin(LabPlay.maps[0], to: lab.members[1], within: 30)
+      try play.move(LabPlay.maps[0], to: lab.members[1], within: 60)
       try #require(LabClock.wait(upTo: 30) { play.hasAllServers }, "\(play.unready)")
       try play.startPlayers(players)
     }

@@ -30,10 +30,7 @@ extension NodeTests.PlayTests {
       #expect(nat(at: lab.members[0])?.sentence.hasPrefix("no NAT") == true)
       #expect(nat(at: lab.members[1])?.evidence.first == "relays: n1", "\(String(describing: nat(at: lab.members[1])))")
       try play.startPlayers(6, saying: ["@zeny 10"])
-      for member in lab.members.dropFirst() {
-        try lab.pin(town, to: member, within: 30)
-        #expect(LabClock.wait(upTo: 60) { play.serving(town) === member }, "\(play.unready)")
-      }
+      for member in lab.members.dropFirst() { try play.move(town, to: member, within: 60) }
       #expect(play.killHost(lab.members[2], within: 60) != nil, "\(play.report)")
       let report = try play.stopPlayers()
       #expect(report.playing == 6 && report.disconnected == 0, "\(report)")

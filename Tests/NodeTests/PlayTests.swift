@@ -125,8 +125,7 @@ extension NodeTests {
         defer { lab.stop() }
         let play = try #require(lab.play)
         // The owner of the players' town is nobody's door, and the bridge's door must have players in the end.
-        try lab.pin(LabPlay.maps[0], to: lab.members[1], within: 30)
-        try #require(LabClock.wait(upTo: 60) { play.serving(LabPlay.maps[0]) === lab.members[1] })
+        try play.move(LabPlay.maps[0], to: lab.members[1], within: 60)
         try play.startPlayers(24, saying: ["@zeny 10"])
         for drains in [true, false] {
           let door = try #require(lab.members.dropFirst().max { play.playerCount(atDoorOf: $0) < play.playerCount(atDoorOf: $1) })

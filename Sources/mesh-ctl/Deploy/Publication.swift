@@ -59,11 +59,7 @@ struct Publication {
 
 extension Console {
   func releaseStore(of network: Network) throws(Fault) -> ReleaseStore {
-    let keys = network.operators
-    return ReleaseStore(dataFolder: try setup().settings.node.dataDirectory, network: network.id) {
-      id, signature, body in
-      keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
-    }
+    ReleaseStore(dataFolder: try setup().settings.node.dataDirectory, network: network)
   }
 }
 

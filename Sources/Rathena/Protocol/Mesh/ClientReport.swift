@@ -21,8 +21,7 @@ package struct ClientReport: Hashable, Sendable {
   package init(from reader: inout Reader) throws(WireError) {
     (roundTripMicroseconds, jitterMicroseconds) = (try reader.u32(), try reader.u32())
     (longestSilenceMilliseconds, resumes) = (try reader.u32(), try reader.u16())
-    guard let check = FileCheck(rawValue: try reader.u8()) else { throw .invalid }
-    (fileCheck, differingFiles, worldVersion) = (check, try reader.u16(), try reader.u64())
+    (fileCheck, differingFiles, worldVersion) = try (reader.choice(), reader.u16(), reader.u64())
   }
 
   package func write(into writer: inout Writer) {
