@@ -10,6 +10,8 @@ static const uint64_t STALL_PATIENCE = 10 * SECOND; /* TCP retransmits seldom af
 static const uint64_t CLOSE_TIMEOUT = 2 * SECOND;
 /* A game stops reading while it loads a map. Beyond this, TCP holds the door back. */
 enum { INBOX_LIMIT = 1 << 20 };
+/* One refusal is not final: that door may lack the ticket's key after a restart, or may lie. */
+enum { REFUSAL_LIMIT = 3 };
 
 static Tunnel *find(const Session *session, Role role) { return mc_pool_find(&session->pool, role); }
 static bool has_started(const Session *session) { return session->stream.sent > 0; }
@@ -219,7 +221,9 @@ static void handle_end(Session *session, Tunnel *tunnel, uint8_t reason, uint64_
   } else if (is_answer) {
     pause_attempts(session, now);
     mc_pool_declined(&session->pool, tunnel, now);
-    if (reason == END_REFUSED || reason == END_VIOLATION) session->refusal = describe_end(reason);
+    if (reason == END_VIOLATION || (reason == END_REFUSED && ++session->refusals >= REFUSAL_LIMIT)) {
+      session->refusal = describe_end(reason);
+    }
     if (session->declined_at == 0) session->declined_at = now;
   } else {
     mc_session_disconnected(session, tunnel, describe_end(reason), now);
@@ -234,6 +238,7 @@ static const char *handle_session_frame(Session *session, const Frame *frame, ui
   case FRAME_TICKET:
     if (!mc_stream_take_ticket(&session->stream, frame)) return "it acknowledged bytes that were never sent";
     session->refusal = NULL;
+    session->refusals = 0;
     deliver(session, frame->rest.next, frame->rest.left);
     break;
   case FRAME_DATA: deliver(session, frame->rest.next, frame->rest.left); break;

@@ -26,6 +26,7 @@ typedef struct {
   uint64_t lost_at, next_attempt_at, ended_at;
   uint64_t declined_at; /* The first `end` since a candidate last stalled, or 0 */
   const char *refusal; /* Why the ticket is not worth presenting again, or NULL */
+  unsigned refusals;   /* Of the current ticket */
   Log log;
   ObjectHandler on_object;
   void *object_context;

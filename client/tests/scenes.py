@@ -81,7 +81,7 @@ def test_disconnects_the_game_when_the_ticket_is_refused(scene):
     scene.start()
     game = scene.enter()
     scene.expect("Support:")
-    mesh.refusals.append(2)
+    mesh.refusals += [2, 2, 2]
     mesh.sessions[0].tunnel.door.kill()
     assert game.recv(1) == b""
     scene.expect(r"Error: .*ticket was refused.*\n.*For help: help@example.org")

@@ -110,8 +110,8 @@ TEST(waits_for_a_late_answer_that_has_used_up_the_ticket) {
   model.doors[0].is_dead = true;
   model_send(&model, " step");
   model_run(&model, 6200);
-  CHECK(model.doors[3].resumes_asked == 1 && model_echoed(&model, TEXT("login step")) &&
-        model_status(&model).door_host == 3);
+  CHECK(model.doors[1].resumes_asked + model.doors[3].resumes_asked == 3);
+  CHECK(model_echoed(&model, TEXT("login step")) && model_status(&model).door_host == 3);
 }
 
 TEST(survives_an_outage_of_its_own_network) {
@@ -146,6 +146,25 @@ TEST(gives_up_after_30_seconds_of_few_attempts) {
   model_run(&model, 200);
   CHECK(model_status(&model).state == MESH_FAILED && strstr(model_status(&model).error, "within 30 s"));
   for (size_t i = 1; i < MODEL_DOORS; i++) CHECK(model.doors[i].resumes_asked > 5 && model.doors[i].opened < 20);
+}
+
+TEST(asks_another_door_after_a_refusal) {
+  settle();
+  model.doors[2].answer = END_REFUSED;
+  model.doors[0].is_dead = true;
+  model_send(&model, " step");
+  model_run(&model, 1000);
+  CHECK(model.doors[2].resumes_asked == 1 && model_echoed(&model, TEXT("login step")));
+  CHECK(model_status(&model).door_host == 4);
+}
+
+TEST(gives_up_after_three_refusals) {
+  settle();
+  set_answers(END_REFUSED);
+  model.doors[0].is_dead = true;
+  model_run(&model, 2000);
+  CHECK(model_status(&model).state == MESH_FAILED && strstr(model_status(&model).error, "ticket was refused"));
+  for (size_t i = 1; i < MODEL_DOORS; i++) CHECK(model.doors[i].resumes_asked == 1);
 }
 
 TEST(tries_its_own_door_again_when_the_others_keep_declining) {
