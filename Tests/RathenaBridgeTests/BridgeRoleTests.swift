@@ -17,11 +17,11 @@ struct BridgeRig {
   private var sequence: UInt64 = 0
 
   init(
-    serves: Bool = true, rules: WorldRules = WorldRules(), prefersNearDoors: Bool = true,
+    serves: Bool = true, rules: WorldRules = WorldRules(), prefersNearDoors: Bool = true, ticketKey: [UInt8]? = nil,
     _ admit: (inout FakeMesh) -> Void = { _ in }
   ) {
     var settings = MultiplexerSettings(user: "s1", password: "p1")
-    settings.prefersNearDoors = prefersNearDoors
+    (settings.prefersNearDoors, settings.ticketKey) = (prefersNearDoors, ticketKey)
     bridge = Bridge(settings: settings)
     mesh.admit(1, .bridge, class: 0)
     mesh.admit(2, .host, class: 0)
@@ -112,6 +112,27 @@ struct BridgeRig {
     #expect(rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.stop(shard, epoch).encoded()])
     rig.receive(.gone(shard, epoch))
     #expect(rig.effects.takeToHosts().contains(CharLinkMessage.FromBridge.empty(shard, epoch).encoded()))
+  }
+
+  @Test func doorsGetTheTicketKeyWhenServingBeginsAndWhenTheirLinkComesUp() {
+    let key = [UInt8](repeating: 7, count: SpareDoors.keySize)
+    var rig = BridgeRig(serves: false, ticketKey: key) {
+      $0.admit(3, .door, class: 0)
+      $0.admit(4, .door, class: 0, revision: .doors)
+    }
+    func keys(after input: BridgeInput) -> [[UInt8]] {
+      rig.handle(input)
+      return rig.effects.takeToHosts().compactMap { bytes in
+        let message = bytes.withUnsafeBytes { try? CharLinkMessage.FromBridge($0) }
+        return if case .order(.spares(let spares))? = message { spares.key } else { nil }
+      }
+    }
+    let (door, olderDoor) = (HostID(rawValue: 3), HostID(rawValue: 4))
+    #expect(keys(after: .linkUp(door)) == [])
+    #expect(keys(after: .serve(true)) == [key])
+    #expect(keys(after: .linkUp(door)) == [key])
+    #expect(keys(after: .linkUp(olderDoor)) == [] && keys(after: .linkUp(BridgeRig.owner)) == [])
+    #expect(keys(after: .serve(false)) == [] && keys(after: .linkUp(door)) == [])
   }
 
   @Test func aHostStartsOverWhenTheBridgeLacksTheBaseOfAnUpdate() {

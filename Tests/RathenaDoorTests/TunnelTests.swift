@@ -148,6 +148,18 @@ import Wire
     #expect(rig.tunnels[attempt].endReason == 4 && !rig.tunnels[attempt].isResumed)
   }
 
+  @Test func aRestartedDoorDeclinesUntilItHasTheKey() throws {
+    var (rig, door) = (TunnelRig(), Door())
+    door.settings = try #require(rig.doors[TunnelRig.second]?.settings)
+    rig.doors[TunnelRig.second] = door
+    rig.kill(TunnelRig.first)
+    let early = rig.resume(0, at: TunnelRig.second)
+    #expect(rig.tunnels[early].endReason == 3)
+    rig.tell(TunnelRig.second, .spares(SpareDoors(key: TunnelRig.key, entries: [])))
+    let late = rig.resume(0, at: TunnelRig.second)
+    #expect(rig.tunnels[late].isResumed)
+  }
+
   @Test func foreignEditedAndExpiredTicketsAreRefused() {
     var rig = TunnelRig()
     var attempts = [

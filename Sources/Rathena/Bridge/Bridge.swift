@@ -120,7 +120,9 @@ package struct Bridge {
       for served in shards { learnOwner(of: served.shard, mesh, &effects) }
     case .ownerChanged(let shard): learnOwner(of: shard, mesh, &effects)
     case .message(let bytes, let host): receive(bytes, from: host, mesh, &effects)
-    case .linkUp(let host): introduce(to: host, mesh, &effects)
+    case .linkUp(let host):
+      introduce(to: host, mesh, &effects)
+      spares.linkUp(mesh.host(host), &effects)
     case .hostChanged(let host):
       updateTrust(of: mesh.host(host), mesh, &effects)
       replayDeferredMessages(of: [host], mesh, &effects)
@@ -136,11 +138,7 @@ package struct Bridge {
       for change in doors.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
       }
-      if isActive, let key = multiplexer.settings.ticketKey {
-        spares.publish(key: key, to: hosts, doors, mesh, &effects)
-      } else {
-        spares.reset()
-      }
+      publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
     case .block(let order):
@@ -241,6 +239,13 @@ package struct Bridge {
       introduce(to: host, mesh, &effects)
       effects.send(.serving, to: host)
     }
+    // A door without the key issues no tickets.
+    publishSpares(to: mesh.hosts(withRole: .door), mesh, &effects)
+  }
+
+  private mutating func publishSpares(to hosts: [MeshHost], _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard isActive, let key = multiplexer.settings.ticketKey else { return }
+    spares.publish(key: key, to: hosts, doors, mesh, &effects)
   }
 
   /// The steward names the bridge too, but it often ran on the host that has just failed.
@@ -253,6 +258,7 @@ package struct Bridge {
     isActive = false
     waitsForLease = false
     (deferred, histories) = ([:], [:])
+    spares.reset()
     endDrill()
     run(.active(false), mesh, &effects)
     closeStreams(of: nil, mesh, &effects)

@@ -61,6 +61,8 @@ struct TicketKeys {
   /// Newest first.
   private var keys: [[UInt8]] = []
 
+  var isEmpty: Bool { keys.isEmpty }
+
   mutating func add(_ key: [UInt8]) { keys = Array(([key] + keys.filter { $0 != key }).prefix(TicketKeys.limit)) }
 
   /// Nil until a bridge has sent a key.

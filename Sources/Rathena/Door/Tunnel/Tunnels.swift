@@ -108,6 +108,8 @@ struct Tunnels {
       return [.ping]
     case .resume(let bytes, let signature, let received, let backlog):
       guard tunnel.session == nil else { throw .protocolError }
+      // A door that has just started cannot judge the ticket.
+      guard !keys.isEmpty else { throw .tryAgain }
       guard let ticket = keys.open(bytes, now: mesh.now), received >= ticket.written,
         mesh.verify(signature, of: Array("mesh-resume/1".utf8) + client.challenge + bytes, key: ticket.clientKey),
         mesh.host(mesh.ownHost).trustClass <= mesh.host(ticket.session.door.host).trustClass
