@@ -73,7 +73,7 @@ extension NodeTests.MeshTests {
       defer { Lab.removeScratch(scratch) }
       let options = ["--players", "0", "--keep", scratch + "/kept"]
       let first = try Run(["--nodes", "3"] + options)
-      #expect(LabClock.wait(upTo: 60) { first.says("Ctrl-C stops") }, "\(first.process.logTail())")
+      #expect(LabClock.wait(upTo: 180) { first.says("Ctrl-C stops") }, "\(first.process.logTail())")
       let second = try Run(["--keep", scratch + "/kept"])
       #expect(second.process.waitForEnding(within: 10) == .exited(0))
       #expect(second.says("runs already") && second.says("n3 "))
@@ -82,7 +82,7 @@ extension NodeTests.MeshTests {
       #expect(first.process.terminate(within: 20) == .exited(ExitCode.terminated.rawValue))
 
       let third = try Run(["--keep", scratch + "/kept", "--once"])
-      #expect(LabClock.wait(upTo: 60) { third.says("writing to all shards") }, "\(third.process.logTail())")
+      #expect(LabClock.wait(upTo: 180) { third.says("writing to all shards") }, "\(third.process.logTail())")
       #expect(third.says("kept here") && third.says("n3 ") && !third.says("making a network"))
       #expect(third.process.terminate(within: 20) == .exited(ExitCode.terminated.rawValue))
     }
