@@ -124,9 +124,7 @@ let package = Package(
     shell("RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database"]),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
-    shell(
-      "GameFiles",
-      ["Wire", "Hashing", "SecureChannel", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
+    shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",

@@ -3,7 +3,6 @@ import Glibc
 package import Hashing
 import KeyStore
 import RathenaTree
-package import SecureChannel
 package import Wire
 import WorldData
 
@@ -27,14 +26,6 @@ package struct ReleaseStore: Sendable {
 
   package init(dataFolder: String, network: NetworkID, verify: @escaping SignedRelease.Verification) {
     (folder, self.network, self.verify) = (dataFolder + "/game-files", network, verify)
-  }
-
-  /// Accepts releases that an operator key of the network has signed.
-  package init(dataFolder: String, network: Network) {
-    let keys = network.operators
-    self.init(dataFolder: dataFolder, network: network.id) { id, signature, body in
-      keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
-    }
   }
 
   package func create() throws(Fault) {

@@ -31,7 +31,10 @@ final class GameFileHost {
 
   init(_ loop: Loop, _ settings: Settings, network: Network, runsMapServers: Bool, node: any ReleaseReceiverNode) {
     self.settings = settings
-    store = ReleaseStore(dataFolder: settings.node.dataDirectory, network: network)
+    let keys = network.operators
+    store = ReleaseStore(dataFolder: settings.node.dataDirectory, network: network.id) { id, signature, body in
+      keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
+    }
     source = ReleaseSource(store)
     lane = loop.lane(atOnce: 1, waiting: GameFileHost.waitingQuestions)
     receiver =

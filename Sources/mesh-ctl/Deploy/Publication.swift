@@ -59,7 +59,11 @@ struct Publication {
 
 extension Console {
   func releaseStore(of network: Network) throws(Fault) -> ReleaseStore {
-    ReleaseStore(dataFolder: try setup().settings.node.dataDirectory, network: network)
+    let keys = network.operators
+    return ReleaseStore(dataFolder: try setup().settings.node.dataDirectory, network: network.id) {
+      id, signature, body in
+      keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
+    }
   }
 }
 
