@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import Glibc
+import MeshLab
 import MeshNode
 import RathenaBridge
 import RathenaDoor
@@ -58,6 +59,9 @@ final class SupervisorBench: LoopClient, SupervisorClient {
     var settings = Settings()
     settings.supervisor.rathenaDirectory = rathena ?? folder.path + "/ra"
     settings.supervisor.sandbox = sandbox
+    // Benches run in parallel, and one occupies its port. Map-servers begin 10,002 above the first port of the range.
+    let firstPort = try Lab.freePorts(1)[0] - 10_002
+    settings.network.ports = PortRange(first: firstPort, last: firstPort + 99)
     // The script leaves its notes in the tree.
     settings.supervisor.sandboxWritable = [folder.path + "/ra"]
     let entropy = try #require(SodiumEntropy())
