@@ -61,7 +61,7 @@ struct LoopbackTests {
       settings.interval = Nanoseconds.milliseconds(5)
       settings.words = ["@zeny 5", "@warp geffen 10 20"]
       let players = try stage.start(Players(settings: settings), told: note)
-      Self.run(stage) { mapServers[1].part.playing.count == 5 && players.part.playingCount == 5 }
+      Self.run(stage) { mapServers[1].part.loadedCount == 5 && players.part.playingCount == 5 }
       players.stop()
       Self.run(stage) { mapServers[1].part.playing.isEmpty && ended == 1 }
       for server in mapServers { server.stop() }

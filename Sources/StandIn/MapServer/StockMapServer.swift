@@ -57,6 +57,9 @@ package struct StockMapServer: Part {
 
   var playingCount: Int { players.values.count { $0.state == .playing } }
 
+  /// Players whose variables have arrived. Only they are saved when they leave.
+  package var loadedCount: Int { players.values.count { $0.state == .playing && $0.missingRegistry.isEmpty } }
+
   package var isOnline: Bool { link == .online }
 
   /// Those who are in the game here, by account.
