@@ -3,20 +3,21 @@ import Wire
 
 /// Keeps every door informed of the ticket key, and of the doors at which its clients can resume.
 struct SpareDoorOrders {
-  private var sent: [HostID: SpareDoors] = [:]
   private var latest: SpareDoors?
+  /// The doors to which `publish` has sent `latest`.
+  private var informed: Set<HostID> = []
 
   /// A restarted door needs the key before its first client. The next `publish` repeats the order.
   mutating func linkUp(_ host: MeshHost, _ effects: inout RathenaEffects) {
-    sent[host.id] = nil
+    informed.remove(host.id)
     guard let latest, host.roles.contains(.door), host.revision >= .tunnels else { return }
     effects.send(.order(.spares(latest)), to: host.id)
   }
 
-  mutating func linkDown(_ host: HostID) { sent[host] = nil }
+  mutating func linkDown(_ host: HostID) { informed.remove(host) }
 
   /// Only a serving bridge is obeyed, so the next term starts afresh.
-  mutating func reset() { (sent, latest) = ([:], nil) }
+  mutating func reset() { (latest, informed) = (nil, []) }
 
   mutating func publish(
     key: [UInt8], to hosts: [MeshHost], _ directory: DoorDirectory, _ mesh: any MeshView,
@@ -29,11 +30,11 @@ struct SpareDoorOrders {
     }
     let entries = (open.filter(\.isTrusted) + open.filter { !$0.isTrusted }).prefix(SpareDoors.entryLimit)
     let spares = SpareDoors(key: key, entries: entries.map { SpareDoors.Entry(host: $0.host, address: $0.address) })
-    latest = spares
+    if spares != latest { (latest, informed) = (spares, []) }
     // A door ignores orders until it knows which bridge serves, so they are repeated.
     let isReminderDue = mesh.now.wallSeconds % 10 == 0
-    for door in doors where sent[door.id] != spares || isReminderDue {
-      sent[door.id] = spares
+    for door in doors where !informed.contains(door.id) || isReminderDue {
+      informed.insert(door.id)
       effects.send(.order(.spares(spares)), to: door.id)
     }
   }
