@@ -98,20 +98,6 @@ package struct Release: Hashable, Sendable {
   }
 }
 
-extension Reader {
-  mutating func text(atMost limit: Int) throws(WireError) -> String {
-    guard let text = String(validating: try take(try count(atMost: limit)), as: UTF8.self) else { throw .invalid }
-    return text
-  }
-}
-
-extension Writer {
-  mutating func text(_ text: String) {
-    varint(UInt64(text.utf8.count))
-    append(Array(text.utf8))
-  }
-}
-
 extension Digest {
   package init(ofFile content: [UInt8]) { self = content.withUnsafeBytes { Digest(of: $0) } }
 }

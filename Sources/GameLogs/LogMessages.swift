@@ -193,21 +193,7 @@ func readAll<Value>(_ bytes: [UInt8], _ body: (inout Reader) throws(WireError) -
   }.get()
 }
 
-extension Reader {
-  mutating func text(atMost limit: Int) throws(WireError) -> String {
-    let bytes = try take(count(atMost: limit))
-    let text = String(decoding: bytes, as: UTF8.self)
-    guard text.utf8.elementsEqual(bytes) else { throw .invalid }
-    return text
-  }
-}
-
 extension Writer {
-  mutating func text(_ text: String) {
-    varint(UInt64(text.utf8.count))
-    append(Array(text.utf8))
-  }
-
   mutating func reason(_ reason: String) {
     text(reason.utf8.count <= reasonLimit ? reason : String(reason.unicodeScalars.prefix(reasonLimit / 4)))
   }
