@@ -42,6 +42,13 @@ decltype(auto) first_valid(Argument&& argument, First first, [[maybe_unused]] Ot
   }
 }
 
+/// Older versions have a member `count`, and some have a `size` that is not const.
+inline std::size_t status_count(const status_change& statuses) {
+  return first_valid(
+      const_cast<status_change&>(statuses), [](auto& all) -> decltype(all.size()) { return all.size(); },
+      [](auto& all) -> std::size_t { return all.count; });
+}
+
 template <typename View, typename = void>
 inline constexpr bool has_look_array = false;
 template <typename View>

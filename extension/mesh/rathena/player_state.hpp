@@ -38,9 +38,7 @@ class PlayerState {
 
   /// A cheap sign that a status change or a cooldown has begun or ended. Casting a skill moves `canact_tick`.
   static std::uint64_t counts(const map_session_data& sd) {
-    const auto size = [](auto& all) -> std::decay_t<decltype(all.size())> { return all.size(); };
-    const std::size_t statuses = first_valid(sd.sc, size, [](auto& all) { return all.count; });
-    return Fingerprint().add(statuses, sd.ud.canact_tick, sd.spiritball).value();
+    return Fingerprint().add(status_count(sd.sc), sd.ud.canact_tick, sd.spiritball).value();
   }
 
   /// Throws `BadRecord`.
