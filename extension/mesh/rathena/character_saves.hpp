@@ -82,7 +82,7 @@ class CharacterSaves : public Module {
   void seal() override {
     each_character([&](map_session_data& sd, Saved& saved) {
       // A pet's loot is saved nowhere, so the owner gets it, as at a logout.
-      if (sd.pd != nullptr) pet_lootitem_drop(*sd.pd, &sd);
+      if (sd.pd != nullptr) pet_lootitem_drop(either(*sd.pd), &sd);
       save_if_different(sd, saved);
     });
   }

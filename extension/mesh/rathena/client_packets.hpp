@@ -31,6 +31,15 @@ inline std::string_view received_packet(int32 fd) {
 /// The offset of a field in a packet whose layout depends on the client's version.
 inline std::size_t field_offset(std::string_view packet, int field) { return packet_db[packet_id(packet)].pos[field]; }
 
+/// A packet for any handler that takes only a player's name. Older handlers look the name's place up by the packet's id.
+inline std::string packet_with_name(const map_session_data& named) {
+  const auto entry = std::find_if(std::begin(packet_db), std::end(packet_db), [](const s_packet_db& candidate) {
+    return candidate.len == 2 + NAME_LENGTH && candidate.pos[0] == 2;
+  });
+  const auto id = static_cast<std::uint32_t>(entry != std::end(packet_db) ? entry - std::begin(packet_db) : 0);
+  return little_endian(id).substr(0, 2) + std::string(named.status.name, NAME_LENGTH);
+}
+
 inline void send_packets(int32 fd, const Packets& packets) {
   if (!session_isValid(fd)) return;
   for (const std::string& packet : packets) {

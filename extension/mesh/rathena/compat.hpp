@@ -42,12 +42,93 @@ decltype(auto) first_valid(Argument&& argument, First first, [[maybe_unused]] Ot
   }
 }
 
+/// The object that `unit` is the position of. The caller has checked its type.
+template <typename Object>
+Object& object_at(block_list& unit) {
+  if constexpr (std::is_base_of_v<block_list, Object>) {
+    return static_cast<Object&>(unit);
+  } else {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Winvalid-offsetof"
+    static_assert(offsetof(Object, bl) == 0, "athena-mesh needs game objects that begin with their block_list");
+#pragma GCC diagnostic pop
+    return reinterpret_cast<Object&>(unit);
+  }
+}
+
 /// Older versions have a member `count`, and some have a `size` that is not const.
 inline std::size_t status_count(const status_change& statuses) {
   return first_valid(
       const_cast<status_change&>(statuses), [](auto& all) -> decltype(all.size()) { return all.size(); },
       [](auto& all) -> std::size_t { return all.count; });
 }
+
+/// Whether the script has interrupted another one of its player. Pandas keeps the interrupted scripts in the player.
+inline bool interrupts_script(const script_state& st, const map_session_data& sd) {
+  return first_valid(
+      std::tie(st, sd), [](auto& both) -> decltype(std::get<0>(both).bk_st != nullptr) { return std::get<0>(both).bk_st != nullptr; },
+      [](auto& both) {
+        const auto& earlier = std::get<1>(both).previous_st;
+        return !earlier.empty() && earlier.back().bk_st != nullptr;
+      });
+}
+
+/// Puts an item on exactly this cell, where older versions choose a neighbouring one. Returns null if rAthena refuses.
+inline flooritem_data* put_on_ground(item& content, int16 map, int16 x, int16 y, uint16 dropper) {
+  constexpr int32 any_item = 4;
+  const int32 id = first_valid(
+      content,
+      [&](auto& it) -> decltype(map_addflooritem(&it, 1, map, x, y, 0, 0, 0, any_item, dropper, false, DIR_CENTER)) {
+        return map_addflooritem(&it, it.amount, map, x, y, 0, 0, 0, any_item, dropper, false, DIR_CENTER);
+      },
+      [&](auto& it) { return map_addflooritem(&it, it.amount, map, x, y, 0, 0, 0, any_item, dropper, false); });
+  block_list* unit = id != 0 ? map_id2bl(id) : nullptr;
+  if (unit == nullptr) return nullptr;
+  if (unit->x != x || unit->y != y) {
+    map_delblock(unit);
+    std::tie(unit->x, unit->y) = std::tie(x, y);
+    map_addblock(unit);
+  }
+  return &object_at<flooritem_data>(*unit);
+}
+
+/// Newer versions give each monster of a spawn line its own centre. Older ones use the line's.
+template <typename Monster>
+auto spawn_center_of(Monster& monster) {
+  return first_valid(
+      monster, [](auto& own) -> decltype(std::tie(own.centerX, own.centerY)) { return std::tie(own.centerX, own.centerY); },
+      [](auto& own) { return std::tuple<int16, int16>(own.spawn->x, own.spawn->y); });
+}
+
+/// The id of the player whom a tomb names. Only Pandas keeps it.
+inline int32 killer_id_of(const npc_data& stone) {
+  return first_valid(
+      stone.u.tomb, [](auto& tomb) -> decltype(+tomb.killer_gid) { return tomb.killer_gid; }, [](auto&) { return 0; });
+}
+
+inline void create_tomb(mob_data& monster, std::string killer, time_t time, int32 killer_id) {
+  first_valid(
+      monster,
+      [&](auto& dead) -> decltype(mvptomb_create(&dead, killer.data(), time, killer_id)) {
+        return mvptomb_create(&dead, killer.data(), time, killer_id);
+      },
+      [&](auto& dead) { return mvptomb_create(&dead, killer.data(), time); });
+}
+
+/// Converts to whichever integer or enumeration is expected, for the client's constants that older versions keep private.
+struct Code {
+  int value;
+  template <typename Type, typename = std::enable_if_t<std::is_integral_v<Type> || std::is_enum_v<Type>>>
+  constexpr operator Type() const {
+    return static_cast<Type>(value);
+  }
+};
+
+/// Newer versions count the damage that an attacker has taken.
+template <typename Share, typename = void>
+inline constexpr bool has_tanked_damage = false;
+template <typename Share>
+inline constexpr bool has_tanked_damage<Share, std::void_t<decltype(Share::dmg_tanked)>> = true;
 
 template <typename View, typename = void>
 inline constexpr bool has_look_array = false;

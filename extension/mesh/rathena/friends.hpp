@@ -53,14 +53,9 @@ class Friends : public Module {
 
   static std::string receive_request(const RelayMessage& message) {
     const map_session_data* sd = addressee_of(message);
-    const auto entry = std::find_if(std::begin(packet_db), std::end(packet_db), [](const s_packet_db& candidate) {
-      return candidate.len == 2 + NAME_LENGTH && candidate.pos[0] == 2;
-    });
-    if (sd == nullptr || entry == std::end(packet_db)) return {};
-    // The handler needs only a packet with the name in the same place.
-    const std::string packet = build(entry - std::begin(packet_db), {}) + std::string(sd->status.name, NAME_LENGTH);
+    if (sd == nullptr) return {};
     ProxyPlayer other(actor_of(message));
-    other.receive(&clif_parse_FriendsListAdd, packet);
+    other.receive(&clif_parse_FriendsListAdd, packet_with_name(*sd));
     return Echo::encode(other.take_packets()).bytes();
   }
 

@@ -3,11 +3,7 @@
 
 #include "item_codec.hpp"
 #include "monster_tracker.hpp"
-
-// The drops of dead monsters that wait for a timer. mob.cpp exports these without a declaration.
-extern std::unordered_map<uint32, std::shared_ptr<s_item_drop_list>> mob_delayed_drops;
-extern std::unordered_map<uint32, std::shared_ptr<s_item_drop_list>> mob_looted_drops;
-void mob_process_drop_list(std::shared_ptr<s_item_drop_list>& list, bool loot);
+#include "wrap.hpp"
 
 namespace mesh {
 
@@ -40,9 +36,18 @@ class GroundItems {
     for (const flooritem_data* item : discover()) add(*item);
   }
 
+  /// The drops of a dead monster wait for a timer.
   static void drop_delayed() {
-    for (auto& entry : std::exchange(mob_delayed_drops, {})) mob_process_drop_list(entry.second, false);
-    for (auto& entry : std::exchange(mob_looted_drops, {})) mob_process_drop_list(entry.second, true);
+    const TimerFunc drop = timer_function("mob_delay_item_drop");
+    if (drop == nullptr) return report("The latest drops may be lost: this rAthena has no timer mob_delay_item_drop");
+    std::vector<std::pair<int32, TimerData>> waiting;
+    each_timer([&](int32 id, const TimerData& timer) {
+      if (timer.func == drop) waiting.emplace_back(id, timer);
+    });
+    for (const auto& [id, timer] : waiting) {
+      delete_timer(id, drop);
+      drop(id, gettick(), timer.id, timer.data);
+    }
   }
 
  private:
@@ -74,7 +79,7 @@ class GroundItems {
     const auto after = [](int32 id) { return id + 1 < MAX_FLOORITEM ? id + 1 : MIN_FLOORITEM; };
     for (int32 id = after(last_marker_); id != marker; id = after(id)) {
       block_list* object = map_id2bl(id);
-      if (object != nullptr && object->type == BL_ITEM) found.push_back(reinterpret_cast<flooritem_data*>(object));
+      if (object != nullptr && object->type == BL_ITEM) found.push_back(&object_at<flooritem_data>(*object));
     }
     // Only an item that outlives a whole round of the ring is found twice.
     if (marker < last_marker_) {
@@ -138,18 +143,16 @@ class GroundItems {
     };
     const std::array rights{read_right(Field::first), read_right(Field::second), read_right(Field::third)};
 
-    constexpr int32 ignore_trade_restrictions = 4;
-    const int32 id = map_addflooritem(&content, content.amount, map.m, x, y, 0, 0, 0, ignore_trade_restrictions,
-                                      dropper, false, DIR_CENTER);
-    require(id != 0, "there is no free id for an item");
-    flooritem_data& item = *reinterpret_cast<flooritem_data*>(map_id2bl(id));
+    flooritem_data* created = put_on_ground(content, map.m, x, y, dropper);
+    require(created != nullptr, "there is no free id or cell for an item");
+    flooritem_data& item = *created;
     item.subx = cell_x;
     item.suby = cell_y;
     std::tie(item.first_get_charid, item.first_get_tick) = rights[0];
     std::tie(item.second_get_charid, item.second_get_tick) = rights[1];
     std::tie(item.third_get_charid, item.third_get_tick) = rights[2];
     delete_timer(item.cleartimer, map_clearflooritem_timer);
-    item.cleartimer = add_timer(to_tick(end_time), map_clearflooritem_timer, id, 0);
+    item.cleartimer = add_timer(to_tick(end_time), map_clearflooritem_timer, block(item).id, 0);
     track(key, item);
   }
 

@@ -114,6 +114,7 @@ class Invitations : public Module {
     }
   }
 
+  /// Older versions make some checks, such as that of `@noask`, in the packet's handler.
   static void deliver(const Waiting& invitation) {
     const RelayMessage& message = invitation.message;
     map_session_data* invitee = addressee_of(message);
@@ -124,13 +125,15 @@ class Invitations : public Module {
       inviter->status.party_id = invitation.group;
       if (const int32 index = party_getmemberid(&party, inviter.get()); index >= 0) {
         map_session_data* local = std::exchange(party.data[index].sd, inviter.get());
-        party_invite(*inviter, invitee);
+        inviter.receive(&clif_parse_PartyInvite2, packet_with_name(*invitee));
         party.data[index].sd = local;
       }
     } else {
       inviter->status.guild_id = invitation.group;
       inviter->guild = guild_search(invitation.group);
-      if (guild_getindex(inviter->guild->guild, message.account, message.actor) >= 0) guild_invite(*inviter, invitee);
+      if (guild_getindex(inviter->guild->guild, message.account, message.actor) >= 0) {
+        inviter.receive(&clif_parse_GuildInvite2, packet_with_name(*invitee));
+      }
     }
     relay.reply(message, Echo::encode(inviter.take_packets()).bytes());
   }

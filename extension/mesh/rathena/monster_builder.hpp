@@ -150,8 +150,7 @@ class MonsterBuilder {
   void join_line(spawn_data& line) {
     monster_.spawn = &line;
     ++line.active;
-    monster_.centerX = record_.center_x;
-    monster_.centerY = record_.center_y;
+    spawn_center_of(monster_) = std::tie(record_.center_x, record_.center_y);
     // A transformed monster respawns as the line's kind.
     const std::shared_ptr<s_mob_db> original = mob_db.find(line.id);
     if (original != nullptr && status_has_mode(&original->status, MD_LOOTER)) make_room_for_loot();
@@ -162,8 +161,7 @@ class MonsterBuilder {
     block_list& place = block(monster_);
     const auto own_place = std::make_tuple(place.m, place.x, place.y);
     std::tie(place.m, place.x, place.y) = std::tie(tomb.place.map, tomb.place.x, tomb.place.y);
-    std::string killer = tomb.killer;
-    mvptomb_create(&monster_, killer.data(), static_cast<time_t>(tomb.kill_time / 1000));
+    create_tomb(monster_, tomb.killer, static_cast<time_t>(tomb.kill_time / 1000), tomb.killer_id);
     std::tie(place.m, place.x, place.y) = own_place;
 
     npc_data* stone = map_id2nd(monster_.tomb_nid);

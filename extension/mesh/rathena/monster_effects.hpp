@@ -18,7 +18,7 @@ class MonsterEffects {
 
   /// One bit per effect. Idle monsters keep buffing themselves, so callers can ask for the lasting effects only.
   static std::uint64_t present(mob_data& monster, bool only_lasting) {
-    if (monster.sc.empty()) return 0;
+    if (status_count(monster.sc) == 0) return 0;
     std::uint64_t bits = 0;
     for (std::size_t index = 0; index < (only_lasting ? lasting_count : std::size(types)); ++index) {
       if (monster.sc.getSCE(types[index]) != nullptr) bits |= std::uint64_t{1} << index;
@@ -27,7 +27,7 @@ class MonsterEffects {
   }
 
   static void encode(mob_data& monster, std::uint32_t list_field, Writer& record) {
-    if (monster.sc.empty()) return;
+    if (status_count(monster.sc) == 0) return;
     for (std::size_t index = 0; index < std::size(types); ++index) {
       const sc_type type = types[index];
       const status_change_entry* entry = monster.sc.getSCE(type);

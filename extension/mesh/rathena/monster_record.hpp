@@ -51,7 +51,7 @@ inline bool is_player_id(int32 id) { return id > 0 && id < START_NPC_NUM; }
 /// The options that a script has set. Those of a status change, such as hiding, would outlast it after a restore.
 inline uint32 own_options(mob_data& monster) {
   constexpr uint32 temporary = OPTION_HIDE | OPTION_CLOAK | OPTION_CHASEWALK | OPTION_SIGHT | OPTION_RUWACH;
-  return monster.sc.empty() ? monster.sc.option : monster.sc.option & ~temporary;
+  return status_count(monster.sc) == 0 ? monster.sc.option : monster.sc.option & ~temporary;
 }
 
 inline bool is_on_scripted_walk(const mob_data& monster) {
@@ -73,25 +73,31 @@ template <typename Monster>
 std::vector<DamageShare> damage_shares(const Monster& monster) {
   std::vector<DamageShare> shares;
   for (const auto& entry : monster.dmglog) {
-    if constexpr (std::is_array_v<decltype(monster.dmglog)>) {
-      if (entry.id != 0) shares.push_back({entry.id, entry.dmg, 0, entry.flag});
-    } else {
-      shares.push_back({entry.id, entry.dmg, entry.dmg_tanked, entry.flag});
-    }
+    if (std::is_array_v<decltype(monster.dmglog)> && entry.id == 0) continue;
+    shares.push_back({entry.id, entry.dmg, 0, entry.flag});
+    if constexpr (has_tanked_damage<std::decay_t<decltype(entry)>>) shares.back().tanked = entry.dmg_tanked;
   }
   return shares;
 }
 
+/// Older versions have an array of 32-bit shares, and their sum.
 template <typename Monster>
 void set_damage_shares(Monster& monster, const std::vector<DamageShare>& shares) {
   for (std::size_t index = 0; index < shares.size(); ++index) {
     const DamageShare& share = shares[index];
+    std::decay_t<decltype(monster.dmglog[0])> entry{};
+    entry.id = share.character;
+    entry.flag = share.source;
+    if constexpr (has_tanked_damage<decltype(entry)>) {
+      entry.dmg_tanked = std::min<std::int64_t>(share.tanked, std::numeric_limits<decltype(entry.dmg_tanked)>::max());
+    }
     if constexpr (std::is_array_v<decltype(monster.dmglog)>) {
-      const auto dealt = static_cast<uint32>(std::min<std::int64_t>(share.dealt, UINT32_MAX - monster.tdmg));
-      monster.dmglog[index] = {share.character, dealt, share.source};
-      monster.tdmg += dealt;
+      entry.dmg = static_cast<uint32>(std::min<std::int64_t>(share.dealt, UINT32_MAX - monster.tdmg));
+      monster.tdmg += entry.dmg;
+      monster.dmglog[index] = entry;
     } else {
-      monster.dmglog.push_back({share.character, share.dealt, share.tanked, share.source});
+      entry.dmg = share.dealt;
+      monster.dmglog.push_back(entry);
     }
   }
 }
@@ -139,8 +145,9 @@ class MonsterEncoder {
       value_.number(field::x, std::max<int16>(place.x, 0)).number(field::y, std::max<int16>(place.y, 0));
     }
     if (line_ == nullptr) return;
-    value_.integer(field::center_x, monster_.centerX - static_cast<int16>(line_->x));
-    value_.integer(field::center_y, monster_.centerY - static_cast<int16>(line_->y));
+    const auto [center_x, center_y] = spawn_center_of(monster_);
+    value_.integer(field::center_x, center_x - static_cast<int16>(line_->x));
+    value_.integer(field::center_y, center_y - static_cast<int16>(line_->y));
     if (is_alive(monster_) && place.m != line_->m) value_.text(field::other_map, place_of(place.m));
   }
 
@@ -151,7 +158,7 @@ class MonsterEncoder {
     Writer tomb;
     tomb.text(1, place_of(place.m)).number(2, place.x).number(3, place.y).number(4, stone->ud.dir);
     tomb.text(5, stone->u.tomb.killer_name).number(6, std::int64_t{stone->u.tomb.kill_time} * 1000);
-    tomb.number(7, timer_deadline(stone->u.tomb.spawn_timer));
+    tomb.number(7, timer_deadline(stone->u.tomb.spawn_timer)).integer(8, killer_id_of(*stone));
     value_.message(monster_field::tomb, tomb);
   }
 
@@ -217,6 +224,7 @@ struct MonsterRecord {
     std::string killer;
     std::int64_t kill_time;
     std::int64_t appearance_time;
+    int32 killer_id;
   };
 
   struct Guardian {
@@ -306,13 +314,14 @@ struct MonsterRecord {
     respawn_time = value.time(field::respawn_time);
     require(line != nullptr || respawn_time == 0, "only the monster of a spawn line can respawn");
     if (line == nullptr) return;
-    center_x = static_cast<int16>(line->x + value.integer(field::center_x, -line->xs, line->xs));
-    center_y = static_cast<int16>(line->y + value.integer(field::center_y, -line->ys, line->ys));
+    // Older versions give a line for the whole map the spans -1.
+    center_x = static_cast<int16>(line->x + value.integer(field::center_x, -std::abs(line->xs), std::abs(line->xs)));
+    center_y = static_cast<int16>(line->y + value.integer(field::center_y, -std::abs(line->ys), std::abs(line->ys)));
   }
 
   void read_tomb(const Reader& value) {
     tomb = Tomb{read_place(value, read_map(value, 1), 2),
-                value.number<uint8>(4, 0, DIR_MAX - 1), value.text(5, NAME_LENGTH - 1), value.time(6), value.time(7)};
+                value.number<uint8>(4, 0, DIR_MAX - 1), value.text(5, NAME_LENGTH - 1), value.time(6), value.time(7), value.integer<int32>(8)};
   }
 
   void read_condition(const Reader& value) {

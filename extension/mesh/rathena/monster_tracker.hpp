@@ -221,7 +221,7 @@ class MonsterTracker {
   }
 
   static int32 note_new_value(block_list* object, va_list arguments) {
-    const mob_data& monster = *reinterpret_cast<mob_data*>(object);
+    const mob_data& monster = object_at<mob_data>(*object);
     if (monster.lootitem_count == 0 && !was_robbed(monster)) return 0;
     MonsterTracker& tracker = *va_arg(arguments, MonsterTracker*);
     const auto found = tracker.monsters_.find(object->id);

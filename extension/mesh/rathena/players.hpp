@@ -44,7 +44,7 @@ class Players : public Module {
     }
     // rAthena relies on the character list for these, and the client may have seen changes that a crash lost.
     if (presence.is_returning) {
-      for (const _sp value : {SP_ZENY, SP_BASELEVEL, SP_JOBLEVEL, SP_HP, SP_SP}) clif_updatestatus(*sd, value);
+      for (const _sp value : {SP_ZENY, SP_BASELEVEL, SP_JOBLEVEL, SP_HP, SP_SP}) clif_updatestatus(either(*sd), value);
     }
     changed_.push_back(frame.u32(4));
   }

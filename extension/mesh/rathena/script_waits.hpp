@@ -59,7 +59,7 @@ class ScriptWaits {
   /// can cause more kill events than rAthena queues for a bound player, so those wait as in `sleep2`.
   static bool keeps_player(const script_state& st) {
     const map_session_data* sd = map_id2sd(st.rid);
-    if (sd == nullptr || sd->st != &st || st.bk_st != nullptr) return false;
+    if (sd == nullptr || sd->st != &st || interrupts_script(st, *sd)) return false;
     const mob_data* killed = map_id2md(sd->killedgid);
     return st.mes_active || killed == nullptr || killed->status.hp > 0 || killed->npc_event[0] == '\0';
   }

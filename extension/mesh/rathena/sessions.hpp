@@ -303,7 +303,7 @@ class Sessions : public Module {
     for (const Listener& listener : is_crossing ? on_departure : on_logout) listener(sd);
     if (!is_crossing) return true;
     // rAthena does these only at a logout, and would keep pointers to a player who has crossed.
-    if (sd.status.clan_id != 0) clan_member_left(sd);
+    if (sd.status.clan_id != 0) clan_member_left(either(sd));
     if (sd.bg_queue_id > 0) bg_queue_leave(&sd, false);
     if (sd.npc_timer_id != INVALID_TIMER) npc_timerevent_quit(&sd);
     if (sd.expiration_tid != INVALID_TIMER) {

@@ -123,7 +123,7 @@ class SharedSales : public Module {
     return true;
   }
 
-  void sell(map_session_data* sd, uint32 points, const std::vector<Line>& lines, const Quantities& wanted,
+  void sell(map_session_data* sd, uint32 points, std::vector<Line> lines, const Quantities& wanted,
             bool is_granted) {
     for (const auto& [item, quantity] : wanted) reservations_.erase(reservations_.find(item));
     if (!is_granted) {

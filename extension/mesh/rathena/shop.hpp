@@ -88,11 +88,11 @@ class Shop {
   bool open(map_session_data& sd) const {
     if (is_open(sd) || map_ != map_getmapdata(block(sd).m)->name) return false;
     pc_setdir(&sd, direction_, head_);
-    clif_changed_dir(block(sd), AREA_WOS);
+    clif_changed_dir(either(block(sd)), AREA_WOS);
     if (sits_ && !pc_issit(&sd)) {
       pc_setsit(&sd);
       skill_sit(&sd, true);
-      clif_sitting(block(sd));
+      clif_sitting(either(block(sd)));
     }
     return is_buying_ ? open_buying_store(sd) : open_vending(sd);
   }
@@ -147,7 +147,7 @@ class Shop {
     }
     // While `prevend` is set, the receipt of a cart save would reload the cart and move its items.
     sd.state.prevend = 1;
-    vending_openvending(sd, title_.c_str(), reinterpret_cast<const uint8*>(requests.data()),
+    vending_openvending(either(sd), title_.c_str(), reinterpret_cast<const uint8*>(requests.data()),
                         static_cast<int32>(requests.size()), nullptr);
     sd.state.prevend = 0;
     return sd.state.vending;

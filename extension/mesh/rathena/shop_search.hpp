@@ -24,6 +24,11 @@ class ShopSearch : public Module {
   using Result = s_search_store_info_item;
 
   static constexpr std::size_t most_bytes = 50000;
+  /// The client's numbers for the kinds of search, the effect of a click, and a failure.
+  static constexpr int for_vending = 0;
+  static constexpr int for_buying_stores = 1;
+  static constexpr int shows_place = 0;
+  static constexpr Code too_many_results{1};
 
   template <typename Search>
   static bool is_for_one_map([[maybe_unused]] const Search& search) {
@@ -67,7 +72,7 @@ class ShopSearch : public Module {
 
   static std::string search(const RelayMessage& message) {
     const Reader body(message.body);
-    const bool is_vending = body.number(1, 0, SEARCHTYPE_BUYING_STORE) == SEARCHTYPE_VENDING;
+    const bool is_vending = body.number(1, 0, for_buying_stores) == for_vending;
     const std::vector<Item> items = items_in(body, 4);
     const std::vector<Item> cards = items_in(body, 5);
     ProxyPlayer customer(actor_of(message));
@@ -133,9 +138,9 @@ class ShopSearch : public Module {
       }
     }
     if (results.size() == local_count) return send_packets(sd.fd, local_answer);
-    if (has_too_many) clif_search_store_info_failed(sd, SSI_FAILED_OVER_MAXCOUNT);
+    if (has_too_many) clif_search_store_info_failed(either(sd), too_many_results);
     sd.searchstore.pages = 0;
-    clif_search_store_info_ack(sd);
+    clif_search_store_info_ack(either(sd));
     sd.searchstore.pages = 1;
   }
 
@@ -147,7 +152,7 @@ class ShopSearch : public Module {
       return original(fd, sd);
     }
     // The answer for a shop on another map.
-    if (sd->searchstore.effect == SEARCHSTORE_EFFECT_NORMAL) return clif_search_store_info_click_ack(*sd, -1, -1);
+    if (sd->searchstore.effect == shows_place) return clif_search_store_info_click_ack(either(*sd), -1, -1);
     relay.miss("searchstores", "", mapindex_id2name(sd->mapindex), owner->map);
     original(fd, sd);
   }
