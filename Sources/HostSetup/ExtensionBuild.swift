@@ -4,7 +4,7 @@ import RathenaTree
 
 /// Installs the extension in a tree and rebuilds the map-server.
 package struct ExtensionBuild {
-  /// The whole map-server is recompiled, on one core.
+  /// Usually two sources are recompiled, but a cleaned tree needs all of them.
   private static let buildTime: Duration = .seconds(3 * 3_600)
 
   private let root: String
@@ -25,7 +25,7 @@ package struct ExtensionBuild {
   package var log: String { root + "/log/extension-build.log" }
 
   package var step: String {
-    "Install the extension in src/custom and rebuild, which takes minutes: \(ExtensionPlan.rebuildCommand(root))"
+    "Install the extension in src/custom and rebuild the map-server: \(RebuildCommand.text(for: root))"
   }
 
   package func run() throws(Fault) {
@@ -33,7 +33,7 @@ package struct ExtensionBuild {
     try Account(ownerOf: root).run { () throws(Fault) in
       try PrivateFile.makeFolder(root + "/log")
       do throws(Fault) {
-        try Subprocess(["sh", "-c", ExtensionPlan.rebuildCommand(root)], output: .log(log))
+        try Subprocess(["sh", "-c", RebuildCommand.text(for: root)], output: .log(log))
           .finish(within: ExtensionBuild.buildTime)
       } catch {
         throw Fault(

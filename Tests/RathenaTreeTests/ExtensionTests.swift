@@ -82,6 +82,37 @@ struct ExtensionTests {
     #expect(try tree.text("src/custom/script.inc") == "// above\n// mine\n// below\n")
   }
 
+  @Test func onlyTheHookFilesAreNewerThanTheObjects() throws {
+    func modified(_ name: String) throws -> Date {
+      try #require(
+        FileManager.default.attributesOfItem(atPath: "\(tree.root)/src/custom/\(name)")[.modificationDate] as? Date)
+    }
+    let compiled = Date.now - 3_600
+    try install()
+    let first = try modified("mesh/world/monsters.hpp")
+    try FileManager.default.setAttributes(
+      [.modificationDate: compiled], ofItemAtPath: tree.root + "/src/custom/script.inc")
+    try tree.write("release/mesh/world/monsters.hpp", "// other\n")
+    try install()
+    #expect(try modified("script.inc") > compiled + 1)
+    #expect(try modified("mesh/version.hpp") < compiled && modified("mesh/world/monsters.hpp") < compiled)
+    #expect(try modified("mesh/world/monsters.hpp") != first, "rsync would skip a file of the same size and time")
+  }
+
+  @Test func onlyTheMapServerIsRebuilt() throws {
+    func command() -> Substring? {
+      RebuildCommand.text(for: tree.root, jobs: 3).split(separator: " && ", maxSplits: 1).last
+    }
+    #expect(command() == "./configure && make server -j3")
+    try tree.write("CMakeLists.txt", "")
+    #expect(command() == "cmake -B build && cmake --build build --parallel 3")
+    try tree.write("Makefile", "")
+    #expect(command() == "make map -j3")
+    try tree.write("out/CMakeCache.txt", "")
+    try tree.write("out/src/map/CMakeFiles/map-server.dir/flags.make", "CXX_FLAGS = -std=gnu++17\n")
+    #expect(command() == "cmake --build out --target map-server --parallel 3")
+  }
+
   @Test func convertedLineEndsNeedNoChange() throws {
     try install()
     for name in ["script.inc", "mesh/version.hpp", "mesh/installed.txt"].map({ "src/custom/" + $0 }) {

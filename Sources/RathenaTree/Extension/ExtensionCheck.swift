@@ -33,7 +33,7 @@ package struct ExtensionCheck {
     let built = try ExtensionSources.builtVersion(in: check.root)
     let installed = try InstalledExtension(root: check.root, hookNames: [])
     let isCurrent = installed.isPresent ? try matchesRelease() : false
-    let rebuild = ExtensionPlan.rebuildCommand(check.root)
+    let rebuild = RebuildCommand.text(for: check.root)
     if let built, built != ExtensionSources.protocolVersion {
       return finding(
         .fail, "map-server has extension version \(built), but this release needs \(ExtensionSources.protocolVersion)",
@@ -81,7 +81,12 @@ package struct ExtensionCheck {
   private func sourceNewerThanProgram(_ installed: InstalledExtension) -> String? {
     let linked = tree.modified("map-server") ?? 0
     let sources = installed.files.keys.filter { installed.origin(of: $0, shipped: nil) == .installed }
-    return sources.sorted().map { "\(InstalledExtension.folder)/\($0)" }.first { tree.modified($0) ?? 0 > linked }
+    var paths = sources.sorted().map { "\(InstalledExtension.folder)/\($0)" }
+    // An installation backdates its sources. The manifest tells it from an edit of the operator's own commands.
+    if tree.modified(ExtensionPlan.manifestPath) ?? 0 > linked {
+      paths += installed.hooks.keys.sorted().map { "\(InstalledExtension.customFolder)/\($0)" }
+    }
+    return paths.first { tree.modified($0) ?? 0 > linked }
   }
 
   private func finding(_ status: Finding.Status, _ sentence: String, _ evidence: [String] = [], fix: String? = nil)

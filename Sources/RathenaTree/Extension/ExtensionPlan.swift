@@ -1,6 +1,7 @@
 package import Control
 import Glibc
 import KeyStore
+import WorldData
 
 /// The changes to a tree's `src/custom` that install, upgrade or remove the extension.
 package struct ExtensionPlan: Sendable {
@@ -25,12 +26,14 @@ package struct ExtensionPlan: Sendable {
     let installed = try InstalledExtension(root: root, hookNames: Set(sources.hooks.keys))
     try planFiles(installed, wanted: sources.files, shipped: sources.files)
     let manifest = InstalledExtension.manifest(of: sources.files)
-    if installed.manifest.map(InstalledExtension.checksum) != InstalledExtension.checksum(manifest) {
+    let isListed = installed.manifest.map(InstalledExtension.checksum) == InstalledExtension.checksum(manifest)
+    // Only a newer hook file makes make recompile the two sources that include the extension.
+    try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: !changes.isEmpty || !isListed)
+    // The manifest comes last, and its time is that of the installation.
+    if !changes.isEmpty {
       let verb = installed.manifest == nil ? "add" : "replace"
       changes.append(Change(path: ExtensionPlan.manifestPath, content: manifest, lines: [verb]))
     }
-    // Older Makefiles do not look into subfolders of src/custom, so only a newer hook file makes them recompile.
-    try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: !changes.isEmpty)
     addRebuildSteps()
   }
 
@@ -65,6 +68,9 @@ package struct ExtensionPlan: Sendable {
       let place = "\(root)/\(change.path)"
       if let content = change.content {
         try TreeWriter.write(content, to: place, mode: 0o644)
+        if change.path.hasPrefix(InstalledExtension.folder + "/"), change.path != ExtensionPlan.manifestPath {
+          try backdate(place, content)
+        }
         continue
       }
       guard unlink(place) == 0 || errno == ENOENT else { throw TreeWriter.failure(place) }
@@ -76,20 +82,19 @@ package struct ExtensionPlan: Sendable {
     }
   }
 
-  package static func rebuildCommand(_ root: String) -> String {
-    let tree = SourceTree(root: root)
-    let cmake = tree.has("src/map/Makefile") ? nil : tree.folders.first { tree.has($0 + "/CMakeCache.txt") }
-    let isConfigured = tree.has("Makefile")
-    let build =
-      cmake.map { "cmake --build \(Quoting.shell($0))" } ?? (isConfigured ? "" : "./configure && ") + "make server"
-    return "cd \(Quoting.shell(root)) && \(build)"
+  /// Recent Makefiles recompile every object after a change to any header below `src`. So the extension's files are dated
+  /// in the year 2000, and the hook files trigger the rebuild. The time follows the content, because rsync compares times.
+  private func backdate(_ place: String, _ content: [UInt8]) throws(Fault) {
+    let seconds = 946_684_800 + Int(content.withUnsafeBytes(TreeListing.check) % 31_536_000)
+    let time = timespec(tv_sec: seconds, tv_nsec: 0)
+    guard utimensat(AT_FDCWD, place, [time, time], 0) == 0 else { throw TreeWriter.failure(place) }
   }
 
-  private static let manifestPath: String = "\(InstalledExtension.folder)/\(InstalledExtension.manifestName)"
+  static let manifestPath: String = "\(InstalledExtension.folder)/\(InstalledExtension.manifestName)"
 
   private mutating func addRebuildSteps() {
     guard !changes.isEmpty else { return }
-    steps.append("Rebuild the map-server:  \(ExtensionPlan.rebuildCommand(root))")
+    steps.append("Rebuild the map-server:  \(RebuildCommand.text(for: root))")
     steps.append("If the mesh runs map-servers here, restart them one at a time with:  mesh-ctl reload")
   }
 
