@@ -164,6 +164,17 @@ struct GuildStorageTests {
     #expect(host.toBridge.map(\.bytes) == (isOpen ? [] : [closed]) + [Made.users([])])
   }
 
+  /// 46,224 bytes is upstream's `s_storage`.
+  @Test("each write fits into a message to the extension", arguments: [46_224, GuildStorageFrames.sizes.upperBound])
+  func writesFit(size: Int) {
+    var host = HostLinkRig.serving()
+    let content = [UInt8](repeating: 0, count: size)
+    host.down(GuildStorageFrames.changed(Made.guild, content, openedBy: Made.player(1).account))
+    for _ in 0..<6 { host.up([UInt8](hex: "232b")) }
+    #expect(host.toMapServer.contains { $0.command == Command.boundItems }, "it was opened and released")
+    #expect(host.toMapServer.allSatisfy { $0.count <= ExtensionMessage.payloadLimit })
+  }
+
   private func bridge() -> Rig {
     var rig = Rig.stage(serving: 2)
     rig.enter(Made.player(1), at: 1)

@@ -41,10 +41,16 @@ TEST(a_message_is_taken_only_when_complete) {
 TEST(malformed_messages_end_the_link) {
   for (const std::string& bytes :
        {message(0, "x"), message(1, ""), message(1, "\x01\x05pr"), message(1, "\x01\x00"s), message(2, "\x01\x00\x00"s),
-        message(3, "\x00"s), message(4, ""), message(7, "1234567"), message(9, ""), "\x00\x01\x01\x01\x00"s}) {
+        message(3, "\x00"s), message(4, ""), message(7, "1234567"), message(9, ""), "\x00\xff\xff\x01\x00"s}) {
     std::string_view rest = bytes;
     CHECK_THROWS(Message::take(rest));
   }
+}
+
+TEST(a_message_may_hold_two_guild_storages_of_an_older_node) {
+  const std::string bytes = message(0, std::string(2 * 65535, 'x'));
+  std::string_view rest = bytes;
+  CHECK(Message::take(rest)->payload.size() == 2 * 65535);
 }
 
 TEST(the_outbox_keeps_its_order_through_partial_writes) {

@@ -82,10 +82,15 @@ extension HostLink {
   private mutating func open(
     _ content: [UInt8], of guild: UInt32, for account: UInt32, into effects: inout HostLinkEffects
   ) {
-    let trial = guildStorages.asksAnew ? [] : GuildStorageFrames.void(guild, size: content.count, openedBy: account)
     ping(into: &effects)
+    if !guildStorages.asksAnew {
+      // By itself: two storages do not fit into one message to the extension.
+      GuildStorageFrames.void(guild, size: content.count, openedBy: account).withUnsafeBytes {
+        sendToMapServer($0, into: &effects)
+      }
+    }
     guildStorages.entries[guild] = OpenGuildStorages.Entry(content: content, loadedBy: pings + 1)
-    tell(trial + GuildStorageFrames.changed(guild, content, openedBy: account), about: guild, into: &effects)
+    tell(GuildStorageFrames.changed(guild, content, openedBy: account), about: guild, into: &effects)
   }
 
   /// Who has left, or is saved without a storage, does not have it open.
