@@ -11,6 +11,8 @@ using ScriptCommand = int32 (*)(script_state*);
 
 /// Where rAthena keeps a command's function, or null for an unknown name.
 ScriptCommand* script_command_slot(const char* name);
+/// The kinds of arguments of the command in `slot`.
+const char* script_command_signature(const ScriptCommand* slot);
 AtCommandFunc* at_command_slot(const char* name);
 /// The command that an alias stands for, or else `alias` itself.
 const char* at_command_name(const char* alias);

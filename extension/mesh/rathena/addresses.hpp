@@ -32,7 +32,7 @@ class Addresses : public Module {
     const bool is_crossing = frame.command() == command::change_map_server;
     if (!is_crossing && frame.command() != command::return_to_selection) return;
     const auto alias = aliases_.find(frame.u32(2));
-    if (alias != aliases_.end()) frame.set(is_crossing ? frame.size() - 8 : 14, htonl(alias->second), 4);
+    if (alias != aliases_.end()) frame.set(is_crossing ? 29 + MAP_NAME_LENGTH_EXT : 14, htonl(alias->second), 4);
   }
 
  private:

@@ -1,4 +1,4 @@
-// Scripts that wait in `sleep2` cross to another shard with their player.
+// Scripts that wait in `sleep2` or Pandas' `sleep3` cross to another shard with their player.
 #pragma once
 
 #include "remote_maps.hpp"
@@ -13,11 +13,12 @@ class CarriedScripts {
     std::vector<script_state*> sleepers;
     each_entry(st_db, [&](DBKey, DBData* data) {
       auto* st = static_cast<script_state*>(db_data2ptr(data));
-      if (st->rid == block(sd).id && is_in_sleep2(*st)) sleepers.push_back(st);
+      if (st->rid == block(sd).id && is_asleep(*st)) sleepers.push_back(st);
     });
     Writer list;
     std::size_t count = 0;
     for (script_state* st : sleepers) {
+      const char* command = stands_at(*st, "sleep2") ? "sleep2" : "sleep3";
       const std::int64_t wake = timer_deadline(st->sleep.timer);
       const std::optional<std::string> body = TravellingScript::encode(*st, {command, {}, {Argument::of(wake)}});
       if (body && list.size() + body->size() + framing <= room && ++count <= most_scripts) {
@@ -43,25 +44,24 @@ class CarriedScripts {
   }
 
  private:
-  static constexpr const char* command = "sleep2";
   static constexpr std::size_t most_scripts = 32;
   static constexpr std::size_t framing = 4;
 
-  static bool is_in_sleep2(const script_state& st) {
-    return st.state == RERUNLINE && st.sleep.timer != INVALID_TIMER &&
-           strcmpi(get_str(static_cast<int32>(st.stack->stack_data[st.start].u.num)), command) == 0;
+  static bool is_asleep(const script_state& st) {
+    return st.state == RERUNLINE && st.sleep.timer != INVALID_TIMER && (stands_at(st, "sleep2") || stands_at(st, "sleep3"));
   }
 
   static void resume(std::uint32_t character, const Reader& body, bool is_trusted) {
     Call call = TravellingScript::call_in(body);
-    require(call.command == command && call.arguments.size() == 1 && call.arguments[0].number >= 0,
+    const bool sleeps = call.command == "sleep2" || call.command == "sleep3";
+    require(sleeps && call.arguments.size() == 1 && call.arguments[0].number >= 0,
             "it does not sleep");
     const NpcDefinition* npc = other_shards.npcs().find(call.npc);
     require(npc != nullptr, "the NPC does not exist");
     const map_session_data* sd = map_charid2sd(character);
     // A volunteer may have forged the script's variables, so it must not pick code that only the operator's hosts run.
     const bool is_operators = RemoteMaps::is_operators(npc->map) || (relay.trust_class() == 0 && find_map(npc->map));
-    if (sd == nullptr || (!is_trusted && is_operators)) return report_miss(call.npc, command, OtherShards::own_map());
+    if (sd == nullptr || (!is_trusted && is_operators)) return report_miss(call.npc, call.command, OtherShards::own_map());
     call.arguments[0] = Argument::of(std::clamp<std::int64_t>(call.arguments[0].number - unix_now(), 1, INT32_MAX));
     script_state* st = TravellingScript::build(body, call);
     st->rid = block(*sd).id;

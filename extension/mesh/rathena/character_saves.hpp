@@ -31,7 +31,7 @@ class CharacterSaves : public Module {
       if (sd == nullptr || sd->state.active) return;
       saved_.put(frame.u32(4), {summary(*sd), details(*sd)});
     } else if (frame.command() == command::items) {
-      note_items(frame.u32(5), frame, 10, false);
+      note_items(frame, 10, false);
     } else if (frame.command() == command::attachment) {
       // The bridge mails an attachment again unless a save follows, so save even if the player drops it at once.
       const map_session_data* sd = map_charid2sd(frame.u32(4));
@@ -50,9 +50,9 @@ class CharacterSaves : public Module {
       case command::save_character:
         return note_character(frame.u32(4));
       case command::save_items:
-        return note_items(frame.u32(5), frame, 13, true);
+        return note_items(frame, 13, true);
       case command::save_guild_storage:
-        return note_guild_storage(frame.u32(4), frame.u32(8));
+        return note_guild_storage(frame.u32(4 + container_frame_shift), frame.u32(8 + container_frame_shift));
       case command::save_quests:
         if (map_session_data* sd = map_charid2sd(frame.u32(4))) sd->save_quest = false;
         return;
@@ -75,7 +75,9 @@ class CharacterSaves : public Module {
     turn_ = (turn_ + 1) % turns;
     for (auto& [account, saved] : saved_) {
       map_session_data* sd = account % turns == turn_ ? map_id2sd(account) : nullptr;
-      if (sd != nullptr && sd->state.pc_loaded) save_if_different(*sd, saved);
+      if (sd == nullptr || !sd->state.pc_loaded) continue;
+      check_vip_time(*sd);
+      save_if_different(*sd, saved);
     }
   }
 
@@ -144,6 +146,11 @@ class CharacterSaves : public Module {
 
   /// What is valuable and lies in a few cache lines, and the totals that follow the containers.
   static std::uint64_t summary(const map_session_data& sd) {
+    static_assert(offsetof(mmo_charstatus, char_id) < offsetof(mmo_charstatus, zeny) &&
+                      offsetof(mmo_charstatus, zeny) < offsetof(mmo_charstatus, hp) &&
+                      offsetof(mmo_charstatus, party_id) < offsetof(mmo_charstatus, weapon) &&
+                      offsetof(mmo_charstatus, base_level) < offsetof(mmo_charstatus, mapip),
+                  "athena-mesh needs the members of struct mmo_charstatus in rAthena's order");
     const mmo_charstatus& status = sd.status;
     Fingerprint print;
     print.add_span(&status.char_id, &status.hp).add_span(&status.party_id, &status.weapon);
@@ -235,13 +242,18 @@ class CharacterSaves : public Module {
     saved->has_bonus_scripts = sd->bonus_script.count > 0;
   }
 
-  void note_items(std::uint32_t account, const Frame& frame, std::size_t start, bool is_save) {
+  void note_items(const Frame& frame, std::size_t stock_start, bool is_save) {
+    const std::size_t start = stock_start + container_frame_shift;
+    if (frame.size() != start + sizeof(s_storage)) {
+      return report("Items are saved more often than needed: frame 308b or 388a does not have the expected size");
+    }
+    const std::uint32_t account = frame.u32(5 + container_frame_shift);
     map_session_data* sd = map_id2sd(account);
     Saved* found = saved_.find(account);
-    if (sd == nullptr || found == nullptr || frame.size() != start + sizeof(s_storage)) return;
+    if (sd == nullptr || found == nullptr) return;
     Saved& saved = *found;
     const auto* items = reinterpret_cast<const item*>(frame.data() + start + offsetof(s_storage, u));
-    const int table = frame.u8(4);
+    const int table = frame.u8(4 + container_frame_shift);
     if (table == TABLE_INVENTORY) {
       saved.inventory = contents(items, MAX_INVENTORY);
       if (is_save) saved.saved_containers |= CSAVE_INVENTORY;

@@ -115,6 +115,23 @@ inline void create_tomb(mob_data& monster, std::string killer, time_t time, int3
       [&](auto& dead) { return mvptomb_create(&dead, killer.data(), time); });
 }
 
+/// The half of rAthena's main loop that follows the timers. Forks add to it: Pandas resumes `query_sql_async` there.
+inline void serve_sockets(t_tick longest_wait) {
+  struct Access : std::remove_pointer_t<decltype(global_core)> {
+    static auto step() { return &Access::handle_main; }
+  };
+  (global_core->*Access::step())(longest_wait);
+}
+
+/// Older versions learn only during an autosave that a player's VIP time is over.
+inline void check_vip_time([[maybe_unused]] map_session_data& sd) {
+#ifdef VIP_ENABLE
+  constexpr int32 only_ask = 1;
+  if (!pc_isvip(&sd) || sd.vip.time >= time(nullptr)) return;
+  chrif_req_login_operation(sd.status.account_id, sd.status.name, CHRIF_OP_LOGIN_VIP, 0, only_ask, 0);
+#endif
+}
+
 /// Converts to whichever integer or enumeration is expected, for the client's constants that older versions keep private.
 struct Code {
   int value;

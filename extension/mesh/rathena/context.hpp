@@ -4,6 +4,8 @@
 #include "../module.hpp"
 #include "../relay.hpp"
 #include "compat.hpp"
+#include "pandas.hpp"
+#include "private_state.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,12 @@
 // The extension's entry point. Without ATHENA_MESH_EXTENSION it does nothing.
 #pragma once
 
+#if __cplusplus < 201703L
+#error "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena or remove the extension."
+#else
+
 #include "../version.hpp"
+#include "layout_checks.hpp"
 #include "runtime.hpp"
 
 namespace mesh {
@@ -24,7 +29,10 @@ void on_at_commands_loading() {
   static bool has_started = false;
   if (std::exchange(has_started, true)) {
     add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return at_command_wrappers.apply(), 0; }, 0, 0);
-  } else if (wanted != std::to_string(protocol_version)) {
+    return;
+  }
+  LayoutChecks::before_scripts();
+  if (wanted != std::to_string(protocol_version)) {
     ShowError("%s is inactive: the node needs version %.10s. Install the extension again.\n", version_marker, wanted);
     add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return announce_mismatch(), 0; }, 0, 0);
   } else {
@@ -32,8 +40,10 @@ void on_at_commands_loading() {
     // Never destroyed, because rAthena may call into it while exiting.
     static Runtime* const runtime = new Runtime();
     runtime->install();
-    add_timer(at_once, [](int32, t_tick, int32, intptr_t) -> int32 { runtime->run(); }, 0, 0);
+    add_timer(at_once, [](int32, t_tick, int32, intptr_t) -> int32 { LayoutChecks::after_scripts(), runtime->run(); }, 0, 0);
   }
 }
 
 }  // namespace mesh
+
+#endif

@@ -25,7 +25,7 @@ class Forwarding {
       ScriptCommand* slot = script_command_slot(row.name);
       if (slot == nullptr) continue;
       Command& command = commands_[row.name];
-      if (command.rows.empty()) command.local = {row.name, signature_at(slot), std::exchange(*slot, &dispatch)};
+      if (command.rows.empty()) command.local = {row.name, script_command_signature(slot), std::exchange(*slot, &dispatch)};
       command.rows.push_back(&row);
     }
     for (const Topic topic : {Topic::call, Topic::trusted_call}) {
@@ -65,16 +65,6 @@ class Forwarding {
       return std::any_of(rows.begin(), rows.end(), [&](const CommandRow* row) { return row->method == method; });
     }
   };
-
-  /// `slot` points to the first member of an entry of rAthena's table.
-  static const char* signature_at(const ScriptCommand* slot) {
-    struct Entry {
-      ScriptCommand function;
-      const char* name;
-      const char* signature;
-    };
-    return reinterpret_cast<const Entry*>(slot)->signature;
-  }
 
   static int32 dispatch(script_state* st) {
     const Command& command = self_->command_of(*st);

@@ -1,9 +1,6 @@
 // Copies of other shards' NPCs, so that their events can run with a player of this shard.
 #pragma once
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include "shared_variables.hpp"
 
 namespace mesh {
@@ -57,7 +54,7 @@ class GuestNpcs {
       const NpcDefinition& original = other_shards.npcs().original_of(*definition);
       require(original.can_copy, "it is a warp or a market");
       if (&original != definition) require(load(definition->source) != nullptr, "its source is missing");
-      parse("-\t" + other_shards.text_of(*definition) + "\n");
+      load_script_text("-\t" + other_shards.text_of(*definition) + "\n");
       npc_data* npc = npc_name2id(name.c_str());
       require(npc != nullptr, "it does not compile");
       adopt(*npc);
@@ -117,15 +114,6 @@ class GuestNpcs {
 
   static std::string request_for(const NpcDefinition& definition) {
     return Writer().text(1, other_shards.npcs().original_of(definition).name).bytes();
-  }
-
-  /// rAthena parses only files.
-  static void parse(const std::string& text) {
-    const int file = memfd_create("guest", MFD_CLOEXEC);
-    require(file >= 0, "the process cannot create a file in memory");
-    const bool is_written = write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-    if (is_written) npc_parsesrcfile(("/proc/self/fd/" + std::to_string(file)).c_str());
-    close(file);
   }
 
   static void adopt(npc_data& npc) {

@@ -4,15 +4,8 @@
 #include "../ledger.hpp"
 #include "npc_directory.hpp"
 
-// instance.cpp exports these without a declaration.
-struct s_instance_wait {
-  std::deque<int32> id;
-  int32 timer;
-};
-extern s_instance_wait instance_wait;
+/// instance.cpp exports this without a declaration.
 bool instance_startidletimer(std::shared_ptr<s_instance_data> instance, int32 id);
-/// From mapindex.cpp: one more than the highest map index in use.
-extern int32 max_index;
 
 namespace mesh {
 

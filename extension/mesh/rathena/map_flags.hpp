@@ -142,6 +142,11 @@ class MapFlags {
     for (const s_drop_list& drop : map.drop_list) {
       value.message(8, Writer().integer(1, drop.drop_id).integer(2, drop.drop_per).number(3, drop.drop_type));
     }
+    for (const auto& [flag, parameters] : flag_parameters_of(map)) {
+      Writer entry = Writer().number(1, flag);
+      for (const int32 parameter : parameters) entry.message(2, Writer().integer(1, parameter));
+      value.message(9, entry);
+    }
     return value.bytes();
   }
 
@@ -166,6 +171,12 @@ class MapFlags {
       const auto type = static_cast<e_nightmare_drop_type>(entry.number(3, 0, NMDT_ALL));
       drops.push_back({entry.integer<int32>(1, -1), entry.integer<int32>(2), type});
     }
+    FlagParameters parameters;
+    for (const Reader& entry : value.messages(9, MF_MAX)) {
+      std::vector<int32>& list = parameters[entry.number<int32>(1, 0, MF_MAX - 1)];
+      for (const Reader& parameter : entry.messages(2, UINT8_MAX)) list.push_back(parameter.integer<int32>(1));
+    }
+    set_flag_parameters(map, parameters);
     map.save = save;
     map.zone = zone;
     map.damage_adjust = overall;

@@ -96,6 +96,7 @@ class MonsterBuilder {
     safestrncpy(monster_.ud.title, record_.title.c_str(), sizeof monster_.ud.title);
     safestrncpy(monster_.idle_event, record_.idle_event.c_str(), sizeof monster_.idle_event);
     if (record_.look) set_look(monster_, *record_.look);
+    record_.extras.apply(monster_);
     if (record_.stats) {
       if (monster_.base_status == nullptr) CREATE(monster_.base_status, status_data, 1);
       monster_.status = *monster_.base_status = *record_.stats;

@@ -16,6 +16,7 @@ enum : std::uint32_t {
   id, kind, direction, damage, master, event, stats, effect, loot,
   flags, level, size, ai, event_had_npc, idle_event, end_time, guardian, team, tomb, center_x, center_y, other_map,
   look, option, damage_taken, title, group, steal_tries, walk,
+  extras,
 };
 // clang-format on
 }  // namespace monster_field
@@ -195,6 +196,7 @@ class MonsterEncoder {
       value_.message(field::stats, encode_monster_stats(*monster_.base_status, monster_.db->status));
     }
     if (has_own_look(monster_)) value_.message(field::look, encode_monster_look(look_of(monster_)));
+    value_.text(field::extras, MonsterExtras::encode(monster_).bytes());
     if (const guardian_data* guard = monster_.guardian_data) {
       value_.message(field::guardian,
                      Writer().integer(1, guard->number).number(2, guard->guild_id).number(3, guard->guardup_lv));
@@ -283,6 +285,7 @@ struct MonsterRecord {
   std::optional<MonsterLook> look;
   std::optional<Guardian> guardian;
   std::optional<Walk> walk;
+  MonsterExtras extras;
 
  private:
   static const map_data& read_map(const Reader& value, std::uint32_t field) {
@@ -363,6 +366,7 @@ struct MonsterRecord {
     damage_taken = taken != 0 ? static_cast<uint16>(taken - 1) : kind->damagetaken;
     if (value.has(field::stats)) stats = decode_monster_stats(value.message(field::stats), kind->status);
     if (value.has(field::look)) look = decode_monster_look(value.message(field::look));
+    extras = MonsterExtras(value.message(field::extras));
     if (value.has(field::guardian)) {
       const Reader guard = value.message(field::guardian);
       guardian = Guardian{castle_db.mapindex2gc(map.index), guard.integer<int32>(1, -1, MAX_GUARDIANS),

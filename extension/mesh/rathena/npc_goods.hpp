@@ -12,8 +12,8 @@ inline bool is_shop(const npc_data& npc) {
          npc.subtype == NPCTYPE_POINTSHOP || npc.subtype == NPCTYPE_MARKETSHOP;
 }
 
-/// Duplicates share their source's list.
-inline bool owns_goods(const npc_data& npc) { return is_shop(npc) && npc.src_id == 0; }
+/// Duplicates share their source's list, except in Pandas.
+inline bool owns_goods(const npc_data& npc) { return is_shop(npc) && (npc.src_id == 0 || duplicates_own_goods); }
 
 inline Goods goods_of(const npc_data& npc) { return {npc.u.shop.shop_item, npc.u.shop.shop_item + npc.u.shop.count}; }
 

@@ -1,17 +1,13 @@
 // What this map-server knows about the maps and NPCs of other shards.
 #pragma once
 
-#include <fstream>
-
 #include "../fingerprint.hpp"
 #include "../npc_index.hpp"
 #include "../shared_values.hpp"
 #include "npc_goods.hpp"
+#include "script_files.hpp"
 #include "script_values.hpp"
 #include "wrap.hpp"
-
-/// npc.cpp exports this without a declaration.
-extern std::vector<std::string> npc_src_files;
 
 namespace mesh {
 
@@ -73,9 +69,8 @@ class OtherShards {
 
   /// The definition from its second field on. Throws `BadRecord`.
   std::string text_of(const NpcDefinition& definition) const {
-    std::ifstream file(files_.at(definition.file), std::ios::binary);
-    std::string text(definition.length, '\0');
-    file.seekg(definition.start).read(text.data(), definition.length);
+    const std::string file = read_script_file(file_of(definition));
+    const std::string text = file.substr(std::min<std::size_t>(definition.start, file.size()), definition.length);
     require(NpcIndex::digest_of(text) == definition.digest, "its script file has changed since it was loaded");
     return text;
   }
@@ -104,11 +99,8 @@ class OtherShards {
     index_.emplace();
     files_ = npc_src_files;
     checksum_ = 0;
-    std::string text;
     for (std::uint32_t number = 0; number < files_.size(); ++number) {
-      std::ifstream file(files_[number], std::ios::binary | std::ios::ate);
-      text.resize(file ? static_cast<std::size_t>(std::max<std::streamoff>(file.tellg(), 0)) : 0);
-      file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
+      const std::string text = read_script_file(files_[number]);
       index_->add_file(number, text);
       checksum_ += Fingerprint().add_text(text).value();
     }

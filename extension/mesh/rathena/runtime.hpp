@@ -38,6 +38,7 @@ class Runtime : private Link::Listener {
       ShowFatalError("athena-mesh: this rAthena has no timer check_connect_char_server. Remove the extension.\n");
       exit(EXIT_FAILURE);
     }
+    has_one_reload_function_ = is_same_at_command("reload", "reloadscript");
     frozen_at_ = gettick_nocache();
     for (auto& module : modules_) module->baseline();
     at_command_wrappers.apply();
@@ -50,7 +51,7 @@ class Runtime : private Link::Listener {
       commit();
       link_.flush();
       if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
-      do_sockets(link_.outbox().waiting().empty() ? pause : 1);
+      serve_sockets(link_.outbox().waiting().empty() ? pause : 1);
     }
     stop();
   }
@@ -85,10 +86,16 @@ class Runtime : private Link::Listener {
                     });
     wrap_at_command("reload", [this](AtCommandFunc original, int32 fd, Player sd, const char* name, const char* text) {
       const auto run = [&] { return original(fd, sd, name, text); };
-      // The command accepts any part of a word, and no other word that it knows shares two letters with this one.
-      const bool names_scripts = strcasecmp(text, "script") == 0 || (strlen(text) >= 2 && strstr("script", text));
-      return names_scripts && pc_can_use_command(sd, "script", COMMAND_ATCOMMAND) ? reload(run) : run();
+      return names_scripts(sd, text) ? reload(run) : run();
     });
+  }
+
+  /// Whether `@reload` with this text reloads the scripts.
+  bool names_scripts(map_session_data* sd, const char* text) const {
+    if (has_one_reload_function_) return begins_with(text, "scr");
+    // The command accepts any part of a word, and no other word that it knows shares two letters with this one.
+    const bool matches = strcasecmp(text, "script") == 0 || (strlen(text) >= 2 && strstr("script", text));
+    return matches && pc_can_use_command(sd, "script", COMMAND_ATCOMMAND);
   }
 
   template <typename Command>
@@ -369,6 +376,8 @@ class Runtime : private Link::Listener {
 
   /// Whether `restore` has arrived on this connection.
   bool has_restore_ = false;
+  /// As in older versions, whose `@reload` looks only at the start of its text and checks no second permission.
+  bool has_one_reload_function_ = false;
   bool replaces_all_ = false;
   bool needs_checkpoint_ = false;
   std::vector<std::string> held_frames_;

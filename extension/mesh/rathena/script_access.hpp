@@ -14,4 +14,10 @@ ScriptCommand* script_command_slot(const char* name) {
   return slot;
 }
 
+const char* script_command_signature(const ScriptCommand* slot) {
+  const script_function* command = buildin_func;
+  while (&command->func != slot) ++command;
+  return command->arg;
+}
+
 }  // namespace mesh

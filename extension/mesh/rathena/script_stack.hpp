@@ -262,7 +262,12 @@ class StackPlan {
     script_data& entry = push(stack, C_RETINFO);
     entry.ref = scopes;
     CREATE(entry.u.ri, script_retinfo, 1);
-    *entry.u.ri = {stack.scope, caller.code, caller.position, static_cast<int32>(caller.arguments.size()), stack.defsp};
+    script_retinfo& back = *entry.u.ri;
+    back.scope = stack.scope;
+    back.script = caller.code;
+    back.pos = caller.position;
+    back.nargs = static_cast<int32>(caller.arguments.size());
+    back.defsp = stack.defsp;
     stack.defsp = stack.sp;
     stack.scope = {i64db_alloc(DB_OPT_RELEASE_DATA), nullptr};
   }

@@ -14,9 +14,6 @@
 #include "scoped_variables.hpp"
 #include "waiting_scripts.hpp"
 
-/// npc.cpp exports this without a declaration.
-extern std::vector<std::string> npc_src_files;
-
 namespace mesh {
 
 /// Covers the text of the loaded script files and the names of the loaded maps, in any order.

@@ -121,7 +121,7 @@ class Sessions : public Module {
 
  private:
   static constexpr const char* record_group = "session";
-  static constexpr std::size_t character_offset = 25;
+  static constexpr std::size_t character_offset = 25 + entry_frame_shift;
   /// Switches and channels are recorded once a second.
   static constexpr std::uint32_t turns = 10;
   static constexpr t_tick longest_entry = 60000;
@@ -205,7 +205,10 @@ class Sessions : public Module {
   void begin_entry(Frame& frame) {
     const std::uint32_t account = frame.u32(4);
     const auth_node* node = chrif_search(account);
-    if (frame.size() != character_offset + sizeof(mmo_charstatus) || map_id2sd(account) != nullptr || node == nullptr ||
+    if (frame.size() != character_offset + sizeof(mmo_charstatus)) {
+      return report("Every entry counts as a login: frame 2afd does not have the expected size");
+    }
+    if (map_id2sd(account) != nullptr || node == nullptr ||
         node->state != ST_LOGIN || node->sd == nullptr || node->sd->state.autotrade) {
       return;
     }

@@ -8,8 +8,7 @@
 
 #if PACKETVER_SUPPORTS_SALES
 
-// rAthena exports these without a declaration.
-extern char sales_table[32];
+/// clif.cpp exports this without a declaration.
 void clif_parse_cashshop_buy(int32 fd, map_session_data* sd);
 
 namespace mesh {

@@ -79,7 +79,7 @@ class Shop {
   void request_entry() const {
     auto* sd = new (aCalloc(1, sizeof(map_session_data))) map_session_data();
     pc_setnewpc(sd, account_, character_, 0, gettick(), sex_, 0);
-    sd->state.autotrade = 1;
+    mark_as_autotrader(*sd, is_buying_);
     if (battle_config.autotrade_monsterignore) sd->state.block_action |= PCBLOCK_IMMUNE;
     chrif_authreq(sd, true);
   }
@@ -94,6 +94,7 @@ class Shop {
       skill_sit(&sd, true);
       clif_sitting(either(block(sd)));
     }
+    remember_shop_posture(sd);
     return is_buying_ ? open_buying_store(sd) : open_vending(sd);
   }
 
@@ -133,6 +134,7 @@ class Shop {
       uint16 amount;
       uint32 price;
     };
+    static_assert(sizeof(Request) == 8, "rAthena reads these as the bytes of the client's packet");
     std::vector<Request> requests;
     std::bitset<MAX_CART> is_taken;
     for (const Offer& offer : offers_) {

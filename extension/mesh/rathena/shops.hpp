@@ -39,9 +39,10 @@ class Shops : public Module {
       // A new login ends a shop, as on one map-server.
       records.erase(key_of(shop->first));
       closed_.erase(shop);
-    } else if (frame.command() == command::items) {
-      // rAthena has started a timer that looks for the shop in the tables, and would log the character out.
-      map_session_data* sd = map_id2sd(frame.u32(5));
+    } else if (frame.command() == command::items || frame.command() == command::statuses) {
+      // rAthena has started a timer that looks for the shop in the tables, and would log the character out. Pandas
+      // starts it with the statuses.
+      map_session_data* sd = map_id2sd(frame.u32(frame.command() == command::items ? 5 + container_frame_shift : 4));
       if (sd == nullptr || sd->autotrade_tid == INVALID_TIMER || closed_.count(sd->status.char_id) == 0) return;
       delete_timer(std::exchange(sd->autotrade_tid, INVALID_TIMER), pc_autotrade_timer);
     }

@@ -11,6 +11,9 @@ class StandbySql : public Module {
   void install() override {
     wrap_query("query_sql", qsmysql_handle);
     wrap_query("query_logsql", logmysql_handle);
+    // Pandas has these.
+    wrap_query("query_sql_async", qsmysql_handle);
+    wrap_query("query_logsql_async", logmysql_handle);
     // Assigning to a `$` variable inserts or deletes its row at once.
     for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray", "swap",
                              "explode", "sscanf", "getmapxy", "getfreecell"}) {

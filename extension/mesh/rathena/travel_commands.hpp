@@ -60,7 +60,9 @@ class TravelCommands : public Module {
     const RemotePlayer target = *remote;
     const auto shop = std::make_pair(unsigned{sd->state.autotrade}, sd->vender_id);
     sd->state.autotrade = sd->vender_id = 1;
+    forbid_shop_warp(*sd, true);
     const int32 result = with_proxy(original, fd, sd, command, text);
+    forbid_shop_warp(*sd, false);
     sd->state.autotrade = shop.first;
     sd->vender_id = shop.second;
     if (result == 0 && map_id2sd(block(*sd).id) == sd) move_player(*sd, target.map, target.x, target.y);

@@ -1,4 +1,4 @@
-// Scripts that wait in `sleep`, `sleep2` or `progressbar_npc`.
+// Scripts that wait in `sleep`, `sleep2`, `progressbar_npc` or Pandas' `sleep3`.
 #pragma once
 
 #include "../ledger.hpp"
@@ -90,7 +90,7 @@ class WaitingScripts {
  private:
   static constexpr std::size_t most_scripts = 20000;
 
-  static constexpr const char* commands[] = {"sleep", "sleep2", "progressbar_npc"};
+  static constexpr const char* commands[] = {"sleep", "sleep2", "sleep3", "progressbar_npc"};
   /// rAthena ends a script that wakes without its player, so a restored one waits this long for the re-entry.
   static constexpr t_tick longest_hold = 30000;
 
@@ -106,8 +106,7 @@ class WaitingScripts {
 
   static bool is_in_sleep(const script_state& st) {
     if (st.state != RERUNLINE || st.sleep.timer == INVALID_TIMER) return false;
-    const char* command = get_str(static_cast<int32>(st.stack->stack_data[st.start].u.num));
-    const auto is_command = [&](const char* name) { return strcmpi(command, name) == 0; };
+    const auto is_command = [&](const char* name) { return stands_at(st, name); };
     return std::any_of(std::begin(commands), std::end(commands), is_command);
   }
 
@@ -128,7 +127,7 @@ class WaitingScripts {
       Writer value = StackWriter(*st, *npc->u.scr.script, scripts_).encode();
       const bool is_looping = std::exchange(entry.stack, value.bytes()) == value.bytes() &&
                               st->sleep.tick <= longest_unrecorded_round;
-      value.number(2, st->sleep.tick).flag(4, st->freeloop);
+      value.number(2, st->sleep.tick).flag(4, st->freeloop).flag(7, stands_at(*st, "sleep3"));
       if (is_exact || !is_looping) {
         value.number(3, entry.held_wake ? to_unix(*entry.held_wake) : timer_deadline(st->sleep.timer));
       }
@@ -168,7 +167,8 @@ class WaitingScripts {
     const bool has_player = value.has(5);
     const auto account = has_player ? value.number<int32>(5, START_ACCOUNT_NUM, END_ACCOUNT_NUM) : 0;
     const auto character = has_player ? value.number<int32>(6, 1) : 0;
-    const StackPlan plan(value, *npc->u.scr.script, scripts_, {has_player ? "sleep2" : "sleep", "progressbar_npc"});
+    const char* command = value.flag(7) ? "sleep3" : has_player ? "sleep2" : "sleep";
+    const StackPlan plan(value, *npc->u.scr.script, scripts_, {command, "progressbar_npc"});
     script_state* st = plan.build(block(*npc).id);
     plan.each_function(scripts_, [&](const std::string& name, const script_code& code) {
       variables_.watch_function(name, code);

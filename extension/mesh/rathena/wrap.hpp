@@ -5,8 +5,6 @@
 #include "access.hpp"
 #include "context.hpp"
 
-/// rAthena's list of timer names, which timer.cpp exports without a declaration.
-extern struct timer_func_list* tfl_root;
 /// script.hpp's macros for results need this function, which script.cpp exports without a declaration.
 script_data* push_val2(script_stack* stack, c_op type, int64 value, reg_db* owner);
 
@@ -14,6 +12,11 @@ namespace mesh {
 
 /// Sets the result of a wrapped script command.
 inline void push_result(script_state* st, int64 value) { push_val2(st->stack, C_INT, value, nullptr); }
+
+/// Whether a waiting script runs this command when it wakes.
+inline bool stands_at(const script_state& st, const char* command) {
+  return strcmpi(get_str(static_cast<int32>(st.stack->stack_data[st.start].u.num)), command) == 0;
+}
 
 /// Ends a script that waits on its sleep timer.
 inline void cancel_sleep(script_state& st) {
@@ -60,14 +63,16 @@ inline void wrap_at_command(const char* name, Hook<AtCommandFunc>::Wrapper wrapp
   at_command_wrappers.add(name, std::move(wrapper));
 }
 
+/// Call before the wrappers are in place.
+inline bool is_same_at_command(const char* name, const char* other_name) {
+  const AtCommandFunc* one = at_command_slot(name);
+  const AtCommandFunc* other = at_command_slot(other_name);
+  return one != nullptr && other != nullptr && *one == *other;
+}
+
 /// The function that rAthena registered under this name, even a static one, or null. Call after start-up.
 inline TimerFunc timer_function(const char* name) {
-  struct Entry {
-    const Entry* next;
-    TimerFunc function;
-    const char* name;
-  };
-  for (auto* entry = reinterpret_cast<const Entry*>(tfl_root); entry != nullptr; entry = entry->next) {
+  for (const TimerName* entry = TimerName::first(); entry != nullptr; entry = entry->next) {
     if (strcmp(entry->name, name) == 0) return entry->function;
   }
   return nullptr;
