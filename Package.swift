@@ -53,11 +53,11 @@ func shell(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .target(name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs)
 }
 
-func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+func program(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil) -> Target {
   .executableTarget(
     name: name,
     dependencies: dependencies + [.product(name: "ArgumentParser", package: "swift-argument-parser")],
-    swiftSettings: strict, linkerSettings: archives)
+    path: path, swiftSettings: strict, linkerSettings: archives)
 }
 
 /// Tests are built without optimisation also where what they test is optimised: that takes a quarter of the time.
@@ -191,6 +191,11 @@ let package = Package(
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "ScriptAnalysis", "StandIn",
         "StandInLoop", "WorldData",
       ]),
+    // The stage of bootstrap/test that plays on a real rAthena.
+    program(
+      "mesh-real-game",
+      ["MeshLab", "Control", "RathenaProtocol", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData"],
+      path: "Tests/RealGame"),
 
     .target(name: "TestTier", path: "Tests/TestTier", swiftSettings: strict),
     tests("ArchitectureTests", []),

@@ -22,12 +22,6 @@ package final class Lab {
     package var bridges = 1
     /// An rAthena tree that is built: its servers in place of the stand-ins.
     package var rathena: String?
-    /// How its maps are grouped; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
-    package var rathenaShards: String?
-    /// Reduces that rAthena to a few maps and scripts.
-    package var rathenaExcerpt: LabExcerpt?
-    /// A benchmark's own scripts, game data and settings for that rAthena.
-    package var rathenaAdditions: LabAdditions?
     /// False: only bridges are doors.
     package var hasDoorsEverywhere = true
     /// Of admitted hosts; `nil`: the default of `admit`.

@@ -46,8 +46,7 @@ package final class LabPlay {
     home =
       if let tree = lab.options.rathena {
         try LabRathena(
-          tree: tree, shards: lab.options.rathenaShards, excerpt: lab.options.rathenaExcerpt,
-          additions: lab.options.rathenaAdditions, folder: folder, binaries: binaries, address: lab.options.address, port: port)
+          tree: tree, folder: folder, binaries: binaries, address: lab.options.address, port: port)
       } else {
         try StandInHome(folder: folder, binaries: binaries, port: port)
       }

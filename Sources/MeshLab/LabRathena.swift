@@ -33,7 +33,6 @@ package final class LabRathena: LabHome {
   package let doorPort: UInt16
   private static let charAddress = "127.0.0.2"
   private let sql: LabDatabase
-  private var hostDatabases: [LabDatabase] = []
   /// At which players reach home.
   private let publicAddress: String
   private var loginServer: LabProcess?
@@ -41,17 +40,14 @@ package final class LabRathena: LabHome {
 
   /// - Parameters:
   ///   - tree: a folder in which `make server` has run; nothing in it changes.
-  ///   - shards: as `world build --shards` takes it; `nil`: a shard for each of `LabPlay.maps`, and one for the rest.
   ///   - port: of the login-server; the next one is the char-server's, and the door's.
   init(
-    tree: String, shards: String?, excerpt: LabExcerpt?, additions: LabAdditions?, folder: String, binaries: String,
-    address: String, port: UInt16
+    tree: String, folder: String, binaries: String, address: String, port: UInt16
   ) throws(LabError) {
     self.folder = folder
     publicAddress = address
     root = folder + "/rathena"
-    let shardFile = folder + "/shards.txt"
-    self.shards = shards ?? shardFile
+    shards = folder + "/shards.txt"
     passwordFile = folder + "/char-link"
     databasePasswordFile = folder + "/database-password"
     loginPort = port
@@ -71,14 +67,7 @@ package final class LabRathena: LabHome {
     sql = try LabDatabase(folder: folder + "/database")
     try fillDatabase()
     try configure(binaries)
-    try excerpt?.apply(to: root)
-    if let additions {
-      try additions.apply(to: root)
-    } else {
-      try LabFiles.write(LabScript.zenyRefresh, to: root + "/npc/lab.txt")
-    }
-    let usualShards = LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n"
-    try LabFiles.write(excerpt?.shardRules ?? usualShards, to: shardFile)
+    try LabFiles.write(LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n", to: shards)
     loginServer = try start("login-server")
     try startCharServer()
   }
@@ -88,31 +77,6 @@ package final class LabRathena: LabHome {
     for file in ["main.sql", "logs.sql", "roulette_default_data.sql"] {
       try sql.rows("source \(root)/sql-files/\(file)", in: name)
     }
-  }
-
-  /// Creates an empty database for the map-servers of one host, and returns the setting that selects it.
-  package func separateDatabase(for host: String) throws(LabError) -> String {
-    let (name, file) = ("maps_\(host)", "\(folder)/inter-\(host).conf")
-    try createDatabase(name, on: sql)
-    try LabFiles.write("import: conf/inter_athena.conf\nmap_server_db: \(name)\nlog_db_db: \(name)\n", to: file)
-    return "supervisor.inter_config=\(file)"
-  }
-
-  /// The same with a database server of its own, in the calling thread's namespace.
-  package func ownDatabaseServer(for host: String) throws(LabError) -> String {
-    let (place, file) = ("\(folder)/database-\(host)", "\(folder)/inter-\(host).conf")
-    mkdir(place, 0o700)
-    let server = try LabDatabase(folder: place)
-    hostDatabases.append(server)
-    try createDatabase(LabRathena.database, on: server)
-    let ports = ["map_server", "log_db"].map { "\($0)_port: \(server.port)\n" }
-    try LabFiles.write("import: conf/inter_athena.conf\n" + ports.joined(), to: file)
-    return "supervisor.inter_config=\(file)"
-  }
-
-  /// Replaces the script of `LabAdditions`. Map-servers load it with the next world.
-  package func replaceAddedScript(with text: String) throws(LabError) {
-    try LabAdditions.install(script: text, in: root)
   }
 
   private func fillDatabase() throws(LabError) {
@@ -178,43 +142,17 @@ package final class LabRathena: LabHome {
     throw LabError("no bootstrap/npc/mesh.txt in any folder above \(binaries)")
   }
 
-  private func start(_ program: String, _ arguments: [String] = [], until ready: String = "is ready") throws(LabError)
-    -> LabProcess
-  {
+  private func start(_ program: String) throws(LabError) -> LabProcess {
     let log = "\(folder)/\(program).log"
     let known = LabFiles.text(log).utf8.count
     let process = try LabProcess(
-      name: program, executable: "/usr/bin/env", arguments: ["-C", root, "./\(program)"] + arguments, logPath: log)
+      name: program, executable: "/usr/bin/env", arguments: ["-C", root, "./\(program)"], logPath: log)
     let isReady = LabClock.wait(upTo: loadingLimit) {
-      LabFiles.text(log).utf8.dropFirst(known).firstRange(of: ready.utf8) != nil || !process.isRunning
+      LabFiles.text(log).utf8.dropFirst(known).firstRange(of: "is ready".utf8) != nil || !process.isRunning
     }
     guard isReady, process.isRunning else { throw LabError("the \(program) does not start: \(process.logTail())") }
     return process
   }
-
-  /// Starts one stock map-server with all maps, without a mesh. Its players use `charServerAddress`.
-  /// - Parameter seenAt: where players reach it; nil: on loopback.
-  package func startSingleMapServer(seenAt: (address: String, port: UInt16)? = nil) throws(LabError) -> LabProcess {
-    let (address, port) = if let seenAt { seenAt } else { ("127.0.0.1", try Lab.freePorts(1)[0]) }
-    let file = folder + "/single-map.conf"
-    try LabFiles.write(
-      """
-      import: conf/map_athena.conf
-      console_silent: 0
-      bind_ip: 127.0.0.1
-      map_ip: \(address)
-      map_port: \(port)
-      char_ip: \(LabRathena.charAddress)
-      char_port: \(doorPort)
-      userid: s1
-      passwd: \(linkPassword)
-
-      """, to: file)
-    return try start("map-server", ["--map-config", file], until: "Map Server is now online")
-  }
-
-  package var charServerAddress: String { "\(LabRathena.charAddress):\(doorPort)" }
-  package var charDoorAddress: String { "127.0.0.1:\(doorPort)" }
 
   /// Of the login-server.
   package var address: String { "127.0.0.1:\(loginPort)" }
@@ -239,16 +177,10 @@ package final class LabRathena: LabHome {
 
   func stop() {
     for process in [charServer, loginServer] { process?.kill() }
-    for server in [sql] + hostDatabases { server.stop() }
+    sql.stop()
   }
 
   // MARK: Looking
-
-  /// Runs statements in the game's database. Each row is one line, with tabs between its columns.
-  @discardableResult
-  package func query(_ statements: String) throws(LabError) -> [Substring] {
-    try sql.rows(statements, in: LabRathena.database)
-  }
 
   func savedZeny() throws(LabError) -> Int { try saved().zeny }
 

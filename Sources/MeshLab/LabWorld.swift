@@ -75,31 +75,6 @@ extension Lab {
     try signAndPublish(file)
   }
 
-  /// Measures an rAthena build once for all members, which would otherwise each run a compiler. Call it before they start.
-  package func shareBuildProfile(of root: String, cacheFolder: String) throws(LabError) {
-    // Only the measurement matters here, not the findings.
-    _ = try runControl(["rathena", "check", root, "--map-host", "--dir", operatorFolder])
-    for member in members { try copyBuildProfile(from: cacheFolder, to: member) }
-  }
-
-  package func copyBuildProfile(from cacheFolder: String, to member: Member) throws(LabError) {
-    guard access(cacheFolder, R_OK) == 0 else { return }
-    mkdir(member.folder + "/data", 0o700)
-    try LabCommand.demand(["cp", "-rpT", cacheFolder, member.folder + "/data/build-cache"], folder: folder)
-  }
-
-  /// Publishes the next version of the world, after a change in the rAthena tree.
-  package func publishNextWorld(rathena root: String) throws(LabError) {
-    let previous = worldFile + ".previous"
-    guard rename(worldFile, previous) == 0 else { throw LabError("no world has been published") }
-    try control(
-      [
-        "world", "build", "--dir", operatorFolder, "--no-input", "--output", worldFile, "--rathena", root, "--previous",
-        previous,
-      ] + requirements.flatMap { ["--set", $0] })
-    try signAndPublish(worldFile)
-  }
-
   package func signAndPublish(_ file: String, days: Int? = nil) throws(LabError) {
     let term: [String] = days.map { ["--days", "\($0)"] } ?? []
     try control(

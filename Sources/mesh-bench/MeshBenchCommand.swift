@@ -9,8 +9,7 @@ struct MeshBenchCommand: ParsableCommand {
     subcommands: [
       AllCommand.self, CoreCommand.self, IdleCommand.self, FloodCommand.self, FloodPeerCommand.self, LogCommand.self,
       PlacementCommand.self, StateCommand.self, FailoverCommand.self, RathenaCommand.self,
-      FramesCommand.self, TourCommand.self, TrustCommand.self, ParityCommand.self, NetworkCommand.self,
-      CrowdCommand.self, DeployBenchCommand.self,
+      FramesCommand.self, CrowdCommand.self,
     ])
 }
 

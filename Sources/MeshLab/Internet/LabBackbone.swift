@@ -11,6 +11,8 @@ final class LabBackbone {
 
   private final class Shared: Sendable {
     let lines: Mutex<[Line]> = Mutex([])
+    /// The share of packets that are lost.
+    let loss: Mutex<Double> = Mutex(0)
     let isOver: Atomic<Bool> = Atomic(false)
   }
 
@@ -33,8 +35,11 @@ final class LabBackbone {
   ///   - delay: one way, in seconds.
   ///   - loss: the share of packets that are lost, 0 to 1.
   init(delay: Double, loss: Double) throws(LabError) {
-    thread = try LabThread.start { [shared] in LabBackbone.run(shared, delay: delay, loss: loss) }
+    thread = try LabThread.start { [shared] in LabBackbone.run(shared, delay: delay) }
+    setLoss(loss)
   }
+
+  func setLoss(_ share: Double) { shared.loss.withLock { $0 = share } }
 
   deinit {
     shared.isOver.store(true, ordering: .relaxed)
@@ -62,7 +67,7 @@ final class LabBackbone {
     shared.lines.withLock { $0[line].address = address.map { UInt32(bigEndian: inet_addr($0)) } }
   }
 
-  private static func run(_ shared: Shared, delay: Double, loss: Double) {
+  private static func run(_ shared: Shared, delay: Double) {
     var queue: ArraySlice<Packet> = []
     var buffer = [UInt8](repeating: 0, count: 2_048)
     var seed: UInt32 = 1
@@ -71,7 +76,7 @@ final class LabBackbone {
       let wait = queue.first.map { max(0, $0.dueAt - LabClock.now) } ?? 0.02
       // `poll` counts whole milliseconds.
       if poll(&polled, nfds_t(polled.count), Int32(wait * 1_000)) == 0, wait < 0.001 { LabClock.pause(wait) }
-      let lines = shared.lines.withLock { $0 }
+      let (lines, loss) = (shared.lines.withLock { $0 }, shared.loss.withLock { $0 })
       for (line, result) in zip(lines, polled) where result.revents != 0 {
         while case let count = read(line.device, &buffer, buffer.count), count > 0 {
           let destination = buffer[16..<20].reduce(0) { $0 << 8 | UInt32($1) }

@@ -17,6 +17,9 @@ package final class LabInternet {
     self.folder = folder
   }
 
+  /// - Parameter share: of the packets, 0 to 1.
+  package func setLoss(_ share: Double) { backbone.setLoss(share) }
+
   /// A machine or a router. Addresses come from the range for benchmarks (RFC 2544), one /24 for each site.
   package func addSite() throws(LabError) -> LabSite {
     let site = try LabSite("mesh-site\(sites.count)-\(getpid())", "198.18.\(sites.count).1", backbone, folder: folder)
@@ -77,14 +80,6 @@ package final class LabSite {
     try run(
       "nft add rule ip nat in ip daddr 198.18.0.0/15 fib daddr type local meta l4proto {tcp,udp} "
         + "th dport \(ports.lowerBound)-\(ports.upperBound) dnat to \(local)", in: namespace)
-  }
-
-  /// Lets other machines reach, at `port`, a server that listens on a loopback address.
-  package func expose(_ server: String, at port: UInt16, in machine: LabNamespace) throws(LabError) {
-    try machine.set("ipv4/conf/all/route_localnet")
-    try run(
-      "nft add table ip nat", LabSite.chain("in", "prerouting"),
-      "nft add rule ip nat in tcp dport \(port) dnat to \(server)", in: machine)
   }
 
   private func becomeRouter(isSymmetric: Bool) throws(LabError) {

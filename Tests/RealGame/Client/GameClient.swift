@@ -1,0 +1,263 @@
+import Glibc
+import MeshLab
+import RathenaProtocol
+
+/// A scripted game client for PACKETVER 20211103 and later. It logs in, follows map changes and tracks item slots by itself.
+/// Scripts send packets and wait for replies; each wait throws after a timeout or a disconnect.
+final class GameClient {
+  /// The raw values are those of the item list packets. A guild's storage is also `storage`.
+  enum Container: Int {
+    case inventory, cart, storage
+  }
+
+  /// Seconds. Servers drop a client that is silent for a minute.
+  private static let keepalive: Double = 10
+
+  private(set) var account: Int = 0
+  private(set) var character: Int = 0
+  private(set) var name: String = ""
+  private(set) var map: String = ""
+  /// How often a map has finished loading.
+  private(set) var loads: Int = 0
+
+  /// What the player's screen shows.
+  private(set) var view: GameView = GameView()
+  /// When a packet last arrived.
+  private(set) var heardAt: Double = 0
+  /// Gives the local IPv4 address for a login; 0 leaves the choice to the kernel.
+  var sourceAddress: () -> UInt32 = GameNetwork.nextPlayerAddress
+
+  private let server: GameServer
+  private let user: String
+  private let password: String
+  private unowned let loop: GameLoop
+  private var connection: GameConnection?
+  private var source: UInt32 = 0
+  private var characterServer: LinkAddress
+  private var questions: Int = 0
+  private var tokens: (first: Int, second: Int) = (0, 0)
+  private var sex: Int = 0
+  private var isOnMapServer: Bool = false
+  private var isLoading: Bool = false
+  private var lastSent: Double = 0
+  /// Packets that no wait has consumed.
+  private var inbox: [GamePacket] = []
+  private var slots: [Container: [Int: Int]] = [:]
+
+  init(user: String, password: String, server: GameServer, loop: GameLoop) {
+    self.server = server
+    characterServer = server.login
+    self.user = user
+    self.password = password
+    self.loop = loop
+  }
+
+  var isConnected: Bool { connection?.isOpen == true }
+
+  /// What `GameLoop` waits for.
+  var interest: pollfd {
+    guard let connection, connection.isOpen else { return pollfd(fd: -1, events: 0, revents: 0) }
+    return pollfd(fd: connection.descriptor, events: Int16(POLLIN | (connection.wantsToWrite ? POLLOUT : 0)), revents: 0)
+  }
+
+  // MARK: Sessions
+
+  func logIn() throws {
+    (inbox, source) = ([], sourceAddress())
+    try connect(to: server.login)
+    send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
+    let accepted = try take("the login-server's answer") { $0 }
+    guard accepted.id == 0x0ac4 else { throw LabError("the login of \(user) was refused (\(accepted.u8(at: 2)))") }
+    (account, tokens, sex) = (accepted.u32(at: 8), (accepted.u32(at: 4), accepted.u32(at: 12)), accepted.u8(at: 46))
+    let listed = UInt32(accepted.u32(at: 64)).byteSwapped
+    characterServer = LinkAddress(ipv4: server.staysOnHost ? server.login.ipv4 : listed, port: UInt16(accepted.u16(at: 68)))
+    try selectCharacter()
+  }
+
+  /// Returns to the character list and enters the game again, without the login-server.
+  func reselectCharacter() throws {
+    send(GamePacket(0x00b2, .u8(1)))
+    try receive(0x00b3)
+    try selectCharacter()
+  }
+
+  func logOut() throws {
+    send(GamePacket(0x018a, .u16(0)))
+    try receive(0x018b)
+    disconnect()
+  }
+
+  func disconnect() { connection = nil }
+
+  func awaitDisconnect() throws { try loop.wait(for: "\(name) to be disconnected") { !isConnected } }
+
+  private func selectCharacter() throws {
+    inbox = []
+    try connect(to: characterServer, unframed: 4)
+    send(GamePacket(0x0065, .u32(account), .u32(tokens.first), .u32(tokens.second), .u16(0), .u8(sex)))
+    try receive(0x08b9)
+    send(GamePacket(0x09a1))
+    let list = try receive(0x0b72)
+    character = list.u32(at: 4)
+    name = String(decoding: list.bytes.dropFirst(112).prefix(24).prefix { $0 != 0 }, as: UTF8.self)
+    try awaitMap { send(GamePacket(0x0066, .u8(list.u8(at: 142)))) }
+  }
+
+  private func connect(to address: LinkAddress, unframed: Int = 0) throws {
+    isOnMapServer = false
+    connection = try GameConnection(to: address, from: source, packets: server.packets, unframed: unframed)
+  }
+
+  // MARK: Sending and waiting
+
+  func send(_ packet: GamePacket) {
+    connection?.send(packet)
+    lastSent = LabClock.now
+  }
+
+  /// Public chat, or an @command.
+  func say(_ words: String) { send(GamePacket(variable: 0x00f3, .line("\(name) : \(words)"))) }
+
+  /// Calls a verb of `SceneContent`, and returns its reply.
+  @discardableResult
+  func ask(_ verb: String) throws -> String {
+    questions += 1
+    say("@parity reply\(questions) \(verb)")
+    return try hear("reply\(questions)=")
+  }
+
+  /// The same for a verb without effects. It is repeated, because a command during a map change is dropped.
+  func insist(_ verb: String) throws -> String {
+    questions += 1
+    let marker = "reply\(questions)="
+    var askedAt = -Double.infinity
+    try wait(for: "the reply to \(verb)") {
+      if inbox.contains(where: { $0.text(after: marker) != nil }) { return true }
+      if LabClock.now > askedAt + 1 {
+        say("@parity reply\(questions) \(verb)")
+        askedAt = LabClock.now
+      }
+      return false
+    }
+    return try hear(marker)
+  }
+
+  /// Waits for the oldest unconsumed packet with this id that matches.
+  @discardableResult
+  func receive(_ id: Int, where matches: (GamePacket) -> Bool = { _ in true }) throws -> GamePacket {
+    try take("packet \(String(id, radix: 16))") { $0.id == id && matches($0) ? $0 : nil }
+  }
+
+  /// Waits for the oldest unconsumed packet with one of these ids.
+  func receive(anyOf ids: [Int]) throws -> GamePacket {
+    try take("one of the packets \(ids.map { String($0, radix: 16) })") { ids.contains($0.id) ? $0 : nil }
+  }
+
+  /// Waits for any packet that contains `marker`, and returns the text after it.
+  @discardableResult
+  func hear(_ marker: String) throws -> String { try take("\"\(marker)\"") { $0.text(after: marker) } }
+
+  /// Consumes, without waiting, every packet for which `pick` has a value.
+  func takeAll<Value>(_ pick: (GamePacket) -> Value?) -> [Value] {
+    defer { inbox.removeAll { pick($0) != nil } }
+    return inbox.compactMap(pick)
+  }
+
+  func hasReceived(_ id: Int) -> Bool { inbox.contains { $0.id == id } }
+
+  /// Makes later waits ignore everything received so far.
+  func discardInbox() { inbox = [] }
+
+  /// Runs `action` and waits until a map has loaded.
+  func awaitMap(after action: () throws -> Void) throws {
+    let before = loads
+    try action()
+    try wait(for: "a map") { loads > before }
+  }
+
+  /// Waits until the container has the item, and returns the index that packets use for it.
+  func slot(of item: Int, in container: Container = .inventory) throws -> Int {
+    try wait(for: "item \(item) in the \(container)") { slots[container]?[item] != nil }
+    return slots[container]?[item] ?? 0
+  }
+
+  private func take<Value>(_ what: String, _ pick: (GamePacket) -> Value?) throws -> Value {
+    while true {
+      for (index, packet) in inbox.enumerated() {
+        guard let value = pick(packet) else { continue }
+        inbox.remove(at: index)
+        return value
+      }
+      try wait(for: what) { inbox.contains { pick($0) != nil } }
+    }
+  }
+
+  /// Fails at once after a disconnect.
+  func wait(for what: String, until isDone: () -> Bool) throws {
+    var context: String {
+      let messages = inbox.filter { $0.id == 0x008e }.suffix(2).map {
+        String(decoding: $0.bytes.dropFirst(4).prefix { $0 != 0 }, as: UTF8.self)
+      }
+      return "\(what) (\(user); last packets \(inbox.suffix(8).map { String($0.id, radix: 16) }), messages \(messages))"
+    }
+    try loop.wait(for: context) {
+      if isDone() { return true }
+      guard isConnected else { throw LabError("disconnected while waiting for \(context)") }
+      return false
+    }
+  }
+
+  // MARK: Automatic behaviour
+
+  /// Handles what has arrived. `GameLoop` calls this.
+  func serve(isReadable: Bool) throws {
+    guard let current = connection, current.isOpen else { return }
+    current.flush()
+    for packet in isReadable ? try current.receive() : [] where connection === current {
+      heardAt = LabClock.now
+      try follow(packet)
+      track(packet)
+      view.apply(packet, at: LabClock.now)
+      inbox.append(packet)
+    }
+    if isOnMapServer, LabClock.now > lastSent + GameClient.keepalive { send(GamePacket(0x0360, .u32(0))) }
+  }
+
+  private func follow(_ packet: GamePacket) throws {
+    func mapName(at offset: Int) -> String {
+      String(decoding: packet.bytes.dropFirst(offset).prefix { $0 != 0 && $0 != UInt8(ascii: ".") }, as: UTF8.self)
+    }
+    switch packet.id {
+    case 0x0ac5, 0x0ac7:
+      map = mapName(at: packet.id == 0x0ac5 ? 6 : 2)
+      try connect(to: LinkAddress(ipv4: UInt32(packet.u32(at: 22)).byteSwapped, port: UInt16(packet.u16(at: 26))))
+      isOnMapServer = true
+      send(GamePacket(0x0436, .u32(account), .u32(character), .u32(tokens.first), .u64(0), .u8(sex)))
+    case 0x02eb, 0x0091:
+      if packet.id == 0x0091 { map = mapName(at: 2) }
+      isLoading = true
+      send(GamePacket(0x007d))
+    case 0x0b0b where isLoading:
+      isLoading = false
+      loads += 1
+    default: break
+    }
+  }
+
+  private func track(_ packet: GamePacket) {
+    switch packet.id {
+    case 0x0b08:
+      guard let container = Container(rawValue: packet.u8(at: 4)) else { return }
+      slots[container] = [:]
+    case 0x0b09, 0x0b39:
+      guard let container = Container(rawValue: packet.u8(at: 4)) else { return }
+      for offset in stride(from: 5, to: packet.bytes.count, by: packet.id == 0x0b09 ? 34 : 68) {
+        slots[container, default: [:]][packet.u32(at: offset + 2)] = packet.u16(at: offset)
+      }
+    case 0x0b41: slots[.inventory, default: [:]][packet.u32(at: 6)] = packet.u16(at: 2)
+    case 0x0b44: slots[.storage, default: [:]][packet.u32(at: 8)] = packet.u16(at: 2)
+    case 0x0b45: slots[.cart, default: [:]][packet.u32(at: 8)] = packet.u16(at: 2)
+    default: break
+    }
+  }
+}

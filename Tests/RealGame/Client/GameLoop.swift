@@ -1,0 +1,66 @@
+import Glibc
+import MeshLab
+
+/// Runs scripted clients. While a script waits for one client, all others stay responsive.
+///
+/// The clients belong to the thread that has made the loop. On another thread, a wait only sleeps.
+final class GameLoop {
+  /// Seconds until a wait fails, by default.
+  static let patience: Double = 45
+
+  var patience: Double = GameLoop.patience
+  private let thread: pthread_t = pthread_self()
+  private var clients: [GameClient] = []
+  private var routines: [() throws -> Bool] = []
+
+  /// The client is not logged in yet. It plays the account's first character.
+  func addClient(user: String, server: GameServer) -> GameClient {
+    let client = GameClient(user: user, password: Rathena.password, server: server, loop: self)
+    clients.append(client)
+    return client
+  }
+
+  /// Closes the client's connection and forgets the client.
+  func remove(_ client: GameClient) {
+    client.disconnect()
+    clients.removeAll { $0 === client }
+  }
+
+  /// Calls `step` about once per `interval` during all later waits, until it returns false or throws. It must not wait.
+  /// Its error ends the current wait.
+  func repeating(every interval: Double, _ step: @escaping () throws -> Bool) {
+    var next = LabClock.now
+    routines.append {
+      guard LabClock.now >= next else { return true }
+      next = LabClock.now + interval
+      return try step()
+    }
+  }
+
+  /// Serves all clients until `isDone`, which is checked at most once per `interval`.
+  func wait(
+    for what: @autoclosure () -> String, upTo seconds: Double? = nil, every interval: Double = 0,
+    until isDone: () throws -> Bool
+  ) throws {
+    let end = LabClock.now + (seconds ?? patience)
+    while try !isDone() {
+      guard LabClock.now < end else { throw LabError("timed out waiting for \(what())") }
+      try run(for: interval)
+    }
+  }
+
+  /// Serves all clients at least once.
+  func run(for seconds: Double) throws {
+    guard pthread_equal(thread, pthread_self()) != 0 else { return LabClock.pause(max(0.02, seconds)) }
+    let end = LabClock.now + seconds
+    repeat {
+      var sockets = clients.map(\.interest)
+      poll(&sockets, nfds_t(sockets.count), 20)
+      for (client, socket) in zip(clients, sockets) { try client.serve(isReadable: socket.revents != 0) }
+      for _ in routines.indices {
+        let routine = routines.removeFirst()
+        if try routine() { routines.append(routine) }
+      }
+    } while LabClock.now < end
+  }
+}

@@ -1,0 +1,33 @@
+import Glibc
+import MeshLab
+
+/// Keeps the sources and the map-server that `setup --extension` has built, so that only one suite has to compile.
+struct BuildCache {
+  /// What a build changes or needs.
+  static let sources: [String] = ["src", "3rdparty"]
+
+  let folder: String
+  private let parent: String
+
+  init(_ options: RunOptions) throws {
+    parent = options.cache
+    try Files.makeFolder(parent)
+    func checksum(_ script: String) throws -> Substring {
+      try Command.demand(["sh", "-c", "{ \(script); } | sha256sum", "sh", options.tree, options.release], folder: options.cache)
+        .prefix(12)
+    }
+    let tree = try checksum(#"echo "$1""#)
+    let build = try checksum(#"cat "$1/map-server"; cd "$2" && find extension -type f | sort | xargs sha256sum"#)
+    folder = "\(parent)/tree-\(tree)/\(build)"
+  }
+
+  var isReady: Bool { Files.exists(folder) }
+
+  /// Also removes earlier builds of the same tree.
+  func store(from root: String) throws {
+    guard !isReady else { return }
+    let script = #"to=$1; shift; rm -rf "${to%/*}" && mkdir -p "$to.new" && cp -a "$@" "$to.new" && mv "$to.new" "$to""#
+    let parts = (BuildCache.sources + ["map-server"]).map { "\(root)/\($0)" }
+    try Command.demand(["sh", "-c", script, "sh", folder] + parts, folder: parent)
+  }
+}

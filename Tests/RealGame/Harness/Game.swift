@@ -1,0 +1,119 @@
+import MeshLab
+import RathenaProtocol
+import RathenaTree
+import WorldData
+
+/// What every test gets: a mesh, a single map-server of the same tree, and players on both.
+final class Game {
+  let options: RunOptions
+  /// Serves the clients of the main thread.
+  let loop: GameLoop = GameLoop()
+  let network: GameNetwork
+  let mesh: Mesh
+  /// Players on the mesh.
+  let meshed: Stage
+  /// Players on the single map-server, which is never disturbed.
+  let single: Stage
+  private let plan: GamePlan
+  private let report: Report
+  private let cache: BuildCache
+  private var consoles: Consoles = Consoles()
+  /// The patterns of the single map-server's errors.
+  private var ordinaryErrors: Set<String> = []
+
+  /// Installs both servers, but starts none.
+  init(_ plan: GamePlan, options: RunOptions, report: Report, builds: Bool, folder: String) throws {
+    (self.plan, self.options, self.report) = (plan, options, report)
+    cache = try BuildCache(options)
+    network = try GameNetwork(plan.network, folder: folder)
+    func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
+      let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
+      try tree.add([.common] + plan.contents)
+      try plan.edit(tree)
+      return try Rathena(tree, on: machine, loop: loop)
+    }
+    let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
+    let home = try install(
+      on: network.addMachine("home", forwarding: ports), sources: builds ? .copied : .built(cache), loop: loop)
+    let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
+    mesh = try Mesh(home, plan: plan, release: options.release, loop: loop)
+    guard let profile = try BuildProbe(root: home.tree.root).measure().profile else {
+      throw LabError("the build of \(options.tree) cannot be measured")
+    }
+    meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
+    single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)
+  }
+
+  /// The single map-server's side comes first.
+  var stages: [Stage] { [single, meshed] }
+
+  func start() throws {
+    try single.rathena.start()
+    if plan.startsPlain { try mesh.rathena.start() } else { try startMesh() }
+  }
+
+  /// The quickstart's commands.
+  func startMesh() throws {
+    try mesh.setUp()
+    try cache.store(from: mesh.rathena.tree.root)
+    Report.note("home runs on the mesh")
+    for trustClass in plan.hosts {
+      try mesh.join(network.addMachine("host\(mesh.hosts.count + 1)"), trustClass: trustClass)
+    }
+    Report.note("\(plan.hosts.count) hosts have joined")
+    try mesh.settle()
+  }
+
+  // MARK: Tests
+
+  /// Whether the command line selects this test, or one whose name starts like this.
+  func wants(_ name: String) -> Bool { options.wants("\(report.suite)/\(name)") }
+
+  /// Runs `body` if the test is wanted. An error fails the test, and later tests still run.
+  /// - Parameter tolerated: see `record`.
+  func test(_ name: String, tolerating tolerated: [String] = [], _ body: () throws -> Void) {
+    guard wants(name) else { return }
+    do {
+      try body()
+      record(name, problems: [], tolerating: tolerated)
+    } catch let error as Inapplicable {
+      skip(name, because: error.reason)
+    } catch {
+      record(name, problems: ["\(error)"], tolerating: tolerated)
+    }
+  }
+
+  /// The test also fails for each error that the mesh's servers have printed since the last test, and the single server never.
+  /// - Parameter tolerated: parts of lines that plain rAthena prints too when it gets the test's own disturbance.
+  func record(_ name: String, problems: [String], tolerating tolerated: [String] = []) {
+    let errors = newErrors().filter { line in !tolerated.contains { line.text.contains($0) } }
+    let places = errors.prefix(8).map { "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)" }
+    report.record(name, problems: problems + places + (errors.count > 8 ? ["\(errors.count - 8) more errors"] : []))
+  }
+
+  /// Only for a test that this tree cannot play on a single map-server either.
+  func skip(_ name: String, because reason: String) {
+    _ = newErrors()
+    report.skip(name, because: reason)
+  }
+
+  /// Lets `body` give the single map-server a chance to print the same errors, if the mesh has new ones.
+  func ifMeshHasErrors(_ body: () -> Void) {
+    let before = consoles
+    defer { consoles = before }
+    if !newErrors().isEmpty { body() }
+  }
+
+  /// One line for each pattern.
+  private func newErrors() -> [Consoles.Line] {
+    ordinaryErrors.formUnion(consoles.read(Rathena.Server.allCases.map(single.rathena.log)).map(\.pattern))
+    var seen = ordinaryErrors
+    let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap(\.consoles)
+    return consoles.read(files).filter { seen.insert($0.pattern).inserted }
+  }
+}
+
+/// A test throws this if the given tree lacks what the test needs.
+struct Inapplicable: Error {
+  let reason: String
+}

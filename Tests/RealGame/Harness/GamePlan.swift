@@ -1,0 +1,20 @@
+/// How a suite's game differs from the quickstart's.
+struct GamePlan {
+  /// The classes of the hosts that join home.
+  var hosts: [Int] = [0, 0]
+  /// The text of a shard file; `nil` leaves the layout to `setup`.
+  var shards: String?
+  /// Added to the tree on both servers, besides `SceneContent.common`.
+  var contents: [SceneContent] = []
+  /// Further changes to both trees.
+  var edit: (GameTree) throws -> Void = { _ in }
+  /// `key=value`, for `setup` and `join`.
+  var settings: [String] = []
+  var network: GameNetwork.Kind = .local
+  /// Home starts as plain rAthena, and the suite calls `Game.startMesh` itself.
+  var startsPlain: Bool = false
+
+  static let withoutStandbys: String = "supervisor.warm_standby=0"
+
+  var hasStandbys: Bool { !settings.contains(GamePlan.withoutStandbys) }
+}

@@ -1,0 +1,67 @@
+import MeshLab
+
+/// A machine's copy of the given rAthena tree.
+struct GameTree {
+  enum Sources {
+    /// Only the programs are needed.
+    case none
+    /// A copy, in which `setup` builds the extension.
+    case copied
+    /// The result of an earlier `setup --extension`.
+    case built(BuildCache)
+  }
+
+  private static let scriptPath: String = "npc/added.txt"
+
+  let root: String
+
+  init(copying tree: String, sources: Sources, to root: String) throws {
+    self.root = root
+    try Files.makeFolder(root + "/log")
+    let parts = Files.names(in: tree).filter { !$0.hasPrefix(".") && !(BuildCache.sources + ["log", "doc"]).contains($0) }
+    try copy(parts, from: tree)
+    switch sources {
+    case .none: break
+    case .copied: try copy(BuildCache.sources, from: tree)
+    case .built(let cache):
+      try copy(["map-server"], from: cache.folder)
+      try Command.demand(["ln", "-s"] + BuildCache.sources.map { "\(cache.folder)/\($0)" } + [root], folder: root)
+    }
+  }
+
+  private func copy(_ names: [String], from tree: String) throws {
+    try Command.demand(["cp", "-RH", "--preserve=mode,timestamps"] + names.map { "\(tree)/\($0)" } + [root], folder: root)
+  }
+
+  /// Only servers that start later read the change.
+  func append(_ text: String, to path: String) throws { try Files.append(text, to: "\(root)/\(path)") }
+  func replace(_ path: String, with text: String) throws { try Files.replace("\(root)/\(path)", with: text) }
+  func text(of path: String) -> String { Files.text("\(root)/\(path)") }
+
+  /// Adds what scenes need, through the files that an operator would use.
+  func add(_ contents: [SceneContent]) throws {
+    try replaceAddedScript(with: SceneContent.script(of: contents))
+    try append("\nnpc: \(GameTree.scriptPath)\n", to: "conf/import/map_conf.txt")
+    try addEntries(contents.flatMap(\.items), to: "db/import/item_db.yml")
+    try addEntries(contents.flatMap(\.monsters), to: "db/import/mob_db.yml")
+    for content in contents {
+      for (path, entries) in content.entries { try addEntries(entries, to: path) }
+      for (path, text) in content.files { try append(text, to: path) }
+    }
+  }
+
+  func replaceAddedScript(with text: String) throws { try replace(GameTree.scriptPath, with: text + "\n") }
+
+  /// Puts the entries at the start of the body, because a footer may follow it.
+  private func addEntries(_ entries: [String], to path: String) throws {
+    guard !entries.isEmpty else { return }
+    let added = Array(("\n" + entries.map { "  - \($0)\n" }.joined()).utf8)
+    var bytes = Files.bytes("\(root)/\(path)")
+    if let body = bytes.firstRange(of: "\nBody:".utf8) {
+      bytes.insert(contentsOf: added, at: body.upperBound)
+    } else {
+      bytes += Array("\nBody:".utf8) + added
+    }
+    try Files.replace("\(root)/\(path)", with: bytes)
+  }
+}

@@ -1,0 +1,78 @@
+import Control
+import Glibc
+import MeshLab
+
+/// A machine on which the mesh's tarball is unpacked.
+final class Host {
+  let machine: Machine
+  let trustClass: Int
+  /// The folder from which the operator runs commands.
+  let directory: String
+  private let loop: GameLoop
+
+  init(on machine: Machine, trustClass: Int, release: String, loop: GameLoop) throws {
+    (self.machine, self.trustClass, self.loop) = (machine, trustClass, loop)
+    directory = machine.folder + "/athena-mesh"
+    try Command.demand(["cp", "-a", release, directory], folder: machine.folder)
+  }
+
+  var name: String { machine.name }
+  var nodeFolder: String { directory + "/mesh" }
+  var nodeLog: String { nodeFolder + "/node.log" }
+  var node: pid_t? { machine.processes(named: "mesh-node").first }
+
+  /// The output files of all map-servers that have run here.
+  var consoles: [String] {
+    Files.names(in: nodeFolder + "/data/map-servers").map { "\(nodeFolder)/data/map-servers/\($0)/output" }
+  }
+
+  /// A serving map-server or a standby.
+  func mapServer(of shard: String) -> pid_t? {
+    machine.processes(named: "map-server", with: "/map-servers/\(shard)/").first
+  }
+
+  /// Runs `mesh-ctl` while the clients play on. The machine's `commands.log` keeps the output.
+  func run(_ arguments: [String]) throws -> Command.Output {
+    // `setup` may have to compile the whole map-server.
+    let result = try Command.run(
+      machine.command([directory + "/bin/mesh-ctl"] + arguments, in: directory), folder: machine.folder, within: 3_600
+    ) { try loop.run(for: 0) }
+    try Files.append(
+      "$ mesh-ctl \(arguments.joined(separator: " "))\n\(result.errors)\(result.output)[\(result.status)]\n",
+      to: machine.folder + "/commands.log")
+    return result
+  }
+
+  /// The same, and throws if the command fails.
+  @discardableResult
+  func control(_ arguments: [String]) throws -> String {
+    try run(arguments).demand("mesh-ctl \(arguments[0]) at \(name)")
+  }
+
+  func control<Answer: Decodable>(json arguments: [String]) throws -> Answer {
+    let output = try control(arguments + ["--json"])
+    guard let answer = JSONLine.decode(Answer.self, from: output.utf8) else {
+      throw LabError("unexpected output of mesh-ctl \(arguments[0]): \(output.prefix(300))")
+    }
+    return answer
+  }
+
+  /// Asks the control socket.
+  func ask<Answer: Reply>(_ request: ControlRequest) throws -> Answer {
+    try ControlClient(socket: nodeFolder + "/data/control.sock", timeout: .seconds(20)).ask(request)
+  }
+
+  /// As the operator's unit does at boot.
+  func startNode() throws {
+    try machine.launch([directory + "/bin/mesh-node"], in: directory, log: nodeLog)
+    try loop.wait(for: "the node of \(name)", upTo: 120, every: 0.2) { (try? ask(.status) as StatusReply) != nil }
+  }
+
+  /// Stops the nodes at the same time, as a shutdown does.
+  static func stopNodes(of hosts: [Host]) throws {
+    for node in hosts.compactMap(\.node) { kill(node, SIGTERM) }
+    for host in hosts {
+      try host.loop.wait(for: "the end of the node of \(host.name)", upTo: 120, every: 0.2) { host.node == nil }
+    }
+  }
+}

@@ -1,0 +1,70 @@
+import Glibc
+import MeshLab
+
+/// One computer of a game: a network namespace and a folder.
+final class Machine {
+  let name: String
+  let folder: String
+  let namespace: LabNamespace
+  /// The machine's line to a simulated internet; `nil` on a switch.
+  let site: LabSite?
+  private let ownAddress: String
+
+  init(name: String, folder: String, namespace: LabNamespace, address: String, site: LabSite?) throws {
+    (self.name, self.folder, self.namespace, ownAddress, self.site) = (name, folder, namespace, address, site)
+    try Files.makeFolder(folder)
+  }
+
+  /// At which others reach the machine.
+  var address: String { site?.address ?? ownAddress }
+
+  /// The words that run a command on this machine, in `directory`.
+  func command(_ words: [String], in directory: String) -> [String] {
+    ["nsenter", "--net=/run/netns/\(namespace.name)", "env", "-C", directory] + words
+  }
+
+  /// Starts a server that nobody waits for, as an init system does.
+  func launch(_ words: [String], in directory: String, log: String) throws {
+    let script = #"log=$1; shift; exec setsid --fork "$@" >>"$log" 2>&1"#
+    try Command.demand(command(["sh", "-c", script, "sh", log] + words, in: directory), folder: folder)
+  }
+
+  /// Runs `body` with the calling thread in this machine's namespace.
+  func visit<Value>(_ body: () throws -> Value) throws -> Value {
+    let visit = try LabVisit(namespace)
+    defer { visit.end() }
+    return try body()
+  }
+
+  /// - Parameter words: a part of the command line.
+  func processes(named program: String? = nil, with words: String = "") -> [pid_t] {
+    let own = Files.status("/run/netns/\(namespace.name)")?.st_ino
+    return Files.names(in: "/proc").compactMap { pid_t($0) }.filter { process in
+      process != getpid() && Files.status("/proc/\(process)/ns/net")?.st_ino == own
+        && (program.map { Files.text("/proc/\(process)/comm") == $0 + "\n" } ?? true)
+        && (words.isEmpty || Files.text("/proc/\(process)/cmdline").contains(words))
+    }
+  }
+
+  /// Packets vanish without an answer.
+  func cut() throws { if let site { site.cut() } else { try setPort(["nomaster"]) } }
+  func reconnect() throws { if let site { site.reconnect() } else { try setPort(["master", GameNetwork.switchName]) } }
+
+  /// No peer sees a connection close. Data that the kernel has not written yet is kept.
+  func powerOff() throws {
+    try cut()
+    let isOff = LabClock.wait(upTo: 30) {
+      let running = processes()
+      for process in running { kill(process, SIGKILL) }
+      return running.isEmpty
+    }
+    guard isOff else { throw LabError("processes of \(name) do not end") }
+    // Otherwise the kernel would finish the closed connections once the line is back.
+    _ = try Command.run(command(["ss", "--kill", "--tcp", "state", "all"], in: folder), folder: folder)
+  }
+
+  /// Detaches the cable at the switch, so that the machine keeps its address and routes.
+  private func setPort(_ words: [String]) throws {
+    try Command.demand(["ip", "link", "set", GameNetwork.port(of: name)] + words, folder: folder)
+  }
+}

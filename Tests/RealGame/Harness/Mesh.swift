@@ -1,0 +1,187 @@
+import Control
+import Glibc
+import MeshLab
+import WorldData
+
+/// The mesh under test. It is made and steered only with the operator's commands.
+///
+/// On the thread of its `GameLoop`, clients play on during every wait.
+final class Mesh {
+  /// Seconds for map-servers to load on a busy machine.
+  static let loadingLimit: Double = 600
+
+  /// Home's tree, database, login-server and char-server.
+  let rathena: Rathena
+  /// Home is first.
+  private(set) var hosts: [Host]
+  private let plan: GamePlan
+  private let release: String
+  private let loop: GameLoop
+
+  init(_ rathena: Rathena, plan: GamePlan, release: String, loop: GameLoop) throws {
+    (self.rathena, self.plan, self.release, self.loop) = (rathena, plan, release, loop)
+    hosts = [try Host(on: rathena.machine, trustClass: 0, release: release, loop: loop)]
+    try Files.append("a passphrase for an hour\n", to: passphraseFile)
+  }
+
+  var home: Host { hosts[0] }
+  private var passphraseFile: String { home.machine.folder + "/passphrase" }
+  private var passphrase: [String] { ["--passphrase-file", passphraseFile] }
+  private var settings: [String] { plan.settings.flatMap { ["--set", $0] } }
+
+  // MARK: The operator's commands
+
+  func setUp() throws {
+    var shards: [String] = []
+    if let rules = plan.shards {
+      try Files.replace(home.directory + "/shards.txt", with: rules)
+      shards = ["--shards", home.directory + "/shards.txt"]
+    }
+    try home.control(["setup", rathena.tree.root, "--extension", "--yes"] + shards + passphrase + settings)
+  }
+
+  @discardableResult
+  func join(_ machine: Machine, trustClass: Int) throws -> Host {
+    let host = try Host(on: machine, trustClass: trustClass, release: release, loop: loop)
+    let terms = trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(3_000_000 + hosts.count)"]
+    let invitation: InviteReply = try home.control(json: ["invite"] + terms + passphrase)
+    hosts.append(host)
+    try host.control(["join", invitation.token, "--name", host.name, "--yes"] + settings)
+    return host
+  }
+
+  /// Returns how the command ended, because some deploys must fail.
+  func deploy(_ options: [String] = []) throws -> Command.Output {
+    try home.run(["deploy", "--yes"] + options + passphrase)
+  }
+
+  /// Runs a command that only the steward accepts.
+  private func order(_ arguments: [String]) throws {
+    var refusal = ""
+    try loop.wait(for: "a host that accepts `\(arguments.joined(separator: " "))`: \(refusal)", upTo: 120, every: 1) {
+      try hosts.contains { host in
+        guard host.node != nil else { return false }
+        let result = try host.run(arguments + ["--no-input"])
+        refusal = result.errors
+        return result.status == 0
+      }
+    }
+  }
+
+  /// Returns once the host serves the shard.
+  func pin(_ shard: String, to host: Host) throws {
+    try order(["pin", shard, host.name, "--yes"])
+    try wait(for: "\(shard) to move to \(host.name)") { serving(shard) === host }
+  }
+
+  func unpin(_ shard: String) throws { try order(["unpin", shard]) }
+
+  /// Leaves no pin, so the shard does not return after a later failover.
+  func move(_ shard: String, to host: Host) throws {
+    guard serving(shard) !== host else { return }
+    try pin(shard, to: host)
+    try unpin(shard)
+  }
+
+  /// Moves the shard to the host of its standby.
+  func move(_ shard: String) throws {
+    guard let next = standby(shard) else { throw LabError("\(shard) has no standby") }
+    try move(shard, to: next)
+  }
+
+  /// With `waits`, returns once the host may be stopped.
+  func drain(_ host: Host, waits: Bool) throws {
+    try host.control(["drain", "--yes", "--no-input"] + (waits ? ["--for", "\(Int(Mesh.loadingLimit))s"] : ["--detach"]))
+  }
+
+  func undrain(_ host: Host) throws { try host.control(["undrain"]) }
+
+  // MARK: Faults
+
+  func killMapServer(of shard: String) throws { kill(try mapServer(of: shard), SIGKILL) }
+
+  /// Starts what an operator starts at boot, after `Machine.powerOff`.
+  func boot(_ host: Host) throws {
+    try host.machine.reconnect()
+    if host === home {
+      try rathena.startDatabase()
+      try rathena.start([.login, .char])
+    }
+    try host.startNode()
+  }
+
+  /// Stops the shard's map-server and its standby while `body` runs.
+  func whileFrozen<Value>(_ shard: String, _ body: () throws -> Value) throws -> Value {
+    let processes = hosts.compactMap { $0.mapServer(of: shard) }
+    for process in processes { kill(process, SIGSTOP) }
+    defer { for process in processes { kill(process, SIGCONT) } }
+    return try body()
+  }
+
+  // MARK: Looking
+
+  /// The newest world that the operator has signed.
+  func world() throws -> World {
+    let files = Files.names(in: home.nodeFolder).filter { $0.hasSuffix(".world") }
+    let worlds = try files.map { try WorldBundle(Files.bytes("\(home.nodeFolder)/\($0)")).document.world }
+    guard let newest = worlds.max(by: { $0.version < $1.version }) else { throw LabError("home has no world") }
+    return newest
+  }
+
+  func shards() throws -> [MapsReply.Shard] { (try home.ask(.shards(.maps)) as MapsReply).shards }
+
+  func shard(of map: String) throws -> String {
+    guard let shard = try shards().first(where: { $0.maps.contains(map) }) else { throw LabError("no shard has \(map)") }
+    return shard.name
+  }
+
+  /// Empty while home is away.
+  var servers: [BridgeReply.MapServer] { (try? home.ask(.bridge(.status)) as BridgeReply)?.servers ?? [] }
+
+  func serving(_ shard: String) -> Host? { host(of: shard, in: .serving) }
+  func standby(_ shard: String) -> Host? { host(of: shard, in: .standby) }
+
+  private func host(of shard: String, in state: BridgeReply.MapServer.State) -> Host? {
+    let name = servers.first { $0.shard == shard && $0.state == state }?.host.name
+    return hosts.first { $0.name == name }
+  }
+
+  /// The process that serves the shard.
+  func mapServer(of shard: String) throws -> pid_t {
+    guard let process = serving(shard)?.mapServer(of: shard) else { throw LabError("\(shard) has no map-server") }
+    return process
+  }
+
+  func players() throws -> [PlayerReport] { (try home.ask(.bridge(.players(on: nil, after: 0))) as PlayersReply).players }
+  func playerCount(atDoorOf host: Host) throws -> Int { try players().count { $0.door?.name == host.name } }
+
+  // MARK: Waiting
+
+  /// Waits until every shard has its replicas, a map-server and a standby, and no other map-server is loading.
+  func settle() throws { try wait(for: "a settled mesh") { unready().isEmpty } }
+
+  func wait(for what: String, until isDone: () throws -> Bool) throws {
+    try loop.wait(
+      for: "\(what) (\(unready().joined(separator: "; ")))", upTo: Mesh.loadingLimit, every: 0.5, until: isDone)
+  }
+
+  private func unready() -> [String] {
+    guard let shards = try? shards(), !shards.isEmpty else { return ["home has no world"] }
+    let (servers, running) = (servers, hosts.filter { $0.node != nil })
+    var lines = servers.filter { $0.state != .serving && $0.state != .standby }.map {
+      "\($0.shard) at \($0.host.shown) is \($0.state)" + ($0.why.map { ": \($0)" } ?? "")
+    }
+    for state in [BridgeReply.MapServer.State.serving] + (running.count > 1 && plan.hasStandbys ? [.standby] : []) {
+      let found = servers.filter { $0.state == state }.map(\.shard)
+      lines += shards.filter { !found.contains($0.name) }.map { "\($0.name) has no \(state) map-server" }
+    }
+    guard lines.isEmpty else { return lines }
+    // Only an owner knows which replicas are current.
+    let complete = running.flatMap { host in
+      ((try? host.ask(.shards(.maps)) as MapsReply)?.shards ?? []).filter {
+        $0.owner?.name == host.name && $0.state == .acting && $0.copies.count >= min(running.count, $0.wanted)
+      }.map(\.name)
+    }
+    return shards.filter { !complete.contains($0.name) }.map { "\($0.name) lacks replicas" }
+  }
+}

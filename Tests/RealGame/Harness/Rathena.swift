@@ -1,0 +1,98 @@
+import Glibc
+import MeshLab
+
+/// An rAthena as an operator has it before the mesh: a tree, a database and servers on one machine.
+final class Rathena {
+  enum Server: String, CaseIterable {
+    case login = "login-server"
+    case char = "char-server"
+    case map = "map-server"
+
+    fileprivate var readyLine: String { self == .map ? "Map Server is now online" : "is ready" }
+  }
+
+  static let password: String = "secret"
+  static let (loginPort, charPort, mapPort): (UInt16, UInt16, UInt16) = (6_900, 6_121, 5_121)
+  private static let databaseName: String = "ragnarok"
+  /// The last one is for an operator's own tables.
+  private static let schemaFiles: [String] = ["main", "logs", "web", "roulette_default_data", "real-game"]
+
+  let machine: Machine
+  let tree: GameTree
+  private let database: LabDatabase
+  private let loop: GameLoop
+
+  init(_ tree: GameTree, on machine: Machine, loop: GameLoop) throws {
+    (self.tree, self.machine, self.loop) = (tree, machine, loop)
+    try Files.makeFolder(machine.folder + "/database")
+    database = try machine.visit { try LabDatabase(folder: machine.folder + "/database") }
+    try query("CREATE DATABASE \(Rathena.databaseName)", in: "mysql")
+    for path in Rathena.schemaFiles.map({ "\(tree.root)/sql-files/\($0).sql" }) where Files.exists(path) {
+      try query("source \(path)")
+    }
+    try query("UPDATE login SET userid = 's1', user_pass = 'p1' WHERE sex = 'S'")
+    try configure()
+  }
+
+  /// Replaces the tree's addresses and passwords, and what the scripted client cannot do.
+  private func configure() throws {
+    func set(_ file: String, _ lines: [String]) throws {
+      try tree.append("\n" + lines.map { $0 + "\n" }.joined(), to: "conf/import/\(file)_conf.txt")
+    }
+    try set(
+      "inter",
+      ["login_server", "ipban_db", "char_server", "map_server", "web_server", "log_db"].flatMap { part in
+        [
+          "\(part)_ip: 127.0.0.1", "\(part)_port: \(database.port)", "\(part)_id: \(LabDatabase.user)",
+          "\(part)_pw: \(LabDatabase.password)", "\(part)_db: \(Rathena.databaseName)",
+        ]
+      })
+    let (login, char) = ("login_port: \(Rathena.loginPort)", "char_port: \(Rathena.charPort)")
+    let account = ["console_silent: 0", "userid: s1", "passwd: p1"]
+    try set("login", ["console_silent: 0", login, "use_MD5_passwords: no", "client_hash_check: off"])
+    try set("char", account + [login, char, "login_ip: 127.0.0.1", "char_ip: \(machine.address)", "pincode_enabled: no"])
+    try set("map", account + [char, "char_ip: 127.0.0.1", "map_ip: \(machine.address)", "map_port: \(Rathena.mapPort)"])
+  }
+
+  /// Where `setup` also sends a server's output.
+  func log(of server: Server) -> String { "\(tree.root)/log/\(server.rawValue).log" }
+
+  /// A map-server of the mesh does not count.
+  func process(of server: Server) -> pid_t? {
+    let meshed = machine.processes(named: server.rawValue, with: "/map-servers/")
+    return machine.processes(named: server.rawValue).first { !meshed.contains($0) }
+  }
+
+  func start(_ servers: [Server] = Server.allCases) throws {
+    for server in servers {
+      let known = Int(Files.status(log(of: server))?.st_size ?? 0)
+      func news() -> String { String(decoding: Files.bytes(log(of: server), from: known), as: UTF8.self) }
+      try machine.launch(["./" + server.rawValue], in: tree.root, log: log(of: server))
+      try loop.wait(for: "the \(server.rawValue) of \(machine.name)", upTo: Mesh.loadingLimit, every: 0.5) {
+        if Files.bytes(log(of: server), from: known).contains(server.readyLine.utf8) { return true }
+        guard known == Files.status(log(of: server))?.st_size ?? 0 || process(of: server) != nil else {
+          throw LabError("the \(server.rawValue) of \(machine.name) does not start: \(news().suffix(600))")
+        }
+        return false
+      }
+    }
+  }
+
+  func stop(_ server: Server) throws {
+    if let process = process(of: server) { kill(process, SIGTERM) }
+    try loop.wait(for: "the end of the \(server.rawValue)", upTo: 120, every: 0.2) { process(of: server) == nil }
+  }
+
+  /// After the machine's power was off.
+  func startDatabase() throws { try machine.visit { try database.start() } }
+
+  /// Each row is one line, with tabs between its columns. Any thread may call this.
+  @discardableResult
+  func query(_ statements: String, in name: String = Rathena.databaseName) throws -> [Substring] {
+    let words = [
+      "mariadb", "--no-defaults", "--batch", "--skip-column-names", "--socket=\(database.folder)/socket",
+      "--user=\(LabDatabase.user)", "--password=\(LabDatabase.password)", "--database=\(name)", "--execute=\(statements)",
+    ]
+    return try Command.run(words, folder: machine.folder).demand(String(statements.prefix(200))).split(separator: "\n")
+  }
+}

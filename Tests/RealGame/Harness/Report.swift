@@ -1,0 +1,47 @@
+import Glibc
+import MeshLab
+
+/// Prints one line for each test of a suite, and applies the list of expected failures.
+final class Report {
+  private static let start: Double = LabClock.now
+
+  let suite: String
+  private(set) var hasFailed: Bool = false
+
+  init(suite: String) {
+    self.suite = suite
+    _ = Report.start
+  }
+
+  /// Progress and figures, with the suite's time.
+  static func note(_ text: String) { write("\(Int(LabClock.now - start)) s: \(text)") }
+
+  /// Unbuffered, because the runner follows the output.
+  static func write(_ line: String) {
+    let bytes = Array((line + "\n").utf8)
+    _ = bytes.withUnsafeBytes { Glibc.write(STDOUT_FILENO, $0.baseAddress, $0.count) }
+  }
+
+  func record(_ name: String, problems: [String]) {
+    let expected = ExpectedFailure.all.first { $0.test == "\(suite)/\(name)" }
+    switch (expected, problems.isEmpty) {
+    case (nil, true): write("passed", name, nil)
+    case (.some, true): fail(name, "it passes now; remove it from ExpectedFailure.all")
+    case (let expected?, false) where problems.allSatisfy(expected.explains):
+      write("expected", name, expected.cause)
+    default: fail(name, problems.joined(separator: "; "))
+    }
+  }
+
+  func skip(_ name: String, because reason: String) { write("skipped", name, reason) }
+
+  private func fail(_ name: String, _ cause: String) {
+    hasFailed = true
+    write("failed", name, cause)
+  }
+
+  private func write(_ result: String, _ name: String, _ detail: String?) {
+    let text = detail.map { ": " + String($0.map { $0.isNewline || $0 == "\u{1b}" ? " " : $0 }) } ?? ""
+    Report.write("\(result): \(suite)/\(name)\(text)")
+  }
+}

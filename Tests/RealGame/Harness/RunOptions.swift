@@ -1,0 +1,36 @@
+import ArgumentParser
+
+/// What the runner and each suite's process are told.
+struct RunOptions: ParsableArguments {
+  @Option(help: "The folder into which the mesh's tarball was unpacked.") var release: String
+  @Option(help: "A built rAthena tree. Nothing in it changes.") var tree: String
+  @Option(help: "A folder for the tree's build with the extension, which later runs reuse.") var cache: String
+  @Flag(name: .customLong("full"), help: "Add the long runs.") var isFull: Bool = false
+  @Option(help: "Decides samples and random play.") var seed: UInt64 = 1
+  @Option(
+    parsing: .upToNextOption,
+    help: ArgumentHelp("Only these suites, or tests that start like this, such as shards/calls.", valueName: "name"))
+  var only: [String] = []
+  @Flag(help: "Keep the machines' folders after a suite has passed too.") var keep: Bool = false
+
+  func validate() throws {
+    for path in [release, tree, cache] where !path.hasPrefix("/") {
+      throw ValidationError("\(path) is not an absolute path")
+    }
+    for path in [release + "/bin/mesh-ctl"] + Rathena.Server.allCases.map({ "\(tree)/\($0.rawValue)" })
+    where !Files.exists(path) {
+      throw ValidationError("\(path) is missing")
+    }
+    for name in only where !Suite.all.contains(where: { $0.name == name.prefix { $0 != "/" } }) {
+      throw ValidationError("\(name) is in none of the suites \(Suite.all.map(\.name).joined(separator: ", "))")
+    }
+  }
+
+  /// - Parameter name: of a test with its suite, or the start of such names.
+  func wants(_ name: String) -> Bool { only.isEmpty || only.contains { name.hasPrefix($0) || $0.hasPrefix(name) } }
+
+  var arguments: [String] {
+    ["--release", release, "--tree", tree, "--cache", cache, "--seed", "\(seed)"] + (isFull ? ["--full"] : [])
+      + (keep ? ["--keep"] : []) + (only.isEmpty ? [] : ["--only"] + only)
+  }
+}

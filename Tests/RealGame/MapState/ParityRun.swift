@@ -1,0 +1,128 @@
+import MeshLab
+
+/// Plays scenes in lockstep on a single map-server and on the mesh, so that the same time passes on both.
+final class ParityRun {
+  /// A scene on both servers, the single map-server's first.
+  private struct Pair {
+    let name: String
+    let scenes: [any ParityScene]
+    /// Why its rows cannot be observed.
+    var failure: (single: String?, mesh: String?) = (nil, nil)
+  }
+
+  /// In the order of their rows. Ground items come first, because they expire.
+  static var allScenes: [any ParityScene.Type] {
+    [
+      ItemScene.self, PlayerScene.self, SessionScene.self, MonsterScene.self, ScriptScene.self, ShopScene.self,
+      WarScene.self, TowerScene.self, WorldScene.self,
+    ]
+  }
+
+  /// Seconds between the last change and a disturbance, except for `ParityScene.interrupt`.
+  private static let quietTime: Double = 2
+  /// Seconds until a step or a row without an answer fails.
+  private static let patience: Double = 20
+
+  private let game: Game
+  private let mesh: Disturber
+  private let stages: [Stage]
+  private let loop: GameLoop
+  private let editedScript: String
+  private var pairs: [Pair]
+
+  /// Those of `allScenes` that have rows for these disturbances.
+  static func scenes(for disturbances: Set<Disturbance>) -> [any ParityScene.Type] {
+    allScenes.filter { !$0.disturbances.isDisjoint(with: disturbances) }
+  }
+
+  static func play(_ scenes: [any ParityScene.Type], through disturbances: Set<Disturbance>, in game: Game) throws {
+    let wanted = Disturbance.allCases.filter { disturbances.contains($0) && game.wants($0.rawValue + ".") }
+    guard !wanted.isEmpty else { return }
+    defer {
+      game.loop.patience = GameLoop.patience
+      for stage in game.stages { stage.dismissAll() }
+    }
+    let run = try ParityRun(scenes, in: game) { scene in wanted.contains { game.wants("\($0.rawValue).\(scene).") } }
+    for disturbance in wanted { try run.play(disturbance) }
+  }
+
+  private init(_ scenes: [any ParityScene.Type], in game: Game, isWanted: (String) -> Bool) throws {
+    (self.game, mesh, stages, loop) = (game, Disturber(game.mesh), game.stages, game.loop)
+    pairs = scenes.filter { isWanted($0.name) }.map { Pair(name: $0.name, scenes: game.stages.map($0.init)) }
+    editedScript = SceneContent.script(
+      of: [WorldScene.editedContent, .common] + scenes.filter { $0 != WorldScene.self }.map { $0.content })
+    try mesh.settle()
+    step("setting up") { try $0.setUp() }
+    loop.patience = ParityRun.patience
+  }
+
+  private func play(_ disturbance: Disturbance) throws {
+    try mesh.settle()
+    for stage in stages {
+      stage.round += 1
+      stage.disturbance = disturbance
+      try stage.reconnect()
+    }
+    let movesPlayers = Disturbance.ofDoors.contains(disturbance)
+    if movesPlayers { try stages[1].awaitAnswers() }
+    // A scene whose preparation fails gets another chance in the next round.
+    let failures = pairs.map(\.failure)
+    defer { for index in pairs.indices { pairs[index].failure = failures[index] } }
+    step("preparing") { try $0.prepare() }
+    // On an overloaded machine, a host may have lost its copy or its standby meanwhile.
+    try mesh.settle()
+    let disturb = try mesh.plan(disturbance, editedScript: editedScript)
+    if movesPlayers { try stages[1].awaitAnswers() }
+    for observe in try begin(disturbance, disturb) { observe().record(in: game) }
+  }
+
+  /// Takes the earlier readings, disturbs the mesh and waits for its players. Returns the observations to complete.
+  private func begin(_ disturbance: Disturbance, _ disturb: () throws -> Void) throws
+    -> [() -> ParityResult]
+  {
+    step("starting timers") { try $0.startTimers() }
+    try loop.run(for: ParityRun.quietTime)
+    let observations = pairs.flatMap { begin($0, disturbance) }
+    step(disturbance.rawValue) { try $0.interrupt() }
+    let players = stages[1].players
+    let (loads, start) = (players.map(\.loads), LabClock.now)
+    try disturb()
+    if disturbance == .restart { try stages[1].reconnect() }
+    try loop.wait(for: "the players' return", upTo: Mesh.loadingLimit) {
+      zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
+    }
+    for stage in stages { stage.resumedAt = LabClock.now }
+    Report.note("the players are back after \((LabClock.now - start).shown) s")
+    try loop.run(for: 0.5)
+    return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
+  }
+
+  private func begin(_ pair: Pair, _ disturbance: Disturbance)
+    -> [(waits: Bool, observe: () -> ParityResult)]
+  {
+    zip(pair.scenes[0].rows, pair.scenes[1].rows).compactMap { row, meshRow in
+      let name = "\(disturbance.rawValue).\(pair.name).\(row.name)"
+      guard row.disturbances.contains(disturbance), game.wants(name) else { return nil }
+      let single = pair.failure.single.map { reason in { .failure(reason) } } ?? row.begin(isReference: true)
+      let meshed = pair.failure.mesh.map { reason in { .failure(reason) } } ?? meshRow.begin(isReference: false)
+      return (
+        row.waits, { ParityResult(name: name, title: row.title, single: single(), mesh: meshed()) }
+      )
+    }
+  }
+
+  /// Runs a step of every scene on both servers. A failure is reported in that scene's rows.
+  private func step(_ title: String, _ action: (any ParityScene) throws -> Void) {
+    Report.note("\(title) ...")
+    for index in pairs.indices {
+      func attempt(_ side: Int) -> String? {
+        do { try action(pairs[index].scenes[side]) } catch {
+          Report.note("\(pairs[index].name) on the \(side == 0 ? "single map-server" : "mesh"): \(error)")
+          return "\(title): \(error)"
+        }
+        return nil
+      }
+      pairs[index].failure = (pairs[index].failure.single ?? attempt(0), pairs[index].failure.mesh ?? attempt(1))
+    }
+  }
+}

@@ -1,0 +1,29 @@
+/// Players and game state that some rows observe. Each scene exists twice: on the single map-server and on the mesh.
+///
+/// The steps run in the order below, `setUp` once and the others before each disturbance. Initialisers must not play.
+protocol ParityScene: AnyObject {
+  /// The prefix of its rows' names.
+  static var name: String { get }
+  static var content: SceneContent { get }
+  static var disturbances: Set<Disturbance> { get }
+
+  init(_ stage: Stage)
+  var rows: [ParityRow] { get }
+
+  /// Creates state that must survive all disturbances in turn.
+  func setUp() throws
+  /// Changes state, so that a stale copy would show.
+  func prepare() throws
+  /// Starts what lasts less than a minute. It must be quick.
+  func startTimers() throws
+  /// Acts in the last moment before the disturbance.
+  func interrupt() throws
+}
+
+extension ParityScene {
+  static var disturbances: Set<Disturbance> { Disturbance.ofShards }
+  func setUp() throws {}
+  func prepare() throws {}
+  func startTimers() throws {}
+  func interrupt() throws {}
+}

@@ -1,0 +1,67 @@
+import Glibc
+import MeshLab
+
+/// Edits, refusals and rollbacks of `mesh-ctl deploy`, with a player in each of three towns.
+struct DeployTests {
+  private static let path: String = "npc/criers.txt"
+  static let content: SceneContent = SceneContent(files: [
+    path: script(0), "conf/import/map_conf.txt": "\nnpc: \(path)\n",
+  ])
+
+  private let game: Game
+  private let players: [GameClient]
+  private var mesh: Mesh { game.mesh }
+
+  init?(_ game: Game) throws {
+    guard game.wants("deploy.") else { return nil }
+    self.game = game
+    players = try game.meshed.newPlayers([.prontera, .geffen, .payon].map { .init(place: $0) })
+  }
+
+  private static func script(_ edition: Int) -> String {
+    ShardLayout.townNames.map {
+      "\($0),150,100,4\tscript\tCrier#\($0)\t100,{\n\tend;\nOnInit:\n\tmapannounce \"\($0)\", \"edition \(edition). \", 0;\n\tend;\n}\n"
+    }.joined()
+  }
+
+  func play() throws {
+    defer { game.meshed.dismissAll() }
+    var live = 0
+    for (edition, options) in [(1, []), (2, ["--no-trial"])] {
+      game.test(options.isEmpty ? "deploy.edit" : "deploy.no-trial") {
+        try mesh.rathena.tree.replace(DeployTests.path, with: DeployTests.script(edition))
+        try expectReload(of: edition, by: options)
+        live = edition
+      }
+    }
+    game.test("deploy.broken") {
+      try mesh.rathena.tree.append("prontera,1,1,4\tscript\tBroken\t100,{\n\tno_such_command(;\n}\n", to: DeployTests.path)
+      let result = try mesh.deploy()
+      _ = try mesh.deploy(["--discard"]).demand("mesh-ctl deploy --discard")
+      guard result.status != 0, result.errors.contains(DeployTests.path) else {
+        throw LabError("the deploy has not named the broken script: \(result.errors)")
+      }
+      guard mesh.rathena.tree.text(of: DeployTests.path) == DeployTests.script(live) else {
+        throw LabError("`deploy --discard` has not restored the script")
+      }
+    }
+    game.test("deploy.rollback") {
+      try mesh.rathena.tree.replace(DeployTests.path, with: DeployTests.script(3))
+      try expectReload(of: 3, by: ["--no-trial"])
+      try expectReload(of: live, by: ["--rollback"])
+    }
+  }
+
+  /// Every player must hear the edition, from the map-server that was serving before.
+  private func expectReload(of edition: Int, by options: [String]) throws {
+    func servers() throws -> [pid_t] { try players.map { try mesh.mapServer(of: mesh.shard(of: $0.map)) } }
+    let before = try servers()
+    for player in players { player.discardInbox() }
+    let start = LabClock.now
+    _ = try mesh.deploy(options).demand("mesh-ctl deploy")
+    for player in players { try player.hear("edition \(edition).") }
+    let heard = players.compactMap { $0.view.announcements["edition \(edition). "] }.max() ?? start
+    Figure.note([Figure(what: "`deploy \(options.joined())` until three towns have the edit", measured: heard - start, unit: "s")])
+    guard try servers() == before else { throw LabError("a serving map-server was replaced") }
+  }
+}

@@ -1,0 +1,59 @@
+import ArgumentParser
+import Glibc
+import MeshLab
+
+@main
+struct RealGameCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "mesh-real-game", abstract: "Play on a mesh and on a single map-server of a real rAthena, and compare.",
+    discussion: "`bootstrap/test --rathena DIR` runs this. It needs root for namespaces, and about 6 GB of memory for each job.",
+    subcommands: [RunCommand.self, SuiteCommand.self], defaultSubcommand: RunCommand.self)
+}
+
+struct RunCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(commandName: "run", abstract: "Run the suites.")
+
+  @OptionGroup var options: RunOptions
+  @Option(help: "Suites that run at the same time.") var jobs: Int = 3
+  @Option(help: "The folder for each suite's output.") var logs: String
+
+  func validate() throws {
+    guard (1...32).contains(jobs) else { throw ValidationError("--jobs is a number from 1 to 32") }
+  }
+
+  func run() throws {
+    guard geteuid() == 0 else { throw LabError("only root can make the namespaces of the real-game stage") }
+    guard try Runner(options, jobs: jobs, logs: logs).run() else { throw ExitCode.failure }
+  }
+}
+
+/// One suite, in the namespaces that `Runner` has made for it.
+struct SuiteCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(commandName: "suite", shouldDisplay: false)
+
+  @Argument var name: String
+  @Option var folder: String
+  @Flag(help: "Let `setup` build the extension.") var builds: Bool = false
+  @OptionGroup var options: RunOptions
+
+  func run() throws {
+    guard let suite = Suite.all.first(where: { $0.name == name }), getppid() == 1 else {
+      throw ValidationError("only `run` may start a suite")
+    }
+    let report = Report(suite: name)
+    var step = "start"
+    do {
+      let game = try Game(suite.plan(options), options: options, report: report, builds: builds, folder: folder)
+      try game.start()
+      game.record(step, problems: [])
+      step = "end"
+      try suite.play(game)
+      game.record(step, problems: [])
+    } catch {
+      report.record(step, problems: ["\(error)"])
+    }
+    Report.note("done")
+    // The end of the namespaces stops all servers.
+    Glibc.exit(report.hasFailed ? 1 : 0)
+  }
+}

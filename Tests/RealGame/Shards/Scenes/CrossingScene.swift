@@ -1,0 +1,122 @@
+import MeshLab
+
+/// A warp to another shard is not a login.
+final class CrossingScene: ShardScene {
+  static let name: String = "crossing"
+  static let content: SceneContent = SceneContent(
+    script: """
+      -\tscript\tParitySession\t-1,{
+      OnPCLoginEvent:
+        parity_logins++;
+        end;
+      OnPCLogoutEvent:
+        parity_logouts++;
+        end;
+      OnRing:
+        dispbottom "timer rang on " + strcharinfo(3);
+        end;
+      }
+      prontera,150,170,0\twarp\tParityPortal\t1,1,geffen,119,59
+      prontera,158,182,4\tscript\tParity Guide\t4_F_KAFRA1,{
+        .@amount = 3;
+        mes "Ready?";
+        next;
+        warp "geffen", 119, 59;
+        getitem 909, .@amount;
+        Zeny += 50;
+        end;
+      }
+      """,
+    verbs: [
+      "remember": #"@number = 41; @text$ = "it's kept"; setarray @list[2], 5, 6;"#,
+      "recall": #"return @number + ", " + @text$ + ", " + getarraysize(@list) + " up to " + @list[3];"#,
+      "timer": #"addtimer atoi(getarg(0)), "ParitySession::OnRing";"#,
+      "events": #"return parity_logins + " logins, " + parity_logouts + " logouts";"#,
+      "savepoint": #"return getsavepoint(0) + " " + getsavepoint(1) + "," + getsavepoint(2);"#,
+      "wealth": #"return countitem(909) + " items, " + Zeny + " zeny";"#,
+      "journey": """
+      .@fare = 7;
+      warp "geffen", 119, 59;
+      sleep2 700;
+      dispbottom "first stop " + strcharinfo(3) + " " + .@fare;
+      warp "payon", 179, 100;
+      sleep2 6000;
+      dispbottom "last stop " + strcharinfo(3) + " " + .@fare;
+      end;
+      """,
+    ], files: ["conf/motd.txt": "\n\(welcome)\n"])
+  static let welcome: String = "Parity welcomes you"
+
+  var rows: [ShardRow] {
+    [
+      across("variables", "`@` variables and arrays", before: { try $0.ask($1, "remember") }) {
+        try $0.ask($1, "recall")
+      },
+      across("timer", "an `addtimer` timer", before: { try $0.ask($1, "timer 1500") }) {
+        try $0.hearing("timer rang", by: $1)
+      },
+      across("savepoint", "the save point") { try $0.ask($1, "savepoint") },
+      toggle("autoloot", "@autoloot 25", then: "@autoloot", marker: "Autoloot"),
+      toggle("alootid", "@alootid +909", then: "@alootid", marker: "909"),
+      toggle("autoloottype", "@autoloottype +healing", then: "@autoloottype", marker: "autoloottype list"),
+      toggle("noask", "@noask", then: "@noask", marker: "Autorejecting"),
+      toggle("showexp", "@showexp", then: "@showexp", marker: " exp "),
+      across("events", "`OnPCLoginEvent` and `OnPCLogoutEvent` after a crossing") { try $0.ask($1, "events") },
+      across("relogin", "the same events after a real logout and login") { cast, ann in
+        try ann.reselectCharacter()
+        return try cast.ask(ann, "events")
+      },
+      across("forgotten", "a real login clears `@` variables", before: { try $0.ask($1, "remember") }) { cast, ann in
+        try ann.reselectCharacter()
+        return try cast.ask(ann, "recall")
+      },
+      across("welcome", "the welcome message") { try $0.hearing(CrossingScene.welcome, by: $1) },
+      across("channel", "membership of a channel", before: { try $1.joinChannel("#trade") }) { cast, ann in
+        let bob = try cast.player("Bob", at: .geffen, group: ShardCast.superPlayer)
+        try bob.joinChannel("#trade")
+        try cast.pause(GameClient.channelDelay)
+        bob.whisper("selling apples", to: "#trade")
+        return try cast.hearing("[Trade] ", by: ann)
+      },
+      ShardRow("bystander", "a player on the map sees another arrive, and plays on") { cast in
+        let (ann, bob) = (try cast.player("Ann", at: .prontera), try cast.player("Bob", at: .geffen))
+        try cast.stage.warp(ann, to: .geffen)
+        return try bob.see("Ann") { $0.unit(named: ann.name) }.name + ", " + cast.ask(bob, "wealth")
+      },
+      ShardRow("portal", "`@` variables after walking through a portal") { cast in
+        let ann = try cast.player("Ann", at: .init("prontera", 150, 174))
+        try cast.ask(ann, "remember")
+        return try cast.arrival(of: ann, on: "geffen") { ann.walk(x: 150, y: 170) } + ": " + cast.ask(ann, "recall")
+      },
+      ShardRow("reward", "an NPC gives a reward after `warp`") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        let guide = try ann.see("the guide") { $0.unit(named: "Parity Guide") }
+        try cast.arrive(ann, on: "geffen") { try ann.converse(with: guide.id) }
+        return try cast.ask(ann, "wealth")
+      },
+      ShardRow("journey", "a script sleeps after each of two warps") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        ann.say("@parity none journey")
+        return try "\(ann.hear("first stop ")), then \(ann.hear("last stop "))"
+      },
+    ]
+  }
+
+  /// Ann warps from Prontera over Payon to Geffen between the two steps.
+  private func across(
+    _ name: String, _ title: String, before: @escaping (ShardCast, GameClient) throws -> Void = { _, _ in },
+    after: @escaping (ShardCast, GameClient) throws -> String
+  ) -> ShardRow {
+    ShardRow(name, title) { cast in
+      let ann = try cast.player("Ann", at: .prontera, group: ShardCast.superPlayer)
+      try before(cast, ann)
+      for place in [.payon, Stage.Place.geffen] { try cast.stage.warp(ann, to: place) }
+      return try after(cast, ann)
+    }
+  }
+
+  /// The reply to the second command shows whether the first still has effect.
+  private func toggle(_ name: String, _ first: String, then second: String, marker: String) -> ShardRow {
+    across(name, "`\(first)`", before: { $1.say(first) }) { try $0.output(of: second, typedBy: $1, containing: marker) }
+  }
+}

@@ -1,0 +1,170 @@
+import Control
+import MeshLab
+
+/// Sessions and forwarded calls while a shard moves, fails or is away. The single map-server is never disturbed.
+final class OutageScene: ShardScene {
+  private static let dummy: Int = 31_951
+  /// Seconds in which a question to a shard that is away must be answered.
+  private static let answerLimit: Double = 5
+  /// Calls that must arrive before, between and after the kills.
+  private static let callsPerStep: Int = 20
+
+  static let name: String = "outage"
+  static let content: SceneContent = SceneContent(
+    script: """
+      -\tscript\tParityOutage\t-1,{
+      OnPCLoginEvent:
+        parity_entries++;
+        end;
+      OnPCLogoutEvent:
+        parity_exits++;
+        end;
+      OnRing:
+        dispbottom "timer rang";
+        end;
+      }
+      payon,181,104,4\tscript\tParitySender\t4_F_KAFRA1,{
+        end;
+      OnStart:
+        freeloop 1;
+        .running = 1;
+        while (.running) {
+          .number++;
+          monster "gef_fild07", 0, 0, "call " + .number, \(dummy), 1;
+          mapannounce "geffen", "numbered call " + .number, bc_map;
+          sleep 50;
+        }
+        end;
+      }
+      """,
+    verbs: [
+      "settle": #"@kept = 41; addtimer 600000, "ParityOutage::OnRing";"#,
+      "kept": #"addtimercount -600000, "ParityOutage::OnRing"; return @kept;"#,
+      "entries": #"return parity_entries + " logins, " + parity_exits + " logouts";"#,
+      "store": "$Parity_Away = -55;",
+      "startcalls": #"donpcevent "ParitySender::OnStart";"#,
+      "stopcalls": #"set getvariableofnpc(.running, "ParitySender"), 0;"#,
+      "doubles": """
+      for (.@i = getmapunits(BL_MOB, "gef_fild07", .@name$) - 1; .@i >= 0; .@i--) {
+        if (substr(.@name$[.@i] + "     ", 0, 4) != "call ") continue;
+        .@all++;
+        if (.@seen[atoi(delchar(delchar(delchar(delchar(.@name$[.@i], 0), 0), 0), 0))]++) .@doubles++;
+      }
+      return .@all ? .@doubles : -1;
+      """,
+      "monsters": #"return mobcount(getarg(0), "all");"#,
+    ], monsters: [SceneContent.monster(dummy)], files: ["conf/motd.txt": "\n\(welcome)\n"])
+  private static let welcome: String = "Welcome before the outage"
+
+  var rows: [ShardRow] {
+    [
+      login("move-login", "login events and the welcome message after a move") { try OutageScene.moveGeffen($0) },
+      session("move-session", "`@` variables, a timer, `@autoloot` and a channel after a move") {
+        try OutageScene.moveGeffen($0)
+      },
+      login("kill-login", "login events and the welcome message after a failover") {
+        try $0.killMapServer(of: "geffen")
+      },
+      session("kill-session", "`@` variables, a timer, `@autoloot` and a channel after a failover") {
+        try $0.killMapServer(of: "geffen")
+      },
+      ShardRow("twice", "numbered calls while the sender and then the receiver are killed", play: OutageScene.stream),
+      ShardRow("mapreg", "a `$` variable reaches the operator's table while the operator's host serves no shard") {
+        cast in
+        let bob = try cast.player("Bob", at: .geffen)
+        if let mesh = cast.mesh {
+ for shard in try mesh.shards().map(\.name) where mesh.serving(shard) === mesh.home { try mesh.pin(shard, to: mesh.hosts[1]) }
+ }
+        try cast.ask(bob, "store")
+        let query = "SELECT CONCAT(varname, ' = ', value) FROM mapreg WHERE varname = '$Parity_Away'"
+        try cast.stage.loop.wait(for: "the row in mapreg", every: 0.3) { try !cast.stage.rathena.query(query).isEmpty }
+        return try cast.stage.rathena.query(query).joined()
+      },
+      ShardRow("away", "a question to a frozen shard, beside one about an unknown map", play: OutageScene.away),
+    ]
+  }
+
+  private static func moveGeffen(_ mesh: Mesh) throws {
+    guard let next = mesh.standby("geffen") else { throw LabError("geffen has no standby") }
+    try mesh.pin("geffen", to: next)
+  }
+
+  private static func disturb(_ player: GameClient, _ cast: ShardCast, by action: (Mesh) throws -> Void) throws {
+    guard let mesh = cast.mesh else { return }
+    try mesh.settle()
+    try cast.arrive(player, on: player.map, upTo: Mesh.loadingLimit) { try action(mesh) }
+    try cast.pause()
+  }
+
+  private func login(_ name: String, _ title: String, action: @escaping (Mesh) throws -> Void) -> ShardRow {
+    ShardRow(name, title) { cast in
+      let bob = try cast.player("Bob", at: .geffen)
+      try cast.pause(1)
+      try OutageScene.disturb(bob, cast, by: action)
+      return try "\(cast.ask(bob, "entries")), \(cast.hearing(OutageScene.welcome, by: bob))"
+    }
+  }
+
+  private func session(_ name: String, _ title: String, action: @escaping (Mesh) throws -> Void) -> ShardRow {
+    ShardRow(name, title) { cast in
+      let ann = try cast.player("Ann", at: .prontera, group: ShardCast.superPlayer)
+      let bob = try cast.player("Bob", at: .geffen, group: ShardCast.superPlayer)
+      for player in [ann, bob] { try player.joinChannel("#trade") }
+      bob.say("@autoloot 25")
+      try cast.ask(bob, "settle")
+      try cast.pause(2)
+      try OutageScene.disturb(bob, cast, by: action)
+      ann.whisper("still there?", to: "#trade")
+      return try [
+        cast.ask(bob, "kept"), cast.hearing("timer rang", by: bob), cast.hearing("still there?", by: bob),
+        cast.output(of: "@autoloot", typedBy: bob, containing: "Autoloot"),
+      ].joined(separator: "; ")
+    }
+  }
+
+  /// Each call spawns a monster and makes an announcement. A failover may lose calls, but must not repeat one.
+  private static func stream(_ cast: ShardCast) throws -> String {
+    let (ann, bob) = (try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen))
+    var numbers: [Int] = []
+    func collect() { numbers += bob.takeAll { $0.text(after: "numbered call ").flatMap { Int($0) } } }
+    func awaitCalls() throws {
+      collect()
+      let goal = numbers.count + callsPerStep
+      try bob.wait(for: "call \(goal)") {
+        collect()
+        return numbers.count >= goal
+      }
+    }
+    try cast.ask(ann, "startcalls")
+    try awaitCalls()
+    for (player, shard) in [(ann, "payon"), (bob, "geffen")] {
+      try disturb(player, cast) { try $0.killMapServer(of: shard) }
+      try awaitCalls()
+    }
+    try cast.ask(ann, "stopcalls")
+    try cast.pause()
+    collect()
+    if cast.mesh != nil { Report.note("\(Set(numbers).count) of \(numbers.max() ?? 0) announcements arrived") }
+    let doubles = try cast.stage.number(bob, "doubles")
+    guard doubles >= 0 else { throw LabError("no monster was spawned") }
+    return "\(numbers.count - Set(numbers).count) announcements and \(doubles) monsters twice"
+  }
+
+  private static func away(_ cast: ShardCast) throws -> String {
+    let (ann, cat) = (try cast.player("Ann", at: .prontera), try cast.player("Cat", at: .prontera))
+    func ask(about map: String) throws -> String {
+      let start = LabClock.now
+      ann.say("@parity away monsters \(map)")
+      try cast.ask(cat, "zeny")
+      let other = LabClock.now - start
+      let answer = try ann.hear("away=")
+      let own = LabClock.now - start
+      if cast.mesh != nil { Report.note("answered after \(own.shown) s, another player after \(other.shown) s") }
+      return "\(answer) \(own < answerLimit ? "within" : "after more than") \(Int(answerLimit)) s; "
+        + "other players are \(other < 0.5 ? "served" : "stalled")"
+    }
+    guard let mesh = cast.mesh else { return try ask(about: "nowhere") }
+    try mesh.settle()
+    return try mesh.whileFrozen("geffen") { try ask(about: "geffen") }
+  }
+}

@@ -1,0 +1,49 @@
+import MeshLab
+
+/// Plays each row of some scenes on the single map-server and then on the mesh.
+final class ShardRun {
+  /// For `ShardLayout.towns`. Scenes that reload or kill map-servers come after the others.
+  static var townScenes: [any ShardScene.Type] {
+    [
+      CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, CommandScene.self, OutageScene.self,
+    ]
+  }
+
+  /// Seconds until a row without an answer fails.
+  private static let rowPatience: Double = 20
+
+  private let game: Game
+  /// Of the last row. It makes names and guild ids unique.
+  private var number: Int = 0
+
+  init(_ game: Game) { self.game = game }
+
+  func play(_ scenes: [any ShardScene.Type]) throws {
+    game.loop.patience = ShardRun.rowPatience
+    defer { game.loop.patience = GameLoop.patience }
+    for scene in scenes where game.wants(scene.name + ".") {
+      try game.mesh.settle()
+      play(scene)
+      for stage in game.stages { stage.dismissAll() }
+    }
+  }
+
+  private func play(_ scene: any ShardScene.Type) {
+    let rows = zip(scene.init().rows, scene.init().rows).filter { game.wants("\(scene.name).\($0.0.name)") }
+    let begun = rows.map { row, meshRow in
+      number += 1
+      let sides = zip([row, meshRow], game.stages).map { row, stage in
+        let cast = ShardCast(stage, number: number)
+        return (cast: cast, observation: Result { try row.begin(cast) })
+      }
+      return (row: row, sides: sides)
+    }
+    for (row, sides) in begun.filter({ !$0.row.isSlow }) + begun.filter(\.row.isSlow) {
+      let values = sides.map { side in
+        defer { side.cast.dismiss() }
+        return ParityValue { .text(try side.observation.get()()) }
+      }
+      ParityResult(name: "\(scene.name).\(row.name)", title: row.title, single: values[0], mesh: values[1]).record(in: game)
+    }
+  }
+}

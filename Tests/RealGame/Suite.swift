@@ -1,0 +1,138 @@
+import Control
+
+/// Tests that share one game. Suites run side by side.
+struct Suite {
+  enum Tier {
+    case quick
+    /// Only with `--full`.
+    case full
+    /// Only if named, because it needs an idle machine.
+    case benchmark
+  }
+
+  let name: String
+  let tier: Tier
+  let plan: (RunOptions) -> GamePlan
+  let play: (Game) throws -> Void
+
+  init(_ name: String, _ tier: Tier, plan: @escaping (RunOptions) -> GamePlan, play: @escaping (Game) throws -> Void) {
+    (self.name, self.tier, self.plan, self.play) = (name, tier, plan, play)
+  }
+
+  func isSelected(by options: RunOptions) -> Bool {
+    options.only.isEmpty
+      ? tier == .quick || tier == .full && options.isFull : options.only.contains { $0.prefix { $0 != "/" } == name }
+  }
+
+  private static let volunteers: [Int] = [1, 1]
+
+  /// In the order in which they start. The first one builds the extension.
+  static var all: [Suite] { quick + long + benchmarks }
+
+  private static var quick: [Suite] {
+    [
+      Suite("quickstart", .quick) { _ in
+        GamePlan(contents: [Tour.content, DeployTests.content, OperatorTests.content])
+      } play: { game in
+        try OperatorTests(game: game).playQuickstart()
+        try Tour(game)?.play()
+        try DeployTests(game)?.play()
+        try OperatorTests(game: game).playBadDays()
+      },
+      Suite("map-state", .quick) { _ in
+        // By default, hosts of class 1 see only aliases of players' addresses.
+        GamePlan(
+          hosts: volunteers, shards: ShardLayout.single, contents: ParityRun.allScenes.map { $0.content },
+          settings: ["map_settings.address_trust_class=1"])
+      } play: { game in
+        try ParityRun.play(ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards, in: game)
+      },
+      Suite("shards", .quick) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
+      } play: { game in
+        try pinTowns(game)
+        try ShardRun(game).play(ShardRun.townScenes)
+      },
+      Suite("volunteers", .quick) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [PlayScript.content])
+      } play: { game in
+        try PlayRun(game: game).play()
+        // Last, because it leaves a host in quarantine.
+        game.test("mint") {
+          try PlayRun(game: game).placeTowns()
+          try MintScene(stage: PlayChecks(game.meshed), mesh: game.mesh).play()
+        }
+      },
+      Suite("own-hosts", .quick) { _ in
+        GamePlan(shards: ShardLayout.towns, contents: [PlayScript.content, DoorScene.content])
+      } play: { game in
+        try PlayRun(game: game).play()
+        guard game.wants(DoorScene.name) else { return }
+        for shard in try game.mesh.shards() { try game.mesh.pin(shard.name, to: game.mesh.home) }
+        try ShardRun(game).play([DoorScene.self])
+      },
+      Suite("doors", .quick) { _ in
+        GamePlan(shards: ShardLayout.single, contents: ParityRun.scenes(for: Disturbance.ofDoors).map { $0.content })
+      } play: { game in
+        try ParityRun.play(ParityRun.scenes(for: Disturbance.ofDoors), through: Disturbance.ofDoors, in: game)
+      },
+      Suite("custom-scripts", .quick) { options in
+        GamePlan(
+          shards: options.isFull ? ShardLayout.twelve : nil, contents: [CustomScriptScene.content],
+          settings: options.isFull ? [GamePlan.withoutStandbys] : [])
+      } play: { game in
+        try ShardRun(game).play([CustomScriptScene.self])
+      },
+      Suite("network", .quick) { _ in
+        NetworkScenes.plan
+      } play: { game in
+        try NetworkScenes(game, usesConnect: false).play(game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
+      },
+    ]
+  }
+
+  private static var long: [Suite] {
+    [
+      Suite("duplication", .full) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [DuplicationRun.content])
+      } play: { game in
+        try DuplicationRun.play(in: game)
+      },
+      Suite("static-monsters", .full) { _ in
+        let setting = SceneContent(files: ["conf/import/battle_conf.txt": "\ndynamic_mobs: no\n"])
+        return GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [MonsterScene.content, setting])
+      } play: { game in
+        try ParityRun.play([MonsterScene.self], through: Disturbance.ofShards, in: game)
+      },
+      Suite("mesh-connect", .full) { _ in
+        var plan = NetworkScenes.plan
+        // Doors and owners are then different hosts.
+        plan.settings = ["bridge.door_choice=fixed"]
+        return plan
+      } play: { game in
+        try NetworkScenes(game, usesConnect: true).play([.drain, .killHosts, .killHome])
+      },
+    ]
+  }
+
+  private static var benchmarks: [Suite] {
+    [
+      Suite("state-figures", .benchmark) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.single)
+      } play: { game in
+        try ParityFigures.measure(in: game)
+      },
+      Suite("shard-figures", .benchmark) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])
+      } play: { game in
+        try pinTowns(game)
+        try ShardFigures.measure(in: game)
+      },
+    ]
+  }
+
+  /// Prontera is on home. Geffen and Payon are on one other host each.
+  private static func pinTowns(_ game: Game) throws {
+    for (town, host) in zip(ShardLayout.townNames, game.mesh.hosts) { try game.mesh.pin(town, to: host) }
+  }
+}
