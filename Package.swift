@@ -188,8 +188,7 @@ let package = Package(
       [
         "MeshLab", "MeshNode", "MapShard", "ShardSim", "CFlood", "AllocationCounter", "Wire", "EventLoop",
         "SecureChannel", "Gossip", "NodeCore", "Control",
-        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "ScriptAnalysis", "StandIn",
-        "StandInLoop", "WorldData",
+        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "StandIn", "StandInLoop",
       ]),
     // The stage of bootstrap/test that plays on a real rAthena.
     program(

@@ -70,10 +70,12 @@ def read_step(logs: Path, step: str, status: int) -> Results:
             results.failed.append(f"{step}: no test ran")
         results.failed += [f"unjustified skip: {skip}" for skip in results.skipped if not may_skip(skip, step)]
         results.skipped = [skip for skip in results.skipped if may_skip(skip, step)]
-    elif step in ("extension", "client", "client-fuzz", "dashboard"):
+    elif step in ("extension", "client", "client-fuzz", "dashboard", "real-game"):
         lines = (logs / f"{step}.log").read_text(errors="replace").splitlines()
         results.passed = sum(line.startswith("passed: ") for line in lines)
         results.failed = [line.removeprefix("failed: ") for line in lines if line.startswith("failed: ")]
+        # An expected failure is a known difference, and so no pass.
+        results.skipped = [line for line in lines if step == "real-game" and line.startswith(("skipped: ", "expected: "))]
     if status != 0 and not results.failed:
         results.failed.append(f"{step} exited with status {status}; see {logs}/{step}.log")
     return results

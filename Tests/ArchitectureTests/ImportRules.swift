@@ -72,8 +72,7 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-bench": [
     "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
     "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
-    "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaTree", "ScriptAnalysis", "StandIn",
-    "StandInLoop", "WorldData",
+    "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "StandIn", "StandInLoop",
   ],
   "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
   "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "Wire", "Gossip", "Glibc", "FoundationEssentials"],

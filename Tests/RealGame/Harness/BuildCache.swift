@@ -23,10 +23,14 @@ struct BuildCache {
 
   var isReady: Bool { Files.exists(folder) }
 
-  /// Also removes earlier builds of the same tree.
+  /// Also removes builds of the same tree that are older than a day.
   func store(from root: String) throws {
     guard !isReady else { return }
-    let script = #"to=$1; shift; rm -rf "${to%/*}" && mkdir -p "$to.new" && cp -a "$@" "$to.new" && mv "$to.new" "$to""#
+    let script = """
+      to=$1; shift; mkdir -p "${to%/*}" && new=$(mktemp -d "$to.XXXXXX") && cp -a "$@" "$new" || exit
+      mv -T "$new" "$to" || rm -r "$new"
+      find "${to%/*}" -mindepth 1 -maxdepth 1 -mtime +0 -exec rm -r {} +
+      """
     let parts = (BuildCache.sources + ["map-server"]).map { "\(root)/\($0)" }
     try Command.demand(["sh", "-c", script, "sh", folder] + parts, folder: parent)
   }
