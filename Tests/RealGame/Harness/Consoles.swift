@@ -6,7 +6,7 @@ struct Consoles {
     let file: String
     let text: String
     /// The text without its numbers, which differ between two servers.
-    var pattern: String { text.replacing(#/[0-9]+/#, with: "#") }
+    var pattern: String { String(decoding: text.utf8.filter { isdigit(Int32($0)) == 0 }, as: UTF8.self) }
   }
 
   private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]"]
@@ -25,22 +25,24 @@ struct Consoles {
       guard let status = Files.status(file) else { continue }
       let known = offsets[status.st_ino].flatMap { $0 <= status.st_size ? $0 : nil } ?? 0
       guard known < status.st_size else { continue }
-      let bytes = Files.bytes(file, from: known)
-      guard let end = bytes.lastIndex(of: UInt8(ascii: "\n")) else { continue }
-      offsets[status.st_ino] = known + end + 1
-      lines += bytes[..<end].split { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
-        .compactMap(Consoles.complaint).map { Line(file: file, text: $0) }
+      guard let stream = fopen(file, "re") else { continue }
+      defer { fclose(stream) }
+      fseek(stream, known, SEEK_SET)
+      var (buffer, capacity): (UnsafeMutablePointer<CChar>?, Int) = (nil, 0)
+      defer { free(buffer) }
+      // An incomplete line waits for the next call.
+      while case let count = getline(&buffer, &capacity, stream), count > 0, let line = buffer, line[count - 1] == 10 {
+        offsets[status.st_ino] = ftell(stream)
+        line[count - 1] = 0
+        if let text = Consoles.complaint(in: line) { lines.append(Line(file: file, text: text)) }
+      }
     }
     return lines
   }
 
-  private static func complaint(in bytes: ArraySlice<UInt8>) -> String? {
-    let line = Array(bytes.filter { $0 != 0 }) + [0]
-    return line.withUnsafeBytes { buffer in
-      guard let start = buffer.assumingMemoryBound(to: CChar.self).baseAddress else { return nil }
-      if let found = levels.lazy.compactMap({ strstr(start, $0) }).first { return String(cString: found) }
-      guard closedLinks.contains(where: { strstr(start, $0) != nil }) else { return nil }
-      return String(cString: strchr(start, Int32(UInt8(ascii: "["))).map { UnsafePointer($0) } ?? start)
-    }
+  private static func complaint(in line: UnsafeMutablePointer<CChar>) -> String? {
+    for level in levels { if let found = strstr(line, level) { return String(cString: found) } }
+    guard closedLinks.contains(where: { strstr(line, $0) != nil }) else { return nil }
+    return String(cString: strchr(line, Int32(UInt8(ascii: "["))) ?? line)
   }
 }

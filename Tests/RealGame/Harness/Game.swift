@@ -37,6 +37,11 @@ final class Game {
       on: network.addMachine("home", forwarding: ports), sources: builds ? .copied : .built(cache), loop: loop)
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
     mesh = try Mesh(home, plan: plan, release: options.release, loop: loop)
+    // The node would measure the same build again in every suite.
+    if !builds, let measurements = BuildProbe.userCacheFolder {
+      try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
+      try Command.demand(["cp", "-a", measurements, mesh.home.nodeFolder + "/data/build-cache"], folder: folder)
+    }
     guard let profile = try BuildProbe(root: home.tree.root).measure().profile else {
       throw LabError("the build of \(options.tree) cannot be measured")
     }
@@ -54,6 +59,7 @@ final class Game {
 
   /// The quickstart's commands.
   func startMesh() throws {
+    Report.note("the single map-server runs")
     try mesh.setUp()
     try cache.store(from: mesh.rathena.tree.root)
     Report.note("home runs on the mesh")

@@ -65,13 +65,18 @@ final class Rathena {
 
   func start(_ servers: [Server] = Server.allCases) throws {
     for server in servers {
-      let known = Int(Files.status(log(of: server))?.st_size ?? 0)
-      func news() -> String { String(decoding: Files.bytes(log(of: server), from: known), as: UTF8.self) }
+      func size() -> Int { Int(Files.status(log(of: server))?.st_size ?? 0) }
+      let known = size()
+      var read = known
       try machine.launch(["./" + server.rawValue], in: tree.root, log: log(of: server))
       try loop.wait(for: "the \(server.rawValue) of \(machine.name)", upTo: Mesh.loadingLimit, every: 0.5) {
-        if Files.bytes(log(of: server), from: known).contains(server.readyLine.utf8) { return true }
-        guard known == Files.status(log(of: server))?.st_size ?? 0 || process(of: server) != nil else {
-          throw LabError("the \(server.rawValue) of \(machine.name) does not start: \(news().suffix(600))")
+        // The line may have been incomplete at the last look.
+        let (start, end) = (max(known, read - 100), size())
+        let news = String(decoding: Files.bytes(log(of: server), from: start), as: UTF8.self)
+        read = end
+        if strstr(news, server.readyLine) != nil { return true }
+        guard end == known || process(of: server) != nil else {
+          throw LabError("the \(server.rawValue) of \(machine.name) does not start: \(news.suffix(600))")
         }
         return false
       }
