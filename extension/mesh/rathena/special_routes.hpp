@@ -17,6 +17,9 @@ class SpecialRoutes {
     });
     forwarding.route("emotion", &emotion);
     forwarding.route("set", &set);
+    forwarding.route("opendressroom", &dressing_room, [](const Call& call) {
+      return !call.arguments.empty() && map_charid2sd(static_cast<int32>(call.arguments.back().number)) != nullptr;
+    });
     forwarding.route("recovery", &recovery, [](const Call&) { return true; });
     forwarding.route("warpparty", &warp_group);
     forwarding.route("warpguild", &warp_group);
@@ -64,6 +67,12 @@ class SpecialRoutes {
     const bool is_players = argument_count(st) == 3 && data_isreference(&target) &&
                             strchr(".$'", Variable{target.u.num}.name()[0]) == nullptr;
     return is_players ? Whereabouts{} : Whereabouts::here();
+  }
+
+  /// Older versions take a flag before the character.
+  static Whereabouts dressing_room(script_state* st) {
+    if (argument_count(st) < 2) return {};
+    return only_elsewhere(Whereabouts::of(Operand::character, argument_at(st, 1), nullptr));
   }
 
   static Whereabouts recovery(script_state* st) {
