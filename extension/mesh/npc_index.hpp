@@ -40,12 +40,10 @@ class NpcIndex {
     add_timer_labels(text);
     for (std::size_t start = skip_blanks(text, 0); start < text.size();) {
       std::size_t end = std::min(text.find('\n', start), text.size());
-      std::array<std::string_view, 4> fields;
-      std::string_view line = text.substr(start, end - start);
-      for (std::string_view& field : fields) {
-        field = line.substr(0, line.find('\t'));
-        line.remove_prefix(std::min(field.size() + 1, line.size()));
-      }
+      const std::string_view line = text.substr(start, end - start);
+      // Some forks allow several tabs between two fields.
+      std::array<std::string_view, 4> fields = split(line, true);
+      if (fields[3].empty()) fields = split(line, false);
       if (begins(fields[1], "script") && !fields[3].empty()) end = std::max(end_of_block(text, fields[3]), start + 1);
       if (!fields[3].empty()) {
         const std::size_t second = start + fields[0].size() + 1;
@@ -84,6 +82,16 @@ class NpcIndex {
 
  private:
   static constexpr std::size_t shortest_label = 3;
+
+  static std::array<std::string_view, 4> split(std::string_view line, bool joins_tabs) {
+    std::array<std::string_view, 4> fields;
+    for (std::string_view& field : fields) {
+      field = line.substr(0, line.find('\t'));
+      const std::size_t next = joins_tabs ? line.find_first_not_of('\t', field.size()) : field.size() + 1;
+      line.remove_prefix(std::min(next, line.size()));
+    }
+    return fields;
+  }
 
   /// A label that the script completes at run time ends with `*`.
   void add_timer_labels(std::string_view text) {
@@ -148,7 +156,10 @@ class NpcIndex {
   static bool has_label(std::string_view text, std::string_view start) {
     for (auto at = text.find(start); at != std::string_view::npos; at = text.find(start, at + 1)) {
       const std::string_view word = text.substr(at, text.find_first_of(": \t\r\n\"", at) - at + 1);
-      if (word.size() > 6 && word.substr(word.size() - 6) == "Event:") return true;
+      // Pandas adds the last two.
+      for (const std::string_view ending : {"Event:", "Filter:", "Express:"}) {
+        if (word.size() > ending.size() && word.substr(word.size() - ending.size()) == ending) return true;
+      }
     }
     return false;
   }

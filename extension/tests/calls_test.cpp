@@ -96,6 +96,17 @@ TEST(index_finds_npcs_on_all_maps) {
   CHECK(!index.find("Portal")->can_copy && index.find("Floating")->map.empty());
 }
 
+TEST(index_reads_the_scripts_of_forks) {
+  NpcIndex index;
+  index.add_file(0,
+                 "geffen,1,1,0\t\tscript\t\tSpaced\t\t\t99,{\nOnPCUseItemFilter:\nend;\n}\n"
+                 "geffen,2,2,0\tscript\t\t99,{\nend;\n}\n"
+                 "geffen,3,3,0\tscript\tQuick\t99,{\nOnPCTalkExpress:\nend;\n}\n"
+                 "geffen,4,4,0\tscript\tPlain\t99,{\nOnPCOther:\nend;\n}\n");
+  CHECK(index.size() == 3 && index.find("Spaced")->map == "geffen" && index.find("Spaced")->has_player_events);
+  CHECK(index.find("Quick")->has_player_events && !index.find("Plain")->has_player_events);
+}
+
 TEST(index_knows_the_labels_of_timers) {
   NpcIndex index;
   index.add_file(0, scripts);

@@ -59,18 +59,17 @@ Object& object_at(block_list& unit) {
 /// Older versions have a member `count`, and some have a `size` that is not const.
 inline std::size_t status_count(const status_change& statuses) {
   return first_valid(
-      const_cast<status_change&>(statuses), [](auto& all) -> decltype(all.size()) { return all.size(); },
+      const_cast<status_change&>(statuses), [](auto& all) -> std::decay_t<decltype(all.size())> { return all.size(); },
       [](auto& all) -> std::size_t { return all.count; });
 }
 
 /// Whether the script has interrupted another one of its player. Pandas keeps the interrupted scripts in the player.
 inline bool interrupts_script(const script_state& st, const map_session_data& sd) {
-  return first_valid(
-      std::tie(st, sd), [](auto& both) -> decltype(std::get<0>(both).bk_st != nullptr) { return std::get<0>(both).bk_st != nullptr; },
-      [](auto& both) {
-        const auto& earlier = std::get<1>(both).previous_st;
-        return !earlier.empty() && earlier.back().bk_st != nullptr;
-      });
+  const auto in_script = [](auto& both) -> std::decay_t<decltype(both.first->bk_st)> { return both.first->bk_st; };
+  const auto in_player = [](auto& both) {
+    return both.second->previous_st.empty() ? nullptr : both.second->previous_st.back().bk_st;
+  };
+  return first_valid(std::make_pair(&st, &sd), in_script, in_player) != nullptr;
 }
 
 /// Puts an item on exactly this cell, where older versions choose a neighbouring one. Returns null if rAthena refuses.
@@ -78,7 +77,7 @@ inline flooritem_data* put_on_ground(item& content, int16 map, int16 x, int16 y,
   constexpr int32 any_item = 4;
   const int32 id = first_valid(
       content,
-      [&](auto& it) -> decltype(map_addflooritem(&it, 1, map, x, y, 0, 0, 0, any_item, dropper, false, DIR_CENTER)) {
+      [&](auto& it) -> std::decay_t<decltype(map_addflooritem(&it, 1, map, x, y, 0, 0, 0, 0, 0, false, DIR_CENTER))> {
         return map_addflooritem(&it, it.amount, map, x, y, 0, 0, 0, any_item, dropper, false, DIR_CENTER);
       },
       [&](auto& it) { return map_addflooritem(&it, it.amount, map, x, y, 0, 0, 0, any_item, dropper, false); });
@@ -96,20 +95,21 @@ inline flooritem_data* put_on_ground(item& content, int16 map, int16 x, int16 y,
 template <typename Monster>
 auto spawn_center_of(Monster& monster) {
   return first_valid(
-      monster, [](auto& own) -> decltype(std::tie(own.centerX, own.centerY)) { return std::tie(own.centerX, own.centerY); },
+      monster,
+      [](auto& own) -> std::tuple<decltype(own.centerX)&, int16&> { return std::tie(own.centerX, own.centerY); },
       [](auto& own) { return std::tuple<int16, int16>(own.spawn->x, own.spawn->y); });
 }
 
 /// The id of the player whom a tomb names. Only Pandas keeps it.
 inline int32 killer_id_of(const npc_data& stone) {
   return first_valid(
-      stone.u.tomb, [](auto& tomb) -> decltype(+tomb.killer_gid) { return tomb.killer_gid; }, [](auto&) { return 0; });
+      stone.u.tomb, [](auto& tomb) -> std::decay_t<decltype(+tomb.killer_gid)> { return tomb.killer_gid; }, [](auto&) { return 0; });
 }
 
 inline void create_tomb(mob_data& monster, std::string killer, time_t time, int32 killer_id) {
   first_valid(
       monster,
-      [&](auto& dead) -> decltype(mvptomb_create(&dead, killer.data(), time, killer_id)) {
+      [&](auto& dead) -> std::decay_t<decltype(mvptomb_create(&dead, killer.data(), time, killer_id))> {
         return mvptomb_create(&dead, killer.data(), time, killer_id);
       },
       [&](auto& dead) { return mvptomb_create(&dead, killer.data(), time); });

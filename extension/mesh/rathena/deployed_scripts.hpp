@@ -55,14 +55,15 @@ class DeployedScripts : public Module {
     each_local_player([&](map_session_data& sd) {
       if (is_from(paths, map_id2nd(sd.npc_id)) || is_from(paths, map_id2nd(sd.npc_shopid))) pc_close_npc(&sd, 2);
     });
+    bool is_done = true;
     calls_.around_file_reload([&] {
       scripts_.before_reload();
-      for (const std::string& file : files) reload_file_(0, nullptr, "@reloadnpcfile", file.c_str());
+      for (const std::string& file : files) is_done &= reload_file_(0, nullptr, "@reloadnpcfile", file.c_str()) == 0;
       npc_src_files = order;
       scripts_.after_reload();
     });
     guests.load_for_player_events();
-    return true;
+    return is_done;
   }
 
   static bool is_from(const std::vector<std::string>& paths, const npc_data* npc) {
