@@ -103,7 +103,8 @@ auto spawn_center_of(Monster& monster) {
 /// The id of the player whom a tomb names. Only Pandas keeps it.
 inline int32 killer_id_of(const npc_data& stone) {
   return first_valid(
-      stone.u.tomb, [](auto& tomb) -> std::decay_t<decltype(+tomb.killer_gid)> { return tomb.killer_gid; }, [](auto&) { return 0; });
+      stone.u.tomb, [](auto& tomb) -> std::decay_t<decltype(+tomb.killer_gid)> { return tomb.killer_gid; },
+      [](auto&) { return 0; });
 }
 
 inline void create_tomb(mob_data& monster, std::string killer, time_t time, int32 killer_id) {
