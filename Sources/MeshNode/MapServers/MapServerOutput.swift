@@ -19,6 +19,7 @@ final class MapServerOutput: StreamClient {
   private let writer: GrowingFileWriter
   private var tail: [UInt8] = []
   private var streams: [Stream] = []
+  private var lines: [ObjectIdentifier: WholeLines] = [:]
 
   init(_ path: String, _ lane: Lane) {
     // A full or broken disk must not end a game: what cannot be written is gone, and the node tells of its disk itself.
@@ -47,14 +48,17 @@ final class MapServerOutput: StreamClient {
   func received(_ bytes: UnsafeRawBufferPointer, on stream: Stream) {
     tail += bytes.suffix(MapServerOutput.tailLimit)
     if tail.count > MapServerOutput.tailLimit { tail.removeFirst(tail.count - MapServerOutput.tailLimit) }
-    writer.append(bytes)
+    write(lines[ObjectIdentifier(stream), default: WholeLines()].add(bytes))
     stream.pauseReading()
     printed?()
   }
 
+  private func write(_ bytes: [UInt8]) { if !bytes.isEmpty { bytes.withUnsafeBytes { writer.append($0) } } }
+
   func ended(_ stream: Stream) { stream.close() }
 
   func closed(_ stream: Stream, _ error: UVError?) {
+    write(lines[ObjectIdentifier(stream)]?.finish() ?? [])
     openPipes -= 1
     guard openPipes == 0 else { return }
     streams = []
