@@ -32,7 +32,8 @@ final class GameNetwork {
       return
     }
     internet = nil
-    try ip("link add \(GameNetwork.switchName) up type bridge")
+    // Without an address of its own, a bridge changes it whenever a port comes or goes.
+    try ip("link add \(GameNetwork.switchName) address 02:00:00:00:00:01 up type bridge")
     try ip("address add \(GameNetwork.gateway)/24 dev \(GameNetwork.switchName)")
     try ip("route add local 198.19.0.0/16 dev lo")
   }

@@ -92,7 +92,11 @@ final class ParityRun {
       zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
     }
     for stage in stages { stage.resumedAt = LabClock.now }
-    Report.note("the players are back after \((LabClock.now - start).shown) s")
+    let wait = LabClock.now - start
+    Report.note("the players are back after \(wait.shown) s")
+    // Otherwise the rows with short timers would fail on the single map-server too, and only be skipped.
+    let isLate = Disturbance.brief.contains(disturbance) && wait > ParityRun.patience
+    game.record("\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [])
     try loop.run(for: 0.5)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }
