@@ -29,6 +29,8 @@ enum GameFilesFuzz {
       }
     }
     if let message = FileMessage(input) { precondition(FileMessage(message.bytes) == message) }
+    var unloaded = UnloadedFiles()
+    keep(unloaded.paths(in: bytes).count + unloaded.paths(in: bytes).count)
     for error in LoadError.all(in: input) { keep(error.place ?? error.lines.joined()) }
   }
 }

@@ -13,6 +13,9 @@ func fuzzRathenaConfiguration(_ bytes: UnsafeRawBufferPointer) {
   precondition(RuleText.withUnixLineEnds(content)?.last ?? 0x0a == 0x0a)
   precondition(!SavedText.normalized(bytes).contains(0x0d))
   keep(RuleText.paths(after: "Path:", in: content).count)
+  for mentions in PathMentions.allCases { keep(mentions.paths(in: content).count) }
+  keep(FileManifest(content).scriptLists(isRenewal: true).count)
+  for isYAML in [true, false] { keep(MapIndex.names(in: content, isYAML: isYAML).count) }
   keep(ExtensionSources.version(in: content) ?? 0)
   if let hook = try? HookFile(content, at: "hook"), hook.block == nil {
     let installed = try? HookFile(hook.content(with: ["line"]), at: "hook")

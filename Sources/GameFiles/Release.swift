@@ -56,7 +56,7 @@ package struct Release: Hashable, Sendable {
     if !zip(files, files.dropFirst()).allSatisfy({ $0.path.utf8.lexicographicallyPrecedes($1.path.utf8) }) {
       return "a path is listed twice or out of order"
     }
-    let areScripts = reloads.allSatisfy { ReleasePath.isScript($0) && self[$0] != nil }
+    let areScripts = reloads.allSatisfy { ReleasePath.kind(of: $0) == .rule && self[$0] != nil }
     return reloads.count <= Release.reloadLimit && areScripts ? nil : "a script to reload is not among the files"
   }
 

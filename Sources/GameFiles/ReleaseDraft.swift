@@ -10,6 +10,7 @@ package struct ReleaseDraft {
   /// Rules that each host must get by hand, because of their place.
   package let withheld: [String]
   private let files: [Release.File]
+  private let ownScripts: Set<String>
   /// Without the program, if that is stored already.
   private let contents: [String: [UInt8]]
 
@@ -18,7 +19,7 @@ package struct ReleaseDraft {
     throws(Fault)
   {
     let export = try RuleExport(of: root, interConfiguration: interConfiguration)
-    rules = export.rules
+    (rules, ownScripts) = (export.rules, export.ownScripts)
     var contents = export.files
     withheld = contents.keys.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
     for path in withheld { contents[path] = nil }
@@ -81,8 +82,8 @@ package struct ReleaseDraft {
   }
 
   private func isReloadable(_ change: TreeListing.Difference, since deployed: Release, _ store: ReleaseStore) -> Bool {
-    guard case .changed(let path) = change, ReleasePath.isScript(path), let new = contents[path],
-      let file = deployed[path], let old = try? store.content(of: file)
+    guard case .changed(let path) = change, ReleasePath.isScript(path) || ownScripts.contains(path),
+      let new = contents[path], let file = deployed[path], let old = try? store.content(of: file)
     else { return false }
     return ScriptReload.isSafe(old) && ScriptReload.isSafe(new)
   }

@@ -1,3 +1,4 @@
+import RathenaTree
 import WorldData
 
 /// The places in a tree that a release may fill.
@@ -11,9 +12,6 @@ package enum ReleasePath {
   package static let program: String = "map-server"
   static let schemaFiles: [String] =
     ["main", "logs", "roulette_default_data", "static-tables"].map { "sql-files/\($0).sql" }
-  private static let dataSuffixes: [String] = [".txt", ".yml", ".yaml", ".conf", ".dat"]
-  /// A host that accepts only rules must not build or run anything from a release.
-  private static let buildFolders: [String] = ["src/", "3rdparty/", "tools/", "build/", "log/", "sql-files/"]
 
   /// `nil` for a path that leaves the tree, is hidden, or could change what the host builds.
   package static func kind(of path: String) -> Kind? {
@@ -27,8 +25,7 @@ package enum ReleasePath {
     guard previous != UInt8(ascii: "/"), bytes.count <= TreeListing.pathLimit else { return nil }
     if path.hasPrefix("npc/") || path.hasPrefix("db/") || path.hasPrefix("conf/") { return .rule }
     if path == program || schemaFiles.contains(path) { return .program }
-    let isData = dataSuffixes.contains(where: path.hasSuffix) && !path.hasSuffix("CMakeLists.txt")
-    return isData && !path.hasSuffix("CMakeCache.txt") && !buildFolders.contains(where: path.hasPrefix) ? .rule : nil
+    return DataFiles.isData(path) ? .rule : nil
   }
 
   static func isScript(_ path: String) -> Bool { path.hasPrefix("npc/") && path.hasSuffix(".txt") }

@@ -2,7 +2,7 @@ package import Control
 import Glibc
 import KeyStore
 import RathenaProtocol
-import RathenaTree
+package import RathenaTree
 
 /// A standby map-server that loads a tree with all maps and is never admitted to the game.
 package final class Trial {
@@ -16,9 +16,15 @@ package final class Trial {
   private let process: Subprocess
   /// Stands for the char-server, which a map-server calls once it has loaded.
   private let listener: Int32
+  private let observer: OpenedFiles?
   private var errors: [LoadError] = []
+  /// The observed files that the map-server has read, once it has ended.
+  package private(set) var opened: Set<String> = []
 
-  package init(root: String, interConfiguration: String, store: ReleaseStore) throws(Fault) {
+  package init(root: String, interConfiguration: String, store: ReleaseStore, observer: OpenedFiles? = nil)
+    throws(Fault)
+  {
+    self.observer = observer
     try store.create()
     let folder = try PrivateFile.whole(store.folder)
     (log, knownErrorsPath) = (folder + "/trial.log", folder + "/known-errors")
@@ -37,7 +43,8 @@ package final class Trial {
     let announcement = "\(ExtensionState.variable)=\(ExtensionState.version)"
     let program = ["./map-server", "--map-config", folder + "/trial.conf", "--inter-config", inter]
     process = try Subprocess(
-      ["setpriv", "--pdeathsig", "KILL", "env", announcement] + program, in: root, output: .log(log), isDetached: true)
+      ["setpriv", "--pdeathsig", "KILL", "env", announcement] + program, in: observer?.view ?? root,
+      output: .log(log), isDetached: true)
   }
 
   deinit {
@@ -49,6 +56,23 @@ package final class Trial {
   ///
   /// - Parameter changed: the changed paths. Without an earlier trial, errors in other files count as known.
   package func finish(changed: Set<String>) throws(Fault) {
+    let failure = load()
+    errors = LoadError.all(in: try TreePath.content(log, in: ".", limit: Trial.outputLimit) ?? [])
+    let known = try TreePath.content(knownErrorsPath, in: ".", limit: Trial.outputLimit).map {
+      Set($0.split(separator: 0x0a).map(Array.init))
+    }
+    let new = errors.filter { error in
+      known.map { !$0.contains(error.identity) } ?? error.location.map { changed.contains($0.file) } ?? false
+    }
+    if let first = new.first(where: { $0.location?.line != nil }) ?? new.first {
+      let reason = "the map-server reports \(Plural.of(new.count, "new error"))"
+      throw Fault(.trialFailed, ["reason": reason], at: first.place, evidence: first.lines, notes: notes)
+    }
+    if let failure { throw failure }
+  }
+
+  /// Waits until the map-server has loaded, and ends it. Returns why it has not loaded.
+  package func load() -> Fault? {
     var hasLoaded = false
     _ = Polling.wait(upTo: Trial.loadingTime) {
       var call = pollfd(fd: listener, events: Int16(POLLIN), revents: 0)
@@ -57,24 +81,14 @@ package final class Trial {
     }
     let failure = process.failure(process.status == nil ? "has not loaded within \(Trial.loadingTime.shown)" : nil)
     stop()
-    errors = LoadError.all(in: try TreePath.content(log, in: ".", limit: Trial.outputLimit) ?? [])
-    let known = try TreePath.content(knownErrorsPath, in: ".", limit: Trial.outputLimit).map {
-      Set($0.split(separator: 0x0a).map(Array.init))
-    }
-    let new = errors.filter { error in
-      known.map { !$0.contains(error.identity) } ?? error.location.map { changed.contains($0.file) } ?? false
-    }
-    let notes = ["The game is unchanged. The map-server's output: \(log)"]
-    if let first = new.first(where: { $0.location?.line != nil }) ?? new.first {
-      let reason = "the map-server reports \(Plural.of(new.count, "new error"))"
-      throw Fault(.trialFailed, ["reason": reason], at: first.place, evidence: first.lines, notes: notes)
-    }
-    guard hasLoaded else {
-      throw Fault(
-        .trialFailed, ["reason": "the map-server does not start"], evidence: [failure.sentence] + failure.evidence,
-        notes: notes)
-    }
+    opened = observer?.collect() ?? []
+    guard !hasLoaded else { return nil }
+    return Fault(
+      .trialFailed, ["reason": "the map-server does not start"], evidence: [failure.sentence] + failure.evidence,
+      notes: notes)
   }
+
+  private var notes: [String] { ["The game is unchanged. The map-server's output: \(log)"] }
 
   /// Once the files are deployed, their errors no longer stop a deploy. Returns how many there are.
   package func acceptErrors() throws(Fault) -> Int {

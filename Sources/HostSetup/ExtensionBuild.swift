@@ -1,6 +1,6 @@
 package import Control
 import KeyStore
-import RathenaTree
+package import RathenaTree
 
 /// Installs the extension in a tree and rebuilds the map-server.
 package struct ExtensionBuild {
@@ -20,6 +20,15 @@ package struct ExtensionBuild {
 
   package static func isBuilt(in root: String) throws(Fault) -> Bool {
     try ExtensionSources.builtVersion(in: root) == ExtensionSources.protocolVersion
+  }
+
+  /// Compiles the extension for syntax, without changing the tree. Returns why the build would fail.
+  package func obstacle() throws(Fault) -> ExtensionCompilation.Obstacle? {
+    switch try ExtensionCompilation(of: ExtensionSources(folder: ExtensionSources.shippedFolder), in: root) {
+    case .compiles: nil
+    case .fails(let obstacle): obstacle
+    case .unchecked(let reason): ExtensionCompilation.Obstacle(unbuildable: reason)
+    }
   }
 
   package var log: String { root + "/log/extension-build.log" }

@@ -9,6 +9,7 @@ package struct HomeTree {
   /// The servers read these only at startup.
   private static let startupFiles: [String] = [
     "conf/import/char_conf.txt", "conf/import/packet_conf.txt", "conf/subnet_athena.conf",
+    "conf/import/mesh_char_conf.txt", "conf/import/mesh_packet_conf.txt",
   ]
 
   package let root: String
@@ -39,14 +40,16 @@ package struct HomeTree {
   }
 
   package func checkGame(_ settings: Settings) throws(Fault) {
-    try treeCheck(settings).demand([.version, .syntax, .shops, .tables], command: "setup")
+    try treeCheck(settings).demand([.version, .syntax, .shops], command: "setup")
     guard servers.installed.contains(.map) else {
       throw Fault(.setupBlocked, ["reason": "\(root) has no map-server; build it first", "command": "setup"])
     }
   }
 
   package func warnings(_ settings: Settings) -> [String] {
-    treeCheck(settings).warnings([.account, .address, .bridge, .public, .sockets, .subnet, .tables, .version])
+    treeCheck(settings).warnings([
+      .account, .address, .bridge, .public, .shops, .sockets, .subnet, .syntax, .tables, .version,
+    ])
   }
 
   private func treeCheck(_ settings: Settings) -> TreeCheck {

@@ -60,6 +60,10 @@ package struct HostTree {
         "Edit \(root)/\($0.path): \(Plural.of($0.difference.count, "line")) for this host"
       } + ["Let the operator's deploys replace the scripts, game data and game settings in \(root)"]
     extensionBuild = needsExtension && !isReceived ? try ExtensionBuild(root: root) : nil
+    if let obstacle = try extensionBuild?.obstacle() {
+      throw obstacle.fault(
+        .setupBlocked, command: "join", alternative: "To use home's map-server, repeat the command without --rathena.")
+    }
   }
 
   /// The node must be restarted after a change to one of these.

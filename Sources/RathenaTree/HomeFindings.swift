@@ -10,8 +10,20 @@ extension TreeCheck {
     let conf = try charServer
     let user = conf["userid"]
     let password = conf["passwd"]
-    guard (user?.value ?? "s1") == "s1", (password?.value ?? "p1").prefix(while: { $0 != " " }) == "p1" else {
-      return Finding(.password, .ok, "the char-server does not use the default password", check: self)
+    guard (password?.value ?? "p1").prefix(while: { $0 != " " }) == "p1" else {
+      guard let account = try? ServerAccount(of: root), account.holdsConfiguredPassword == false else {
+        return Finding(.password, .ok, "the char-server does not use the default password", check: self)
+      }
+      return Finding(
+        .password, .warn, "the login database has no server account `\(account.user)` with the char-server's password",
+        evidence: [
+          password?.place ?? "", "The char-server cannot log in, unless this rAthena stores passwords in its own way.",
+        ], fix: write("--password-file FILE"), check: self)
+    }
+    guard (user?.value ?? "s1") == "s1" else {
+      return Finding(
+        .password, .warn, "map-servers log in with the default password `p1`",
+        evidence: [password?.place].compactMap { $0 }, fix: write("--password-file mesh/keys/char-link"), check: self)
     }
     return Finding(
       .password, .fail, "map-servers log in with the default credentials `s1` and `p1`",
@@ -24,13 +36,20 @@ extension TreeCheck {
     let port = conf["char_port"]?.port ?? TreeCheck.stockPort
     let told = conf["char_ip"]?.value
     let bound = conf["bind_ip"]?.value
-    let isLoopback = bound.flatMap { IPv4Range.number($0) }.map(IPv4Range.loopback.contains) ?? false
+    let isLoopback = bound.flatMap(TreeCheck.resolved).map(IPv4Range.loopback.contains) ?? false
     let fix = write(told == nil ? "--char-ip ADDRESS" : "")
+    if let line = conf["char_ip"], case .unusable(let reason) = AddressScope(line.value) {
+      return Finding(
+        .address, .fail, "char_ip is \(line.value): no player can connect, because \(reason)", evidence: [line.place],
+        fix: write("--char-ip ADDRESS"), check: self)
+    }
     if bridge != nil {
       guard !isLoopback else {
+        let isOurs = conf["bind_ip"]?.isManaged == true
         return Finding(
           .address, .fail, "the char-server listens on \(bound ?? "") only: the bridge cannot reach it",
-          evidence: [conf["bind_ip"]?.place ?? ""], fix: fix, check: self)
+          evidence: [conf["bind_ip"]?.place ?? ""] + (isOurs ? [] : ["Remove that line."]), fix: isOurs ? fix : nil,
+          check: self)
       }
       guard let told else { return noAddress(fix) }
       return Finding(
@@ -51,7 +70,12 @@ extension TreeCheck {
         fix: write("--bridge \(TreeCheck.here)", told == nil ? "--char-ip ADDRESS" : ""), check: self)
     }
     guard let told else { return noAddress(fix) }
-    guard told != bound else {
+    guard let address = TreeCheck.resolved(told) else {
+      return Finding(
+        .address, .warn, "char_ip is \(told), which has no IPv4 address here, so the char-server ignores it",
+        evidence: [conf["char_ip"]?.place ?? ""], fix: write("--char-ip ADDRESS"), check: self)
+    }
+    guard address != bound.flatMap(TreeCheck.resolved) else {
       return Finding(
         .address, .fail, "players are sent to \(told), where the char-server listens instead of the char door",
         evidence: [conf["char_ip"]?.place ?? ""], fix: write("--char-ip ADDRESS"), check: self)
@@ -59,6 +83,10 @@ extension TreeCheck {
     return Finding(
       .address, .ok, "players are sent to \(told):\(port), the char-server listens on \(bound ?? ""):\(port)",
       check: self)
+  }
+
+  private static func resolved(_ host: String) -> UInt32? {
+    IPv4Range.number(host) ?? (Quoting.isPlain(host, or: ".-_") ? Reachability.address(of: host) : nil)
   }
 
   /// A char-server takes some packets before anybody has logged in, and ends on them. The char door lets none of them through.
@@ -89,7 +117,9 @@ extension TreeCheck {
       .subnet, .fail, "a subnet line matches the char door, so players would bypass the map doors",
       evidence: matching.map { "\($0.place)  subnet: \($0.value)" }
         + ["Or start the char-server with --lan-config /dev/null, and ignore this finding."],
-      fix: "sed -i 's,^subnet:,//&,' \(Quoting.shell(root))/conf/subnet_athena.conf", check: self)
+      fix: "sed -i 's,^subnet:,//&,I' "
+        + Set(matching.map { Quoting.shell(TreePath.resolved($0.file, in: root)) }).sorted().joined(separator: " "),
+      check: self)
   }
 
   func bridgeSettings() throws(Fault) -> Finding {
@@ -108,7 +138,15 @@ extension TreeCheck {
     }
     compare("char_server", ":\(mesh.charServer.port)", "char_port", ":\(port)")
     compare("userid", mesh.userID, "userid", conf["userid"]?.credential ?? "s1")
+    let bound = conf["bind_ip"].flatMap { TreeCheck.resolved($0.value) }.flatMap { $0 == 0 ? nil : $0 }
+    if let bound, bridge == nil, TreeCheck.resolved(mesh.charServer.host) != bound {
+      differences.append(
+        "bridge.char_server is \(mesh.charServer.host), but the char-server's bind_ip is \(conf["bind_ip"]?.value ?? "")")
+    }
     if let door = mesh.charDoor {
+      if let bound, bridge == nil, door.port == port, [0, bound].contains(TreeCheck.resolved(door.host)) {
+        differences.append("bridge.char_door is \(door.host):\(port), where the char-server listens")
+      }
       // A router between players and door may forward another port, to an address that players do not know.
       if door.host == conf["char_ip"]?.value { compare("char_door", ":\(door.port)", "char_port", ":\(port)") }
     } else {

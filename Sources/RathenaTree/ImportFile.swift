@@ -17,6 +17,7 @@ package struct ImportFile: Sendable {
   private let others: [ArraySlice<UInt8>]
   private let before: [String]
   private var after: [String]
+  private var isMoved: Bool = false
 
   package init(_ path: String, of root: String) throws(Fault) {
     self.path = path
@@ -26,11 +27,6 @@ package struct ImportFile: Sendable {
     case .found(let facts, let bytes):
       guard facts.isRegular, bytes.count <= ImportFile.sizeLimit else {
         throw Fault(.cannotRead, ["file": place, "reason": "it is no configuration file"], at: place)
-      }
-      guard !SavedText.hasUTF16Mark(bytes) else {
-        throw Fault(
-          .cannotRead, ["file": place, "reason": "it is UTF-16, which rAthena cannot read"], at: place,
-          notes: ["Save it as UTF-8 without a byte order mark."])
       }
       old = bytes
     case .missing: old = nil
@@ -94,10 +90,28 @@ package struct ImportFile: Sendable {
   /// Takes our part out again.
   package mutating func clear() { after = [] }
 
-  package var isChanged: Bool { before != after }
+  /// Our part as it will be.
+  var lines: [String] { after }
+
+  mutating func replace(with lines: [String]) { after = lines }
+
+  /// Puts our part behind the lines that were added after it.
+  mutating func moveToEnd() { isMoved = !before.isEmpty }
+
+  package var isChanged: Bool { before != after || isMoved }
+
+  /// rAthena finds no settings in UTF-16, and would miss ours too.
+  func requireReadable() throws(Fault) {
+    guard SavedText.hasUTF16Mark(old ?? []) else { return }
+    let place = "\(root)/\(path)"
+    throw Fault(
+      .cannotRead, ["file": place, "reason": "it is UTF-16, which rAthena cannot read"], at: place,
+      notes: ["Save it as UTF-8 without a byte order mark."])
+  }
 
   /// Lines that go and that come. Passwords are not shown.
   package var difference: [String] {
+    guard before != after else { return isMoved ? ["move the mesh's lines behind those that override them"] : [] }
     let gone = before.filter { !after.contains($0) }.map { "- " + ImportFile.hidden($0) }
     return gone + after.filter { !before.contains($0) }.map { "+ " + ImportFile.hidden($0) }
   }

@@ -79,7 +79,13 @@ package struct ImportPlan: Sendable {
       if let database = wishes.database { try use(database, wishes.interConfiguration, &interFile) }
       if let script = wishes.script { mapFile.set("npc", script) }
     }
-    files = [charFile, packetFile, interFile, mapFile].filter(\.isChanged)
+    let servers: [(ImportFile, String, ConfigurationDialect)] = [
+      (charFile, "char", .char), (packetFile, "packet", .plain), (interFile, "inter", .plain), (mapFile, "map", .map),
+    ]
+    for (file, server, dialect) in servers {
+      files += try ImportReach(file, server: server, dialect: dialect, of: root).files.filter(\.isChanged)
+    }
+    for file in files { try file.requireReadable() }
     guard !files.isEmpty else { return }
     if wishes.machine == .home {
       steps.append("Restart login-server and char-server: they read these files only at startup.")
@@ -87,6 +93,13 @@ package struct ImportPlan: Sendable {
     if !wishes.removes {
       steps.append("If the mesh runs map-servers here, restart them one at a time with:  mesh-ctl reload")
     }
+  }
+
+  /// Whether a value of `char_ip` can mean one machine. Names are not resolved.
+  package static func isCharAddress(_ text: String) -> Bool {
+    guard IPv4Range.number(text) != nil else { return Quoting.isPlain(text, or: ".-_") }
+    if case .unusable = AddressScope(text) { return false }
+    return true
   }
 
   private mutating func home(_ wishes: Wishes, bridgeWasElsewhere: Bool, _ file: inout ImportFile) throws(Fault) {

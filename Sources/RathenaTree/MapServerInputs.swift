@@ -28,14 +28,14 @@ package struct MapServerInputs: Sendable {
     let packetFiles = (try? ServerConfiguration("conf/packet_athena.conf", of: root, dialect: .plain))?.files ?? []
     let hostFiles = packetFiles + (rules.map.configuration?.managedScripts ?? [])
     // Files only: a script list could otherwise name any folder, whereas a file must match the world's checksum.
+    let walked = ["conf/", "db/", "npc/"]
     for path in rules.referencedPaths.union(hostFiles)
-    where !TreePath.isInside(path) || !readable.contains(topEntry(of: path)) {
-      guard let file = try? PrivateFile.whole(TreePath.resolved(path, in: root)) else { continue }
+    where !TreePath.isInside(path) || !walked.contains(where: path.hasPrefix) {
+      let place = TreePath.resolved(path, in: root)
+      guard let file = try? PrivateFile.whole(place), file != place || !TreePath.isInside(path) else { continue }
       if MapServerInputs.kind(of: file) == S_IFREG { readable.insert(file) }
     }
   }
-
-  private func topEntry(of path: String) -> String { "\(root)/\(path.prefix { $0 != "/" })" }
 
   /// Adds the target of `path`, and the targets of all links below it.
   private mutating func follow(_ path: String) throws(Fault) {

@@ -9,7 +9,7 @@ package struct PrivateTables {
   package static let clientProgram: String = "/usr/bin/mariadb"
   package static let installProgram: String = "/usr/bin/mariadb-install-db"
   /// A dump of home's tables with game data.
-  private static let dumpFile: String = "sql-files/static-tables.sql"
+  private static let dumpFile: String = StaticTableDump.path
 
   /// Loaded once, into an empty database.
   package let schemaFiles: [String]
@@ -28,7 +28,7 @@ package struct PrivateTables {
       throw Fault(
         .setupBlocked,
         ["reason": "use_sql_db is on, so this host needs home's item and monster tables", "command": "join"],
-        notes: ["At home:  \(tables.dump)", "Copy that file to \(dumpPath)."])
+        notes: ["Copy home's \(PrivateTables.dumpFile) to \(dumpPath).", "Or export them at home:  \(tables.dump)"])
     }
     let (required, roulette) = (["main.sql", "logs.sql"], "\(root)/sql-files/roulette_default_data.sql")
     schemaFiles = required.map { "\(root)/sql-files/\($0)" } + (PrivateFile.exists(roulette) ? [roulette] : [])

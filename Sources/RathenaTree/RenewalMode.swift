@@ -7,7 +7,11 @@ enum RenewalMode {
 
   static func isRenewal(_ root: String) -> Bool { ofProgram(root + "/map-server") ?? ofSources(root) }
 
-  /// The program contains the name of exactly one script list.
+  /// The start of the path of each mode's map cache, for programs with their own script list. The compiler may keep only
+  /// 16 bytes together.
+  private static let mapCaches: [String] = ["db/re/map_cache", "db/pre-re/map_ca"]
+
+  /// The program contains the name of exactly one script list and one map cache.
   private static func ofProgram(_ path: String) -> Bool? {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { return nil }
@@ -17,7 +21,9 @@ enum RenewalMode {
     var chunk = [UInt8](repeating: 0, count: size)
     var offset = 0
     while pread(descriptor, &chunk, size, offset) > 0 {
-      if let mode = scriptLists.firstIndex(where: { RuleText.offset(of: $0, in: chunk) != nil }) { return mode == 0 }
+      for names in [scriptLists, mapCaches] {
+        if let mode = names.firstIndex(where: { RuleText.offset(of: $0, in: chunk) != nil }) { return mode == 0 }
+      }
       offset += size - overlap
     }
     return nil

@@ -47,6 +47,15 @@ package struct ServerAccount {
       notes: ["If this rAthena stores passwords in another form than plain text or MD5, set it up step by step."])
   }
 
+  /// `nil` if the database cannot be asked.
+  var holdsConfiguredPassword: Bool? {
+    let password = stored(charServer["passwd"]?.bytes ?? Array("p1".utf8))
+    return try? connected("rathena check") { connection throws(DatabaseFailure) in
+      try !connection.rows("SELECT 1 FROM \(Quoting.sqlName(table)) WHERE \(condition) AND user_pass = \(password)")
+        .isEmpty
+    }
+  }
+
   /// Gives the row the password that the char-server's configuration has.
   package func applyConfiguredPassword(command: String) throws(Fault) {
     let password = stored(charServer["passwd"]?.bytes ?? Array("p1".utf8))

@@ -44,6 +44,8 @@ package struct ServerConfiguration: Sendable {
   private(set) var imports: [Line] = []
   /// The first file and every imported file.
   private(set) var files: [String] = []
+  /// The number of `lines` that had been read when each file ended, in that order.
+  private var ends: [(file: String, count: Int)] = []
   /// Encodings and line ends that hide settings from rAthena, one sentence each.
   private(set) var encodingProblems: [String] = []
 
@@ -70,6 +72,12 @@ package struct ServerConfiguration: Sendable {
   /// The scripts that `rathena write --script` has added for this host.
   var managedScripts: [String] { all("npc").filter(\.isManaged).map(\.value) }
 
+  /// The index of the first line that is read after a file of the tree; `nil` if nothing imports the file.
+  func end(of path: String, in root: String) -> Int? {
+    let absolute = ((try? PrivateFile.whole(root)) ?? root) + "/" + path
+    return ends.last { [path, absolute].contains(TreePath.normalized($0.file)) }?.count
+  }
+
   /// What counts of a key: its last line.
   package subscript(key: String) -> Line? { lines.last { $0.key == key } }
 
@@ -95,6 +103,7 @@ package struct ServerConfiguration: Sendable {
       throw Fault(.cannotRead, ["file": path, "reason": "too many files import each other"], at: path)
     }
     files.append(file)
+    defer { ends.append((file, lines.count)) }
     guard let bytes = try TreePath.content(file, in: root, limit: ServerConfiguration.sizeLimit) else { return false }
     let pairs = dialect.pairs(in: bytes)
     noteEncoding(of: file, bytes, pairs, dialect)

@@ -23,10 +23,26 @@ extension TreeCheck {
     do throws(DatabaseFailure) {
       let connection = try MariaDBConnection(conf)
       defer { connection.close() }
-      return try shops(ShopTables(conf), server, connection)
+      let finding = try shops(ShopTables(conf), server, connection)
+      return finding.status == .ok ? unreachableLogs(conf) ?? finding : finding
     } catch {
       return Finding(
         .shops, .warn, "cannot connect to the database \(server.place): map-servers do not start without it",
+        evidence: [error.description], check: self)
+    }
+  }
+
+  private func unreachableLogs(_ conf: ServerConfiguration) -> Finding? {
+    guard let logs = try? LogDatabase(of: root, interConfiguration: settings.supervisor.interConfiguration),
+      logs.isUsedByMapServers
+    else { return nil }
+    do throws(DatabaseFailure) {
+      try logs.connect().close()
+      return nil
+    } catch {
+      let place = MariaDBServer(conf, prefix: "log_db").place
+      return Finding(
+        .shops, .warn, "cannot connect to the log database \(place): map-servers do not start without it",
         evidence: [error.description], check: self)
     }
   }
@@ -59,9 +75,12 @@ extension TreeCheck {
       do throws(DatabaseFailure) {
         _ = try database.rows("SELECT 1 FROM \(Quoting.sqlName(table)) LIMIT 0")
       } catch {
+        // A map-server only reports a missing shop table. An empty database is the wrong one.
+        let isEmpty = try database.rows("SHOW TABLES").isEmpty
         return Finding(
-          .shops, .fail, "the database \(server.place) has no table `\(table)`", evidence: [error.description],
-          fix: "\(server.clientCommand) < \(Quoting.shell(root))/sql-files/main.sql", check: self)
+          .shops, isEmpty ? .fail : .warn, "the database \(server.place) has no table `\(table)`",
+          evidence: [error.description],
+          fix: "\(server.clientCommand)\(isEmpty ? "" : " --force") < \(Quoting.shell(root))/sql-files/main.sql", check: self)
       }
     }
     do throws(DatabaseFailure) {

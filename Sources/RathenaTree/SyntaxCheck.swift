@@ -12,7 +12,7 @@ enum SyntaxCheck {
       ("conf/script_athena.conf", .plain), ("conf/log_athena.conf", .plain),
       (try ServerConfiguration.interFile(check.settings.supervisor.interConfiguration), .plain),
     ]
-    files += RenewalMode.scriptLists.map { ($0, .map) }
+    files += try FileManifest(of: check.root).allScriptLists.map { ($0, .map) }
     if check.machine == .home {
       files += [("conf/char_athena.conf", .char), ("conf/login_athena.conf", .plain), ("conf/web_athena.conf", .plain)]
     }

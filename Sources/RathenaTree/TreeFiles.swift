@@ -27,7 +27,7 @@ package enum TreeFiles {
   /// Reads some 2,500 files; half a second when they are not in memory.
   package static func listing(of root: String) throws(Fault) -> TreeListing {
     var files: [TreeListing.File] = []
-    try FolderWalk.read(TreeListing.roots, of: root, wants: isListed) { path, content throws(Fault) in
+    try FolderWalk.read(TreeListing.roots, of: root, wants: isListed, skipped: { _, _ in }) { path, content throws(Fault) in
       files.append(TreeListing.File(path: path, check: content.withUnsafeBytes { TreeListing.check($0) }))
     }
     return try exactListing(files, of: root)
@@ -64,7 +64,7 @@ package enum TreeFiles {
     var status = stat()
     let isThere = stat("\(root)/map-server", &status) == 0
     var all = Array((isThere ? "\(status.st_size) \(status.st_mtim.tv_sec) \(status.st_mtim.tv_nsec)" : "").utf8)
-    try FolderWalk.read(["conf/import"], of: root, wants: { _ in true }) { path, content throws(Fault) in
+    try FolderWalk.read(["conf/import"], of: root, wants: { _ in true }, skipped: { _, _ in }) { path, content throws(Fault) in
       all += Array("\0\(path)\0".utf8) + content
     }
     return all.withUnsafeBytes { TreeListing.check($0) }

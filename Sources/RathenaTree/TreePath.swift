@@ -7,7 +7,7 @@ package enum TreePath {
   static func resolved(_ path: String, in root: String) -> String { path.hasPrefix("/") ? path : "\(root)/\(path)" }
 
   /// Without empty components, `.`, and inner `..`.
-  static func normalized(_ path: String) -> String {
+  package static func normalized(_ path: String) -> String {
     var parts: [Substring] = []
     for part in path.split(separator: "/") where part != "." {
       if part == "..", let last = parts.last, last != ".." { parts.removeLast() } else { parts.append(part) }

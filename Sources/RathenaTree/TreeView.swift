@@ -4,8 +4,8 @@ import KeyStore
 
 /// A working folder for one map-server: symbolic links to the operator's tree, except for the main script lists.
 ///
-/// `@reloadscript` forgets the scripts of the map configuration and reads only `npc/re/scripts_main.conf` or its
-/// pre-renewal counterpart. In the view these lists import the operator's lists and add the mesh's scripts, so the
+/// `@reloadscript` forgets the scripts of the map configuration and reads only `npc/re/scripts_main.conf` or what the
+/// program names instead. In the view these lists import the operator's lists and add the mesh's scripts, so the
 /// scripts survive a reload and the tree stays unchanged.
 package enum TreeView {
   /// Creates or refreshes the view in `folder`. Returns the root from which to run the map-server, which is `root`
@@ -13,19 +13,12 @@ package enum TreeView {
   package static func make(
     of root: String, in folder: String, scripts: [String], interConfiguration: String = ""
   ) throws(Fault) -> String {
-    let lists = RenewalMode.scriptLists.filter { PrivateFile.exists("\(root)/\($0)") }
+    let lists = try FileManifest(of: root).allScriptLists.filter {
+      TreePath.isInside($0) && PrivateFile.exists("\(root)/\($0)")
+    }
     guard !lists.isEmpty else { return root }
     let rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true)
-    try removeLinks(in: folder)
-    // Repeating the tree's path gives `../` in a configuration a place inside `folder`.
-    let view = folder + root
-    try link(root, as: view, except: lists)
-    for path in rules.referencedPaths.sorted() where path.hasPrefix("../") {
-      let target = TreePath.normalized("\(root)/\(path)")
-      guard !target.hasPrefix("/.."), PrivateFile.exists(target), !PrivateFile.exists(folder + target) else { continue }
-      try PrivateFile.makeFolder(PrivateFile.folder(of: folder + target))
-      guard symlink(target, folder + target) == 0 else { throw TreeWriter.failure(folder + target) }
-    }
+    let view = try make(of: rules, in: folder, without: lists)
     let added = (scripts + (rules.map.configuration?.managedScripts ?? [])).map { "npc: \($0)\n" }.joined()
     for list in lists {
       let text = "import: \(root)/\(list)\n" + added
@@ -34,8 +27,31 @@ package enum TreeView {
     return view
   }
 
+  /// A view in which the caller supplies some files.
+  static func make(of root: String, in folder: String, without files: [String], interConfiguration: String)
+    throws(Fault) -> String
+  {
+    try make(
+      of: RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true), in: folder, without: files)
+  }
+
+  private static func make(of rules: RuleSet, in folder: String, without files: [String]) throws(Fault) -> String {
+    let root = rules.root
+    try removeLinks(in: folder)
+    // Repeating the tree's path gives `../` in a configuration a place inside `folder`.
+    let view = folder + root
+    try link(root, as: view, except: files)
+    for path in rules.referencedPaths.sorted() where path.hasPrefix("../") {
+      let target = TreePath.normalized("\(root)/\(path)")
+      guard !target.hasPrefix("/.."), PrivateFile.exists(target), !PrivateFile.exists(folder + target) else { continue }
+      try PrivateFile.makeFolder(PrivateFile.folder(of: folder + target))
+      guard symlink(target, folder + target) == 0 else { throw TreeWriter.failure(folder + target) }
+    }
+    return view
+  }
+
   /// - Parameter replaced: paths below `original` that get no link; the folders above them are real.
-  private static func link(_ original: String, as view: String, except replaced: [String]) throws(Fault) {
+  static func link(_ original: String, as view: String, except replaced: [String]) throws(Fault) {
     try PrivateFile.makeFolder(view)
     for name in try FolderWalk.names(in: original) where !replaced.contains(name) {
       let (target, path) = ("\(original)/\(name)", "\(view)/\(name)")

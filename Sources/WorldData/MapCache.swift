@@ -5,25 +5,17 @@ package enum MapCacheError: Error, Hashable, Sendable {
   case tooLarge
   /// It ends inside the entry of this number (from 1).
   case cut(entry: Int, offset: Int)
-  case name(entry: Int, offset: Int)
-  /// A map without cells, or with more than 262,144.
-  case size(map: MapName, width: Int, height: Int)
-  /// The stream's length is negative, or the cells are not what the entry says.
+  /// The cells are not what the entry says.
   case stream(map: MapName, offset: Int)
   /// The stream does not fit an object even when it is compressed anew.
   case tooLong(map: MapName)
-  case trailing(offset: Int)
 
   package var cause: String {
     switch self {
     case .tooLarge: "it is larger than \(MapCache.sizeLimit >> 20) MiB"
     case .cut(let entry, let offset): "it ends inside map number \(entry), which begins at byte \(offset)"
-    case .name(let entry, let offset): "map number \(entry) at byte \(offset) has no usable name"
-    case .size(let map, let width, let height):
-      "\(map) is \(width) x \(height); a map has 1 to \(MapSize.cellLimit) cells"
     case .stream(let map, let offset): "the cells of \(map) at byte \(offset) are damaged"
     case .tooLong(let map): "the cells of \(map) do not fit \(MapObject.streamLimit) bytes, even compressed anew"
-    case .trailing(let offset): "it goes on behind its last map, at byte \(offset)"
     }
   }
 }
@@ -73,25 +65,23 @@ package struct MapCache: Sendable {
       throw .cut(entry: 0, offset: 0)
     }
     var entries: [Entry] = []
-    while entries.count < Int(count) { entries.append(try entry(&reader, entries.count + 1)) }
-    guard reader.isAtEnd else { throw .trailing(offset: reader.offset) }
+    // rAthena ignores whatever follows the last map.
+    for number in 0..<Int(count) {
+      if let entry = try entry(&reader, number + 1) { entries.append(entry) }
+    }
     return entries
   }
 
-  private static func entry(_ reader: inout Reader, _ number: Int) throws(MapCacheError) -> Entry {
+  /// `nil` for an entry with an unusable name or size, which rAthena passes over too.
+  private static func entry(_ reader: inout Reader, _ number: Int) throws(MapCacheError) -> Entry? {
     let start = reader.offset
     guard let field = try? reader.take(nameSize), let width = try? reader.integer(as: Int16.self),
       let height = try? reader.integer(as: Int16.self), let length = try? reader.integer(as: Int32.self)
     else { throw .cut(entry: number, offset: start) }
-    guard field.last == 0, let name = MapName(field.prefix { $0 != 0 }) else {
-      throw .name(entry: number, offset: start)
-    }
-    guard let size = MapSize(width: Int(width), height: Int(height)) else {
-      throw .size(map: name, width: Int(width), height: Int(height))
-    }
     let offset = reader.offset
-    guard length > 0 else { throw .stream(map: name, offset: offset) }
-    guard (try? reader.take(Int(length))) != nil else { throw .cut(entry: number, offset: start) }
+    guard length >= 0, (try? reader.take(Int(length))) != nil else { throw .cut(entry: number, offset: start) }
+    guard let name = MapName(field.prefix { $0 != 0 }), let size = MapSize(width: Int(width), height: Int(height))
+    else { return nil }
     return Entry(name: name, size: size, offset: offset, length: Int(length))
   }
 

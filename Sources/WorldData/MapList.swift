@@ -76,6 +76,14 @@ package struct MapList: Sendable {
     entries = Set(names).sorted().map { Entry(name: $0, place: Place(file: "", line: 0)) }
   }
 
+  /// Drops the maps that a map-server would drop, each with a note.
+  package mutating func leaveOut(_ reason: String, where isDropped: (MapName) -> Bool) {
+    for entry in entries where isDropped(entry.name) {
+      notes.append(Note(place: entry.place, text: "`\(entry.name)` \(reason), so it is left out"))
+    }
+    entries.removeAll { isDropped($0.name) }
+  }
+
   private mutating func include(
     _ file: String, at place: Place?, depth: Int, _ read: (String) -> Reading
   ) throws(Failure) {
@@ -93,8 +101,8 @@ package struct MapList: Sendable {
         try take(pair, at: Place(file: file, line: index + 1), depth: depth, read)
       }
     case .missing:
-      // rAthena says so and goes on; whoever built a world without that file would look for the reason for long.
-      throw .unreadable(file: file, reason: "there is no such file", at: place)
+      guard let place else { throw .unreadable(file: file, reason: "there is no such file", at: nil) }
+      notes.append(Note(place: place, text: "\(file) is missing"))
     case .failed(let reason): throw .unreadable(file: file, reason: reason, at: place)
     }
   }

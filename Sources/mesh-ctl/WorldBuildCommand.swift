@@ -116,6 +116,7 @@ struct WorldBuildCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
+      if let rathena, PrivateFile.exists(rathena + "/conf/map_athena.conf") { _ = try TreeRecords(of: rathena, console) }
       let (world, objects, report) = try build(after: before, network, keyring, console)
       return try finish(world, objects, report, network, console)
     }
@@ -131,7 +132,7 @@ struct WorldBuildCommand: ParsableCommand {
     let inputs = try WorldInputs(
       caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
       interConfiguration: console.setup().settings.supervisor.interConfiguration)
-    for note in inputs.list.notes { console.say("note: \(note.place.shown): \(note.text.printable(limit: 120))") }
+    console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
     let voters = try chooseVoters(before, console)
     let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
       try WorldBuilder(inputs.list, in: inputs.search)

@@ -24,7 +24,14 @@ struct WorldInputs {
     let first = maps ?? rathena.map { _ in "conf/map_athena.conf" }
     if let first {
       // What the list imports counts from rAthena's root, also when the list is somewhere else.
-      list = try WorldInputs.list(first, root: maps == nil ? rathena : nil, imports: rathena)
+      var listed = try WorldInputs.list(first, root: maps == nil ? rathena : nil, imports: rathena)
+      if let rathena, maps == nil, caches.isEmpty {
+        let (index, search) = (try MapIndex(of: rathena), MapCacheSearch(self.caches.map(\.cache)))
+        listed.leaveOut("is not in the map index") { !index.has($0.text) }
+        // The mesh's map-servers use the caches, so they would lack a map that plain rAthena loads from its archive.
+        if !index.usesArchive { listed.leaveOut("is in no map cache") { search[$0] == nil } }
+      }
+      list = listed
     } else {
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
@@ -32,10 +39,11 @@ struct WorldInputs {
     }
   }
 
-  /// `db/import` is there in every checkout that was set up; it may be missing. The others must be there.
+  /// A map-server goes on without a missing cache.
   private static func cachePaths(_ root: String, _ isRenewal: Bool) -> [String] {
     let paths = TreeFiles.mapCaches(root, isRenewal: isRenewal)
-    return Array(PrivateFile.exists(paths[0]) ? paths[...] : paths[1...])
+    let present = paths.filter(PrivateFile.exists)
+    return present.isEmpty ? Array(paths.dropFirst()) : present
   }
 
   private static func cache(_ path: String) throws(Fault) -> MapCache {
@@ -56,7 +64,7 @@ struct WorldInputs {
         let place = path.hasPrefix("/") ? path : folder.map { "\($0)/\(path)" } ?? path
         switch SystemFiles().read(place, limit: MapList.sizeLimit) {
         case .found(let facts, let bytes):
-          guard facts.isRegular else { return .failed("it is no regular file") }
+          guard facts.isRegular else { return .missing }
           return .found(bytes.count > MapList.sizeLimit ? bytes : SavedText.normalized(bytes))
         case .missing: return .missing
         case .failed(let reason): return .failed(reason)

@@ -24,14 +24,25 @@ struct WorldScripts {
   /// Returns `nil` without a tree.
   init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String]) throws(Fault) {
     guard let root else { return nil }
-    let read = TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit).read
+    let (folder, dataFolder) = (
+      TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit), try MapIndex(of: root).dataFolder
+    )
+    let lists = try FileManifest(of: root).scriptLists(isRenewal: isRenewal)
+    func read(_ path: String) -> MapList.Reading {
+      // `db_path` moves the first file of each database, but not its imports.
+      let isMoved = ["db/instance_db.yml", "db/castle_db.yml"].contains(path)
+      let reading = folder.read(isMoved ? dataFolder + path.dropFirst(2) : path)
+      // A map-server goes on without a file that it cannot read.
+      if case .failed = reading { return .missing }
+      return reading
+    }
     // The installed extension includes this table only if it can forward calls.
     let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
     do throws(ScriptFailure) {
-      let scripts = try LoadedScripts(isRenewal: isRenewal, maps: maps, read: read)
+      let scripts = try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, read: read)
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(scripts, instances: instances, maps: maps, hasExtension: hasExtension)
-      facts = try GameFacts(isRenewal: isRenewal, files: files, read: read)
+      facts = try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes

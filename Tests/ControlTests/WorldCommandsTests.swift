@@ -149,7 +149,9 @@ struct WorldCommandsTests {
 
   @Test func inputsThatDoNotFitAreToldWithTheirPlace() async throws {
     try put("ra/conf/maps_athena.conf", Array("map: prontera\nmap: nowhere\n".utf8))
-    let missing = try await build()
+    let dropped = try await build("-o", "dropped.world")
+    #expect(dropped.code == 0 && dropped.errors.contains("conf/maps_athena.conf:2: `nowhere` is in no map cache"))
+    let missing = try await build("--map-cache", "ra/db/map_cache.dat")
     #expect(missing.code == 65 && missing.errors.contains("M072"))
     #expect(missing.errors.contains("nowhere  (conf/maps_athena.conf:2)"))
     try put("ra/conf/maps_athena.conf", Array("map: prontera\nmap: geffen\n".utf8))

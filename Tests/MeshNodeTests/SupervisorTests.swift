@@ -151,6 +151,23 @@ extension ShellTests {
       }
     }
 
+    @Test("a map-server that cannot open one of the game's scripts is ended, and the script is named")
+    func unloadedScript() async throws {
+      try await onOwnThread {
+        let folder = ScratchFolder()
+        try Bench.makeTree(in: folder)
+        let errors = ["npc/absent.txt", "npc/a.txt"].map { "echo \"npc_parsesrcfile: File not found '\($0)'.\"\n" }
+        folder.write("ra/map-server", "#!/bin/sh\n" + errors.joined() + "exec sleep 600\n")
+        chmod(folder.path + "/ra/map-server", 0o755)
+        let bench = try Bench(folder)
+        bench.supervisor.wish([Bench.wish()], of: nil)
+        bench.run { !bench.exited.isEmpty }
+        let told = bench.events.compactMap { if case .refused(_, let fault) = $0 { fault } else { nil } }
+        #expect(told.first?.sentence.contains("cannot open npc/a.txt") == true)
+        try bench.close()
+      }
+    }
+
     @Test("a host whose tree is missing begins its life, and starts map-servers when somebody has brought one")
     func missingTree() async throws {
       try await onOwnThread {

@@ -47,4 +47,12 @@ import WorldData
     #expect(instances.maps.map(\.text) == ["1@x", "bb"])
     #expect(instances.names == ["Ann's Cave"])
   }
+
+  @Test func aForksListReplacesTheStockOne() throws {
+    let tree = ToyTree(npc("aa", "Stock", "end;"), ["own.conf": "npc: a.npc", "a.npc": "bonus_script \"{ }\",1;"])
+    let scripts = try LoadedScripts(isRenewal: true, lists: ["own.conf"], read: tree.read)
+    #expect(scripts.paths == ["a.npc"])
+    let facts = try GameFacts(isRenewal: true, files: [], scripts: scripts.paths, read: tree.read)
+    #expect(facts.bonusScripts == [Array("{ }".utf8)])
+  }
 }

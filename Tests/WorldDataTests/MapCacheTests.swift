@@ -69,32 +69,25 @@ import WorldData
     #expect(failure { $0.removeLast() } == .cut(entry: 3, offset: MapCache.bytes(of: Array(maps.prefix(2))).count))
     #expect(failure { $0[3] = 0xcc } == nil, "the size field is ignored")
     #expect(failure { $0 = [1, 2, 3] } == .cut(entry: 0, offset: 0))
-    #expect(failure { $0[4] = 2 } != nil)
     #expect(failure { $0[4] = 4 } == .cut(entry: 4, offset: good.count))
-    #expect(failure { $0[8] = 0 } == .name(entry: 1, offset: 8))
-    #expect(failure { $0[8] = UInt8(ascii: "/") } == .name(entry: 1, offset: 8))
-    #expect(failure { for index in 8..<20 { $0[index] = 0x61 } } == .name(entry: 1, offset: 8), "no final zero")
     let name = try MapCache(good).entries[0].name
-    #expect(failure { $0[21] = 0x80 } == .size(map: name, width: 20 - 32_768, height: 20))
-    #expect(
-      failure {
-        $0[20] = 0; $0[21] = 0
-      } == .size(map: name, width: 0, height: 20))
-    #expect(
-      failure {
-        $0[21] = 0x7f; $0[23] = 0x7f
-      } == .size(map: name, width: 0x7f14, height: 0x7f14))
     #expect(failure { $0[20] = 21 } == .stream(map: name, offset: 28))
     #expect(failure { $0[40] ^= 4 } == .stream(map: name, offset: 28))
-    #expect(failure { $0[27] = 0x80 } == .stream(map: name, offset: 28))
+    #expect(failure { $0[27] = 0x80 } == .cut(entry: 1, offset: 8))
     #expect(failure { $0[27] = 0x7f } == .cut(entry: 1, offset: 8))
-    let longer = good.count + 3
-    #expect(
-      failure {
-        $0 += [1, 2, 3]; $0[0] = UInt8(longer & 255); $0[1] = UInt8(longer >> 8)
-      } == .trailing(offset: good.count))
-    for failure in [MapCacheError.tooLarge, .cut(entry: 1, offset: 8), .trailing(offset: 9)] {
+    for failure in [MapCacheError.tooLarge, .cut(entry: 1, offset: 8)] {
       #expect(!failure.cause.isEmpty)
+    }
+  }
+
+  @Test("entries that no map-server would load, and bytes behind the last one, are passed over")
+  func passedOver() throws {
+    let maps = try Made.maps(3)
+    let changes: [[Int: UInt8]] = [[8: 0], [8: 0x2f], [21: 0x80], [20: 0, 21: 0], [21: 0x7f, 23: 0x7f]]
+    for change in changes {
+      var bytes = MapCache.bytes(of: maps) + [1, 2, 3]
+      for (index, byte) in change { bytes[index] = byte }
+      #expect(try MapCache(bytes).entries.map(\.name) == maps.dropFirst().map(\.name), "\(change)")
     }
   }
 

@@ -50,15 +50,18 @@ import WorldData
     #expect(try names(["main": "map: a\nmap: a\ndelmap: a"]) == ["a"])
   }
 
+  @Test("a missing import and a map that cannot be loaded are notes")
+  func passedOver() throws {
+    var list = try list(["main": "map: a\nimport: gone\nmap: b"])
+    list.leaveOut("is in no map cache") { $0.text == "b" }
+    #expect(list.entries.map(\.name.text) == ["a"] && list.notes.map(\.place.line) == [2, 3])
+  }
+
   @Test("what cannot be read is an error that says where")
   func failures() throws {
     #expect(throws: MapList.Failure.unreadable(file: "main", reason: "there is no such file", at: nil)) {
       try list([:])
     }
-    #expect(
-      throws: MapList.Failure.unreadable(
-        file: "gone", reason: "there is no such file", at: .init(file: "main", line: 2))
-    ) { try list(["main": "map: a\nimport: gone"]) }
     #expect(throws: MapList.Failure.tooDeep(.init(file: "main", line: 1))) { try list(["main": "import: main"]) }
     #expect(throws: MapList.Failure.tooManyFiles(.init(file: "main", line: 256))) {
       try list(["main": String(repeating: "import: two\n", count: 300), "two": "map: a"])

@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import GameFiles
 
 /// What a map-server prints: in a file of limited size, and its last lines for whoever asks why it has ended.
 final class MapServerOutput: StreamClient {
@@ -15,6 +16,9 @@ final class MapServerOutput: StreamClient {
   var printed: (() -> Void)?
   /// Called when both pipes are closed.
   var closed: (() -> Void)?
+  /// Hears of each file that the map-server cannot open. Returns whether to go on looking.
+  var missed: ((String) -> Bool)?
+  private var unloaded: [ObjectIdentifier: UnloadedFiles] = [:]
   private(set) var openPipes = 2
   private let writer: GrowingFileWriter
   private var tail: [UInt8] = []
@@ -49,6 +53,9 @@ final class MapServerOutput: StreamClient {
     tail += bytes.suffix(MapServerOutput.tailLimit)
     if tail.count > MapServerOutput.tailLimit { tail.removeFirst(tail.count - MapServerOutput.tailLimit) }
     write(lines[ObjectIdentifier(stream), default: WholeLines()].add(bytes))
+    if let missed, !unloaded[ObjectIdentifier(stream), default: UnloadedFiles()].paths(in: bytes).allSatisfy(missed) {
+      self.missed = nil
+    }
     stream.pauseReading()
     printed?()
   }
@@ -63,6 +70,7 @@ final class MapServerOutput: StreamClient {
     guard openPipes == 0 else { return }
     streams = []
     printed = nil
+    missed = nil
     let closed = closed
     self.closed = nil
     closed?()

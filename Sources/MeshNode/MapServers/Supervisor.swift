@@ -317,10 +317,24 @@ package final class Supervisor {
       self?.noteOutput(of: server)
       self?.schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
     }
+    output.missed = { [weak self] path in self?.tolerates(missing: path, in: server) ?? false }
     output.closed = { [weak self] in self?.reportEnd(server) }
     running[server.shard] = Running(
       server: server, child: child, output: output, sandbox: sandbox, edition: edition, folder: folder)
     logins[server] = login
+  }
+
+  /// Ends a loading map-server that cannot open one of the game's files, because it would serve without those NPCs.
+  private func tolerates(missing path: String, in server: MapServer) -> Bool {
+    guard !keeper.hasServed(server.shard), running[server.shard]?.server == server else { return false }
+    guard tree.latest?.compared.files.contains(where: { $0.path == path }) == true else { return true }
+    let fault = Fault(
+      .mapServerRefused, ["reason": "it cannot open \(path.printable(limit: 255)), which is one of the game's files"],
+      notes: ["If the sandbox hides the file, add it to supervisor.sandbox_read."])
+    if !refusals.values.contains(fault) { client?.supervisorDid(.refused(shard: name(server.shard), fault)) }
+    refusals[server.shard] = fault
+    kill(server.shard)
+    return false
   }
 
   private func ended(_ server: MapServer, _ exit: ChildExit) {

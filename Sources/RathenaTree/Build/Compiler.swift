@@ -19,6 +19,8 @@ final class Compiler {
   private let start: ContinuousClock.Instant = .now
   private let isCancelled: () -> Bool
   private var diagnosticOptions: [String] = []
+  /// Of `startCheck`.
+  private var checking: pid_t?
 
   /// - Parameter timeLimit: for all runs together.
   init(_ command: CompileCommand, timeLimit: Duration, isCancelled: @escaping () -> Bool) throws(ProbeFailure) {
@@ -39,6 +41,7 @@ final class Compiler {
   }
 
   deinit {
+    if let checking { Compiler.end(checking) }
     for name in ["input.cpp", "input.ii", "output", "errors"] { unlink("\(folder)/\(name)") }
     rmdir(folder)
   }
@@ -59,6 +62,20 @@ final class Compiler {
   func check(_ source: [UInt8]) throws(ProbeFailure) -> [String] {
     _ = try run(diagnosticOptions + ["-fsyntax-only", write(source, to: "input.ii")])
     return try diagnostics()
+  }
+
+  /// Starts a syntax check of a source file, which `finishCheck` waits for.
+  func startCheck(of file: String, searchingFirst includes: String) throws(ProbeFailure) {
+    checking = try spawn([command.compiler, "-w", "-I", includes] + command.options + ["-fsyntax-only", file])
+  }
+
+  /// The errors; empty only if the compiler has succeeded.
+  func finishCheck() throws(ProbeFailure) -> [String] {
+    guard let child = checking else { preconditionFailure("a check was started") }
+    checking = nil
+    guard try wait(for: child) != 0 else { return [] }
+    let errors = try diagnostics().filter { $0.contains("error: ") }
+    return errors.isEmpty ? ["\(command.compiler) has failed without an error message"] : errors
   }
 
   private func diagnostics() throws(ProbeFailure) -> [String] {
@@ -94,12 +111,19 @@ final class Compiler {
 
   /// Returns the wait status.
   private func run(_ arguments: [String]) throws(ProbeFailure) -> Int32 {
-    let child = try spawn([command.compiler, "-w"] + command.options + arguments)
+    try wait(for: spawn([command.compiler, "-w"] + command.options + arguments))
+  }
+
+  private static func end(_ child: pid_t) {
+    kill(-child, SIGKILL)
+    while waitpid(child, nil, 0) < 0, errno == EINTR {}
+  }
+
+  private func wait(for child: pid_t) throws(ProbeFailure) -> Int32 {
     var status: Int32 = 0
     while waitpid(child, &status, WNOHANG) == 0 {
       if let failure = exceededLimit {
-        kill(-child, SIGKILL)
-        while waitpid(child, &status, 0) < 0, errno == EINTR {}
+        Compiler.end(child)
         throw failure
       }
       usleep(5_000)

@@ -54,7 +54,8 @@ struct SourceTree {
     var units: [(path: String, content: [UInt8])] = []
     var includedSenders: [String] = []
     func sends(_ content: [UInt8]) -> Bool { SendSite.functions.contains { content.contains(text: $0) } }
-    try FolderWalk.read(["src"], of: root, wants: SourceTree.isSource) { path, content throws(Fault) in
+    try FolderWalk.read(["src"], of: root, wants: SourceTree.isSource, skipped: { _, _ in }) {
+      path, content throws(Fault) in
       checks += "\(path) \(content.withUnsafeBytes(TreeListing.check))\n"
       if path.hasPrefix("src/map/"), path.hasSuffix(".cpp") {
         units.append((path, content))
@@ -79,13 +80,13 @@ struct SourceTree {
       if !path.hasSuffix("/"), isUsed, found == nil, modified(path) ?? 0 > linked { found = path }
       return path.hasSuffix("/")
     }
-    try FolderWalk.read(["common", "config", "custom", program].map { "src/" + $0 }, of: root, wants: visit) {
-      _, _ throws(Fault) in
-    }
+    try FolderWalk.read(
+      ["common", "config", "custom", program].map { "src/" + $0 }, of: root, wants: visit, skipped: { _, _ in },
+      { _, _ throws(Fault) in })
     return found
   }
 
-  private static func isSource(_ path: String) -> Bool {
+  static func isSource(_ path: String) -> Bool {
     path.hasSuffix("/")
       ? !["/obj/", "/obj-gen/", "/CMakeFiles/"].contains(where: path.hasSuffix)
       : [".cpp", ".hpp", ".h", ".inc"].contains(where: path.hasSuffix)

@@ -26,7 +26,7 @@ extension TreeCheck {
     }
     // Map hosts are at a revision, not at a branch.
     let update =
-      "cd \(root) && git \(machine == .home ? "pull" : "fetch && git checkout REVISION") && make clean server"
+      "cd \(Quoting.shell(root)) && git \(machine == .home ? "pull" : "fetch && git checkout REVISION") && make clean server"
     return Finding(
       .version, worst.severity == .failure ? .fail : .warn, "clients of \(profile.clientDate); \(worst.sentence)",
       evidence: worst.explanation + evidence.dropFirst(1 + worst.explanation.count),
@@ -36,7 +36,10 @@ extension TreeCheck {
   private func missingPrograms() -> Finding? {
     let programs = machine == .home ? ["login-server", "char-server"] : ["map-server"]
     let missing = programs.filter { !PrivateFile.exists("\(root)/\($0)") }
-    let build = "cd \(root) && ./configure && make server"
+    let needsCMake = !PrivateFile.exists(root + "/configure") && PrivateFile.exists(root + "/CMakeLists.txt")
+    let build =
+      "cd \(Quoting.shell(root)) && "
+      + (needsCMake ? "cmake -B build && cmake --build build" : "./configure && make server")
     let unbuilt = missing.filter { !PrivateFile.exists("\(root)/\($0).exe") }
     // The login-server exchanges no structs with map-servers, so a Windows build of it works.
     if let program = missing.first(where: { $0 != "login-server" && !unbuilt.contains($0) }) {

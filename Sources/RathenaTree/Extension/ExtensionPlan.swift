@@ -63,6 +63,17 @@ package struct ExtensionPlan: Sendable {
       + others.map { RathenaReply.File(file: "\(root)/\($0.path)", lines: $0.lines) }
   }
 
+  /// The files that change, relative to the tree.
+  var paths: [String] { changes.map(\.path) }
+
+  /// Writes into a view of the tree that lacks `paths`.
+  func write(into view: String) throws(Fault) {
+    for change in changes {
+      guard let content = change.content else { continue }
+      try TreeWriter.write(content, to: "\(view)/\(change.path)", mode: 0o600, isDurable: false)
+    }
+  }
+
   package func write() throws(Fault) {
     for change in changes {
       let place = "\(root)/\(change.path)"

@@ -1,11 +1,12 @@
 import Control
+import Glibc
 import KeyStore
 import WorldData
 
 /// Every file and setting of a tree that affects the game.
 ///
 /// Files in `conf`, `db` and `npc` count unless they belong to another server. Files in `conf/import` and anywhere else
-/// count when the map-server's configuration leads to them, so a stray password file is never included.
+/// count when the map-server's configuration or the `FileManifest` leads to them, so a stray password file is never included.
 struct RuleSet {
   struct File {
     /// `nil` for an empty file, which equals a missing file.
@@ -35,7 +36,12 @@ struct RuleSet {
   let root: String
   let map: MixedSettings
   let inter: MixedSettings
+  let manifest: FileManifest
   private(set) var files: [String: File] = [:]
+  /// The files that `npc` lines name.
+  private(set) var scripts: Set<String> = []
+  /// Files that cannot be read, with the reason. Like rAthena, the mesh goes on without them.
+  private(set) var skipped: [String: String] = [:]
   /// The byte-exact listing that format-1 worlds compare.
   private(set) var exactFiles: [TreeListing.File] = []
   /// With `keepsContent`: each file as it may leave this host.
@@ -54,21 +60,32 @@ struct RuleSet {
 
   private var dataFolder: String { TreePath.normalized(map.configuration?["db_path"]?.value ?? "db") }
 
-  /// - Parameter referencesOnly: skips scripts and hashing. Only `referencedPaths` and the settings are valid then.
-  init(of root: String, interConfiguration: String, referencesOnly: Bool = false, keepsContent: Bool = false)
-    throws(Fault)
-  {
+  /// - Parameters:
+  ///   - referencesOnly: skips hashing, and scripts unless their content is kept. The checks are not valid then, and
+  ///     `contents` is not filtered.
+  ///   - manifest: instead of the tree's.
+  init(
+    of root: String, interConfiguration: String, referencesOnly: Bool = false, keepsContent: Bool = false,
+    manifest: FileManifest? = nil
+  ) throws(Fault) {
+    self.manifest = if let manifest { manifest } else { try FileManifest(of: root) }
     self.keepsContent = keepsContent
     self.referencesOnly = referencesOnly
     self.root = root
     map = try MixedSettings(.map, of: root, interConfiguration: interConfiguration)
     inter = try MixedSettings(.inter, of: root, interConfiguration: interConfiguration)
     findHostFiles()
-    for list in RenewalMode.scriptLists { refer(to: list, as: .scriptList) }
+    for list in self.manifest.allScriptLists { refer(to: list, as: .scriptList) }
     refer(to: "conf/battle_athena.conf", as: .settings(.battle))
+    for line in map.gameLines where line.key == "npc" { try requireText(line.bytes) }
+    scripts.formUnion(map.scripts)
     for script in map.scripts { refer(to: script, as: .data) }
     for (key, stock) in RuleSet.playerTexts { refer(to: map.configuration?[key]?.value ?? stock, as: .data) }
     // Lists first: they decide the role of the files that the walk finds.
+    try readPending(includingData: false)
+    for path in self.manifest.files where !excluded.contains(path) {
+      refer(to: path, as: DataFiles.isSettings(path) ? .settings(.plain) : .data)
+    }
     try readPending(includingData: false)
     try walk()
     try readPending(includingData: true)
@@ -85,6 +102,17 @@ struct RuleSet {
     return try TreeFiles.listing(entries, of: root)
   }
 
+  /// Whether a file holds this host's own settings, or those of another server.
+  func isHostFile(_ path: String) -> Bool { excluded.contains(path) }
+
+  /// Whether a file is among the rules, or is known not to be one.
+  func accounts(for path: String) -> Bool {
+    roles[path] != nil || excluded.contains(path)
+      || (TreeListing.counts(path) || path.hasPrefix(dataFolder + "/")) && countsUnreferenced(path)
+  }
+
+  private var skipsScripts: Bool { referencesOnly && !keepsContent }
+
   private static func check(_ content: [UInt8]) -> UInt64 { content.withUnsafeBytes { TreeListing.check($0) } }
 
   private static func isScript(_ path: String) -> Bool { path.hasPrefix("npc/") && path.hasSuffix(".txt") }
@@ -94,6 +122,7 @@ struct RuleSet {
     func relative(_ path: String) -> String { TreePath.normalized(String(path.trimmingPrefix(prefix))) }
     excluded = Set([map, inter].flatMap { $0.configuration?.files ?? [] }.map(relative))
     excluded.formUnion(map.configuration?.managedScripts.map(relative) ?? [])
+    defer { excluded.formUnion(manifest.privateFiles) }
     var queue = RuleSet.hostFiles
     while let path = queue.popLast() {
       // The node's user need not be able to read the files of the other servers.
@@ -103,19 +132,23 @@ struct RuleSet {
   }
 
   private mutating func walk() throws(Fault) {
-    let wants: (String) -> Bool = { [referencesOnly] path in
-      !(referencesOnly && RuleSet.isScript(path)) && TreeFiles.isListed(path)
+    let wants: (String) -> Bool = { [skipsScripts] path in
+      !(skipsScripts && RuleSet.isScript(path)) && TreeFiles.isListed(path)
     }
-    try FolderWalk.read(TreeListing.roots, of: root, wants: wants) { path, content throws(Fault) in
+    var unread: [String: String] = [:]
+    defer { skipped.merge(unread) { $1 } }
+    try FolderWalk.read(TreeListing.roots, of: root, wants: wants, skipped: { unread[$0] = $1 }) {
+      path, content throws(Fault) in
       let exact = referencesOnly ? nil : RuleSet.check(content)
       if let exact { exactFiles.append(TreeListing.File(path: path, check: exact)) }
-      if roles[path] != nil || countsUnreferenced(path) { add(path, content, exact: exact) }
+      if roles[path] != nil || countsUnreferenced(path) { try add(path, content, exact: exact) }
     }
     let folder = dataFolder
     guard !folder.isEmpty, !TreeListing.counts(folder + "/x") else { return }
     try FolderWalk.read(
       [folder], of: folder.hasPrefix("/") ? "" : root, wants: { !$0.dropFirst(folder.count).contains("/.") },
-      { path, content throws(Fault) in if countsUnreferenced(path) { add(path, content, exact: nil) } })
+      skipped: { unread[$0] = $1 },
+      { path, content throws(Fault) in if countsUnreferenced(path) { try add(path, content, exact: nil) } })
   }
 
   private func countsUnreferenced(_ path: String) -> Bool {
@@ -140,22 +173,42 @@ struct RuleSet {
       guard roles.count <= TreeListing.fileLimit else {
         throw Fault(.worldInput, ["reason": "\(root) refers to more than \(TreeListing.fileLimit) files"], at: root)
       }
-      if case .data? = roles[path], !includingData || (referencesOnly && RuleSet.isScript(path)) {
+      if case .data? = roles[path],
+        !includingData || (skipsScripts && (RuleSet.isScript(path) || scripts.contains(path)))
+      {
         postponed.append(path)
+      } else if case .data? = roles[path], files[path] == nil, isDenied(path) {
+        skipped[path] = "Permission denied"
       } else if files[path] == nil, let content = try TreePath.content(path, in: root) {
-        add(path, content, exact: nil)
+        try add(path, content, exact: nil)
       }
     }
     pending = postponed
   }
 
+  private func isDenied(_ path: String) -> Bool {
+    faccessat(AT_FDCWD, TreePath.resolved(path, in: root), R_OK, AT_EACCESS) != 0 && errno == EACCES
+  }
+
+  /// The world's paths are text, so hosts would lack a script with any other name.
+  private func requireText(_ path: [UInt8]) throws(Fault) {
+    guard String(validating: path, as: UTF8.self) == nil else { return }
+    let place = (path.first == UInt8(ascii: "/") ? [] : Array("\(root)/".utf8)) + path + [0]
+    guard access(place.map { CChar(truncatingIfNeeded: $0) }, F_OK) == 0 else { return }
+    let name = String(decoding: path, as: UTF8.self).printable(limit: 255)
+    throw Fault(
+      .worldInput, ["reason": "the name of \(name) is not UTF-8"], at: root,
+      notes: ["Rename the file, and change the line that loads it."])
+  }
+
   /// - Parameter exact: the check of `content`, if known.
-  private mutating func add(_ path: String, _ content: [UInt8], exact: UInt64?) {
+  private mutating func add(_ path: String, _ content: [UInt8], exact: UInt64?) throws(Fault) {
     guard files[path] == nil else { return }
     let role = roles[path] ?? (path.hasPrefix("conf/") ? .settings(.plain) : .data)
-    followReferences(of: path, content, role)
+    try followReferences(of: path, content, role)
     guard !referencesOnly else {
       files[path] = File(check: nil, isFiltered: false)
+      if keepsContent { contents[path] = content }
       return
     }
     var changed = RuleText.withUnixLineEnds(content)
@@ -169,7 +222,7 @@ struct RuleSet {
     files[path] = File(check: (changed ?? content).isEmpty ? nil : check, isFiltered: isFiltered)
   }
 
-  private mutating func followReferences(of path: String, _ content: [UInt8], _ role: Role) {
+  private mutating func followReferences(of path: String, _ content: [UInt8], _ role: Role) throws(Fault) {
     if path.hasSuffix(".yml") || path.hasSuffix(".yaml") {
       for imported in RuleText.paths(after: "Path:", in: content) { refer(to: imported, as: role) }
       return
@@ -180,6 +233,8 @@ struct RuleSet {
       for included in RuleText.paths(after: "@include", in: content) { refer(to: included, as: role) }
     case .scriptList:
       for pair in ConfigurationDialect.map.pairs(in: content) where pair.key == "import" || pair.key == "npc" {
+        try requireText(pair.value)
+        if pair.key == "npc" { scripts.insert(TreePath.normalized(pair.text)) }
         refer(to: pair.text, as: pair.key == "npc" ? .data : role)
       }
     case .settings(let dialect):

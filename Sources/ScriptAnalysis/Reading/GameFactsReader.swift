@@ -3,8 +3,10 @@ package import WorldData
 extension GameFacts {
   private static let command: [UInt8] = Array("bonus_script".utf8)
 
-  /// - Parameter files: all files of the game. Scripts and YAML databases among them are searched for bonus scripts.
-  package init(isRenewal: Bool, files: [String], read: TreeReader) throws(ScriptFailure) {
+  /// - Parameters:
+  ///   - files: all files of the game. Scripts and YAML databases among them are searched for bonus scripts.
+  ///   - scripts: the loaded scripts, which may have any suffix.
+  package init(isRenewal: Bool, files: [String], scripts: [String] = [], read: TreeReader) throws(ScriptFailure) {
     self.init()
     for item in try YAMLDatabase("db/castle_db.yml", isRenewal: isRenewal, read: read).items {
       let map = item.entries.first { $0.path == ["Body", "-", "Map"] }.flatMap { MapName($0.value.before(".gat")) }
@@ -12,7 +14,10 @@ extension GameFacts {
     }
     guard isValid else { throw ScriptFailure(file: "db/castle_db.yml", reason: "more than \(Self.limit) castles") }
     var source = ScriptSource()
-    for file in files where file.hasSuffix(".yml") || file.hasSuffix(".txt") && !file.hasPrefix("conf/") {
+    let texts = files.filter {
+      $0.hasSuffix(".yml") || ($0.hasSuffix(".txt") || $0.hasSuffix(".npc")) && !$0.hasPrefix("conf/")
+    }
+    for file in Set(texts + scripts).sorted() {
       bonusScripts.formUnion(GameFacts.bonusScripts(in: try source.bytes(of: file, read) ?? []))
       guard isValid else { throw ScriptFailure(file: file, reason: "more than \(Self.limit) different bonus scripts") }
     }

@@ -21,6 +21,8 @@ package struct LoadedScripts {
   /// The flags that `mapflag` lines leave set on each map, in lower case.
   package private(set) var mapFlags: [MapName: Set<String>] = [:]
   package private(set) var notes: [ScriptNote] = []
+  /// The listed scripts.
+  package let paths: [String]
   package private(set) var fileCount: Int = 0
   private(set) var npcs: [NPC] = []
   private(set) var npcByName: [String: Int] = [:]
@@ -32,10 +34,15 @@ package struct LoadedScripts {
   private(set) var spawnEvents: [(map: MapName, event: String, place: Place)] = []
   private let maps: Set<MapName>?
 
-  /// - Parameter maps: the loaded maps; definitions on other maps are skipped. `nil` accepts every map.
-  package init(isRenewal: Bool, maps: Set<MapName>? = nil, read: TreeReader) throws(ScriptFailure) {
+  /// - Parameters:
+  ///   - lists: the script lists that the program names; `nil` for the stock one.
+  ///   - maps: the loaded maps; definitions on other maps are skipped. `nil` accepts every map.
+  package init(isRenewal: Bool, lists: [String]? = nil, maps: Set<MapName>? = nil, read: TreeReader)
+    throws(ScriptFailure)
+  {
     self.maps = maps
-    let list = try ScriptList(isRenewal: isRenewal, read: read)
+    let list = try ScriptList(lists: lists ?? ["npc/\(isRenewal ? "re" : "pre-re")/scripts_main.conf"], read: read)
+    paths = list.files.map(\.path)
     notes = list.notes
     var source = ScriptSource()
     for (path, listed) in list.files {

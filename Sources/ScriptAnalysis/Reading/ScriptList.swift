@@ -7,8 +7,8 @@ struct ScriptList {
   private var paths: Set<String> = []
   private var source: ScriptSource = ScriptSource()
 
-  init(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
-    for path in ["conf/map_athena.conf", "npc/\(isRenewal ? "re" : "pre-re")/scripts_main.conf"] {
+  init(lists: [String], read: TreeReader) throws(ScriptFailure) {
+    for path in ["conf/map_athena.conf"] + lists {
       try include(path, from: nil, depth: 0, read)
     }
   }

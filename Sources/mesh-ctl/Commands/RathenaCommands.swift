@@ -127,6 +127,9 @@ struct RathenaWriteCommand: ParsableCommand {
     help: "Install or upgrade the map-server extension, which preserves map state across failovers.")
   var hasExtension: Bool = false
 
+  @Flag(name: .long, help: "With --extension: do not check first that it compiles.")
+  var noCompileCheck: Bool = false
+
   @Flag(name: .long, help: "Remove everything that this command has written; with --extension, only the extension.")
   var remove = false
 
@@ -138,8 +141,8 @@ struct RathenaWriteCommand: ParsableCommand {
   func validate() throws {
     guard [charIP, database?.host, database?.name, databaseUser, script].allSatisfy({ $0.map(Self.isValue) ?? true })
     else { throw ValidationError("Option values must not start with a space or contain control characters.") }
-    guard charIP?.contains(where: { ": /".contains($0) }) != true else {
-      throw ValidationError("--char-ip must be an IPv4 address or a host name, without a port.")
+    guard charIP.map(ImportPlan.isCharAddress) ?? true else {
+      throw ValidationError("--char-ip must be the IPv4 address or host name of one machine, without a port.")
     }
     guard database == nil || databasePasswordFile != nil else {
       throw ValidationError("--database needs --database-password-file.")
@@ -163,6 +166,7 @@ struct RathenaWriteCommand: ParsableCommand {
       }
       let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
       let sources = try extensionPlan()
+      if !remove, !noCompileCheck, sources?.files.isEmpty == false { try checkCompilation(console) }
       let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
       let rebuild = sources?.steps ?? []
       var reply = RathenaReply(
@@ -188,6 +192,17 @@ struct RathenaWriteCommand: ParsableCommand {
     let folder = ExtensionSources.shippedFolder
     if remove { return try ExtensionPlan(removingFrom: tree.folder, sources: try? ExtensionSources(folder: folder)) }
     return hasExtension ? try ExtensionPlan(installing: ExtensionSources(folder: folder), in: tree.folder) : nil
+  }
+
+  private func checkCompilation(_ console: Console) throws(Fault) {
+    console.say("checking that the extension compiles ...")
+    switch try ExtensionCompilation(of: ExtensionSources(folder: ExtensionSources.shippedFolder), in: tree.folder) {
+    case .compiles: break
+    case .unchecked(let reason): console.say("warning: this cannot be checked, because \(reason)")
+    case .fails(let obstacle):
+      throw obstacle.fault(
+        .extensionFiles, command: "rathena write", alternative: "To install it anyway, add --no-compile-check.")
+    }
   }
 
   private func wishes() throws(Fault) -> ImportPlan.Wishes {

@@ -4,6 +4,7 @@ import Control
 import GameFiles
 import Glibc
 import KeyStore
+import RathenaTree
 import SecureChannel
 import WorldData
 
@@ -43,35 +44,48 @@ struct Deploy {
   }
 
   func run() throws(Fault) -> DeployReply {
+    var records = try TreeRecords(of: root, console)
+    var isKept = false
+    // Otherwise home's tree would differ from the world.
+    defer { if !isKept { records.restore() } }
+    try records.dumpTables()
+    return try deploy(&records, isKept: &isKept, after: nil)
+  }
+
+  /// - Parameter passed: a trial that has shown more files of the game, which are read now.
+  private func deploy(_ records: inout TreeRecords, isKept: inout Bool, after passed: Trial?) throws(Fault)
+    -> DeployReply
+  {
     let publication = try Publication(of: root, after: world, in: network, console)
     // The map-server loads while the world is built.
-    var trial = publication.isDeployed ? nil : try startTrial()
+    var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records)
     let built = try build(catalogue: world.catalogue)
     let changes = DeployChanges(publication, from: world, to: built.world, now: console.now)
     var reply = DeployReply(version: world.version)
     reply.changes = changes.lines
     guard !changes.lines.isEmpty else {
+      isKept = true
       return try finish(reply, "nothing to deploy; version \(world.version) is live")
     }
     if !console.options.json { console.say(changes.text) }
     if let report = built.report, !report.cut.isEmpty {
       console.say(ScriptReportScreen.text(report, isComplete: false))
     }
-    for path in publication.draft.withheld {
-      console.say("warning: \(path.printable(limit: 255)) cannot be distributed; move it into conf, db or npc")
-    }
-    if trial == nil, changes.hasOtherMaps { trial = try startTrial() }
-    if let trial {
+    publication.warnOfWithheldFiles()
+    if trial == nil, changes.hasOtherMaps { trial = try startTrial(records) }
+    if let trial, passed == nil {
       console.say("trying it on a standby ...")
       try trial.finish(changed: Set(publication.ruleChanges.map(\.path)))
+      if try records.add(opened: trial.opened) { return try deploy(&records, isKept: &isKept, after: trial) }
     }
-    let passed = trial == nil ? "" : "The standby has loaded without new errors. "
-    guard try command.order.confirm("\(passed)This deploys version \(built.world.version).", command: "deploy", console)
+    let result = trial == nil ? "" : "The standby has loaded without new errors. "
+    guard try command.order.confirm("\(result)This deploys version \(built.world.version).", command: "deploy", console)
     else {
       reply.result = "nothing was changed"
       return reply
     }
     let signer = try unlock()
+    isKept = true
     try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, previous: nil) }
     (reply.applied, reply.version) = (true, built.world.version)
     if let count = try trial?.acceptErrors(), count > 0, let log = trial?.log {
@@ -148,8 +162,8 @@ struct Deploy {
     "\(try LocalNode.absolute(console.nodeDirectory))/\(network.name)-\(version).world"
   }
 
-  private func startTrial() throws(Fault) -> Trial? {
-    command.noTrial ? nil : try Trial(root: root, interConfiguration: inter, store: store)
+  private func startTrial(_ records: TreeRecords) throws(Fault) -> Trial? {
+    command.noTrial ? nil : try Trial(root: root, interConfiguration: inter, store: store, observer: records.observer())
   }
 
   private func unlock() throws(Fault) -> OperatorSigner {

@@ -30,6 +30,13 @@ struct Publication {
 
   var isDeployed: Bool { deployed != nil && ruleChanges.isEmpty && programChanges.isEmpty }
 
+  func warnOfWithheldFiles() {
+    let lines = draft.withheld.map {
+      "\($0) cannot be distributed, and hosts without it serve no maps; move it into conf, db or npc"
+    }
+    console.say(lines, as: "warning", limit: 20)
+  }
+
   /// Stores the files with their signed list, and the signed world. Nothing takes effect before that is published.
   ///
   /// - Parameter previous: the release that a later rollback restores, if it is not the deployed one.

@@ -49,7 +49,7 @@ struct HomeSetup: SetupPlan {
     try tree.check(password: password.text)
     try tree.checkGame(settings)
     edits = try tree.edits(address: addresses.name, password: password.text, passwordFile: file)
-    extensionBuild = command.buildsExtension ? try ExtensionBuild(root: root) : nil
+    extensionBuild = command.buildsExtension ? try HomeSetup.checkedBuild(in: root, command.order, console) : nil
 
     var steps: [String] = []
     if !hasNetwork {
@@ -61,7 +61,7 @@ struct HomeSetup: SetupPlan {
       "Set \($0) to \($1), so that this machine gets maps"
     }
     steps.append(node.startStep(as: account))
-    let hasExtension = try ExtensionBuild.isBuilt(in: root) || command.buildsExtension
+    let hasExtension = try ExtensionBuild.isBuilt(in: root) || extensionBuild != nil
     steps.append(HomeSetup.worldStep(command.shards, hasExtension: hasExtension, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
@@ -73,6 +73,24 @@ struct HomeSetup: SetupPlan {
     }
     steps.append("Serve players at \(addresses.name), through the char door on \(addresses.charDoor.host)")
     self.steps = steps
+  }
+
+  /// `nil` if the map-server has the extension, or if it does not compile and the operator goes on without it.
+  private static func checkedBuild(in root: String, _ order: OrderOptions, _ console: Console) throws(Fault)
+    -> ExtensionBuild?
+  {
+    guard let build = try ExtensionBuild(root: root) else { return nil }
+    console.say("checking that the extension compiles ...")
+    guard let obstacle = try build.obstacle() else { return build }
+    let fault = obstacle.fault(
+      .setupBlocked, command: "setup",
+      alternative: "To go on without the extension:  mesh-ctl setup \(Quoting.shell(root))")
+    guard console.mayAsk, !order.yes, !order.dryRun else { throw fault }
+    console.say(([obstacle.reason + ":"] + obstacle.evidence.map { "  " + $0 }).joined(separator: "\n"))
+    console.say("Without it there is one shard, and each failover resets monsters, ground items and instances.")
+    let answer = try console.ask("Go on without the extension? [y/N] ", orGive: "-y", command: "setup")
+    guard answer == "y" || answer == "yes" else { throw fault }
+    return nil
   }
 
   private static func worldStep(_ shards: String?, hasExtension: Bool, isFirst: Bool) -> String {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Configuration
 import Control
+import GameFiles
 import HostSetup
 import KeyStore
 import RathenaTree
@@ -19,6 +20,7 @@ struct HomeWorld {
   func publish(of network: Network, signer: () throws(Fault) -> OperatorSigner) throws(Fault) -> String? {
     let stored: WorldReply = try console.connect().ask(.world(.show))
     let before = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
+    try recordFiles(isFirst: before == nil, network)
     let publication = try Publication(of: root, after: before, in: network, console)
     if let before, shards == nil, publication.isDeployed, try fits(before) { return nil }
     console.say("building the world ...")
@@ -28,11 +30,30 @@ struct HomeWorld {
       console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
       built = try build("auto 1", after: nil, network)
     }
-    if shards != nil, let report = built.report { console.say(ScriptReportScreen.text(report, isComplete: false)) }
+    if shards != nil, let report = built.report {
+      console.say(ScriptReportScreen.text(report, isComplete: false))
+    } else {
+      let lines = built.report?.skipped.map { "\($0.file):\($0.line): \($0.subjects.joined(separator: " "))" }
+      console.say(lines ?? [], as: "warning", limit: 5)
+    }
+    publication.warnOfWithheldFiles()
     let path = "\(node.directory)/\(network.name)-\(built.world.version).world"
     let document = try publication.sign(built.world, objects: built.objects, with: signer(), to: path)
     _ = try WorldPublishCommand.publish(path, with: document, console)
     return path
+  }
+
+  /// Later worlds keep the files of the first, and `deploy` observes the map-server again.
+  private func recordFiles(isFirst: Bool, _ network: Network) throws(Fault) {
+    var records = try TreeRecords(of: root, console)
+    try records.dumpTables()
+    guard isFirst, let observer = try records.observer() else { return }
+    console.say("starting a map-server to see which files it opens ...")
+    let trial = try Trial(
+      root: root, interConfiguration: console.setup().settings.supervisor.interConfiguration,
+      store: console.releaseStore(of: network), observer: observer)
+    if let failure = trial.load() { records.warnUnobserved(failure) }
+    _ = try records.add(opened: trial.opened)
   }
 
   private func fits(_ world: World) throws(Fault) -> Bool {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "access.hpp"
+#include "own_ports.hpp"
 
 namespace mesh {
 

@@ -1,0 +1,140 @@
+package import Control
+import KeyStore
+
+/// Works out the manifest of a tree: which files its map-server opens besides those of stock rAthena. The evidence is
+/// the paths in the program, its sources, its settings and its scripts, and the files that a trial has opened.
+package struct FileDiscovery {
+  /// With what was found. Earlier lines stay.
+  package private(set) var manifest: FileManifest
+  /// One line for each file that was added or withheld.
+  package private(set) var notes: [String] = []
+  private let root: String
+  private let interConfiguration: String
+  private var rules: RuleSet
+
+  package init(of root: String, interConfiguration: String) throws(Fault) {
+    (self.root, self.interConfiguration) = (root, interConfiguration)
+    manifest = try FileManifest(of: root)
+    rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true)
+    let (program, sources) = (PathMentions.paths(inProgram: root + "/map-server"), try sourceMentions())
+    // The sources have the lists of all build options, and may be newer than the program.
+    let compiled = sources.filter { path in program?.contains { $0.hasSuffix(path) } ?? true }.union(program ?? [])
+    let lists = compiled.sorted().filter(isOwnScriptList)
+    if !lists.isEmpty || RenewalMode.scriptLists.contains(where: compiled.contains) {
+      manifest.setLoadsStockScripts(RenewalMode.scriptLists.contains(where: compiled.contains))
+    }
+    try add(lists: lists)
+    // The compiler builds some short strings from numbers, so the program may not show them.
+    let named = sources.filter { compiled.contains($0) || !isOwnScriptList($0) }
+    try add(files: named.union(program ?? []).union(ruleMentions()))
+  }
+
+  /// Files that neither hosts get nor anything is known to open, relative to the tree.
+  package func unexplainedFiles() throws(Fault) -> [String] {
+    var paths: [String] = []
+    func visit(_ path: String) -> Bool {
+      guard DataFiles.mayBeInput(path) else { return false }
+      // Build folders, and the node's own folder.
+      if path.hasSuffix("/") {
+        return !["CMakeCache.txt", "keys"].contains { PrivateFile.exists("\(root)/\(path)\($0)") }
+      }
+      if isNew(path) { paths.append(path) }
+      return false
+    }
+    let folders = SourceTree(root: root).folders
+    for name in try FolderWalk.names(in: root) where !folders.contains(name) { _ = visit(name) }
+    try FolderWalk.read(
+      folders.filter { $0 != "db" && $0 != "npc" && visit($0 + "/") }, of: root, wants: visit, skipped: { _, _ in },
+      { _, _ throws(Fault) in })
+    return paths
+  }
+
+  /// Files that the mesh passes over, with the reason.
+  package var warnings: [String] { rules.skipped.sorted { $0.key < $1.key }.map { "\($0) is left out: \($1)" } }
+
+  /// Adopts the files that a map-server was seen to read.
+  package mutating func add(opened: Set<String>) throws(Fault) {
+    try add(lists: opened.sorted().filter(isOwnScriptList))
+    try add(files: opened)
+  }
+
+  private mutating func add(lists: [String]) throws(Fault) {
+    // The manifest need not name a list that another one imports.
+    let new = lists.filter { !manifest.lists.contains($0) && !manifest.privateFiles.contains($0) }
+    let imported = Set(lists.flatMap { entries("import", of: $0) })
+    for path in new where !imported.contains(path) {
+      manifest.add("scripts", path)
+      notes.append("the map-server loads the scripts of \(path)")
+    }
+    if !new.isEmpty { try readRules() }
+  }
+
+  private mutating func add(files: Set<String>) throws(Fault) {
+    let before = manifest
+    for path in files.sorted() where DataFiles.mayBeInput(path) && isNew(path) {
+      guard let content = try? TreePath.content(path, in: root) else { continue }
+      let isPrivate = DataFiles.mayHoldSecret(path, content)
+      manifest.add(isPrivate ? "private" : "file", path)
+      notes.append(
+        isPrivate
+          ? "the map-server reads \(path), which may hold a password, so hosts do not get it; "
+            + "if they need it, change its line in \(FileManifest.path) to `file`"
+          : "the map-server reads \(path)")
+    }
+    if manifest != before { try readRules() }
+  }
+
+  private mutating func readRules() throws(Fault) {
+    rules = try RuleSet(
+      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: manifest)
+  }
+
+  private func isNew(_ path: String) -> Bool { !manifest.names(path) && !rules.accounts(for: path) }
+
+  private func sourceMentions() throws(Fault) -> Set<String> {
+    var paths: Set<String> = []
+    let folders = ["common", "config", "custom", "map"].map { "src/" + $0 }
+    try FolderWalk.read(folders, of: root, wants: SourceTree.isSource, skipped: { _, _ in }) {
+      _, content throws(Fault) in
+      paths.formUnion(PathMentions.source.paths(in: content))
+    }
+    return paths
+  }
+
+  /// The values of a fork's settings, and what scripts load with `@loadnpc` and `@reloadnpcfile`.
+  private func ruleMentions() -> Set<String> {
+    var texts = (rules.map.gameLines + rules.inter.gameLines).filter { !$0.key.hasSuffix("npc") }.map(\.bytes)
+    for (path, content) in rules.contents {
+      if path.hasPrefix("conf/") { texts.append(content) }
+      var start = 0
+      while rules.scripts.contains(path), let found = RuleText.offset(of: "loadnpc", in: content, from: start) {
+        start = RuleText.offset(of: "\n", in: content, from: found) ?? content.count
+        texts.append(Array(content[found..<start]))
+      }
+    }
+    return texts.reduce(into: []) { $0.formUnion(PathMentions.text.paths(in: $1)) }
+  }
+
+  private func entries(_ key: String, of path: String) -> [String] {
+    guard let content = try? TreePath.content(path, in: root, limit: ServerConfiguration.sizeLimit),
+      RuleText.offset(of: key + ":", in: content) != nil
+    else { return [] }
+    return ConfigurationDialect.map.pairs(in: content).filter { $0.key == key }.map { TreePath.normalized($0.text) }
+  }
+
+  /// Whether a file names a script that exists, itself or through its imports.
+  private func isOwnScriptList(_ path: String) -> Bool {
+    guard DataFiles.mayBeInput(path), !RenewalMode.scriptLists.contains(path), !rules.isHostFile(path) else {
+      return false
+    }
+    var (pending, seen): ([String], Set<String>) = ([path], [])
+    while let file = pending.popLast(), seen.count < ServerConfiguration.fileLimit {
+      guard seen.insert(file).inserted, !rules.isHostFile(file) else { continue }
+      if entries("npc", of: file).contains(where: { PrivateFile.exists(TreePath.resolved($0, in: root)) }) {
+        return true
+      }
+      pending += entries("import", of: file)
+    }
+    return false
+  }
+}

@@ -1,0 +1,62 @@
+package import Control
+
+/// `conf/mesh_files.txt`: the files that a fork's map-server opens although no stock configuration leads to them.
+///
+/// It is one of the game's rules, so every host finds the same files without looking at its own program or sources.
+/// A stock tree has none.
+package struct FileManifest: Equatable, Sendable {
+  package static let path: String = "conf/mesh_files.txt"
+  private static let header: String = """
+    // Files of this map-server that the mesh gives to all hosts. `mesh-ctl` adds those that it finds.
+    // `scripts` names a list of scripts, `file` any other file, and `private` a file that stays on this machine.
+
+    """
+  private static let stockKey: String = "stock_scripts"
+
+  /// Script lists that the program names.
+  private(set) var lists: [String] = []
+  private(set) var files: [String] = []
+  private(set) var privateFiles: Set<String> = []
+  private(set) var loadsStockScripts: Bool = true
+  /// Empty for a tree without the file.
+  package private(set) var content: [UInt8]
+
+  package init(of root: String) throws(Fault) {
+    self.init(try TreePath.content(FileManifest.path, in: root, limit: ServerConfiguration.sizeLimit) ?? [])
+  }
+
+  package init(_ content: [UInt8]) {
+    self.content = content
+    for pair in ConfigurationDialect.map.pairs(in: content) {
+      switch pair.key {
+      case "scripts": lists.append(TreePath.normalized(pair.text))
+      case "file": files.append(TreePath.normalized(pair.text))
+      case "private": privateFiles.insert(TreePath.normalized(pair.text))
+      case FileManifest.stockKey: loadsStockScripts = ServerConfiguration.yesWords.contains(pair.text.lowercased())
+      default: break
+      }
+    }
+    files.removeAll(where: privateFiles.contains)
+  }
+
+  /// The script lists that a map-server of this mode loads, after those of its configuration.
+  package func scriptLists(isRenewal: Bool) -> [String] {
+    (loadsStockScripts ? [RenewalMode.scriptLists[isRenewal ? 0 : 1]] : [])
+      + lists.filter { !$0.split(separator: "/").contains(isRenewal ? "pre-re" : "re") }
+  }
+
+  /// The lists of both modes, with the stock ones.
+  var allScriptLists: [String] { RenewalMode.scriptLists + lists.filter { !RenewalMode.scriptLists.contains($0) } }
+
+  func names(_ path: String) -> Bool { lists.contains(path) || files.contains(path) || privateFiles.contains(path) }
+
+  /// Appends a line, and keeps the operator's.
+  mutating func add(_ key: String, _ value: String) {
+    let before = content.isEmpty ? Array(FileManifest.header.utf8) : content + (content.last == 0x0a ? [] : [0x0a])
+    self = FileManifest(before + "\(key): \(value)\n".utf8)
+  }
+
+  mutating func setLoadsStockScripts(_ loads: Bool) {
+    if loads != loadsStockScripts { add(FileManifest.stockKey, loads ? "yes" : "no") }
+  }
+}
