@@ -215,7 +215,7 @@ let package = Package(
       swiftSettings: strict + plantedBugs + [.unsafeFlags(["-Onone", "-enable-testing"])]),
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
-    tests("RathenaMapHostTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
+    tests("RathenaMapHostTests", rathenaModules + ["MapShard", "RathenaTestSupport", "AllocationCounter"]),
     tests("RathenaBridgeTests", rathenaModules + ["RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests(

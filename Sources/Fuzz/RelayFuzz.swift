@@ -6,7 +6,7 @@ import Wire
 enum RelayFuzz {
   static var seeds: [[UInt8]] {
     let routes: [RelayMessage.Route] = [.all, .map, .name, .character, .reply, .player, .shard, .carry, .variable]
-    let topics: [UInt8] = [4, 16, 64, 66, 128, 192]
+    let topics: [UInt8] = [4, 7, 16, 64, 66, 128, 192]
     return routes.flatMap { route in
       topics.map { topic in
         var message = RelayMessage(topic: topic, route, target: [1, 0, 0, 0], body: [1, 65, 0, 0, 0])

@@ -163,10 +163,9 @@ struct RoutingTests {
     rig.up(two, Rig.reign(2), ask(Made.player(2)))
     rig.forget()
     rig.down(Self.frame(0x3856, [(2, Made.player(1).account)]))
-    let items = Self.frame(0x3857, [])
-    rig.down(items)
-    #expect(rig.commandsDown(one) == [0x3856])
-    #expect(rig.takeDownstream(two) == [items])
+    rig.down(Made.frame(0x3857, size: 8, u16: [6: 3]))
+    #expect(rig.commandsDown(one) == [0x3856] && rig.commandsDown(two).isEmpty)
+    #expect(rig.upstream == [GuildStorageFrames.ask(3, for: 0)], "the bridge stores the items itself")
   }
 
   @Test("talk is mirrored to the others as the char-server would send it, and goes to it as well")

@@ -41,6 +41,23 @@ struct HonestPlayTests {
     #expect(rig.findings.isEmpty && rig.created(.zeny) == 0 && rig.created(.items) == 0)
   }
 
+  @Test("guild-bound items of a member who has logged out reach a storage that the bridge has added to")
+  func returnedItems() throws {
+    var (rig, player) = (Rig(), Player(1))
+    player.inventory = [sword]
+    try rig.enter(player)
+    let (guild, returned) = (bytes(player.key.account) + bytes(UInt32(3)), Item(id: 501, amount: 30_000))
+    try rig.handOut(frame(0x3818, guild + [1] + box([])))
+    player.inventory = []
+    try rig.save(player, isFinal: true)
+    rig.end(player)
+    rig.wait(5)
+    try rig.handOut(frame(0x3818, bytes(UInt32(0)) + bytes(UInt32(3)) + [1] + box([returned])))
+    #expect(try rig.send(frame(0x3019, bytes(UInt32(0)) + bytes(UInt32(3)) + box([returned, sword]))) == .pass)
+    rig.wait(2_000)
+    #expect(rig.findings.isEmpty && rig.created(.items) == 0)
+  }
+
   @Test("mail, a failed mail, an attachment and a refunded bid create nothing")
   func mailAndAuctions() throws {
     var (rig, sender, receiver) = (Rig(), Player(1, zeny: 2_000_000_000), Player(2))

@@ -175,6 +175,57 @@ struct GuildStorageTests {
     #expect(host.toMapServer.allSatisfy { $0.count <= ExtensionMessage.payloadLimit })
   }
 
+  /// With an extension that has announced that it borrows storages, and has got one.
+  private func borrower() -> HostLinkRig {
+    var host = HostLinkRig.serving()
+    let load = Made.guildStorage(Made.player(1).account, items: 0)
+    host.up(GuildStorageFrames.closed(0))
+    host.down(load)
+    #expect(host.toMapServer == [GuildStorageFrames.saved(0), load] && host.toBridge.isEmpty)
+    host.forget()
+    return host
+  }
+
+  @Test("an extension that borrows it gets no copies of the host's making, and returns it itself")
+  func loan() {
+    var host = borrower()
+    let save = Made.saveGuildStorage(0, items: 1)
+    for frame in [save, closed] { host.up(frame) }
+    #expect(host.toBridge.map(\.bytes) == [save, closed] && host.toMapServer == [question])
+  }
+
+  @Test("a new bridge hears that a borrowed one is closed only when it has been returned", arguments: [true, false])
+  func loanAndNewBridge(isReturned: Bool) {
+    var host = HostLinkRig.serving()
+    host.link.inherit(borrower().link.guildStorages)
+    host.answers = false
+    host.handle(.bridgeOpened)
+    if isReturned { host.up(closed) }
+    host.down(question)
+    host.down(Made.welcome)
+    host.forget()
+    host.handle(.resent)
+    #expect(host.toBridge.map(\.bytes).contains(closed) == isReturned)
+  }
+
+  @Test("a save that is repeated after the loan does not keep it locked")
+  func saveAfterLoan() {
+    var host = borrower()
+    host.up(closed)
+    host.forget()
+    let save = Made.saveGuildStorage(0, items: 1)
+    host.up(save)
+    #expect(host.toBridge.map(\.bytes) == [save, closed] && host.toMapServer == [question])
+  }
+
+  @Test("the host unlocks a map-server's copy, because the bridge stores an offline member's items")
+  func boundItems() {
+    var host = HostLinkRig.serving()
+    let request = [UInt8](hex: "5630 f1490200 81841e00 0500")
+    host.up(request)
+    #expect(host.toBridge.map(\.bytes) == [request] && host.toMapServer == [[UInt8](hex: "5638 81841e00 0500")])
+  }
+
   private func bridge() -> Rig {
     var rig = Rig.stage(serving: 2)
     rig.enter(Made.player(1), at: 1)

@@ -1,4 +1,5 @@
 import AllocationCounter
+import MapShard
 import RathenaMapHost
 import RathenaProtocol
 import Testing
@@ -141,6 +142,43 @@ private struct HostRig {
       return min(save(1, value: 2), save(2, value: 2))
     }
     #expect(bytesAllocated(amongPlayers: 1_000) < 2 * bytesAllocated(amongPlayers: 10))
+  }
+
+  /// rAthena's frames have a 16-bit length, so no value of `MAX_STORAGE` or its relatives makes a larger one.
+  private func largest(_ command: UInt16) -> [UInt8] {
+    var frame = [UInt8](repeating: 1, count: FrameTable.largest)
+    frame.overwrite(at: 0) {
+      $0.command(command)
+      $0.u16(.max)
+    }
+    return frame
+  }
+
+  @Test(arguments: FrameCatalogue.requests.filter(\.isSave).map(\.command))
+  func theLargestSaveReachesTheBridgeAndASuccessor(command: UInt16) {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([largest(command)])
+    rig.acknowledge()
+    #expect(rig.takeSent() == [largest(command)])
+    #expect(rig.log.writes.allSatisfy { $0.value?.count ?? 0 <= Entry.valueLimit })
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [largest(command)])
+  }
+
+  @Test func theLargestAnswersFitIntoMessagesToTheExtension() throws {
+    var rig = HostRig()
+    rig.start()
+    let commands = FrameTable.toMapServer.commands.filter { FrameTable.toMapServer.length(of: $0) == .variable }
+    for command in commands { largest(command).withUnsafeBytes { rig.handle(.bridge(.frame(stream: 1, $0))) } }
+    let delivered = try rig.written.compactMap { message in
+      try message.withUnsafeBytes {
+        if case .link(let frame) = try ExtensionMessage($0) { [UInt8](frame) } else { nil }
+      }
+    }
+    // The host drops answers that nobody waits for, such as the parts of an entering player.
+    let unasked = [Command.guildStorage, Command.inbox, Command.guildInfo, Command.partyInfo, Command.clans]
+    #expect(Set(delivered.filter { $0.count == FrameTable.largest }.map(\.command)).isSuperset(of: unasked))
   }
 
   @Test func savesWaitUntilTheReplicasHaveTheirBatch() {

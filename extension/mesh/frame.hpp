@@ -19,16 +19,22 @@ enum : std::uint16_t {
   statuses = 0x2b1d,
   keepalive_answer = 0x2b24,
   save_bonus_scripts = 0x2b2e,
+  ask_guild_storage = 0x3018,
   save_guild_storage = 0x3019,
   load_guild = 0x3031,
   load_castles = 0x3040,
   save_quests = 0x3061,
   save_items = 0x308b,
   variables = 0x3804,
+  guild_storage = 0x3818,
+  guild_storage_saved = 0x3819,
   party = 0x3821,
   guild = 0x3831,
+  guild_left = 0x3834,
+  guild_broken = 0x3836,
   castles = 0x3840,
   attachment = 0x384a,
+  bound_items = 0x3857,
   quests_saved = 0x3861,
   items = 0x388a,
   items_saved = 0x388b,
@@ -53,7 +59,7 @@ class Frame {
     for (std::size_t index = 0; index < width; ++index) data_[offset + index] = (value >> 8 * index) & 0xff;
   }
 
-  /// An outgoing frame that is truncated to nothing is not sent.
+  /// A frame that is truncated to nothing is neither sent nor given to rAthena.
   void truncate(std::size_t size) {
     if (size < size_) size_ = size;
   }

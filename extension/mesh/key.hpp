@@ -22,11 +22,13 @@ enum class RecordType : std::uint8_t {
   shop = 10,
   player = 11,
   waiting_script = 12,
+  bound_item = 13,
 };
 
 inline const char* name_of(RecordType type) {
-  static const char* const names[] = {"boss",   "monster", "ground item", "variable", "NPC",    "map",
-                                      "market", "world",   "instance",    "shop",     "player", "waiting script"};
+  static const char* const names[] = {"boss",   "monster",        "ground item", "variable", "NPC",
+                                      "map",    "market",         "world",       "instance", "shop",
+                                      "player", "waiting script", "bound item"};
   const auto index = static_cast<std::size_t>(type) - 1;
   return index < std::size(names) ? names[index] : "unknown";
 }

@@ -52,6 +52,15 @@ class Relay {
     });
   }
 
+  /// Shows `takes` each message of the topic first. If it returns true, the handlers run only at `resume`.
+  void postpone(Topic topic, std::function<bool(const RelayMessage&)> takes) { postponers_[topic] = std::move(takes); }
+
+  void resume(const RelayMessage& message) {
+    const auto handlers = handlers_.find(message.topic);
+    if (handlers == handlers_.end()) return reply(message, {});
+    for (const Handler& handler : handlers->second) guarded(message.topic, [&] { handler(message); });
+  }
+
   /// Calls `flush(true)` before each message that may depend on shared state, possibly inside a script, and
   /// `flush(false)` in each round of the main loop.
   void before_sending(std::function<void(bool is_urgent)> flush) { flushes_.push_back(std::move(flush)); }
@@ -207,9 +216,10 @@ class Relay {
       is_ready_ = true;
       for (const auto& [key, value] : published_) enqueue(value.first, {Route::shard, key}, value.second, 0, 0);
     }
-    const auto handlers = handlers_.find(message.topic);
-    if (handlers == handlers_.end()) return reply(message, {});
-    for (const Handler& handler : handlers->second) guarded(message.topic, [&] { handler(message); });
+    bool is_postponed = false;
+    const auto postponer = postponers_.find(message.topic);
+    if (postponer != postponers_.end()) guarded(message.topic, [&] { is_postponed = postponer->second(message); });
+    if (!is_postponed) resume(message);
   }
 
   void collect(const RelayMessage& message) {
@@ -244,6 +254,7 @@ class Relay {
 
   Reports& reports_;
   std::map<Topic, std::vector<Handler>> handlers_;
+  std::map<Topic, std::function<bool(const RelayMessage&)>> postponers_;
   std::map<std::string, std::pair<Topic, std::string>> published_;
   std::map<std::uint32_t, Request> requests_;
   std::uint32_t last_request_ = 0;

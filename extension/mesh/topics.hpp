@@ -13,6 +13,7 @@ enum class Topic : std::uint8_t {
   leader = 3,
   door_change = 5,
   carried_again = 6,
+  guild_storage = 7,
 
   // 16 to 63: actions and state of a player
   presence = 16,
@@ -29,6 +30,7 @@ enum class Topic : std::uint8_t {
   family_call = 29,
   shop_search = 30,
   queue_request = 31,
+  guild_storage_log = 32,
 
   // 64 to 127: effects of scripts, and questions
   variable = 64,

@@ -18,6 +18,7 @@
 #include "../mesh/reload_request.hpp"
 #include "../mesh/renames.hpp"
 #include "../mesh/sql_statement.hpp"
+#include "../mesh/storage_loans.hpp"
 #include "../mesh/war.hpp"
 
 namespace fuzz {
@@ -97,6 +98,7 @@ inline void parse_relay(std::string_view bytes) {
   unless_refused([&] {
     for (const std::string& packet : mesh::Echo::decode(mesh::Reader(bytes), ~0u)) expect(packet.size() <= 300);
   });
+  if (const auto loan = mesh::StorageMessage::decode(bytes)) expect(loan->encoded() == bytes);
   if (const auto line = mesh::CommandLine::parse(bytes, '@', '#')) expect(line->arguments.size() < bytes.size());
   mesh::NpcIndex index;
   index.add_file(0, bytes);

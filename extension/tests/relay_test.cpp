@@ -52,6 +52,21 @@ TEST(relay_header_has_the_specified_layout) {
   for (std::size_t size = 0; size < 33; ++size) CHECK(!RelayMessage::decode(bytes.substr(0, size)));
 }
 
+TEST(a_postponed_message_reaches_its_handler_when_it_is_resumed) {
+  Shard shard;
+  std::vector<RelayMessage> postponed;
+  shard.relay.serve(Topic::call, [](const RelayMessage& call) { return call.body + "!"; });
+  shard.relay.postpone(Topic::call, [&](const RelayMessage& call) {
+    if (call.body == "later") postponed.push_back(call);
+    return call.body == "later";
+  });
+  for (const char* body : {"later", "now"}) shard.deliver(message(Topic::call, Route::all, 1, body));
+  const std::vector<RelayMessage> replies = shard.sent();
+  CHECK(replies.size() == 1 && replies[0].body == "now!");
+  shard.relay.resume(postponed.at(0));
+  CHECK(shard.sent().at(0).body == "later!");
+}
+
 TEST(request_ends_when_every_receiver_has_replied) {
   Shard shard;
   const std::uint32_t number = shard.ask();

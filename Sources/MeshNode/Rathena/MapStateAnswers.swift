@@ -81,6 +81,7 @@ extension MapRecordType {
     case .shop: "shop"
     case .player: "player"
     case .waitingScript: "waiting_script"
+    case .boundItem: "bound_item"
     }
   }
 }

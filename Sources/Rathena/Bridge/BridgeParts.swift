@@ -103,8 +103,15 @@ struct BridgeParts {
 
   mutating func receive(_ message: RelayMessage, from id: StreamID, until deadline: UInt64, _ step: inout Step) {
     guard let stream = backend.servers[id] else { return }
-    relay.receive(
+    let forBridge = relay.receive(
       message, from: stream, until: deadline, &policy, sessions, backend, quarantined: gate.firewall.quarantined, &step)
+    guard let forBridge, let request = StorageMessage(forBridge) else { return }
+    let mayBorrow =
+      !policy.isVolunteer(stream.reign.host)
+      || guildStorages.hasLeft(request.guild, character: message.actor, on: stream.reign.shard, at: step.time)
+      || request.verb != .inUse
+        && policy.isMember(PlayerKey(account: forBridge.account, character: forBridge.actor), ofGuild: request.guild)
+    guildStorages.receive(request, from: stream, account: forBridge.account, mayBorrow: mayBorrow, &step)
   }
 
   mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {

@@ -58,7 +58,7 @@ struct CharServerFrames {
 
   /// A map-server would wait a minute for a lost answer. It sends the player away instead, and the door brings the player back.
   private func giveUp(_ entry: ExpectedAnswers.Entry, _ parts: inout BridgeParts, _ step: inout Step) {
-    if entry.kind == .guildStorage { parts.guildStorages.end(entry, by: nil, servers: parts.backend.servers) }
+    if entry.kind == .guildStorage { parts.guildStorages.end(entry, by: nil, &parts.backend, &step) }
     guard let stream = entry.stream.flatMap({ parts.backend.servers[$0] }) else { return }
     if let request = entry.request, !entry.isWithdrawn {
       step.answer(stream.id, upTo: 19) { $0.authRefusedFrame(request) }
@@ -96,11 +96,17 @@ struct CharServerFrames {
     case .asker(.auth): receiveEntry(frame, &parts, &step)
     case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
+    case .asker(.boundItems):
+      guard let reign = parts.backend.upstream.request(answeredBy: .boundItems, &step)?.reign else { return }
+      parts.guildStorages.receive(boundItems: frame, askedIn: reign, &step)
     case .asker(let kind): receiveAnswer(frame, kind, &parts, &step)
     case .senderName(let offset):
       forward(frame, to: (try? frame.bytes(at: offset, count: 24)).flatMap(parts.chat.stream), &parts, &step)
     case .everyone(let audience):
       parts.sessions.noteDismissal(by: frame)
+      if frame.command == Command.guildLeft {
+        parts.guildStorages.noteDeparture(frame, presence: parts.sessions.presence, at: step.time)
+      }
       if frame.command == Command.famePoints { parts.backend.servers.replay.applyFamePoints(frame) }
       let readers = parts.policy.publish(frame, to: audience, in: parts.scene, &step)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: readers, &step) }
@@ -193,7 +199,7 @@ struct CharServerFrames {
     let entry = parts.backend.upstream.request(answeredBy: kind, character: character, &step)
     if let entry,
       kind == .keepalive
-        || kind == .guildStorage && !parts.guildStorages.end(entry, by: frame, servers: parts.backend.servers)
+        || kind == .guildStorage && !parts.guildStorages.end(entry, by: frame, &parts.backend, &step)
     {
       return
     }

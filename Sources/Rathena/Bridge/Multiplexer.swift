@@ -29,6 +29,7 @@ package struct Multiplexer {
     dispatch(input, &step)
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
     if step.wakesMapServers { settleMapServers(&step) }
+    parts.guildStorages.advance(&parts.backend, &step)
     parts.sessions.answerDoors(&parts.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
       guard case .route(let reign, _) = answer.verdict else { continue }

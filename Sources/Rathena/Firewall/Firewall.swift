@@ -191,9 +191,10 @@ package struct Firewall {
     case Command.guildStorage:
       let content = try frame.packed(from: 13)
       // A locked one is the bridge's placeholder.
-      guard content.integer(4, as: UInt8.self) == 0, let opener = state.sessions[try frame.u32(at: 4)]?.player else {
-        return
-      }
+      guard content.integer(4, as: UInt8.self) == 0 else { return }
+      // A member who has left the guild may have left the game by the time that the storage comes for the items.
+      let account = try frame.u32(at: 4)
+      let opener = state.sessions[account]?.player ?? PlayerKey(account: account, character: 0)
       state.keep(
         FirewallState.GuildStorage(content: content, opener: opener, usedAt: now.monotonic), of: try frame.u32(at: 8))
     case Command.attachment:

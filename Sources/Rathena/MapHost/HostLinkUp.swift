@@ -57,10 +57,11 @@ extension HostLink {
       if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     // Scripts that go by the clock run on a standby too: what they send has come from who serves.
     case _ where state != .serving: counters.droppedAway &+= 1
-    case Command.askGuildStorage: askForGuildStorage(frame, into: &effects)
-    case Command.saveGuildStorage:
+    case Command.askGuildStorage, Command.saveGuildStorage: receive(aboutGuildStorage: frame, into: &effects)
+    case Command.returnBoundItems:
+      // The bridge stores the items itself, and the map-server's copy would stay locked.
+      GuildStorageFrames.unlocked(after: frame).withUnsafeBytes { sendToMapServer($0, into: &effects) }
       pass(frame, into: &effects)
-      guildStorageIsSaved(frame, into: &effects)
     case Command.askStatusChanges:
       if let character = try? frame.u32(at: 6), let script = placement.takeScript(for: character) {
         script.frame(character: character, layout: dialect.bonusScript).withUnsafeBytes {

@@ -32,12 +32,14 @@ package struct OpenGuildStorages {
   var askedAbout: Set<UInt32> = []
   /// It has been seen to ask for a storage that is void. One built without `OFFICIAL_GUILD_STORAGE` does not.
   var asksAnew = false
+  /// In place of the entries, once the map-server's extension has announced that it borrows storages itself.
+  var lent: LentGuildStorages?
 }
 
 extension HostLink {
   /// Of the same process on its connection before. Nothing is decided until it has listed its users again.
   package mutating func inherit(_ storages: OpenGuildStorages) {
-    guildStorages.asksAnew = storages.asksAnew
+    (guildStorages.asksAnew, guildStorages.lent) = (storages.asksAnew, storages.lent)
     guildStorages.entries = storages.entries.mapValues {
       OpenGuildStorages.Entry(content: $0.content, toldBy: .max, stays: $0.stays)
     }
@@ -45,8 +47,12 @@ extension HostLink {
 
   /// 3818.
   mutating func loadGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) {
-    let content = [UInt8](frame.bytes.dropFirst(GuildStorageFrames.loadHeader))
     guard let account = try? frame.u32(at: 4), let guild = try? frame.u32(at: 8) else { return }
+    guard guildStorages.lent == nil else {
+      guildStorages.lent?.lend(guild)
+      return sendToMapServer(frame.bytes, into: &effects)
+    }
+    let content = [UInt8](frame.bytes.dropFirst(GuildStorageFrames.loadHeader))
     guard GuildStorageFrames.sizes.contains(content.count), guildStorages.entries.count < OpenGuildStorages.limit else {
       effects.events.append(.guildStorageNotOpened)
       return release(guild, into: &effects)
@@ -54,8 +60,28 @@ extension HostLink {
     open(content, of: guild, for: account, into: &effects)
   }
 
+  /// 3018 and 3019.
+  mutating func receive(aboutGuildStorage frame: Frame, into effects: inout HostLinkEffects) {
+    if guildStorages.lent == nil, frame.bytes.elementsEqual(GuildStorageFrames.closed(LentGuildStorages.announcement)) {
+      guildStorages.lent = LentGuildStorages()
+    }
+    switch guildStorages.lent?.step(for: frame) {
+    case nil where frame.command == Command.askGuildStorage: askForGuildStorage(frame, into: &effects)
+    case nil:
+      pass(frame, into: &effects)
+      guildStorageIsSaved(frame, into: &effects)
+    case .pass: pass(frame, into: &effects)
+    case .passAndEnd(let guild):
+      pass(frame, into: &effects)
+      fallthrough
+    case .end(let guild):
+      if guild != LentGuildStorages.announcement { release(guild, into: &effects) }
+      GuildStorageFrames.saved(guild).withUnsafeBytes { sendToMapServer($0, into: &effects) }
+    }
+  }
+
   /// 3019: it has been closed, or its player has been saved.
-  mutating func guildStorageIsSaved(_ frame: Frame, into effects: inout HostLinkEffects) {
+  private mutating func guildStorageIsSaved(_ frame: Frame, into effects: inout HostLinkEffects) {
     guard let guild = try? frame.u32(at: 8), var entry = guildStorages.entries[guild],
       frame.count == GuildStorageFrames.saveHeader + entry.content.count
     else { return }
@@ -67,7 +93,7 @@ extension HostLink {
 
   /// 3018. What this host still has it hands over itself. The question is no sign that it is closed: a guild that has just got a
   /// larger storage asks too.
-  mutating func askForGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) {
+  private mutating func askForGuildStorage(_ frame: Frame, into effects: inout HostLinkEffects) {
     guard let account = try? frame.u32(at: 2), let guild = try? frame.u32(at: 6),
       let entry = guildStorages.entries[guild]
     else { return pass(frame, into: &effects) }
@@ -120,7 +146,8 @@ extension HostLink {
   }
 
   mutating func answerAboutGuildStorages(into effects: inout HostLinkEffects) {
-    for guild in guildStorages.askedAbout.sorted() where guildStorages.entries[guild] == nil {
+    for guild in guildStorages.askedAbout.sorted()
+    where guildStorages.entries[guild] == nil && guildStorages.lent?.contains(guild) != true {
       release(guild, into: &effects)
     }
     guildStorages.askedAbout = []

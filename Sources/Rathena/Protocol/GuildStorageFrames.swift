@@ -20,11 +20,32 @@ package enum GuildStorageFrames {
   package static let nobody: UInt32 = 0
   private static let table: UInt32 = 4
 
-  package static func closed(_ guild: UInt32) -> [UInt8] {
+  package static func closed(_ guild: UInt32) -> [UInt8] { ask(guild, for: nobody) }
+
+  package static func ask(_ guild: UInt32, for account: UInt32) -> [UInt8] {
     written(10) {
       $0.command(Command.askGuildStorage)
+      $0.u32(account)
+      $0.u32(guild)
+    }
+  }
+
+  package static func save(_ guild: UInt32, _ content: [UInt8]) -> [UInt8] {
+    written(saveHeader + content.count) {
+      $0.command(Command.saveGuildStorage)
+      $0.u16(UInt16(truncatingIfNeeded: saveHeader + content.count))
       $0.u32(nobody)
       $0.u32(guild)
+      $0.append(content)
+    }
+  }
+
+  /// 3856, which unlocks a map-server's copy after its 3056.
+  package static func unlocked(after request: Frame) -> [UInt8] {
+    written(8) {
+      $0.command(Command.boundItemsRemoved)
+      $0.u32((try? request.u32(at: 6)) ?? nobody)
+      $0.u16((try? request.u16(at: 10)) ?? 0)
     }
   }
 

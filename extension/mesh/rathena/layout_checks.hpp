@@ -20,6 +20,7 @@ class LayoutChecks {
     LayoutGuard::require("npc_src_files (src/map/npc.cpp)", &script_list_matches);
     LayoutGuard::require("max_index (src/common/mapindex.cpp)", &map_count_matches);
     LayoutGuard::require("sales_table (src/map/map.cpp)", &sales_table_matches);
+    LayoutGuard::require("guild_storage_db (src/map/storage.cpp)", &guild_storages_match);
   }
 
   /// Before the modules observe NPCs.
@@ -61,6 +62,14 @@ class LayoutChecks {
     const std::string_view name(sales_table, strnlen(sales_table, sizeof sales_table));
     const auto is_text = [](unsigned char character) { return character >= ' '; };
     return !name.empty() && std::all_of(name.begin(), name.end(), is_text);
+  }
+
+  static bool guild_storages_match() {
+    constexpr int32 guild = -1;
+    const s_storage* added = &guild_storage_db[guild];
+    const bool is_found = guild2storage2(guild) == added;
+    storage_guild_delete(guild);
+    return is_found && guild_storage_db.count(guild) == 0;
   }
 
   /// The queue holds exactly the instances without maps, and has a timer only while it has instances.

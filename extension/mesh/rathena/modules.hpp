@@ -17,6 +17,11 @@
 #include "players.hpp"
 #include "shops.hpp"
 
+// Guild storage
+#include "bound_items.hpp"
+#include "guild_storage_commands.hpp"
+#include "guild_storage_log.hpp"
+
 // Players on different shards
 #include "shard_modules.hpp"
 
@@ -44,6 +49,12 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<CharacterSaves>());
   auto& players = static_cast<Players&>(*modules.emplace_back(std::make_unique<Players>()));
   modules.push_back(std::make_unique<Shops>());
+
+  // Guild storage. Its checkpoint must follow that of the characters.
+  auto& storages = static_cast<GuildStorages&>(*modules.emplace_back(std::make_unique<GuildStorages>()));
+  modules.push_back(std::make_unique<GuildStorageCommands>(storages));
+  modules.push_back(std::make_unique<BoundItems>(storages));
+  modules.push_back(std::make_unique<GuildStorageLog>());
 
   // Players on different shards
   add_shard_modules(modules, players);

@@ -13,6 +13,9 @@ extern int32 max_index;
 // map.cpp
 extern char sales_table[32];
 
+// storage.cpp
+extern std::map<int32, s_storage> guild_storage_db;
+
 // instance.cpp
 struct s_instance_wait {
   std::deque<int32> id;

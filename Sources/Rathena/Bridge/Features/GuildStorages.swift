@@ -5,17 +5,33 @@ import Wire
 /// two map-servers could take the same item (`docs/internals/guild-storage.md`).
 struct GuildStorages {
   private enum State: Equatable {
-    /// The char-server is reading it for this map-server.
-    case asked(StreamID)
+    /// The char-server is reading it for this map-server, or for the bridge.
+    case asked(StreamID?)
     case open
     case closed
   }
+
+  private struct Leaver {
+    let guild: UInt32
+    let shard: ShardID
+    let until: UInt64
+  }
+
+  /// How long a shard may borrow the storage for the items of a member who has left: a round of autosaves at a holder
+  /// without the extension, and a little more.
+  private static let leaversGrace: UInt64 = Nanoseconds.seconds(400)
 
   /// Beyond it, closed storages are forgotten.
   private static let limit: Int = LinkLimits.guilds
 
   /// The last holder stays known: its save may be lost with this bridge, and come again to the next.
   private var holders: [UInt32: (shard: ShardID, state: State)] = [:]
+  private var requests: StorageRequests = StorageRequests()
+  private var returned: [UInt32: (items: ReturnedItems, isPassedOn: Bool)] = [:]
+  /// By character: members who have left their guild while they were on a shard.
+  private var leavers: NewestEntries<UInt32, Leaver> = NewestEntries(atLeast: 1_024)
+  /// Guilds that have lost a member, by the 16 bits of their number that 3857 has.
+  private var leftGuilds: NewestEntries<UInt16, UInt32> = NewestEntries(atLeast: 1_024)
 
   func holder(of guild: UInt32) -> ShardID? { holders[guild]?.shard }
 
@@ -28,31 +44,143 @@ struct GuildStorages {
 
   /// What to tell a player for whom the storage cannot be opened now. Nil when it can.
   mutating func obstacle(toOpening guild: UInt32, _ backend: Backend, _ step: inout Step) -> String? {
-    if let holder = holders[guild], holder.state != .closed {
-      // A shard that has left the world closes nothing any more.
-      let shard = backend.shards[holder.shard]
-      if !shard.maps.isEmpty || shard.serving != nil { return "Another member is using it. Try again in a moment." }
-    }
+    if isTaken(guild, backend) { return "Another member is using it. Try again in a moment." }
     // Should this bridge die, the next one takes an unproven save only while the storage has no other holder.
     let isReachable = backend.upstream.isReady && !backend.upstream.isUnproven(SaveKind(guildStorage: guild))
     return isReachable && makeRoom(for: guild, &step) ? nil : "It cannot be reached now. Try again later."
   }
 
+  private func isTaken(_ guild: UInt32, _ backend: Backend) -> Bool {
+    guard let holder = holders[guild], holder.state != .closed else { return false }
+    // A shard that has left the world closes nothing any more.
+    let shard = backend.shards[holder.shard]
+    return holder.state == .asked(nil) || !shard.maps.isEmpty || shard.serving != nil
+  }
+
   mutating func asked(for guild: UInt32, by stream: Downstream, _ step: inout Step) {
+    requests.remove(for: guild) { $0.stream == stream.id }
     give(guild, to: stream.reign.shard, .asked(stream.id), &step)
   }
 
   /// - Parameter answer: 3818, or nil when none will come.
   /// - Returns: whether the answer goes on to the map-server that asked.
   @discardableResult
-  mutating func end(_ request: ExpectedAnswers.Entry, by answer: Frame?, servers: MapServers) -> Bool {
+  mutating func end(_ request: ExpectedAnswers.Entry, by answer: Frame?, _ backend: inout Backend, _ step: inout Step)
+    -> Bool
+  {
     let guild = request.player.character
-    guard let stream = request.stream, holders[guild]?.state == .asked(stream) else { return false }
+    guard holders[guild]?.state == .asked(request.stream) else { return false }
+    holders[guild]?.state = .closed
+    guard let answer else { return false }
+    let server = request.stream.flatMap { backend.servers[$0] }
     // The answer for a disbanded guild names no guild.
-    let opens = servers[stream]?.phase == .serving && (try? answer?.u32(at: 8)) == guild
-    holders[guild]?.state = opens ? .open : .closed
-    return opens
+    guard (try? answer.u32(at: 8)) == guild else {
+      returned[guild] = nil
+      if let server, server.hasRelay { step.relay(StorageMessage(.gone, guild: guild).relayed, to: [server.id]) }
+      return false
+    }
+    if request.stream == nil { storeReturnedItems(in: answer, of: guild, &backend, &step) }
+    if server?.phase == .serving { holders[guild]?.state = .open }
+    return server?.phase == .serving
   }
+
+  // MARK: Loans to extensions
+
+  /// 3834.
+  mutating func noteDeparture(_ frame: Frame, presence: Presence, at time: UInt64) {
+    guard let guild = try? frame.u32(at: 2), let character = try? frame.u32(at: 10) else { return }
+    leftGuilds.set(guild, for: UInt16(truncatingIfNeeded: guild))
+    guard let shard = presence.row(character: character)?.reign.shard else { return }
+    leavers.set(Leaver(guild: guild, shard: shard, until: time &+ GuildStorages.leaversGrace), for: character)
+  }
+
+  func hasLeft(_ guild: UInt32, character: UInt32, on shard: ShardID, at time: UInt64) -> Bool {
+    leavers[character].map { $0.guild == guild && $0.shard == shard && time < $0.until } ?? false
+  }
+
+  /// - Parameter mayBorrow: whether the sender may ask for this guild's storage.
+  mutating func receive(
+    _ message: StorageMessage, from stream: Downstream, account: UInt32, mayBorrow: Bool, _ step: inout Step
+  ) {
+    let guild = message.guild
+    let isHolder = holders[guild].map { $0.shard == stream.reign.shard && $0.state != .closed } ?? false
+    switch message.verb {
+    case .inUse where isHolder: step.relay(message.relayed, to: requests.remove(for: guild) { $0.verb == .open })
+    // The holder's request has crossed its answer, and must not bring a second loan.
+    case .open where !isHolder, .use where !isHolder, .evict where !isHolder:
+      let request = StorageRequests.Request(
+        stream: stream.id, account: account, verb: message.verb, deadline: step.time &+ StorageRequests.lifetime)
+      if mayBorrow, !requests.add(request, for: guild) { step.hitLimit(.guildStorages) }
+    default: break
+    }
+  }
+
+  /// After each input: asks holders for the storages that are wanted, and hands on those that are free.
+  mutating func advance(_ backend: inout Backend, _ step: inout Step) {
+    guard !requests.isEmpty || !returned.isEmpty else { return }
+    for guild in Set(requests.guilds).union(returned.keys).sorted() {
+      requests.remove(for: guild) { [time = step.time] in
+        time >= $0.deadline || backend.servers[$0.stream]?.phase != .serving
+      }
+      if isTaken(guild, backend) { recall(guild, backend, &step) } else { handOn(guild, &backend, &step) }
+    }
+  }
+
+  private mutating func recall(_ guild: UInt32, _ backend: Backend, _ step: inout Step) {
+    guard let holder = holders[guild], holder.state == .open, let stream = backend.shards[holder.shard].serving,
+      backend.servers[stream]?.hasRelay == true
+    else { return }
+    var verb = requests.takeNews(for: guild)
+    if returned[guild]?.isPassedOn == false { verb = .evict }
+    returned[guild]?.isPassedOn = true
+    if let verb { step.relay(StorageMessage(verb, guild: guild).relayed, to: [stream]) }
+  }
+
+  /// Returned items go first, so that nobody sees the storage without them.
+  private mutating func handOn(_ guild: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    let request = returned[guild] == nil ? requests.first(for: guild) : nil
+    let server = request.flatMap { backend.servers[$0.stream] }
+    guard server != nil || returned[guild] != nil, backend.upstream.isReady, !backend.upstream.hasBacklog else {
+      return
+    }
+    let shard = server?.reign.shard ?? .bridge
+    // As in `obstacle`.
+    guard holders[guild]?.shard == shard || !backend.upstream.isUnproven(SaveKind(guildStorage: guild)) else {
+      return backend.upstream.prove(&step)
+    }
+    guard makeRoom(for: guild, &step) else { return }
+    requests.remove(for: guild) { $0.stream == server?.id }
+    give(guild, to: shard, .asked(server?.id), &step)
+    GuildStorageFrames.ask(guild, for: request?.account ?? GuildStorageFrames.nobody).asFrame(.toCharServer) {
+      backend.upstream.send($0, stream: server?.id, reign: server?.reign, &step)
+    }
+  }
+
+  // MARK: Guild-bound items of offline members
+
+  /// 3857. No map-server gets it: the one that asked need not have the storage, and would not save it.
+  mutating func receive(boundItems list: Frame, askedIn reign: Reign, _ step: inout Step) {
+    guard let bits = try? list.u16(at: 6) else { return }
+    let guild = leftGuilds[bits] ?? UInt32(bits)
+    guard returned[guild] != nil || returned.count < GuildStorages.limit else { return step.hitLimit(.guildStorages) }
+    var items = returned[guild]?.items ?? ReturnedItems(reign: reign)
+    if !items.add(list, measured: step.dialect.measured) { step.hitLimit(.guildStorages) }
+    returned[guild] = (items, false)
+  }
+
+  private mutating func storeReturnedItems(
+    in load: Frame, of guild: UInt32, _ backend: inout Backend, _ step: inout Step
+  ) {
+    guard let items = returned[guild]?.items else { return }
+    let content = items.stored(
+      in: [UInt8](load.bytes.dropFirst(GuildStorageFrames.loadHeader)), measured: step.dialect.measured)
+    let isKept = GuildStorageFrames.save(guild, content).asFrame(.toCharServer) {
+      backend.upstream.submit($0, stream: nil, reign: items.reign, shards: backend.shards, &step)
+    }
+    if isKept == true { returned[guild] = nil }
+  }
+
+  // MARK: Saves
 
   /// 3019. A save from another shard is an old one, sent again, and would undo what was saved since.
   mutating func accepts(_ save: Frame, from shard: ShardID, _ step: inout Step) -> Bool {
@@ -66,12 +194,17 @@ struct GuildStorages {
   mutating func askHost(of stream: Downstream, _ step: inout Step) {
     for guild in holders.filter({ $0.value.shard == stream.reign.shard }).keys.sorted() {
       holders[guild]?.state = .open
+      returned[guild]?.isPassedOn = false
       step.send(GuildStorageFrames.saved(guild), to: stream.id)
     }
   }
 
   private mutating func give(_ guild: UInt32, to shard: ShardID, _ state: State, _ step: inout Step) {
     let before = holders.updateValue((shard, state), forKey: guild)
+    if before?.state != state {
+      requests.holderChanged(of: guild)
+      returned[guild]?.isPassedOn = false
+    }
     if before?.shard != shard { step.effects.presence.append(.guildStorage(guild, shard)) }
   }
 

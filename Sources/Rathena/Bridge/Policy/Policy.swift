@@ -166,6 +166,13 @@ struct Policy {
       from: "Server", to: saved.name, at: stream)
   }
 
+  /// False while the roster is being fetched.
+  mutating func isMember(_ visitor: PlayerKey, ofGuild id: UInt32) -> Bool {
+    let guild = Group(kind: .guild, id: id)
+    if rosters[guild] == nil, visitor.account != 0 { rosters.want(guild) }
+    return rosters[guild]?.players(with: .member, in: .guild).contains(visitor) ?? false
+  }
+
   /// Requests for the rosters that are needed.
   mutating func takeRequests() -> [[UInt8]] { rosters.takeRequests() }
 

@@ -36,6 +36,8 @@ struct PresenceFence {
       // Scripts and the server itself use these accounts.
       if ids.account == 0 || ids.account == .max { return true }
       if let row, row.reign != sender.reign {
+        // No map-server has the inventory of a character who is between two of them, or whose account plays another one.
+        if frame.command == Command.returnBoundItems { return row.state == .crossing || !ids.names(row.player) }
         // Pet, quests and achievements follow the save by which the player has been sent on.
         return rule.isSave && row.state == .crossing && holder(of: row.player.character) == sender.reign
       }

@@ -102,10 +102,11 @@ struct Relay {
   // MARK: Messages
 
   /// - Parameter deadline: until when a GM's command may wait for its door's report.
+  /// - Returns: an authorised message about a guild storage, which is for the bridge itself.
   mutating func receive(
     _ message: RelayMessage, from sender: Downstream, until deadline: UInt64, _ trust: inout Policy,
     _ sessions: Sessions, _ backend: Backend, quarantined: [HostID: UInt64], _ step: inout Step
-  ) {
+  ) -> RelayMessage? {
     let verdict: RelayPolicy.Verdict =
       if !members.contains(sender.id) || !backend.shards.isCurrent(sender.reign) {
         .refuse(.notServing)
@@ -116,6 +117,9 @@ struct Relay {
       }
     var refusal: RelayRefusal?
     switch verdict {
+    case .pass(let stamped) where StorageMessage(stamped) != nil:
+      if let receipt = message.receipt(receivers: 1) { step.relay(receipt, to: [sender.id]) }
+      return stamped
     case .pass(let stamped): refusal = route(stamped, from: sender, trust, sessions, backend, &step)
     case .wait where step.time < deadline && parked.count < Relay.parkedLimit:
       parked.append((message, sender.id, deadline))
@@ -123,9 +127,10 @@ struct Relay {
     case .wait: refusal = .noGMCommand
     case .refuse(let reason): refusal = reason
     }
-    guard let refusal else { return }
+    guard let refusal else { return nil }
     counted.refusals[RelaySight.Refusal(host: sender.reign.host, reason: refusal), default: 0] += 1
     if let receipt = message.receipt(receivers: 0) { step.relay(receipt, to: [sender.id]) }
+    return nil
   }
 
   mutating func takeParked() -> [(message: RelayMessage, stream: StreamID, deadline: UInt64)] {

@@ -118,7 +118,7 @@ struct Upstream {
       guard step.time &- link.lastHeard < settings.silence else { return false }
       if isReady { ping(&step) }
       step.schedule(.keepalive, after: settings.keepalive, token: link.life)
-    case .proof: if let first = sent.first?.proof, first.request > expected.asked { ping(&step) }
+    case .proof: prove(&step)
     case .leftovers: return isActive || link.lastHeard > link.endedServing
     default: break
     }
@@ -135,6 +135,11 @@ struct Upstream {
     ping(&step)
     link.endedServing = step.time
     step.schedule(.leftovers, after: Upstream.answerTime, token: link.life)
+  }
+
+  /// Asks for an answer that proves the oldest unproven save, unless one is under way.
+  mutating func prove(_ step: inout Step) {
+    if let first = sent.first?.proof, first.request > expected.asked { ping(&step) }
   }
 
   private mutating func ping(_ step: inout Step) {

@@ -3,7 +3,7 @@ package import Wire
 /// What a record of map state describes. Records of other types are stored and restored all the same.
 package enum MapRecordType: UInt8, CaseIterable, Sendable {
   case boss = 1
-  case monster, groundItem, variable, npc, map, market, world, instance, shop, player, waitingScript
+  case monster, groundItem, variable, npc, map, market, world, instance, shop, player, waitingScript, boundItem
 
   /// Restored even when the rest of the state is in doubt.
   package var isEssential: Bool { self == .boss || self == .variable }

@@ -15,6 +15,8 @@ package struct RelayMessage: Hashable, Sendable {
     case doorChange
     /// The body of a `carry` message that an earlier map-server was given, but may not have recorded.
     case carriedAgain
+    /// Between an extension and the bridge. The body is a `StorageMessage`.
+    case guildStorage
   }
 
   /// What a topic's number says about who may send it.
