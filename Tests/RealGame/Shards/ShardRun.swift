@@ -5,7 +5,8 @@ final class ShardRun {
   /// For `ShardLayout.towns`. Scenes that reload or kill map-servers come after the others.
   static var townScenes: [any ShardScene.Type] {
     [
-      CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, CommandScene.self, OutageScene.self,
+      CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, CommandScene.self,
+      GuildStorageScene.self, OutageScene.self,
     ]
   }
 
