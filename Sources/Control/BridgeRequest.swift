@@ -28,6 +28,8 @@ package enum BridgeRequest: Hashable, Sendable {
   case blockClient(String, seconds: Int)
   /// -> `ClientsReply` about the account id or address
   case unblockClient(String)
+  /// Disconnects all players and admits nobody until this node ends. Other hosts stop their map-servers. -> `BridgeReply`
+  case close
 
   /// Most players of one answer: a node must not stand still for its screens.
   package static let playersLimit = 500
@@ -35,7 +37,7 @@ package enum BridgeRequest: Hashable, Sendable {
 
   package var changesSomething: Bool {
     switch self {
-    case .drill, .scheduleDrill, .blockClient, .unblockClient: true
+    case .drill, .scheduleDrill, .blockClient, .unblockClient, .close: true
     case .status, .frames, .queue, .logs, .calls, .players, .player, .drills, .clients: false
     }
   }
@@ -55,6 +57,7 @@ package enum BridgeRequest: Hashable, Sendable {
     case .clients: "clients"
     case .blockClient: "clients.block"
     case .unblockClient: "clients.unblock"
+    case .close: "bridge.close"
     }
   }
 }
@@ -71,7 +74,7 @@ extension BridgeRequest {
 
   var form: Form {
     switch self {
-    case .status, .frames, .queue, .logs, .calls, .drills: Form()
+    case .status, .frames, .queue, .logs, .calls, .drills, .close: Form()
     case .drill(let shard): Form(name: shard)
     case .scheduleDrill(let minute): Form(minute: minute)
     case .players(let map, let after): Form(map: map, after: after == 0 ? nil : after)
@@ -83,7 +86,7 @@ extension BridgeRequest {
 
   static let verbs: Set = [
     "bridge.status", "bridge.frames", "bridge.queue", "players", "player", "drill.run", "drill.history",
-    "drill.schedule", "bridge.logs", "bridge.calls", "clients", "clients.block", "clients.unblock",
+    "drill.schedule", "bridge.logs", "bridge.calls", "clients", "clients.block", "clients.unblock", "bridge.close",
   ]
 
   /// `nil` when the verb is none of these.
@@ -94,6 +97,7 @@ extension BridgeRequest {
     case "bridge.queue": self = .queue
     case "bridge.logs": self = .logs
     case "bridge.calls": self = .calls
+    case "bridge.close": self = .close
     case "players":
       self = .players(on: try form.map.map { map throws(Fault) in try Self.word(map, "map") }, after: form.after ?? 0)
     case "player": self = .player(try Self.word(form.name, "name"))

@@ -33,6 +33,9 @@ package struct NodeFolder: Hashable, Sendable {
     self.controlSocket = controlSocket ?? data + "/control.sock"
   }
 
+  /// In `data`. `setup` leaves this file when the mesh follows plain rAthena; the node removes it.
+  package static let freshStartFile: String = "fresh-start"
+
   package var identity: String { keys + "/identity" }
   package var network: String { keys + "/network" }
   package var certificate: String { keys + "/certificate" }

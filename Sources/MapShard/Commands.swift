@@ -16,6 +16,9 @@ extension ShardHost {
     case .releaseAll:
       isStopping = true
       for index in replicas.indices { release(index, &effects) }
+    case .abstain(let abstains):
+      isAbstaining = abstains
+      touchAll()
     case .refresh(let shard): if let index = index(of: shard) { wantRead(index) }
     case .ready(let shards): ready = shards
     case .inquire(let shard): inquire(shard, &effects)

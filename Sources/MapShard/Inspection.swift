@@ -94,6 +94,7 @@ extension ShardHost {
     hasher.combine(forwards)
     hasher.combine(beatenAt)
     hasher.combine(isStopping)
+    hasher.combine(isAbstaining)
     hasher.combine(storeFailed)
     return hasher.finalize()
   }

@@ -26,6 +26,7 @@ package struct ShardHost {
   var forwards = Forwards()
   /// Clean stop: nothing is begun any more.
   var isStopping = false
+  var isAbstaining: Bool = false
   var storeFailed = false
   /// As the log says. New writes come in only while it is open.
   var admission = LogAdmission.open

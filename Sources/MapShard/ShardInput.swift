@@ -57,6 +57,8 @@ package enum ShardCommand: Sendable {
   case restore(ShardID, to: ShardContent, request: UInt64)
   /// Give up all shards (clean stop).
   case releaseAll
+  /// While true, this host keeps its copies but takes no shard over.
+  case abstain(Bool)
   /// What is known here of a shard's record seems old: the register is read, if it was not a moment ago.
   case refresh(ShardID)
   /// Something beside the shards takes seconds to load here, and is loaded for these: other candidates ask for the rest first.

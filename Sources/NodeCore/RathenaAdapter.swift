@@ -225,6 +225,7 @@ extension Node {
         .command(.move(move.shard, to: move.to, reason: reason, plan: plan, request: 0)), now: now,
         into: &effects.shards)
     case .refresh(let shard): shards.handle(.command(.refresh(shard)), now: now, into: &effects.shards)
+    case .abstain(let abstains): shards.handle(.command(.abstain(abstains)), now: now, into: &effects.shards)
     case .ready(let ready): shards.handle(.command(.ready(ready)), now: now, into: &effects.shards)
     case .wantLink(let host, let isWanted, let forPlayers):
       want(host, isWanted, by: forPlayers ? .players : .charLink, now: now, &effects)

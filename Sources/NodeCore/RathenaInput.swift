@@ -20,6 +20,10 @@ package struct RathenaDuties: Sendable {
   package var doorSecret: [UInt8]?
   /// Overrides the client date of the world's build profile.
   package var clientDate: Int?
+  /// No other host can use the database of this host's map-servers.
+  package var hasPrivateDatabase: Bool = false
+  /// Plain rAthena has run since the mesh last did. False again once the bridge has ended its `FreshStart`.
+  package var startsFresh: Bool = false
 
   package init() {}
 }
@@ -44,6 +48,8 @@ package enum RathenaInput {
   case mapServerGone(ShardID, hasCrashed: Bool = false)
   /// This node is about to stop, so its players should move to other doors. See `Node.playersToMove`.
   case closeDoor
+  /// The operator returns to plain rAthena. See `GameClosure`.
+  case closeGame
   /// This node is about to stop its map-servers.
   case ending
   /// The shard's map-server is to be emptied of players, stopped and replaced.
@@ -77,6 +83,8 @@ package enum RathenaEvent: Sendable {
   /// The count of messages refused for lack of a role has reached a power of two. The host sent the latest.
   case missingRole(HostID, Roles, count: UInt64)
   case reply(topic: UInt8, [UInt8])
+  /// This bridge has closed the game.
+  case gameClosed(by: HostID)
 }
 
 /// The state of the rAthena roles, for status reports.

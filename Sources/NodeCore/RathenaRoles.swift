@@ -21,6 +21,7 @@ package struct RathenaRoles {
   private var clientRules: ClientRules = ClientRules()
   private var isClientTableMeasured: Bool = false
   private var isStopping: Bool = false
+  private var closure: GameClosure = GameClosure()
   private var mapHost: MapHost
   private var standbyPause: StandbyPause = StandbyPause()
   private var ownBridge: Bridge?
@@ -97,7 +98,7 @@ package struct RathenaRoles {
         let address = peer.flatMap(LinkAddress.init)?.ipv4
         door.handle(.player(id, from: alias, address: address, side: site.side(of: peer)), in: mesh, into: &effects)
       // A char-server that knows no map-server would move the character to a town for good.
-      case .charClient where ownBridge?.multiplexer.areMapsAnnounced == false: effects.actions.append(.close(id))
+      case .charClient where ownBridge?.acceptsLogins == false: effects.actions.append(.close(id))
       case .charClient: door.handle(.charClient(id, from: alias, side: site.side(of: peer)), in: mesh, into: &effects)
       }
     case .opened(let id): handle(.opened, on: id, mesh, &effects)
@@ -116,8 +117,14 @@ package struct RathenaRoles {
       self.site = site
       publishOffer(mesh, &effects)
       tellBridge(.site(site), mesh, &effects)
+      changeClosure(&effects) { $0.tick(mesh) }
+      if duties.startsFresh, ownBridge?.isStartingFresh == false {
+        duties.startsFresh = false
+        tell(.freshStart(false), mesh, &effects)
+      }
       let canReport = bridge.map { mesh.host($0).revision >= .clientChecks && !mesh.isCongested($0) } ?? false
       door.handle(.tick(canReport: canReport), in: mesh, into: &effects)
+    case .closeGame: tellBridge(.close, mesh, &effects)
     case .closeDoor:
       isStopping = true
       tellBridge(.ending, mesh, &effects)
@@ -135,6 +142,12 @@ package struct RathenaRoles {
         body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
       }
     }
+  }
+
+  private mutating func changeClosure(_ effects: inout RathenaEffects, _ change: (inout GameClosure) -> Void) {
+    let wasClosed = closure.isClosed
+    change(&closure)
+    if closure.isClosed != wasClosed { effects.commands.append(.abstain(closure.isClosed)) }
   }
 
   private mutating func admits(
@@ -164,7 +177,8 @@ package struct RathenaRoles {
   }
 
   func playersToMove(_ mesh: any MeshView) -> Int {
-    max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, ownBridge?.playersChangingDoors ?? 0)
+    guard ownBridge?.isClosed != true else { return 0 }
+    return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, ownBridge?.playersChangingDoors ?? 0)
   }
 
   func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {
@@ -177,6 +191,7 @@ package struct RathenaRoles {
   }
 
   mutating func seats(standbys: Int, _ reports: PlayReports, _ mesh: any MeshView) -> [ShardID: MapServerSeat] {
+    guard !closure.isClosed else { return [:] }
     var owners: [ShardID: HostID] = [:]
     for case let owner? in mesh.placements.map(\.owner) where mesh.isAlive(owner.host) {
       owners[owner.shard] = owner.host
@@ -199,11 +214,13 @@ package struct RathenaRoles {
     door.settings.addressTrustClass = duties.addressTrustClass
     door.settings.secret = duties.doorSecret
     applyClientRules(mesh, &effects)
+    if duties.hasPrivateDatabase { tell(.privateDatabase, mesh, &effects) }
+    if duties.startsFresh { tell(.freshStart(true), mesh, &effects) }
     if duties.runsMapServers { tell(.begin, mesh, &effects) }
     defer { if probes { for host in mesh.linkedHosts { effects.send(.probe, to: host) } } }
     guard let settings = duties.bridge, ownBridge == nil else { return }
     door.settings.announcedAddress = settings.address
-    ownBridge = Bridge(settings: settings)
+    ownBridge = Bridge(settings: settings, startsFresh: duties.startsFresh)
     tellBridge(.begin, mesh, &effects)
   }
 
@@ -385,6 +402,9 @@ package struct RathenaRoles {
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)
+    case .reply(GameClosure.topic, _):
+      if !closure.isClosed { events.append(.gameClosed(by: host)) }
+      changeClosure(&effects) { $0.note(from: host, now: mesh.now) }
     case .reply(let topic, let body): events.append(.reply(topic: topic, [UInt8](body)))
     default: tell(.bridge(message), mesh, &effects)
     }

@@ -40,7 +40,7 @@ struct AccountCheck {
       var lines = [
         "Scripts can run any SQL as this user. As a database administrator, create a narrow one:",
         "CREATE USER \(user) IDENTIFIED BY 'PASSWORD';",
-        "GRANT CREATE ON \(Quoting.sqlName(MariaDBServer(inter).database)).* TO \(user);",
+        "GRANT CREATE, CREATE TEMPORARY TABLES ON \(Quoting.sqlName(MariaDBServer(inter).database)).* TO \(user);",
       ]
       lines += tables.filter { writable.contains($0) || AccountCheck.isCreatedAtStart($0) }.map {
         grant(on: $0, to: user)
@@ -88,9 +88,7 @@ struct AccountCheck {
 
   /// A shard's shop tables, such as `vendings_` and the shard's id, and the tables of the mesh's scripts.
   private static func isCreatedAtStart(_ table: String) -> Bool {
-    ["p2p_players", "p2p_variables"].contains(table)
-      || ["vendings_", "vending_items_", "buyingstores_", "buying_items_"].contains(String(table.dropLast(16)))
-        && table.suffix(16).allSatisfy(\.isHexDigit)
+    ["p2p_players", "p2p_variables"].contains(table) || ShopTables.belongsToShard(table)
   }
 
   private func grant(

@@ -14,6 +14,18 @@ package struct ShopTables: Equatable, Sendable {
     self.buyingStoreItems = buyingStoreItems
   }
 
+  /// Those of the shard with this id, as 16 hexadecimal digits.
+  package init(shard: String) {
+    self.init(
+      vendings: "vendings_\(shard)", vendingItems: "vending_items_\(shard)", buyingStores: "buyingstores_\(shard)",
+      buyingStoreItems: "buying_items_\(shard)")
+  }
+
+  static func belongsToShard(_ table: String) -> Bool {
+    let shard = String(table.suffix(16))
+    return shard.allSatisfy(\.isHexDigit) && ShopTables(shard: shard).all.contains(table)
+  }
+
   /// Those that the operator's map-server uses, by its `inter_athena.conf`. It reads two of the names under other keys than the
   /// stock file writes them with.
   package init(_ configuration: ServerConfiguration) {

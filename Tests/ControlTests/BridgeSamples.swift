@@ -166,7 +166,7 @@ enum BridgeSamples {
 
   static func answers(to request: BridgeRequest) -> [[UInt8]] {
     switch request {
-    case .status: return [away.line()]
+    case .status, .close: return [away.line()]
     case .frames: return [frames.line()]
     case .logs: return [GameLogsScreenTests.reply.line()]
     case .calls: return [CallsScreenTests.reply.line()]

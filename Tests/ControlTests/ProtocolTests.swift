@@ -27,7 +27,7 @@ struct RequestsTests {
     .bridge(.status), .bridge(.frames), .bridge(.queue), .bridge(.players(on: nil, after: 0)),
     .bridge(.players(on: "prontera", after: .max)), .bridge(.player("Ayla")),
     .bridge(.drill(shard: nil)), .bridge(.drill(shard: "prt")), .bridge(.drills), .bridge(.scheduleDrill(minute: 270)),
-    .bridge(.scheduleDrill(minute: nil)),
+    .bridge(.scheduleDrill(minute: nil)), .bridge(.close),
     .firewall(.status), .firewall(.list(host: "n2", includesClosed: true, after: 4)), .firewall(.show(id: 4)),
     .firewall(.history(character: "Ayla")), .firewall(.diff(character: "Ayla", from: 1, to: 2)),
     .firewall(.touched(host: "n2", since: Timestamp(seconds: 1_800_000_000), after: 7)),
@@ -91,7 +91,8 @@ struct RequestsTests {
         == [
           "leave", "revoke", "reload", "renew", "world-publish", "world-activate", "state.put", "state.delete",
           "drain", "undrain", "pin", "unpin", "state.restore", "clients.block", "clients.unblock", "drill.run",
-          "drill.run", "drill.schedule", "drill.schedule", "firewall.release", "firewall.release", "char.restore",
+          "drill.run", "drill.schedule", "drill.schedule", "bridge.close", "firewall.release", "firewall.release",
+          "char.restore",
         ])
   }
 }

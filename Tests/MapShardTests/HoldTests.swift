@@ -115,6 +115,17 @@ import Wire
     #expect(world.acting == [isHealed ? 2 : 1] && world.violations == [])
   }
 
+  @Test func hostsThatAbstainTakeAReleasedShardOnlyAfterwards() {
+    let world = TestWorld.settled(4, list: [2, 3, 4])
+    for number in [3, 4] { world.command(world.host(number), .abstain(true)) }
+    world.command(world.host(2), .releaseAll)
+    world.run(3_000)
+    #expect(world.acting == [])
+    for number in [3, 4] { world.command(world.host(number), .abstain(false)) }
+    #expect(world.run(atMost: 3_000) { world.acts(3) || world.acts(4) })
+    #expect(world.violations == [])
+  }
+
   @Test func aCleanStopHandsOverAtOnce() {
     let world = TestWorld.settled(4, list: [2, 3, 4])
     let start = world.time

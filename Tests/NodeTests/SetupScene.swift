@@ -57,8 +57,9 @@ final class SetupScene {
 
   private static let tables =
     "CREATE TABLE login (userid TEXT, user_pass TEXT, sex CHAR);\n"
-    + ["vendings", "vending_items", "buyingstores", "buyingstore_items"].map { "CREATE TABLE \($0) (id INT);\n" }
-    .joined()
+    + ["vending", "buyingstore"].map {
+      "CREATE TABLE \($0)s (id INT, map TEXT, autotrade INT);\nCREATE TABLE \($0)_items (\($0)_id INT, amount INT);\n"
+    }.joined()
 
   func tree(_ host: Int) -> String { "\(folder)/the game \(host)" }
   func node(_ host: Int) -> String { "\(folder)/node \(host)" }
@@ -180,12 +181,17 @@ final class SetupScene {
 
   /// Logs players in from a machine, through home's public address.
   func expectPlayersGetIn(from host: Int, location: SourceLocation = #_sourceLocation) throws {
+    _ = try startPlayers(from: host, location: location).terminate(within: 5)
+  }
+
+  /// The same, and they stay.
+  func startPlayers(from host: Int, location: SourceLocation = #_sourceLocation) throws -> LabProcess {
     let words = [
       "player", "--char", "10.77.0.1:6121", "--count", "3", "--account", "\(2_000_000 + 10 * runs)", "--json",
     ]
     let players = try start(on(host, [programs + "/mesh-standin"] + words))
     let areIn = LabClock.wait(upTo: 30) { text(players.logPath).ranges(of: #""event":"entered""#).count >= 3 }
     #expect(areIn, "\(players.logTail())", sourceLocation: location)
-    _ = players.terminate(within: 5)
+    return players
   }
 }

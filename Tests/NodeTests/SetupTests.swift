@@ -40,9 +40,9 @@ extension NodeTests {
               $0.host.name == "prt" && $0.state == .serving
             } == true
           })
-        try scene.expectPlayersGetIn(from: 2)
+        try checkUndoAndSecondSetup(scene)
 
-        #expect(try scene.succeed(0, "setup", "--undo", "--yes").errors.contains("moving 1 shard"))
+        try scene.succeed(0, "setup", "--undo", "--yes")
         #expect(try scene.homeConfiguration() == plain && scene.serverPassword() == "p1")
         try scene.expectPlayersGetIn(from: 0)
         try scene.succeed(1, "setup", "--undo", "--yes")
@@ -50,6 +50,28 @@ extension NodeTests {
         #expect(!FileManager.default.fileExists(atPath: scene.node(1) + "/data/database/data/server.pid"))
         #expect(try scene.succeed(0, "setup", "--undo").output == "nothing was changed\n")
       }
+    }
+
+    private func checkUndoAndSecondSetup(_ scene: SetupScene) throws {
+      let players = try scene.startPlayers(from: 2)
+      // Commit 96750f4d left the shops from before `setup` in the table.
+      try scene.database.rows("INSERT INTO vendings VALUES (1, 'prontera', 1)", in: "ragnarok")
+      #expect(try scene.succeed(0, "setup", "--undo", "--yes").errors.contains("moving 1 shard"))
+      #expect(scene.text(players.logPath).ranges(of: #""event":"disconnected""#).count >= 3, "\(players.logTail())")
+      _ = players.terminate(within: 5)
+      #expect(try scene.database.rows("SELECT id FROM vendings", in: "ragnarok").isEmpty)
+      #expect(try scene.mapServerProcesses(1).isEmpty)
+      #expect((scene.ask(1, .shards(.maps)) as MapsReply?)?.shards.map(\.owner?.name).contains("prt") == false)
+
+      try scene.succeed(0, "setup", scene.tree(0), "--yes")
+      try scene.expectPlayersGetIn(from: 2)
+      // The operator's pin has lasted, and counts again after the fresh start.
+      let isBack = LabClock.wait(upTo: 90, every: 0.2) {
+        (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.contains {
+          $0.host.name == "prt" && $0.state == .serving
+        } == true
+      }
+      #expect(isBack && LabClock.wait(upTo: 10) { access(scene.node(0) + "/data/fresh-start", F_OK) != 0 })
     }
 
     /// A repeated command restarts nothing.

@@ -41,6 +41,18 @@ extension [UInt8] {
     #expect(rig.commandsDown(StreamID(2)) == [Command.authRefused])
   }
 
+  /// The extension reopens the shop then, so the door sees no second request.
+  @Test func aReEntryDoesNotEndTheShop() {
+    var rig = Rig.trustStage()
+    rig.login(visitor)
+    rig.report(.openShop, of: visitor)
+    rig.send(Made.authRequest(visitor.key))
+    rig.down(visitor.entry(changing: true))
+    rig.logout(visitor)
+    rig.passGrace()
+    #expect(rig.send(shop) == .passed)
+  }
+
   @Test func aLoginEndsTheShop() {
     var rig = rigAfterShop()
     rig.login(visitor)

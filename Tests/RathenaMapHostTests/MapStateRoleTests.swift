@@ -21,13 +21,15 @@ private struct HostRig {
   private var history = SaveHistory()
 
   /// - Parameter inherited: the shard's state as an earlier owner has left it.
-  init(epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), revision: LinkRevision = .current) {
+  init(
+    epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), revision: LinkRevision = .current, first: [MapHostInput] = []
+  ) {
     (self.epoch, log, host) = (Epoch(epoch), inherited, MapHost(host: mesh.ownHost))
     mesh.admit(1, .host, class: 0)
     mesh.admit(2, [.bridge, .door], class: 0, revision: revision)
     mesh.members = [mesh.ownHost, HostRig.peer]
     mesh.stored = inherited.entries()
-    for input in [MapHostInput.begin, .acting(HostRig.shard, self.epoch), .bridgeOpened(HostRig.peer)] { handle(input) }
+    for input in first + [.begin, .acting(HostRig.shard, self.epoch), .bridgeOpened(HostRig.peer)] { handle(input) }
   }
 
   var link: PlainConnectionID { PlainConnectionID(PlainConnectionID.acceptedBit | process) }
@@ -179,6 +181,57 @@ private struct HostRig {
     // The host drops answers that nobody waits for, such as the parts of an entering player.
     let unasked = [Command.guildStorage, Command.inbox, Command.guildInfo, Command.partyInfo, Command.clans]
     #expect(Set(delivered.filter { $0.count == FrameTable.largest }.map(\.command)).isSuperset(of: unasked))
+  }
+
+  @Test func aFreshStartDropsEarlierRecordsAndSavesOnce() {
+    var old = HostRig()
+    old.start()
+    old.commit([seller, buyer], state)
+    var rig = HostRig(epoch: 2, inherited: old.log, first: [.freshStart(true)])
+    #expect(rig.log.entries().isEmpty)
+    #expect(rig.start().isEmpty && rig.takeSent().isEmpty)
+    rig.commit([], [state[0]])
+    rig.handle(.lost(HostRig.shard))
+    rig.mesh.stored = rig.log.entries()
+    rig.handle(.acting(HostRig.shard, Epoch(4)))
+    #expect(rig.sight?.records == [state[0]])
+  }
+
+  @Test func noShardLeavesDuringAFreshStart() {
+    var rig = HostRig(first: [.freshStart(true)])
+    func isMoved() -> Bool {
+      rig.handle(.move(ShardMove(HostRig.shard, to: HostRig.peer, cause: .planned(reason: 1, plan: 1))))
+      return rig.effects.commands.contains { if case .move = $0 { true } else { false } }
+    }
+    #expect(!isMoved())
+    rig.handle(.freshStart(false))
+    #expect(isMoved())
+  }
+
+  @Test func shopTablesCountOnlyIfNoOtherDatabaseHasServedSince() {
+    let shop = Made.authRequest(Made.player(1), loginID1: 0, autotrade: true)
+    var log = WriteLog()
+    func reopens(isPrivate: Bool) -> Bool {
+      var rig = HostRig(inherited: log, first: isPrivate ? [.privateDatabase] : [])
+      rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place]))
+      rig.say(shop)
+      log = rig.log
+      return !rig.written.contains(Made.authRefused(Made.player(1), loginID1: 0))
+    }
+    let turns = [false, false, true, true, false, false]
+    #expect(turns.map(reopens) == [true, true, false, true, false, true])
+  }
+
+  @Test func shopsOfRecordsReopenWithAnyDatabase() {
+    var old = HostRig()
+    old.start()
+    old.commit([], [record(.shop, "150001")])
+    var rig = HostRig(epoch: 2, inherited: old.log, first: [.privateDatabase])
+    rig.start()
+    rig.acknowledge()
+    let shop = Made.authRequest(Made.player(1), loginID1: 0, autotrade: true)
+    rig.commit([shop])
+    #expect(rig.effects.takeToBridge().contains { $0.suffix(shop.count) == shop[...] })
   }
 
   @Test func savesWaitUntilTheReplicasHaveTheirBatch() {

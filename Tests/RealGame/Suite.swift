@@ -83,6 +83,11 @@ struct Suite {
       } play: { game in
         try ShardRun(game).play([CustomScriptScene.self])
       },
+      Suite("shops", .quick) { _ in
+        ShopSurvival.plan(hosts: [0, 1], shards: true)
+      } play: { game in
+        try ShopSurvival(game).play()
+      },
       Suite("network", .quick) { _ in
         NetworkScenes.plan
       } play: { game in
@@ -97,6 +102,16 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [DuplicationRun.content])
       } play: { game in
         try DuplicationRun.play(in: game)
+      },
+      Suite("shops-alone", .full) { _ in
+        ShopSurvival.plan(hosts: [], shards: false)
+      } play: { game in
+        try ShopSurvival(game).play()
+      },
+      Suite("shops-stock", .full) { _ in
+        ShopSurvival.plan(hosts: [], shards: false)
+      } play: { game in
+        try ShopSurvival(game, hasExtension: false).play()
       },
       Suite("static-monsters", .full) { _ in
         let setting = SceneContent(files: ["conf/import/battle_conf.txt": "\ndynamic_mobs: no\n"])

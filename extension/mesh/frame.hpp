@@ -18,6 +18,7 @@ enum : std::uint16_t {
   save_statuses = 0x2b1c,
   statuses = 0x2b1d,
   keepalive_answer = 0x2b24,
+  entry_refused = 0x2b27,
   save_bonus_scripts = 0x2b2e,
   ask_guild_storage = 0x3018,
   save_guild_storage = 0x3019,

@@ -6,7 +6,7 @@ extension ShardHost {
     if isStopping || storeFailed { return resign(index, &effects) }
     guard let record = replicas[index].rec?.record else { return create(index, &effects) }
     if record.members.contains(me) {
-      considerTaking(index, record, &effects)
+      if !isAbstaining { considerTaking(index, record, &effects) }
     } else if record.members.contains(where: { $0.host == me.host }) {
       considerRecovery(index, record, &effects)
     }

@@ -69,7 +69,7 @@ struct MapServerConfiguration {
   /// A stock map-server reads the shops of all others at its start and then empties the tables, so each shard has its own.
   /// It reads two of the names under other keys (`vending_db`, `buyingstore_db`) than the stock file writes them with.
   var interText: String {
-    let tables = ShopTables(server.shard)
+    let tables = ShopTables(shard: server.shard.description)
     return MapServerConfiguration.head
       + """
       import: \(interConfiguration)
@@ -85,7 +85,7 @@ struct MapServerConfiguration {
 
   /// Runs when everything is loaded, before the shops are read, and when it has heard who owns castles.
   func startText(like stock: ShopTables) -> String {
-    let pairs = zip(ShopTables(server.shard).all, stock.all)
+    let pairs = zip(ShopTables(shard: server.shard.description).all, stock.all)
     return MapServerConfiguration.head + "-\tscript\tMeshShops\t-1,{\nOnInit:\n"
       + pairs.map { "\tquery_sql \"CREATE TABLE IF NOT EXISTS `\($0)` LIKE `\($1)`\";\n" }.joined() + "\tend;\n}\n"
       + MapServerConfiguration.castles + EntryScript.npc
@@ -111,15 +111,6 @@ struct MapServerConfiguration {
 
       """
     }.joined() + "}\n"
-}
-
-extension ShopTables {
-  /// Those of a shard.
-  init(_ shard: ShardID) {
-    self.init(
-      vendings: "vendings_\(shard)", vendingItems: "vending_items_\(shard)", buyingStores: "buyingstores_\(shard)",
-      buyingStoreItems: "buying_items_\(shard)")
-  }
 }
 
 /// With what a map-server logs in at this node. Other programs of the machine can reach the port too, and whoever speaks as a

@@ -34,6 +34,10 @@ extension Shell {
       case .blockClient(let subject, let seconds): return changeBlock(of: subject, seconds: seconds).0
       case .unblockClient(let subject): return changeBlock(of: subject, seconds: nil).0
       case .scheduleDrill(let minute): return try scheduleDrill(minute)
+      case .close:
+        guard rathena?.duties.bridge != nil else { throw Fault(.badRequest, ["reason": "this host is not a bridge"]) }
+        handle(.rathena(.closeGame))
+        return .line(bridgeReporter.status.line())
       }
     } catch {
       return .line(error.line())

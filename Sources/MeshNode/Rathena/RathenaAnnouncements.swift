@@ -86,6 +86,10 @@ struct RathenaAnnouncer {
         text:
           "saves and notes of the bridge that no shard's log has taken since the node began: \(count); they do not outlive this host"
       )
+    case .gameClosed(let host):
+      Announcement(
+        name: EventName(rawValue: "game.closed"), level: .notice, subject: host,
+        text: "\(names(host)) returns to plain rAthena; this host runs no map-servers until that node is back")
     case .hostTooSlow(let host):
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: host,

@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import KeyStore
 import Logging
 import MapShard
 import NodeCore
@@ -30,6 +31,8 @@ final class RathenaHost {
   var servers: [PlainConnectionID: MapServer] = [:]
   var sources: PlayerSources
   let hasOperatorDatabase: Bool
+  /// The file that has ordered a fresh start, until it is removed.
+  private var freshStartFile: String?
   var playHistory: PlayHistory = PlayHistory()
   /// On a host that runs map-servers.
   var variables: VariableSync?
@@ -53,6 +56,10 @@ final class RathenaHost {
     duties.addressTrustClass = UInt8(settings.maps.addressTrustClass)
     duties.doorSecret = RathenaHost.secret(from: entropy)
     duties.clientDate = settings.bridge.clientDate
+    duties.hasPrivateDatabase = settings.supervisor.databasePort != 0
+    let marker = "\(settings.node.dataDirectory)/\(NodeFolder.freshStartFile)"
+    duties.startsFresh = isBridge && runsMapServers && PrivateFile.exists(marker)
+    freshStartFile = duties.startsFresh ? marker : nil
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
@@ -90,6 +97,17 @@ final class RathenaHost {
     sources = PlayerSources(root: settings.supervisor.rathenaDirectory)
     lookup = loop.nameLookup()
     notes = BridgeNotes(at: SystemClock.wall)
+  }
+
+  /// With the file left in place, the next start would erase the map state again.
+  func endFreshStart() throws(Fault) {
+    guard let path = freshStartFile.take() else { return }
+    do throws(UVError) {
+      try Files.remove(path)
+      try Files.synchronizeDirectory(of: path)
+    } catch {
+      throw Fault(.cannotWrite, ["file": path, "reason": error.message], at: path)
+    }
   }
 
   private static func secret(from entropy: any Entropy) -> [UInt8] {

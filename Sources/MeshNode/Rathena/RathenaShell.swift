@@ -113,6 +113,14 @@ extension Shell {
       gather(.rathena(.site(site)))
       rathena.doorPorts?.tick(at: monotonic, node.doorsToProbe(now: loop.now).map(\.endpoint))
     }
+    do throws(Fault) {
+      if !node.rathena.duties.startsFresh { try rathena.endFreshStart() }
+    } catch {
+      tell(
+        Announcement(
+          name: .bridgeLimit, level: .error, health: .degraded, subject: identity.host,
+          text: "remove this file before the node restarts: \(error.sentence)", code: .stateNotWritten))
+    }
     let turnedAway = rathena.sockets.turnedAway
     // A flood of connections must not become one of events.
     guard turnedAway != rathena.told?.turnedAway ?? PlainSockets.TurnedAway(),

@@ -21,6 +21,8 @@ package enum BridgeInput {
   case site(DoorSite)
   /// This node is about to stop.
   case ending
+  /// The operator returns to plain rAthena. See `GameClosure`.
+  case close
   /// The shell has probed one of `addressesToProbe`.
   case probed(LinkAddress, isOpen: Bool)
   /// Kills the map-server that `drillTarget` has named.
@@ -105,8 +107,16 @@ package struct Bridge {
   private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
   private var isKeepingTaken: Bool = false
   private var drill: Drill?
+  private var freshStart: FreshStart?
+  package private(set) var isClosed: Bool = false
 
-  package init(settings: MultiplexerSettings) { multiplexer = Multiplexer(settings: settings) }
+  package init(settings: MultiplexerSettings, startsFresh: Bool = false) {
+    multiplexer = Multiplexer(settings: settings)
+    freshStart = startsFresh ? FreshStart() : nil
+  }
+
+  package var isStartingFresh: Bool { freshStart != nil }
+  package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
@@ -115,6 +125,7 @@ package struct Bridge {
     case .serve(false): if isActive { endServing(mesh, &effects) }
     case .dialect(let dialect): run(.dialect(dialect), mesh, &effects)
     case .world(let shards, let rules):
+      freshStart?.shards = shards.map(\.shard)
       run(.worldRules(rules), mesh, &effects)
       run(.world(shards), mesh, &effects)
       for served in shards { learnOwner(of: served.shard, mesh, &effects) }
@@ -141,6 +152,11 @@ package struct Bridge {
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
+      if isClosed { close(mesh, &effects) }
+      if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
+        for host in freshStart.take()?.ignored.sorted() ?? [] { effects.send(.serving, to: host) }
+      }
+    case .close: close(mesh, &effects)
     case .block(let order):
       guard isActive, clients.obey(order, at: mesh.now.monotonic) else { return }
       clients.distribute(mesh, &effects)
@@ -228,12 +244,23 @@ package struct Bridge {
 
   // MARK: Serving
 
+  private mutating func close(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    (isClosed, moves) = (true, [:])
+    run(.refuseAllDoors, mesh, &effects)
+    for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {
+      effects.send(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
+    }
+  }
+
   private mutating func beginServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isActive = true
     clients = ClientLedger()
     // Restored players and saves may belong to hosts that never speak to this bridge.
     for host in mesh.hosts(withRole: []) { updateTrust(of: host, mesh, &effects) }
-    for input in BridgeState.restore(from: mesh, &effects) + [.active(true)] { run(input, mesh, &effects) }
+    let erases = freshStart?.takeWishToErase() ?? false
+    for input in BridgeState.restore(from: mesh, erasingGame: erases, &effects) + [.active(true)] {
+      run(input, mesh, &effects)
+    }
     events.append(.active(true))
     for host in mesh.linkedHosts {
       introduce(to: host, mesh, &effects)
@@ -412,6 +439,7 @@ package struct Bridge {
     _ message: CharLinkMessage.FromHost, from sender: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     let host = sender.id
+    if host != mesh.ownHost, freshStart?.ignores(message, from: host) == true { return }
     func reign(_ shard: ShardID, _ epoch: Epoch) -> Reign { Reign(shard: shard, host: host, epoch: epoch) }
     switch message {
     case .begin:
@@ -436,13 +464,14 @@ package struct Bridge {
     case .close(let number): if let id = streams.close(host, number) { run(.streamClosed(id), mesh, &effects) }
     case .gone(let shard, let epoch): mapServerEnded(reign(shard, epoch), mesh, &effects)
     case .moving(let shard, let epoch, let next):
-      guard multiplexer.owner(of: shard) == reign(shard, epoch) else { return }
+      guard multiplexer.owner(of: shard) == reign(shard, epoch), !isClosed else { return }
       // A move to the owner cancels the move.
       moves[shard] = next == host ? nil : Move(reign: reign(shard, epoch), next: next)
       advanceMoves(mesh, &effects)
     case .leaving(let shard, let epoch):
       if multiplexer.owner(of: shard) == reign(shard, epoch) { evacuate(reign(shard, epoch), mesh, &effects) }
     case .door(let number, let report):
+      if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
       doorHosts.insert(host)
       if case .claim(_, let former) = report, !mesh.isAlive(former.host) { run(.doorLost(former), mesh, &effects) }
       run(.door(DoorID(host: host, number: number), report), mesh, &effects)

@@ -92,9 +92,16 @@ package enum BridgeState {
   }
 
   /// The inputs that give a multiplexer the state of the previous bridge.
-  static func restore(from mesh: any MeshView, _ effects: inout RathenaEffects) -> [MultiplexerInput] {
+  ///
+  /// `erasingGame` keeps only quarantines and acknowledgements, which are about hosts.
+  static func restore(from mesh: any MeshView, erasingGame: Bool, _ effects: inout RathenaEffects) -> [MultiplexerInput]
+  {
     var (inputs, logins, rows): ([MultiplexerInput], [KnownLogin], [PresenceRow]) = ([], [], [])
     for (key, value) in mesh.entries(of: shard, prefix: []) {
+      if erasingGame, !key.starts(with: quarantine), !key.starts(with: taken) {
+        effects.writes.append((shard, key, nil))
+        continue
+      }
       switch try? read(key: key, value: value) {
       case .player(let row): rows.append(row)
       case .input(let input): inputs.append(input)

@@ -273,9 +273,12 @@ struct HostFrames {
     -> FrameRefusal?
   {
     let request = try AuthRequestFrame(frame)
-    // For a shop the char-server checks nothing, and would hand out a player who is elsewhere.
-    if request.isAutotrade, let row = parts.presence.row(account: request.player.account), row.reign != stream.reign {
-      return .notHere
+    if request.isAutotrade {
+      // The login of another character has closed the account's shop.
+      let latest = parts.policy.accounts[request.player.account]?.player ?? request.player
+      guard latest == request.player,
+        parts.sessions.mayOpenShop(of: request.player, at: stream.reign, shards: parts.backend.shards)
+      else { return .notHere }
     }
     guard let entry = parts.sessions.admit(request, to: stream, cache: parts.backend.cache, &step) else {
       return parts.take(frame, stream: stream.id, reign: stream.reign, &step)

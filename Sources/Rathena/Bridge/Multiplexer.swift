@@ -83,6 +83,7 @@ package struct Multiplexer {
       parts.sessions.receive(report, of: door, &parts.backend, &step)
       if case .intent = report { hosts.retryParked(&parts, &step) }
     case .doorsGone(let host): parts.sessions.closeDoors(of: host, &parts.backend, &step)
+    case .refuseAllDoors: parts.sessions.refuseAllDoors(&step)
     case .doorLost(let door): parts.sessions.giveUp(door, &parts.backend, &step)
     case .vacate(let door, let atOnce): parts.sessions.vacate(door, atOnce: atOnce, parts.backend, &step)
     case .nextDoor(let door, let next): parts.sessions.decide(door, next: next, &parts.backend, &step)

@@ -37,6 +37,8 @@ package struct HostLink {
   package var placement = EntryPlacement()
   /// Maps that are copied into instances, besides those named like `1@tower`.
   var templates: Set<LinkMapName> = []
+  /// The map-server's shop tables are outdated, so the shops that it asks for may have closed since.
+  var refusesShops: Bool = false
   var loadedMaps: Set<LinkMapName> = []
 
   var bridge = Bridge.away

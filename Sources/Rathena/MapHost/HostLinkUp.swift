@@ -57,6 +57,10 @@ extension HostLink {
       if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     // Scripts that go by the clock run on a standby too: what they send has come from who serves.
     case _ where state != .serving: counters.droppedAway &+= 1
+    case Command.authRequest where refusesShops:
+      guard let request = try? AuthRequestFrame(frame), request.isAutotrade else { return pass(frame, into: &effects) }
+      counters.answeredHere &+= 1
+      effects.toMapServer.append(effects.buffer.store(maximum: 19) { $0.authRefusedFrame(request) })
     case Command.askGuildStorage, Command.saveGuildStorage: receive(aboutGuildStorage: frame, into: &effects)
     case Command.returnBoundItems:
       // The bridge stores the items itself, and the map-server's copy would stay locked.

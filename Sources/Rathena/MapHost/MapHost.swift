@@ -4,6 +4,10 @@ package import Wire
 package enum MapHostInput {
   /// This host runs map-servers.
   case begin
+  /// No other host can use the database of this host's map-servers.
+  case privateDatabase
+  /// While true, each shard starts from this host's database: plain rAthena has run since its state was written.
+  case freshStart(Bool)
   case dialect(LinkDialect)
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
@@ -103,6 +107,8 @@ package struct MapHost {
     case .begin:
       isRunning = true
       ping(mesh, &effects)
+    case .privateDatabase: links.hasPrivateDatabase = true
+    case .freshStart(let isFresh): links.erased = isFresh ? [] : nil
     case .dialect(let dialect): links.use(dialect)
     case .templates(let templates): links.use(templates: templates)
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
@@ -310,6 +316,8 @@ package struct MapHost {
       if let epoch = handovers.forget(shard) { effects.sendToBridge(.moving(shard, epoch, to: mesh.ownHost)) }
       return
     }
+    // The bridge would ask for the shard back, also from a host that placement prefers.
+    guard links.erased == nil else { return }
     guard links.serves(shard), let epoch = links.seats[shard]?.reign.epoch else {
       // Players wait for a standby that is about to serve here, and the next owner may have none.
       if !links.isBridgeThere || !links.loaded.contains(shard) { effects.commands.append(.move(move)) }

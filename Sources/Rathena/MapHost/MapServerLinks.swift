@@ -35,6 +35,9 @@ package struct MapServerLinks {
   }
 
   var events: [MapHostEvent] = []
+  var hasPrivateDatabase: Bool = false
+  /// During a fresh start, the shards whose earlier state is gone.
+  var erased: Set<ShardID>?
   package private(set) var outbox: SaveOutbox = SaveOutbox()
   private let host: HostID
   private var entries: [PlainConnectionID: Entry] = [:]
@@ -189,6 +192,9 @@ package struct MapServerLinks {
     seats[shard] = Seat(reign: reign, mayAct: true)
     if states[shard] != nil {
       rewrite(shard, mesh, &effects)
+    } else if erased?.insert(shard).inserted == true {
+      states[shard] = MapState(reign)
+      MapState.erase(shard, mesh, &effects)
     } else {
       states[shard] = MapState(reign)
       for save in states[shard]?.recover(mesh, &effects) ?? [] {
@@ -413,13 +419,18 @@ package struct MapServerLinks {
   private mutating func promote(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard let entry = entries[id] else { return }
     let shard = entry.link.reign.shard
+    let areTablesCurrent = ShopTableMark.claim(shard, isPrivate: hasPrivateDatabase, mesh, &effects)
+    var hasShopRecords = false
     if entry.hasExtension {
       let messages = states[shard]?.restore(
         into: entry.process, isDistrusted: entry.isDistrusted, now: mesh.now, &effects)
       for message in messages ?? [] { effects.write(message, to: id) }
+      if case .restore(hasState: true, isReduced: false)? = messages?.last { hasShopRecords = true }
     } else {
       states[shard]?.discard(&effects)
     }
+    // During a fresh start, `setup` has just filled this host's tables.
+    entries[id]?.link.refusesShops = !areTablesCurrent && !hasShopRecords && erased == nil
     takeEvents(of: shard)
   }
 

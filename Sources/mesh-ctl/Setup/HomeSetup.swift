@@ -65,6 +65,7 @@ struct HomeSetup: SetupPlan {
     steps.append(HomeSetup.worldStep(command.shards, hasExtension: hasExtension, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
+    if !tree.usesMesh { steps.append("Move the @autotrade shops to the tables of their shards") }
     if !command.noRestart {
       steps.append(
         edits.steps.isEmpty
@@ -104,6 +105,7 @@ struct HomeSetup: SetupPlan {
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
     try node.service.assign(to: account)
+    let hasRunBefore = node.keyring.files.hasNetwork
     var signer = try foundNetwork()
     let network = try node.keyring.files.network()
     if let extensionBuild {
@@ -134,8 +136,9 @@ struct HomeSetup: SetupPlan {
       return 2 * away.count < reply.voters.count
         ? nil : "missing: \(names); start their nodes, or see `mesh-ctl voters set --rebuild`"
     }
-    try switchOver(configuration)
-    return try report(worldFile)
+    let shopNote = try switchOver(configuration, startsFresh: hasRunBefore && !tree.usesMesh)
+    let (result, notes) = try report(worldFile)
+    return (result, notes + (shopNote.map { [$0] } ?? []))
   }
 
   private func foundNetwork() throws(Fault) -> OperatorSigner? {
@@ -147,8 +150,12 @@ struct HomeSetup: SetupPlan {
     ) { passphrase throws(Fault) in try founding.make(passphrase, node.keyring, console).2 }
   }
 
-  /// If the first switch to the mesh fails, plain rAthena is restored.
-  private func switchOver(_ withoutGame: NodeConfigurationFile) throws(Fault) {
+  /// If the first switch to the mesh fails, plain rAthena is restored. Returns a note about the shops.
+  ///
+  /// `startsFresh`: the mesh may remember a game from before plain rAthena's last run.
+  private func switchOver(_ withoutGame: NodeConfigurationFile, startsFresh: Bool) throws(Fault) -> String? {
+    let shards = try HomeShards(root: tree.root, node, console)
+    var shops: Int?
     var configuration = withoutGame
     configuration.set("supervisor.rathena_dir", text: tree.root)
     configuration.set("bridge.enable", "yes")
@@ -157,24 +164,35 @@ struct HomeSetup: SetupPlan {
     configuration.set("bridge.userid", text: try ServerAccount(of: tree.root).user)
     configuration.set("bridge.passwd_file", text: password.file)
     if !PrivateFile.exists(password.file) { try RathenaWriteCommand.keep(password.text, in: password.file) }
+    let pinned = startsFresh && !command.noRestart ? shards.pin() : []
     console.say("switching to the mesh ...")
     do throws(Fault) {
       try LocalNode.uninterrupted { () throws(Fault) in
         // First, so that `--undo` finds the tree whatever happens next.
         try configuration.write()
+        if startsFresh {
+          try PrivateFile.replace("\(node.keyring.files.folder.data)/\(NodeFolder.freshStartFile)", with: [])
+        }
         // The operator may have edited the files since the plan.
         let current = try tree.edits(address: addresses.name, password: password.text, passwordFile: password.file)
         try tree.apply(current, running: tree.servers.installed.filter { $0 != .map })
+        if !tree.usesMesh { shops = shards.takeShops() }
         try node.start(with: configuration)
       }
-      if !command.noRestart { try waitForMaps() }
+      guard !command.noRestart else { return nil }
+      try waitForMaps()
+      defer { shards.restorePins(pinned) }
+      return shards.waitForShops(shops ?? 0)
     } catch {
+      shards.restorePins(pinned)
       guard !tree.usesMesh else { throw error }
       console.say("the switch has failed; restoring plain rAthena ...")
       var fault = error
       do throws(Fault) {
         try LocalNode.uninterrupted { () throws(Fault) in
-          try SetupRemoval.restore(tree, running: tree.servers.initiallyRunning, node, withoutGame)
+          try SetupRemoval.restore(tree, running: tree.servers.initiallyRunning, node, withoutGame) {
+            if shops != nil, let note = shards.returnShops(of: shards.ids) { fault.notes.append(note) }
+          }
         }
         fault.notes.append("Plain rAthena is restored, with the servers that were running.")
       } catch {

@@ -37,7 +37,11 @@ struct SetupRemoval: SetupPlan {
     let file = node.settings.bridge.passwordFile
     try tree.check(password: file.isEmpty ? "" : try RathenaWriteCommand.knownPassword(file) ?? "")
     steps =
-      ["Move all shards to this machine", stop + ". This saves and disconnects all players"]
+      [
+        "Move all shards to this machine", stop + ". This saves and disconnects all players",
+        node.service.status == nil
+          ? "Close all @autotrade shops. To keep them, start the node first" : "Hand the @autotrade shops to rAthena",
+      ]
       + (try tree.removal().steps) + ["Restore the server account's password in the login database"]
       + (restarts ? ["Restart login-server and char-server, and start the map-server"] : [])
   }
@@ -52,11 +56,7 @@ struct SetupRemoval: SetupPlan {
       try configuration.write()
       return ("this host has stopped", [kept, "Its certificate is valid until the operator revokes it."])
     }
-    try bringShardsHome()
-    try LocalNode.uninterrupted { () throws(Fault) in
-      try SetupRemoval.restore(home, running: home.servers.installed, node, node.configuration)
-    }
-    var notes = [kept, "On each other host, run:  mesh-ctl setup --undo"]
+    var notes = try switchBack(home) + [kept, "On each other host, run:  mesh-ctl setup --undo"]
     if !restarts { notes.insert("Restart login-server and char-server, and start the map-server.", at: 0) }
     if try ExtensionBuild.isBuilt(in: home.root) {
       notes.append("The extension stays, and does nothing without the mesh.")
@@ -64,41 +64,47 @@ struct SetupRemoval: SetupPlan {
     return ("rAthena is back to plain operation", notes)
   }
 
-  /// The configuration changes last, so that an interrupted run still finds the tree.
+  /// Returns notes about the shops.
+  private func switchBack(_ home: HomeTree) throws(Fault) -> [String] {
+    let shards = try HomeShards(root: home.root, node, console)
+    let isServing = node.service.status != nil && node.settings.bridge.isEnabled
+    var (current, notes): ([String], [String]) = ([], [])
+    let pinned = isServing ? shards.pin() : []
+    if isServing {
+      do throws(Fault) {
+        // The saves of players on other hosts would never arrive, and their shops are not in home's database.
+        try shards.waitUntilOwned()
+      } catch {
+        shards.restorePins(pinned)
+        throw error
+      }
+      current = shards.current()
+    }
+    if current.count < shards.ids.count, isServing {
+      let count = Plural.of(shards.ids.count - current.count, "shard")
+      notes.append("warning: this machine did not serve \(count), whose @autotrade shops stay closed")
+    }
+    try LocalNode.uninterrupted { () throws(Fault) in
+      if isServing { shards.closeGame() }
+      shards.restorePins(pinned)
+      try SetupRemoval.restore(home, running: home.servers.installed, node, node.configuration) {
+        if home.usesMesh, let note = shards.returnShops(of: current) { notes.append(note) }
+      }
+    }
+    return notes
+  }
+
+  /// `whileStopped` runs when no map-server does. The configuration changes last, so that an interrupted run still finds
+  /// the tree.
   static func restore(
-    _ tree: HomeTree, running servers: [GameServers.Server], _ node: LocalNode, _ configuration: NodeConfigurationFile
+    _ tree: HomeTree, running servers: [GameServers.Server], _ node: LocalNode, _ configuration: NodeConfigurationFile,
+    whileStopped: () -> Void
   ) throws(Fault) {
     try node.service.stopAndDisable()
+    whileStopped()
     try tree.apply(tree.removal(), running: servers)
     var configuration = configuration
     configuration.removeGame()
     try configuration.write()
-  }
-
-  /// Players on other hosts would keep playing without a bridge, and their saves would never arrive.
-  private func bringShardsHome() throws(Fault) {
-    guard let own = node.service.status?.own.id, node.settings.bridge.isEnabled else { return }
-    let members = (try console.connect().ask(.members) as MembersReply).members
-    let others = Set(members.filter { !$0.isSelf && $0.state == .alive }.map(\.id))
-    guard !others.isEmpty else { return }
-    func isAway(_ shard: MapsReply.Shard) -> Bool { shard.owner.map { others.contains($0.id) } ?? false }
-    let away = (try console.connect().ask(.shards(.maps)) as MapsReply).shards.filter(isAway)
-    guard !away.isEmpty else { return }
-    console.say("moving \(Plural.of(away.count, "shard")) to this machine ...")
-    defer {
-      for shard in away {
-        let request: ControlRequest = .shards(
-          shard.pinned.map { .pin(map: shard.name, host: $0.id) } ?? .unpin(map: shard.name))
-        if (try? console.connect().ask(request, for: PinReply.self)) == nil {
-          console.say("note: the shard \(shard.name.printable()) may still be pinned to this machine")
-        }
-      }
-    }
-    for shard in away { _ = try console.connect().ask(.shards(.pin(map: shard.name, host: own)), for: PinReply.self) }
-    try node.wait(for: "the shards to move", upTo: .seconds(300), .shards(.maps)) { (reply: MapsReply) in
-      reply.shards.first(where: isAway).map {
-        "\($0.name) is on \($0.owner?.shown ?? ""); stop that host's node instead"
-      }
-    }
   }
 }

@@ -25,9 +25,14 @@ class GlobalVariables {
     touch_all();
   }
 
-  void before_reload() {
+  /// A reload reads the table again, and so does plain rAthena after a stop.
+  void write_table() {
     while (write_one_row()) {
     }
+  }
+
+  void before_reload() {
+    write_table();
     assigned_.clear();
     is_reloading_ = true;
   }

@@ -41,6 +41,7 @@ class Scripts : public Module {
     cells_.install();
     commands_.install();
     waiting_.install();
+    markets_.protect_table();
     wrap_script_command("instance_create", [this](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
       instances_.survey();
@@ -123,12 +124,15 @@ class Scripts : public Module {
     flags_.collect(Origin::play);
     npcs_.seal();
     waiting_.seal();
+    globals_.write_table();
+    markets_.write_tables();
   }
 
   void before_reload() override {
     if (playing()) checkpoint();
     globals_.before_reload();
-    markets_.before_reload();
+    markets_.write_tables();
+    markets_.protect_table();
   }
 
   /// What the new OnInit has set counts as start-up state, and what a reload has reset is erased.

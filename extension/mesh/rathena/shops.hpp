@@ -24,7 +24,7 @@ class Shops : public Module {
       Shop shop(character, value);
       if (shop.is_autotrade()) {
         require(battle_config.feature_autotrade, "feature.autotrade is off");
-        to_enter_.push_back(character);
+        to_enter_.insert(character);
       }
       closed_.emplace(character, std::move(shop));
     });
@@ -33,12 +33,17 @@ class Shops : public Module {
 
   void after_frame(const Frame& frame) override {
     if (frame.command() == command::entry_accepted) {
+      if (to_enter_.erase(frame.u32(25)) > 0) claim_deadline_ = gettick() + longest_absence;
       const map_session_data* sd = find_player(frame.u32(4));
-      const auto shop = sd != nullptr && !sd->state.active ? closed_.find(sd->status.char_id) : closed_.end();
-      if (shop == closed_.end() || (shop->second.belongs_to(*sd) && (sd->state.autotrade || frame.u8(24) != 0))) return;
-      // A new login ends a shop, as on one map-server.
-      records.erase(key_of(shop->first));
-      closed_.erase(shop);
+      if (sd == nullptr || sd->state.active) return;
+      // A new login ends the account's shop, as on one map-server.
+      const bool continues = sd->state.autotrade || frame.u8(24) != 0;
+      end_shops(frame.u32(4), [&](const Shop& shop) { return !continues || !shop.belongs_to(*sd); });
+    } else if (frame.command() == command::entry_refused) {
+      // Only the entry of a shop has no login number. The account is in use, or has been since.
+      if (frame.u32(10) != 0 || to_enter_.count(frame.u32(6)) == 0) return;
+      report("Could not reopen the shop of character " + std::to_string(frame.u32(6)) + ": its entry was refused");
+      end_shops(frame.u32(2), [](const Shop&) { return true; });
     } else if (frame.command() == command::items || frame.command() == command::statuses) {
       // rAthena has started a timer that looks for the shop in the tables, and would log the character out. Pandas
       // starts it with the statuses.
@@ -54,11 +59,13 @@ class Shops : public Module {
     for (auto shop = closed_.begin(); shop != closed_.end();) {
       map_session_data* sd = map_charid2sd(shop->first);
       const bool is_ready = sd != nullptr && sd->state.pc_loaded && block(*sd).prev != nullptr;
-      if (!is_ready && !has_expired) {
+      // A shop waits for the char-server however long that takes.
+      if (!is_ready && (!has_expired || to_enter_.count(shop->first) > 0)) {
         ++shop;
         continue;
       }
       if (!is_ready || !shop->second.open(*sd)) give_up(shop->first, sd, is_ready || shop->second.is_autotrade());
+      to_enter_.erase(shop->first);
       shop = closed_.erase(shop);
       if (budget.spent()) return;
     }
@@ -106,14 +113,30 @@ class Shops : public Module {
     }
   }
 
+  /// rAthena forgets a request that has had no answer for a minute, and it is then made again.
   void request_entries() {
-    for (int count = 0; count < entries_per_scan && !to_enter_.empty(); ++count, to_enter_.pop_front()) {
-      const auto shop = closed_.find(to_enter_.front());
-      if (shop == closed_.end()) continue;
-      const std::uint32_t account = shop->second.account();
-      const bool is_in_use =
-          map_id2bl(account) != nullptr || chrif_search(account) != nullptr || map_charid2sd(shop->first) != nullptr;
-      if (!is_in_use) shop->second.request_entry();
+    int count = 0;
+    for (const std::uint32_t character : to_enter_) {
+      const Shop& shop = closed_.at(character);
+      const bool is_in_use = map_id2bl(shop.account()) != nullptr || chrif_search(shop.account()) != nullptr ||
+                             map_charid2sd(character) != nullptr;
+      if (is_in_use) continue;
+      shop.request_entry();
+      if (++count == entries_per_scan) return;
+    }
+  }
+
+  /// Forgets the account's closed shops for which `has_ended(shop)`.
+  template <typename HasEnded>
+  void end_shops(std::uint32_t account, HasEnded has_ended) {
+    for (auto shop = closed_.begin(); shop != closed_.end();) {
+      if (shop->second.account() != account || !has_ended(shop->second)) {
+        ++shop;
+        continue;
+      }
+      records.erase(key_of(shop->first));
+      to_enter_.erase(shop->first);
+      shop = closed_.erase(shop);
     }
   }
 
@@ -141,7 +164,8 @@ class Shops : public Module {
 
   /// Shops whose owner has not returned yet, by character.
   std::map<std::uint32_t, Shop> closed_;
-  std::deque<std::uint32_t> to_enter_;
+  /// Those of `closed_` without a client, until the char-server has answered.
+  std::set<std::uint32_t> to_enter_;
   t_tick claim_deadline_ = 0;
   /// By character.
   std::unordered_map<std::uint32_t, Recorded> open_;

@@ -306,9 +306,9 @@ struct Policy {
       (record.hasShop, record.isGM) = (true, isGM(accepted.player.account))
       return record
     }
-    // A door that reports nothing would not report a shop either.
+    // A door that reports nothing would not report a shop either. After a re-entry, the extension reopens a shop unasked.
     record.hasShop =
-      !(sessions.doors.holder(of: player).map { reportsIntents($0, of: DoorEvidence.Login(player)) } ?? true)
+      record.hasShop || !(sessions.doors.holder(of: player).map { reportsIntents($0, of: DoorEvidence.Login(player)) } ?? true)
     record.isGM = !settings.playerGroups.contains(accepted.group)
     let exposure = exposure(of: player, current: sessions.logins[accepted.player.account])
     record.exposure = record.isGM ? max(exposure, isVolunteer(stream.reign.host) ? .known : .secret) : .secret

@@ -98,6 +98,9 @@ struct DoorTable {
     return session
   }
 
+  /// By host and number.
+  var all: [DoorID] { sessions.keys.sorted { ($0.host, $0.number) < ($1.host, $1.number) } }
+
   /// All clients of a host, by number.
   func doors(of host: HostID) -> [DoorID] {
     sessions.keys.filter { $0.host == host }.sorted { $0.number < $1.number }

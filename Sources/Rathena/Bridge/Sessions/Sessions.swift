@@ -218,6 +218,15 @@ struct Sessions {
 
   mutating func choose(_ map: LinkMapName, for player: PlayerKey) { chosen.set(map, for: player) }
 
+  /// Whether a map-server may load a character as an `@autotrade` shop. The char-server checks nothing for a shop, and would
+  /// hand out a player who is elsewhere.
+  func mayOpenShop(of player: PlayerKey, at reign: Reign, shards: ShardTable) -> Bool {
+    guard let row = presence.row(account: player.account), row.reign != reign else { return true }
+    // A new bridge keeps the rows of lost map-servers until the doors have reported.
+    return row.player == player && row.reign.shard == reign.shard && !shards.isCurrent(row.reign)
+      && door(of: player.account) == nil
+  }
+
   /// 2b27. The player's row was spared while the entry was under way.
   mutating func entryRefused(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
     doors.touched.append(account)
@@ -623,6 +632,8 @@ struct Sessions {
   mutating func closeDoors(of host: HostID, _ backend: inout Backend, _ step: inout Step) {
     for door in doors.doors(of: host) { lose(door, &backend, &step) }
   }
+
+  mutating func refuseAllDoors(_ step: inout Step) { for door in doors.all { answer(door, .refused, &step) } }
 
   /// If the door's host comes back, it closes the session.
   mutating func giveUp(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {

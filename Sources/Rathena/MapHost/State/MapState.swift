@@ -65,6 +65,13 @@ struct MapState {
     return kept
   }
 
+  /// Removes the records and saves of earlier owners without reading them.
+  static func erase(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for prefix in [SaveKey.prefix, LoggedSaves.differencePrefix, LoggedSaves.basePrefix, JournalEntry.prefix] {
+      effects.writes += mesh.entries(of: shard, prefix: prefix).map { (shard, $0.key, nil) }
+    }
+  }
+
   /// Writes all records anew, in the same reign or this host's next one.
   mutating func rewrite(in reign: Reign, now: Now, _ effects: inout RathenaEffects) {
     self.reign = reign

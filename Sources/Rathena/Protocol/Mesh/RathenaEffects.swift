@@ -58,6 +58,8 @@ package enum MeshCommand {
   case move(ShardMove)
   /// Read the shard's record from the register.
   case refresh(ShardID)
+  /// While true, this host takes no shard over.
+  case abstain(Bool)
   /// The shards that this host could serve at once.
   case ready(Set<ShardID>)
   case wantLink(HostID, Bool, forPlayers: Bool)

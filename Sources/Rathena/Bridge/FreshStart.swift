@@ -1,0 +1,41 @@
+import RathenaProtocol
+import Wire
+
+/// The first minute of a mesh after plain rAthena has run. Only the operator's database is current then, so the bridge
+/// discards what the mesh remembers, and hears no other host's map-server until its own host has served every shard.
+struct FreshStart {
+  /// rAthena takes 5 s to reopen the shops of its tables, and until then they are in neither a table nor a record.
+  static let settlingTime: UInt64 = Nanoseconds.seconds(10)
+
+  var shards: [ShardID] = []
+  private var hasErased: Bool = false
+  private var servedSince: UInt64?
+  /// Hosts that must repeat what was ignored.
+  private(set) var ignored: Set<HostID> = []
+
+  /// True once, for the first time that this bridge serves.
+  mutating func takeWishToErase() -> Bool {
+    defer { hasErased = true }
+    return !hasErased
+  }
+
+  /// Whether a message of another host is ignored. Frames need no rule, because their stream is never opened.
+  mutating func ignores(_ message: CharLinkMessage.FromHost, from host: HostID) -> Bool {
+    switch message {
+    case .open, .left, .caughtUp:
+      ignored.insert(host)
+      return true
+    default: return false
+    }
+  }
+
+  /// Once a second: asks other hosts for their shards. Returns true when the start is over.
+  mutating func advance(_ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) -> Bool {
+    for case let owner? in shards.map(multiplexer.owner(of:)) where owner.host != mesh.ownHost {
+      effects.send(.successor(owner.shard, owner.epoch, mesh.ownHost), to: owner.host)
+    }
+    let areServed = !shards.isEmpty && shards.allSatisfy { multiplexer.server(of: $0) != nil }
+    servedSince = areServed ? servedSince ?? mesh.now.monotonic : nil
+    return servedSince.map { mesh.now.monotonic &- $0 >= FreshStart.settlingTime } ?? false
+  }
+}
