@@ -249,7 +249,7 @@ final class ShopSurvival {
       customer.send(GamePacket(close))
     }
     let (goods, slot) = (ShopSurvival.goods, try customer.slot(of: ShopSurvival.item))
-    try visit("Market", 0x0b7a, amountAt: 13, buying: GamePacket(variable: 0x09d6, .u32(goods), .u32(1)), close: 0x09d4)
+    try visit("Market", 0x0b7a, amountAt: 13, buying: GamePacket(variable: 0x09d6, .u32(goods), .u32(1)), close: 0x09d8)
     try visit(
       "Barter", 0x0b78, amountAt: 9, buying: GamePacket(variable: 0x0b0f, .u32(goods), .u32(1), .u16(slot), .u32(0)),
       close: 0x0b12)
