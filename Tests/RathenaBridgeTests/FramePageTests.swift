@@ -125,6 +125,7 @@ import Testing
   private func words(_ route: AnswerRoute) -> String {
     switch route {
     case .account, .character: "The player's map-server"
+    case .asker(.boundItems): "The bridge, which stores them"
     case .asker, .senderName: "The map-server that asked"
     case .bridge: "The bridge"
     case .everyone(.all): "All"

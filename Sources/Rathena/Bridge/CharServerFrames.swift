@@ -97,7 +97,9 @@ struct CharServerFrames {
     case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
     case .asker(.boundItems):
-      guard let reign = parts.backend.upstream.request(answeredBy: .boundItems, &step)?.reign else { return }
+      guard let reign = parts.backend.upstream.request(answeredBy: .boundItems, &step)?.reign else {
+        return forward(frame, to: nil, &parts, &step)
+      }
       parts.guildStorages.receive(boundItems: frame, askedIn: reign, &step)
     case .asker(let kind): receiveAnswer(frame, kind, &parts, &step)
     case .senderName(let offset):
