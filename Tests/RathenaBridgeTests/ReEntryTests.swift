@@ -89,6 +89,19 @@ struct ReEntryTests {
     #expect(verdicts(rig) == [.refused] && rig.upstream.isEmpty)
   }
 
+  @Test("a player who returns from the character list waits for the final save, but not for ever", arguments: [true, false])
+  func quickerThanTheSave(isSaved: Bool) {
+    var rig = stage()
+    rig.handle(.door(door, .closed))
+    rig.forget()
+    rig.handle(.chosen(player, Made.map("map1")))
+    rig.handle(.door(Made.doorID(9), .enter(Made.doorPlayer(1))))
+    if isSaved { rig.up(StreamID(1), Rig.reign(1), Made.save(player, final: true)) }
+    #expect(rig.doors.isEmpty)
+    if isSaved { rig.down(Made.saveAnswer(player)) } else { rig.pass(Nanoseconds.seconds(5)) }
+    #expect(rig.doors.map(\.verdict) == [Self.route(Rig.reign(1))])
+  }
+
   @Test("where a shard is about to go nobody is let in")
   func endingReign() {
     var rig = stage()

@@ -35,6 +35,8 @@ package struct MultiplexerSettings: Sendable {
   /// A map-server that stops sends all clients away, and says so to the bridge a moment later, by another way: who is meant
   /// alone hears it when so long nobody else was saved for the last time.
   package var dismissalWait = Nanoseconds.seconds(1)
+  /// A login waits at most this long for the end of the same account's previous session.
+  package var exitWait = Nanoseconds.seconds(5)
   /// A shard that was to move gets its next owner within this time, or players go back to where they were.
   package var moveWait = Nanoseconds.seconds(5)
   /// For so long nobody is let in at a reign that ends; if it does not, all goes on. Who has fought is kept by his map-server

@@ -505,6 +505,12 @@ struct Sessions {
     switch request.question {
     case .enter(let player):
       guard let map = chosen[player.key] else { return answer(door, .refused, &step) }
+      // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
+      if let row = presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
+        backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait
+      {
+        return
+      }
       if let reign = backend.shards.readyReign(of: map, at: step.time) { answer(door, .route(reign, map: map), &step) }
     case .reenter(let player, let from, let place, let isDead, let cause):
       // Somebody else has logged in since, or the login is unknown.
