@@ -23,6 +23,8 @@ struct MapServerConfiguration {
 
   let server: MapServer
   let maps: [String]
+  /// Of the other shards. The extension reads them from comments.
+  let otherMaps: [String]
   let charLinkPort: UInt16
   let login: MapServerLogin
   /// The shard's own folder.
@@ -47,7 +49,7 @@ struct MapServerConfiguration {
       delmap: all
 
       """
-      + maps.map { "map: \($0)\n" }.joined()
+      + (maps.map { "map: \($0)\n" } + otherMaps.map { "// elsewhere: \($0)\n" }).joined()
         + """
         bind_ip: 127.0.0.1
         map_ip: 127.0.0.1

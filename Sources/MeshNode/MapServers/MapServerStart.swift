@@ -25,6 +25,7 @@ struct MapServerStart: Sendable {
   /// Of the active world, and of the one that follows: what is the host's may already be that one's.
   let wantedTree: WorldTree?
   let nextTree: WorldTree?
+  let worldMaps: [WorldMap]
   /// This machine is the operator's own (trust class 0).
   let isOperators: Bool
 
@@ -130,8 +131,10 @@ struct MapServerStart: Sendable {
     try checkDatabase(stock, rathena.root)
     let folder = "\(place.folder)/\(name)"
     try PrivateFile.makeFolder(folder)
+    let own = Set(wish.maps)
     let configuration = MapServerConfiguration(
-      server: server, maps: wish.maps, charLinkPort: place.charLinkPort, login: login, folder: folder,
+      server: server, maps: wish.maps, otherMaps: worldMaps.map(\.name.text).filter { !own.contains($0) },
+      charLinkPort: place.charLinkPort, login: login, folder: folder,
       interConfiguration: rathena.interConfiguration)
     try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)
     try MapServerPlace.write(configuration.interText, to: configuration.interFile)

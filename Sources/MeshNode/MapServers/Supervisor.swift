@@ -60,6 +60,7 @@ package final class Supervisor {
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
   private var wantedTree: WorldTree?
+  private var worldMaps: [WorldMap] = []
   private var nextTree: WorldTree?
   /// Of what map-servers read at their start.
   private var edition: UInt32 = 0
@@ -125,7 +126,9 @@ package final class Supervisor {
   /// - Parameters:
   ///   - tree: of the active world; when it changes, all map-servers are replaced.
   ///   - next: of the one after it. With another tree than these two here nothing is started.
-  package func wish(_ wishes: [MapServerWish], of tree: WorldTree?, next: WorldTree? = nil) {
+  ///   - maps: of the active world.
+  package func wish(_ wishes: [MapServerWish], of tree: WorldTree?, next: WorldTree? = nil, maps: [WorldMap] = []) {
+    worldMaps = maps
     if tree != wantedTree {
       edition &+= 1
       reloadScripts(for: tree)
@@ -256,7 +259,7 @@ package final class Supervisor {
     let login = MapServerLogin(entropy)
     let start = MapServerStart(
       server: server, wish: wish, login: login, place: place, tree: tree, sandbox: sandbox, wantedTree: wantedTree,
-      nextTree: nextTree, isOperators: isOperators)
+      nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators)
     let hasBegun = preparing.run({ start.prepare() }) { [weak self] outcome in
       self?.prepared(server, login, outcome, edition: wish.edition)
     }

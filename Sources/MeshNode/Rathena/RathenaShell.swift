@@ -89,7 +89,7 @@ extension Shell {
         return wish
       }
     }
-    supervisor.wish(wishes, of: world.tree, next: node.worlds.store.newestWhole?.world.tree)
+    supervisor.wish(wishes, of: world.tree, next: node.worlds.store.newestWhole?.world.tree, maps: world.maps)
   }
 
   /// By it placement knows what a shard costs its owner.

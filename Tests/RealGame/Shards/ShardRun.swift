@@ -5,8 +5,8 @@ final class ShardRun {
   /// For `ShardLayout.towns`. Scenes that reload or kill map-servers come after the others.
   static var townScenes: [any ShardScene.Type] {
     [
-      CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, CommandScene.self,
-      GuildStorageScene.self, OutageScene.self,
+      CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
+      GuildStorageScene.self, CommandScene.self, OutageScene.self,
     ]
   }
 
@@ -44,7 +44,8 @@ final class ShardRun {
         defer { side.cast.dismiss() }
         return ParityValue { .text(try side.observation.get()()) }
       }
-      ParityResult(name: "\(scene.name).\(row.name)", title: row.title, single: values[0], mesh: values[1]).record(in: game)
+      ParityResult(name: "\(scene.name).\(row.name)", title: row.title, single: values[0], mesh: values[1]).record(
+        in: game)
     }
   }
 }

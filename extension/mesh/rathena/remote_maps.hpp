@@ -27,6 +27,9 @@ struct MapRules {
 
 class RemoteMaps : public Module {
  public:
+  /// rAthena's last map slot, which no player enters.
+  static constexpr int16 spare_slot = MAX_MAP_PER_SERVER - 1;
+
   /// A map that no shard has described has no restrictions.
   static MapRules rules_of(const std::string& name) {
     for (const auto& [server, shard] : published_) {
@@ -42,15 +45,14 @@ class RemoteMaps : public Module {
     });
   }
 
-  /// rAthena's last map slot, dressed up as a map of another shard until the next call.
+  /// The spare slot, dressed up as a map of another shard until the next call.
   static int16 placeholder(const std::string& name) {
-    constexpr int16 slot = MAX_MAP_PER_SERVER - 1;
-    map_data& spare = *map_getmapdata(slot);
-    if (spare.cell != nullptr) return slot;
+    map_data& spare = *map_getmapdata(spare_slot);
+    if (spare.cell != nullptr) return spare_slot;
     safestrncpy(spare.name, name.c_str(), sizeof spare.name);
     spare.initMapFlags();
     spare.setMapFlag(MF_NOWARPTO, rules_of(name).forbids_warp_to);
-    return slot;
+    return spare_slot;
   }
 
   void install() override {

@@ -5,6 +5,7 @@
 #include "battleground_queues.hpp"
 #include "channels.hpp"
 #include "crossings.hpp"
+#include "databases_with_maps.hpp"
 #include "door_changes.hpp"
 #include "forwarded_commands.hpp"
 #include "friends.hpp"
@@ -22,6 +23,7 @@ namespace mesh {
 
 inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Players& players) {
   modules.push_back(std::make_unique<RemoteMaps>());
+  modules.push_back(std::make_unique<DatabasesWithMaps>());
   modules.push_back(std::make_unique<Presence>());
   modules.push_back(std::make_unique<Crossings>());
   modules.push_back(std::make_unique<Sessions>(players));

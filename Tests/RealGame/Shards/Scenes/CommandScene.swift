@@ -30,7 +30,9 @@ final class CommandScene: ShardScene {
       "reprice": "setiteminfo 909, ITEMINFO_BUY, 321;",
     ],
     // `@reloadscript` reads only the scripts that these files list.
-    files: ["npc/re/scripts_main.conf": "\nnpc: npc/added.txt\n", "npc/pre-re/scripts_main.conf": "\nnpc: npc/added.txt\n"])
+    files: [
+      "npc/re/scripts_main.conf": "\nnpc: npc/added.txt\n", "npc/pre-re/scripts_main.conf": "\nnpc: npc/added.txt\n",
+    ])
 
   var rows: [ShardRow] { travelRows + listRows + disciplineRows + serverRows }
 

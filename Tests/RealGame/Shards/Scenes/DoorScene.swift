@@ -18,10 +18,10 @@ final class DoorScene: ShardScene {
         try cast.pause(4)
         try cast.arrive(ann, on: "geffen") { ann.send(GamePacket(0x00b9, .u32(guide))) }
         if let door, let mesh = cast.mesh {
- let left = try mesh.playerCount(atDoorOf: door)
- try mesh.undrain(door)
- guard left == 0 else { throw LabError("\(left) players are still at the drained door") }
- }
+          let left = try mesh.playerCount(atDoorOf: door)
+          try mesh.undrain(door)
+          guard left == 0 else { throw LabError("\(left) players are still at the drained door") }
+        }
         let answers = try ["recall", "events", "wealth"].map { try cast.ask(ann, $0) }
         let welcome = try cast.hearing(CrossingScene.welcome, by: ann)
         return (["\(ann.loads - loads) loading screen", welcome] + answers).joined(separator: "; ")

@@ -73,8 +73,10 @@ final class OutageScene: ShardScene {
         cast in
         let bob = try cast.player("Bob", at: .geffen)
         if let mesh = cast.mesh {
- for shard in try mesh.shards().map(\.name) where mesh.serving(shard) === mesh.home { try mesh.pin(shard, to: mesh.hosts[1]) }
- }
+          for shard in try mesh.shards().map(\.name) where mesh.serving(shard) === mesh.home {
+            try mesh.pin(shard, to: mesh.hosts[1])
+          }
+        }
         try cast.ask(bob, "store")
         let query = "SELECT CONCAT(varname, ' = ', value) FROM mapreg WHERE varname = '$Parity_Away'"
         try cast.stage.loop.wait(for: "the row in mapreg", every: 0.3) { try !cast.stage.rathena.query(query).isEmpty }

@@ -27,7 +27,11 @@ final class VariableScene: ShardScene {
       "cash": "#CASHPOINTS = 100;",
       "now": "return gettimetick(2);",
     ], items: wares.map(SceneContent.item),
- entries: ["db/import/item_cash.yml": ["{Tab: Sale, Items: [\(wares.map { "{Item: Parity_\($0), Price: 1}" }.joined(separator: ", "))]}"]])
+    entries: [
+      "db/import/item_cash.yml": [
+        "{Tab: Sale, Items: [\(wares.map { "{Item: Parity_\($0), Price: 1}" }.joined(separator: ", "))]}"
+      ]
+    ])
 
   var rows: [ShardRow] {
     [
