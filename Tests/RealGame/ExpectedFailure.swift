@@ -1,12 +1,22 @@
 /// A known difference from a single map-server. Its test must fail, and only in this way.
 struct ExpectedFailure {
-  /// With its suite.
+  /// With its suite, or with `*` for any suite.
   let test: String
   /// Each of the test's problems must contain one of these.
   let symptoms: [String]
   let cause: String
 
+  /// Every start of a map-server repeats this error, so a suite collects it for a test of its own.
+  static let lostDuplicate: String = "original npc not found for duplicate"
+  /// So that every tree has such a pair.
+  static let splitDuplicate: SceneContent = SceneContent(
+    script:
+      "prontera,1,1,4\tscript\tParityOriginal\t-1,{\nend;\n}\ngeffen,1,1,4\tduplicate(ParityOriginal)\tParityCopy\t-1")
+
   static let all: [ExpectedFailure] = [
+    ExpectedFailure(
+      test: "*/split-duplicates", symptoms: [lostDuplicate],
+      cause: "a shard file that separates a duplicate NPC from its original loses the duplicate, as `setup` reports"),
     ExpectedFailure(
       test: "quickstart/sql.failover", symptoms: ["the script read", "real_game_votes"],
       cause: "after a failover, scripts query the host's private database"),

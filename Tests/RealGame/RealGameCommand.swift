@@ -5,8 +5,10 @@ import MeshLab
 @main
 struct RealGameCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "mesh-real-game", abstract: "Play on a mesh and on a single map-server of a real rAthena, and compare.",
-    discussion: "`bootstrap/test --rathena DIR` runs this. It needs root for namespaces, and about 6 GB of memory for each job.",
+    commandName: "mesh-real-game",
+    abstract: "Play on a mesh and on a single map-server of a real rAthena, and compare.",
+    discussion:
+      "`bootstrap/test --rathena DIR` runs this. It needs root for namespaces, and about 6 GB of memory for each job.",
     subcommands: [RunCommand.self, SuiteCommand.self], defaultSubcommand: RunCommand.self)
 }
 
@@ -48,7 +50,7 @@ struct SuiteCommand: ParsableCommand {
       game.record(step, problems: [])
       step = "end"
       try suite.play(game)
-      game.record(step, problems: [])
+      game.finish()
     } catch {
       report.record(step, problems: ["\(error)"])
     }

@@ -91,7 +91,8 @@ struct Suite {
       Suite("network", .quick) { _ in
         NetworkScenes.plan
       } play: { game in
-        try NetworkScenes(game, usesConnect: false).play(game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
+        try NetworkScenes(game, usesConnect: false).play(
+          game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
     ]
   }

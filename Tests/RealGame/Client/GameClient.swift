@@ -57,7 +57,8 @@ final class GameClient {
   /// What `GameLoop` waits for.
   var interest: pollfd {
     guard let connection, connection.isOpen else { return pollfd(fd: -1, events: 0, revents: 0) }
-    return pollfd(fd: connection.descriptor, events: Int16(POLLIN | (connection.wantsToWrite ? POLLOUT : 0)), revents: 0)
+    return pollfd(
+      fd: connection.descriptor, events: Int16(POLLIN | (connection.wantsToWrite ? POLLOUT : 0)), revents: 0)
   }
 
   // MARK: Sessions
@@ -70,7 +71,8 @@ final class GameClient {
     guard accepted.id == 0x0ac4 else { throw LabError("the login of \(user) was refused (\(accepted.u8(at: 2)))") }
     (account, tokens, sex) = (accepted.u32(at: 8), (accepted.u32(at: 4), accepted.u32(at: 12)), accepted.u8(at: 46))
     let listed = UInt32(accepted.u32(at: 64)).byteSwapped
-    characterServer = LinkAddress(ipv4: server.staysOnHost ? server.login.ipv4 : listed, port: UInt16(accepted.u16(at: 68)))
+    characterServer = LinkAddress(
+      ipv4: server.staysOnHost ? server.login.ipv4 : listed, port: UInt16(accepted.u16(at: 68)))
     try selectCharacter()
   }
 

@@ -32,7 +32,8 @@ final class GameConnection {
       connect(descriptor, $0.assumingMemoryBound(to: sockaddr.self).baseAddress, socklen_t($0.count))
     }
     guard result == 0 || errno == EINPROGRESS else {
- throw LabError("cannot connect to \(server): \(String(cString: strerror(errno)))") }
+      throw LabError("cannot connect to \(server): \(String(cString: strerror(errno)))")
+    }
   }
 
   deinit { close(descriptor) }

@@ -107,12 +107,12 @@ struct ParityFigures {
 
   private func load(players: Int) throws -> [Figure] {
     try mesh.settle()
-    let meshed = try measure(stage, players: players, process: try game.mesh.mapServer(of: game.mesh.shard(of: "prontera")))
+    let meshed = try measure(
+      stage, players: players, process: try game.mesh.mapServer(of: game.mesh.shard(of: "prontera")))
     try Host.stopNodes(of: game.mesh.hosts)
     guard let process = game.single.rathena.process(of: .map) else { throw LabError("the single map-server is gone") }
     let single = try measure(game.single, players: players, process: process)
-    func row(_ what: String, unit: String, _ figure: (TickSampler) -> Double) -> Figure
-    {
+    func row(_ what: String, unit: String, _ figure: (TickSampler) -> Double) -> Figure {
       Figure(
         what: "map-server with \(players) players: \(what)", measured: figure(meshed), unit: unit,
         reference: "single map-server", referenceMeasured: figure(single))

@@ -17,7 +17,9 @@ enum ShardFigures {
     ])
 
   static func measure(in game: Game) throws {
-    let (measured, reference) = (try measure(ShardCast(game.meshed, number: 1)), try measure(ShardCast(game.single, number: 1)))
+    let (measured, reference) = (
+      try measure(ShardCast(game.meshed, number: 1)), try measure(ShardCast(game.single, number: 1))
+    )
     func note(_ what: String, _ own: [Double], beside name: String = "single map-server", _ other: [Double]) {
       Figure.note(
         [("median", 0.5), ("95th percentile", 0.95)].map { label, share in

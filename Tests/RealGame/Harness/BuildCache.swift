@@ -13,8 +13,10 @@ struct BuildCache {
     parent = options.cache
     try Files.makeFolder(parent)
     func checksum(_ script: String) throws -> Substring {
-      try Command.demand(["sh", "-c", "{ \(script); } | sha256sum", "sh", options.tree, options.release], folder: options.cache)
-        .prefix(12)
+      try Command.demand(
+        ["sh", "-c", "{ \(script); } | sha256sum", "sh", options.tree, options.release], folder: options.cache
+      )
+      .prefix(12)
     }
     let tree = try checksum(#"echo "$1""#)
     let build = try checksum(#"cat "$1/map-server"; cd "$2" && find extension -type f | sort | xargs sha256sum"#)

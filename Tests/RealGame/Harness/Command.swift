@@ -16,7 +16,8 @@ enum Command {
   ///   - folder: holds the output while the program runs.
   ///   - pause: called while the program runs.
   static func run(
-    _ words: [String], folder: String, within seconds: Double = 300, pause: () throws -> Void = { LabClock.pause(0.003) }
+    _ words: [String], folder: String, within seconds: Double = 300,
+    pause: () throws -> Void = { LabClock.pause(0.003) }
   ) throws -> Output {
     let path = "\(folder)/command-\(count.add(1, ordering: .relaxed).newValue)"
     defer { for suffix in [".out", ".err"] { unlink(path + suffix) } }

@@ -9,7 +9,7 @@ struct Consoles {
     var pattern: String { String(decoding: text.utf8.filter { isdigit(Int32($0)) == 0 }, as: UTF8.self) }
   }
 
-  private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]"]
+  private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error"]
   /// rAthena reports these as a warning or a status.
   private static let closedLinks: [String] = [
     "Connection to Char Server lost", "Connection to Login Server lost", "has disconnected",

@@ -20,6 +20,7 @@ final class Game {
   private var consoles: Consoles = Consoles()
   /// The patterns of the single map-server's errors.
   private var ordinaryErrors: Set<String> = []
+  private var lostDuplicates: Set<String> = []
 
   /// Installs both servers, but starts none.
   init(_ plan: GamePlan, options: RunOptions, report: Report, builds: Bool, folder: String) throws {
@@ -28,7 +29,7 @@ final class Game {
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
-      try tree.add([.common] + plan.contents)
+      try tree.add([.common] + plan.contents + (plan.splitsTowns ? [ExpectedFailure.splitDuplicate] : []))
       try plan.edit(tree)
       return try Rathena(tree, on: machine, loop: loop)
     }
@@ -70,6 +71,12 @@ final class Game {
     try mesh.settle()
   }
 
+  /// After the suite's last test.
+  func finish() {
+    record("end", problems: [])
+    if plan.splitsTowns { report.record("split-duplicates", problems: lostDuplicates.sorted()) }
+  }
+
   // MARK: Tests
 
   /// Whether the command line selects this test, or one whose name starts like this.
@@ -93,7 +100,9 @@ final class Game {
   /// - Parameter tolerated: parts of lines that plain rAthena prints too when it gets the test's own disturbance.
   func record(_ name: String, problems: [String], tolerating tolerated: [String] = []) {
     let errors = newErrors().filter { line in !tolerated.contains { line.text.contains($0) } }
-    let places = errors.prefix(8).map { "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)" }
+    let places = errors.prefix(8).map {
+      "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)"
+    }
     report.record(name, problems: problems + places + (errors.count > 8 ? ["\(errors.count - 8) more errors"] : []))
   }
 
@@ -115,7 +124,12 @@ final class Game {
     ordinaryErrors.formUnion(consoles.read(Rathena.Server.allCases.map(single.rathena.log)).map(\.pattern))
     var seen = ordinaryErrors
     let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap(\.consoles)
-    return consoles.read(files).filter { seen.insert($0.pattern).inserted }
+    return consoles.read(files).filter { line in
+      guard seen.insert(line.pattern).inserted else { return false }
+      guard plan.splitsTowns, line.text.contains(ExpectedFailure.lostDuplicate) else { return true }
+      lostDuplicates.insert(line.text)
+      return false
+    }
   }
 }
 

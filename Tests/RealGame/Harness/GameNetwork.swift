@@ -50,7 +50,8 @@ final class GameNetwork {
     guard let internet else { return try addToSwitch(name) }
     let site = try internet.addSite()
     return ports.isEmpty
-      ? try Machine(name: name, folder: "\(folder)/\(name)", namespace: site.namespace, address: site.address, site: site)
+      ? try Machine(
+        name: name, folder: "\(folder)/\(name)", namespace: site.namespace, address: site.address, site: site)
       : try addMachine(name, behind: site, forwarding: ports)
   }
 

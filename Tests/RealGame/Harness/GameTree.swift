@@ -18,7 +18,9 @@ struct GameTree {
   init(copying tree: String, sources: Sources, to root: String) throws {
     self.root = root
     try Files.makeFolder(root + "/log")
-    let parts = Files.names(in: tree).filter { !$0.hasPrefix(".") && !(BuildCache.sources + ["log", "doc"]).contains($0) }
+    let parts = Files.names(in: tree).filter {
+      !$0.hasPrefix(".") && !(BuildCache.sources + ["log", "doc"]).contains($0)
+    }
     try copy(parts, from: tree)
     switch sources {
     case .none: break
@@ -30,7 +32,8 @@ struct GameTree {
   }
 
   private func copy(_ names: [String], from tree: String) throws {
-    try Command.demand(["cp", "-RH", "--preserve=mode,timestamps"] + names.map { "\(tree)/\($0)" } + [root], folder: root)
+    try Command.demand(
+      ["cp", "-RH", "--preserve=mode,timestamps"] + names.map { "\(tree)/\($0)" } + [root], folder: root)
   }
 
   /// Only servers that start later read the change.

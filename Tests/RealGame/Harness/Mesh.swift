@@ -91,7 +91,8 @@ final class Mesh {
 
   /// With `waits`, returns once the host may be stopped.
   func drain(_ host: Host, waits: Bool) throws {
-    try host.control(["drain", "--yes", "--no-input"] + (waits ? ["--for", "\(Int(Mesh.loadingLimit))s"] : ["--detach"]))
+    try host.control(
+      ["drain", "--yes", "--no-input"] + (waits ? ["--for", "\(Int(Mesh.loadingLimit))s"] : ["--detach"]))
   }
 
   func undrain(_ host: Host) throws { try host.control(["undrain"]) }
@@ -131,7 +132,9 @@ final class Mesh {
   func shards() throws -> [MapsReply.Shard] { (try home.ask(.shards(.maps)) as MapsReply).shards }
 
   func shard(of map: String) throws -> String {
-    guard let shard = try shards().first(where: { $0.maps.contains(map) }) else { throw LabError("no shard has \(map)") }
+    guard let shard = try shards().first(where: { $0.maps.contains(map) }) else {
+      throw LabError("no shard has \(map)")
+    }
     return shard.name
   }
 
@@ -152,7 +155,9 @@ final class Mesh {
     return process
   }
 
-  func players() throws -> [PlayerReport] { (try home.ask(.bridge(.players(on: nil, after: 0))) as PlayersReply).players }
+  func players() throws -> [PlayerReport] {
+    (try home.ask(.bridge(.players(on: nil, after: 0))) as PlayersReply).players
+  }
   func playerCount(atDoorOf host: Host) throws -> Int { try players().count { $0.door?.name == host.name } }
 
   // MARK: Waiting

@@ -50,8 +50,10 @@ final class Rathena {
     let (login, char) = ("login_port: \(Rathena.loginPort)", "char_port: \(Rathena.charPort)")
     let account = ["console_silent: 0", "userid: s1", "passwd: p1"]
     try set("login", ["console_silent: 0", login, "use_MD5_passwords: no", "client_hash_check: off"])
-    try set("char", account + [login, char, "login_ip: 127.0.0.1", "char_ip: \(machine.address)", "pincode_enabled: no"])
-    try set("map", account + [char, "char_ip: 127.0.0.1", "map_ip: \(machine.address)", "map_port: \(Rathena.mapPort)"])
+    try set(
+      "char", account + [login, char, "login_ip: 127.0.0.1", "char_ip: \(machine.address)", "pincode_enabled: no"])
+    try set(
+      "map", account + [char, "char_ip: 127.0.0.1", "map_ip: \(machine.address)", "map_port: \(Rathena.mapPort)"])
   }
 
   /// Where `setup` also sends a server's output.
@@ -96,7 +98,8 @@ final class Rathena {
   func query(_ statements: String, in name: String = Rathena.databaseName) throws -> [Substring] {
     let words = [
       "mariadb", "--no-defaults", "--batch", "--skip-column-names", "--socket=\(database.folder)/socket",
-      "--user=\(LabDatabase.user)", "--password=\(LabDatabase.password)", "--database=\(name)", "--execute=\(statements)",
+      "--user=\(LabDatabase.user)", "--password=\(LabDatabase.password)", "--database=\(name)",
+      "--execute=\(statements)",
     ]
     return try Command.run(words, folder: machine.folder).demand(String(statements.prefix(200))).split(separator: "\n")
   }

@@ -84,7 +84,8 @@ struct Runner {
     let keeps = options.keep || !hasPassed
     if !keeps { Lab.removeScratch(job.folder) }
     Report.write(
-      "\(job.suite): ended after \(Int(LabClock.now - job.start)) s" + (keeps ? "; its machines are in \(job.folder)" : ""))
+      "\(job.suite): ended after \(Int(LabClock.now - job.start)) s"
+        + (keeps ? "; its machines are in \(job.folder)" : ""))
     return hasPassed
   }
 }

@@ -64,7 +64,9 @@ final class Disturber {
     // A player may pass through one of these on the way.
     let others = mesh.hosts.filter { $0 !== door }
     for host in others { try mesh.drain(host, waits: false) }
-    try mesh.wait(for: "all players at \(door.name)") { try others.allSatisfy { try mesh.playerCount(atDoorOf: $0) == 0 } }
+    try mesh.wait(for: "all players at \(door.name)") {
+      try others.allSatisfy { try mesh.playerCount(atDoorOf: $0) == 0 }
+    }
     for host in others { try mesh.undrain(host) }
     try mesh.settle()
   }

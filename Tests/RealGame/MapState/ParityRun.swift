@@ -96,7 +96,8 @@ final class ParityRun {
     Report.note("the players are back after \(wait.shown) s")
     // Otherwise the rows with short timers would fail on the single map-server too, and only be skipped.
     let isLate = Disturbance.brief.contains(disturbance) && wait > ParityRun.patience
-    game.record("\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [])
+    game.record(
+      "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [])
     try loop.run(for: 0.5)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }

@@ -12,7 +12,9 @@ final class NetworkPlayers {
     var longestWait: Double = 0
   }
 
-  private static let places: [Stage.Place] = [.init("prontera", 156, 100), .init("geffen", 119, 40), .init("payon", 160, 58)]
+  private static let places: [Stage.Place] = [
+    .init("prontera", 156, 100), .init("geffen", 119, 40), .init("payon", 160, 58),
+  ]
   static let count: Int = 3 * places.count
 
   let usesConnect: Bool
@@ -42,7 +44,8 @@ final class NetworkPlayers {
       try Files.replace(machine.folder + "/mesh-connect.conf", with: settings)
       try machine.launch(
         [
-          home.directory + "/bin/mesh-connect", "--config", "mesh-connect.conf", "--listen", "127.0.0.1:\(Rathena.loginPort)",
+          home.directory + "/bin/mesh-connect", "--config", "mesh-connect.conf", "--listen",
+          "127.0.0.1:\(Rathena.loginPort)",
           "--cache-dir", "cache",
         ], in: machine.folder, log: log)
       try game.loop.wait(for: "mesh-connect to listen") { Files.text(log).contains("127.0.0.1:") }
@@ -54,7 +57,9 @@ final class NetworkPlayers {
   /// Throws unless all get into the game.
   func logIn(on stage: Stage) throws {
     var server = stage.server
-    if usesConnect, stage.mesh != nil { server = GameServer(host: "127.0.0.1", port: Rathena.loginPort, packets: server.packets) }
+    if usesConnect, stage.mesh != nil {
+      server = GameServer(host: "127.0.0.1", port: Rathena.loginPort, packets: server.packets)
+    }
     // As with a DNS name in `char_ip`.
     server.staysOnHost = true
     guests = try zip(users, machines).map { try Walker(user: $0, server: server, at: $1) }

@@ -123,9 +123,12 @@ final class NetworkScenes {
       LabClock.pause(15)
     }
     let others = seen.filter { $0.door != home.name && $0.host != home.name }
-    note("home cut off for 3 s: \(others.count) players elsewhere waited \(others.longestWait), all \(seen.longestWait)")
+    note(
+      "home cut off for 3 s: \(others.count) players elsewhere waited \(others.longestWait), all \(seen.longestWait)")
     return [
-      (others.allSatisfy { $0.longestWait < NetworkScenes.freeze }, "players elsewhere froze for \(others.longestWait)"),
+      (
+        others.allSatisfy { $0.longestWait < NetworkScenes.freeze }, "players elsewhere froze for \(others.longestWait)"
+      ),
       (!owners.contains { $0.value == home.name && before[$0.key] != home.name }, "home took shards"),
       (seen.disconnected == 0, "players were disconnected"),
     ]
@@ -178,7 +181,8 @@ final class NetworkScenes {
     guard let internet = game.network.internet else { preconditionFailure("the plan has an internet") }
     let volunteers = try [false, true].map { isSymmetric in
       let name = isSymmetric ? "carrier-nat" : "home-nat"
-      return try mesh.join(game.network.addMachine(name, behind: internet.addSite(), isSymmetric: isSymmetric), trustClass: 1)
+      return try mesh.join(
+        game.network.addMachine(name, behind: internet.addSite(), isSymmetric: isSymmetric), trustClass: 1)
     }
     let moves = try players.watch { [mesh] in for volunteer in volunteers { try mesh.pin("prontera", to: volunteer) } }
     try mesh.settle()

@@ -35,7 +35,8 @@ struct DeployTests {
       }
     }
     game.test("deploy.broken") {
-      try mesh.rathena.tree.append("prontera,1,1,4\tscript\tBroken\t100,{\n\tno_such_command(;\n}\n", to: DeployTests.path)
+      try mesh.rathena.tree.append(
+        "prontera,1,1,4\tscript\tBroken\t100,{\n\tno_such_command(;\n}\n", to: DeployTests.path)
       let result = try mesh.deploy()
       _ = try mesh.deploy(["--discard"]).demand("mesh-ctl deploy --discard")
       guard result.status != 0, result.errors.contains(DeployTests.path) else {
@@ -61,7 +62,9 @@ struct DeployTests {
     _ = try mesh.deploy(options).demand("mesh-ctl deploy")
     for player in players { try player.hear("edition \(edition).") }
     let heard = players.compactMap { $0.view.announcements["edition \(edition). "] }.max() ?? start
-    Figure.note([Figure(what: "`deploy \(options.joined())` until three towns have the edit", measured: heard - start, unit: "s")])
+    Figure.note([
+      Figure(what: "`deploy \(options.joined())` until three towns have the edit", measured: heard - start, unit: "s")
+    ])
     guard try servers() == before else { throw LabError("a serving map-server was replaced") }
   }
 }

@@ -78,7 +78,9 @@ struct Tour {
       var differences: [String] = []
       for shard in Set(stops.map(\.shard)).sorted() {
         guard try stay(where: { $0.shard == shard }) != nil else { continue }
-        differences += try instances.compactMap { name in try difference("\(name) on \(shard)") { try $0.ask("tour_create \(name)") } }
+        differences += try instances.compactMap { name in
+          try difference("\(name) on \(shard)") { try $0.ask("tour_create \(name)") }
+        }
       }
       try demandSame(differences)
     }

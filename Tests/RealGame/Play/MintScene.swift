@@ -50,7 +50,8 @@ struct MintScene {
     }
     let command = ["char", "restore", player.name, "\(version)"]
     let plan: FirewallChangeReply = try mesh.home.control(json: command + ["--dry-run"])
-    let result: FirewallChangeReply = try mesh.home.control(json: command + ["--confirm", plan.plan, "--reason", "minted zeny"])
+    let result: FirewallChangeReply = try mesh.home.control(
+      json: command + ["--confirm", plan.plan, "--reason", "minted zeny"])
     guard result.done else { throw LabError("`char restore` did not finish: \(result.summary)") }
   }
 }

@@ -31,7 +31,8 @@ enum PlayScript {
       "play_conquer": #"doevent "Agit#prtg_cas01::OnAgitBreak";"#,
       "play_invest": #"Zeny -= 5000; setcastledata "prtg_cas01", CD_INVESTED_ECONOMY, 1;"#,
       "play_mint": "Zeny += atoi(getarg(0));",
-      "play_gift": #"setarray .@items[0], 501; setarray .@amounts[0], 2; mail atoi(getarg(0)), "Event", "Gift", "A gift", 700, .@items, .@amounts;"#,
+      "play_gift":
+        #"setarray .@items[0], 501; setarray .@amounts[0], 2; mail atoi(getarg(0)), "Event", "Gift", "A gift", 700, .@items, .@amounts;"#,
     ],
     // The char-server then writes guilds at once.
     files: ["conf/import/char_conf.txt": "\nautosave_time: 1\n"])

@@ -61,6 +61,7 @@ final class WorldScene: ParityScene {
   }
 
   private func report() -> String {
-    (stage.mesh?.hosts ?? []).contains { Files.text($0.nodeLog).contains("ParityRetired") } ? "reported" : "not in any host's log"
+    (stage.mesh?.hosts ?? []).contains { Files.text($0.nodeLog).contains("ParityRetired") }
+      ? "reported" : "not in any host's log"
   }
 }
