@@ -6,7 +6,7 @@ final class ShardRun {
   static var townScenes: [any ShardScene.Type] {
     [
       CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
-      GuildStorageScene.self, CommandScene.self, OutageScene.self,
+      CommandScene.self, GuildStorageScene.self, OutageScene.self,
     ]
   }
 
