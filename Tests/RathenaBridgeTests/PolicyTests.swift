@@ -332,6 +332,16 @@ extension [UInt8] {
     #expect(try #require(rig.takeDownstream(StreamID(1)).last).number(at: 20) == (trustClass == 0 ? 99 : 0))
   }
 
+  @Test func onlyTheShardOfAConquestFreesTheCastle() {
+    var rig = Rig.trustStage(class: 0)
+    let (conquer, free) = (
+      Made.frame(0x3041, [5: 7], u16: [2: 11], u8: [4: 1]), Made.frame(0x3041, u16: [2: 11], u8: [4: 1])
+    )
+    #expect(rig.send(conquer, from: 2) == .passed)
+    #expect(rig.send(free, from: 1) == .withheld)
+    #expect(rig.send(free, from: 2) == .passed)
+  }
+
   @Test func aHostCannotTypeAsItsVisitingGM() {
     var rig = Rig.trustStage()
     rig.login(visitor, group: 99)

@@ -194,7 +194,11 @@ struct HostFrames {
       case Command.saveGuildStorage:
         guard parts.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
       case Command.saveCastle:
-        guard try castles.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
+        // Honest map-servers of all shards free the castles of a disbanded guild.
+        guard try castles.accepts(frame, from: sender.reign.shard, &step) else {
+          step.counters.droppedUnneeded &+= 1
+          return nil
+        }
       default:
         guard let stream = sender.stream.flatMap({ parts.backend.servers[$0] }), !SaveKind.isKept(frame.command) else {
           break
