@@ -181,6 +181,18 @@ extension Schema {
       "Local IPv4 address and port of the char door, the proxy in front of the char-server. Behind NAT, use the private address here and the public one as the char-server's `char_ip`. 0.0.0.0 works if no local char-server uses the port. Empty: no char door."
     ),
     Setting(
+      "bridge.map_door", \.bridge.mapDoor, .doorOrNone, .restart,
+      "A second local address and port of this host's map door, open while the game is served. `mesh-ctl setup` takes the map-server's `bind_ip` and `map_port`, which websites test and firewalls admit. Empty: none."
+    ),
+    Setting(
+      "bridge.proxy", \.bridge.proxy, .endpointOrNone, .restart,
+      "Address and port of a proxy that forwards to this host's map door. All players from outside the LAN are sent there, and use no other door. `mesh-ctl setup` sets it if `map_ip` names a proxy. Empty: players connect to doors directly."
+    ),
+    Setting(
+      "bridge.time_zone", \.bridge.timeZone, .timeZone, .restart,
+      "The time zone of all map-servers and private databases. Set it at home only; `mesh-ctl setup` takes that of the plain map-server. Empty: the zone of home's node."
+    ),
+    Setting(
       "bridge.door_choice", \.bridge.doorChoice, words(DoorPreference.self), .restart,
       "nearest: players use a door within 5 ms of their map's owner, or else the owner's own, and change doors with the map. fixed: players keep a door that is not on the owner, whatever the latency, so fewer are disconnected when an owner fails."
     ),
@@ -304,7 +316,7 @@ extension Schema {
     // MARK: Clients
     Setting(
       "clients.allow", \.clients.allow, .ranges, .live,
-      "Addresses and networks without connection limits or address blocks, such as a proxy in front of the door. Keep loopback in the list if local programs connect."
+      "Addresses and networks without connection limits or address blocks, besides those in the `allow` lines of rAthena at home. Keep loopback in the list if local programs connect."
     ),
     Setting(
       "clients.players_per_address", \.clients.playersPerAddress, .number(.count, 1...65535), .live,

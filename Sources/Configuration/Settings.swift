@@ -102,6 +102,12 @@ package struct Settings: Sendable {
     package var charServer = HostAndPort(host: "127.0.0.1", port: 6121)
     /// Where the char door listens, an address of this machine; `nil`: no char door here.
     package var charDoor: HostAndPort?
+    /// A second port of the map door: rAthena's own map port.
+    package var mapDoor: HostAndPort?
+    /// The host may be a name.
+    package var proxy: HostAndPort?
+    /// A value of `TZ`; empty: the node's own.
+    package var timeZone: String = ""
     package var doorChoice: DoorPreference = .nearest
     /// Date of the game clients (rAthena's PACKETVER), as 20211103; `nil`: the date in the world's build profile.
     package var clientDate: Int?

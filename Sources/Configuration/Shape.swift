@@ -11,6 +11,9 @@ enum Shape: Sendable {
   case addressOrNone
   /// A host, by address or name, and a port.
   case endpoint
+  case endpointOrNone
+  /// A value of `TZ`; empty allowed.
+  case timeZone
   /// An IP address and a port; empty allowed.
   case doorOrNone
   case path(mayBeEmpty: Bool, limit: Int)
@@ -54,7 +57,7 @@ extension Shape {
     guard case .text(let text) = node.kind else {
       let isAddress =
         switch self {
-        case .address, .addressOrNone, .endpoint, .doorOrNone: true
+        case .address, .addressOrNone, .endpoint, .endpointOrNone, .doorOrNone: true
         default: false
         }
       throw Mistake(
@@ -79,6 +82,8 @@ extension Shape {
     case .address: .text(try readAddress(text))
     case .addressOrNone: .text(try readTextual(text, as: Address?.self, .badAddress))
     case .endpoint: .text(try readTextual(text, as: HostAndPort.self, .badAddress))
+    case .endpointOrNone: .text(try readTextual(text, as: HostAndPort?.self, .badAddress))
+    case .timeZone: .text(try readPath(text, mayBeEmpty: true, limit: 255))
     case .doorOrNone: .text(try readDoor(text))
     case .path(let mayBeEmpty, let limit): .text(try readPath(text, mayBeEmpty: mayBeEmpty, limit: limit))
     case .paths, .groups, .frameRules, .ranges: .texts([text])
@@ -364,6 +369,8 @@ extension Shape {
     case .address: "an IP address without a port, as in `0.0.0.0`"
     case .addressOrNone: "an IP address or DNS name, with or without a port, as in `192.0.2.1:7000`, or `\"\"` for none"
     case .endpoint: "a host and a port, as in `127.0.0.1:6121`"
+    case .endpointOrNone: "a host and a port, as in `proxy.example.org:5121`, or `\"\"` for none"
+    case .timeZone: "a zone as in `Asia/Manila`, a rule as in `PHT-8`, the path of a zone file, or `\"\"`"
     case .doorOrNone: "an IPv4 address and a port, as in `192.0.2.1:6121`, or `\"\"` for none"
     case .path(let mayBeEmpty, _): mayBeEmpty ? "the path of a file or folder, or `\"\"` for none" : "a path"
     case .paths: "a path, or a list of paths as in `[first.txt, second.txt]`"
@@ -380,7 +387,7 @@ extension Shape {
   private var article: String {
     switch self {
     case .addressOrNone: "an IP address or DNS name, with or without a port"
-    case .endpoint: "a host and a port"
+    case .endpoint, .endpointOrNone: "a host and a port"
     case .doorOrNone: "an address and a port"
     default: "what is wanted here"
     }

@@ -53,6 +53,7 @@ package enum FuzzSeeds {
     case .worldMessage: return FuzzMaps.shared.messages
     case .worldText: return texts([FuzzMaps.shardFile, FuzzMaps.mapList])
     case .relay: return RelayFuzz.seeds
+    case .homeSettings: return HomeSettingsFuzz.seeds
     case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds
     case .gameLogs: return GameLogsFuzz.seeds

@@ -11,6 +11,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case admission
   case enrolment
   case gameFiles = "game-files"
+  case homeSettings = "home-settings"
   case datagram
   case handshake
   case frames
@@ -62,6 +63,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
+    case .homeSettings: HomeSettingsFuzz.run(bytes)
     case .datagram: fuzzDatagram(bytes)
     case .handshake: fuzzHandshake(bytes)
     case .frames: fuzzFrames(bytes)

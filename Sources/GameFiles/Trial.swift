@@ -21,7 +21,10 @@ package final class Trial {
   /// The observed files that the map-server has read, once it has ended.
   package private(set) var opened: Set<String> = []
 
-  package init(root: String, interConfiguration: String, store: ReleaseStore, observer: OpenedFiles? = nil)
+  /// `timeZone` is a value of `TZ`, or empty for this process's.
+  package init(
+    root: String, interConfiguration: String, timeZone: String, store: ReleaseStore, observer: OpenedFiles? = nil
+  )
     throws(Fault)
   {
     self.observer = observer
@@ -42,8 +45,9 @@ package final class Trial {
     // The extension of a standby keeps the SQL writes of scripts back.
     let announcement = "\(ExtensionState.variable)=\(ExtensionState.version)"
     let program = ["./map-server", "--map-config", folder + "/trial.conf", "--inter-config", inter]
+    let variables: [String] = [announcement] + (timeZone.isEmpty ? [] : ["TZ=\(timeZone)"])
     process = try Subprocess(
-      ["setpriv", "--pdeathsig", "KILL", "env", announcement] + program, in: observer?.view ?? root,
+      ["setpriv", "--pdeathsig", "KILL", "env"] + variables + program, in: observer?.view ?? root,
       output: .log(log), isDetached: true)
   }
 

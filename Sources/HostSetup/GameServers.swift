@@ -31,6 +31,12 @@ package struct GameServers {
 
   package func isRunning(_ server: Server) throws(Fault) -> Bool { try !processes(of: server).isEmpty }
 
+  /// Nil unless the server is running.
+  func environment(of server: Server) throws(Fault) -> [String: String]? {
+    guard let process = try processes(of: server).first else { return nil }
+    return try Account.root.run { process.environment }
+  }
+
   /// The systemd units that would compete with this type for the servers.
   package func services() throws(Fault) -> [String] {
     try [Server.login, .char, .map].map(processes).joined().compactMap(\.service)

@@ -40,6 +40,8 @@ package struct NodeConfigurationFile {
   /// Switches off the bridge, the map-servers and their database.
   package mutating func removeGame() {
     set("bridge.enable", "no")
+    // The next `setup` takes these from rAthena again.
+    for key in ["map_door", "proxy", "time_zone"] { values[NodeConfigurationFile.root + "bridge." + key] = nil }
     set("supervisor.rathena_dir", text: "")
   }
 

@@ -23,6 +23,12 @@ struct RunningProcess: Hashable {
 
   var name: String { String(file("comm").dropLast()) }
   var arguments: [String] { file("cmdline").split(separator: "\0").dropFirst().map(String.init) }
+  var environment: [String: String] {
+    file("environ").split(separator: "\0").reduce(into: [:]) { variables, entry in
+      let name = entry.prefix { $0 != "=" }
+      variables[String(name)] = String(entry.dropFirst(name.count + 1))
+    }
+  }
   var directory: String? { try? PrivateFile.whole("/proc/\(identifier)/cwd") }
   var isRunning: Bool { statistics.first.map { $0 != "Z" } ?? false }
 

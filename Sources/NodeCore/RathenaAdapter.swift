@@ -45,6 +45,8 @@ extension Node {
   /// Whether `RathenaInput.request` would be sent now.
   package mutating func canSendRequest(now: Now) -> Bool { withRoles(now) { $0.canSendRequest($1) } }
 
+  package mutating func linkedHosts(now: Now) -> [HostID] { withRoles(now) { $1.linkedHosts } }
+
   /// The addresses of map doors that the shell should probe.
   package mutating func doorsToProbe(now: Now) -> [LinkAddress] { withRoles(now) { $0.doorsToProbe($1) } }
 

@@ -44,6 +44,10 @@ package struct RathenaRoles {
   /// By the host of their map-server, while this host is the serving bridge.
   package var connectedPlayers: [HostID: Int] { isActive ? multiplexer?.connectedPlayers ?? [:] : [:] }
   var quarantined: [HostID]? { isActive ? ownBridge?.multiplexer.firewall.quarantined.keys.sorted() : nil }
+  /// Whether a map-server serves players. Only the serving bridge knows; other hosts assume it while there is one.
+  package var isGameServed: Bool {
+    isActive ? multiplexer?.mapServers.contains { $0.state == .serving } == true : bridge != nil
+  }
   package var links: [LinkSight] { mapHost.links.sights }
   /// Players who must leave this host's map-servers before those are stopped.
   package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }

@@ -27,6 +27,11 @@ extension TreeCheck {
         evidence: ["\(stall.place)  stall_time: \(stall.value), the mesh expects at most \(TreeCheck.longestStall)"],
         check: self)
     }
+    if machine == .home, !rules.forDoors.isWithinLimit {
+      return Finding(
+        .sockets, .warn, "doors do not apply these IP rules: they take \(AddressRules.limit) allow or deny lines at most",
+        evidence: ["Join addresses into networks, or move the list into the hosts' firewalls."], check: self)
+    }
     let shared = "all players share the address \(door.text) in scripts and logs"
     switch rules.verdict(for: playerSources.range) {
     case .denied(let line):

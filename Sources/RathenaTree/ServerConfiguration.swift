@@ -171,8 +171,18 @@ package struct IPv4Range: Hashable, Sendable {
 
   /// The value of an `allow` or `deny` line. rAthena ignores text after the numbers, but not after `all`.
   init?(rule text: String) {
-    let parts = text.prefix { $0.isNumber || $0 == "." || $0 == "/" }
-      .split(separator: "/", omittingEmptySubsequences: false).prefix(2).prefix { !$0.isEmpty }
+    var (rest, numbers) = (Array(text.utf8)[...], [String]())
+    // As `scanf` reads: blanks, at most three digits, and then exactly the separator.
+    for separator in ".../... ".utf8 {
+      rest = rest.drop(while: ConfigurationDialect.isSpace)
+      let digits = rest.prefix(3).prefix { (0x30...0x39).contains($0) }
+      guard !digits.isEmpty else { break }
+      numbers.append(String(decoding: digits, as: UTF8.self))
+      rest = rest.dropFirst(digits.count)
+      guard rest.popFirst() == separator else { break }
+    }
+    let mask = numbers.count == 8 ? numbers.suffix(4) : numbers.dropFirst(4).prefix(1)
+    let parts = [numbers.prefix(4), mask].filter { !$0.isEmpty }.map { $0.joined(separator: ".") }
     self.init(text == "all" ? text : parts.joined(separator: "/"))
   }
 

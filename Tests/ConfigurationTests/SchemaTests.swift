@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 76)
+    #expect(Schema.settings.count == 79)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -50,7 +50,8 @@ import Testing
     ("node.log_format", ["text", "logfmt", "json"]), ("node.log_level", ["trace", "critical"]),
     ("bridge.enable", ["yes"]), ("bridge.door_choice", ["fixed"]),
     ("bridge.char_server", ["char.example.org:6121", "\"[::1]:6121\""]), ("bridge.char_door", ["198.51.100.7:6121"]),
-    ("bridge.client_date", ["20180418"]),
+    ("bridge.client_date", ["20180418"]), ("bridge.map_door", ["0.0.0.0:5121"]),
+    ("bridge.proxy", ["proxy.example.org:5121"]), ("bridge.time_zone", ["Asia/Manila", "\"CET-1CEST,M3.5.0,M10.5.0/3\""]),
     ("bridge.userid", ["mesh-1"]), ("bridge.passwd_file", ["keys/inter"]),
     ("bridge.database", ["mariadb://db/mesh", "mariadb://db.example.org:3307/mesh", "\"mariadb://[::1]:3306/mesh\""]),
     ("bridge.database_user", ["root"]), ("bridge.database_password_file", ["keys/db"]),

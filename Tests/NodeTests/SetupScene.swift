@@ -14,6 +14,9 @@ final class SetupScene {
     var token: String { output.trimmingCharacters(in: .newlines) }
   }
 
+  /// Of the plain servers only.
+  static let zone = "TZ=NPT-5:45"
+
   let folder: String
   let database: LabDatabase
   let programs: String
@@ -113,7 +116,7 @@ final class SetupScene {
       try write(script, to: "\(tree(0))/\(name)", mode: 0o755)
     }
     for name in ["login-server", "char-server", "map-server"] {
-      plainServers.append(try start(machines[0].prefix + ["env", "-C", tree(0), "./" + name]))
+      plainServers.append(try start(machines[0].prefix + ["env", "-C", tree(0), SetupScene.zone, "./" + name]))
     }
   }
 

@@ -31,6 +31,7 @@ extension NodeTests {
         }
         #expect(isPlaced)
 
+        try checkHomeSettings(scene)
         try checkRepeats(scene, token: tokens[0])
         try checkPrivateDatabase(scene)
         try scene.succeed(0, "pin", "prontera", "prt", "--yes")
@@ -74,6 +75,34 @@ extension NodeTests {
       #expect(isBack && LabClock.wait(upTo: 10) { access(scene.node(0) + "/data/fresh-start", F_OK) != 0 })
     }
 
+    /// The plain map-server's time zone and port, and an IP rule that is added later.
+    private func checkHomeSettings(_ scene: SetupScene) throws {
+      for host in [0, 1] {
+        let hasZone = LabClock.wait(upTo: 60, every: 0.2) {
+          let processes = (try? scene.mapServerProcesses(host)) ?? []
+          return !processes.isEmpty
+            && processes.allSatisfy {
+              FileManager.default.contents(atPath: "/proc/\($0)/environ")?.contains(Data(SetupScene.zone.utf8)) == true
+            }
+        }
+        #expect(hasZone, "host \(host)")
+      }
+      // A door waits for an admitted client's first packet, and closes the connection of a denied one.
+      func admits(_ door: String) -> Bool {
+        let script = "exec 3<>/dev/tcp/\(door) || exit 1; read -t 1 -u 3; [ $? -gt 128 ]"
+        return (try? scene.run(scene.on(2, ["bash", "-c", script])))?.code == 0
+      }
+      let (doors, path) = (
+        ["10.77.0.1/5121", "10.77.0.1/6121", "10.77.0.2/7001"], scene.tree(0) + "/conf/packet_athena.conf"
+      )
+      let rules = scene.text(path)
+      #expect(doors.allSatisfy(admits))
+      try scene.write(rules + "deny: 10.77.0.3\n", to: path)
+      #expect(LabClock.wait(upTo: 30) { !doors.contains(where: admits) })
+      try scene.write(rules, to: path)
+      #expect(LabClock.wait(upTo: 30) { doors.allSatisfy(admits) })
+    }
+
     /// A repeated command restarts nothing.
     private func checkRepeats(_ scene: SetupScene, token: String) throws {
       func processes() -> [String] {
@@ -95,6 +124,7 @@ extension NodeTests {
         return (try? scene.run(scene.on(1, words)))?.code == 0
       }
       #expect(answers("INSERT INTO ragnarok.picklog VALUES (1)") && !answers("SELECT * FROM mysql.user"))
+      #expect(answers("SELECT IF(TIMESTAMPDIFF(MINUTE, UTC_TIMESTAMP(), NOW()) = 345, 1, (SELECT 1 UNION SELECT 2))"))
       let file = scene.node(1) + "/data/database/data/server.pid"
       func warns() -> Bool? {
         (scene.ask(1, .status) as StatusReply?)?.warnings.contains { $0.code == ErrorCode.privateDatabaseDown.rawValue }

@@ -15,7 +15,7 @@ private struct Home {
   static let lanPlayer: PlayerSide = .lan(address("192.168.1.77:1").ipv4)
 
   var rig: BridgeRig = BridgeRig()
-  private let site: DoorSite
+  var site: DoorSite
 
   init(at endpoint: String = "198.51.100.4:7000", local: [String] = ["192.168.1.4:7001"]) {
     site = DoorSite(local: local.map(address))
@@ -58,6 +58,29 @@ private struct Home {
 }
 
 @Suite struct DoorReachTests {
+  @Test func playersUseRathenasMapPortUntilTheDoorsOwnIsProven() {
+    var home = Home()
+    home.site.stockPort = 5_121
+    home.addDoor(3, at: "203.0.113.3:7000")
+    home.probe(open: "203.0.113.3:7001")
+    #expect(home.addresses(for: .internet) == ["198.51.100.4:5121", "203.0.113.3:7001"])
+    home.offer(DoorOffer(checks: [DoorOffer.Check(address("198.51.100.4:7001"), isOpen: true)]), from: 3)
+    #expect(home.addresses(for: .internet) == ["198.51.100.4:7001", "203.0.113.3:7001"])
+  }
+
+  @Test func behindAProxyOnlyLANPlayersUseOtherAddresses() {
+    var home = Home()
+    home.site.home = HomeSettings(origin: home.rig.mesh.ownHost, timeZone: .utc)
+    home.site.home?.proxy = address("203.0.113.9:5121")
+    home.site.home?.rules.allowed = [AddressRules.Range(address: address("10.8.0.9:1").ipv4, mask: .max)]
+    home.addDoor(3, at: "203.0.113.3:7000")
+    home.probe(open: "203.0.113.3:7001")
+    for side in [.internet, .unknown, home.site.side(of: Endpoint("10.8.0.9:1"))] {
+      #expect(home.addresses(for: side) == ["203.0.113.9:5121"])
+    }
+    #expect(home.addresses(for: Home.lanPlayer) == ["192.168.1.4:7001", "203.0.113.3:7001"])
+  }
+
   @Test func aDoorWithOnlyALANAddressGetsOnlyLANPlayers() {
     var home = Home()
     home.addDoor(3, at: "192.168.1.9:7000")

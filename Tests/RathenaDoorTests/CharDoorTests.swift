@@ -60,6 +60,13 @@ struct CharDoorTests {
     return rig
   }
 
+  @Test func anAddressThatPandasHidesIsReplacedToo() {
+    var (rig, hidden) = (linked(), Self.sent)
+    hidden.replaceSubrange(22..<26, with: [0, 0, 0, 0])
+    rig.server(hidden)
+    #expect(rig.toClient == Self.rewritten)
+  }
+
   @Test(
     "no other packet than 0065 is the first: the char-server is not even asked",
     arguments: [

@@ -55,7 +55,7 @@ struct ToyBuild {
     struct guild_position { int name[6], mode, rest[2]; }; struct mmo_guild { int front[22]; guild_member member[76]; };
     struct mail_data { int front[2]; mail_message msg[30]; };
     struct auction_data { int auction_id, seller_id, seller_name; }; struct clan { char front[70], connect_member, rest[4201]; };
-    extern struct Socket { char *wdata, *rdata; int size, rdata_pos; } *sockets;
+    extern struct Socket { char *wdata, *rdata; int size, rdata_pos, wdata_size; } *sockets;
     #define OUT(fd, at) (*(uint16*)(sockets[fd].wdata + (at)))
     #define IN(fd, at) (*(uint16*)(sockets[fd].rdata + (at)))
     #define REST(fd) (sockets[fd].size - sockets[fd].rdata_pos)

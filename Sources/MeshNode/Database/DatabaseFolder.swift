@@ -3,6 +3,7 @@ import Control
 import Glibc
 import Hashing
 import KeyStore
+import RathenaProtocol
 import RathenaTree
 
 /// The files of a host's private MariaDB server, and the commands that work on them. All methods block.
@@ -36,8 +37,8 @@ struct DatabaseFolder {
   private var log: String { path + "/server.log" }
   private var administrator: String { Account.current.name }
 
-  /// Creates the system tables if they are missing, and starts the server.
-  func startServer() throws(Fault) -> Subprocess {
+  /// Creates the system tables if they are missing, and starts the server. Without a zone, it has the node's.
+  func startServer(in zone: GameTimeZone?) throws(Fault) -> Subprocess {
     try PrivateFile.makeFolder(path + "/tmp")
     rename(log, log + ".1")
     if !PrivateFile.exists(path + "/data") {
@@ -49,8 +50,10 @@ struct DatabaseFolder {
       try run(["mv", "new", "data"])
     }
     // The signal stops the server in order even if the node is killed.
+    let clock = try zone.map { zone throws(Fault) in ["env", try HomeFiles.variable(for: zone, in: path)] } ?? []
+    let launcher: [String] = clock + ["setpriv", "--pdeathsig", "TERM", PrivateTables.serverProgram]
     let words =
-      ["setpriv", "--pdeathsig", "TERM", PrivateTables.serverProgram] + DatabaseFolder.options + [
+      launcher + DatabaseFolder.options + [
         "--datadir=./data", "--tmpdir=../tmp", "--socket=./socket", "--pid-file=server.pid", "--bind-address=127.0.0.1",
         "--port=\(port)", "--local-infile=0", "--myisam-recover-options=FORCE", "--max-connections=500",
       ]

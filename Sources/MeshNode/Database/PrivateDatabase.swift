@@ -3,6 +3,7 @@ import Control
 import Glibc
 import KeyStore
 import Logging
+import RathenaProtocol
 import RathenaTree
 import Synchronization
 
@@ -14,6 +15,12 @@ final class PrivateDatabase: Sendable {
     var isStopping: Bool = false
     var hasStopped: Bool = false
     var fault: Fault?
+    /// Nil until home's is known.
+    var zone: GameTimeZone?
+    /// Of the running server.
+    var startedZone: GameTimeZone?
+    var needsRestart: Bool = false
+    var isChangingZone: Bool = false
   }
 
   /// Below the 90 s that systemd waits for a service.
@@ -32,6 +39,7 @@ final class PrivateDatabase: Sendable {
     guard supervisor.databasePort != 0, !supervisor.rathenaDirectory.isEmpty else { return nil }
     folder = DatabaseFolder(settings)
     self.log = log
+    state.withLock { $0.zone = HomeFiles.load(from: settings.node.dataDirectory)?.timeZone }
     var thread = pthread_t()
     let result = pthread_create(
       &thread, nil,
@@ -52,6 +60,18 @@ final class PrivateDatabase: Sendable {
   /// From a failure until the server answers again.
   var fault: Fault? { state.withLock { $0.fault } }
 
+  /// A server reads its zone only at its start, so one whose clock would differ is restarted.
+  func use(_ zone: GameTimeZone) {
+    state.withLock {
+      $0.zone = zone
+      guard $0.startedZone?.agrees(with: zone, from: UInt64(clamping: time(nil))) == false else { return }
+      ($0.needsRestart, $0.isChangingZone) = (true, true)
+    }
+  }
+
+  /// Until the restarted server answers or fails. A map-server could not start meanwhile.
+  var isChangingZone: Bool { state.withLock { $0.isChangingZone } }
+
   private var isStopping: Bool { state.withLock { $0.isStopping } }
 
   private func supervise() {
@@ -67,9 +87,10 @@ final class PrivateDatabase: Sendable {
       let start = ContinuousClock.now
       do throws(Fault) {
         try runServer()
+        continue
       } catch {
         let fault = Fault(.privateDatabaseDown, ["reason": error.sentence])
-        state.withLock { $0.fault = fault }
+        state.withLock { ($0.fault, $0.startedZone, $0.isChangingZone) = (fault, nil, false) }
         let evidence = (error.evidence + error.notes).joined(separator: "; ")
         log.error(
           "\(fault.sentence)", metadata: ["event": "database.down", "code": "\(fault.code)", "evidence": "\(evidence)"])
@@ -82,14 +103,19 @@ final class PrivateDatabase: Sendable {
     state.withLock { $0.hasStopped = true }
   }
 
-  /// Returns when the node stops.
+  /// Returns when the node stops or the time zone changes.
   private func runServer() throws(Fault) {
     let tables = try PrivateTables(
       of: supervisor.rathenaDirectory, interConfiguration: supervisor.interConfiguration, port: folder.port)
     guard let password = tables.password else {
       throw Fault(.setupFailed, ["reason": "the tree's map_server_port is not \(folder.port); repeat `mesh-ctl join`"])
     }
-    let server = try folder.startServer()
+    let inherited = TimeZoneLookup.inherited
+    let zone = state.withLock {
+      ($0.startedZone, $0.needsRestart) = ($0.zone ?? inherited, false)
+      return $0.zone
+    }
+    let server = try folder.startServer(in: zone)
     defer { server.stop(within: PrivateDatabase.stopTime) }
     func isOver() -> Bool { isStopping || server.status != nil }
     // Recovery after a crash can take minutes.
@@ -99,9 +125,12 @@ final class PrivateDatabase: Sendable {
     if !isOver() {
       try folder.provision(tables, password: password)
       log.notice("the private database is ready on 127.0.0.1:\(folder.port)", metadata: ["event": "database.ready"])
-      state.withLock { ($0.hasTried, $0.fault) = (true, nil) }
+      state.withLock { ($0.hasTried, $0.fault, $0.isChangingZone) = (true, nil, $0.needsRestart) }
     }
-    while !isOver() { usleep(250_000) }
+    while !isOver() {
+      if state.withLock({ $0.needsRestart }) { return }
+      usleep(250_000)
+    }
     if !isStopping { throw Fault(.setupFailed, ["reason": "mariadbd has ended"], evidence: server.failure().evidence) }
   }
 }

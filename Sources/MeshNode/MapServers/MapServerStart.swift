@@ -28,6 +28,8 @@ struct MapServerStart: Sendable {
   let worldMaps: [WorldMap]
   /// This machine is the operator's own (trust class 0).
   let isOperators: Bool
+  /// Nil: the node's own.
+  let timeZone: GameTimeZone?
 
   func prepare() -> Outcome {
     do throws(Fault) {
@@ -44,6 +46,10 @@ struct MapServerStart: Sendable {
       var (plan, status) = try sandbox.plan(
         root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
       plan.environment = MapServerStart.announcingExtension(in: plan.environment)
+      if let timeZone {
+        plan.environment?.removeAll { $0.hasPrefix("TZ=") }
+        plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))
+      }
       return .ready(plan, status, folder: configuration.folder)
     } catch {
       return .refused(error)

@@ -4,7 +4,7 @@ package import EventLoop
 import Glibc
 import Hashing
 package import RathenaMapHost
-import RathenaProtocol
+package import RathenaProtocol
 import RathenaTree
 package import Wire
 package import WorldData
@@ -66,6 +66,8 @@ package final class Supervisor {
   private var edition: UInt32 = 0
   /// Of this host's own files (`TreeFiles.ownCheck`).
   private var ownFiles: UInt64?
+  /// Nil until home's is known: map-servers then have this node's.
+  private var timeZone: GameTimeZone?
   private var looks: Int = 0
   private(set) var toldTree: WorldTree?
   private var comparison: (world: UInt64, mismatch: TreeMismatch?)?
@@ -144,6 +146,12 @@ package final class Supervisor {
     names = names.filter { known.contains($0.key) || keeper.server(of: $0.key) != nil }
     refusals = refusals.filter { names[$0.key] != nil }
     ends = ends.filter { names[$0.key] != nil }
+  }
+
+  /// Map-servers whose clocks would differ are replaced with the next `wish`.
+  package func use(_ zone: GameTimeZone) {
+    if !zone.agrees(with: timeZone ?? TimeZoneLookup.inherited, from: loop.now.wallSeconds) { edition &+= 1 }
+    timeZone = zone
   }
 
   /// Only map-servers with players reload. Standbys are replaced, because they run no scripts.
@@ -259,7 +267,7 @@ package final class Supervisor {
     let login = MapServerLogin(entropy)
     let start = MapServerStart(
       server: server, wish: wish, login: login, place: place, tree: tree, sandbox: sandbox, wantedTree: wantedTree,
-      nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators)
+      nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone)
     let hasBegun = preparing.run({ start.prepare() }) { [weak self] outcome in
       self?.prepared(server, login, outcome, edition: wish.edition)
     }

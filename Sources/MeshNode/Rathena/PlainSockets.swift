@@ -153,6 +153,13 @@ package final class PlainSockets {
     }
   }
 
+  /// Its connections stay.
+  func stopListening(on endpoint: Endpoint) {
+    guard let index = listeners.firstIndex(where: { $0.listener.local == endpoint }) else { return }
+    counted.withoutRoom &+= listeners[index].listener.refused
+    listeners.remove(at: index).listener.close()
+  }
+
   /// Takes nobody in any more; what is open stays.
   func stopListening() {
     for (listener, _) in listeners {

@@ -22,6 +22,8 @@ final class RathenaHost {
   let drills: DrillBook?
   let firewall: FirewallDesk?
   var doorPorts: DoorPorts?
+  var home: HomeSettingsHost?
+  var stockPort: StockMapPort?
   var survey: SiteSurvey = SiteSurvey()
   let duties: RathenaDuties
   /// The char-server's address; a name is looked up for each connection.
@@ -71,11 +73,14 @@ final class RathenaHost {
         try RathenaHost.listen(sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: 4_096)
       }
     }
+    let doorLimit = settings.network.maximumConnections * (1 + Door.tunnelsPerPlayer)
+    if isBridge, isDoor, let second = settings.bridge.mapDoor {
+      stockPort = Endpoint(address: second.host, port: second.port).map { StockMapPort($0, limit: doorLimit) }
+    }
     if isDoor {
       let port = settings.network.ports.first &+ 1
       let listen = settings.network.listenAddress
-      try RathenaHost.listen(
-        sockets, on: Endpoint(address: listen, port: port), .mapDoor, limit: settings.network.maximumConnections * (1 + Door.tunnelsPerPlayer))
+      try RathenaHost.listen(sockets, on: Endpoint(address: listen, port: port), .mapDoor, limit: doorLimit)
     }
     if runsMapServers {
       let own = try RathenaHost.listen(

@@ -35,9 +35,19 @@ extension Shell {
           name: .bridgeLimit, level: .error, health: .degraded, subject: identity.host,
           text: "refused saves are not journaled: \(fault.sentence)", code: .stateNotWritten))
     }
+    rathena.home = HomeSettingsHost(
+      loop, settings, own: identity.host, isBridge: rathena.duties.bridge != nil, isHome: rathena.hasOperatorDatabase,
+      changed: { [unowned self] in adopt(home: $0) }, tell: { [unowned self] in tell($0) })
     gather(.rathena(.begin(rathena.duties)))
-    applyClientRules()
+    adopt(home: rathena.home?.current)
     rathena.firewall?.begin(self, settings.firewall)
+  }
+
+  private func adopt(home: HomeSettings?) {
+    applyClientRules()
+    guard let zone = home?.timeZone else { return }
+    database?.use(zone)
+    rathena?.supervisor?.use(zone)
   }
 
   func perform(_ action: RathenaEffects.Action, _ buffer: MessageBuffer) {
@@ -76,7 +86,7 @@ extension Shell {
   /// Which map-servers this host should have now; asked for when shards change hands, and once a second.
   func wishMapServers() {
     guard let supervisor = rathena?.supervisor, let (world, _) = activeWorld(), !ending.hasBegun,
-      gameFiles?.isTreeReady != false
+      gameFiles?.isTreeReady != false, database?.isChangingZone != true
     else { return }
     let standbys = StandbyRoom.allowed(
       wanted: settings.supervisor.warmStandbys, standing: supervisor.standbyCount, loading: supervisor.loadingCount,
@@ -106,8 +116,18 @@ extension Shell {
   func keepPlainSockets(at monotonic: UInt64) {
     guard let rathena else { return }
     rathena.sockets.tick(at: monotonic)
+    if !ending.hasBegun {
+      let linked = node.rathena.isActive ? node.linkedHosts(now: loop.now) : []
+      rathena.home?.tick(at: monotonic, linked: linked) { host, bytes in
+        gather(.rathena(.reply(topic: HomeSettingsHost.topic, to: host, bytes)))
+      }
+      if let failure = rathena.stockPort?.keep(isServed: node.rathena.isGameServed, at: monotonic, rathena.sockets) {
+        tell(Announcement(name: .doorPort, level: .warning, subject: identity.host, text: failure, code: .portInUse))
+      }
+    }
     if ending.phase != .closing {
       var site = rathena.survey.site(settings.network, at: monotonic)
+      (site.stockPort, site.home) = (rathena.stockPort?.publicPort, rathena.home?.current)
       if node.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.drained }
       if orders.drainsHere { site.drained.insert(identity.host) }
       gather(.rathena(.site(site)))
@@ -136,6 +156,7 @@ extension Shell {
     rathena.notes.follow(event, at: SystemClock.wall)
     followGameLogs(event)
     followGameFiles(event)
+    if case .reply(HomeSettingsHost.topic, let bytes) = event { rathena.home?.received(bytes) }
     if case .mapHost(.mayInherit) = event { wishMapServers() }
     if case .bridge(.drilled(let drill)) = event { noteDrill(drill) }
     if case .bridge(.refusedSave(let save)) = event {

@@ -115,11 +115,12 @@ struct BridgeParts {
   }
 
   mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
-    if let accepted = try? AuthAcceptedFrame(entry) { relay.playerEnters(accepted, at: stream.id, &step) }
+    let accepted = try? AuthAcceptedFrame(entry, step.dialect.character.entry)
+    if let accepted { relay.playerEnters(accepted, at: stream.id, &step) }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, to: stream, in: scene, &step)
     }
-    guard let character = try? AuthAcceptedFrame(entry).player.character else { return }
+    guard let character = accepted?.player.character else { return }
     for lost in attachments.take(of: character) {
       let refusal = lost.mail.asFrame(.toCharServer) { take($0, stream: nil, reign: lost.reign, &step) }
       if refusal == .noRoom { attachments.note(lost, for: character) }

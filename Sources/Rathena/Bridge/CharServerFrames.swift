@@ -15,12 +15,13 @@ struct CharServerFrames {
     self.cutter = FrameCutter(table: .toMapServer)
     cutter.table = step.dialect.toMapServer
     do {
-      try cutter.cut(bytes) { bytes in
+      try cutter.cut(bytes) { [storage = step.dialect.storage] native in
         // An earlier frame may have ended the connection.
-        guard parts.backend.upstream.connection == connection,
-          let frame = try? Frame(bytes, table: step.dialect.toMapServer)
-        else { return }
-        receive(frame, &hosts, &parts, &step)
+        guard parts.backend.upstream.connection == connection else { return }
+        let fits = storage.read(native) { bytes in
+          if let frame = try? Frame(bytes, table: step.dialect.toMapServer) { receive(frame, &hosts, &parts, &step) }
+        }
+        if !fits { giveUpUpstream(.upstreamFault(.tooLong(Command.of(native))), &parts, &step) }
       }
     } catch {
       return giveUpUpstream(.upstreamFault(error), &parts, &step)
@@ -214,7 +215,7 @@ struct CharServerFrames {
     guard let account = try? frame.u32(at: isAccepted ? 4 : 2),
       let entry = parts.backend.upstream.request(answeredBy: .auth, account: account, &step)
     else { return forward(frame, to: nil, &parts, &step) }
-    guard isAccepted, let accepted = try? AuthAcceptedFrame(frame) else {
+    guard isAccepted, let accepted = try? AuthAcceptedFrame(frame, step.dialect.character.entry) else {
       forward(frame, to: entry.stream, &parts, &step)
       return parts.sessions.entryRefused(account, &parts.backend, &step)
     }

@@ -230,7 +230,8 @@ struct HostFrames {
     case Command.authRequest: return try enter(frame, at: stream, &parts, &step)
     case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &parts, &step)
     case Command.changeServer, Command.backToCharSelect:
-      return try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer).asFrame(step.dialect.toCharServer) {
+      let stated = try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer, step.dialect)
+      return stated.asFrame(step.dialect.toCharServer) {
         parts.take($0, stream: stream.id, reign: stream.reign, &step)
       } ?? .malformed
     case Command.characterOffline:
@@ -296,8 +297,10 @@ struct HostFrames {
     return nil
   }
 
-  /// A 2b05 or 2b02 with the login ids and the group that the char-server has stated.
-  private func withStatedLogin(_ frame: Frame, _ sessions: Sessions, isVolunteer: Bool) throws(WireError) -> [UInt8] {
+  /// A 2b05 or 2b02 with the login ids, the group and the device that the char-server has stated.
+  private func withStatedLogin(_ frame: Frame, _ sessions: Sessions, isVolunteer: Bool, _ dialect: LinkDialect)
+    throws(WireError) -> [UInt8]
+  {
     let ids = try frame.subject()
     var bytes = [UInt8](frame.bytes)
     guard let login = ids.account.flatMap({ sessions.logins[$0] }), ids.names(login.player.key) else {
@@ -306,8 +309,9 @@ struct HostFrames {
     }
     if frame.command == Command.changeServer {
       let change = try ChangeServerFrame(frame)
-      return login.changeServerFrame(to: DoorPlace(map: change.map, x: change.x, y: change.y), change.address)
+      return login.changeServerFrame(to: DoorPlace(map: change.map, x: change.x, y: change.y), change.address, dialect)
     }
+    if bytes.count == 18 + login.device.count { bytes.replaceSubrange(18..., with: login.device) }
     bytes.overwrite(at: 6) {
       $0.u32(login.player.loginID1)
       $0.u32(login.loginID2)

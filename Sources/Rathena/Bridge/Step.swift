@@ -17,7 +17,12 @@ struct Step {
   var time: UInt64 { now.monotonic }
 
   mutating func sendUp(upTo maximum: Int, _ body: (inout Writer) -> Void) {
-    guard let message = effects.buffer.append(maximum: maximum, body) else { return hitLimit(.buffer) }
+    guard var message = effects.buffer.append(maximum: maximum, body) else { return hitLimit(.buffer) }
+    let frame = UnsafeRawBufferPointer(effects.buffer.bytes(of: message))
+    if let native = dialect.storage.written(frame, table: dialect.toCharServer) {
+      guard let stored = native.withUnsafeBytes({ effects.buffer.append($0) }) else { return hitLimit(.buffer) }
+      message = stored
+    }
     counters.passedUp &+= 1
     effects.upstream.append(message)
   }

@@ -132,6 +132,8 @@ package struct CharDoor {
     guard command == CharDoor.mapServer || command == CharDoor.mapServerBefore2017, packet[name] > 0x20 else {
       return false
     }
+    // Pandas can hide the address behind zeros.
+    if packet.dropFirst(address).starts(with: [0, 0, 0, 0] + mapServers.suffix(2)) { return true }
     return packet.count <= address || packet[address...].starts(with: mapServers.prefix(packet.count - address))
   }
 

@@ -165,7 +165,7 @@ package struct Firewall {
   {
     switch frame.command {
     case Command.authAccepted:
-      let status = try frame.packed(from: 25)
+      let status = try frame.packed(from: state.layout.entry.characterStart(in: frame))
       begin(
         PlayerKey(account: try frame.u32(at: 4), character: status.integer(0)), status, at: host, now: now,
         into: &effects)

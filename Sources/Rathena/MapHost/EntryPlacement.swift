@@ -39,7 +39,7 @@ package struct EntryPlacement {
   mutating func entry(
     _ frame: Frame, layout: CharacterLayout, templates: Set<LinkMapName> = [], isLoaded: (LinkMapName) -> Bool
   ) -> [UInt8]? {
-    guard let accepted = try? AuthAcceptedFrame(frame) else { return nil }
+    guard let accepted = try? AuthAcceptedFrame(frame, layout.entry) else { return nil }
     entries.set(nil, for: accepted.player.character)
     let isShop = accepted.loginID1 == 0 && accepted.loginID2 == 0
     guard !isShop, let status = accepted.status.verified(layout), let instance = status.lastInstance,

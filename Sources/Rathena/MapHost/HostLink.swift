@@ -135,7 +135,8 @@ package struct HostLink {
 
   mutating func sendToMapServer(_ bytes: UnsafeRawBufferPointer, into effects: inout HostLinkEffects) {
     counters.toMapServer &+= 1
-    effects.toMapServer.append(effects.buffer.store(bytes))
+    let native = dialect.storage.written(bytes, table: dialect.toMapServer)
+    effects.toMapServer.append(native?.withUnsafeBytes { effects.buffer.store($0) } ?? effects.buffer.store(bytes))
   }
 
   mutating func nextSequence() -> UInt64 {

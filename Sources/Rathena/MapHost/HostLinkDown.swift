@@ -179,7 +179,7 @@ extension HostLink {
     case Command.saveAnswer: if let account = try? frame.u32(at: 2) { loggingOut[account] = nil }
     case Command.clans: awaitsClans = false
     case Command.authAccepted:
-      guard let accepted = try? AuthAcceptedFrame(frame) else { return }
+      guard let accepted = try? AuthAcceptedFrame(frame, dialect.character.entry) else { return }
       held.noteReturn(of: accepted.player.character)
       // A second 2afd for somebody who is in changes nothing there.
       let isNew = !users.contains(accepted.player.account)

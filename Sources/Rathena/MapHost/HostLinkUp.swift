@@ -9,11 +9,14 @@ extension HostLink {
     cutter.table = dialect.toCharServer
     self.cutter = FrameCutter(table: .toCharServer)
     do {
-      try cutter.cut(bytes) { frame in
-        // The link may have been given up by an earlier frame.
-        guard state != .gone, let frame = try? Frame(frame, table: dialect.toCharServer) else { return }
-        receive(frame, into: &effects)
-        watchGuildStorages(frame, into: &effects)
+      try cutter.cut(bytes) { [storage = dialect.storage] native in
+        let fits = storage.read(native) { frame in
+          // The link may have been given up by an earlier frame.
+          guard state != .gone, let frame = try? Frame(frame, table: dialect.toCharServer) else { return }
+          receive(frame, into: &effects)
+          watchGuildStorages(frame, into: &effects)
+        }
+        if !fits, state != .gone { closeMapServer(.fault(.tooLong(Command.of(native))), into: &effects) }
       }
     } catch {
       // Frames before the fault have been handled; one of them may have ended it.

@@ -6,6 +6,8 @@ package enum FrameFault: Error, Hashable, Sendable {
   case unknown(UInt16)
   /// A variable frame whose length does not even cover its own header.
   case tooShort(UInt16)
+  /// A frame with a 32-bit length above `FrameTable.largest`.
+  case tooLong(UInt16)
 }
 
 /// Cuts a byte stream into whole frames, however it was segmented.

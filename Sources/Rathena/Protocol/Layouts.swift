@@ -49,10 +49,14 @@ package struct AuthAcceptedFrame {
   package let loginID2: UInt32
   package let group: UInt32
   package let isChangingServers: Bool
+  /// See `EntryLayout`.
+  package let device: UnsafeRawBufferPointer
   package let status: CharStatus
 
-  package init(_ frame: Frame) throws(WireError) {
-    status = CharStatus(frame, from: 25)
+  package init(_ frame: Frame, _ layout: EntryLayout = .stock) throws(WireError) {
+    let start = layout.characterStart(in: frame)
+    device = try frame.bytes(at: EntryLayout.headerSize, count: start - EntryLayout.headerSize)
+    status = CharStatus(frame, from: start)
     player = PlayerKey(account: try frame.u32(at: 4), character: try status.character)
     loginID1 = try frame.u32(at: 8)
     loginID2 = try frame.u32(at: 12)

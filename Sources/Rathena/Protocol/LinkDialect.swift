@@ -6,6 +6,7 @@ package struct LinkDialect: Sendable {
   package let mail: MailLayout
   package let bonusScript: BonusScriptLayout
   package let guild: GuildLayout
+  package let storage: StorageFraming
   /// Struct sizes and field offsets by C++ name, as far as they were measured.
   package let measured: [String: Int]
 
@@ -26,7 +27,11 @@ package struct LinkDialect: Sendable {
     mail = MailLayout(measured)
     bonusScript = BonusScriptLayout(measured)
     guild = GuildLayout(measured)
+    storage = StorageFraming(measured)
   }
+
+  /// The name under which a profile has the offset of a frame's struct, if it is not upstream's.
+  package static func startKey(_ command: UInt16) -> String { "0x\(String(command, radix: 16)).struct" }
 }
 
 /// Field offsets in `mmo_charstatus`. The defaults hold for upstream since March 2023, whatever the struct's size.
@@ -36,6 +41,7 @@ package struct CharacterLayout: Sendable {
   static let pointSize: Int = LinkMapName.size + 4
 
   let isMeasured: Bool
+  package let entry: EntryLayout
   package let party: Int
   package let guild: Int
   package let clan: Int
@@ -48,6 +54,7 @@ package struct CharacterLayout: Sendable {
 
   package init(_ measured: [String: Int]) {
     isMeasured = measured["mmo_charstatus.save_point"] != nil
+    entry = EntryLayout(measured)
     party = measured["mmo_charstatus.party_id"] ?? 100
     guild = measured["mmo_charstatus.guild_id"] ?? 104
     clan = measured["mmo_charstatus.clan_id"] ?? 124

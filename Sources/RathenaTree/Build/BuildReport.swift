@@ -1,4 +1,5 @@
 import Control
+import Glibc
 import RathenaProtocol
 package import WorldData
 
@@ -45,7 +46,7 @@ package struct BuildReport: Sendable {
       report(layout.authorisationDeviations, as: BuildProblem.unknownGroupLayout)
     }
     addLink(measurement.link, overrides, to: &profile)
-    let obstacle = BuildReport.shield(in: tree) ?? BuildReport.oldClient(profile, measurement.client)
+    let obstacle = BuildReport.shield(in: tree) ?? BuildReport.oldClient(profile, measurement.client, tree)
     profile.isOpaque = obstacle != nil
     if let obstacle { problems.append(obstacle) }
     if let client = measurement.client {
@@ -95,6 +96,7 @@ package struct BuildReport: Sendable {
     let directions: [(LengthOverrides.Direction, BuildProfile.Lengths?, FrameTable)] = [
       (.toChar, link?.toCharServer, .toCharServer), (.toMap, link?.toMapServer, .toMapServer),
     ]
+    let shapes = link?.shapes ?? FrameShapes()
     for (direction, measured, builtIn) in directions {
       let stock = builtIn.lengths
       for (id, length) in (measured ?? [:]).merging(overrides[direction], uniquingKeysWith: { $1 })
@@ -105,12 +107,17 @@ package struct BuildReport: Sendable {
           continue
         }
         profile[keyPath: direction.table][id] = length
-        if let expected = stock[id], id != BuildReport.accountInfo {
+        let hasDevice = id == Command.backToCharSelect || id == Command.changeServer
+        if let expected = stock[id], id != BuildReport.accountInfo,
+          !hasDevice || Int(length - expected) != shapes.deviceSize
+        {
           changed.append("\(name) has length \(length), expected \(expected)")
         }
       }
     }
     profile.hasLinkLengths = link != nil
+    profile.layout.merge(shapes.layout) { $1 }
+    changed += shapes.deviations(storageSize: profile.layout["s_storage"])
     report(gaps.sorted(), as: BuildProblem.linkGaps)
     report(changed.sorted(), as: BuildProblem.unknownLayout)
     report(link?.unresolved.map { "char-link frame \($0)" } ?? [], as: BuildProblem.unresolvedIDs)
@@ -142,9 +149,14 @@ package struct BuildReport: Sendable {
     report(client.unresolvedSenders.sorted().map { "a packet sent by \($0)" }, as: BuildProblem.unresolvedIDs)
   }
 
-  private static func oldClient(_ profile: BuildProfile, _ client: ClientProbe?) -> BuildProblem? {
-    let isObfuscated = client?.isObfuscated ?? false
+  private static func oldClient(_ profile: BuildProfile, _ client: ClientProbe?, _ tree: SourceTree) -> BuildProblem? {
+    let isObfuscated = client.map { $0.isObfuscated || $0.takesConfiguredKeys && hasConfiguredKeys(tree) } ?? false
     return isObfuscated || profile.clientDate < oldestClient ? .oldClient(isObfuscated: isObfuscated) : nil
+  }
+
+  private static func hasConfiguredKeys(_ tree: SourceTree) -> Bool {
+    let line = (try? ServerConfiguration("conf/map_athena.conf", of: tree.root))?["packet_keys"]
+    return line?.value.split(separator: ",").count { strtol(String($0), nil, 0) != 0 } == 3
   }
 
   private static func shield(in tree: SourceTree) -> BuildProblem? {

@@ -15,6 +15,8 @@ struct ClientProbe: Codable, Sendable {
   /// Functions that send a packet whose id could not be determined.
   private(set) var unresolvedSenders: Set<String> = []
   private(set) var isObfuscated: Bool = false
+  /// Pandas takes other keys from `packet_keys` in the map-server's configuration.
+  private(set) var takesConfiguredKeys: Bool = false
 
   static let mainUnit: String = "src/map/clif.cpp"
 
@@ -48,6 +50,7 @@ struct ClientProbe: Codable, Sendable {
     // The keys are also declared when they only serve a warning; the per-session key exists only with obfuscation.
     let usesKeys = source.function("clif_parse")?.body.contains { source[$0] == "cryptKey" } ?? false
     let keys = (usesKeys ? source.array("clif_cryptKey") ?? [] : []).map { queries.ask(source.text($0)) }
+    if usesKeys, source.tokens.contains(where: { $0.text == "clif_cryptKey_custom" }) { takesConfiguredKeys = true }
     let sites = SendSite.all(in: source).map { AskedSite($0, &queries) }
     let answers = try queries.answers(from: compiler)
 

@@ -1,3 +1,5 @@
+import RathenaProtocol
+
 /// Build options, struct sizes and field offsets from the common headers.
 struct LayoutProbe: Codable, Sendable {
   let clientDate: Int
@@ -10,6 +12,7 @@ struct LayoutProbe: Codable, Sendable {
     keys("mmo_charstatus", "party_id guild_id name sex last_point save_point zeny hp base_level")
     + keys("bonus_script_data", "tick flag icon type")
     + keys("mail_message", "send_name dest_id title body timestamp zeny")
+    + StorageFraming.headFields.map(\.name)
   /// A field that older trees lack, and structs that travel whole, which must be equal on all hosts.
   private static let optional: [String] = [
     "mmo_charstatus.last_point_instanceid", "item", "s_storage", "s_pet", "s_homunculus", "s_mercenary", "s_elemental",
@@ -24,7 +27,7 @@ struct LayoutProbe: Codable, Sendable {
   private static let fixed: [String: Int] = [
     "NAME_LENGTH": 24, "MAP_NAME_LENGTH_EXT": 16, "TABLE_STORAGE": 3, "TABLE_GUILD_STORAGE": 4, "time_t": 8,
     "mmo_charstatus.char_id": 0, "mmo_charstatus.account_id": 4, "s_point_str.x": 16, "s_point_str.y": 18,
-    "s_storage.dirty": 0, "s_storage.status": 1, "s_storage.amount": 2, "s_storage.lock": 4, "s_storage.id": 8,
+    "s_storage.id": 8,
     "s_storage.type": 12, "s_storage.max_amount": 16, "s_storage.stor_id": 18, "s_storage.state": 20,
     "s_pet.pet_id": 8, "s_homunculus.hom_id": 24, "s_mercenary.mercenary_id": 0, "s_mercenary.char_id": 4,
     "s_elemental.elemental_id": 0, "s_elemental.char_id": 4, "party_member.account_id": 0, "party_member.char_id": 4,
@@ -85,7 +88,10 @@ struct LayoutProbe: Codable, Sendable {
 
   /// Where the bridge would misread this build.
   var deviations: [String] {
-    LayoutProbe.required.filter { values[$0] == nil }.map { "\($0) is missing" } + deviations(from: LayoutProbe.fixed)
+    let found =
+      LayoutProbe.required.filter { values[$0] == nil }.map { "\($0) is missing" } + deviations(from: LayoutProbe.fixed)
+    guard found.isEmpty, StorageFraming.places(values) == nil else { return found }
+    return ["s_storage does not have dirty, status, amount and lock in its first \(StorageFraming.headSize) bytes"]
   }
 
   var clanDeviations: [String] { deviations(from: LayoutProbe.clan) }

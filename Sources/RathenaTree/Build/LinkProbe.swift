@@ -7,6 +7,7 @@ struct LinkProbe: Codable, Sendable {
   private(set) var toMapServer: BuildProfile.Lengths = [:]
   /// Case labels whose value could not be determined.
   private(set) var unresolved: [String] = []
+  private(set) var shapes: FrameShapes = FrameShapes()
 
   /// - Parameter headers: the preprocessed common headers, in whose scope lengths are evaluated.
   init(_ tree: SourceTree, headers: SourceTokens, compiler: Compiler) throws(ProbeFailure) {
@@ -29,20 +30,24 @@ struct LinkProbe: Codable, Sendable {
     func ask(_ frames: [LinkFrame]) -> [(name: String, id: ConstantQueries.Query, lengths: [ConstantQueries.Query])] {
       frames.map { ($0.id, queries.ask($0.id), $0.lengths.map { queries.ask($0) }) }
     }
-    let chrif = try read("src/map/chrif.cpp")
+    let (chrif, intifSource) = (try read("src/map/chrif.cpp"), try read("src/map/intif.cpp"))
+    let (interSource, mapifSource) = (try read("src/char/inter.cpp"), try read("src/char/char_mapif.cpp"))
+    var survey = FrameShapes.Survey()
+    for source in [chrif, intifSource, interSource, mapifSource] { survey.read(source, &queries) }
     let inter = ask(
       try required(
-        LinkFrame.table("inter_recv_packet_length", from: 0x3000, in: read("src/char/inter.cpp")),
+        LinkFrame.table("inter_recv_packet_length", from: 0x3000, in: interSource),
         "inter_recv_packet_length"))
     let mapif = ask(
-      try required(LinkFrame.branches(of: "chmapif_parse", in: read("src/char/char_mapif.cpp")), "chmapif_parse"))
+      try required(LinkFrame.branches(of: "chmapif_parse", in: mapifSource), "chmapif_parse"))
     let intif = ask(
       try required(
-        LinkFrame.table("packet_len_table", from: 0x3800, in: read("src/map/intif.cpp")), "intif's packet_len_table"))
+        LinkFrame.table("packet_len_table", from: 0x3800, in: intifSource), "intif's packet_len_table"))
     let chrifTable = ask(
       try required(LinkFrame.table("packet_len_table", from: 0x2af8, in: chrif), "chrif's packet_len_table"))
     let chrifCases = ask(try required(LinkFrame.branches(of: "chrif_parse", in: chrif), "chrif_parse"))
     let answers = try queries.answers(from: compiler)
+    shapes = FrameShapes(survey, answers)
 
     let tables = [inter + mapif, intif + chrifCases, chrifTable].map { frames in
       var table: BuildProfile.Lengths = [:]

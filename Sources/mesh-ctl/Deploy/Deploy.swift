@@ -163,7 +163,9 @@ struct Deploy {
   }
 
   private func startTrial(_ records: TreeRecords) throws(Fault) -> Trial? {
-    command.noTrial ? nil : try Trial(root: root, interConfiguration: inter, store: store, observer: records.observer())
+    guard !command.noTrial else { return nil }
+    let zone = try console.setup().settings.bridge.timeZone
+    return try Trial(root: root, interConfiguration: inter, timeZone: zone, store: store, observer: records.observer())
   }
 
   private func unlock() throws(Fault) -> OperatorSigner {

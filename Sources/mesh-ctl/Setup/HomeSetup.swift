@@ -18,6 +18,7 @@ struct HomeSetup: SetupPlan {
   private let account: Account
   private let tree: HomeTree
   private let addresses: HomeAddresses
+  private let timeZone: HomeTimeZone
   private let password: (text: String, file: String)
   private let edits: HomeTree.Edits
   private let extensionBuild: ExtensionBuild?
@@ -43,12 +44,13 @@ struct HomeSetup: SetupPlan {
     defer { folderOwner.adopt() }
     tree = try HomeTree(root: root, managesServers: !command.noRestart)
     addresses = try HomeAddresses(given: command.address?.text, root: root, settings: settings)
+    timeZone = try HomeTimeZone(settings, servers: tree.servers)
     let fresh = try RathenaWriteCommand.newPassword()
     password = (stored ?? tree.charServer.managedPassword ?? fresh, file)
     console.say("checking \(root) ...")
     try tree.check(password: password.text)
     try tree.checkGame(settings)
-    edits = try tree.edits(address: addresses.name, password: password.text, passwordFile: file)
+    edits = try tree.edits(address: addresses.charAddress, password: password.text, passwordFile: file)
     extensionBuild = command.buildsExtension ? try HomeSetup.checkedBuild(in: root, command.order, console) : nil
 
     var steps: [String] = []
@@ -72,7 +74,9 @@ struct HomeSetup: SetupPlan {
           ? "Start login-server, char-server and web-server where they are not running"
           : "Stop the map-server, and restart login-server and char-server. This disconnects all players once")
     }
-    steps.append("Serve players at \(addresses.name), through the char door on \(addresses.charDoor.host)")
+    steps.append(timeZone.step)
+    steps.append("Serve players at \(addresses.charAddress), through the char door on \(addresses.charDoor.host)")
+    steps += addresses.proxy.map { ["Send players to home's map door through the proxy at \($0.text)"] } ?? []
     self.steps = steps
   }
 
@@ -161,6 +165,9 @@ struct HomeSetup: SetupPlan {
     configuration.set("bridge.enable", "yes")
     configuration.set("bridge.char_server", "127.0.0.1:\(tree.charServer.port)")
     configuration.set("bridge.char_door", "\(addresses.charDoor.host):\(addresses.charDoor.port)")
+    if let door = addresses.mapDoor { configuration.set("bridge.map_door", text: door.text) }
+    if let proxy = addresses.proxy { configuration.set("bridge.proxy", text: proxy.text) }
+    configuration.set("bridge.time_zone", text: timeZone.name)
     configuration.set("bridge.userid", text: try ServerAccount(of: tree.root).user)
     configuration.set("bridge.passwd_file", text: password.file)
     if !PrivateFile.exists(password.file) { try RathenaWriteCommand.keep(password.text, in: password.file) }
@@ -174,7 +181,8 @@ struct HomeSetup: SetupPlan {
           try PrivateFile.replace("\(node.keyring.files.folder.data)/\(NodeFolder.freshStartFile)", with: [])
         }
         // The operator may have edited the files since the plan.
-        let current = try tree.edits(address: addresses.name, password: password.text, passwordFile: password.file)
+        let current = try tree.edits(
+          address: addresses.charAddress, password: password.text, passwordFile: password.file)
         try tree.apply(current, running: tree.servers.installed.filter { $0 != .map })
         if !tree.usesMesh { shops = shards.takeShops() }
         try node.start(with: configuration)
@@ -230,10 +238,16 @@ struct HomeSetup: SetupPlan {
     if try tree.servers.isRunning(.map) {
       notes.append("warning: something has restarted the plain map-server; stop both, as the mesh runs its own")
     }
+    if let door = addresses.mapDoor, !command.noRestart,
+      !Polling.wait(upTo: .seconds(5), until: { Reachability.failure(host: door.host, port: door.port) == nil })
+    {
+      notes.append("warning: the map port \(door.port) does not answer, so websites show the game as offline")
+    }
+    notes += [timeZone.warning].compactMap(\.self)
     let warnings = tree.warnings(settings)
     notes += warnings + (warnings.isEmpty ? [] : ["For remedies:  mesh-ctl rathena check \(Quoting.shell(tree.root))"])
     notes.append("To add a machine of your own:  mesh-ctl invite --class 0")
     let state = command.noRestart ? "is set up for the mesh" : "runs on the mesh, and players can log in"
-    return ("rAthena \(state) at \(addresses.name)", notes)
+    return ("rAthena \(state) at \(addresses.charAddress)", notes)
   }
 }

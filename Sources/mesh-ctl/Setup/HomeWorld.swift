@@ -51,6 +51,7 @@ struct HomeWorld {
     console.say("starting a map-server to see which files it opens ...")
     let trial = try Trial(
       root: root, interConfiguration: console.setup().settings.supervisor.interConfiguration,
+      timeZone: node.settings.bridge.timeZone,
       store: console.releaseStore(of: network), observer: observer)
     if let failure = trial.load() { records.warnUnobserved(failure) }
     _ = try records.add(opened: trial.opened)

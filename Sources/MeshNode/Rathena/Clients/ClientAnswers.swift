@@ -9,11 +9,12 @@ import Wire
 
 /// What the control socket answers about clients and their blocks.
 extension Shell {
-  /// At start and after a reload.
+  /// At start, after a reload, and when home's rules change.
   func applyClientRules() {
     guard let rathena else { return }
-    let rules = ClientRules(settings.clients)
-    rathena.sockets.isExempt = rules.allows
+    var rules = ClientRules(settings.clients)
+    if let home = rathena.home?.current { rules.addressRules = home.rules }
+    rathena.sockets.isExempt = rules.exempts
     gather(.rathena(.clientRules(rules)))
   }
 

@@ -22,6 +22,8 @@ struct DoorDirectory {
     let advertised: LinkAddress?
     /// Empty for a door on another line, whose private addresses mean other machines here.
     let local: [LinkAddress]
+    /// Replaces the port to which players are sent.
+    var stockPort: UInt16?
 
     var publicAddress: LinkAddress? { advertised?.isPublic == true ? advertised : local.first(where: \.isPublic) }
 
@@ -31,7 +33,11 @@ struct DoorDirectory {
     }
 
     func door(at address: LinkAddress?) -> DoorAddress? {
-      address.map { DoorAddress(host: host.id, address: $0, isTrusted: host.trustClass == 0) }
+      address.map {
+        DoorAddress(
+          host: host.id, address: LinkAddress(ipv4: $0.ipv4, port: stockPort ?? $0.port),
+          isTrusted: host.trustClass == 0)
+      }
     }
   }
 
@@ -106,6 +112,7 @@ struct DoorDirectory {
   func doors(for side: PlayerSide, _ mesh: any MeshView) -> [DoorAddress] {
     let entries = entries(mesh)
     if case .lan(let client) = side { return entries.compactMap { $0.door(at: address(of: $0, inLANOf: client)) } }
+    if let proxied = proxiedDoor(among: entries) { return [proxied] }
     let open = entries.filter { $0.publicAddress != nil && verdict(on: $0, mesh) ?? $0.isOwn }
     guard open.isEmpty, side == .unknown else { return open.compactMap { $0.door(at: $0.publicAddress) } }
     return entries.compactMap { $0.door(at: address(of: $0, inLANOf: nil)) }
@@ -113,8 +120,18 @@ struct DoorDirectory {
 
   /// Every address that has been shown to work from some side. A client that can measure them finds its own.
   func provenDoors(_ mesh: any MeshView) -> [DoorAddress] {
-    let local = entries(mesh).compactMap { $0.door(at: address(of: $0, inLANOf: nil)) }
+    let entries = entries(mesh)
+    if let proxied = proxiedDoor(among: entries) { return proxied.address.ipv4 == 0 ? [] : [proxied] }
+    let local = entries.compactMap { $0.door(at: address(of: $0, inLANOf: nil)) }
     return doors(for: .internet, mesh) + local.filter { !$0.address.isPublic }
+  }
+
+  /// Behind a proxy, players must not learn or need any other address.
+  private func proxiedDoor(among entries: [Entry]) -> DoorAddress? {
+    guard let proxy = site.home?.proxy, let entry = entries.first(where: { $0.host.id == site.home?.origin }) else {
+      return nil
+    }
+    return DoorAddress(host: entry.host.id, address: proxy, isTrusted: entry.host.trustClass == 0)
   }
 
   /// All living doors, or those with a public address if there are any.
@@ -140,8 +157,15 @@ struct DoorDirectory {
       let isTaken = !isOwn && isOwnHostADoor && address == own
       return Entry(
         host: host, isOwn: isOwn, isBehindOwnRouter: isBehindOwnRouter, advertised: isTaken ? nil : address,
-        local: isBehindOwnRouter ? offers[host.id]?.local ?? [] : [])
+        local: isBehindOwnRouter ? offers[host.id]?.local ?? [] : [], stockPort: isOwn ? stockPort(for: address) : nil)
     }
+  }
+
+  /// Firewalls and routers already admit rAthena's map port, so it is used until a witness has reached the door's own.
+  private func stockPort(for advertised: LinkAddress?) -> UInt16? {
+    guard let port = site.stockPort, site.publicPort == nil else { return nil }
+    let isWitnessed = offers.values.contains { $0.checks.contains { $0.isOpen && $0.address == advertised } }
+    return isWitnessed ? nil : port
   }
 
   /// Whether the door's public address works, or else its advertised one. Nil without evidence.

@@ -54,7 +54,9 @@ struct FirewallGate {
     since mark: Mark, after input: MultiplexerInput, _ sessions: Sessions, _ backend: Backend, _ step: inout Step
   ) {
     switch input {
-    case .dialect(let dialect): firewall.use(dialect.measured)
+    case .dialect(let dialect):
+      firewall.use(dialect.measured)
+      editor.entryLayout = dialect.character.entry
     case .active(false): firewall.standBy(now: step.now, into: &step.effects.firewall)
     case .active(true): for row in sessions.presence.sorted { follow(row.player.account, sessions.presence, &step) }
     default: break

@@ -267,9 +267,10 @@ struct Policy {
   /// Records an entering player, and sends the 2afd in the form that the host may read.
   mutating func deliver(entry frame: Frame, to stream: Downstream, in scene: Scene, _ step: inout Step) {
     var bytes = [UInt8](frame.bytes)
-    guard let accepted = try? AuthAcceptedFrame(frame) else { return step.send(bytes, to: stream.id) }
+    let layout = step.dialect.character
+    guard let accepted = try? AuthAcceptedFrame(frame, layout.entry) else { return step.send(bytes, to: stream.id) }
     let (account, isVolunteer) = (accepted.player.account, isVolunteer(stream.reign.host))
-    let identity = Identity(frame, from: 25, step.dialect.character)
+    let identity = Identity(frame, from: layout.entry.characterStart(in: frame), layout)
     let record = record(of: accepted, identity, at: stream, scene.sessions)
     evidence.expose(DoorEvidence.Login(DoorPlayer(key: accepted.player, loginID1: accepted.loginID1)), record.exposure)
     accounts.sweep(&step) { record in

@@ -12,9 +12,12 @@ package struct KnownLogin: Hashable, Sendable {
   package let group: UInt32
   /// Where he wakes up when he dies. Nil for a build whose data are not known so far.
   package internal(set) var savePoint: DoorPlace?
+  /// See `EntryLayout`. Stored only after a save point, which every build with a device has.
+  package let device: [UInt8]
 
   package init(
-    player: DoorPlayer, loginID2: UInt32, sex: UInt8, clientAddress: UInt32, group: UInt32, savePoint: DoorPlace?
+    player: DoorPlayer, loginID2: UInt32, sex: UInt8, clientAddress: UInt32, group: UInt32, savePoint: DoorPlace?,
+    device: [UInt8] = []
   ) {
     self.player = player
     self.loginID2 = loginID2
@@ -22,10 +25,11 @@ package struct KnownLogin: Hashable, Sendable {
     self.clientAddress = clientAddress
     self.group = group
     self.savePoint = savePoint
+    self.device = device
   }
 
   /// Of the longest one as bytes.
-  package static let sizeLimit = 45
+  package static let sizeLimit = 46 + EntryLayout.deviceLimit
 
   /// - Throws: `trailing` when more follows.
   package init(from reader: inout Reader) throws(WireError) {
@@ -35,6 +39,8 @@ package struct KnownLogin: Hashable, Sendable {
     clientAddress = try reader.u32()
     group = try reader.u32()
     savePoint = reader.isAtEnd ? nil : try reader.doorPlace()
+    device = reader.isAtEnd ? [] : Array(try reader.take(Int(try reader.u8())))
+    guard device.count <= EntryLayout.deviceLimit else { throw .tooLarge }
     guard reader.isAtEnd else { throw .trailing }
   }
 
@@ -44,7 +50,11 @@ package struct KnownLogin: Hashable, Sendable {
     writer.u8(sex)
     writer.u32(clientAddress)
     writer.u32(group)
-    if let savePoint { writer.doorPlace(savePoint) }
+    guard let savePoint else { return }
+    writer.doorPlace(savePoint)
+    guard !device.isEmpty else { return }
+    writer.u8(UInt8(device.count))
+    writer.append(device)
   }
 }
 
@@ -78,8 +88,11 @@ extension KnownLogin {
   var isShop: Bool { player.loginID1 == 0 && loginID2 == 0 }
 
   /// 2b05. The group and the login ids are those that the char-server has stated, whatever a map-server says.
-  func changeServerFrame(to place: DoorPlace, _ address: LinkAddress) -> [UInt8] {
-    written(53) {
+  func changeServerFrame(to place: DoorPlace, _ address: LinkAddress, _ dialect: LinkDialect) -> [UInt8] {
+    var size = 53
+    if case .fixed(let measured) = dialect.toCharServer.length(of: Command.changeServer) { size = max(size, measured) }
+    var bytes = [UInt8](repeating: 0, count: size)
+    bytes.overwrite(at: 0) {
       $0.command(Command.changeServer)
       $0.u32(player.key.account)
       $0.u32(player.loginID1)
@@ -90,6 +103,8 @@ extension KnownLogin {
       $0.u8(sex)
       $0.u32(clientAddress)
       $0.u32(group)
+      $0.append(Array(device.prefix(size - 53)))
     }
+    return bytes
   }
 }

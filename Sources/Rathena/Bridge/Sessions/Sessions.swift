@@ -262,7 +262,7 @@ struct Sessions {
     let login = KnownLogin(
       player: DoorPlayer(key: accepted.player, loginID1: accepted.loginID1), loginID2: accepted.loginID2,
       sex: (try? status?.sex) ?? request.sex, clientAddress: request.clientAddress, group: accepted.group,
-      savePoint: status?.savePoint)
+      savePoint: status?.savePoint, device: Array(accepted.device))
     arrive(login.player)
     dismissed.remove(account)
     remember(login, &step)
@@ -585,7 +585,7 @@ struct Sessions {
       $0.request?.shard = reign.shard
     }
     step.counters.announced &+= 1
-    login.changeServerFrame(to: place, settings.address).asFrame(.toCharServer) {
+    login.changeServerFrame(to: place, settings.address, step.dialect).asFrame(step.dialect.toCharServer) {
       backend.upstream.send($0, stream: nil, reign: reign, door: door, &step)
     }
   }

@@ -73,15 +73,17 @@ struct CharacterCache {
   /// A 2afd for a player who changes map-servers.
   func entry(of login: KnownLogin, at place: DoorPlace, layout: CharacterLayout) -> [UInt8]? {
     guard let status = kept.status(of: login.player.key)?.moved(to: place, layout: layout) else { return nil }
-    return written(25 + status.count) {
+    let size = EntryLayout.headerSize + login.device.count + status.count
+    return written(size) {
       $0.command(Command.authAccepted)
-      $0.u16(UInt16(truncatingIfNeeded: 25 + status.count))
+      $0.u16(UInt16(truncatingIfNeeded: size))
       $0.u32(login.player.key.account)
       $0.u32(login.player.loginID1)
       $0.u32(login.loginID2)
       $0.u32(0)
       $0.u32(login.group)
       $0.u8(1)
+      $0.append(login.device)
       $0.append(status)
     }
   }

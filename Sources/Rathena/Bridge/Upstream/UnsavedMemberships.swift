@@ -39,7 +39,7 @@ struct UnsavedMemberships {
   /// A 2afd with what its character has joined.
   func applied(to entry: Frame, layout: CharacterLayout) -> [UInt8] {
     var bytes = [UInt8](entry.bytes)
-    guard let accepted = try? AuthAcceptedFrame(entry), let unsaved = numbers[accepted.player.character],
+    guard let accepted = try? AuthAcceptedFrame(entry, layout.entry), let unsaved = numbers[accepted.player.character],
       let status = accepted.status.verified(layout)
     else { return bytes }
     for (place, number) in unsaved.sorted(by: <) {

@@ -3,7 +3,7 @@ import Wire
 
 /// The checks of a door that go beyond one session: it limits connections and reads, applies blocks and informs the bridge.
 ///
-/// When `admit` or `meter` returns false, the guard has reset the connection. `release` follows as for any other.
+/// When `admit` or `meter` returns false, the guard has ended the connection. `release` follows as for any other.
 struct ClientGuard {
   /// The subject is a connection whose reading is paused.
   static let resumeTimer: UInt8 = 32
@@ -58,7 +58,16 @@ struct ClientGuard {
     _ effects: inout RathenaEffects
   ) -> Bool {
     var connection = Connection(address: peer.map(ClientAddress.init))
-    if let peer, let address = connection.address, !isRelay, !rules.allows(peer) {
+    let verdict = peer.map(rules.addressRules.verdict)
+    guard verdict != .refused else {
+      reporter.count(.blocked)
+      // A reset could make the bridge's probe take this door for closed.
+      effects.actions.append(.close(id))
+      return false
+    }
+    if let peer, let address = connection.address, !isRelay, !rules.allows(peer),
+      verdict != .exempt || blocks.isOrdered(.address(address), at: now)
+    {
       let place = ConnectionLimits.Place(address: address, port: port)
       if blocks.contains(.address(address), at: now) {
         reporter.count(.blocked)

@@ -16,9 +16,15 @@ package struct ClientRules: Sendable {
   /// Addresses without connection limits and address blocks.
   package var allowed: [AllowedRange] = []
 
+  /// Those of rAthena at home.
+  package var addressRules: AddressRules = AddressRules()
+
   package init() {}
 
   package func allows(_ peer: Endpoint) -> Bool { allowed.contains { $0.contains(peer) } }
+
+  /// Whether connection limits do not apply.
+  package func exempts(_ peer: Endpoint) -> Bool { allows(peer) || addressRules.verdict(for: peer) == .exempt }
 }
 
 /// An address, or a network as in `192.0.2.0/24`.

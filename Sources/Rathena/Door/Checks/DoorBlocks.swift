@@ -17,6 +17,11 @@ struct DoorBlocks {
 
   func contains(_ subject: BlockSubject, at now: UInt64) -> Bool { entries[subject].map { $0.until > now } ?? false }
 
+  /// Whether the operator has blocked the subject.
+  func isOrdered(_ subject: BlockSubject, at now: UInt64) -> Bool {
+    contains(subject, at: now) && entries[subject]?.cause == nil
+  }
+
   /// False when the table is full.
   mutating func add(_ block: ClientBlock, at now: UInt64) -> Bool {
     if contains(block.subject, at: now) { return true }

@@ -72,7 +72,8 @@ struct PacketInspector {
   mutating func note(_ fault: FrameFault, at now: UInt64) {
     switch fault {
     case .unknown(let id): _ = find(ClientFinding(.unknownPacket, .log, packet: id), now)
-    case .tooShort(let id): _ = find(ClientFinding(.length, responseToBadLength, packet: id), now)
+    case .tooShort(let id), .tooLong(let id):
+      _ = find(ClientFinding(.length, responseToBadLength, packet: id), now)
     }
   }
 
@@ -172,7 +173,8 @@ struct PacketInspector {
 
   mutating func noteOfHost(_ fault: FrameFault, at now: UInt64) {
     switch fault {
-    case .unknown(let id), .tooShort(let id): accuseHost(ClientFinding(.hostPacket, .log, packet: id), now)
+    case .unknown(let id), .tooShort(let id), .tooLong(let id):
+      accuseHost(ClientFinding(.hostPacket, .log, packet: id), now)
     }
   }
 

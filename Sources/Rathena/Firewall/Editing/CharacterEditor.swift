@@ -69,6 +69,7 @@ package struct CharacterEditor {
 
   /// Nil while idle or only sending.
   package private(set) var player: PlayerKey?
+  package var entryLayout: EntryLayout = .stock
   private var phase: Phase = .idle
   private var marker: UInt32 = 0
 
@@ -156,7 +157,7 @@ package struct CharacterEditor {
     let account = state.player.account
     switch frame.command {
     case Command.authAccepted where try frame.u32(at: 4) == account && !isAnswered:
-      (state.status, isAnswered) = (try frame.packed(from: 25), true)
+      (state.status, isAnswered) = (try frame.packed(from: entryLayout.characterStart(in: frame)), true)
     case Command.authRefused where try frame.u32(at: 2) == account && !isAnswered: isAnswered = true
     case Command.registry where try frame.u32(at: 4) == account: try state.balances.learn(frame)
     case Command.storage where try frame.u32(at: 5) == account:

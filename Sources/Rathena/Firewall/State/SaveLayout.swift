@@ -1,7 +1,11 @@
+package import RathenaProtocol
+
 /// Offsets in rAthena's structs, from the build profile or else upstream's.
 package struct SaveLayout: Hashable, Sendable {
   package static let stock: SaveLayout = SaveLayout([:])
   private static let stockStatusSize: Int = 8_856
+
+  package let entry: EntryLayout
 
   // mmo_charstatus
   let baseExperience: Int
@@ -52,6 +56,7 @@ package struct SaveLayout: Hashable, Sendable {
     func value(_ name: String, _ stock: Int) -> Int {
       measured[name].flatMap { (0...65_535).contains($0) ? $0 : nil } ?? stock
     }
+    entry = EntryLayout(measured)
     baseExperience = value("mmo_charstatus.base_exp", 24)
     jobExperience = value("mmo_charstatus.job_exp", 32)
     zeny = value("mmo_charstatus.zeny", 40)

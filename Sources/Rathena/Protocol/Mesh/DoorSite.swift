@@ -9,6 +9,9 @@ package struct DoorSite: Hashable, Sendable {
   package var gateways: [UInt32]
   /// The hosts that are drained by an order given here, possibly including this one.
   package var drained: Set<HostID> = []
+  /// rAthena's own map port, while it is a second port of this host's door.
+  package var stockPort: UInt16?
+  package var home: HomeSettings?
 
   package init(publicPort: UInt16? = nil, local: [LinkAddress] = [], gateways: [UInt32] = []) {
     self.publicPort = publicPort
@@ -17,7 +20,9 @@ package struct DoorSite: Hashable, Sendable {
   }
 
   package func side(of client: Endpoint?) -> PlayerSide {
-    switch client?.reach {
+    // A proxy may reach home through a private tunnel.
+    if let client, client.isIPv4, let home, home.proxy != nil, home.rules.names(ipv4: client.ipv4) { return .internet }
+    return switch client?.reach {
     case .global: .internet
     case .privateRange, .linkLocal:
       client.flatMap(LinkAddress.init).flatMap { gateways.contains($0.ipv4) ? nil : .lan($0.ipv4) } ?? .unknown
