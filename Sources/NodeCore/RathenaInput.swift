@@ -97,6 +97,7 @@ package struct RathenaSight {
   package var runsMapServers: Bool = false
   package var isBridgeReached: Bool = false
   package var links: [LinkSight] = []
+  package var frameCounts: FrameCounts = FrameCounts()
   /// Reigns of this host without a linked map-server.
   package var unserved: [Reign] = []
   /// Saves in the outbox.

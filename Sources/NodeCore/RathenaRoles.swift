@@ -59,6 +59,7 @@ package struct RathenaRoles {
     (sight.bridge, sight.isActive, sight.multiplexer) = (bridge, isActive, multiplexer)
     (sight.runsMapServers, sight.isBridgeReached) = (duties.runsMapServers, mapHost.links.isBridgeThere)
     (sight.links, sight.unserved) = (links, mapHost.links.unserved)
+    sight.frameCounts = mapHost.links.frameCounts
     (sight.saves, sight.savesCounted) = (mapHost.links.outbox.byReign, mapHost.links.outbox.counters)
     sight.roleRefusals = roleRefusals
     return sight

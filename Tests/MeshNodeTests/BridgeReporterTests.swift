@@ -202,6 +202,8 @@ struct BridgeReporterTests {
         counters: counters),
     ]
     sight.saves = [(Self.reign, 2, 400)]
+    sight.frameCounts.fromMapServer = [0x3001: 2, 0x0b01: 5]
+    sight.frameCounts.toMapServer = [0x3001: 1, 0x2afd: 3]
     var notes = BridgeNotes(at: 0)
     notes.follow(.door(.mapDoor(Self.player.account, .limbo(.lost, silence: 0))), at: 30_000_000_000)
     notes.follow(.door(.mapDoor(Self.player.account, .reentered(.lost, after: 5))), at: 31_000_000_000)
@@ -210,6 +212,9 @@ struct BridgeReporterTests {
     #expect(reply.verdict == Verdict(health: .ok, sentence: "home is the bridge; here: 1 map-server, 3 players"))
     #expect(reply.servers.map(\.state) == [.serving, .standby] && reply.charServer == nil && reply.maps == nil)
     #expect(reporter.frames.bridge == nil && reporter.frames.links.fromServers == 34)
+    #expect(
+      reporter.frames.commands?.map { "\($0.command) \($0.fromServers) \($0.toServers)" }
+        == ["0b01 5 0", "2afd 0 3", "3001 2 1"])
     #expect(reporter.queue.shards.map(\.saves) == [2] && reporter.queue.outbox.bytes == 400)
     let guest = DoorGuest(player: Self.player, reign: Self.reign, place: nil, isServed: false)
     let players = reporter.players(at: nil, after: 0, limit: 10, guests: [guest])

@@ -9,7 +9,7 @@ struct RealGameCommand: ParsableCommand {
     abstract: "Play on a mesh and on a single map-server of a real rAthena, and compare.",
     discussion:
       "`bootstrap/test --rathena DIR` runs this. It needs root for namespaces, and about 6 GB of memory for each job.",
-    subcommands: [RunCommand.self, SuiteCommand.self], defaultSubcommand: RunCommand.self)
+    subcommands: [RunCommand.self, SuiteCommand.self, CoverageCommand.self], defaultSubcommand: RunCommand.self)
 }
 
 struct RunCommand: ParsableCommand {

@@ -236,6 +236,21 @@ package struct BridgeFramesReply: Reply, Hashable {
   package var refused: [RefusalCount]
   /// The latest one first. Equal ones of one map-server are one entry.
   package var latest: [Refusal]
+  /// Of all map-servers that have run on the host that answers, by rising command. Absent if there are none.
+  package var commands: [CommandCount]?
+
+  package struct CommandCount: Codable, Hashable, Sendable {
+    /// Four hexadecimal digits: `2b01`.
+    package var command: String
+    package var fromServers: UInt64
+    package var toServers: UInt64
+
+    package init(command: String, fromServers: UInt64, toServers: UInt64) {
+      self.command = command
+      self.fromServers = fromServers
+      self.toServers = toServers
+    }
+  }
 
   package struct Bridge: Codable, Hashable, Sendable {
     /// To the char-server, and those that were kept while it was away, or dropped because nobody could use the answer.
@@ -316,8 +331,9 @@ package struct BridgeFramesReply: Reply, Hashable {
 
   package init(
     at: Timestamp, view: BridgeView, rates: FrameRates?, bridge: Bridge?, links: Links, refused: [RefusalCount],
-    latest: [Refusal]
+    latest: [Refusal], commands: [CommandCount]? = nil
   ) {
+    self.commands = commands
     self.at = at
     self.view = view
     self.rates = rates

@@ -153,14 +153,27 @@ package struct BridgeReporter {
       links: BridgeFramesReply.Links(
         servers: links.count, fromServers: sum(\.fromMapServer), toServers: sum(\.toMapServer), held: sum(\.held),
         dropped: sum { $0.heldFull &+ $0.droppedAway }),
-      refused: refused, latest: (sight.multiplexer?.refusals.entries ?? []).reversed().map(refusal))
+      refused: refused, latest: (sight.multiplexer?.refusals.entries ?? []).reversed().map(refusal),
+      commands: commands)
+  }
+
+  private var commands: [BridgeFramesReply.CommandCount]? {
+    let (from, to) = (sight.frameCounts.fromMapServer, sight.frameCounts.toMapServer)
+    guard !from.isEmpty || !to.isEmpty else { return nil }
+    return Set(from.keys).union(to.keys).sorted().map {
+      BridgeFramesReply.CommandCount(command: digits(of: $0), fromServers: from[$0] ?? 0, toServers: to[$0] ?? 0)
+    }
+  }
+
+  private func digits(of command: UInt16) -> String {
+    let digits = String(command, radix: 16)
+    return String(repeating: "0", count: 4 - digits.count) + digits
   }
 
   private func refusal(_ entry: LastRefusals.Entry) -> BridgeFramesReply.Refusal {
-    let digits = String(entry.command, radix: 16)
-    return BridgeFramesReply.Refusal(
+    BridgeFramesReply.Refusal(
       at: Timestamp(nanoseconds: entry.at), host: hosts(entry.reign.host), shard: shards(entry.reign.shard).name,
-      epoch: entry.reign.epoch.rawValue, command: String(repeating: "0", count: 4 - digits.count) + digits,
+      epoch: entry.reign.epoch.rawValue, command: digits(of: entry.command),
       reason: RefusalReason(entry.refusal), detail: entry.refusal.denial?.rawValue, count: entry.count)
   }
 

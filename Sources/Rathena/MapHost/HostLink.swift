@@ -27,6 +27,7 @@ package struct HostLink {
   package static let heldLimit = 1 << 20
 
   package internal(set) var counters = HostLinkCounters()
+  var frameCounts: FrameCounts = FrameCounts()
   package internal(set) var state = State.notLoggedIn
   package internal(set) var reign: Reign
   /// Last sequence that was given.

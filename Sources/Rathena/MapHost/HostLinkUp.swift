@@ -28,6 +28,7 @@ extension HostLink {
 
   private mutating func receive(_ frame: Frame, into effects: inout HostLinkEffects) {
     counters.fromMapServer &+= 1
+    frameCounts.fromMapServer[frame.command, default: 0] &+= 1
     try? arrivals.note(frame)
     switch frame.command {
     case Command.keepalive:

@@ -53,6 +53,8 @@ package struct MapServerLinks {
   private var lastNumber: UInt32 = 0
   /// The outbox has more to send than fits into one turn.
   private var hasMoreSaves: Bool = false
+  /// Everything but what open links have received, which they count themselves.
+  private var counted: FrameCounts = FrameCounts()
 
   init(host: HostID) { self.host = host }
 
@@ -64,6 +66,9 @@ package struct MapServerLinks {
         counters: $0.link.counters, extensionState: $0.extensionLink.state ?? .absent)
     }
   }
+
+  /// Includes links that have ended.
+  package var frameCounts: FrameCounts { entries.values.reduce(into: counted) { $0.add($1.link.frameCounts) } }
 
   /// Nil unless this host owns the shard.
   package func mapState(of shard: ShardID, now: Now) -> MapStateSight? { states[shard]?.sight(now: now) }
@@ -155,6 +160,7 @@ package struct MapServerLinks {
     if let entry = entries[id], seats[shard] != nil {
       unlinked[shard] = (entry.process, entry.link.guildStorages, entry.link.placement)
     }
+    if let counts = entries[id]?.link.frameCounts { counted.add(counts) }
     if let link = entries.removeValue(forKey: id)?.link, let seat = seats[shard], seat.reign == link.reign {
       seats[shard]?.sequence = max(seat.sequence, link.sequence)
     }
@@ -394,6 +400,7 @@ package struct MapServerLinks {
         &effects)
     }
     for message in said.toMapServer {
+      counted.toMapServer[Command.of(effects.bytes(of: message)), default: 0] &+= 1
       if hasExtension {
         effects.write(ExtensionMessage.link(effects.bytes(of: message)), to: id)
       } else {

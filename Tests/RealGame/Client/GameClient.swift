@@ -113,6 +113,7 @@ final class GameClient {
   // MARK: Sending and waiting
 
   func send(_ packet: GamePacket) {
+    if isOnMapServer, isConnected { server.sentPackets?.note(packet, on: map) }
     connection?.send(packet)
     lastSent = LabClock.now
   }

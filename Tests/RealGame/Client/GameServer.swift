@@ -7,6 +7,8 @@ struct GameServer {
   let packets: FrameTable
   /// Ignore the char-server's address in the login-server's answer, as a client with a DNS name for both would.
   var staysOnHost: Bool = false
+  /// Records what clients send to map-servers.
+  var sentPackets: SentPackets?
 
   /// - Parameter host: an IPv4 address.
   init(host: String, port: UInt16, packets: FrameTable) {

@@ -14,6 +14,7 @@ final class Game {
   let meshed: Stage
   /// Players on the single map-server, which is never disturbed.
   let single: Stage
+  let coverage: CoverageRecorder
   private let plan: GamePlan
   private let report: Report
   private let cache: BuildCache
@@ -48,6 +49,7 @@ final class Game {
     }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)
+    coverage = try CoverageRecorder(mesh, sentPackets: meshed.sentPackets, clientDate: profile.clientDate, folder: folder)
   }
 
   /// The single map-server's side comes first.
@@ -99,6 +101,8 @@ final class Game {
   /// The test also fails for each error that the mesh's servers have printed since the last test, and the single server never.
   /// - Parameter tolerated: parts of lines that plain rAthena prints too when it gets the test's own disturbance.
   func record(_ name: String, problems: [String], tolerating tolerated: [String] = []) {
+    var problems = problems
+    do { try coverage.harvest() } catch { problems.append("coverage was not recorded: \(error)") }
     let errors = newErrors().filter { line in !tolerated.contains { line.text.contains($0) } }
     let places = errors.prefix(8).map {
       "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)"

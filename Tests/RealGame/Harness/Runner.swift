@@ -27,6 +27,7 @@ struct Runner {
   /// Returns whether everything passed.
   func run() throws -> Bool {
     var waiting = Suite.all.filter { $0.isSelected(by: options) }.map(\.name)
+    let coverage = CoverageReport(logs: logs, suites: waiting, tree: options.tree)
     var jobs: [Job] = []
     var hasPassed = true
     // A whole run always lets `setup` build, because that is a part of the quickstart.
@@ -43,10 +44,10 @@ struct Runner {
       for index in jobs.indices.reversed() {
         let hasEnded = !jobs[index].process.isRunning
         show(&jobs[index])
-        if hasEnded, !finish(jobs.remove(at: index)) { hasPassed = false }
+        if hasEnded, try !finish(jobs.remove(at: index)) { hasPassed = false }
       }
     }
-    return hasPassed
+    return try (options.only.isEmpty ? coverage.judge() : true) && hasPassed
   }
 
   private func start(_ suite: String, builds: Bool) throws -> Job {
@@ -76,11 +77,12 @@ struct Runner {
     }
   }
 
-  private func finish(_ job: Job) -> Bool {
+  private func finish(_ job: Job) throws -> Bool {
     let hasPassed = job.process.ending == .exited(0)
     if !hasPassed, !job.hasReportedFailure {
       Report.write("failed: \(job.suite): the suite has crashed; see \(job.process.logPath)")
     }
+    try Files.replace(CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
     let keeps = options.keep || !hasPassed
     if !keeps { Lab.removeScratch(job.folder) }
     Report.write(

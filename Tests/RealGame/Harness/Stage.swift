@@ -30,6 +30,7 @@ final class Stage {
   let rathena: Rathena
   /// `nil` on the single map-server.
   let mesh: Mesh?
+  let sentPackets: SentPackets = SentPackets()
   /// Counts the disturbances from 1.
   var round: Int = 0
   var disturbance: Disturbance = .move
@@ -48,7 +49,11 @@ final class Stage {
 
   // MARK: Players
 
-  var server: GameServer { GameServer(host: rathena.machine.address, port: Rathena.loginPort, packets: packets) }
+  var server: GameServer {
+    var server = GameServer(host: rathena.machine.address, port: Rathena.loginPort, packets: packets)
+    server.sentPackets = sentPackets
+    return server
+  }
 
   /// Creates an account with one character, and returns the user name. Both servers number their accounts alike.
   func newAccount(_ character: Character) throws -> String {

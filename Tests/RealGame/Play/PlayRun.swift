@@ -32,6 +32,7 @@ struct PlayRun {
     for (town, host) in zip(PlayChecks.Town.allCases, game.mesh.hosts.dropFirst())
     where game.mesh.serving(town.rawValue) !== host {
       try game.mesh.pin(town.rawValue, to: host)
+      try game.coverage.harvest()
     }
   }
 

@@ -1,0 +1,4 @@
+enum CoverageReasons {
+  static let frames: [String: String] = [:]
+  static let actions: [String: String] = [:]
+}
