@@ -54,7 +54,7 @@ struct Suite {
         try ShardRun(game).play(ShardRun.townScenes)
       },
       Suite("volunteers", .quick) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [PlayScript.content])
+        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [PlayScript.content, ActionScript.content])
       } play: { game in
         try PlayRun(game: game).play()
         // Last, because it leaves a host in quarantine.
@@ -64,7 +64,7 @@ struct Suite {
         }
       },
       Suite("own-hosts", .quick) { _ in
-        GamePlan(shards: ShardLayout.towns, contents: [PlayScript.content, DoorScene.content])
+        GamePlan(shards: ShardLayout.towns, contents: [PlayScript.content, ActionScript.content, DoorScene.content])
       } play: { game in
         try PlayRun(game: game).play()
         guard game.wants(DoorScene.name) else { return }

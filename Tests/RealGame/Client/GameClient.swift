@@ -64,6 +64,20 @@ final class GameClient {
   // MARK: Sessions
 
   func logIn() throws {
+    try authenticate()
+    try selectCharacter()
+  }
+
+  /// Logs in as far as the character list. The character's deletion must be due.
+  func deleteCharacter(birthdate: String) throws {
+    try authenticate()
+    _ = try listCharacters()
+    send(GamePacket(0x0829, .u32(character), .text(birthdate, size: 6)))
+    try receive(0x082a) { $0.u32(at: 6) == 1 }
+    disconnect()
+  }
+
+  private func authenticate() throws {
     (inbox, source) = ([], sourceAddress())
     try connect(to: server.login)
     send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
@@ -73,7 +87,6 @@ final class GameClient {
     let listed = UInt32(accepted.u32(at: 64)).byteSwapped
     characterServer = LinkAddress(
       ipv4: server.staysOnHost ? server.login.ipv4 : listed, port: UInt16(accepted.u16(at: 68)))
-    try selectCharacter()
   }
 
   /// Returns to the character list and enters the game again, without the login-server.
@@ -93,13 +106,17 @@ final class GameClient {
 
   func awaitDisconnect() throws { try loop.wait(for: "\(name) to be disconnected") { !isConnected } }
 
-  private func selectCharacter() throws {
+  private func listCharacters() throws -> GamePacket {
     inbox = []
     try connect(to: characterServer, unframed: 4)
     send(GamePacket(0x0065, .u32(account), .u32(tokens.first), .u32(tokens.second), .u16(0), .u8(sex)))
     try receive(0x08b9)
     send(GamePacket(0x09a1))
-    let list = try receive(0x0b72)
+    return try receive(0x0b72)
+  }
+
+  private func selectCharacter() throws {
+    let list = try listCharacters()
     character = list.u32(at: 4)
     name = String(decoding: list.bytes.dropFirst(112).prefix(24).prefix { $0 != 0 }, as: UTF8.self)
     try awaitMap { send(GamePacket(0x0066, .u8(list.u8(at: 142)))) }

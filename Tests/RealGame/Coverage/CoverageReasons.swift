@@ -1,4 +1,19 @@
+/// Why real play cannot produce a frame or a client action. Each reason was checked in the source of upstream rAthena.
 enum CoverageReasons {
-  static let frames: [String: String] = [:]
+  /// By command.
+  static let frames: [String: String] = [
+    "2b13": "the map-server sends it only in answer to 2b1e",
+    "2b19": "nothing calls `chrif_char_online`",
+    "2b1e": "the bridge passes it to no map-server, because their addresses are the mesh's own",
+    "2b2b": "needs a build with `VIP_ENABLE`",
+    "3010": unused, "3011": unused, "3028": unused, "3038": unused,
+    "3026": "nothing calls `intif_break_party`",
+    "304c": "for these clients, `clif_parse_Mail_return` returns before it sends the frame",
+    "3808": "nothing calls `mapif_acc_info_ack`",
+  ]
+
+  /// By handler. The scripted client can send the packets of all of upstream's handlers.
   static let actions: [String: String] = [:]
+
+  private static let unused: String = "rAthena has a length for it, but no sender"
 }

@@ -80,6 +80,8 @@ struct CoverageCommand: ParsableCommand {
   @Option(help: "The folder with their output.") var logs: String
 
   func run() throws {
-    guard try CoverageReport(logs: logs, suites: Suite.all.map(\.name), tree: tree).judge() else { throw ExitCode.failure }
+    guard try CoverageReport(logs: logs, suites: Suite.all.map(\.name), tree: tree).judge() else {
+      throw ExitCode.failure
+    }
   }
 }

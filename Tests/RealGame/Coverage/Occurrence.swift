@@ -10,7 +10,8 @@ struct Occurrence: Hashable {
 
   /// The requests that doors report to the bridge, and that a packet's id does not tell apart.
   static var requests: [Occurrence] {
-    ([ClientIntent.characterSelect] + TypedCommand.allCases.map { .command($0, argument: []) }).compactMap(Occurrence.init)
+    ([ClientIntent.characterSelect] + TypedCommand.allCases.map { .command($0, argument: []) }).compactMap(
+      Occurrence.init)
   }
 
   func line(onClass trustClass: Int) -> String { "class \(trustClass): \(text)" }

@@ -4,16 +4,18 @@ import MeshLab
 enum PacketHandlers {
   /// In the order in which the map-server includes them.
   private static let headers: [String] = ["packets_struct.hpp", "packets.hpp", "clif_packetdb.hpp", "clif_shuffle.hpp"]
+  private static let tableMacros: Set<String> = ["packet", "parseable_packet", "DEFINE_PACKET_HEADER"]
 
   /// The ids that lead to each handler. Its name lacks the prefix `clif_parse_`.
   static func read(from tree: String, clientDate: Int) throws -> [String: [Int]] {
     var (constants, handlers) = ([String: Int](), [Int: String]())
     for line in try preprocessed(tree, clientDate: clientDate) {
       let words = words(of: line)
-      if let index = words.firstIndex(where: { $0.hasPrefix("HEADER_") }), line.contains(UInt8(ascii: "=")) {
-        constants[words[index]] = words.last.flatMap(number)
+      guard words.count > 2, tableMacros.contains(words[0]) else { continue }
+      guard words[0] != "DEFINE_PACKET_HEADER" else {
+        constants["HEADER_" + words[1]] = number(words[2])
+        continue
       }
-      guard words.count > 2, words[0] == "packet" || words[0] == "parseable_packet" else { continue }
       let (id, handler) = (number(words[1]) ?? constants[words[1]], words.first { $0.hasPrefix("clif_parse_") })
       guard id != nil || handler == nil else { throw LabError("the packet id \(words[1]) of \(tree) has no value") }
       // A later entry replaces an earlier one.
@@ -30,14 +32,16 @@ enum PacketHandlers {
     let kept = headers.flatMap { lines(of: Files.bytes("\(tree)/src/map/\($0)")) }.filter { line in
       guard line.contains(UInt8(ascii: "#")) else { return true }
       let words = words(of: line)
-      return words.first != "include" && words != [] && !(words[0] == "define" && words[1].hasSuffix("packet"))
+      return words.first != "include" && !(words.count > 1 && words[0] == "define" && tableMacros.contains(words[1]))
     }
     try Files.replace(folder + "/table.cpp", with: Array(kept.joined(separator: [UInt8(ascii: "\n")])))
     let output = try Command.demand(
-      ["c++", "-E", "-P", "-DPACKETVER=\(clientDate)", "-include", "\(tree)/src/config/packets.hpp", folder + "/table.cpp"],
+      [
+        "c++", "-E", "-P", "-DPACKETVER=\(clientDate)", "-include", "\(tree)/src/config/packets.hpp",
+        folder + "/table.cpp",
+      ],
       folder: folder)
-    // Several statements can share a line.
-    return Array(output.utf8).split { $0 == UInt8(ascii: ";") || $0 == UInt8(ascii: "\n") }
+    return lines(of: Array(output.utf8))
   }
 
   private static func lines(of bytes: [UInt8]) -> [ArraySlice<UInt8>] { bytes.split(separator: UInt8(ascii: "\n")) }

@@ -7,7 +7,7 @@ final class PlayChecks {
     case prontera, geffen
 
     /// Free cells away from NPCs.
-    fileprivate var place: Stage.Place { self == .prontera ? .init(rawValue, 156, 150) : .init(rawValue, 119, 40) }
+    var place: Stage.Place { self == .prontera ? .init(rawValue, 156, 150) : .init(rawValue, 119, 40) }
   }
 
   enum Item {

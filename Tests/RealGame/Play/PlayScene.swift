@@ -5,6 +5,25 @@ enum PlayScene: String, CaseIterable {
   case bank, castle, pet, homunculus, mercenary, clan, friends, marriage, quests
   case bonusScript = "bonus-script"
   case whispers, sessions, gm, autotrade
+  case equipment, smithing, crafting, enchanting, boxes, inventory, cart, announcement
+  case auction, stores, roulette, attendance
+  case npcShops = "npc-shops"
+  case cashShops = "cash-shops"
+  case limitedSale = "limited-sale"
+  case points, skills, elemental, taming, travel, airship, fame
+  case superNovice = "super-novice"
+  case homunculusOrders = "homunculus-orders"
+  case dialogue, ignoring, questions, preferences
+  case chatRoom = "chat-room"
+  case agency, adoption, instance, battleground
+  case partyShare = "party-share"
+  case partyBooking = "party-booking"
+  case guildWindow = "guild-window"
+  case castleWindow = "castle-window"
+  case account, captcha
+  case staffMenu = "staff-menu"
+  case staffReach = "staff-reach"
+  case failedCaptcha = "failed-captcha"
 
   func play(on stage: PlayChecks) throws {
     let (economy, social, character) = (
@@ -31,6 +50,48 @@ enum PlayScene: String, CaseIterable {
     case .bonusScript: try character.bonusScript()
     case .sessions: try character.sessions()
     case .gm: try character.gameMaster()
+    case .equipment: try ItemScenes(stage: stage).equipment()
+    case .smithing: try ItemScenes(stage: stage).smithing()
+    case .crafting: try ItemScenes(stage: stage).crafting()
+    case .enchanting: try ItemScenes(stage: stage).enchanting()
+    case .boxes: try ItemScenes(stage: stage).boxes()
+    case .inventory: try ItemScenes(stage: stage).inventory()
+    case .cart: try ItemScenes(stage: stage).cart()
+    case .announcement: try ItemScenes(stage: stage).announcement()
+    case .auction: try MarketScenes(stage: stage).auction()
+    case .npcShops: try MarketScenes(stage: stage).npcShops()
+    case .cashShops: try MarketScenes(stage: stage).cashShops()
+    case .limitedSale: try MarketScenes(stage: stage).limitedSale()
+    case .stores: try MarketScenes(stage: stage).stores()
+    case .roulette: try MarketScenes(stage: stage).roulette()
+    case .attendance: try MarketScenes(stage: stage).attendance()
+    case .points: try SkillScenes(stage: stage).points()
+    case .skills: try SkillScenes(stage: stage).skills()
+    case .superNovice: try SkillScenes(stage: stage).superNovice()
+    case .elemental: try SkillScenes(stage: stage).elemental()
+    case .taming: try SkillScenes(stage: stage).taming()
+    case .homunculusOrders: try SkillScenes(stage: stage).homunculusOrders()
+    case .travel: try SkillScenes(stage: stage).travel()
+    case .airship: try SkillScenes(stage: stage).airship()
+    case .fame: try SkillScenes(stage: stage).fame()
+    case .dialogue: try WindowScenes(stage: stage).dialogue()
+    case .chatRoom: try WindowScenes(stage: stage).chatRoom()
+    case .ignoring: try WindowScenes(stage: stage).ignoring()
+    case .questions: try WindowScenes(stage: stage).questions()
+    case .preferences: try WindowScenes(stage: stage).preferences()
+    case .partyShare: try GroupScenes(stage: stage).partyShare()
+    case .partyBooking: try GroupScenes(stage: stage).partyBooking()
+    case .agency: try GroupScenes(stage: stage).agency()
+    case .guildWindow: try GroupScenes(stage: stage).guildWindow()
+    case .castleWindow: try GroupScenes(stage: stage).castleWindow()
+    case .adoption: try GroupScenes(stage: stage).adoption()
+    case .instance: try GroupScenes(stage: stage).instance()
+    case .battleground: try GroupScenes(stage: stage).battleground()
+    case .staffMenu: try StaffScenes(stage: stage).menu()
+    case .staffReach: try StaffScenes(stage: stage).reach()
+    case .account: try StaffScenes(stage: stage).account()
+    case .captcha: try StaffScenes(stage: stage).captcha()
+    case .failedCaptcha: try StaffScenes(stage: stage).failedCaptcha()
     }
   }
 }
