@@ -17,6 +17,7 @@ inline uint16 remote_map_index(const std::string& name) {
 struct MapRules {
   bool forbids_warp_to = false;
   bool forbids_saving = false;
+  bool is_airship_destination = false;
   std::vector<std::uint16_t> barred_jobs;
 
   bool admits(map_session_data& sd) const {
@@ -88,6 +89,7 @@ class RemoteMaps : public Module {
       if (local.cell == nullptr || local.instance_id != 0) continue;
       Writer rules;
       rules.flag(2, local.getMapFlag(MF_NOWARPTO) != 0).flag(3, local.getMapFlag(MF_NOSAVE) != 0);
+      rules.flag(5, local.getMapFlag(MF_PRIVATEAIRSHIP_DESTINATION) != 0);
       for (const uint16 job : restricted) {
         if (!pc_job_can_entermap(static_cast<e_job>(job), id, 0)) rules.message(4, Writer().number(1, job));
       }
@@ -99,7 +101,7 @@ class RemoteMaps : public Module {
   static std::map<std::string, MapRules> decode(std::string_view body) {
     std::map<std::string, MapRules> maps;
     for (const Reader& entry : Reader(body).messages(1, MAX_MAP_PER_SERVER)) {
-      MapRules& rules = maps[entry.text(1, MAP_NAME_LENGTH)] = {entry.flag(2), entry.flag(3), {}};
+      MapRules& rules = maps[entry.text(1, MAP_NAME_LENGTH)] = {entry.flag(2), entry.flag(3), entry.flag(5), {}};
       for (const Reader& job : entry.messages(4, CLASS_COUNT)) {
         rules.barred_jobs.push_back(job.number<std::uint16_t>(1));
         require(job_db.exists(rules.barred_jobs.back()), "a job is not in the job database");

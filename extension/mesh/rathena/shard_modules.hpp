@@ -13,6 +13,7 @@
 #include "party_roster.hpp"
 #include "player_lists.hpp"
 #include "presence.hpp"
+#include "private_airship.hpp"
 #include "recall_skills.hpp"
 #include "remote_maps.hpp"
 #include "sessions.hpp"
@@ -34,6 +35,7 @@ inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Pla
   modules.push_back(std::make_unique<Announcements>());
   modules.push_back(std::make_unique<Channels>());
   modules.push_back(std::make_unique<RecallSkills>());
+  modules.push_back(std::make_unique<PrivateAirship>());
   modules.push_back(std::make_unique<ShopSearch>());
   modules.push_back(std::make_unique<BattlegroundQueues>());
   modules.push_back(std::make_unique<PlayerLists>());
