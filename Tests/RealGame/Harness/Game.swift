@@ -49,7 +49,8 @@ final class Game {
     }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)
-    coverage = try CoverageRecorder(mesh, sentPackets: meshed.sentPackets, clientDate: profile.clientDate, folder: folder)
+    coverage = try CoverageRecorder(
+      mesh, sentPackets: meshed.sentPackets, clientDate: profile.clientDate, folder: folder)
   }
 
   /// The single map-server's side comes first.

@@ -82,7 +82,8 @@ struct Runner {
     if !hasPassed, !job.hasReportedFailure {
       Report.write("failed: \(job.suite): the suite has crashed; see \(job.process.logPath)")
     }
-    try Files.replace(CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
+    try Files.replace(
+      CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
     let keeps = options.keep || !hasPassed
     if !keeps { Lab.removeScratch(job.folder) }
     Report.write(
