@@ -88,6 +88,16 @@ struct Suite {
       } play: { game in
         try ShopSurvival(game).play()
       },
+      Suite("crawl", .quick) { _ in
+        CrawlRun.plan
+      } play: { game in
+        try CrawlRun(game).play()
+      },
+      Suite("random-play", .quick) { _ in
+        RandomPlayRun.plan
+      } play: { game in
+        try RandomPlayRun(game).play()
+      },
       Suite("network", .quick) { _ in
         NetworkScenes.plan
       } play: { game in

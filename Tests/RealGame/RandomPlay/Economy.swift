@@ -1,0 +1,153 @@
+import Control
+import MeshLab
+
+/// The players, goods and towns of random play.
+///
+/// Nothing in it creates or destroys value: mail is free, and items stay on the ground. Every count must therefore be exact.
+struct Economy {
+  /// Amounts by item, and zeny under the key `zeny`.
+  typealias Holdings = [Int: Int]
+
+  static let zeny: Int = 0
+  static let playerCount: Int = 50
+  /// With many kinds, a duplicate and a loss hardly ever cancel out.
+  static let kinds: Range<Int> = 39_000..<39_200
+  private static let amountOfEachKind: Int = 6
+  private static let guildSize: Int = 10
+  private static let (pushcart, vending, guildStorage): (Int, Int, Int) = (39, 41, 10_016)
+  private static let townNames: [String] = [
+    "prontera", "geffen", "payon", "morocc", "alberta", "aldebaran", "yuno", "comodo", "einbroch", "lighthalzen",
+    "rachel",
+    "hugel", "veins", "amatsu", "gonryun", "louyang", "ayothaya", "umbala", "xmas", "moscovia", "brasilis",
+  ]
+
+  static let content: SceneContent = SceneContent(
+    verbs: [
+      // WHERE N: the first kind from the Nth on that the inventory or the cart holds, and its amount.
+      "random_goods": """
+      for (.@i = 0; .@i < \(kinds.count); .@i++) {
+        .@item = \(kinds.lowerBound) + (atoi(getarg(1)) + .@i) % \(kinds.count);
+        if (getarg(0) == "cart") .@amount = cartcountitem(.@item); else .@amount = countitem(.@item);
+        if (.@amount > 0) return .@item + " " + .@amount;
+      }
+      """,
+      "random_cart": "if (!checkcart()) setcart 1;",
+      "random_storage": "openstorage;",
+      "random_guildstorage": "return guildopenstorage();",
+      // MAP: a cell with room for drops, and far enough from NPCs for a shop.
+      "random_clearing": """
+      for (.@x = 60; .@x < 300; .@x += 7)
+        for (.@y = 60; .@y < 300; .@y += 7) {
+          .@free = 0;
+          for (.@i = 0; .@i < 25; .@i++) .@free += checkcell(getarg(0), .@x - 2 + .@i % 5, .@y - 2 + .@i / 5, CELL_CHKPASS);
+          if (.@free < 25) continue;
+          if (getareaunits(BL_NPC, getarg(0), .@x - 12, .@y - 12, .@x + 12, .@y + 12) == 0) return .@x + " " + .@y;
+        }
+      """,
+    ], items: kinds.map(SceneContent.item),
+    files: [
+      "conf/import/battle_conf.txt":
+        "\nmail_zeny_fee: 0\nmail_attachment_price: 0\nmail_daily_count: 0\nflooritem_lifetime: 36000000\n"
+    ])
+
+  /// One in each shard that has a town.
+  let towns: [(shard: String, place: Stage.Place)]
+  let users: [String]
+  private let game: Game
+  /// Looks at the ground, and owns nothing.
+  private let auditors: [String]
+
+  init(_ game: Game) throws {
+    self.game = game
+    let scout = try game.single.newPlayer(.init(place: .prontera))
+    defer { game.single.dismiss(scout) }
+    let towns = try game.mesh.shards().compactMap { shard -> (shard: String, place: Stage.Place)? in
+      for town in Economy.townNames where shard.maps.contains(town) {
+        let cell = try scout.ask("random_clearing \(town)").split(separator: " ").compactMap { Int($0) }
+        if cell.count == 2 { return (shard.name, Stage.Place(town, cell[0], cell[1])) }
+      }
+      return nil
+    }
+    guard towns.count >= 2 else { throw LabError("only \(towns.count) shards have a town to play in") }
+    self.towns = towns
+    users = try (0..<Economy.playerCount).map { player in
+      let own = Economy.kinds.filter { $0 % Economy.playerCount == player }.map { ($0, Economy.amountOfEachKind) }
+      return try game.meshed.newAccount(
+        .init(
+          place: towns[player / 2 % towns.count].place, skills: [Economy.pushcart, Economy.vending],
+          items: Dictionary(uniqueKeysWithValues: own), statements: { Economy.membership(of: player, id: $0) }))
+    }
+    auditors = try towns.map { town in
+      try game.meshed.newAccount(
+        .init(place: town.place, statements: { "UPDATE `char` SET zeny = 0 WHERE char_id = \($0)" }))
+    }
+  }
+
+  /// Every member may use the guild's storage.
+  private static func membership(of player: Int, id: Int) -> String {
+    let (guild, isMaster) = (1 + player / guildSize, player % guildSize == 0)
+    let founding = """
+      INSERT INTO guild (guild_id, name, char_id, master, guild_lv, max_member)
+      SELECT \(guild), 'Guild\(guild)', char_id, name, 10, 16 FROM `char` WHERE char_id = \(id);
+      INSERT INTO guild_position (guild_id, position, name, mode) VALUES (\(guild), 0, 'Master', 0x111), (\(guild), 1, 'Member', 0x100);
+      INSERT INTO guild_skill (guild_id, id, lv) VALUES (\(guild), \(guildStorage), 1);
+      """
+    return (isMaster ? founding : "") + """
+      INSERT INTO guild_member (guild_id, char_id, position) VALUES (\(guild), \(id), \(isMaster ? 0 : 1));
+      UPDATE `char` SET guild_id = \(guild) WHERE char_id = \(id);
+      """
+  }
+
+  /// The characters' names, in the order of `users`.
+  func names() throws -> [String] {
+    try game.mesh.rathena.query("SELECT name FROM `char` ORDER BY char_id LIMIT \(Economy.playerCount)").map(
+      String.init)
+  }
+
+  // MARK: Counting
+
+  /// Everything that exists, by where it is.
+  struct Count: Equatable {
+    var places: [String: Holdings] = [:]
+
+    var total: Holdings { places.values.reduce([:]) { $0.merging($1, uniquingKeysWith: +) } }
+
+    func whereabouts(of key: Int) -> String {
+      places.compactMap { place, holdings in holdings[key].map { "\(place) \($0)" } }.sorted().joined(separator: ", ")
+    }
+  }
+
+  /// The players must have left.
+  func count() throws -> Count {
+    var online: [Substring] = []
+    try game.loop.wait(for: "the logout of \(online)", upTo: 180, every: 0.3) {
+      online = try game.mesh.rathena.query("SELECT name FROM `char` WHERE online")
+      return online.isEmpty
+    }
+    var count = Count()
+    let statements =
+      ["inventory", "cart_inventory", "storage", "guild_storage", "mail_attachments"].map {
+        "SELECT '\($0)', nameid, SUM(amount) FROM \($0) WHERE nameid NOT IN (0, \(SceneContent.charm)) GROUP BY nameid"
+      } + [
+        "SELECT 'characters', 0, SUM(zeny) FROM `char`", "SELECT 'mail', 0, COALESCE(SUM(zeny), 0) FROM mail",
+        "SELECT 'bank', 0, COALESCE(SUM(value), 0) FROM acc_reg_num WHERE `key` = '#BANKVAULT'",
+      ]
+    for row in try game.mesh.rathena.query(statements.joined(separator: ";")) {
+      let fields = row.split(separator: "\t")
+      guard fields.count == 3, let key = Int(fields[1]), let amount = Int(fields[2]) else {
+        throw LabError("unexpected row: \(row)")
+      }
+      count.places[String(fields[0]), default: [:]][key] = amount
+    }
+    for user in auditors {
+      let auditor = game.loop.addClient(user: user, server: game.meshed.server)
+      defer { game.loop.remove(auditor) }
+      try game.loop.wait(for: "the login of \(user)", upTo: 120, every: 1) { (try? auditor.logIn()) != nil }
+      try auditor.catchUp()
+      for item in auditor.view.groundItems.values {
+        count.places["the ground of \(auditor.map)", default: [:]][item.item, default: 0] += item.amount
+      }
+    }
+    return count
+  }
+}

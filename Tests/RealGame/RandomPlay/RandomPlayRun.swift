@@ -1,0 +1,129 @@
+import Glibc
+import MeshLab
+import Wire
+
+/// Fifty players move items and zeny about while faults strike. After each round, they log out and everything is counted.
+final class RandomPlayRun {
+  private typealias Strike = (fault: Saboteur.Fault, time: Double)
+
+  static var plan: GamePlan { GamePlan(contents: [Economy.content, Saboteur.content]) }
+
+  /// Seconds for which a wrong count is repeated, because the last saves may be under way.
+  private static let savingTime: Double = 20
+  /// Seconds around a crash in which a mail counts as under way.
+  private static let mailWindow: Double = 1
+  /// What plain rAthena and MariaDB print too after such a fault.
+  private static let symptoms: [Saboteur.Fault: [String]] = [.homePower: ["is marked as crashed"]]
+
+  private let game: Game
+  private let economy: Economy
+  private let saboteur: Saboteur
+  private var chance: Chance
+  private var expected: Economy.Holdings
+  private var actions: [Couple.Action: Int] = [:]
+  private var failures: [Couple.Action: String] = [:]
+
+  init(_ game: Game) throws {
+    (self.game, economy, chance) = (game, try Economy(game), Chance(seed: game.options.seed))
+    saboteur = Saboteur(game, shards: economy.towns.map(\.shard), seed: chance.next())
+    expected = try economy.count().total
+  }
+
+  func play() throws {
+    let end = LabClock.now + (try RandomPlayRun.fullLength())
+    for fault in Saboteur.Fault.allCases.shuffled(using: &chance) where game.wants(fault.rawValue) {
+      try playRound(fault.rawValue, faults: [fault])
+    }
+    if game.options.isFull, game.wants("resources") { try playOn(until: end) }
+    Report.write(
+      "figure: " + Couple.Action.allCases.map { "\($0.rawValue) \(actions[$0] ?? 0)" }.joined(separator: ", "))
+    let missing = Couple.Action.allCases.filter { actions[$0] == nil }
+    game.record(
+      "actions", problems: missing.map { "no \($0.rawValue) has succeeded: \(failures[$0] ?? "no chance for it")" })
+  }
+
+  /// In seconds.
+  private static func fullLength() throws -> Double {
+    guard let text = getenv("MESH_RANDOM_PLAY_SECONDS").map({ String(cString: $0) }) else { return 3_600 }
+    guard let seconds = Int(text), seconds > 0 else {
+      throw LabError("MESH_RANDOM_PLAY_SECONDS is not a number of seconds: \(text)")
+    }
+    return Double(seconds)
+  }
+
+  private func playOn(until end: Double) throws {
+    var resources: ResourceLog
+    do {
+      resources = ResourceLog(game.mesh, spared: try saboteur.spare())
+    } catch let error as Inapplicable {
+      return game.skip("resources", because: error.reason)
+    }
+    while LabClock.now < end || resources.count < ResourceLog.leastSamples {
+      let faults = (0...chance.below(3)).map { _ in Saboteur.Fault.allCases[chance.below(Saboteur.Fault.allCases.count)]
+      }
+      try playRound("round-\(resources.count + 1)", faults: faults)
+      try resources.sample()
+    }
+    game.record("resources", problems: resources.growth())
+  }
+
+  private func playRound(_ name: String, faults: [Saboteur.Fault]) throws {
+    let crowd = try Crowd(economy, server: game.meshed.server, chance: &chance)
+    var (strikes, problems) = ([Strike](), [String]())
+    do {
+      try crowd.awaitActions(3, on: game.loop)
+      for fault in faults {
+        Report.note("\(name): \(fault.rawValue)")
+        strikes.append((fault, try saboteur.cause(fault)))
+        Report.note("\(name): the mesh has settled")
+        try crowd.awaitActions(3, on: game.loop)
+      }
+    } catch {
+      problems.append("\(error)")
+    }
+    let summary = try crowd.dismiss()
+    actions.merge(summary.actions, uniquingKeysWith: +)
+    failures.merge(summary.failures) { _, newer in newer }
+    Report.note("\(name): \(summary.actions.values.reduce(0, +)) actions have succeeded")
+    for (action, failure) in summary.failures where !problems.isEmpty || summary.actions[action] == nil {
+      Report.note("\(action.rawValue) has failed: \(failure)")
+    }
+    problems += try audit(atRisk: RandomPlayRun.mailAtRisk(summary.deliveries, strikes))
+    game.record(
+      name,
+      problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" },
+      tolerating: faults.flatMap { RandomPlayRun.symptoms[$0] ?? [] })
+  }
+
+  /// The stated exceptions: a crash may lose an attachment that is being collected, and home's crash a mail that is being sent.
+  private static func mailAtRisk(_ deliveries: [Couple.Delivery], _ strikes: [Strike]) -> Economy.Holdings {
+    deliveries.filter { delivery in
+      strikes.contains { fault, time in
+        (delivery.action == .collectMail ? fault.isCrash : fault == .homePower)
+          && delivery.time.overlaps(time - mailWindow...time + mailWindow)
+      }
+    }.reduce([:]) { $0.merging($1.content, uniquingKeysWith: +) }
+  }
+
+  /// The next round starts from what this one has left, so that each fault is blamed only for its own damage.
+  private func audit(atRisk: Economy.Holdings) throws -> [String] {
+    var count = try economy.count()
+    let end = LabClock.now + RandomPlayRun.savingTime
+    while count.total != expected, LabClock.now < end {
+      try game.loop.run(for: 2)
+      count = try economy.count()
+    }
+    let total = count.total
+    defer { expected = total }
+    return Set(total.keys).union(expected.keys).sorted().compactMap { key in
+      let change = (total[key] ?? 0) - (expected[key] ?? 0)
+      guard change != 0 else { return nil }
+      let what = "\(abs(change)) " + (key == Economy.zeny ? "zeny" : "of item \(key)")
+      guard change > 0 || -change > atRisk[key] ?? 0 else {
+        Report.write("figure: \(what) lost in mail that was under way at a crash")
+        return nil
+      }
+      return "\(what) \(change > 0 ? "DUPLICATED" : "lost") (now: \(count.whereabouts(of: key)))"
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import Glibc
+import MeshLab
+
+/// Samples the memory, disk use and descriptors of nodes and map-servers, and finds those that keep growing.
+struct ResourceLog {
+  private enum Resource: String {
+    case memory = "MB of memory"
+    case disk = "MB of disk"
+    case descriptors
+
+    /// Growth that means nothing: caches, a log that is not rotated yet, and a connection that is just closing.
+    var slack: Double { self == .descriptors ? 4 : 8 }
+  }
+
+  private struct Series: Hashable {
+    let subject: String
+    let resource: Resource
+  }
+
+  /// One for each third.
+  static let leastSamples: Int = 3
+  private static let tolerance: Double = 1.05
+
+  private let mesh: Mesh
+  private let spared: (host: Host, shard: String)
+  private var samples: [Series: [Double]] = [:]
+  private(set) var count: Int = 0
+
+  init(_ mesh: Mesh, spared: (host: Host, shard: String)) { (self.mesh, self.spared) = (mesh, spared) }
+
+  /// Call it while the mesh is settled and has no players, so that samples are comparable.
+  mutating func sample() throws {
+    count += 1
+    for host in mesh.hosts {
+      guard let node = host.node else { throw LabError("\(host.name) has no node") }
+      add("the node of \(host.name)" + (host === spared.host ? " (never restarted)" : ""), [node])
+      // `du` also fails for a file that is removed while it counts.
+      let output = try Command.run(["du", "-sk", host.nodeFolder], folder: host.machine.folder).output
+      guard let kilobytes = Double(output.prefix { $0.isNumber }) else { throw LabError("`du` says: \(output)") }
+      samples[Series(subject: "the folder of \(host.name)", resource: .disk), default: []].append(kilobytes / 1_024)
+    }
+    add("the largest map-server", mesh.hosts.flatMap { $0.machine.processes(named: "map-server") })
+    add("the map-server of \(spared.shard) (never killed)", [try mesh.mapServer(of: spared.shard)])
+  }
+
+  private mutating func add(_ subject: String, _ processes: [pid_t]) {
+    let pages = processes.compactMap {
+      Files.text("/proc/\($0)/statm").split(separator: " ").dropFirst().first.flatMap { Int($0) }
+    }
+    let descriptors = processes.map { Files.names(in: "/proc/\($0)/fd").count }
+    samples[Series(subject: subject, resource: .memory), default: []].append(
+      Double((pages.max() ?? 0) * Int(getpagesize())) / 0x1p20)
+    samples[Series(subject: subject, resource: .descriptors), default: []].append(Double(descriptors.max() ?? 0))
+  }
+
+  /// Prints the medians of the middle and the last third, and returns those that have not levelled off.
+  func growth() -> [String] {
+    samples.sorted { ($0.key.subject, $0.key.resource.rawValue) < ($1.key.subject, $1.key.resource.rawValue) }
+      .compactMap {
+        series, values in
+        func median(ofThird third: Int) -> Double {
+          let part = values[values.count * third / 3..<values.count * (third + 1) / 3].sorted()
+          return part[part.count / 2]
+        }
+        let (middle, last) = (median(ofThird: 1), median(ofThird: 2))
+        let line =
+          "\(series.subject): \(Int(middle)) \(series.resource.rawValue) in the middle third, \(Int(last)) in the last"
+        Report.write("figure: " + line)
+        Report.note("samples: \(values.map { Int($0) })")
+        return last > middle * ResourceLog.tolerance + series.resource.slack ? line : nil
+      }
+  }
+}
