@@ -1,7 +1,7 @@
 import MeshLab
 import Wire
 
-/// A visit to one NPC by a player who has just entered the game beside it.
+/// A visit to one NPC by a player who has just entered the game.
 struct Conversation {
   enum Outcome {
     /// It spoke, opened a window or warped the player.
@@ -45,10 +45,15 @@ struct Conversation {
     (self.client, self.loop, self.chance, self.isPatient) = (client, loop, chance, isPatient)
   }
 
-  mutating func visit(_ target: CrawlTarget) throws {
-    // rAthena ends each login with a warp to where the player already is.
+  mutating func visit(_ target: CrawlTarget, byWarp: Bool) throws {
+    guard let cell = target.approach else { preconditionFailure("nobody visits an NPC that is out of reach") }
+    if byWarp {
+      client.discardInbox()
+      try client.awaitMap { client.say("@visit \(target.map) \(cell.x) \(cell.y)") }
+    }
+    // That warp is not the NPC's, nor is the one with which rAthena ends each login.
     _ = client.takeAll {
-      $0.id == 0x0091 && CrawlTarget.Cell(x: $0.u16(at: 18), y: $0.u16(at: 20)) == target.approach ? $0 : nil
+      [0x0091, 0x0ac7].contains($0.id) && $0.u16(at: 18) == cell.x && $0.u16(at: 20) == cell.y ? $0 : nil
     }
     try follow()
     // Packets hold 23 bytes of a name.

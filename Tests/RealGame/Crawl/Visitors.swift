@@ -96,7 +96,7 @@ final class Visitors {
     var aspects: [String: String] = [:]
     do {
       try client.logIn()
-      try conversation.visit(visit.target)
+      try conversation.visit(visit.target, byWarp: visit.target.isReachedByWarp(seed: seed))
     } catch {
       // The details in brackets differ each time.
       aspects["failure"] = String("\(error)".prefix { $0 != "(" })
@@ -117,9 +117,11 @@ final class Visitors {
       )
       let (sex, career) = (chance.happens(0.5) ? "M" : "F", chance.happens(0.75) ? "7,99,50" : "0,12,10")
       let cell = target.approach ?? target.cell
+      let start: Stage.Place =
+        target.isReachedByWarp(seed: game.options.seed) ? .prontera : .init(target.map, cell.x, cell.y)
       logins.append("(\(account),'\(name)','\(Rathena.password)','\(sex)')")
       characters.append(
-        "(\(id),\(account),'\(name)','\(sex)',\(career),\(Stage.startingZeny),99,99,500,500,'\(target.map)',\(cell.x),\(cell.y),"
+        "(\(id),\(account),'\(name)','\(sex)',\(career),\(Stage.startingZeny),99,99,500,500,'\(start.map)',\(start.x),\(start.y),"
           + "'prontera',156,191)")
       charms.append("(\(id),\(SceneContent.charm),1,1,1)")
       skills.append("(\(id),1,9)")

@@ -11,7 +11,7 @@ struct GameTree {
     case built(BuildCache)
   }
 
-  private static let scriptPath: String = "npc/added.txt"
+  static let scriptPath: String = "npc/added.txt"
 
   let root: String
 
