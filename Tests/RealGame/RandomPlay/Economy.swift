@@ -31,6 +31,13 @@ struct Economy {
         if (.@amount > 0) return .@item + " " + .@amount;
       }
       """,
+      // One line for each kind that lies anywhere on the player's map.
+      "random_ground": """
+      for (.@item = \(kinds.lowerBound); .@item < \(kinds.upperBound); .@item++) {
+        .@amount = getareadropitem(strcharinfo(3), 0, 0, 511, 511, .@item);
+        if (.@amount > 0) dispbottom "ground=" + .@item + " " + .@amount;
+      }
+      """,
       "random_cart": "if (!checkcart()) setcart 1;",
       "random_storage": "openstorage;",
       "random_guildstorage": "return guildopenstorage();",
@@ -143,9 +150,11 @@ struct Economy {
       let auditor = game.loop.addClient(user: user, server: game.meshed.server)
       defer { game.loop.remove(auditor) }
       try game.loop.wait(for: "the login of \(user)", upTo: 120, every: 1) { (try? auditor.logIn()) != nil }
-      try auditor.catchUp()
-      for item in auditor.view.groundItems.values {
-        count.places["the ground of \(auditor.map)", default: [:]][item.item, default: 0] += item.amount
+      try auditor.ask("random_ground")
+      for line in auditor.takeAll({ $0.id == 0x02c1 ? $0.text(after: "ground=") : nil }) {
+        let numbers = line.split(separator: " ").compactMap { Int($0) }
+        guard numbers.count == 2 else { throw LabError("unexpected item on the ground: \(line)") }
+        count.places["the ground of \(auditor.map)", default: [:]][numbers[0]] = numbers[1]
       }
     }
     return count
