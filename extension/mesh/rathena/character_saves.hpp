@@ -1,6 +1,8 @@
 // Saves a character as soon as something valuable changes. It replaces rAthena's autosave.
 #pragma once
 
+#include <cstring>
+
 #include "../fingerprint.hpp"
 #include "../item_news.hpp"
 #include "../roster.hpp"
@@ -19,6 +21,7 @@ class CharacterSaves : public Module {
     // Later modules replace the socket's functions while this frame is handled.
     const map_session_data* entering = frame.command() == command::entry_accepted ? find_player(frame.u32(4)) : nullptr;
     if (entering != nullptr) watch_client(entering->fd);
+    keeps_cart_ = frame.command() == command::items && keep_newer_cart(frame);
     if (!is_receipt(frame)) return;
     if (const map_session_data* sd = map_id2sd(account_of_receipt(frame))) {
       unsaved_ = {sd->storage.dirty, sd->premiumStorage.dirty, sd->save_quest};
@@ -31,7 +34,7 @@ class CharacterSaves : public Module {
       if (sd == nullptr || sd->state.active) return;
       saved_.put(frame.u32(4), {summary(*sd), details(*sd)});
     } else if (frame.command() == command::items) {
-      note_items(frame, 10, false);
+      if (!keeps_cart_) note_items(frame, 10, false);
     } else if (frame.command() == command::attachment) {
       // The bridge mails an attachment again unless a save follows, so save even if the player drops it at once.
       const map_session_data* sd = map_charid2sd(frame.u32(4));
@@ -111,6 +114,7 @@ class CharacterSaves : public Module {
     std::uint64_t cart = 0;
     std::uint64_t guild_storage = 0;
     int saved_containers = 0;
+    bool has_cart = false;
     bool has_saved_storage = false;
     bool has_bonus_scripts = false;
   };
@@ -259,12 +263,39 @@ class CharacterSaves : public Module {
       if (is_save) saved.saved_containers |= CSAVE_INVENTORY;
     } else if (table == TABLE_CART) {
       saved.cart = contents(items, MAX_CART);
+      saved.has_cart |= !is_save;
       if (is_save) saved.saved_containers |= CSAVE_CART;
     } else if (table == TABLE_STORAGE && is_save) {
       const bool is_premium = frame.u8(start + offsetof(s_storage, stor_id)) != 0;
       (is_premium ? sd->premiumStorage : sd->storage).dirty = false;
       saved.has_saved_storage |= !is_premium;
     }
+  }
+
+  /// While a player prepares a shop, rAthena answers each receipt of a cart save by loading the cart again. This module's
+  /// saves add such loads, and one that arrived after a sale would bring the sold items back. An outdated load therefore
+  /// gets the present cart as its content. Returns whether this frame was one.
+  bool keep_newer_cart(Frame& frame) {
+    const std::size_t start = 10 + container_frame_shift;
+    if (frame.size() != start + sizeof(s_storage) || frame.u8(4 + container_frame_shift) != TABLE_CART) return false;
+    const std::uint32_t account = frame.u32(5 + container_frame_shift);
+    const map_session_data* sd = map_id2sd(account);
+    const Saved* saved = saved_.find(account);
+    if (sd == nullptr || saved == nullptr || !saved->has_cart) return false;
+    const auto* loaded = reinterpret_cast<const item*>(frame.data() + start + offsetof(s_storage, u));
+    if (sd->state.prevend && goods(loaded) == goods(sd->cart.u.items_cart)) return false;
+    std::memcpy(frame.data() + start, &sd->cart, sizeof(s_storage));
+    return true;
+  }
+
+  /// Unlike `contents`, it ignores slots and row ids, which a load changes.
+  static std::uint64_t goods(const item* cart) {
+    std::uint64_t sum = 0;
+    for (int slot = 0; slot < MAX_CART; ++slot) {
+      const item& held = cart[slot];
+      if (held.nameid != 0) sum += Fingerprint().add(held.nameid).add(held.amount).add(held.unique_id).value();
+    }
+    return sum;
   }
 
   void note_guild_storage(std::uint32_t account, int32 guild) {
@@ -293,6 +324,7 @@ class CharacterSaves : public Module {
   std::tuple<bool, bool, bool> unsaved_;
   std::uint32_t turn_ = 0;
   bool omits_bonus_scripts_ = false;
+  bool keeps_cart_ = false;
 };
 
 }  // namespace mesh
