@@ -77,6 +77,16 @@ final class GameClient {
     disconnect()
   }
 
+  /// Logs in, and then shows the map-server the previous login's token. Returns once the connection has closed.
+  func enterWithStaleToken() throws {
+    let stale = tokens.first
+    try authenticate()
+    let list = try listCharacters()
+    tokens.first = stale
+    send(GamePacket(0x0066, .u8(list.u8(at: 142))))
+    try loop.wait(for: "the refusal of \(name)") { isOnMapServer && !isConnected }
+  }
+
   private func authenticate() throws {
     (inbox, source) = ([], sourceAddress())
     try connect(to: server.login)

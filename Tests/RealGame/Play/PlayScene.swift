@@ -23,6 +23,7 @@ enum PlayScene: String, CaseIterable {
   case account, captcha
   case staffMenu = "staff-menu"
   case staffReach = "staff-reach"
+  case staleEntry = "stale-entry"
   case failedCaptcha = "failed-captcha"
 
   func play(on stage: PlayChecks) throws {
@@ -90,6 +91,7 @@ enum PlayScene: String, CaseIterable {
     case .staffMenu: try StaffScenes(stage: stage).menu()
     case .staffReach: try StaffScenes(stage: stage).reach()
     case .account: try StaffScenes(stage: stage).account()
+    case .staleEntry: try StaffScenes(stage: stage).staleEntry()
     case .captcha: try StaffScenes(stage: stage).captcha()
     case .failedCaptcha: try StaffScenes(stage: stage).failedCaptcha()
     }

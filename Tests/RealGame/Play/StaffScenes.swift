@@ -1,3 +1,5 @@
+import MeshLab
+
 /// What GMs do with the client's own menus and slash commands, and what players ask of an account.
 struct StaffScenes {
   private static let solution: GamePacket.Field = .text("horse", size: 16)
@@ -66,6 +68,15 @@ struct StaffScenes {
     // The login-server refuses the attempt, and ends the first session.
     try? twin.logIn()
     try player.awaitDisconnect()
+  }
+
+  func staleEntry() throws {
+    let player = try stage.newActor()
+    // The char-server keeps the character online until its permission to enter has expired.
+    defer { stage.stage.dismiss(player) }
+    try stage.logOut(player)
+    try player.enterWithStaleToken()
+    guard player.loads == 1 else { throw LabError("\(player.name) has entered with the token of an earlier login") }
   }
 
   func captcha() throws {
