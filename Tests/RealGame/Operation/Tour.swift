@@ -5,7 +5,7 @@ import Wire
 import WorldData
 
 /// One player visits the world's maps on both servers, creates every instance, and is moved on each kind of map flag.
-/// The quick tier takes a sample of the maps and of the flags.
+/// The quick tier takes a sample of the maps and of the flags, and creates each instance on only one shard.
 struct Tour {
   private struct Stop {
     let map: String
@@ -76,9 +76,11 @@ struct Tour {
     game.test("tour.maps") { try demandSame(stops.compactMap(visit)) }
     game.test("tour.instances") {
       var differences: [String] = []
-      for shard in Set(stops.map(\.shard)).sorted() {
+      let shards = Set(stops.map(\.shard)).sorted()
+      for (number, shard) in shards.enumerated() {
         guard try stay(where: { $0.shard == shard }) != nil else { continue }
-        differences += try instances.compactMap { name in
+        let own = instances.enumerated().filter { game.options.isFull || $0.offset % shards.count == number }
+        differences += try own.map(\.element).compactMap { name in
           try difference("\(name) on \(shard)") { try $0.ask("tour_create \(name)") }
         }
       }
