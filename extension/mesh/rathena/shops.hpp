@@ -33,7 +33,7 @@ class Shops : public Module {
 
   void after_frame(const Frame& frame) override {
     if (frame.command() == command::entry_accepted) {
-      if (to_enter_.erase(frame.u32(25)) > 0) claim_deadline_ = gettick() + longest_absence;
+      if (to_enter_.erase(frame.u32(25 + entry_frame_shift)) > 0) claim_deadline_ = gettick() + longest_absence;
       const map_session_data* sd = find_player(frame.u32(4));
       if (sd == nullptr || sd->state.active) return;
       // A new login ends the account's shop, as on one map-server.
