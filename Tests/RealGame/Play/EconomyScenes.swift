@@ -75,12 +75,8 @@ struct EconomyScenes {
     try master.store(12, of: potion)
     try master.closeStorage()
     try stage.expect(stored, is: 12)
-    // The storage stays locked to the first shard until its next round of autosaves.
-    try stage.loop.wait(for: "the storage to open on the other shard", every: 1) {
-      try stage.npc(member, "guildstorage")
-      try stage.loop.run(for: 1)
-      return member.hasReceived(0x00f2)
-    }
+    try stage.npc(member, "guildstorage")
+    try member.receive(0x00f2)
     try member.withdraw(5, of: potion)
     try member.closeStorage()
     try stage.expect(stored, is: 7)

@@ -34,6 +34,6 @@ enum PlayScript {
       "play_gift":
         #"setarray .@items[0], 501; setarray .@amounts[0], 2; mail atoi(getarg(0)), "Event", "Gift", "A gift", 700, .@items, .@amounts;"#,
     ],
-    // The char-server then writes guilds at once.
-    files: ["conf/import/char_conf.txt": "\nautosave_time: 1\n"])
+    // Guilds and a single map-server's characters then reach the database soon. The mesh has its own interval.
+    files: ["conf/import/char_conf.txt": "\nautosave_time: 1\n", "conf/import/map_conf.txt": "\nautosave_time: 2\n"])
 }
