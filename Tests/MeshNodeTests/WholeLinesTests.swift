@@ -1,6 +1,5 @@
+import MeshNode
 import Testing
-
-@testable import MeshNode
 
 @Suite("Whole lines of a map-server's output")
 struct WholeLinesTests {

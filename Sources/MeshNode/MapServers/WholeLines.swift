@@ -1,12 +1,14 @@
 /// Holds back the incomplete last line of a stream, so that two streams can share a file without mixing their lines.
-struct WholeLines {
+package struct WholeLines {
   /// A longer line is passed on in parts.
-  static let limit: Int = 4 << 10
+  package static let limit: Int = 4 << 10
 
   private var incomplete: [UInt8] = []
 
+  package init() {}
+
   /// Returns everything up to the last line end. rAthena ends progress messages with a carriage return.
-  mutating func add(_ bytes: UnsafeRawBufferPointer) -> [UInt8] {
+  package mutating func add(_ bytes: UnsafeRawBufferPointer) -> [UInt8] {
     let end = bytes.lastIndex { $0 == 0x0a || $0 == 0x0d }.map { $0 + 1 } ?? 0
     var lines: [UInt8] = []
     if end > 0 { (lines, incomplete) = (incomplete + bytes[..<end], []) }
@@ -15,7 +17,7 @@ struct WholeLines {
   }
 
   /// Returns the incomplete line with a line end.
-  mutating func finish() -> [UInt8] {
+  package mutating func finish() -> [UInt8] {
     defer { incomplete = [] }
     return incomplete.isEmpty ? [] : incomplete + [0x0a]
   }
