@@ -89,7 +89,8 @@ struct ReEntryTests {
     #expect(verdicts(rig) == [.refused] && rig.upstream.isEmpty)
   }
 
-  @Test("a player who returns from the character list waits for the final save, but not for ever", arguments: [true, false])
+  @Test(
+    "a player who returns from the character list waits for the final save, but not for ever", arguments: [true, false])
   func quickerThanTheSave(isSaved: Bool) {
     var rig = stage()
     rig.handle(.door(door, .closed))

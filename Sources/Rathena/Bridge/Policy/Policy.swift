@@ -309,7 +309,8 @@ struct Policy {
     }
     // A door that reports nothing would not report a shop either. After a re-entry, the extension reopens a shop unasked.
     record.hasShop =
-      record.hasShop || !(sessions.doors.holder(of: player).map { reportsIntents($0, of: DoorEvidence.Login(player)) } ?? true)
+      record.hasShop
+      || !(sessions.doors.holder(of: player).map { reportsIntents($0, of: DoorEvidence.Login(player)) } ?? true)
     record.isGM = !settings.playerGroups.contains(accepted.group)
     let exposure = exposure(of: player, current: sessions.logins[accepted.player.account])
     record.exposure = record.isGM ? max(exposure, isVolunteer(stream.reign.host) ? .known : .secret) : .secret
