@@ -1,6 +1,5 @@
 import Glibc
 import MeshLab
-import Synchronization
 
 /// Runs programs to their end. Any thread may use it.
 enum Command {
@@ -10,8 +9,6 @@ enum Command {
     let errors: String
   }
 
-  private static let count: Atomic<Int> = Atomic(0)
-
   /// - Parameters:
   ///   - folder: holds the output while the program runs.
   ///   - pause: called while the program runs.
@@ -19,7 +16,8 @@ enum Command {
     _ words: [String], folder: String, within seconds: Double = 300,
     pause: () throws -> Void = { LabClock.pause(0.003) }
   ) throws -> Output {
-    let path = "\(folder)/command-\(count.add(1, ordering: .relaxed).newValue)"
+    // Suites share a folder, and have the same process ids.
+    let path = "\(folder)/command-\(UInt64.random(in: 0 ... .max))"
     defer { for suffix in [".out", ".err"] { unlink(path + suffix) } }
     let process = try LabProcess(
       name: words[0], executable: "/usr/bin/env", arguments: words, logPath: path + ".out", errorPath: path + ".err")
