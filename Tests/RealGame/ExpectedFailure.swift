@@ -18,10 +18,10 @@ struct ExpectedFailure {
       test: "*/split-duplicates", symptoms: [lostDuplicate],
       cause: "a shard file that separates a duplicate NPC from its original loses the duplicate, as `setup` reports"),
     ExpectedFailure(
-      test: "quickstart/sql.failover", symptoms: ["the script read", "real_game_votes"],
+      test: "bad-days/sql.failover", symptoms: ["the script read", "real_game_votes"],
       cause: "after a failover, scripts query the host's private database"),
     ExpectedFailure(
-      test: "quickstart/status.char-server", symptoms: ["`status` says OK"],
+      test: "bad-days/status.char-server", symptoms: ["`status` says OK"],
       cause: "`status` ignores the char-server"),
   ]
 

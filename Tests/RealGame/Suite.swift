@@ -32,11 +32,15 @@ struct Suite {
   private static var quick: [Suite] {
     [
       Suite("quickstart", .quick) { _ in
-        GamePlan(contents: [Tour.content, DeployTests.content, OperatorTests.content])
+        GamePlan(contents: [Tour.content, DeployTests.content])
       } play: { game in
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
         try DeployTests(game)?.play()
+      },
+      Suite("bad-days", .quick) { _ in
+        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content])
+      } play: { game in
         try OperatorTests(game: game).playBadDays()
       },
       Suite("map-state", .quick) { _ in

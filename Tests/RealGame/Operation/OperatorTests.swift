@@ -3,9 +3,9 @@ import MeshLab
 
 /// What an operator sees after the quickstart, and on a bad day.
 struct OperatorTests {
+  /// For `playBadDays`. The query ties shards to home.
   static let content: SceneContent = SceneContent(verbs: [
-    // Built at run time, so that the script analysis keeps the quickstart's placement.
-    "votes": #"query_sql getarg(0) + " points FROM real_game_votes", .@points; return .@points;"#
+    "votes": #"query_sql "SELECT points FROM real_game_votes", .@points; return .@points;"#
   ])
   private static let places: [Stage.Place] = [.prontera, .geffen, .payon, .init("prt_fild08", 170, 360)]
 
@@ -56,7 +56,7 @@ struct OperatorTests {
       try mesh.settle()
       let player = try game.meshed.newPlayer(.init(place: .prontera))
       try player.awaitMap { try mesh.killMapServer(of: shard) }
-      let points = try player.insist("votes SELECT")
+      let points = try player.insist("votes")
       guard points == "50" else { throw LabError("the script read \(points) points instead of 50") }
     }
     game.test("status.char-server", tolerating: ["Connection to", "has disconnected"]) {
