@@ -26,6 +26,8 @@ final class ShopSurvival {
   private static let lostLinks: [String] = [
     "Connection to", "has disconnected", "make_connection", "marked as crashed",
   ]
+  /// The shutdown stops the database at the same time as rAthena's own servers.
+  private static let lostDatabase: [String] = ["Can't connect to server", "Lost connection to server", "has gone away"]
 
   /// - Parameter shards: whether each town has its own.
   static func plan(hosts: [Int], shards: Bool) -> GamePlan {
@@ -105,7 +107,9 @@ final class ShopSurvival {
     } catch {
       throw LabError("\(name): \(error)")
     }
-    game.record(name, problems: [], tolerating: ShopSurvival.lostLinks)
+    game.record(
+      name, problems: [],
+      tolerating: ShopSurvival.lostLinks + (name == "reboot.shutdown" ? ShopSurvival.lostDatabase : []))
   }
 
   // MARK: The operator
