@@ -26,6 +26,7 @@ enum ClientPacket {
   static let mapServer: UInt16 = 0x0ac5
   // To the map-server.
   static let enterMap: UInt16 = 0x0436
+  static let enterMapSize: Int = 23
   static let loaded: UInt16 = 0x007d
   static let askTick: UInt16 = 0x0360
   static let walk: UInt16 = 0x035f

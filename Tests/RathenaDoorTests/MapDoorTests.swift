@@ -23,9 +23,12 @@ struct MapDoorTests {
       rig.client([0x00])
       #expect(rig.toServer.isEmpty)
       rig.handle(.serverOpened)
-      #expect(rig.toServer == Rig.first + Rig.askTick + Rig.loadEnd)
+      rig.client(Rig.askTick)
+      // rAthena refuses a first packet that does not come alone.
+      #expect(rig.toServer == Rig.first)
       let answer = Rig.accountID + Rig.inventorySize + Rig.accepted + Rig.mapChange("prontera", 1, 2)
       rig.server(answer)
+      #expect(rig.toServer == Rig.first + Rig.askTick + Rig.loadEnd + Rig.askTick)
       #expect(rig.toClient == answer && rig.reports.count == 1 && rig.events.isEmpty)
     }
   }

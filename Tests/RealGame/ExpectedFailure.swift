@@ -13,10 +13,21 @@ struct ExpectedFailure {
     script:
       "prontera,1,1,4\tscript\tParityOriginal\t-1,{\nend;\n}\ngeffen,1,1,4\tduplicate(ParityOriginal)\tParityCopy\t-1")
 
+  private static let menuOfGM: String =
+    "a volunteer may run a GM's command elsewhere only if the GM has typed it in chat"
+
   static let all: [ExpectedFailure] = [
     ExpectedFailure(
       test: "*/split-duplicates", symptoms: [lostDuplicate],
       cause: "a shard file that separates a duplicate NPC from its original loses the duplicate, as `setup` reports"),
+    ExpectedFailure(
+      test: "*/play.agency", symptoms: ["packet ae7"],
+      cause: "the map-server looks for the party's advertisement in the host's private database"),
+    ExpectedFailure(test: "volunteers/play.staff-recall", symptoms: ["waiting for a map"], cause: menuOfGM),
+    ExpectedFailure(test: "volunteers/play.staff-kick-all", symptoms: ["to be disconnected"], cause: menuOfGM),
+    ExpectedFailure(
+      test: "volunteers/play.failed-captcha", symptoms: ["SELECT state FROM login", "refused 2b0e"],
+      cause: "a volunteer may ban an account only if a GM has typed the command"),
     ExpectedFailure(
       test: "bad-days/sql.failover", symptoms: ["the script read", "real_game_votes"],
       cause: "after a failover, scripts query the host's private database"),

@@ -53,7 +53,7 @@ enum StockOperands {
     (.destination, 5, "areawarp"),
     (.instance, 0, "instance_create instance_enter"),
     (.variable, 0, "getd setd"),
-    (.query, 0, "query_logsql query_sql"),
+    (.query, 0, "query_logsql query_logsql_async query_sql query_sql_async"),
     (.binding, 1, "bindatcmd"),
     (.atCommand, 0, "atcommand charcommand useatcmd"),
     (

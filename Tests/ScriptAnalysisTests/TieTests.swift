@@ -78,6 +78,7 @@ import WorldData
     }
     #expect(try marked("bb", #"query_sql "SELECT 1 FROM `char`", .@a;"#) == ["bb"])
     #expect(try marked("bb", "query_sql .@text$;") == ["bb"])
+    #expect(try marked("bb", #"query_sql_async "DELETE FROM t";"#) == ["bb"])
     #expect(try marked("bb", #"query_sql "SELECT NOW()", .@a$;"#) == [])
     #expect(try marked("-", #"OnPCLoginEvent: query_sql "SELECT 1 FROM `p2p_maps`";"#) == [])
     #expect(try marked("-", #"OnPCLoginEvent: query_sql "DELETE FROM t";"#).count == 5)

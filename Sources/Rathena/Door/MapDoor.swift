@@ -217,7 +217,7 @@ package struct MapDoor {
     switch phase {
     case .greeting: greet(bytes, now: now, into: &effects)
     case .playing,
-      .entering where !isIn:
+      .entering where !isIn && !awaitsFirstAnswer:
       write(.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
           guard door.mayPass(packet, now: now) else { return }
@@ -354,6 +354,7 @@ package struct MapDoor {
     _ bytes: UnsafeRawBufferPointer, now: Now, into effects: inout MapDoorEffects
   ) {
     guard phase == .entering || phase == .playing else { return }
+    if awaitsFirstAnswer, !early.isEmpty { sendToServer(early, into: &effects) }
     limbo?.hasHeardServer = true
     consumed.server &+= UInt64(bytes.count)
     serverLastHeard = now.monotonic
@@ -559,13 +560,19 @@ package struct MapDoor {
     phase = .entering
     ofServer = FrameCutter(table: ofServer.table)
     consumed.server = 0
-    let bytes = isIn ? first : first + early
+    sendToServer(isIn || !isServerRaw ? first : first + early, into: &effects)
+    // Nobody will see him being let in.
+    if isServerRaw { enterWorld(now: now, into: &effects) }
+  }
+
+  /// rAthena closes a connection whose first read has more than the first packet, so `early` waits for its answer.
+  private var awaitsFirstAnswer: Bool { phase == .entering && !isIn && limbo?.hasHeardServer == false }
+
+  private mutating func sendToServer(_ bytes: [UInt8], into effects: inout MapDoorEffects) {
     write(.toServer, upTo: bytes.count, into: &effects) { door, writer, _ in
       writer.append(bytes)
       door.counters.toServer &+= UInt64(bytes.count)
     }
-    // Nobody will see him being let in.
-    if isServerRaw { enterWorld(now: now, into: &effects) }
   }
 
   private mutating func loseServer(now: Now, into effects: inout MapDoorEffects) {

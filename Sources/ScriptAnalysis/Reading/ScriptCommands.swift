@@ -51,7 +51,7 @@ package enum ScriptCommands {
     "set": 0...0, "setarray": 0...0, "cleararray": 0...0, "copyarray": 0...0, "deletearray": 0...0, "input": 0...0,
     "explode": 0...0, "swap": 0...1, "getmapxy": 0...2, "getfreecell": 1...2, "sscanf": 2...127, "query_sql": 1...127,
     "query_logsql": 1...127, "getunitdata": 1...1, "getunits": 1...1, "getmapunits": 2...2, "getareaunits": 6...6,
-    "getpartymember": 2...2, "getguildmember": 2...2,
+    "getpartymember": 2...2, "getguildmember": 2...2, "query_sql_async": 1...127, "query_logsql_async": 1...127,
   ]
 
   /// Global variables in which commands return their results. They carry nothing from one script to another.
@@ -73,7 +73,7 @@ package enum ScriptCommands {
     (.destination, 5, ["areawarp"]),
     (.instance, 0, ["instance_create", "instance_enter"]),
     (.variable, 0, ["getd", "setd"]),
-    (.query, 0, ["query_logsql", "query_sql"]),
+    (.query, 0, ["query_logsql", "query_logsql_async", "query_sql", "query_sql_async"]),
     (.atCommand, 0, ["atcommand", "charcommand", "useatcmd"]),
   ]
 

@@ -11,6 +11,12 @@ extension StockMapServer {
   ) {
     guard var cutter = clients[connection]?.cutter else { return }
     clients[connection]?.heard = now
+    // Like rAthena, which takes everything that it has read for the first packet.
+    if clients[connection]?.account == nil, cutter.remainder.count + bytes.count > ClientPacket.enterMapSize {
+      effects.report("bad packet", ["because": .text("the first packet has not come alone")])
+      clients[connection] = nil
+      return effects.steps.append(.close(connection))
+    }
     do {
       try cutter.cut(bytes) { bytes in
         guard let client = clients[connection], let packet = try? Frame(bytes, table: ClientPacket.toMapServer) else {

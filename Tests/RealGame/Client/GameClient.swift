@@ -12,6 +12,8 @@ final class GameClient {
 
   /// Seconds. Servers drop a client that is silent for a minute.
   private static let keepalive: Double = 10
+  /// Seconds that the news of a logout may need to reach the login-server, and its refusal until then.
+  private static let (logoutDelay, stillOnline): (Double, Int) = (3, 8)
 
   private(set) var account: Int = 0
   private(set) var character: Int = 0
@@ -40,6 +42,7 @@ final class GameClient {
   private var isOnMapServer: Bool = false
   private var isLoading: Bool = false
   private var lastSent: Double = 0
+  private var loggedOutAt: Double = -.infinity
   /// Packets that no wait has consumed.
   private var inbox: [GamePacket] = []
   private var slots: [Container: [Int: Int]] = [:]
@@ -92,6 +95,12 @@ final class GameClient {
     try connect(to: server.login)
     send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
     let accepted = try take("the login-server's answer") { $0 }
+    if accepted.id != 0x0ac4, accepted.u8(at: 2) == GameClient.stillOnline,
+      LabClock.now < loggedOutAt + GameClient.logoutDelay
+    {
+      try loop.run(for: 0.5)
+      return try authenticate()
+    }
     guard accepted.id == 0x0ac4 else { throw LabError("the login of \(user) was refused (\(accepted.u8(at: 2)))") }
     (account, tokens, sex) = (accepted.u32(at: 8), (accepted.u32(at: 4), accepted.u32(at: 12)), accepted.u8(at: 46))
     let listed = UInt32(accepted.u32(at: 64)).byteSwapped
@@ -109,6 +118,7 @@ final class GameClient {
   func logOut() throws {
     send(GamePacket(0x018a, .u16(0)))
     try receive(0x018b)
+    loggedOutAt = LabClock.now
     disconnect()
   }
 

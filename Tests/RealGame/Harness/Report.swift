@@ -4,9 +4,12 @@ import MeshLab
 /// Prints one line for each test of a suite, and applies the list of expected failures.
 final class Report {
   private static let start: Double = LabClock.now
+  /// Seconds from which a test's time is noted.
+  private static let slowTest: Double = 10
 
   let suite: String
   private(set) var hasFailed: Bool = false
+  private var lastResultAt: Double = LabClock.now
 
   init(suite: String) {
     self.suite = suite
@@ -43,5 +46,8 @@ final class Report {
   private func write(_ result: String, _ name: String, _ detail: String?) {
     let text = detail.map { ": " + String($0.map { $0.isNewline || $0 == "\u{1b}" ? " " : $0 }) } ?? ""
     Report.write("\(result): \(suite)/\(name)\(text)")
+    let seconds = LabClock.now - lastResultAt
+    lastResultAt += seconds
+    if seconds >= Report.slowTest { Report.note("\(name) took \(Int(seconds)) s") }
   }
 }

@@ -91,12 +91,17 @@ final class NetworkScenes {
   private func compareMemory() throws -> [Demand] {
     func megabytes(_ process: pid_t) -> Int {
       let pages = Files.text("/proc/\(process)/statm").split(separator: " ").dropFirst().first.flatMap { Int($0) }
-      return (pages ?? 0) * Int(getpagesize()) >> 20
+      return ((pages ?? 0) * Int(getpagesize())) >> 20
     }
-    let sizes = mesh.hosts.flatMap { $0.machine.processes(named: "map-server") }.map(megabytes)
+    var processes: [pid_t] { mesh.hosts.flatMap { $0.machine.processes(named: "map-server") } }
+    // A replaced map-server needs a moment to end.
+    let wanted = 2 * (try mesh.shards().count)
+    try game.loop.wait(for: "two map-servers for each shard, not \(processes.count) in all", every: 1) {
+      processes.count == wanted
+    }
     let single = game.single.rathena.process(of: .map).map(megabytes) ?? 0
-    note("memory of \(sizes.count) map-servers: \(sizes.reduce(0, +)) MB; single map-server \(single) MB")
-    return [(sizes.count == 2 * (try mesh.shards().count), "\(sizes.count) map-servers run, not two for each shard")]
+    note("memory of \(wanted) map-servers: \(processes.map(megabytes).reduce(0, +)) MB; single map-server \(single) MB")
+    return []
   }
 
   private func drain() throws -> [Demand] {

@@ -42,6 +42,7 @@ enum ActionScript {
     -\tshop\tPlayShop\t-1,501:50
     -\tmarketshop\tPlayMarket\t-1,501:50:1000
     -\tcashshop\tPlayPoints\t-1,501:10
+    1@tower,54,355,0\twarp\tPlayExit\t1,1,geffen,119,40
     geffen\tmapflag\tprivateairship_source
     prontera\tmapflag\tprivateairship_destination
     prontera,156,158,4\tscript\tInterviewer\t4_M_01,{
@@ -87,6 +88,7 @@ enum ActionScript {
       "play_spawn": #"getmapxy .@map$, .@x, .@y; monster .@map$, .@x + 1, .@y, "Dummy", atoi(getarg(0)), 1;"#,
       "play_clear": #"killmonster strcharinfo(3), "All";"#,
       "play_instance": #"instance_create "Play Room", IM_CHAR;"#,
+      "play_enter": #"instance_enter "Play Hall", -1, -1, getcharid(0), instance_create("Play Hall", IM_CHAR);"#,
       "play_hasinstance": "return instance_id(IM_CHAR) > 0;",
       "play_team": """
       getmapxy .@map$, .@x, .@y;
@@ -137,7 +139,10 @@ enum ActionScript {
       Options: [{Option: 0, Item: Play_Gem}]}]}]}
       """
     ],
-    "db/import/instance_db.yml": ["{Id: 399, Name: Play Room, NoNpc: true, Enter: {Map: 1@tower, X: 50, Y: 355}}"],
+    "db/import/instance_db.yml": [
+      "{Id: 398, Name: Play Hall, Enter: {Map: 1@tower, X: 50, Y: 355}}",
+      "{Id: 399, Name: Play Room, NoNpc: true, Enter: {Map: 1@tower, X: 50, Y: 355}}",
+    ],
     "db/import/item_cash.yml": [
       "{Tab: New, Items: [{Item: Red_Potion, Price: 10}]}", "{Tab: Sale, Items: [{Item: Play_Gem, Price: 10}]}",
     ],

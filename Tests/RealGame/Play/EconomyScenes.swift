@@ -112,6 +112,9 @@ struct EconomyScenes {
     seller.say("@autotrade")
     try seller.awaitDisconnect()
     try sale(2)
+    let stranger = try stage.newPlayer(in: .geffen)
+    stranger.whisper("are you there?", to: seller.name)
+    try stranger.hear("\(seller.name) is in autotrade mode")
 
     if let mesh = stage.stage.mesh {
       let loads = buyer.loads

@@ -127,6 +127,19 @@ struct GroupScenes {
     try stage.expect(player, "hasinstance", is: 0)
   }
 
+  /// Its portal leads to another shard, also after a failover.
+  func instanceExit() throws {
+    let (first, second) = (try stage.newActor(), try stage.newActor())
+    for player in [first, second] { try player.awaitMap { player.say("@parity none play_enter") } }
+    try stage.expect(first, toReach: "geffen") { first.walk(x: 54, y: 355) }
+    if let mesh = stage.stage.mesh {
+      try mesh.settle()
+      try stage.loop.run(for: 1)
+      try second.awaitMap { try mesh.killMapServer(of: PlayChecks.Town.prontera.rawValue) }
+    }
+    try stage.expect(second, toReach: "geffen") { second.walk(x: 54, y: 355) }
+  }
+
   func battleground() throws {
     let (quitter, keen, shy) = (try stage.newActor(), try stage.newActor(), try stage.newActor())
     let name = GamePacket.Field.name(ActionScript.battleground)

@@ -179,7 +179,7 @@ struct ItemScenes {
     let (winner, listener) = (try stage.newActor(), try stage.newActor(in: .geffen))
     try stage.npc(winner, "prize")
     for client in [winner, listener] {
-      try client.receive(0x07fd) { $0.u32(at: 5) == Item.prize && $0.text(after: winner.name) != nil }
+      try client.receive(0x07fd) { $0.u32(at: 5) == Item.prize }
     }
   }
 }

@@ -22,8 +22,8 @@ struct MarketScenes {
     try stage.open("auction", for: seller, window: 0x025f)
     let (sold, withdrawn) = (try offer(Item.knife), try offer(Item.katar))
     try seller.request(GamePacket(0x025c, .u16(0)), answer: 0x0252) { $0.u32(at: 8) == 2 }
-    try bidder.request(GamePacket(0x0251, .u16(5), .u32(sold), .name(""), .u16(1)), answer: 0x0252) {
-      $0.u32(at: 12) == sold
+    try bidder.request(GamePacket(0x0251, .u16(5), .u32(100), .name(""), .u16(1)), answer: 0x0252) {
+      $0.u32(at: 8) == 2
     }
     bidder.send(GamePacket(0x024f, .u32(sold), .u32(500)))
     try stage.expect("SELECT buyer_id, price \(mine) AND auction_id = \(sold)", is: "\(bidder.character) 500")

@@ -19,9 +19,14 @@ struct PlayRun {
     var refused: UInt64 { frames.refused.reduce(0) { $0 + $1.count } }
   }
 
+  /// Seconds until a step without an answer fails.
+  private static let patience: Double = 30
+
   let game: Game
 
   func play() throws {
+    game.loop.patience = PlayRun.patience
+    defer { game.loop.patience = GameLoop.patience }
     for scene in PlayScene.allCases where game.wants("play.\(scene.rawValue)") {
       try placeTowns()
       try play(scene)

@@ -16,6 +16,7 @@ enum PlayScene: String, CaseIterable {
   case dialogue, ignoring, questions, preferences
   case chatRoom = "chat-room"
   case agency, adoption, instance, battleground
+  case instanceExit = "instance-exit"
   case partyShare = "party-share"
   case partyBooking = "party-booking"
   case guildWindow = "guild-window"
@@ -23,6 +24,8 @@ enum PlayScene: String, CaseIterable {
   case account, captcha
   case staffMenu = "staff-menu"
   case staffReach = "staff-reach"
+  case staffRecall = "staff-recall"
+  case staffKickAll = "staff-kick-all"
   case staleEntry = "stale-entry"
   case failedCaptcha = "failed-captcha"
 
@@ -87,9 +90,12 @@ enum PlayScene: String, CaseIterable {
     case .castleWindow: try GroupScenes(stage: stage).castleWindow()
     case .adoption: try GroupScenes(stage: stage).adoption()
     case .instance: try GroupScenes(stage: stage).instance()
+    case .instanceExit: try GroupScenes(stage: stage).instanceExit()
     case .battleground: try GroupScenes(stage: stage).battleground()
     case .staffMenu: try StaffScenes(stage: stage).menu()
     case .staffReach: try StaffScenes(stage: stage).reach()
+    case .staffRecall: try StaffScenes(stage: stage).recall()
+    case .staffKickAll: try StaffScenes(stage: stage).kickAll()
     case .account: try StaffScenes(stage: stage).account()
     case .staleEntry: try StaffScenes(stage: stage).staleEntry()
     case .captcha: try StaffScenes(stage: stage).captcha()

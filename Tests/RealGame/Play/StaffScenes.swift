@@ -38,17 +38,21 @@ struct StaffScenes {
   /// Each action has its target on the other shard.
   func reach() throws {
     let (master, target) = (try stage.newActor(group: 99), try stage.newActor(in: .geffen))
-    func goHome() throws {
-      try stage.expect(master, toReach: "prontera") {
-        master.send(GamePacket(0x0140, .text("prontera.gat", size: 16), .u16(156), .u16(150)))
-      }
-    }
     master.send(GamePacket(variable: 0x0099, .line("to the world")))
     try target.hear("to the world")
     try stage.expect(master, toReach: "geffen") { master.send(GamePacket(0x01bb, .name(target.name))) }
-    try goHome()
+    try stage.expect(master, toReach: "prontera") {
+      master.send(GamePacket(0x0140, .text("prontera.gat", size: 16), .u16(156), .u16(150)))
+    }
+  }
+
+  func recall() throws {
+    let (master, target) = (try stage.newActor(group: 99), try stage.newActor(in: .geffen))
     try stage.expect(target, toReach: "prontera") { master.send(GamePacket(0x01bd, .name(target.name))) }
-    try stage.cross(target, to: .geffen)
+  }
+
+  func kickAll() throws {
+    let (master, target) = (try stage.newActor(group: 99), try stage.newActor(in: .geffen))
     master.send(GamePacket(0x00ce))
     try target.awaitDisconnect()
   }

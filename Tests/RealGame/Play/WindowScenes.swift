@@ -44,6 +44,9 @@ struct WindowScenes {
     try player.request(GamePacket(0x00cf, .name(pest.name), .u8(1)), answer: 0x00d1)
     try player.request(GamePacket(0x00d0, .u8(0)), answer: 0x00d2)
     try whisper(result: 3)
+    let master = try stage.newActor(in: .geffen, group: 99)
+    master.whisper("nobody ignores a GM", to: player.name)
+    try player.hear("nobody ignores a GM")
     try player.request(GamePacket(0x00d0, .u8(1)), answer: 0x00d2)
     try whisper(result: 0)
   }

@@ -2,27 +2,16 @@
 #pragma once
 
 #include "../ledger.hpp"
+#include "call_arguments.hpp"
+#include "instance_exits.hpp"
 #include "npc_directory.hpp"
 
 /// instance.cpp exports this without a declaration.
 bool instance_startidletimer(std::shared_ptr<s_instance_data> instance, int32 id);
+/// So does script.cpp.
+int32 script_instancegetid(script_state* st, e_instance_mode mode);
 
 namespace mesh {
-
-/// Calls `visit(npc)` for each NPC on a map, in the order in which rAthena copies them for an instance.
-template <typename Visit>
-void each_npc_on(int16 map_id, Visit visit) {
-  std::vector<int32> ids;
-  const auto gather = [](block_list* unit, va_list arguments) -> int32 {
-    va_arg(arguments, std::vector<int32>*)->push_back(unit->id);
-    return 0;
-  };
-  const map_data& map = *map_getmapdata(map_id);
-  map_foreachinallarea(gather, map_id, 0, 0, map.xs, map.ys, BL_NPC, &ids);
-  for (const int32 id : ids) {
-    if (npc_data* npc = map_id2nd(id)) visit(*npc);
-  }
-}
 
 /// rAthena loads a party, guild or clan only when it is needed, and crashes on an instance whose owner is not loaded.
 /// A restored instance therefore has no owner until the owner's data has arrived.
@@ -114,6 +103,15 @@ class Instances {
 
   explicit Instances(Observer observer) : observer_(std::move(observer)) {}
 
+  void install() {
+    // OnInstanceInit runs before the next survey.
+    wrap_script_command("instance_npcname", [this](ScriptCommand original, script_state* st) {
+      const std::optional<Argument> id = argument_at(st, 1);
+      exits_.add(id ? static_cast<int32>(id->number) : script_instancegetid(st, IM_NONE));
+      return original(st);
+    });
+  }
+
   void link_owners() { owners_.link(); }
   void show_windows() { windows_.show(); }
 
@@ -126,16 +124,20 @@ class Instances {
       }
       for (const std::string& place : entry->second.places) observer_.map_destroyed(place);
       if (playing()) records.erase(key_of(entry->first));
+      exits_.forget(entry->first);
       entry = entries_.erase(entry);
     }
     for (const auto& [id, instance] : instances) {
       Entry& entry = entries_[id];
       if (entry.state == instance->state) continue;
+      exits_.add(id);
       entry = {instance->state, encode_names(id, *instance)};
       for (const s_instance_map& copy : instance->map) entry.places.push_back(place_of(copy.m));
       observer_.created(id, *instance);
     }
   }
+
+  void before_reload() { exits_.forget_all(); }
 
   /// A reload gives the instances' NPCs new names.
   void after_reload() {
@@ -213,10 +215,6 @@ class Instances {
     value.flag(4, instance.state == INSTANCE_IDLE);
     value.number(5, timer_deadline(instance.keep_timer)).number(6, instance.keep_limit);
     return value.number(7, timer_deadline(instance.idle_timer)).number(8, instance.idle_limit).bytes();
-  }
-
-  static std::string name_of_copy(int32 id, int32 source_id) {
-    return "dup_" + std::to_string(id) + "_" + std::to_string(source_id);
   }
 
   /// The process-local names and ids of the maps and NPCs, which scripts and monsters refer to.
@@ -334,8 +332,7 @@ class Instances {
     }
     for (const s_instance_map& copy : instance.map) {
       each_npc_on(copy.src_m, [&](npc_data& source) {
-        npc_duplicate4instance(&source, copy.m);
-        npc_data* npc = npc_name2id(name_of_copy(id, block(source).id).c_str());
+        npc_data* npc = InstanceExits::copy_npc(source, id, copy.m);
         if (npc == nullptr) return;
         const auto known = earlier.find(source.exname);
         if (known == earlier.end()) {
@@ -365,6 +362,7 @@ class Instances {
   const Key count_key_{RecordType::world, {}, "instance ids"};
   Observer observer_;
   InstanceOwners owners_;
+  InstanceExits exits_;
   InstanceWindows windows_;
   std::map<int32, Entry> entries_;
   std::set<int32> awaiting_players_;

@@ -42,6 +42,7 @@ class Scripts : public Module {
     commands_.install();
     waiting_.install();
     markets_.protect_table();
+    instances_.install();
     wrap_script_command("instance_create", [this](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
       instances_.survey();
@@ -131,6 +132,7 @@ class Scripts : public Module {
   void before_reload() override {
     if (playing()) checkpoint();
     globals_.before_reload();
+    instances_.before_reload();
     markets_.write_tables();
     markets_.protect_table();
   }

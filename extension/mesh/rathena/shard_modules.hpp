@@ -10,6 +10,7 @@
 #include "forwarded_commands.hpp"
 #include "friends.hpp"
 #include "invitations.hpp"
+#include "name_requests.hpp"
 #include "party_roster.hpp"
 #include "player_lists.hpp"
 #include "presence.hpp"
@@ -19,6 +20,7 @@
 #include "sessions.hpp"
 #include "shop_search.hpp"
 #include "travel_commands.hpp"
+#include "whispers.hpp"
 
 namespace mesh {
 
@@ -32,6 +34,8 @@ inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Pla
   modules.push_back(std::make_unique<Invitations>());
   modules.push_back(std::make_unique<PartyRoster>());
   modules.push_back(std::make_unique<Friends>());
+  modules.push_back(std::make_unique<Whispers>());
+  modules.push_back(std::make_unique<NameRequests>());
   modules.push_back(std::make_unique<Announcements>());
   modules.push_back(std::make_unique<Channels>());
   modules.push_back(std::make_unique<RecallSkills>());
