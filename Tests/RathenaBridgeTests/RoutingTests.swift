@@ -28,6 +28,15 @@ struct RoutingTests {
     return bytes
   }
 
+  @Test("loaded bonus scripts are saved again, also if their player has left")
+  func bonusScriptsStayInTheDatabase() {
+    var rig = Rig.stage(serving: 1)
+    rig.forget()
+    let loaded = Self.frame(Command.bonusScripts, [(4, Made.player(7).character)])
+    rig.down(loaded)
+    #expect(rig.upstream == [[0x2e, 0x2b] + loaded.dropFirst(2)])
+  }
+
   @Test("the key table: each keyed frame goes to the map-server of its player and to nobody else")
   func keyed() {
     var rig = Rig.stage(serving: 3)

@@ -92,6 +92,10 @@ struct CharServerFrames {
       forward(frame, toPlayer: row, &parts, &step)
     case .character(let offset):
       parts.backend.cache.learn(answer: frame, about: nil, layout: step.dialect.character)
+      // The char-server deletes them as it answers, and the player may have moved on before they arrive.
+      if frame.command == Command.bonusScripts {
+        step.sendUp(upTo: frame.count) { $0.frame(frame, command: Command.saveBonusScripts) }
+      }
       forward(
         frame, toPlayer: (try? frame.u32(at: offset)).flatMap { parts.presence.row(character: $0) }, &parts, &step)
     case .asker(.auth): receiveEntry(frame, &parts, &step)

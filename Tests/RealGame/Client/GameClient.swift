@@ -24,6 +24,7 @@ final class GameClient {
 
   /// What the player's screen shows.
   private(set) var view: GameView = GameView()
+  private(set) var isOnMapServer: Bool = false
   /// When a packet last arrived.
   private(set) var heardAt: Double = 0
   /// Gives the local IPv4 address for a login; 0 leaves the choice to the kernel.
@@ -39,7 +40,6 @@ final class GameClient {
   private var questions: Int = 0
   private var tokens: (first: Int, second: Int) = (0, 0)
   private var sex: Int = 0
-  private var isOnMapServer: Bool = false
   private var isLoading: Bool = false
   private var lastSent: Double = 0
   private var loggedOutAt: Double = -.infinity

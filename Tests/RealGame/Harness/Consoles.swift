@@ -9,6 +9,10 @@ struct Consoles {
     var pattern: String { String(decoding: text.utf8.filter { isdigit(Int32($0)) == 0 }, as: UTF8.self) }
   }
 
+  /// The char-server loses the bridge. The next bridge repeats unconfirmed saves, and the char-server refuses a second
+  /// copy of a cooldown.
+  static let bridgeRestart: [String] = ["Map-server #0 has disconnected", "-5014' for key 'PRIMARY'"]
+
   private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error"]
   /// rAthena reports these as a warning or a status.
   private static let closedLinks: [String] = [

@@ -97,7 +97,8 @@ final class ParityRun {
     // Otherwise the rows with short timers would fail on the single map-server too, and only be skipped.
     let isLate = Disturbance.brief.contains(disturbance) && wait > ParityRun.patience
     game.record(
-      "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [])
+      "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [],
+      tolerating: disturbance == .restart ? Consoles.bridgeRestart : [])
     try loop.run(for: 0.5)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }

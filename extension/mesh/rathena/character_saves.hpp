@@ -60,7 +60,7 @@ class CharacterSaves : public Module {
         if (map_session_data* sd = map_charid2sd(frame.u32(4))) sd->save_quest = false;
         return;
       case command::save_bonus_scripts:
-        if (omits_bonus_scripts_) frame.truncate(0);
+        if (omits_bonus_scripts_ || is_loading(frame.u32(4))) frame.truncate(0);
         return;
     }
   }
@@ -235,6 +235,12 @@ class CharacterSaves : public Module {
     omits_bonus_scripts_ = sd.bonus_script.count == 0 && !saved.has_bonus_scripts;
     chrif_save(&sd, parts);
     omits_bonus_scripts_ = false;
+  }
+
+  /// A player who leaves in this state may not have got the saved bonus scripts yet.
+  static bool is_loading(std::uint32_t character) {
+    const map_session_data* sd = map_charid2sd(static_cast<int32>(character));
+    return sd != nullptr && !sd->state.pc_loaded && sd->bonus_script.count == 0;
   }
 
   void note_character(std::uint32_t account) {

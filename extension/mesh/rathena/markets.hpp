@@ -16,7 +16,9 @@ class Markets {
   void protect_table() {
 #if PACKETVER >= 20131223
     if (!table_.empty()) return;
+    // After a power loss, reading makes the database repair the table, and `LIKE` does not.
     const bool is_copied =
+        Sql_Query(mmysql_handle, "DO (SELECT 1 FROM `%s` LIMIT 1)", market_table) == SQL_SUCCESS &&
         Sql_Query(mmysql_handle, "CREATE TEMPORARY TABLE `%s` LIKE `%s`", copy_name, market_table) == SQL_SUCCESS &&
         Sql_Query(mmysql_handle, "INSERT INTO `%s` SELECT * FROM `%s`", copy_name, market_table) == SQL_SUCCESS;
     if (!is_copied) {

@@ -78,7 +78,9 @@ final class ItemScene: ParityScene {
     owner = try stage.newPlayer(.init(place: ItemScene.place, items: [ItemScene.stack: 500, ItemScene.taken: 50]))
     stranger = try stage.newPlayer(.init(place: ItemScene.place))
     stage.loop.repeating(every: 0.2) { [weak stranger] in
-      if let item = stranger?.view.groundItem(ItemScene.contested) { stranger?.reach(for: item) }
+      if let stranger, stranger.isOnMapServer, let item = stranger.view.groundItem(ItemScene.contested) {
+        stranger.reach(for: item)
+      }
       return stranger != nil
     }
   }
