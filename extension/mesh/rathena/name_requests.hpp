@@ -29,7 +29,8 @@ class NameRequests : public Module {
     const std::vector<std::pair<uint32, uint32>> due(askers.first, askers.second);
     askers_.erase(askers.first, askers.second);
     for (const auto& [character, asker] : due) {
-      if (map_session_data* sd = map_charid2sd(static_cast<int32>(asker))) map_reqnickdb(sd, static_cast<int32>(character));
+      map_session_data* sd = map_charid2sd(static_cast<int32>(asker));
+      if (sd != nullptr) map_reqnickdb(sd, static_cast<int32>(character));
     }
   }
 

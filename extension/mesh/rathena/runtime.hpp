@@ -5,6 +5,7 @@
 
 #include <csignal>
 
+#include "../progress_notes.hpp"
 #include "../start_up.hpp"
 #include "addresses.hpp"
 #include "link.hpp"
@@ -100,10 +101,9 @@ class Runtime : private Link::Listener {
 
   template <typename Command>
   int32 reload(Command run) {
+    const ProgressNotes notes;
     for (auto& module : modules_) module->before_reload();
     const int32 result = run();
-    // The node takes ten seconds without output for a hang.
-    ShowStatus("athena-mesh: recording the reloaded scripts.\n");
     for (auto& module : modules_) module->after_reload();
     return result;
   }
