@@ -8,7 +8,7 @@ int32 intif_wis_reply(int32 whisper, int32 result);
 
 namespace mesh {
 
-/// Between map-servers, rAthena lets players ignore GMs, reports `/exall` like `/ex`, and takes autotraders for players.
+/// Between map-servers, rAthena lets players ignore GMs, reports `/exall` like `/ex`, and overlooks autotraders.
 class Whispers : public Module {
  public:
   void sent_frame(Frame& frame) override {
