@@ -48,7 +48,8 @@ package final class LabDatabase {
       arguments: LabDatabase.options(in: folder) + [
         "--bind-address=127.0.0.1", "--port=\(port)", "--socket=\(folder)/socket", "--pid-file=\(folder)/pid",
         "--init-file=\(folder)/start.sql", "--performance-schema=off", "--skip-name-resolve",
-        "--innodb-flush-log-at-trx-commit=0",
+        // A killed server keeps its commits, as with the default, but none waits for the disk.
+        "--innodb-flush-log-at-trx-commit=2",
       ], logPath: folder + "/server.log")
     guard LabClock.wait(upTo: 30, for: { (try? rows("SELECT 1")) != nil }) else {
       throw LabError("the database does not answer: \(process?.logTail() ?? "")")

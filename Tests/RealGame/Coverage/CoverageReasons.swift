@@ -3,6 +3,7 @@ enum CoverageReasons {
   /// By command.
   static let frames: [String: String] = [
     "2b13": "the map-server sends it only in answer to 2b1e",
+    "2b18": "a stopping map-server sends it only without the extension",
     "2b19": "nothing calls `chrif_char_online`",
     "2b1e": "the bridge passes it to no map-server, because their addresses are the mesh's own",
     "2b2b": "needs a build with `VIP_ENABLE`",
@@ -12,8 +13,10 @@ enum CoverageReasons {
     "3808": "nothing calls `mapif_acc_info_ack`",
   ]
 
-  /// By handler. The scripted client can send the packets of all of upstream's handlers.
-  static let actions: [String: String] = [:]
+  /// By handler.
+  static let actions: [String: String] = [
+    "partybooking_reply": "it follows a request that never arrives; see `play.agency` in `ExpectedFailure.all`"
+  ]
 
   private static let unused: String = "rAthena has a length for it, but no sender"
 }

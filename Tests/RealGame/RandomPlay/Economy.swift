@@ -25,6 +25,7 @@ struct Economy {
     verbs: [
       // WHERE N: the first kind from the Nth on that the inventory or the cart holds, and its amount.
       "random_goods": """
+      if (getarg(0) == "cart" && !checkcart()) return 0;
       for (.@i = 0; .@i < \(kinds.count); .@i++) {
         .@item = \(kinds.lowerBound) + (atoi(getarg(1)) + .@i) % \(kinds.count);
         if (getarg(0) == "cart") .@amount = cartcountitem(.@item); else .@amount = countitem(.@item);
