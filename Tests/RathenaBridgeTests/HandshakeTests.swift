@@ -81,17 +81,34 @@ struct HandshakeTests {
     var rig = Rig.stage(serving: 3)
     rig.forget()
     rig.handle(.streamClosed(two))
+    // Until then, warps wait for a successor.
+    rig.pass(Nanoseconds.seconds(29))
+    #expect(rig.downstream.isEmpty)
+    rig.pass(Nanoseconds.seconds(1))
     let gone = written(42) { $0.serverGoneFrame(Made.door(2), ["map2", "in2"].map(Made.map)) }
     #expect(Array(gone[4..<10]) == [2, 0, 0, 10, 0x59, 0x1b])
     #expect(rig.takeDownstream(one) == [gone])
     #expect(rig.takeDownstream(StreamID(3)) == [gone])
     // The register has not changed: its maps stay, for it may come back.
-    #expect(rig.upstream.isEmpty)
+    #expect(!rig.commandsUp.contains(Command.mapList))
     rig.handle(.streamClosed(StreamID(3)))
+    rig.pass(Nanoseconds.seconds(30))
     // 1 has been told of two and of two that are gone: its counter of others stands at 0, as there are none.
     #expect(rig.commandsDown(one) == [Command.serverGone])
     rig.start(2, stream: StreamID(12))
     #expect(rig.commandsDown(one) == [Command.serverGone, Command.othersMaps])
+  }
+
+  @Test("a map-server that begins during another shard's failover can send players there")
+  func absentShardIsKnown() {
+    var rig = Rig.stage(serving: 2)
+    for stream in [one, two] { rig.handle(.streamClosed(stream)) }
+    rig.forget()
+    rig.start(1, stream: StreamID(11))
+    #expect(rig.commandsDown(StreamID(11)).last == Command.othersMaps)
+    rig.forget()
+    rig.start(2, stream: StreamID(12))
+    #expect(rig.commandsDown(StreamID(11)) == [Command.serverGone, Command.othersMaps])
   }
 
   @Test("a map-server is never told its own address with maps that it has not loaded")

@@ -122,6 +122,7 @@ package struct Multiplexer {
     case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
       parts.sessions.fire(kind, subject: timer.subject, &parts.backend, &step)
     case .parked: hosts.retryParked(&parts, &step)
+    case .absence: step.wakesMapServers = true
     case _ where timer.token != parts.backend.upstream.connection: break
     case .flush: parts.flush(&step)
     case .keepalive, .proof, .leftovers:

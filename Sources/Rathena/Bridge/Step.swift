@@ -101,6 +101,8 @@ enum MultiplexerTimer: UInt8 {
   case doorChange
   /// A parked frame has waited long enough for its evidence.
   case parked
+  /// A shard has been without a map-server for as long as warps may wait for it.
+  case absence
 }
 
 /// The servers on both sides of the bridge, which sessions act on.

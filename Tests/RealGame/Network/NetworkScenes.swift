@@ -72,6 +72,13 @@ final class NetworkScenes {
   private func spread() throws {
     for (shard, host) in zip(try mesh.shards(), mesh.hosts) { try mesh.move(shard.name, to: host) }
     try mesh.settle()
+    // Players follow their shard to another door.
+    var (doors, since) = ([String?](), LabClock.now)
+    try mesh.wait(for: "the end of door changes") {
+      let now = try mesh.players().map { $0.door?.name }
+      if now != doors { (doors, since) = (now, LabClock.now) }
+      return LabClock.now > since + 5
+    }
   }
 
   /// A second hop would double the ping.
@@ -94,9 +101,9 @@ final class NetworkScenes {
       return ((pages ?? 0) * Int(getpagesize())) >> 20
     }
     var processes: [pid_t] { mesh.hosts.flatMap { $0.machine.processes(named: "map-server") } }
-    // A replaced map-server needs a moment to end.
+    // A second standby stays for a minute after a move.
     let wanted = 2 * (try mesh.shards().count)
-    try game.loop.wait(for: "two map-servers for each shard, not \(processes.count) in all", every: 1) {
+    try game.loop.wait(for: "two map-servers for each shard, not \(processes.count) in all", upTo: 180, every: 1) {
       processes.count == wanted
     }
     let single = game.single.rathena.process(of: .map).map(megabytes) ?? 0

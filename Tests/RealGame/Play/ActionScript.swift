@@ -42,7 +42,7 @@ enum ActionScript {
     -\tshop\tPlayShop\t-1,501:50
     -\tmarketshop\tPlayMarket\t-1,501:50:1000
     -\tcashshop\tPlayPoints\t-1,501:10
-    1@tower,54,355,0\twarp\tPlayExit\t1,1,geffen,119,40
+    1@tower,46,355,0\twarp\tPlayExit\t1,1,geffen,119,40
     geffen\tmapflag\tprivateairship_source
     prontera\tmapflag\tprivateairship_destination
     prontera,156,158,4\tscript\tInterviewer\t4_M_01,{
@@ -62,6 +62,7 @@ enum ActionScript {
     [
       "play_count": "return countitem(atoi(getarg(0)));",
       "play_version": "return PACKETVER;",
+      "play_peace": "if (agitcheck()) agitend; if (agitcheck2()) agitend2; if (agitcheck3()) agitend3;",
       "play_child": "return getchildid();",
       "play_points": "#CASHPOINTS += atoi(getarg(0)); return #CASHPOINTS;",
       "play_shop": "callshop getarg(0);",

@@ -131,13 +131,13 @@ struct GroupScenes {
   func instanceExit() throws {
     let (first, second) = (try stage.newActor(), try stage.newActor())
     for player in [first, second] { try player.awaitMap { player.say("@parity none play_enter") } }
-    try stage.expect(first, toReach: "geffen") { first.walk(x: 54, y: 355) }
+    try stage.expect(first, toReach: "geffen") { first.walk(x: 46, y: 355) }
     if let mesh = stage.stage.mesh {
       try mesh.settle()
       try stage.loop.run(for: 1)
       try second.awaitMap { try mesh.killMapServer(of: PlayChecks.Town.prontera.rawValue) }
     }
-    try stage.expect(second, toReach: "geffen") { second.walk(x: 54, y: 355) }
+    try stage.expect(second, toReach: "geffen") { second.walk(x: 46, y: 355) }
   }
 
   func battleground() throws {

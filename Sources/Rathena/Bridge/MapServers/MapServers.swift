@@ -52,6 +52,15 @@ struct Downstream {
 
 /// The links of all map-servers: their handshakes, which one serves each shard, and what they know of each other's maps.
 struct MapServers {
+  /// A map-server that has stopped serving. The others still know its maps, so that a warp waits for the successor.
+  /// Otherwise a script's warp would fail during every move, after the player has paid for it.
+  private struct Absence {
+    let stream: Downstream
+    let end: UInt64
+  }
+
+  private static let longestAbsence: UInt64 = Nanoseconds.seconds(30)
+
   private let settings: MultiplexerSettings
   private var streams: [StreamID: Downstream] = [:]
   /// The keys of `streams`, rising.
@@ -59,6 +68,7 @@ struct MapServers {
   /// Those that have been let in, rising.
   private(set) var serving: [StreamID] = []
   private var withdrawn: [StreamID] = []
+  private var absences: [Absence] = []
   var replay: Replay = Replay()
 
   init(settings: MultiplexerSettings) { self.settings = settings }
@@ -181,6 +191,7 @@ struct MapServers {
     shards: inout ShardTable, upstream: Upstream, quarantined: [HostID: UInt64], _ step: inout Step,
     beforeWelcome: (Downstream, inout Step) -> Void
   ) {
+    endAbsences(&step) { [time = step.time] in $0.end <= time }
     for id in serving {
       guard let stream = streams[id], !shards.isCurrent(stream.reign) else { continue }
       withdraw(stream, shards: &shards, &step)
@@ -234,6 +245,8 @@ struct MapServers {
         host: stream.reign.host, hasExtension: stream.hasExtension, isLogged: stream.hasExtension)
       $0.ending = nil
     }
+    let maps = Set(stream.maps)
+    endAbsences(&step) { $0.stream.reign.shard == stream.reign.shard || !maps.isDisjoint(with: $0.stream.maps) }
     step.wakesDoors = true
     streams[stream.id]?.phase = .serving
     assert(!serving.contains(stream.id), "a listed map-server does not serve")
@@ -248,6 +261,7 @@ struct MapServers {
       tell(newcomer.id, of: .stream(id), at: other.door, other.maps, &step)
       tell(id, of: .stream(newcomer.id), at: newcomer.door, newcomer.maps, &step)
     }
+    for other in absences.map(\.stream) { tell(newcomer.id, of: .stream(other.id), at: other.door, other.maps, &step) }
     for neighbour in neighbours {
       tell(newcomer.id, of: .neighbour(neighbour.address), at: neighbour.address, neighbour.maps, &step)
     }
@@ -261,7 +275,15 @@ struct MapServers {
     streams[stream.id]?.told = []
     shards.update(stream.reign.shard) { if $0.serving == stream.id { $0.serving = nil } }
     step.wakesDoors = true
-    untell(.stream(stream.id), at: stream.door, stream.maps, &step)
+    absences.append(Absence(stream: stream, end: step.time &+ MapServers.longestAbsence))
+    step.schedule(.absence, after: MapServers.longestAbsence)
+  }
+
+  private mutating func endAbsences(_ step: inout Step, where hasEnded: (Absence) -> Bool) {
+    for stream in absences.filter(hasEnded).map(\.stream) {
+      untell(.stream(stream.id), at: stream.door, stream.maps, &step)
+    }
+    absences.removeAll(where: hasEnded)
   }
 
   // MARK: Maps of others
