@@ -193,6 +193,7 @@ struct FenceTests {
     rig.forget()
     rig.handle(.gone(Rig.reign(1)))
     #expect(rig.upstream == [Made.offline(player), Made.mapList(["map2", "in2"])])
+    #expect(rig.commandsDown(two) == [Command.serverGone])
     rig.forget()
     rig.start(1, stream: StreamID(11))
     #expect(rig.upstream == [Made.mapList(["map1", "in1", "map2", "in2"])])

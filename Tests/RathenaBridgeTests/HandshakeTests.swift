@@ -79,20 +79,27 @@ struct HandshakeTests {
   @Test("others forget a map-server in host byte order, once for each time that they were told")
   func goneInHostOrder() {
     var rig = Rig.stage(serving: 3)
+    func pass(seconds: Int) {
+      for _ in 0..<seconds {
+        rig.pass(Nanoseconds.seconds(1))
+        for _ in rig.commandsUp.filter({ $0 == Command.keepalive }) { rig.down([0x24, 0x2b]) }
+        rig.upstream.removeAll { $0.command == Command.keepalive }
+      }
+    }
     rig.forget()
     rig.handle(.streamClosed(two))
     // Until then, warps wait for a successor.
-    rig.pass(Nanoseconds.seconds(29))
+    pass(seconds: 29)
     #expect(rig.downstream.isEmpty)
-    rig.pass(Nanoseconds.seconds(1))
+    pass(seconds: 1)
     let gone = written(42) { $0.serverGoneFrame(Made.door(2), ["map2", "in2"].map(Made.map)) }
     #expect(Array(gone[4..<10]) == [2, 0, 0, 10, 0x59, 0x1b])
     #expect(rig.takeDownstream(one) == [gone])
     #expect(rig.takeDownstream(StreamID(3)) == [gone])
     // The register has not changed: its maps stay, for it may come back.
-    #expect(!rig.commandsUp.contains(Command.mapList))
+    #expect(rig.upstream.isEmpty)
     rig.handle(.streamClosed(StreamID(3)))
-    rig.pass(Nanoseconds.seconds(30))
+    pass(seconds: 30)
     // 1 has been told of two and of two that are gone: its counter of others stands at 0, as there are none.
     #expect(rig.commandsDown(one) == [Command.serverGone])
     rig.start(2, stream: StreamID(12))

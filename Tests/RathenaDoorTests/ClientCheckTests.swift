@@ -93,6 +93,7 @@ struct PacketCheckTests {
     let eager = rig.connect()
     rig.send(MapDoorRig.first, from: eager)
     rig.send(GuardRig.walk, times: 30, from: eager)
+    rig.serve(MapDoorRig.accountID, to: eager)
     #expect(rig.clients[0].toServer == GuardRig.walk && rig.clients[eager].toServer.count == 23 + 16 * 5)
     #expect(rig.outcomes() == ["state throttle", "state throttle"])
   }

@@ -191,12 +191,16 @@ struct MapServers {
     shards: inout ShardTable, upstream: Upstream, quarantined: [HostID: UInt64], _ step: inout Step,
     beforeWelcome: (Downstream, inout Step) -> Void
   ) {
-    endAbsences(&step) { [time = step.time] in $0.end <= time }
     for id in serving {
       guard let stream = streams[id], !shards.isCurrent(stream.reign) else { continue }
       withdraw(stream, shards: &shards, &step)
       streams[id]?.phase = .fenced
       step.report(.fenced(id, stream.reign))
+    }
+    // The char-server refuses a crossing to a map that the bridge has withdrawn, and the player would be disconnected.
+    endAbsences(&step) { [time = step.time, shards] in
+      let shard = shards[$0.stream.reign.shard]
+      return $0.end <= time || shard.owner == nil || shard.isGone
     }
     for id in order {
       guard let stream = streams[id] else { continue }
