@@ -292,6 +292,15 @@ extension [UInt8] {
     #expect(rig.settle(ban("Xena")) == .denied(.noGMCommand))
   }
 
+  @Test func anOlderTreesAccountInfoIsUnderstood() {
+    var rig = Rig.trustStage()
+    rig.handle(.dialect(LinkDialect(toCharServer: [0x3007: 39])))
+    rig.login(visitor, group: 99)
+    rig.report(typed(.accountInfo, "Otto"), of: visitor)
+    let request = Made.frame(0x3007, [6: visitor.account], text: [15: "Otto"]) + [0]
+    #expect(rig.send(request) == .passed)
+  }
+
   @Test(arguments: [0, 1, 5] as [UInt32]) func aPlayersCommandGivesNoRight(group: UInt32) {
     var rig = Rig.trustStage()
     rig.login(visitor, group: group)

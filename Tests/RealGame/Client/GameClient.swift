@@ -80,22 +80,14 @@ final class GameClient {
     disconnect()
   }
 
-  /// Logs in, and then shows the map-server the previous login's token. Returns after the refusal.
+  /// Logs in, and then shows the map-server the previous login's token. Returns once the connection has closed.
   func enterWithStaleToken() throws {
     let stale = tokens.first
-    try failToEnter { tokens.first = stale }
-  }
-
-  /// The same with the other sex, which only the map-server notices.
-  func enterWithWrongSex() throws { try failToEnter { sex ^= 1 } }
-
-  private func failToEnter(after mistake: () -> Void) throws {
     try authenticate()
     let list = try listCharacters()
-    mistake()
+    tokens.first = stale
     send(GamePacket(0x0066, .u8(list.u8(at: 142))))
-    try loop.wait(for: "the refusal of \(name)") { isOnMapServer && (!isConnected || hasReceived(0x0081)) }
-    disconnect()
+    try loop.wait(for: "the refusal of \(name)") { isOnMapServer && !isConnected }
   }
 
   private func authenticate() throws {

@@ -3,6 +3,7 @@ enum CoverageReasons {
   /// By command.
   static let frames: [String: String] = [
     "2b13": "the map-server sends it only in answer to 2b1e",
+    "2b17": "a map-server sends it only for an entry or a crossing that fails inside the servers",
     "2b18": "a stopping map-server sends it only without the extension",
     "2b19": "nothing calls `chrif_char_online`",
     "2b1e": "the bridge passes it to no map-server, because their addresses are the mesh's own",

@@ -47,6 +47,8 @@ struct SceneContent {
       "place": #"getmapxy .@map$, .@x, .@y; return .@map$ + " " + .@x + "," + .@y;"#,
       "zeny": "return Zeny;",
       "earn": "Zeny += 7;",
+      // The clock may have started a war, in which guilds cannot change their master or their alliances.
+      "peace": "if (agitcheck()) agitend; if (agitcheck2()) agitend2; if (agitcheck3()) agitend3;",
       "count": "return countitem(atoi(getarg(0)));",
       // MAP KIND: the id of a living monster, or 0.
       "find": """
@@ -87,6 +89,13 @@ struct SceneContent {
       Script: "bonus bNoWeaponDamage,100; bonus bNoMagicDamage,100; bonus bNoMiscDamage,100; bonus bNoKnockback; \
       bonus bPerfectHitAddRate,100; bonus bMdef,100;"}
       """
+    ],
+    // Recent clients need this skill for a guild's storage, and pre-renewal trees lack it.
+    entries: [
+      "db/import/skill_db.yml": [
+        "{Id: 10016, Name: GD_GUILD_STORAGE, Description: Guild Storage Expansion, MaxLevel: 5, Flags: {IsGuild: true}}"
+      ],
+      "db/import/guild_skill_tree.yml": ["{Id: GD_GUILD_STORAGE, MaxLevel: 5}"],
     ])
 
   static func script(of contents: [SceneContent]) -> String {

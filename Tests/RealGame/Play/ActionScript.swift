@@ -62,7 +62,6 @@ enum ActionScript {
     [
       "play_count": "return countitem(atoi(getarg(0)));",
       "play_version": "return PACKETVER;",
-      "play_peace": "if (agitcheck()) agitend; if (agitcheck2()) agitend2; if (agitcheck3()) agitend3;",
       "play_child": "return getchildid();",
       "play_points": "#CASHPOINTS += atoi(getarg(0)); return #CASHPOINTS;",
       "play_shop": "callshop getarg(0);",

@@ -59,7 +59,7 @@ struct CharacterScenes {
   func quests() throws {
     let player = try stage.newPlayer()
     let quest = "SELECT state FROM quest WHERE char_id = \(player.character) AND quest_id = 1001"
-    let achievement = 120_001
+    let achievement = PlayScript.achievement
     try stage.npc(player, "quest 1001")
     try stage.npc(player, "achieve \(achievement)")
     try stage.cross(player, to: .geffen)
@@ -75,7 +75,7 @@ struct CharacterScenes {
 
   /// One bonus comes from an NPC. The other comes from a stock item and calls a function.
   func bonusScript() throws {
-    let biscuit = 23_224
+    let biscuit = PlayScript.biscuit
     let player = try stage.newPlayer(items: [biscuit])
     try player.use(item: biscuit)
     try stage.expect(0, of: biscuit, heldBy: player)

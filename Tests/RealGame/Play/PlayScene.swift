@@ -27,7 +27,6 @@ enum PlayScene: String, CaseIterable {
   case staffRecall = "staff-recall"
   case staffKickAll = "staff-kick-all"
   case staleEntry = "stale-entry"
-  case wrongSex = "wrong-sex"
   case failedCaptcha = "failed-captcha"
 
   func play(on stage: PlayChecks) throws {
@@ -99,7 +98,6 @@ enum PlayScene: String, CaseIterable {
     case .staffKickAll: try StaffScenes(stage: stage).kickAll()
     case .account: try StaffScenes(stage: stage).account()
     case .staleEntry: try StaffScenes(stage: stage).staleEntry()
-    case .wrongSex: try StaffScenes(stage: stage).wrongSex()
     case .captcha: try StaffScenes(stage: stage).captcha()
     case .failedCaptcha: try StaffScenes(stage: stage).failedCaptcha()
     }

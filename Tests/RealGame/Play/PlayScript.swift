@@ -1,5 +1,9 @@
 /// The NPC side of the play scenes. Each verb does what a stock NPC would do after its dialogue. Only `mint` is dishonest.
 enum PlayScript {
+  /// Its bonus script calls a function, which a volunteer may save only because an item has that text.
+  static let biscuit: Int = 39_940
+  static let achievement: Int = 290_002
+
   static let content: SceneContent = SceneContent(
     verbs: [
       "play_party": "return strcharinfo(1);",
@@ -33,6 +37,17 @@ enum PlayScript {
       "play_mint": "Zeny += atoi(getarg(0));",
       "play_gift":
         #"setarray .@items[0], 501; setarray .@amounts[0], 2; mail atoi(getarg(0)), "Event", "Gift", "A gift", 700, .@items, .@amounts;"#,
+    ],
+    items: [
+      """
+      {Id: \(biscuit), AegisName: Play_Biscuit, Name: Biscuit, Type: Usable, \
+      Script: 'bonus_script "{ bonus bAgi,getskilllv(1); }", 600;'}
+      """
+    ],
+    entries: [
+      "db/import/achievement_db.yml": [
+        "{Id: \(achievement), Group: Adventure, Name: Reward, Rewards: {Item: Red_Potion}}"
+      ]
     ],
     // Guilds and a single map-server's characters then reach the database soon. The mesh has its own interval.
     files: ["conf/import/char_conf.txt": "\nautosave_time: 1\n", "conf/import/map_conf.txt": "\nautosave_time: 2\n"])

@@ -80,8 +80,7 @@ struct SocialScenes {
 
   /// Alliance and opposition, and the end of each.
   private func diplomacy(of master: GameClient, _ guild: Int) throws {
-    // The clock may have started a war, which forbids all this.
-    try stage.npc(master, "peace")
+    try master.ask("peace")
     let neighbour = try stage.newPlayer()
     let other = try stage.foundGuild("Anvil", by: neighbour)
     let relation = "SELECT opposition FROM guild_alliance WHERE guild_id = \(guild) AND alliance_id = \(other)"

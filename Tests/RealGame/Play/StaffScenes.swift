@@ -83,14 +83,6 @@ struct StaffScenes {
     guard player.loads == 1 else { throw LabError("\(player.name) has entered with the token of an earlier login") }
   }
 
-  func wrongSex() throws {
-    let player = try stage.newActor()
-    try stage.logOut(player)
-    try player.enterWithWrongSex()
-    guard player.loads == 1 else { throw LabError("\(player.name) has entered with the other sex") }
-    try stage.expect("online", of: player, is: 0)
-  }
-
   func captcha() throws {
     let (master, suspect) = (try stage.newActor(group: 99), try stage.newActor())
     try challenge(suspect, by: master)

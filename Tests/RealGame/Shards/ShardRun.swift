@@ -26,6 +26,12 @@ final class ShardRun {
       try game.mesh.settle()
       play(scene)
       for stage in game.stages { stage.dismissAll() }
+      // rAthena keeps a player who has fought for ten seconds, and the next scene may list or recall all players.
+      for stage in game.stages {
+        try game.loop.wait(for: "the logouts after \(scene.name)", upTo: 90, every: 0.5) {
+          try stage.rathena.query("SELECT name FROM `char` WHERE online").isEmpty
+        }
+      }
     }
   }
 

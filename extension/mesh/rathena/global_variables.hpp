@@ -3,6 +3,7 @@
 
 #include "../ledger.hpp"
 #include "script_values.hpp"
+#include "variable_table.hpp"
 #include "wrap.hpp"
 
 namespace mesh {
@@ -11,6 +12,7 @@ class GlobalVariables {
  public:
   void install() {
     self_ = this;
+    table_.read_configuration();
     for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray"}) {
       const bool is_indirect = strcmp(name, "setd") == 0;
       wrap_script_command(name, [this, is_indirect](ScriptCommand original, script_state* st) {
@@ -27,7 +29,7 @@ class GlobalVariables {
 
   /// A reload reads the table again, and so does plain rAthena after a stop.
   void write_table() {
-    while (write_one_row()) {
+    while (table_.write_some()) {
     }
   }
 
@@ -51,7 +53,7 @@ class GlobalVariables {
       remember(uid, value);
       if (!playing()) continue;
       record({uid}, value, origin == Origin::play ? origin : initial_origin({uid}));
-      if (hidden_rows_.erase(uid) > 0) unwritten_.push_back(uid);
+      if (hidden_rows_.erase(uid) > 0) table_.note({uid});
     }
   }
 
@@ -92,7 +94,7 @@ class GlobalVariables {
 
   /// Brings the `mapreg` table up to date with the restored variables, a few rows at a time.
   void scan(const Budget& budget) {
-    while (write_one_row() && !budget.spent()) {
+    while (table_.write_some() && !budget.spent()) {
     }
   }
 
@@ -237,23 +239,9 @@ class GlobalVariables {
     if (!is_permanent(variable)) return;
     const auto row = rows_.find(variable.uid);
     const bool differs = row == rows_.end() ? !value.empty() : row->second != value;
-    if (differs && (origin != Origin::table || row == rows_.end())) {
-      unwritten_.push_front(variable.uid);
-    } else if (origin == Origin::play) {
-      // The earlier map-server may have changed the row since this process read it.
-      unwritten_.push_back(variable.uid);
-    }
-  }
-
-  /// The table's name is private to rAthena, which deletes a row for an empty value and inserts one for a new value.
-  bool write_one_row() {
-    if (unwritten_.empty()) return false;
-    const Variable variable{unwritten_.front()};
-    unwritten_.pop_front();
-    const ScriptValue value = read(variable);
-    assign(variable, {});
-    if (!value.encode().empty()) assign(variable, value);
-    return true;
+    // After play, the earlier map-server may have changed the row since this process read it.
+    const bool is_outdated = differs && (origin != Origin::table || row == rows_.end());
+    if (is_outdated || origin == Origin::play) table_.note(variable);
   }
 
   static inline GlobalVariables* self_ = nullptr;
@@ -268,7 +256,7 @@ class GlobalVariables {
   std::unordered_map<int64, std::string> rows_;
   /// Rows of the table that this shard does not have as variables.
   std::unordered_set<int64> hidden_rows_;
-  std::deque<int64> unwritten_;
+  VariableTable table_;
   std::deque<Key> deletions_;
   bool has_read_table_ = false;
   bool is_reloading_ = false;

@@ -1,4 +1,4 @@
-// Writes the `$` variables that other shards have changed to this host's `mapreg` table.
+// Writes `$` variables to this host's `mapreg` table.
 #pragma once
 
 #include <fstream>
@@ -26,6 +26,11 @@ class VariableTable {
     }
     msg_silent = silenced;
     mmysql_handle = handle;
+    note(variable);
+  }
+
+  /// The row may differ from the variable.
+  void note(Variable variable) {
     if (variable.name()[1] != '@') stale_.insert(variable.uid);
   }
 
@@ -38,6 +43,7 @@ class VariableTable {
   /// Returns whether rows remain.
   bool write_some() {
     constexpr int rows_per_statement = 200;
+    if (stale_.empty()) return false;
     std::string replaced;
     std::string deleted;
     for (int count = 0; count < rows_per_statement && !stale_.empty(); ++count) {

@@ -64,7 +64,8 @@ struct Judgement {
       return grant(if: position > 0 && position < dialect.guild.positionCount, .badValue)
     case .gmTyped(let command, let offset):
       var target: [UInt8]?
-      if let offset { target = try frame.name(at: offset) }
+      // In older trees, 3007 has one more byte in front of the name.
+      if let offset { target = try frame.name(at: command == .accountInfo ? frame.count - 24 : offset) }
       return gmCommand(command, target: target)
     case .clientAsked(let request): return clientRequest(request)
     case .rateLimited:

@@ -107,6 +107,7 @@ final class SocialScene: ShardScene {
       ShardRow("master", "a new guild master") { cast in
         let (ann, bob) = (try cast.guildMaster("Ann", at: .payon), try cast.player("Bob", at: .payon))
         try cast.join(bob, thenGoTo: .geffen, by: ann.inviteToGuild)
+        try cast.ask(ann, "peace")
         let change = try cast.change(of: "guild", askedBy: bob) { ann.assign(bob, toGuildPosition: 0) }
         return "\(change); the former: \(try cast.ask(ann, "guild"))"
       },
