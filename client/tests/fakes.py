@@ -157,7 +157,9 @@ class Tunnel:
 
     def end(self, kind, body):
         self.send(kind, body)
-        self.connection.shutdown(socket.SHUT_WR)
+        # A quick client has hung up already, and the door's thread has closed the socket.
+        with contextlib.suppress(OSError):
+            self.connection.shutdown(socket.SHUT_WR)
 
     def send_world(self):
         self.send(0x86, struct.pack("<Q", self.mesh.world.version) + self.mesh.world.root)

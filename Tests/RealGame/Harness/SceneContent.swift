@@ -89,13 +89,6 @@ struct SceneContent {
       Script: "bonus bNoWeaponDamage,100; bonus bNoMagicDamage,100; bonus bNoMiscDamage,100; bonus bNoKnockback; \
       bonus bPerfectHitAddRate,100; bonus bMdef,100;"}
       """
-    ],
-    // Recent clients need this skill for a guild's storage, and pre-renewal trees lack it.
-    entries: [
-      "db/import/skill_db.yml": [
-        "{Id: 10016, Name: GD_GUILD_STORAGE, Description: Guild Storage Expansion, MaxLevel: 5, Flags: {IsGuild: true}}"
-      ],
-      "db/import/guild_skill_tree.yml": ["{Id: GD_GUILD_STORAGE, MaxLevel: 5}"],
     ])
 
   static func script(of contents: [SceneContent]) -> String {
