@@ -73,7 +73,7 @@ struct CharacterScenes {
     try player.collectMail(try stage.number("SELECT id FROM mail WHERE dest_id = \(player.character)"), hasZeny: false)
   }
 
-  /// One bonus comes from an NPC. The other comes from a stock item and calls a function.
+  /// One bonus comes from an NPC. The other comes from an item and calls a function.
   func bonusScript() throws {
     let biscuit = PlayScript.biscuit
     let player = try stage.newPlayer(items: [biscuit])

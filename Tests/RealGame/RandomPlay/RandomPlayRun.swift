@@ -18,7 +18,7 @@ final class RandomPlayRun {
     "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
     "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID", ", type: 0).",
   ]
-  /// A warp fails after 30 s without a map-server or without the char-server, and MariaDB repairs its tables after a power loss.
+  /// A warp into a crashed shard fails, and MariaDB repairs its tables after a power loss.
   private static let crashSymptoms: [String] = [
     "buildin_warp: moving player", "map server change failed", "is marked as crashed",
   ]

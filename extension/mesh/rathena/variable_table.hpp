@@ -43,7 +43,6 @@ class VariableTable {
   /// Returns whether rows remain.
   bool write_some() {
     constexpr int rows_per_statement = 200;
-    if (stale_.empty()) return false;
     std::string replaced;
     std::string deleted;
     for (int count = 0; count < rows_per_statement && !stale_.empty(); ++count) {

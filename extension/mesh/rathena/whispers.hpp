@@ -31,9 +31,11 @@ class Whispers : public Module {
   /// The client's numbers, and one that only this module knows.
   enum Result : std::uint8_t { delivered = 0, ignored = 2, ignores_everyone = 3, autotrader = 4 };
 
-  static std::string name_at(const Frame& frame, std::size_t offset) {
-    return packet_text({reinterpret_cast<const char*>(frame.data()), frame.size()}, offset, NAME_LENGTH - 1);
+  static std::string text_at(const Frame& frame, std::size_t offset, std::size_t size) {
+    return packet_text({reinterpret_cast<const char*>(frame.data()), frame.size()}, offset, size - 1);
   }
+
+  static std::string name_at(const Frame& frame, std::size_t offset) { return text_at(frame, offset, NAME_LENGTH); }
 
   static bool ignores(const map_session_data& receiver, const std::string& sender) {
     for (const auto& entry : receiver.ignore) {
@@ -64,8 +66,7 @@ class Whispers : public Module {
     } else if (may_ignore && is_ignored) {
       outcome = ignored;
     } else {
-      const std::string text =
-          packet_text({reinterpret_cast<const char*>(frame.data()), frame.size()}, text_offset, CHAT_SIZE_MAX - 1);
+      const std::string text = text_at(frame, text_offset, CHAT_SIZE_MAX);
       clif_wis_message(receiver, sender.c_str(), text.c_str(), text.size() + 1, level);
     }
     intif_wis_reply(static_cast<int32>(frame.u32(4)), outcome);

@@ -198,10 +198,7 @@ struct MapServers {
       step.report(.fenced(id, stream.reign))
     }
     // The char-server refuses a crossing to a map that the bridge has withdrawn, and the player would be disconnected.
-    endAbsences(&step) { [time = step.time, shards] in
-      let shard = shards[$0.stream.reign.shard]
-      return $0.end <= time || shard.owner == nil || shard.isGone
-    }
+    endAbsences(&step) { [time = step.time, shards] in $0.end <= time || !shards[$0.stream.reign.shard].takesPlayers }
     for id in order {
       guard let stream = streams[id] else { continue }
       switch stream.phase {

@@ -16,6 +16,8 @@ struct ShardTable {
     var owner: Reign?
     /// The owner's map-server is gone; the reign counts for nothing until another one is let in.
     var isGone = false
+    /// Its maps are in `union`.
+    var takesPlayers: Bool { owner != nil && !isGone }
     /// This bridge knows of players of the shard, or has had a list of them: a further list adopts nobody.
     var isKnown = false
     /// Its players are those of another bridge's table, or of a process before (its host was away for a moment), and no
@@ -257,6 +259,6 @@ struct ShardTable {
 
   /// Maps that players can be sent to: those of all shards with an owner whose map-server is not gone for good.
   var union: [LinkMapName] {
-    entries.sorted { $0.key < $1.key }.flatMap { $0.value.owner != nil && !$0.value.isGone ? $0.value.maps : [] }
+    entries.sorted { $0.key < $1.key }.flatMap { $0.value.takesPlayers ? $0.value.maps : [] }
   }
 }
