@@ -69,7 +69,8 @@ class QuietEntries {
     take_back_friend_notices();
     for (const int32 fd : std::exchange(guild_notices_, {})) {
       auto* sd = session_isValid(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
-      if (sd == nullptr) continue;
+      // Older trees call `clif_guild_notice` only for a member of a guild.
+      if (sd == nullptr || sd->guild == nullptr) continue;
       for (const std::string& notice : capture_packets(fd, [&] { clif_guild_notice(either(*sd)); })) {
         unsend_packet(fd, notice, notice.size());
       }
