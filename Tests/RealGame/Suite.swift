@@ -132,7 +132,8 @@ struct Suite {
         let setting = SceneContent(files: ["conf/import/battle_conf.txt": "\ndynamic_mobs: no\n"])
         return GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [MonsterScene.content, setting])
       } play: { game in
-        try ParityRun.play([MonsterScene.self], through: Disturbance.ofShards, in: game)
+        // The death of an ordinary monster is recorded within about 3 s.
+        try ParityRun.play([MonsterScene.self], through: Disturbance.ofShards, in: game, quietTime: 4)
       },
       Suite("mesh-connect", .full) { _ in
         var plan = NetworkScenes.plan

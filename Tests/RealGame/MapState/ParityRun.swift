@@ -18,8 +18,6 @@ final class ParityRun {
     ]
   }
 
-  /// Seconds between the last change and a disturbance, except for `ParityScene.interrupt`.
-  private static let quietTime: Double = 2
   /// Seconds until a step or a row without an answer fails.
   private static let patience: Double = 20
 
@@ -28,6 +26,7 @@ final class ParityRun {
   private let stages: [Stage]
   private let loop: GameLoop
   private let editedScript: String
+  private let quietTime: Double
   private var pairs: [Pair]
 
   /// Those of `allScenes` that have rows for these disturbances.
@@ -35,19 +34,25 @@ final class ParityRun {
     allScenes.filter { !$0.disturbances.isDisjoint(with: disturbances) }
   }
 
-  static func play(_ scenes: [any ParityScene.Type], through disturbances: Set<Disturbance>, in game: Game) throws {
+  /// - Parameter quietTime: seconds between the last change and a disturbance, except for `ParityScene.interrupt`.
+  static func play(
+    _ scenes: [any ParityScene.Type], through disturbances: Set<Disturbance>, in game: Game, quietTime: Double = 2
+  ) throws {
     let wanted = Disturbance.allCases.filter { disturbances.contains($0) && game.wants($0.rawValue + ".") }
     guard !wanted.isEmpty else { return }
     defer {
       game.loop.patience = GameLoop.patience
       for stage in game.stages { stage.dismissAll() }
     }
-    let run = try ParityRun(scenes, in: game) { scene in wanted.contains { game.wants("\($0.rawValue).\(scene).") } }
+    let run = try ParityRun(scenes, in: game, quietTime: quietTime) { scene in
+      wanted.contains { game.wants("\($0.rawValue).\(scene).") }
+    }
     for disturbance in wanted { try run.play(disturbance) }
   }
 
-  private init(_ scenes: [any ParityScene.Type], in game: Game, isWanted: (String) -> Bool) throws {
+  private init(_ scenes: [any ParityScene.Type], in game: Game, quietTime: Double, isWanted: (String) -> Bool) throws {
     (self.game, mesh, stages, loop) = (game, Disturber(game.mesh), game.stages, game.loop)
+    self.quietTime = quietTime
     pairs = scenes.filter { isWanted($0.name) }.map { Pair(name: $0.name, scenes: game.stages.map($0.init)) }
     editedScript = SceneContent.script(
       of: [WorldScene.editedContent, .common] + scenes.filter { $0 != WorldScene.self }.map { $0.content })
@@ -81,7 +86,7 @@ final class ParityRun {
     -> [() -> ParityResult]
   {
     step("starting timers") { try $0.startTimers() }
-    try loop.run(for: ParityRun.quietTime)
+    try loop.run(for: quietTime)
     let observations = pairs.flatMap { begin($0, disturbance) }
     step(disturbance.rawValue) { try $0.interrupt() }
     let players = stages[1].players

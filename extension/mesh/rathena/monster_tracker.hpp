@@ -113,19 +113,21 @@ class MonsterTracker {
   }
 
   void scan(const Budget& budget) {
+    // Without `dynamic_mobs`, a round of the empty maps takes seconds, for which occupied maps must not wait.
+    if (urgent_slice_.empty()) {
+      for (Area* area : active_) plan_slice(*area, urgent_slice_);
+    }
+    while (!urgent_slice_.empty() && !budget.spent()) examine_some(urgent_slice_);
     // A round of all maps takes four calls, unless the budget runs out.
-    std::size_t visited = 0;
-    while (!budget.spent() && (!slice_.empty() || visited++ <= areas_.size() / 4) && !areas_.empty()) {
+    for (std::size_t visited = 0; !slice_.empty() || (!areas_.empty() && visited++ <= areas_.size() / 4);) {
       if (slice_.empty()) {
         const auto next = areas_.upper_bound(last_scanned_);
         Area& area = (next != areas_.end() ? next : areas_.begin())->second;
         last_scanned_ = area.map;
-        plan_slice(area);
+        if (active_.count(&area) == 0) plan_slice(area, slice_);
       }
-      for (int count = 0; count < 32 && !slice_.empty(); ++count) {
-        examine(slice_.back());
-        slice_.pop_back();
-      }
+      examine_some(slice_);
+      if (budget.spent()) break;
     }
   }
 
@@ -372,16 +374,23 @@ class MonsterTracker {
     tracked.y = block(monster).y;
   }
 
-  void plan_slice(Area& area) {
+  void examine_some(std::vector<int32>& slice) {
+    for (int count = 0; count < 32 && !slice.empty(); ++count) {
+      examine(slice.back());
+      slice.pop_back();
+    }
+  }
+
+  void plan_slice(Area& area, std::vector<int32>& slice) {
     const t_tick now = gettick();
     const bool is_active = now - area.last_occupied <= active_time;
     if (now - area.last_full_scan >= (is_active ? 3000 : 30000)) {
       area.last_full_scan = area.last_watched_scan = now;
-      slice_.assign(area.members.begin(), area.members.end());
+      slice.insert(slice.end(), area.members.begin(), area.members.end());
       record_unborn_bosses(area);
     } else if (now - area.last_watched_scan >= (is_active ? 1000 : 3000)) {
       area.last_watched_scan = now;
-      for (const auto& entry : area.watched) slice_.push_back(entry.first);
+      for (const auto& entry : area.watched) slice.push_back(entry.first);
     }
     if (is_active && now - area.last_place >= place_interval) {
       area.last_place = now;
@@ -433,6 +442,8 @@ class MonsterTracker {
   std::unordered_map<int32, Tracked> monsters_;
   /// Monsters that the next checkpoint must examine.
   std::vector<int32> unexamined_;
+  /// Monsters that `scan` is about to examine: those of `active_`, and those of one other map.
+  std::vector<int32> urgent_slice_;
   std::vector<int32> slice_;
   /// Maps where a boss has been freed since the last checkpoint.
   std::set<Area*> lost_bosses_;
