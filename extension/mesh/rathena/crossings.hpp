@@ -1,6 +1,8 @@
 // Warps to another shard. rAthena ends a script whose player leaves the process, so the crossing waits for the script.
 #pragma once
 
+#include <cstring>
+
 #include "remote_maps.hpp"
 #include "script_waits.hpp"
 
@@ -70,7 +72,24 @@ class Crossings : public Module {
     for (const char* name : {"getmapxy", "strcharinfo"}) wrap_script_command(name, &answer_for_destination);
   }
 
+  /// rAthena saves a player who leaves a `nosave` map or an instance as if this were a logout. The char-server then
+  /// puts the destination only into its cache, and skips a later save that has the same place.
+  void sent_frame(Frame& frame) override {
+    if (frame.command() != command::save_character || frame.size() != saved_character + sizeof(mmo_charstatus)) return;
+    const auth_node* node = chrif_search(frame.u32(4));
+    const map_session_data* sd = node != nullptr && node->state == ST_MAPCHANGE ? node->sd : nullptr;
+    if (sd == nullptr || pc_isdead(sd) || sd->mapindex == map_getmapdata(block(*sd).m)->index) return;
+    decltype(mmo_charstatus::last_point) place{};
+    safestrncpy(place.map, mapindex_id2name(sd->mapindex), sizeof place.map);
+    place.x = block(*sd).x;
+    place.y = block(*sd).y;
+    std::memcpy(frame.data() + saved_character + offsetof(mmo_charstatus, last_point), &place, sizeof place);
+    frame.set(saved_character + offsetof(mmo_charstatus, last_point_instanceid), 0, 4);
+  }
+
  private:
+  /// Where the character starts in frame 2b01.
+  static constexpr std::size_t saved_character = 13;
   /// For the answers that a script needs from other shards after its `warp`.
   static constexpr t_tick longest_wait = 5000;
   static constexpr t_tick poll_interval = 5;

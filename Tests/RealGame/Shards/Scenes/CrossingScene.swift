@@ -94,6 +94,18 @@ final class CrossingScene: ShardScene {
         try cast.arrive(ann, on: "geffen") { try ann.converse(with: guide.id) }
         return try cast.ask(ann, "wealth")
       },
+      ShardRow("nosave", "the saved place of a player who leaves at once after a warp from a `nosave` map") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        for place in [Stage.Place("pvp_y_room", 51, 23), .geffen] { try cast.stage.warp(ann, to: place) }
+        cast.dismiss()
+        var rows: [Substring] = []
+        try cast.stage.loop.wait(for: "the logout", every: 0.2) {
+          rows = try cast.stage.rathena.query(
+            "SELECT last_map, last_x, last_y FROM `char` WHERE char_id = \(ann.character) AND NOT online")
+          return !rows.isEmpty
+        }
+        return rows.joined()
+      },
       ShardRow("journey", "a script sleeps after each of two warps") { cast in
         let ann = try cast.player("Ann", at: .prontera)
         ann.say("@parity none journey")
