@@ -20,7 +20,7 @@ final class PrivateDatabase: Sendable {
     /// Of the running server.
     var startedZone: GameTimeZone?
     var needsRestart: Bool = false
-    var isChangingZone: Bool = false
+    var isStarting: Bool = true
   }
 
   /// Below the 90 s that systemd waits for a service.
@@ -65,12 +65,12 @@ final class PrivateDatabase: Sendable {
     state.withLock {
       $0.zone = zone
       guard $0.startedZone?.agrees(with: zone, from: UInt64(clamping: time(nil))) == false else { return }
-      ($0.needsRestart, $0.isChangingZone) = (true, true)
+      ($0.needsRestart, $0.isStarting) = (true, true)
     }
   }
 
-  /// Until the restarted server answers or fails. A map-server could not start meanwhile.
-  var isChangingZone: Bool { state.withLock { $0.isChangingZone } }
+  /// Until the server answers or fails, after each start. A map-server could not start meanwhile.
+  var isStarting: Bool { state.withLock { $0.isStarting } }
 
   private var isStopping: Bool { state.withLock { $0.isStopping } }
 
@@ -90,7 +90,7 @@ final class PrivateDatabase: Sendable {
         continue
       } catch {
         let fault = Fault(.privateDatabaseDown, ["reason": error.sentence])
-        state.withLock { ($0.fault, $0.startedZone, $0.isChangingZone) = (fault, nil, false) }
+        state.withLock { ($0.fault, $0.startedZone, $0.isStarting) = (fault, nil, false) }
         let evidence = (error.evidence + error.notes).joined(separator: "; ")
         log.error(
           "\(fault.sentence)", metadata: ["event": "database.down", "code": "\(fault.code)", "evidence": "\(evidence)"])
@@ -125,7 +125,7 @@ final class PrivateDatabase: Sendable {
     if !isOver() {
       try folder.provision(tables, password: password)
       log.notice("the private database is ready on 127.0.0.1:\(folder.port)", metadata: ["event": "database.ready"])
-      state.withLock { ($0.hasTried, $0.fault, $0.isChangingZone) = (true, nil, $0.needsRestart) }
+      state.withLock { ($0.hasTried, $0.fault, $0.isStarting) = (true, nil, $0.needsRestart) }
     }
     while !isOver() {
       if state.withLock({ $0.needsRestart }) { return }

@@ -86,7 +86,7 @@ extension Shell {
   /// Which map-servers this host should have now; asked for when shards change hands, and once a second.
   func wishMapServers() {
     guard let supervisor = rathena?.supervisor, let (world, _) = activeWorld(), !ending.hasBegun,
-      gameFiles?.isTreeReady != false, database?.isChangingZone != true
+      gameFiles?.isTreeReady != false, database?.isStarting != true
     else { return }
     let standbys = StandbyRoom.allowed(
       wanted: settings.supervisor.warmStandbys, standing: supervisor.standbyCount, loading: supervisor.loadingCount,
