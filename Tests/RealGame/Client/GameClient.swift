@@ -167,12 +167,13 @@ final class GameClient {
   }
 
   /// The same for a verb without effects. It is repeated, because a command during a map change is dropped.
-  func insist(_ verb: String) throws -> String {
+  func insist(_ verb: String, meanwhile: () -> Void = {}) throws -> String {
     questions += 1
     let marker = "reply\(questions)="
     var askedAt = -Double.infinity
     try wait(for: "the reply to \(verb)") {
       if inbox.contains(where: { $0.text(after: marker) != nil }) { return true }
+      meanwhile()
       if LabClock.now > askedAt + 1 {
         say("@parity reply\(questions) \(verb)")
         askedAt = LabClock.now

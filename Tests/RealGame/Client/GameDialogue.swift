@@ -10,6 +10,17 @@ extension GameClient {
     try hear("You're now in the")
   }
 
+  /// Answers the pages that have arrived so that their dialogue comes to an end.
+  func declineDialogue() {
+    for packet in takeAll({ [0x00b5, 0x00b6, 0x00b7].contains($0.id) ? $0 : nil }) {
+      switch packet.id {
+      case 0x00b5: send(GamePacket(0x00b9, .u32(packet.u32(at: 2))))
+      case 0x00b6: send(GamePacket(0x0146, .u32(packet.u32(at: 2))))
+      default: send(GamePacket(0x00b8, .u32(packet.u32(at: 4)), .u8(255)))
+      }
+    }
+  }
+
   /// Picks, in each menu, the first entry that contains the next choice, and cancels when no choice is left. Returns
   /// the NPC's lines once the dialogue has closed or warped the player.
   @discardableResult

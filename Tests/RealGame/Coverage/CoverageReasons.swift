@@ -19,5 +19,22 @@ enum CoverageReasons {
     "partybooking_reply": "it follows a request that never arrives; see `play.agency` in `ExpectedFailure.all`"
   ]
 
+  /// Frames and actions that need a feature which a tree may lack, by the scene that plays the feature.
+  private static let optional: [PlayScene: [String]] = [
+    .guildStorage: ["3018", "3019", "3818", "3819", "3857"],
+    .elemental: ["307c", "307d", "307e", "307f", "387c", "387d", "387e"],
+    .attendance: ["attendance_request"],
+    .grading: ["enchantgrade_add", "enchantgrade_start", "enchantgrade_close"],
+    .costume: ["changedress"],
+  ]
+
+  /// Reasons that hold only for a tree whose single map-server cannot play a scene.
+  static func ofTree(where isUnplayable: (PlayScene) -> Bool) -> [String: String] {
+    Dictionary(
+      uniqueKeysWithValues: optional.filter { isUnplayable($0.key) }.flatMap { scene, keys in
+        keys.map { ($0, "this tree's single map-server cannot play `play.\(scene.rawValue)`") }
+      })
+  }
+
   private static let unused: String = "rAthena has a length for it, but no sender"
 }

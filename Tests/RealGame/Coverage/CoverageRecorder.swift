@@ -12,6 +12,7 @@ final class CoverageRecorder {
   private var epochs: [String: UInt64] = [:]
 
   static func file(in folder: String) -> String { folder + "/coverage" }
+  static func line(forUnplayable scene: PlayScene) -> String { "unplayable \(scene.rawValue)" }
 
   init(_ mesh: Mesh, sentPackets: SentPackets, clientDate: Int, folder: String) throws {
     (self.mesh, self.sentPackets, file) = (mesh, sentPackets, CoverageRecorder.file(in: folder))
@@ -22,6 +23,11 @@ final class CoverageRecorder {
   func harvest() throws {
     let lines = (frames() + packets()).filter { written.insert($0).inserted }
     try Files.append(lines.map { $0 + "\n" }.joined(), to: file)
+  }
+
+  /// The scene fails on the single map-server too.
+  func noteUnplayable(_ scene: PlayScene) throws {
+    try Files.append(CoverageRecorder.line(forUnplayable: scene) + "\n", to: file)
   }
 
   private func frames() -> [String] {

@@ -28,9 +28,12 @@ struct CoverageReport {
     guard let clientDate = lines.first(where: { $0.hasPrefix(prefix) }).flatMap({ Int($0.dropFirst(prefix.count)) })
     else { throw LabError("no suite has recorded its coverage in \(logs)") }
     let report = Report(suite: "coverage")
-    report.record("frames", problems: gaps(in: frames, "frames", seen: lines, reasons: CoverageReasons.frames))
-    report.record(
-      "actions", problems: gaps(in: try actions(clientDate), "actions", seen: lines, reasons: CoverageReasons.actions))
+    let own = CoverageReasons.ofTree { lines.contains(CoverageRecorder.line(forUnplayable: $0)) }
+    for (kind, entries, reasons) in [
+      ("frames", frames, CoverageReasons.frames), ("actions", try actions(clientDate), CoverageReasons.actions),
+    ] {
+      report.record(kind, problems: gaps(in: entries, kind, seen: lines, reasons: reasons.merging(own) { $1 }))
+    }
     return !report.hasFailed
   }
 

@@ -79,6 +79,7 @@ final class DuplicationRun {
     try stage.loop.run(for: max(0, lastStrike + DuplicationRun.roundTime - 1 - LabClock.now))
     try tidy()
     try mesh.settle()
+    try stage.awaitAnswers()
     var ledger = DuplicationLedger(start: try count())
     let everyone = stage.players
     let loads = everyone.map(\.loads)

@@ -46,6 +46,12 @@ final class Machine {
     }
   }
 
+  /// The resident memory of a process; 0 once it has ended.
+  static func megabytes(of process: pid_t) -> Double {
+    let pages = Files.text("/proc/\(process)/statm").split(separator: " ").dropFirst().first.flatMap { Int($0) }
+    return Double((pages ?? 0) * Int(getpagesize())) / 0x1p20
+  }
+
   /// Packets vanish without an answer.
   func cut() throws { if let site { site.cut() } else { try setPort(["nomaster"]) } }
   func reconnect() throws { if let site { site.reconnect() } else { try setPort(["master", GameNetwork.switchName]) } }

@@ -24,6 +24,8 @@ final class NetworkScenes {
   private static let pingSeconds: Double = 10
   /// A host that has returned gets no shard for a minute.
   private static let holdDown: Double = 70
+  /// The memory of a shard with nearly all maps, as a multiple of the single map-server's.
+  private static let largestShard: Double = 1.25
   /// Seconds that a player may wait for a step that no fault concerns.
   private static let freeze: Double = 2
 
@@ -95,20 +97,24 @@ final class NetworkScenes {
     return [(worst < 1.5 * direct, "a player's ping is \(worst.shown) ms instead of \(direct.shown)")]
   }
 
+  /// A shard has a second standby while the hosts' load keeps changing its successor, so the figure counts only one.
   private func compareMemory() throws -> [Demand] {
-    func megabytes(_ process: pid_t) -> Int {
-      let pages = Files.text("/proc/\(process)/statm").split(separator: " ").dropFirst().first.flatMap { Int($0) }
-      return ((pages ?? 0) * Int(getpagesize())) >> 20
+    let shards = try mesh.shards().map(\.name)
+    let sizes = shards.flatMap { shard in
+      [mesh.serving(shard), mesh.standby(shard)].compactMap { $0?.mapServer(of: shard) }.map(Machine.megabytes)
     }
-    var processes: [pid_t] { mesh.hosts.flatMap { $0.machine.processes(named: "map-server") } }
-    // A second standby stays for a minute after a move.
-    let wanted = 2 * (try mesh.shards().count)
-    try game.loop.wait(for: "two map-servers for each shard, not \(processes.count) in all", upTo: 180, every: 1) {
-      processes.count == wanted
-    }
-    let single = game.single.rathena.process(of: .map).map(megabytes) ?? 0
-    note("memory of \(wanted) map-servers: \(processes.map(megabytes).reduce(0, +)) MB; single map-server \(single) MB")
-    return []
+    let all = mesh.hosts.flatMap { $0.machine.processes(named: "map-server") }
+    let single = game.single.rathena.process(of: .map).map(Machine.megabytes) ?? 0
+    note(
+      "memory of \(shards.count) map-servers and their standbys: \(Int(sizes.reduce(0, +))) MB, and "
+        + "\(all.count - sizes.count) more standbys; single map-server \(Int(single)) MB")
+    return [
+      (sizes.count == 2 * shards.count, "only \(sizes.count) map-servers run for \(shards.count) shards"),
+      (
+        sizes.allSatisfy { $0 < NetworkScenes.largestShard * single },
+        "a map-server needs \(Int(sizes.max() ?? 0)) MB instead of \(Int(single))"
+      ),
+    ]
   }
 
   private func drain() throws -> [Demand] {

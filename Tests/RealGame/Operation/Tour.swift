@@ -149,12 +149,15 @@ struct Tour {
   }
 
   private static func position(of tourist: GameClient) throws -> String {
-    let server = try tourist.insist("tour_where")
+    // A script may address whoever arrives.
+    let server = try tourist.insist("tour_where", meanwhile: tourist.declineDialogue)
     return "server on \(server), client on \(server.hasPrefix("an instance") ? "its map" : tourist.map)"
   }
 
   private func difference(_ title: String, _ observe: (GameClient) throws -> String) throws -> String? {
-    let seen = try tourists.map(observe)
+    let seen = try zip(tourists, ["the single map-server", "the mesh"]).map { tourist, server in
+      do { return try observe(tourist) } catch { throw LabError("\(title) on \(server): \(error)") }
+    }
     return seen[0] == seen[1] ? nil : "\(title): `\(seen[1])` instead of `\(seen[0])`"
   }
 

@@ -59,7 +59,7 @@ struct GroupScenes {
     try stage.cross(member, to: .geffen)
     try stage.expect(member, "guild", is: "Banner")
     try member.request(GamePacket(0x014d), answer: 0x014e)
-    master.say("@guildlevelup 2")
+    master.say("@glvl 2")
     try member.insist(on: GamePacket(0x014f, .u32(0)), answer: 0x0b7b) { $0.u32(at: 6) == 3 }
     try stage.expect("SELECT guild_lv \(row)", is: 3)
     master.send(GamePacket(bytes: GamePacket(0x0153, .u16(GroupScenes.emblem.count + 4)).bytes + GroupScenes.emblem))

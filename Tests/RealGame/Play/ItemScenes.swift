@@ -97,12 +97,19 @@ struct ItemScenes {
     try stage.expect("card2, card3", of: Item.katar, heldBy: player, is: "\(fabre) \(drops)")
     katar = try player.slot(of: Item.katar)
     try enchant(GamePacket(0x0b9e, group, .u16(katar)))
+    try stage.logOut(player)
+    try stage.expect("card2, card3", of: Item.katar, heldBy: player, is: "0 0")
+  }
+
+  func grading() throws {
+    let player = try stage.newActor(items: [Item.katar: 1, Item.gem: 1])
+    let katar = try player.slot(of: Item.katar)
     try stage.npc(player, "grade")
     try player.request(GamePacket(0x0b59, .u16(katar)), answer: 0x0b5a)
     try player.request(GamePacket(0x0b5b, .u16(katar), .u32(0), .u8(0), .u32(0), .u8(0)), answer: 0x0b5d)
     player.send(GamePacket(0x0b5c))
     try stage.logOut(player)
-    try stage.expect("card2, card3, enchantgrade", of: Item.katar, heldBy: player, is: "0 0 1")
+    try stage.expect("enchantgrade", of: Item.katar, heldBy: player, is: "1")
   }
 
   /// Items that open a window in which the player picks other items.

@@ -49,6 +49,7 @@ struct PlayRun {
     }
     if let reason = self.failure(of: scene, on: game.single) {
       Report.note("\(name) on the mesh: \(failure)")
+      try game.coverage.noteUnplayable(scene)
       return game.skip(name, because: "on the single map-server: \(reason)")
     }
     game.record(name, problems: [failure] + objections(from: before, to: try Totals(at: game.mesh.home)))

@@ -5,7 +5,7 @@ enum PlayScene: String, CaseIterable {
   case bank, castle, pet, homunculus, mercenary, clan, friends, marriage, quests
   case bonusScript = "bonus-script"
   case whispers, sessions, gm, autotrade
-  case equipment, smithing, crafting, enchanting, boxes, inventory, cart, announcement
+  case equipment, smithing, crafting, enchanting, grading, boxes, inventory, cart, announcement
   case auction, stores, roulette, attendance
   case npcShops = "npc-shops"
   case cashShops = "cash-shops"
@@ -13,7 +13,7 @@ enum PlayScene: String, CaseIterable {
   case points, skills, elemental, taming, travel, airship, fame
   case superNovice = "super-novice"
   case homunculusOrders = "homunculus-orders"
-  case dialogue, ignoring, questions, preferences
+  case dialogue, ignoring, questions, preferences, costume
   case chatRoom = "chat-room"
   case agency, adoption, instance, battleground
   case instanceExit = "instance-exit"
@@ -58,6 +58,7 @@ enum PlayScene: String, CaseIterable {
     case .smithing: try ItemScenes(stage: stage).smithing()
     case .crafting: try ItemScenes(stage: stage).crafting()
     case .enchanting: try ItemScenes(stage: stage).enchanting()
+    case .grading: try ItemScenes(stage: stage).grading()
     case .boxes: try ItemScenes(stage: stage).boxes()
     case .inventory: try ItemScenes(stage: stage).inventory()
     case .cart: try ItemScenes(stage: stage).cart()
@@ -83,6 +84,7 @@ enum PlayScene: String, CaseIterable {
     case .ignoring: try WindowScenes(stage: stage).ignoring()
     case .questions: try WindowScenes(stage: stage).questions()
     case .preferences: try WindowScenes(stage: stage).preferences()
+    case .costume: try WindowScenes(stage: stage).costume()
     case .partyShare: try GroupScenes(stage: stage).partyShare()
     case .partyBooking: try GroupScenes(stage: stage).partyBooking()
     case .agency: try GroupScenes(stage: stage).agency()

@@ -97,9 +97,6 @@ struct WindowScenes {
     try stage.npc(player, "stylist")
     try player.request(GamePacket(0x0a46, .u16(1), .text("", size: 10)), answer: 0x0a47) { $0.u8(at: 2) == 0 }
     player.send(GamePacket(0x0a48))
-    try stage.expect(player, "dress", is: 1)
-    player.send(GamePacket(0x0ae8))
-    try stage.expect(player, "dressed", is: 0)
     try stage.cross(player, to: .geffen)
     try stage.logOut(player)
     let mine = "WHERE char_id = \(player.character)"
@@ -107,5 +104,13 @@ struct WindowScenes {
     try stage.expect(
       "SELECT hotkey, itemskill_id FROM hotkey \(mine) AND itemskill_id > 0", is: "3 \(PlayChecks.Item.potion)")
     try stage.expect("SELECT state FROM quest \(mine)", is: 0)
+  }
+
+  func costume() throws {
+    let player = try stage.newActor()
+    try stage.expect(player, "dress", is: 1)
+    try stage.cross(player, to: .geffen)
+    player.send(GamePacket(0x0ae8))
+    try stage.expect(player, "dressed", is: 0)
   }
 }

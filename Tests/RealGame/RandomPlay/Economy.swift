@@ -15,6 +15,8 @@ struct Economy {
   private static let amountOfEachKind: Int = 6
   private static let guildSize: Int = 10
   private static let (pushcart, vending, guildStorage): (Int, Int, Int) = (39, 41, 10_016)
+  /// `GSTORAGE_NO_STORAGE`
+  private static let noGuildStorage: String = "4"
   private static let townNames: [String] = [
     "prontera", "geffen", "payon", "morocc", "alberta", "aldebaran", "yuno", "comodo", "einbroch", "lighthalzen",
     "rachel",
@@ -41,6 +43,7 @@ struct Economy {
       """,
       "random_cart": "if (!checkcart()) setcart 1;",
       "random_storage": "openstorage;",
+      "random_guild": "return getguildname(getcharid(2));",
       "random_guildstorage": "return guildopenstorage();",
       // MAP: a cell with room for drops, and far enough from NPCs for a shop.
       "random_clearing": """
@@ -61,13 +64,15 @@ struct Economy {
   /// One in each shard that has a town.
   let towns: [(shard: String, place: Stage.Place)]
   let users: [String]
+  /// Whether it opens on the single map-server. A pre-renewal build may lack the guild skill.
+  let hasGuildStorage: Bool
   private let game: Game
   /// Looks at the ground, and owns nothing.
   private let auditors: [String]
 
   init(_ game: Game) throws {
     self.game = game
-    let scout = try game.single.newPlayer(.init(place: .prontera))
+    let scout = try game.single.newPlayer(.init(place: .prontera, statements: { Economy.membership(of: 0, id: $0) }))
     defer { game.single.dismiss(scout) }
     let towns = try game.mesh.shards().compactMap { shard -> (shard: String, place: Stage.Place)? in
       for town in Economy.townNames where shard.maps.contains(town) {
@@ -78,6 +83,8 @@ struct Economy {
     }
     guard towns.count >= 2 else { throw LabError("only \(towns.count) shards have a town to play in") }
     self.towns = towns
+    try game.loop.wait(for: "the scout's guild", every: 0.1) { try scout.ask("random_guild") != "null" }
+    hasGuildStorage = try scout.ask("random_guildstorage") != Economy.noGuildStorage
     users = try (0..<Economy.playerCount).map { player in
       let own = Economy.kinds.filter { $0 % Economy.playerCount == player }.map { ($0, Economy.amountOfEachKind) }
       return try game.meshed.newAccount(

@@ -45,7 +45,9 @@ final class RandomPlayRun {
     if game.options.isFull, game.wants("resources") { try playOn(until: end) }
     Report.write(
       "figure: " + Couple.Action.allCases.map { "\($0.rawValue) \(actions[$0] ?? 0)" }.joined(separator: ", "))
-    let missing = Couple.Action.allCases.filter { actions[$0] == nil }
+    let missing = Couple.Action.allCases.filter {
+      actions[$0] == nil && ($0 != .guildStorage || economy.hasGuildStorage)
+    }
     game.record(
       "actions", problems: missing.map { "no \($0.rawValue) has succeeded: \(failures[$0] ?? "no chance for it")" })
   }

@@ -44,12 +44,9 @@ struct ResourceLog {
   }
 
   private mutating func add(_ subject: String, _ processes: [pid_t]) {
-    let pages = processes.compactMap {
-      Files.text("/proc/\($0)/statm").split(separator: " ").dropFirst().first.flatMap { Int($0) }
-    }
     let descriptors = processes.map { Files.names(in: "/proc/\($0)/fd").count }
     samples[Series(subject: subject, resource: .memory), default: []].append(
-      Double((pages.max() ?? 0) * Int(getpagesize())) / 0x1p20)
+      processes.map(Machine.megabytes).max() ?? 0)
     samples[Series(subject: subject, resource: .descriptors), default: []].append(Double(descriptors.max() ?? 0))
   }
 
