@@ -26,7 +26,7 @@ struct Suite {
 
   private static let volunteers: [Int] = [1, 1]
 
-  /// In the order in which they start. The first one builds the extension.
+  /// In the order in which they start. The first one builds the extension, and those that take longest follow.
   static var all: [Suite] { quick + long + benchmarks }
 
   private static var quick: [Suite] {
@@ -37,6 +37,22 @@ struct Suite {
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
         try DeployTests(game)?.play()
+      },
+      Suite("crawl", .quick) { _ in
+        CrawlRun.plan
+      } play: { game in
+        try CrawlRun(game).play()
+      },
+      Suite("random-play", .quick) { _ in
+        RandomPlayRun.plan
+      } play: { game in
+        try RandomPlayRun(game).play()
+      },
+      Suite("network", .quick) { _ in
+        NetworkScenes.plan
+      } play: { game in
+        try NetworkScenes(game, usesConnect: false).play(
+          game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
       Suite("bad-days", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content])
@@ -91,22 +107,6 @@ struct Suite {
         ShopSurvival.plan(hosts: [0, 1], shards: true)
       } play: { game in
         try ShopSurvival(game).play()
-      },
-      Suite("crawl", .quick) { _ in
-        CrawlRun.plan
-      } play: { game in
-        try CrawlRun(game).play()
-      },
-      Suite("random-play", .quick) { _ in
-        RandomPlayRun.plan
-      } play: { game in
-        try RandomPlayRun(game).play()
-      },
-      Suite("network", .quick) { _ in
-        NetworkScenes.plan
-      } play: { game in
-        try NetworkScenes(game, usesConnect: false).play(
-          game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
     ]
   }

@@ -68,7 +68,8 @@ struct Conversation {
     // A cloaked NPC still takes clicks.
     guard unit.options & 0x2 == 0 else { return }
     if outcome == .hidden { outcome = .silent }
-    (npc, isOpen, hearsChat) = (unit.id, true, true)
+    // The way here takes other answers on the two servers.
+    (npc, isOpen, hearsChat, answers) = (unit.id, true, true, 0)
     client.click(unit.id)
     try follow()
   }

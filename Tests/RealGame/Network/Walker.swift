@@ -19,6 +19,8 @@ final class Walker {
   private static let step: Double = 0.4
   /// Seconds until the client gives up a silent connection.
   private static let silenceLimit: Double = 30
+  /// A real client asks for the time even while it walks. A door answers if no map-server does.
+  private static let tickPeriod: Double = 10
   /// The login-server blocks an address that connects five times, each within 3 s of the last.
   private static let loginPause: Double = 3.5
 
@@ -64,12 +66,16 @@ final class Walker {
   /// Throws after a disconnect.
   private static func walk(_ client: GameClient, _ loop: GameLoop, _ shared: Shared) throws {
     let (x, y) = client.view.cell
-    var isOut = false
+    var (isOut, tickedAt) = (false, LabClock.now)
     while shared.record.withLock(\.isWanted) {
       guard client.isConnected, LabClock.now < client.heardAt + silenceLimit else { throw LabError("disconnected") }
       isOut.toggle()
       let start = LabClock.now
       client.discardInbox()
+      if start > tickedAt + tickPeriod {
+        client.send(GamePacket(0x0360, .u32(0)))
+        tickedAt = start
+      }
       client.walk(x: x, y: y + (isOut ? 1 : 0))
       while !client.hasReceived(0x0087), LabClock.now < start + step { try loop.run(for: 0) }
       if client.hasReceived(0x0087) {
