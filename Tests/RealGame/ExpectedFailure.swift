@@ -21,6 +21,9 @@ struct ExpectedFailure {
       test: "*/split-duplicates", symptoms: [lostDuplicate],
       cause: "a shard file that separates a duplicate NPC from its original loses the duplicate, as `setup` reports"),
     ExpectedFailure(
+      test: "shards/calls.monster-id", symptoms: ["the mesh `no id`"],
+      cause: "a script learns a new monster's id only on the shard of the monster's map"),
+    ExpectedFailure(
       test: "*/play.agency", symptoms: ["packet ae7"],
       cause: "the map-server looks for the party's advertisement in the host's private database"),
     ExpectedFailure(test: "volunteers/play.staff-recall", symptoms: ["waiting for a map"], cause: menuOfGM),

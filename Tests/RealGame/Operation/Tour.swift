@@ -142,8 +142,13 @@ struct Tour {
   private func visit(_ stop: Stop) throws -> String? {
     let cell = try tourists[0].insist("tour_cell \(stop.map)")
     return try difference(stop.map) { tourist in
-      tourist.discardInbox()
-      try tourist.awaitMap { tourist.say("@parity none warp \(stop.map) \(cell)") }
+      let origin = tourist.map
+      // If placement moves the shard at this moment, the re-entry drops the command.
+      for _ in 0..<2 where tourist.map == origin {
+        tourist.discardInbox()
+        try tourist.awaitMap { tourist.say("@parity none warp \(stop.map) \(cell)") }
+        _ = try Tour.position(of: tourist)
+      }
       return try Tour.position(of: tourist)
     }
   }

@@ -16,7 +16,8 @@ final class RandomPlayRun {
   /// The last is the receipt for an inventory or cart that had not been loaded yet.
   private static let lateAnswers: [String] = [
     "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
-    "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID", ", type: 0).",
+    "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
+    "intif_parse_StorageReceived: No player online", ", type: 0).",
   ]
   /// A warp into a crashed shard fails, and MariaDB repairs its tables after a power loss.
   private static let crashSymptoms: [String] = [

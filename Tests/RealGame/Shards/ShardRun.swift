@@ -24,12 +24,16 @@ final class ShardRun {
     defer { game.loop.patience = GameLoop.patience }
     for scene in scenes where game.wants(scene.name + ".") {
       try game.mesh.settle()
+      // The char-server needs ten minutes to forget a failed entry of an earlier scene.
+      let earlier = try game.stages.map {
+        try $0.rathena.query("SELECT COALESCE(MAX(char_id), 0) FROM `char`").joined()
+      }
       play(scene)
       for stage in game.stages { stage.dismissAll() }
       // rAthena keeps a player who has fought for ten seconds, and the next scene may list or recall all players.
-      for stage in game.stages {
+      for (stage, last) in zip(game.stages, earlier) {
         try game.loop.wait(for: "the logouts after \(scene.name)", upTo: 90, every: 0.5) {
-          try stage.rathena.query("SELECT name FROM `char` WHERE online").isEmpty
+          try stage.rathena.query("SELECT name FROM `char` WHERE online AND char_id > \(last)").isEmpty
         }
       }
     }

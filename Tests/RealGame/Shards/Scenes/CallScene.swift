@@ -143,6 +143,12 @@ final class CallScene: ShardScene {
       "colours":
         #"announce "Sky is plain", bc_all; announce "Sky is deep", bc_all | bc_blue; announce "Sky at war", bc_woe;"#,
       "steal": #"donpcevent "ParityThief::OnSteal";"#,
+      "spawned": """
+      $@mobid[0] = 0;
+      monster "prt_fild08", 170, 360, "Stray", 1002, 1;
+      .@isKnown = $@mobid[0] != 0;
+      return .@isKnown ? "an id" : "no id";
+      """,
       "users": "return getusers(1);",
       "fortify": #"setcastledata "prtg_cas01", CD_CURRENT_DEFENSE, 17;"#,
       "defence": #"return getcastledata("prtg_cas01", CD_CURRENT_DEFENSE) + " in " + getcastlename("prtg_cas01");"#,
@@ -162,6 +168,9 @@ final class CallScene: ShardScene {
       }
       + [
         ShardRow("refused", "a class 1 host cannot fetch strangers (a fixed expectation)", play: CallScene.steal),
+        ShardRow("monster-id", "`$@mobid` after a spawn on another shard") { cast in
+          try cast.ask(try cast.player("Ann", at: .payon), "spawned")
+        },
         ShardRow("getusers", "the answer of `getusers`") { cast in
           let players = [try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen)]
           // A single map-server hears the count from the char-server every few seconds.
