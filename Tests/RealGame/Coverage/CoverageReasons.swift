@@ -12,6 +12,7 @@ enum CoverageReasons {
     "3026": "nothing calls `intif_break_party`",
     "304c": "for these clients, `clif_parse_Mail_return` returns before it sends the frame",
     "3808": "nothing calls `mapif_acc_info_ack`",
+    "3857": "the bridge stores these items itself, and sends the frame only to a map-server without the extension",
   ]
 
   /// By handler.
@@ -21,7 +22,7 @@ enum CoverageReasons {
 
   /// Frames and actions that need a feature which a tree may lack, by the scene that plays the feature.
   private static let optional: [PlayScene: [String]] = [
-    .guildStorage: ["3018", "3019", "3818", "3819", "3857"],
+    .guildStorage: ["3018", "3019", "3818", "3819", "3056", "3856"],
     .elemental: ["307c", "307d", "307e", "307f", "387c", "387d", "387e"],
     .attendance: ["attendance_request"],
     .grading: ["enchantgrade_add", "enchantgrade_start", "enchantgrade_close"],

@@ -13,6 +13,12 @@ struct Consoles {
   /// copy of a cooldown.
   static let bridgeRestart: [String] = ["Map-server #0 has disconnected", "-5014' for key 'PRIMARY'"]
 
+  /// Plain rAthena prints these too when a player leaves before the char-server has answered, which is a matter of timing.
+  private static let lateAnswers: [String] = [
+    "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
+    "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
+    "intif_parse_StorageReceived: No player online",
+  ]
   private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error"]
   /// rAthena reports these as a warning or a status.
   private static let closedLinks: [String] = [
@@ -45,7 +51,9 @@ struct Consoles {
   }
 
   private static func complaint(in line: UnsafeMutablePointer<CChar>) -> String? {
-    for level in levels { if let found = strstr(line, level) { return String(cString: found) } }
+    if let found = levels.lazy.compactMap({ strstr(line, $0) }).first {
+      return lateAnswers.contains { strstr(line, $0) != nil } ? nil : String(cString: found)
+    }
     guard closedLinks.contains(where: { strstr(line, $0) != nil }) else { return nil }
     return String(cString: strchr(line, Int32(UInt8(ascii: "["))) ?? line)
   }

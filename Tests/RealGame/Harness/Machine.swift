@@ -61,7 +61,8 @@ final class Machine {
     try cut()
     let isOff = LabClock.wait(upTo: 30) {
       let running = processes()
-      for process in running { kill(process, SIGKILL) }
+      // No process may live to see another one end.
+      for signal in [SIGSTOP, SIGKILL] { for process in running { kill(process, signal) } }
       return running.isEmpty
     }
     guard isOff else { throw LabError("processes of \(name) do not end") }

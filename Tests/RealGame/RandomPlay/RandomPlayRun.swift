@@ -12,13 +12,8 @@ final class RandomPlayRun {
   private static let savingTime: Double = 20
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
-  /// Plain rAthena prints these too when a player leaves before the char-server has answered.
-  /// The last is the receipt for an inventory or cart that had not been loaded yet.
-  private static let lateAnswers: [String] = [
-    "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
-    "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
-    "intif_parse_StorageReceived: No player online", ", type: 0).",
-  ]
+  /// As on plain rAthena, a player who leaves at once saves an inventory or cart that had not been loaded yet.
+  private static let earlyReceipt: String = ", type: 0)."
   /// A warp into a crashed shard fails, and MariaDB repairs its tables after a power loss.
   private static let crashSymptoms: [String] = [
     "buildin_warp: moving player", "map server change failed", "is marked as crashed",
@@ -103,7 +98,7 @@ final class RandomPlayRun {
     game.record(
       name,
       problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" },
-      tolerating: RandomPlayRun.lateAnswers + (faults.contains(where: \.isCrash) ? RandomPlayRun.crashSymptoms : []))
+      tolerating: [RandomPlayRun.earlyReceipt] + (faults.contains(where: \.isCrash) ? RandomPlayRun.crashSymptoms : []))
   }
 
   /// The stated exceptions: a crash may lose an attachment that is being collected, and home's crash a mail that is being sent.
