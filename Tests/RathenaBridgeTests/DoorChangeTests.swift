@@ -144,6 +144,18 @@ private struct DoorsRig {
     #expect(doors.rig.bridge.multiplexer.player(account: DoorsRig.player.key.account)?.door == HostID(rawValue: 4))
   }
 
+  @Test func aChangeContinuesWhenTheBridgeServesAgain() {
+    var doors = DoorsRig.underWay()
+    var stored: [[UInt8]: [UInt8]] = [:]
+    for write in doors.rig.effects.writes { stored[write.key] = write.value }
+    doors.rig.mesh.stored = stored.map { ($0.key, $0.value) }
+    doors.rig.handle(.serve(false))
+    #expect(doors.rig.bridge.playersChangingDoors == 0)
+    doors.rig.handle(.serve(true))
+    let resume = DoorVerdict.resume(from: BridgeRig.reign, DoorsRig.place, isDead: false)
+    #expect(doors.report(.enter(DoorsRig.player), from: 4) == [resume])
+  }
+
   @Test func anotherDoorOrLoginCannotTakeThePlace() {
     var doors = DoorsRig.underWay()
     #expect(doors.report(.enter(Made.doorPlayer(1, loginID1: 78)), from: 4) == [.refused])

@@ -218,7 +218,7 @@ package struct Bridge {
   }
 
   /// Players between two doors, whom only this bridge knows.
-  package var playersChangingDoors: Int { multiplexer.parts.sessions.changes.count }
+  package var playersChangingDoors: Int { isActive ? multiplexer.parts.sessions.changes.count : 0 }
 
   /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
   package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {

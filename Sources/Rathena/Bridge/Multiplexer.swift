@@ -140,7 +140,8 @@ package struct Multiplexer {
       // The char-server counts the players as the other bridge's until this one names them.
       return parts.announceUsers(&step)
     }
-    (parts.sessions, parts.guildStorages) = (Sessions(settings: settings), GuildStorages())
+    parts.sessions.stopServing()
+    parts.guildStorages = GuildStorages()
     parts.attachments = UnsavedAttachments()
     parts.relay = Relay()
     hosts.stopServing()

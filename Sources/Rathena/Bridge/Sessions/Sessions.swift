@@ -37,6 +37,13 @@ struct Sessions {
 
   mutating func activate(at time: UInt64) { activeSince = time }
 
+  /// Clients between two doors are in no stored table. After a short outage of home, this bridge serves again before they give up.
+  mutating func stopServing() {
+    let underWay = changes
+    self = Sessions(settings: settings)
+    changes = underWay
+  }
+
   mutating func noteInheritance() { hasInherited = true }
 
   mutating func restore(_ rows: [PresenceRow], shards: inout ShardTable, _ step: inout Step) {
