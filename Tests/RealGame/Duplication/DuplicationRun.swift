@@ -19,8 +19,6 @@ final class DuplicationRun {
   private static func postage(_ zeny: Int) -> Int { zeny * 2 / 100 + 2_500 }
   /// Seconds of valuable changes that a crash may lose.
   private static let target: Double = 0.25
-  /// The shortest round, in seconds. A door disconnects a player whose map-server changes more than 8 times a minute.
-  private static let roundTime: Double = 8.5
 
   private let mesh: Disturber
   private let stage: Stage
@@ -76,7 +74,7 @@ final class DuplicationRun {
   // MARK: One round
 
   private func play(_ disturbance: Disturbance, isEarning: Bool) throws -> DuplicationOutcome {
-    try stage.loop.run(for: max(0, lastStrike + DuplicationRun.roundTime - 1 - LabClock.now))
+    try stage.loop.run(for: max(0, lastStrike + Mesh.failoverPause - 1 - LabClock.now))
     try tidy()
     try mesh.settle()
     try stage.awaitAnswers()

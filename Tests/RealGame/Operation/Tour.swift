@@ -42,6 +42,8 @@ struct Tour {
     """,
   ])
   private static let (sampledMaps, sampledFailovers): (Int, Int) = (80, 2)
+  /// Seconds between two visits. A door drops what a client sends beyond 60 packets a second.
+  private static let visitTime: Double = 0.15
 
   private let game: Game
   /// In a seeded order, so that most steps change the map-server.
@@ -122,9 +124,9 @@ struct Tour {
   }
 
   private func disturb(_ title: String, by action: () throws -> Void) throws {
+    // The pause also lets the last changes replicate.
+    try game.loop.run(for: Mesh.failoverPause)
     try game.mesh.settle()
-    // A crash may lose the last fraction of a second.
-    try game.loop.run(for: 1)
     try tourists[1].awaitMap(after: action)
     try demandSame([try difference(title, Tour.position)].compactMap(\.self))
   }
@@ -140,6 +142,7 @@ struct Tour {
 
   /// Returns the difference between the servers.
   private func visit(_ stop: Stop) throws -> String? {
+    try game.loop.run(for: Tour.visitTime)
     let cell = try tourists[0].insist("tour_cell \(stop.map)")
     return try difference(stop.map) { tourist in
       let origin = tourist.map
