@@ -12,6 +12,8 @@ final class RandomPlayRun {
   private static let savingTime: Double = 20
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
+  /// Seconds until the other hosts know of home's crash. They send mail to the dead bridge until then, and refund later mail.
+  private static let detectionTime: Double = 5
   /// As on plain rAthena, a player who leaves at once saves an inventory or cart that had not been loaded yet.
   private static let earlyReceipt: String = ", type: 0)."
   /// A warp into a crashed shard fails, and MariaDB repairs its tables after a power loss.
@@ -106,7 +108,7 @@ final class RandomPlayRun {
     deliveries.filter { delivery in
       strikes.contains { fault, time in
         (delivery.action == .collectMail ? fault.isCrash : fault == .homePower)
-          && delivery.time.overlaps(time - mailWindow...time + mailWindow)
+          && delivery.time.overlaps(time - mailWindow...time + (fault == .homePower ? detectionTime : mailWindow))
       }
     }.reduce([:]) { $0.merging($1.content, uniquingKeysWith: +) }
   }
