@@ -106,6 +106,23 @@ struct HandshakeTests {
     #expect(rig.commandsDown(one) == [Command.serverGone, Command.othersMaps])
   }
 
+  @Test("the maps of a map-server that has ended stay known while a standby can take over")
+  func standbyKeepsMapsKnown() {
+    var rig = Rig.stage(serving: 2)
+    let (standby, waiting) = (StreamID(9), Made.reign(1, host: 7, epoch: 0))
+    rig.handle(.streamOpened(standby, waiting, process: ProcessNumber(standby.rawValue), door: Made.door(9)))
+    rig.up(standby, waiting, Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_009)))
+    rig.up(standby, waiting, Made.mapList(Rig.shardMaps(1)))
+    rig.forget()
+    rig.handle(.gone(Rig.reign(1)))
+    rig.pass(Nanoseconds.seconds(14))
+    #expect(!rig.commandsDown(two).contains(Command.serverGone))
+    #expect(!rig.commandsUp.contains(Command.mapList))
+    rig.pass(Nanoseconds.seconds(1))
+    #expect(rig.commandsDown(two).contains(Command.serverGone))
+    #expect(rig.commandsUp.contains(Command.mapList))
+  }
+
   @Test("a map-server that begins during another shard's failover can send players there")
   func absentShardIsKnown() {
     var rig = Rig.stage(serving: 2)

@@ -166,7 +166,12 @@ package struct Multiplexer {
 
   private mutating func mapServerGone(_ reign: Reign, _ step: inout Step) {
     guard owner(of: reign.shard) == reign else { return }
-    parts.backend.shards.change(reign.shard) { ($0.isGone, $0.awaitsResending, $0.ending) = (true, false, nil) }
+    // The maps stay announced, or warps would fail until the register names the standby's host.
+    let due = standbys(of: reign.shard).isEmpty ? nil : step.time &+ settings.endingWait
+    if due != nil { step.schedule(.absence, after: settings.endingWait) }
+    parts.backend.shards.change(reign.shard) {
+      ($0.isGone, $0.awaitsResending, $0.ending, $0.successorDue) = (true, false, nil, due)
+    }
     step.wakesDoors = true
     step.effects.closedStreams += parts.backend.servers.all.filter { $0.reign == reign && $0.phase >= .serving }.map(
       \.id)
@@ -185,6 +190,7 @@ package struct Multiplexer {
   }
 
   private mutating func settleMapServers(_ step: inout Step) {
+    parts.backend.shards.endWaitsForSuccessors(at: step.time)
     parts.backend.servers.settle(
       shards: &parts.backend.shards, upstream: parts.backend.upstream, quarantined: firewall.quarantined, &step
     ) { stream, step in

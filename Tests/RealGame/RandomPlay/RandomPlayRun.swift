@@ -16,7 +16,8 @@ final class RandomPlayRun {
   private static let detectionTime: Double = 5
   /// As on plain rAthena, a player who leaves at once saves an inventory or cart that had not been loaded yet.
   private static let earlyReceipt: String = ", type: 0)."
-  /// A warp into a crashed shard fails, and MariaDB repairs its tables after a power loss.
+  /// A warp fails while its shard has no successor or the char-server is away. MariaDB repairs its tables
+  /// after a power loss.
   private static let crashSymptoms: [String] = [
     "buildin_warp: moving player", "map server change failed", "is marked as crashed",
   ]

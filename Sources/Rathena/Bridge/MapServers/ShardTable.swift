@@ -16,8 +16,10 @@ struct ShardTable {
     var owner: Reign?
     /// The owner's map-server is gone; the reign counts for nothing until another one is let in.
     var isGone = false
+    /// Until when a standby may take the place of the map-server that is gone.
+    var successorDue: UInt64?
     /// Its maps are in `union`.
-    var takesPlayers: Bool { owner != nil && !isGone }
+    var takesPlayers: Bool { owner != nil && (!isGone || successorDue != nil) }
     /// This bridge knows of players of the shard, or has had a list of them: a further list adopts nobody.
     var isKnown = false
     /// Its players are those of another bridge's table, or of a process before (its host was away for a moment), and no
@@ -79,6 +81,13 @@ struct ShardTable {
   mutating func change(_ shard: ShardID, _ body: (inout Entry) -> Void) {
     version &+= 1
     update(shard, body)
+  }
+
+  mutating func endWaitsForSuccessors(at time: UInt64) {
+    for (shard, entry) in entries where entry.successorDue.map({ $0 <= time }) == true {
+      if entry.isGone { version &+= 1 }
+      entries[shard]?.successorDue = nil
+    }
   }
 
   /// The reign may speak for its shard now.
