@@ -97,6 +97,20 @@ struct BridgeRig {
 @Suite struct BridgeRoleTests {
   private let players: [PlayerKey] = (1...16).map(Made.player)
 
+  @Test(arguments: [true, false])
+  func onlyASoleBridgeRepeatsTheWritesThatItsShardHasLost(isAlone: Bool) {
+    var rig = BridgeRig { if !isAlone { $0.admit(3, .bridge, class: 0) } }
+    rig.startMapServer()
+    rig.enter(players[0], group: 0)
+    let lost = Set(rig.effects.writes.filter { $0.value != nil }.map(\.key))
+    #expect(!lost.isEmpty)
+    rig.handle(.serve(false))
+    rig.effects.writes = []
+    rig.handle(.serve(true))
+    #expect((rig.bridge.multiplexer.player(account: players[0].account) != nil) == isAlone)
+    #expect(lost.isSubset(of: rig.effects.writes.map(\.key)) == isAlone)
+  }
+
   @Test func aMapServerWithTheExtensionIsStoppedWithItsPlayersForAMove() {
     var rig = BridgeRig { $0.admit(3, [.host, .door], class: 0) }
     let (shard, epoch, next) = (BridgeRig.reign.shard, BridgeRig.reign.epoch, HostID(rawValue: 3))

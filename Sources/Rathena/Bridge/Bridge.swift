@@ -106,6 +106,7 @@ package struct Bridge {
   /// Acknowledged sequences that are not yet in the bridge's state.
   private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
   private var isKeepingTaken: Bool = false
+  private var recentWrites: RecentWrites = RecentWrites()
   private var drill: Drill?
   private var freshStart: FreshStart?
   package private(set) var isClosed: Bool = false
@@ -258,9 +259,10 @@ package struct Bridge {
     // Restored players and saves may belong to hosts that never speak to this bridge.
     for host in mesh.hosts(withRole: []) { updateTrust(of: host, mesh, &effects) }
     let erases = freshStart?.takeWishToErase() ?? false
-    for input in BridgeState.restore(from: mesh, erasingGame: erases, &effects) + [.active(true)] {
-      run(input, mesh, &effects)
-    }
+    // Another bridge may have written since.
+    if erases || !mesh.otherBridges.isEmpty { recentWrites.forget() }
+    let inputs = BridgeState.restore(from: mesh, recent: recentWrites, erasingGame: erases, &effects)
+    for input in inputs + [.active(true)] { run(input, mesh, &effects) }
     events.append(.active(true))
     for host in mesh.linkedHosts {
       introduce(to: host, mesh, &effects)
@@ -289,6 +291,7 @@ package struct Bridge {
     endDrill()
     run(.active(false), mesh, &effects)
     closeStreams(of: nil, mesh, &effects)
+    if !mesh.otherBridges.isEmpty { recentWrites.forget() }
     events.append(.active(false))
   }
 
@@ -523,6 +526,7 @@ package struct Bridge {
       if redirected == nil { effects.send(.frame(stream: origin.number, bytes(frame.message)), to: origin.host) }
     }
     sendRelays(before: .max)
+    let firstWrite = effects.writes.count
     effects.writes += output.variables.map(BridgeState.write)
     for (stream, save) in output.comeAlong {
       guard let origin = streams[stream] else { continue }
@@ -561,6 +565,7 @@ package struct Bridge {
       }
       events.append(.firewall(effect))
     }
+    if isActive { recentWrites.note(effects.writes[firstWrite...]) }
     for event in output.events { events.append(.multiplexer(event)) }
     let nextDoors = output.doorQuestions.map {
       MultiplexerInput.nextDoor($0.door, choice(mesh).atReEntry($0, isEnding: isEnding))

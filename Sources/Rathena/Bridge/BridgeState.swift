@@ -94,10 +94,11 @@ package enum BridgeState {
   /// The inputs that give a multiplexer the state of the previous bridge.
   ///
   /// `erasingGame` keeps only quarantines and acknowledgements, which are about hosts.
-  static func restore(from mesh: any MeshView, erasingGame: Bool, _ effects: inout RathenaEffects) -> [MultiplexerInput]
-  {
+  static func restore(
+    from mesh: any MeshView, recent: RecentWrites, erasingGame: Bool, _ effects: inout RathenaEffects
+  ) -> [MultiplexerInput] {
     var (inputs, logins, rows): ([MultiplexerInput], [KnownLogin], [PresenceRow]) = ([], [], [])
-    for (key, value) in mesh.entries(of: shard, prefix: []) {
+    for (key, value) in recent.repair(mesh.entries(of: shard, prefix: []), &effects) {
       if erasingGame, !key.starts(with: quarantine), !key.starts(with: taken) {
         effects.writes.append((shard, key, nil))
         continue
