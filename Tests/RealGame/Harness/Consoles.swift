@@ -19,7 +19,8 @@ struct Consoles {
     "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
     "intif_parse_StorageReceived: No player online",
   ]
-  private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error"]
+  /// A script's syntax error follows an empty error line.
+  private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error", "script error on"]
   /// rAthena reports these as a warning or a status.
   private static let closedLinks: [String] = [
     "Connection to Char Server lost", "Connection to Login Server lost", "has disconnected",

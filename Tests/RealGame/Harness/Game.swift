@@ -130,7 +130,10 @@ final class Game {
     var seen = ordinaryErrors
     let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap(\.consoles)
     return consoles.read(files).filter { line in
-      guard seen.insert(line.pattern).inserted else { return false }
+      let pattern = line.pattern
+      // A standby that is stopped while it loads leaves an incomplete line.
+      guard seen.insert(pattern).inserted, !ordinaryErrors.contains(where: { $0.utf8.starts(with: pattern.utf8) })
+      else { return false }
       guard plan.splitsTowns, line.text.contains(ExpectedFailure.lostDuplicate) else { return true }
       lostDuplicates.insert(line.text)
       return false

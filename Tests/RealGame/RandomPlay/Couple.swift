@@ -14,6 +14,7 @@ final class Couple {
   /// A mail that was sent or collected, whether or not the client saw that succeed.
   struct Delivery {
     let action: Action
+    let title: String
     let content: Economy.Holdings
     let time: ClosedRange<Double>
   }
@@ -225,7 +226,7 @@ final class Couple {
   private func deliver(_ action: Action, title: String, _ body: () throws -> Void) rethrows {
     let (start, numbers) = (LabClock.now, title.split(separator: " ").compactMap { Int($0) })
     let content = numbers.count == 3 ? [numbers[0]: numbers[1], Economy.zeny: numbers[2]] : [:]
-    defer { deliveries.append(Delivery(action: action, content: content, time: start...LabClock.now)) }
+    defer { deliveries.append(Delivery(action: action, title: title, content: content, time: start...LabClock.now)) }
     try body()
   }
 

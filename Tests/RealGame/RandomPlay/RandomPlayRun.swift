@@ -1,3 +1,5 @@
+import Control
+import FoundationEssentials
 import Glibc
 import MeshLab
 import Wire
@@ -12,8 +14,6 @@ final class RandomPlayRun {
   private static let savingTime: Double = 20
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
-  /// Seconds until the other hosts know of home's crash. They send mail to the dead bridge until then, and refund later mail.
-  private static let detectionTime: Double = 5
   /// As on plain rAthena, a player who leaves at once saves an inventory or cart that had not been loaded yet.
   private static let earlyReceipt: String = ", type: 0)."
   /// A warp fails while its shard has no successor or the char-server is away. MariaDB repairs its tables
@@ -97,7 +97,7 @@ final class RandomPlayRun {
     for (action, failure) in summary.failures where !problems.isEmpty || summary.actions[action] == nil {
       Report.note("\(action.rawValue) has failed: \(failure)")
     }
-    problems += try audit(atRisk: RandomPlayRun.mailAtRisk(summary.deliveries, strikes))
+    problems += try audit(atRisk: mailAtRisk(summary.deliveries, strikes))
     game.record(
       name,
       problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" },
@@ -105,13 +105,22 @@ final class RandomPlayRun {
   }
 
   /// The stated exceptions: a crash may lose an attachment that is being collected, and home's crash a mail that is being sent.
-  private static func mailAtRisk(_ deliveries: [Couple.Delivery], _ strikes: [Strike]) -> Economy.Holdings {
-    deliveries.filter { delivery in
+  /// Hosts send mail to the dead bridge until they notice the crash. Such a mail must be among the refused saves.
+  private func mailAtRisk(_ deliveries: [Couple.Delivery], _ strikes: [Strike]) -> Economy.Holdings {
+    let (window, refused) = (RandomPlayRun.mailWindow, refusedFrames())
+    return deliveries.filter { delivery in
       strikes.contains { fault, time in
-        (delivery.action == .collectMail ? fault.isCrash : fault == .homePower)
-          && delivery.time.overlaps(time - mailWindow...time + (fault == .homePower ? detectionTime : mailWindow))
+        let isNear = delivery.time.overlaps(time - window...time + window)
+        guard delivery.action == .sendMail else { return fault.isCrash && isNear }
+        return fault == .homePower && (isNear || refused.contains { $0.firstRange(of: delivery.title.utf8) != nil })
       }
     }.reduce([:]) { $0.merging($1.content, uniquingKeysWith: +) }
+  }
+
+  private func refusedFrames() -> [[UInt8]] {
+    Files.text(game.mesh.home.nodeFolder + "/data/refused-saves.log").split(separator: "\n").compactMap { line in
+      JSONLine.decode(RefusedSaveEntry.self, from: line.utf8).flatMap { Data(base64Encoded: $0.frame) }.map(Array.init)
+    }
   }
 
   /// The next round starts from what this one has left, so that each fault is blamed only for its own damage.
