@@ -184,7 +184,9 @@ extension Shell {
   func checkClosed() {
     guard ending.phase == .closing else { return }
     let streams = loop.handleCounts[.stream] ?? 0
-    guard loop.now.monotonic >= ending.closeLimit || (streams == 0 && ending.isDiskIdle) else {
+    // A child's pipes close before its exit is reported.
+    let children = loop.handleCounts[.child] ?? 0
+    guard loop.now.monotonic >= ending.closeLimit || (streams + children == 0 && ending.isDiskIdle) else {
       schedule(ShellTimer.closeCheck, in: 20_000_000)
       return
     }

@@ -45,7 +45,7 @@ extension NodeTests.MeshTests {
       #expect(isKnown, "\(rows("SELECT * FROM p2p_maps")) \(rows("SELECT * FROM p2p_hosts"))")
       #expect(lab.stopAll(), "not all ended by themselves with code 0")
       #expect(rows("SELECT status FROM p2p_hosts WHERE name = 'n1'") == [["left"]])
-      #expect(bridge.process?.logTail(lines: 1_000).contains("did not close cleanly") == false)
+      #expect(bridge.process?.logTail(lines: 1_000).contains("did not close cleanly") == false, "\(bridge.process?.logTail() ?? "")")
     }
   }
 }
