@@ -56,6 +56,8 @@ struct Economy {
         }
       """,
     ], items: kinds.map(SceneContent.item),
+    // Wild Rose lives in most towns. No script command can count what a monster has picked up.
+    monsters: ["{Id: 1261, Modes: {Looter: false}}"],
     files: [
       "conf/import/battle_conf.txt":
         "\nmail_zeny_fee: 0\nmail_attachment_price: 0\nmail_daily_count: 0\nflooritem_lifetime: 36000000\n"
