@@ -4,6 +4,7 @@
 #include "../mesh/item_news.hpp"
 #include "../mesh/message.hpp"
 #include "../mesh/minutes.hpp"
+#include "../mesh/paid_requests.hpp"
 #include "../mesh/player_key.hpp"
 #include "../mesh/roster.hpp"
 #include "../mesh/sql_statement.hpp"
@@ -113,6 +114,30 @@ TEST(start_up_waits_for_the_castles_and_their_guilds) {
   CHECK(!questions.all_answered());
   questions.answered(OwnedFrame{{0x31, 0x38, 8, 0, 7, 0, 0, 0}});
   CHECK(questions.all_answered());
+}
+
+TEST(a_stop_waits_for_every_answer_with_value) {
+  PaidRequests requests;
+  requests.asked(OwnedFrame{{0x48, 0x30}}, 0);
+  CHECK(!requests.awaits_answer(0));
+  requests.asked(OwnedFrame{{0x4a, 0x30}}, 0);
+  requests.asked(OwnedFrame{{0x4a, 0x30}}, 10);
+  requests.asked(OwnedFrame{{0x80, 0x30}}, 20);
+  for (const std::uint8_t answer : {0x4a, 0x48, 0x80, 0x80, 0x4a}) {
+    CHECK(requests.awaits_answer(30));
+    requests.answered(OwnedFrame{{answer, 0x38}});
+  }
+  CHECK(!requests.awaits_answer(30));
+}
+
+TEST(a_request_without_an_answer_delays_no_later_stop) {
+  PaidRequests requests;
+  requests.asked(OwnedFrame{{0x4a, 0x30}}, 100);
+  CHECK(requests.awaits_answer(30099));
+  CHECK(!requests.awaits_answer(30100));
+  requests.asked(OwnedFrame{{0x4a, 0x30}}, 40000);
+  requests.answered(OwnedFrame{{0x4a, 0x38}});
+  CHECK(!requests.awaits_answer(40001));
 }
 
 TEST(each_minute_is_due_once) {

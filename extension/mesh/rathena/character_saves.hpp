@@ -50,8 +50,13 @@ class CharacterSaves : public Module {
   /// Notes what is saved, whether this module or rAthena began the save.
   void sent_frame(Frame& frame) override {
     switch (frame.command()) {
+      case command::return_to_selection:
+        if (Saved* saved = saved_.find(frame.u32(2)); saved != nullptr && saved->selection_end == 0) {
+          saved->selection_end = gettick() + longest_selection;
+        }
+        return;
       case command::save_character:
-        return note_character(frame.u32(4));
+        return would_be_refused(frame) ? frame.truncate(0) : note_character(frame.u32(4));
       case command::save_items:
         return note_items(frame, 13, true);
       case command::save_guild_storage:
@@ -105,6 +110,8 @@ class CharacterSaves : public Module {
  private:
   static constexpr std::uint32_t turns = 50;
   static constexpr std::size_t prefetch_distance = 3;
+  /// A client that returns to character selection disconnects within this time.
+  static constexpr t_tick longest_selection = 5000;
 
   /// Fingerprints of what the char-server has.
   struct Saved {
@@ -113,6 +120,7 @@ class CharacterSaves : public Module {
     std::uint64_t inventory = 0;
     std::uint64_t cart = 0;
     std::uint64_t guild_storage = 0;
+    t_tick selection_end = 0;
     int saved_containers = 0;
     bool has_cart = false;
     bool has_saved_storage = false;
@@ -241,6 +249,14 @@ class CharacterSaves : public Module {
   static bool is_loading(std::uint32_t character) {
     const map_session_data* sd = map_charid2sd(static_cast<int32>(character));
     return sd != nullptr && !sd->state.pc_loaded && sd->bonus_script.count == 0;
+  }
+
+  /// On the way to character selection, the char-server takes only a final save of a character whose id is a multiple
+  /// of 256. For any other save of that character, it sets the player online again and then refuses the client.
+  bool would_be_refused(const Frame& save) {
+    const Saved* saved = saved_.find(save.u32(4));
+    const bool is_final = save.u8(12) != 0;
+    return saved != nullptr && gettick() < saved->selection_end && !is_final && save.u32(8) % 256 == 0;
   }
 
   void note_character(std::uint32_t account) {

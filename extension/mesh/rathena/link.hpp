@@ -90,6 +90,16 @@ class Link {
     if (outbox_.waiting().size() > most_waiting) close("it has not read 256 MiB");
   }
 
+  /// Waits a moment for messages from the node and handles them, without serving any other socket.
+  void receive() {
+    if (!is_open()) return;
+    pollfd descriptor{char_fd, POLLIN, 0};
+    if (poll(&descriptor, 1, 10) <= 0) return;
+    session[char_fd]->func_recv(char_fd);
+    if (is_open()) on_parse(char_fd);
+    if (is_open()) RFIFOFLUSH(char_fd);
+  }
+
   /// Blocks until everything is written. Returns false if the link fails or the time runs out.
   bool drain(const Budget& budget) {
     for (flush(); is_open() && !outbox_.waiting().empty(); flush()) {

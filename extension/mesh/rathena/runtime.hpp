@@ -5,6 +5,7 @@
 
 #include <csignal>
 
+#include "../paid_requests.hpp"
 #include "../progress_notes.hpp"
 #include "../start_up.hpp"
 #include "addresses.hpp"
@@ -63,6 +64,8 @@ class Runtime : private Link::Listener {
   /// The char-server answers within milliseconds. If it is down, the game must go on without the castles.
   static constexpr t_tick longest_start_up = 2000;
   static constexpr std::chrono::microseconds slice{250};
+  /// A part of `longest_exit`.
+  static constexpr std::chrono::milliseconds longest_wait_for_answers{1500};
   /// The node kills a map-server that takes 10 s to stop.
   static constexpr std::chrono::seconds longest_exit{8};
   /// Beyond this backlog, changes wait in the game, where later ones replace them.
@@ -184,6 +187,7 @@ class Runtime : private Link::Listener {
       if (frame.command() != command::user_count && frame.command() != command::keepalive_answer) postpone_timers();
       questions_.answered(frame);
     }
+    paid_requests_.answered(frame);
     for (auto& module : modules_) module->before_frame(frame);
     link_.deliver(frame);
     for (auto& module : modules_) module->after_frame(frame);
@@ -193,6 +197,7 @@ class Runtime : private Link::Listener {
     if (!playing()) questions_.asked(frame);
     for (auto& module : modules_) module->sent_frame(frame);
     if (frame.size() == 0) return;
+    paid_requests_.asked(frame, gettick());
     const std::string_view bytes(reinterpret_cast<const char*>(frame.data()), frame.size());
     if (playing() && frame.carries_value() && !can_checkpoint()) return hold(bytes);
     needs_checkpoint_ |= frame.carries_value();
@@ -336,6 +341,7 @@ class Runtime : private Link::Listener {
   [[noreturn]] void stop() {
     if (playing()) {
       const Budget budget(longest_exit);
+      await_paid_answers();
       if (can_checkpoint()) seal();
       if (!can_checkpoint() || !link_.drain(budget)) ShowError("athena-mesh: the node did not get the final state.\n");
       if (const TimerFunc save_variables = timer_function("script_autosave_mapreg")) save_variables(0, gettick(), 0, 0);
@@ -345,6 +351,16 @@ class Runtime : private Link::Listener {
     ShowStatus("athena-mesh: stopped without logging players out.\n");
     fflush(nullptr);
     _exit(EXIT_SUCCESS);
+  }
+
+  /// An answer that arrived after the final saves would be lost. Clients are not read, so they make no new requests.
+  void await_paid_answers() {
+    const Budget budget(longest_wait_for_answers);
+    while (can_checkpoint() && paid_requests_.awaits_answer(gettick_nocache()) && !budget.spent()) {
+      commit();
+      link_.flush();
+      link_.receive();
+    }
   }
 
   void seal() {
@@ -366,6 +382,7 @@ class Runtime : private Link::Listener {
   t_tick next_connect_ = 0;
   t_tick next_checkpoint_ = 0;
   t_tick next_reports_ = 0;
+  PaidRequests paid_requests_;
 
   StartUpQuestions questions_;
   t_tick start_up_deadline_ = 0;
