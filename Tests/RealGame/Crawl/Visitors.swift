@@ -22,6 +22,29 @@ final class Visitors {
     let value: Atomic<Int> = Atomic(0)
   }
 
+  /// Keeps visitors apart. Plain rAthena can crash when a player logs out in an `OnTouch_` area that holds another player.
+  private final class Spacing: Sendable {
+    private static let distance: Int = 8
+
+    private let taken: Mutex<[CrawlTarget]> = Mutex([])
+
+    func whileAlone<Value>(at target: CrawlTarget, _ body: () -> Value) -> Value {
+      while !take(target) { LabClock.pause(0.05) }
+      defer { taken.withLock { $0.removeAll { $0 == target } } }
+      return body()
+    }
+
+    private func take(_ target: CrawlTarget) -> Bool {
+      taken.withLock { others in
+        let isFree = others.allSatisfy {
+          $0.map != target.map || max(abs($0.cell.x - target.cell.x), abs($0.cell.y - target.cell.y)) > Spacing.distance
+        }
+        if isFree { others.append(target) }
+        return isFree
+      }
+    }
+  }
+
   /// The statements for so many characters fit into one argument of a command.
   static let batchLimit: Int = 400
   /// Most of them wait for a script or a server at any time.
@@ -48,20 +71,25 @@ final class Visitors {
     let numbers = count..<count + visits.count
     count += visits.count
     for stage in stages { try stage.rathena.query(statements(creating: Array(zip(numbers, visits.map(\.target))))) }
-    let (servers, seed, next) = (stages.map(\.server), game.options.seed, Counter())
+    let (servers, seed, next, spacing) = (stages.map(\.server), game.options.seed, Counter(), Spacing())
     let jobs = try (0..<Visitors.threads).map { _ in
       try LabJob { () -> [(Int, [Observation])] in
         let loop = GameLoop()
         var results: [(Int, [Observation])] = []
         while case let index = next.value.add(1, ordering: .relaxed).oldValue, index < visits.count {
           let user = Visitors.name(numbers.lowerBound + index)
-          results.append(
-            (index, servers.map { Visitors.play(visits[index], as: user, on: $0, loop: loop, seed: seed) }))
+          let sides = spacing.whileAlone(at: visits[index].target) {
+            servers.map { Visitors.play(visits[index], as: user, on: $0, loop: loop, seed: seed) }
+          }
+          results.append((index, sides))
         }
         return results
       }
     }
     var observations = try jobs.flatMap { try $0.finish() }.sorted { $0.0 < $1.0 }.map(\.1)
+    guard game.single.rathena.process(of: .map) != nil else {
+      throw LabError("the single map-server has crashed; see \(game.single.rathena.log(of: .map))")
+    }
     for (side, stage) in stages.enumerated() {
       for (number, aspect, value) in try savedState(of: numbers, on: stage) {
         observations[number - numbers.lowerBound][side].aspects[aspect] = value

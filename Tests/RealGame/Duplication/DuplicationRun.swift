@@ -220,6 +220,8 @@ final class DuplicationRun {
       try players[mail.receiver].collectMail(mail.id, hasZeny: mail.zeny > 0, hasItems: mail.item != 0)
     }
     try stage.loop.wait(for: "empty mailboxes", every: 0.2) { try mails().isEmpty }
+    // A mailbox shows only 30 mails.
+    try stage.rathena.query("DELETE FROM mail")
   }
 
   /// After a logout, the char-server's database must hold what the last count found.

@@ -51,9 +51,11 @@ final class RandomPlayRun {
       "actions", problems: missing.map { "no \($0.rawValue) has succeeded: \(failures[$0] ?? "no chance for it")" })
   }
 
+  private static var chosenLength: String? { getenv("MESH_RANDOM_PLAY_SECONDS").map { String(cString: $0) } }
+
   /// In seconds.
   private static func fullLength() throws -> Double {
-    guard let text = getenv("MESH_RANDOM_PLAY_SECONDS").map({ String(cString: $0) }) else { return 3_600 }
+    guard let text = chosenLength else { return 3_600 }
     guard let seconds = Int(text), seconds > 0 else {
       throw LabError("MESH_RANDOM_PLAY_SECONDS is not a number of seconds: \(text)")
     }
@@ -74,6 +76,11 @@ final class RandomPlayRun {
       try resources.sample()
     }
     game.record("resources", problems: resources.growth())
+    guard RandomPlayRun.chosenLength == nil else { return game.skip("log-expiry", because: "play was shortened") }
+    game.test("log-expiry") { [resources] in
+      try game.loop.wait(for: "a log segment to be an hour old", upTo: 1_800, every: 5) { resources.isSegmentDue }
+      if let path = resources.keptSegment { throw LabError("the store has kept \(path) for over an hour") }
+    }
   }
 
   private func playRound(_ name: String, faults: [Saboteur.Fault]) throws {

@@ -20,10 +20,14 @@ struct ResourceLog {
   /// One for each third.
   static let leastSamples: Int = 3
   private static let tolerance: Double = 1.05
+  /// Seconds for which the store keeps a log segment, and two minutes for the deletion.
+  private static let segmentLifetime: Double = 3_600 + 120
 
   private let mesh: Mesh
   private let spared: (host: Host, shard: String)
   private var samples: [Series: [Double]] = [:]
+  /// The first log segment that was seen closed, and a time at which it was.
+  private var oldSegment: (path: String, closedBy: Double)?
   private(set) var count: Int = 0
 
   init(_ mesh: Mesh, spared: (host: Host, shard: String)) { (self.mesh, self.spared) = (mesh, spared) }
@@ -35,9 +39,15 @@ struct ResourceLog {
       guard let node = host.node else { throw LabError("\(host.name) has no node") }
       add("the node of \(host.name)" + (host === spared.host ? " (never restarted)" : ""), [node])
       // `du` also fails for a file that is removed while it counts.
-      let output = try Command.run(["du", "-sk", host.nodeFolder], folder: host.machine.folder).output
+      let output = try Command.run(["du", "-sk", "--exclude=log-0*", host.nodeFolder], folder: host.machine.folder)
+        .output
       guard let kilobytes = Double(output.prefix { $0.isNumber }) else { throw LabError("`du` says: \(output)") }
-      samples[Series(subject: "the folder of \(host.name)", resource: .disk), default: []].append(kilobytes / 1_024)
+      samples[Series(subject: "the folder of \(host.name) without its log", resource: .disk), default: []]
+        .append(kilobytes / 1_024)
+      let store = host.nodeFolder + "/data/store"
+      let segments = Files.names(in: store).filter { $0.hasPrefix("log-") }.sorted()
+      // The last one may be reserved for later, and the one before it in use.
+      if oldSegment == nil, segments.count > 2 { oldSegment = ("\(store)/\(segments[0])", LabClock.now) }
     }
     add("the largest map-server", mesh.hosts.flatMap { $0.machine.processes(named: "map-server") })
     add("the map-server of \(spared.shard) (never killed)", [try mesh.mapServer(of: spared.shard)])
@@ -49,6 +59,12 @@ struct ResourceLog {
       processes.map(Machine.megabytes).max() ?? 0)
     samples[Series(subject: subject, resource: .descriptors), default: []].append(Double(descriptors.max() ?? 0))
   }
+
+  /// The store keeps its log for an hour, so the log levels off only after that.
+  var isSegmentDue: Bool { oldSegment.map { LabClock.now > $0.closedBy + ResourceLog.segmentLifetime } ?? false }
+
+  /// The path of that segment, while the store has not deleted it.
+  var keptSegment: String? { oldSegment.flatMap { Files.exists($0.path) ? $0.path : nil } }
 
   /// Prints the medians of the middle and the last third, and returns those that have not levelled off.
   func growth() -> [String] {
