@@ -55,9 +55,9 @@ struct Suite {
           game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
       Suite("bad-days", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, SaveRaces.content])
+        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, RaceTests.content])
       } play: { game in
-        SaveRaces(game: game).play()
+        RaceTests(game: game).play()
         try OperatorTests(game: game).playBadDays()
       },
       Suite("map-state", .quick) { _ in

@@ -101,6 +101,10 @@ final class ParityRun {
     Report.note("the players are back after \(wait.shown) s")
     // Otherwise the rows with short timers would fail on the single map-server too, and only be skipped.
     let isLate = Disturbance.brief.contains(disturbance) && wait > ParityRun.patience
+    if isLate {
+      for player in players { Report.note(try game.mesh.home.run(["player", "\(player.account)"]).output) }
+      Report.note(try game.mesh.home.run(["bridge", "frames"]).output)
+    }
     game.record(
       "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [],
       tolerating: disturbance == .restart ? Consoles.bridgeRestart : [])

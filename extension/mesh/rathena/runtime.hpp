@@ -156,6 +156,7 @@ class Runtime : private Link::Listener {
     relay.close();
     has_restore_ = false;
     held_entries_.clear();
+    held_pings_.clear();
     if (stage == Stage::standby) records = {};
   }
 
@@ -181,6 +182,11 @@ class Runtime : private Link::Listener {
       if (frame.command() == command::entry_accepted) {
         const std::uint32_t account = frame.u32(4);
         if (chrif_search(account) != nullptr) held_entries_[account].assign(frame.data(), frame.data() + frame.size());
+        return;
+      }
+      // The node takes a player for gone if the answer to a later ping comes before that player's next frame.
+      if (frame.command() == command::user_count && !held_entries_.empty()) {
+        held_pings_.emplace_back(frame.data(), frame.data() + frame.size());
         return;
       }
       // Start-up events may start timers, which must not be moved by the time before them. Keepalives start none.
@@ -255,10 +261,13 @@ class Runtime : private Link::Listener {
     stage = Stage::playing;
     has_played_ = 1;
     relay.dispatch();
-    for (auto& [account, bytes] : std::exchange(held_entries_, {})) {
-      Frame frame(bytes.data(), bytes.size());
-      receive(frame);
-    }
+    for (auto& [account, bytes] : std::exchange(held_entries_, {})) receive_held(bytes);
+    for (auto& bytes : std::exchange(held_pings_, {})) receive_held(bytes);
+  }
+
+  void receive_held(std::vector<std::uint8_t>& bytes) {
+    Frame frame(bytes.data(), bytes.size());
+    receive(frame);
   }
 
   void send_restored(std::uint32_t applied, std::uint32_t dropped, std::chrono::microseconds time) {
@@ -390,6 +399,7 @@ class Runtime : private Link::Listener {
   std::chrono::microseconds restore_time_{0};
   /// Entries that the char-server accepted before the state was restored, by account.
   std::map<std::uint32_t, std::vector<std::uint8_t>> held_entries_;
+  std::vector<std::vector<std::uint8_t>> held_pings_;
 
   /// Whether `restore` has arrived on this connection.
   bool has_restore_ = false;

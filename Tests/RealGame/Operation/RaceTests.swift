@@ -1,0 +1,134 @@
+import Control
+import Glibc
+import MeshLab
+
+/// Events that rarely meet in ordinary play. The tests hold processes to make them meet.
+struct RaceTests {
+  static let content: SceneContent = SceneContent(verbs: [
+    // Changes what only a periodic or final save contains.
+    "bleed": "heal -1, 0;",
+    "conquer":
+      #"setcastledata "prtg_cas01", CD_GUILD_ID, getcharid(2); return getcastledata("prtg_cas01", CD_GUILD_ID);"#,
+  ])
+  private static let gift: Int = 5_000
+  /// The char-server treats the multiples of 256 differently.
+  private static let roundID: Int = 256_000
+
+  let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  func play() {
+    game.test("stop.attachment", stopDuringCollection)
+    game.test("selection.save", saveOnTheWayToSelection)
+    game.test("restore.entry", entryDuringRestore)
+  }
+
+  /// The map-server is told to stop while the char-server's answer waits in its socket.
+  private func stopDuringCollection() throws {
+    defer { game.meshed.dismissAll() }
+    try mesh.settle()
+    let player = try game.meshed.newPlayer(
+      .init(
+        place: .prontera,
+        statements: {
+          "INSERT INTO mail SET id = 1, dest_id = \($0), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2, "
+            + "zeny = \(RaceTests.gift)"
+        }))
+    player.send(GamePacket(0x0ac1, .u64(0), .u64(0), .u64(0)))
+    try player.receive(0x0ac2)
+    func zenyInMail() throws -> Int { try number("SELECT COALESCE(SUM(zeny), 0) FROM mail") }
+    guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
+    let mapServer = try mesh.mapServer(of: try mesh.shard(of: player.map))
+
+    try player.awaitMap {
+      defer { for process in [charServer, mapServer] { kill(process, SIGCONT) } }
+      kill(charServer, SIGSTOP)
+      player.send(GamePacket(0x09f1, .u64(1), .u8(0)))
+      // The second reply shows that the map-server has sent the request.
+      for _ in 0..<2 { try player.ask("bleed") }
+      kill(mapServer, SIGSTOP)
+      kill(charServer, SIGCONT)
+      try game.loop.wait(for: "the char-server to hand the zeny over", every: 0.1) { try zenyInMail() == 0 }
+      try game.loop.run(for: 0.5)
+      kill(mapServer, SIGTERM)
+    }
+    var total = 0
+    try game.loop.wait(for: "the gift; player and mailbox have \(total) zeny", every: 1) {
+      total = try (Int(player.insist("zeny")) ?? 0) + zenyInMail()
+      return total == Stage.startingZeny + RaceTests.gift
+    }
+  }
+
+  /// The character changes after the char-server has begun to expect the client.
+  private func saveOnTheWayToSelection() throws {
+    defer { game.meshed.dismissAll() }
+    try mesh.settle()
+    let player = try game.meshed.newPlayer(
+      .init(place: .prontera, statements: { "UPDATE `char` SET char_id = \(RaceTests.roundID) WHERE char_id = \($0)" }))
+    player.send(GamePacket(0x00b2, .u8(1)))
+    try player.receive(0x00b3)
+    try player.ask("earn")
+    let earned = try game.meshed.number(player, "zeny")
+    try game.loop.run(for: 0.3)
+    player.disconnect()
+    try game.loop.wait(for: "the final save", every: 0.2) {
+      try number("SELECT zeny FROM `char` WHERE char_id = \(RaceTests.roundID)") == earned
+    }
+  }
+
+  /// The successor gets a player's entry and then the node's ping, while it still waits for the guild of a castle.
+  private func entryDuringRestore() throws {
+    defer { game.meshed.dismissAll() }
+    try mesh.settle()
+    let player = try game.meshed.newPlayer(
+      .init(
+        place: .prontera,
+        statements: {
+          """
+          INSERT INTO guild SET guild_id = 1, name = 'Keepers', char_id = \($0), guild_lv = 1, max_member = 16;
+          INSERT INTO guild_member SET guild_id = 1, char_id = \($0);
+          UPDATE `char` SET guild_id = 1 WHERE char_id = \($0);
+          """
+        }))
+    try player.ask("conquer")
+    try game.loop.wait(for: "the castle's owner", every: 0.2) {
+      try number("SELECT COUNT(*) FROM guild_castle WHERE guild_id = 1") == 1
+    }
+    let shard = try mesh.shard(of: player.map)
+    guard let charServer = mesh.rathena.process(of: .char), let host = mesh.standby(shard),
+      let successor = host.mapServer(of: shard)
+    else { throw LabError("the char-server or the standby of \(shard) is missing") }
+
+    defer { for process in [charServer, successor] { kill(process, SIGCONT) } }
+    let loads = player.loads
+    kill(successor, SIGSTOP)
+    try mesh.killMapServer(of: shard)
+    try game.loop.wait(for: "the player's route", every: 0.1) { try mesh.players().first?.host?.name == host.name }
+    try game.loop.run(for: 0.5)
+    func count(_ command: String) throws -> UInt64 {
+      let counts = (try host.ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }
+      return counts.map { $0.fromServers + $0.toServers } ?? 0
+    }
+    func resume(_ process: pid_t, until command: String, _ meaning: String) throws {
+      let before = try count(command)
+      kill(process, SIGCONT)
+      try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try count(command) > before }
+    }
+    kill(charServer, SIGSTOP)
+    try resume(successor, until: "2b26", "the request for the entry")
+    kill(successor, SIGSTOP)
+    try resume(charServer, until: "2afd", "the entry")
+    // The node pings every 3 s.
+    try game.loop.run(for: 3.2)
+    // A loaded map alone proves nothing, because the shard soon returns to home.
+    try resume(successor, until: "388a", "the player's items")
+    try game.loop.wait(for: "the player's return") { player.loads > loads }
+  }
+
+  private func number(_ query: String) throws -> Int {
+    guard let number = try mesh.rathena.query(query).first.flatMap({ Int($0) }) else {
+      throw LabError("`\(query)` gives no number")
+    }
+    return number
+  }
+}
