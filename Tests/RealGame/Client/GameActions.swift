@@ -99,7 +99,7 @@ extension GameClient {
     send(GamePacket(0x09f5, .u8(0), .u64(id)))
   }
 
-  private func openMailbox(containing id: Int) throws {
+  func openMailbox(containing id: Int) throws {
     discardInbox()
     send(GamePacket(0x0ac1, .u64(0), .u64(0), .u64(0)))
     try receive(0x0ac2) { $0.bytes.contains(GamePacket(0, .u64(id)).bytes.dropFirst(2)) }

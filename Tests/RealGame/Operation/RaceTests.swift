@@ -18,24 +18,34 @@ struct RaceTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    game.test("stop.attachment", stopDuringCollection)
-    game.test("selection.save", saveOnTheWayToSelection)
-    game.test("restore.entry", entryDuringRestore)
+    test("stop.attachment", stopDuringCollection) {
+      "INSERT INTO mail SET id = 1, dest_id = \($0), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2, "
+        + "zeny = \(RaceTests.gift)"
+    }
+    test("selection.save", saveOnTheWayToSelection) {
+      "UPDATE `char` SET char_id = \(RaceTests.roundID) WHERE char_id = \($0)"
+    }
+    test("restore.entry", entryDuringRestore) {
+      """
+      INSERT INTO guild SET guild_id = 1, name = 'Keepers', char_id = \($0), guild_lv = 1, max_member = 16;
+      INSERT INTO guild_member SET guild_id = 1, char_id = \($0);
+      UPDATE `char` SET guild_id = 1 WHERE char_id = \($0);
+      """
+    }
+  }
+
+  /// Gives `body` a new player on a settled mesh. `statements` is more SQL, given the character's id.
+  private func test(_ name: String, _ body: (GameClient) throws -> Void, statements: @escaping (Int) -> String) {
+    game.test(name) {
+      defer { game.meshed.dismissAll() }
+      try mesh.settle()
+      try body(game.meshed.newPlayer(.init(place: .prontera, statements: statements)))
+    }
   }
 
   /// The map-server is told to stop while the char-server's answer waits in its socket.
-  private func stopDuringCollection() throws {
-    defer { game.meshed.dismissAll() }
-    try mesh.settle()
-    let player = try game.meshed.newPlayer(
-      .init(
-        place: .prontera,
-        statements: {
-          "INSERT INTO mail SET id = 1, dest_id = \($0), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2, "
-            + "zeny = \(RaceTests.gift)"
-        }))
-    player.send(GamePacket(0x0ac1, .u64(0), .u64(0), .u64(0)))
-    try player.receive(0x0ac2)
+  private func stopDuringCollection(_ player: GameClient) throws {
+    try player.openMailbox(containing: 1)
     func zenyInMail() throws -> Int { try number("SELECT COALESCE(SUM(zeny), 0) FROM mail") }
     guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
     let mapServer = try mesh.mapServer(of: try mesh.shard(of: player.map))
@@ -60,11 +70,7 @@ struct RaceTests {
   }
 
   /// The character changes after the char-server has begun to expect the client.
-  private func saveOnTheWayToSelection() throws {
-    defer { game.meshed.dismissAll() }
-    try mesh.settle()
-    let player = try game.meshed.newPlayer(
-      .init(place: .prontera, statements: { "UPDATE `char` SET char_id = \(RaceTests.roundID) WHERE char_id = \($0)" }))
+  private func saveOnTheWayToSelection(_ player: GameClient) throws {
     player.send(GamePacket(0x00b2, .u8(1)))
     try player.receive(0x00b3)
     try player.ask("earn")
@@ -77,19 +83,7 @@ struct RaceTests {
   }
 
   /// The successor gets a player's entry and then the node's ping, while it still waits for the guild of a castle.
-  private func entryDuringRestore() throws {
-    defer { game.meshed.dismissAll() }
-    try mesh.settle()
-    let player = try game.meshed.newPlayer(
-      .init(
-        place: .prontera,
-        statements: {
-          """
-          INSERT INTO guild SET guild_id = 1, name = 'Keepers', char_id = \($0), guild_lv = 1, max_member = 16;
-          INSERT INTO guild_member SET guild_id = 1, char_id = \($0);
-          UPDATE `char` SET guild_id = 1 WHERE char_id = \($0);
-          """
-        }))
+  private func entryDuringRestore(_ player: GameClient) throws {
     try player.ask("conquer")
     try game.loop.wait(for: "the castle's owner", every: 0.2) {
       try number("SELECT COUNT(*) FROM guild_castle WHERE guild_id = 1") == 1
