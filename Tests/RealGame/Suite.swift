@@ -55,10 +55,14 @@ struct Suite {
           game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
       Suite("bad-days", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, RaceTests.content])
+        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content])
+      } play: { game in
+        try OperatorTests(game: game).playBadDays()
+      },
+      Suite("races", .quick) { _ in
+        GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
       } play: { game in
         RaceTests(game: game).play()
-        try OperatorTests(game: game).playBadDays()
       },
       Suite("map-state", .quick) { _ in
         // By default, hosts of class 1 see only aliases of players' addresses.

@@ -114,7 +114,7 @@ struct RaceTests {
     try resume(charServer, until: "2afd", "the entry")
     // The node pings every 3 s.
     try game.loop.run(for: 3.2)
-    // A loaded map alone proves nothing, because the shard soon returns to home.
+    // A loaded map alone proves nothing, because a door brings a frozen player back after a while.
     try resume(successor, until: "388a", "the player's items")
     try game.loop.wait(for: "the player's return") { player.loads > loads }
   }
