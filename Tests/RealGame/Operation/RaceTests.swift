@@ -114,9 +114,11 @@ struct RaceTests {
     try resume(charServer, until: "2afd", "the entry")
     // The node pings every 3 s.
     try game.loop.run(for: 3.2)
-    // A loaded map alone proves nothing, because a door brings a frozen player back after a while.
+    let entries = try count("2b26")
     try resume(successor, until: "388a", "the player's items")
     try game.loop.wait(for: "the player's return") { player.loads > loads }
+    // A door brings a frozen player back after a while, by another entry.
+    guard try count("2b26") == entries else { throw LabError("the player froze, and had to enter again") }
   }
 
   private func number(_ query: String) throws -> Int {
