@@ -36,6 +36,21 @@ let isSanitized = Context.environment["MESH_SANITIZED"] == "1"
 // times faster. Only the modules declared with `room` are optimised, because simulations spend their time there.
 let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
 
+/// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
+let folders: [String: [String]] = [
+  "Sources/Core": ["Wire", "Hashing", "SecureChannel", "WorldData", "NodeCore"],
+  "Sources/Rathena": ["ScriptAnalysis"],
+  "Sources/Operator": [
+    "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring", "Dashboard",
+    "Summary",
+  ],
+  "Sources/System": ["EventLoop", "Database"] + systemLibraries.map(\.module),
+  "Sources/Demo": ["StandIn", "StandInLoop", "MeshLab"],
+  "Sources/Programs": ["mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-standin", "mesh-summary"],
+  "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier"],
+  "Tests/Benchmarks": ["mesh-bench", "CFlood"],
+]
+
 /// - Parameter level: optimisation in the test build. -Osize compiles faster; modules whose heap allocations are counted
 ///   by tests use -O, as a release does.
 func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: String = "-Osize", path: String? = nil)
@@ -260,6 +275,12 @@ let package = Package(
       ]),
   ]
 )
+
+for target in package.targets {
+  if let folder = folders.first(where: { $0.value.contains(target.name) })?.key { target.path = "\(folder)/\(target.name)" }
+}
+
+package.targets.first { $0.name == "RathenaTree" }?.path = "Sources/Rathena/Tree"
 
 // MESH_TESTS="WireTests GossipTests": only these tests and what they need are built, which takes a fraction of the time.
 let chosenTests = Context.environment["MESH_TESTS"]?.split(separator: " ").map(String.init)
