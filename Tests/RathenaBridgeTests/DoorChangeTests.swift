@@ -52,7 +52,7 @@ private struct DoorsRig {
     for message in rig.effects.takeToHosts() {
       switch message.withUnsafeBytes({ try? CharLinkMessage.FromBridge($0) }) {
       case .verdict(_, let verdict)?: verdicts.append(verdict)
-      case .relay(_, let request)? where request.topic == RelayMessage.MeshTopic.doorChange.rawValue:
+      case .relay(_, let request)? where request.topic == RelayTopic.doorChange.rawValue:
         #expect(request.actor == DoorsRig.player.key.character)
         requests.append(request.body == [1])
       default: break

@@ -201,7 +201,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
       rig.down(visitor.entry(changing: true))
     }
     let got = rig.relays[StreamID(1)] ?? []
-    #expect(got.map(\.topic) == (isSaved ? [17] : [17, RelayMessage.MeshTopic.carriedAgain.rawValue]))
+    #expect(got.map(\.topic) == (isSaved ? [17] : [17, RelayTopic.carriedAgain.rawValue]))
     #expect(got.allSatisfy { $0.body == [7] && $0.actor == visitor.character && $0.source == 2 && $0.trustClass == 1 })
   }
 

@@ -406,6 +406,22 @@ private struct HostRig {
     #expect(rig.log.writes.isEmpty && rig.sight?.records == [] && rig.events.count == 1)
   }
 
+  @Test func aReloadStaysBetweenTheNodeAndItsExtension() {
+    var rig = HostRig()
+    rig.start()
+    rig.handle(.reload(HostRig.shard, ReloadRequest(number: 17, scripts: ["npc/a b.txt", "npc/c.txt"])))
+    let request = RelayMessage(topic: 8, .server, body: Array("17\nnpc/a b.txt\nnpc/c.txt\n".utf8))
+    #expect(rig.written.last == ExtensionMessage.relay(request).encoded())
+
+    for flag: UInt8 in [0, 1] {
+      rig.say(ExtensionMessage.relay(RelayMessage(topic: 8, .server, body: [flag] + Array("17".utf8))).encoded())
+    }
+    let answers = rig.host.events.compactMap {
+      if case .reloaded(HostRig.shard, let answer) = $0 { answer } else { nil }
+    }
+    #expect(answers == [false, true].map { ReloadAnswer(number: 17, isDone: $0) })
+  }
+
   @Test func theExtensionLearnsAPlayersAddress() {
     var rig = HostRig()
     rig.start()

@@ -29,6 +29,8 @@ struct ReloadRequest {
     return request;
   }
 
+  std::string answer(bool is_done) const { return std::string(1, is_done ? 1 : 0) + number; }
+
   /// Whether `file`, as a script list spells it, is one of the normalized `paths`.
   static bool names(const std::vector<std::string>& paths, const std::string& file) {
     const bool is_normal = file.find("./") == std::string::npos && file.find("//") == std::string::npos;

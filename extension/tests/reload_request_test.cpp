@@ -16,6 +16,7 @@ std::optional<mesh::ReloadRequest> parse(const std::string& text) {
 TEST(a_reload_request_names_scripts_however_a_list_spells_them) {
   const auto request = parse("17\nnpc/custom/a b.txt\nnpc/b.txt\n");
   CHECK(request && request->number == "17");
+  CHECK(request->answer(true) == "\00117" && request->answer(false) == std::string("\00017", 3));
   CHECK(mesh::ReloadRequest::names(request->paths, "npc/custom/a b.txt"));
   CHECK(mesh::ReloadRequest::names(request->paths, "./npc/re/..//b.txt"));
   CHECK(!mesh::ReloadRequest::names(request->paths, "npc/re/b.txt"));

@@ -54,6 +54,8 @@ package enum RathenaInput {
   case ending
   /// The shard's map-server is to be emptied of players, stopped and replaced.
   case empty(ShardID)
+  /// The shard's map-server is to reload scripts.
+  case reload(ShardID, ReloadRequest)
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)

@@ -112,6 +112,7 @@ package struct RathenaRoles {
     case .mapServerGone(let shard, let hasCrashed): tell(.mapServerGone(shard, hasCrashed: hasCrashed), mesh, &effects)
     case .ending: tell(.ending, mesh, &effects)
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
+    case .reload(let shard, let request): tell(.reload(shard, request), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
     case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
     case .clientRules(let rules):

@@ -17,6 +17,7 @@ package enum MapHostInput {
   case mapServerGone(ShardID, hasCrashed: Bool = false)
   /// The shard's map-server is to be emptied of players, stopped and replaced.
   case replace(ShardID)
+  case reload(ShardID, ReloadRequest)
   /// This node is about to stop all its map-servers.
   case ending
 
@@ -52,6 +53,7 @@ package enum MapHostInput {
 package enum MapHostEvent: Sendable {
   case mapServer(ShardID, HostLinkEvent)
   case mapState(ShardID, MapStateEvent)
+  case reloaded(ShardID, ReloadAnswer)
   /// `seats` now includes shards of a host that may have failed.
   case mayInherit
   /// The outbox has no room for a save.
@@ -114,6 +116,7 @@ package struct MapHost {
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
     case .mapServerGone(let shard, let hasCrashed): links.mapServerEnded(shard, hasCrashed: hasCrashed, mesh, &effects)
     case .replace(let shard): replace(shard, mesh, &effects)
+    case .reload(let shard, let request): links.send(request, to: shard, &effects)
     case .ending:
       for (shard, seat) in links.seats.sorted(by: { $0.key < $1.key }) where links.serves(shard) {
         effects.sendToBridge(.leaving(shard, seat.reign.epoch))

@@ -145,6 +145,7 @@ package struct MapServerLinks {
       case .restored(let applied, let dropped, let microseconds):
         states[shard]?.noteRestored(applied: applied, dropped: dropped, microseconds: microseconds, now: mesh.now)
       case .report(let text): states[shard]?.noteReport(text)
+      case .reloaded(let answer): events.append(.reloaded(shard, answer))
       case .fault(let error):
         events.append(.mapState(shard, .fault(error)))
         effects.actions.append(.close(id))
@@ -187,6 +188,14 @@ package struct MapServerLinks {
   func tell(address: UInt32, of alias: AddressAlias, to shard: ShardID, _ effects: inout RathenaEffects) {
     for id in links(of: shard) where entries[id]?.hasExtension == true && entries[id]?.link.state == .serving {
       effects.write(ExtensionMessage.address(alias: alias.endpoint.ipv4, real: address), to: id)
+    }
+  }
+
+  /// Without an answer, the node replaces the map-server.
+  func send(_ request: ReloadRequest, to shard: ShardID, _ effects: inout RathenaEffects) {
+    guard let message = request.relayed else { return }
+    for id in links(of: shard) where entries[id]?.hasExtension == true && entries[id]?.link.state == .serving {
+      effects.write(ExtensionMessage.relay(message), to: id)
     }
   }
 

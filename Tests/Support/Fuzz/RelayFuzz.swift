@@ -6,7 +6,7 @@ import Wire
 enum RelayFuzz {
   static var seeds: [[UInt8]] {
     let routes: [RelayMessage.Route] = [.all, .map, .name, .character, .reply, .player, .shard, .carry, .variable]
-    let topics: [UInt8] = [4, 7, 16, 64, 66, 128, 192]
+    let topics: [UInt8] = [4, 7, 8, 16, 64, 66, 128, 192]
     return routes.flatMap { route in
       topics.map { topic in
         var message = RelayMessage(topic: topic, route, target: [1, 0, 0, 0], body: [1, 65, 0, 0, 0])
@@ -27,6 +27,7 @@ enum RelayFuzz {
         if piece.count >= 2 { _ = ClientIntent.typed(in: piece) }
         guard let message = try? RelayMessage(from: &third) else { return }
         precondition(encoded(message).elementsEqual(piece), "a message has one encoding")
+        _ = ReloadAnswer(message)
         for passed in bridge.relay(message, from: FuzzPlayers.stranger) where passed.purpose != .mesh {
           precondition(passed.purpose == .script || passed.route == .reply, "a volunteer has acted for a player")
           precondition(

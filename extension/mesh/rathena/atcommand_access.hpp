@@ -1,7 +1,7 @@
 // Compiled as part of atcommand.cpp.
 #pragma once
 
-#include "access.hpp"
+#include "hooks/access.hpp"
 
 namespace mesh {
 

@@ -1,34 +1,34 @@
 // The list of modules. Within a phase or a checkpoint they run in this order.
 #pragma once
 
-#include "clock_events.hpp"
-#include "standby_sql.hpp"
+#include "scripts/clock_events.hpp"
+#include "scripts/standby_sql.hpp"
 
 // Scripts and the world
-#include "promotion_events.hpp"
-#include "scripts.hpp"
+#include "scripts/promotion_events.hpp"
+#include "scripts/scripts.hpp"
 
 // Monsters and ground items
-#include "monsters.hpp"
-#include "wars.hpp"
+#include "state/monsters.hpp"
+#include "state/wars.hpp"
 
 // Players and shops
-#include "character_saves.hpp"
-#include "players.hpp"
-#include "shops.hpp"
+#include "players/character_saves.hpp"
+#include "players/players.hpp"
+#include "state/shops.hpp"
 
 // Guild storage
-#include "bound_items.hpp"
-#include "guild_storage_commands.hpp"
-#include "guild_storage_log.hpp"
+#include "players/bound_items.hpp"
+#include "players/guild_storage_commands.hpp"
+#include "players/guild_storage_log.hpp"
 
 // Players on different shards
 #include "shard_modules.hpp"
 
 // Scripts across shards
-#include "deployed_scripts.hpp"
-#include "script_calls.hpp"
-#include "shared_sales.hpp"
+#include "scripts/deployed_scripts.hpp"
+#include "scripts/script_calls.hpp"
+#include "state/shared_sales.hpp"
 
 namespace mesh {
 

@@ -8,10 +8,10 @@
 #include "../paid_requests.hpp"
 #include "../progress_notes.hpp"
 #include "../start_up.hpp"
-#include "addresses.hpp"
-#include "link.hpp"
+#include "players/addresses.hpp"
+#include "hooks/link.hpp"
 #include "modules.hpp"
-#include "wrap.hpp"
+#include "hooks/wrap.hpp"
 
 namespace mesh {
 

@@ -1,8 +1,8 @@
 // Compiled as part of script.cpp.
 #pragma once
 
-#include "access.hpp"
-#include "own_ports.hpp"
+#include "hooks/access.hpp"
+#include "hooks/own_ports.hpp"
 
 namespace mesh {
 

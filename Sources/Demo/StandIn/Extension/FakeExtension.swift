@@ -58,7 +58,7 @@ struct FakeExtension {
             .encoded()
         }
         (replacesAll, isPlaying, maySendRecords) = (isPlaying, true, true)
-      case .relay(let message) where message.topic == RelayMessage.MeshTopic.doorChange.rawValue:
+      case .relay(let message) where message.topic == RelayTopic.doorChange.rawValue:
         doorChanges.append((message.actor, message.body == [1]))
       case .change, .address, .relay: break
       case .commit, .restored, .report, .miss: throw .invalid

@@ -13,7 +13,7 @@ struct Relay {
   }
 
   /// Its target is the castle's map.
-  private static let castleTopic: UInt8 = 69
+  private static let castleTopic: UInt8 = RelayTopic.castle.rawValue
   private static let invitationTopics: [UInt8: GroupKind] = [20: .party, 21: .guild]
 
   private struct Invitation: Hashable {
@@ -205,7 +205,7 @@ struct Relay {
       var reader = Reader($0)
       return try? MissedCall(from: &reader)
     }
-    guard message.topic == RelayMessage.MeshTopic.miss.rawValue, let call else { return .malformed }
+    guard message.topic == RelayTopic.miss.rawValue, let call else { return .malformed }
     let miss = RelaySight.Miss(shard: shard, call: call)
     if counted.misses[miss] != nil || counted.misses.count < RelaySight.missLimit {
       counted.misses[miss, default: 0] += 1

@@ -56,8 +56,8 @@ struct SharedVariables {
   /// Each admitted map-server gets all variables at once.
   static let countLimit: Int = 30_000
   static let bytesLimit: Int = 2 << 20
-  static let topics: ClosedRange<UInt8> = 64...conditionalTopic
-  private static let conditionalTopic: UInt8 = 65
+  static let topics: ClosedRange<UInt8> = RelayTopic.variable.rawValue...conditionalTopic
+  private static let conditionalTopic: UInt8 = RelayTopic.initialVariable.rawValue
   private static let conflictLimit: Int = 256
 
   private var variables: [[UInt8]: SharedVariable] = [:]

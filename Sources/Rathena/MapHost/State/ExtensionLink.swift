@@ -19,6 +19,7 @@ struct ExtensionLink {
     case batch(Batch)
     case restored(applied: UInt32, dropped: UInt32, microseconds: UInt32)
     case report([UInt8])
+    case reloaded(ReloadAnswer)
     /// The link must be closed.
     case fault(WireError)
   }
@@ -72,7 +73,9 @@ struct ExtensionLink {
     switch message {
     case .link(let bytes): batch.link += bytes
     case .change(let change): batch.changes.append(change)
-    case .relay(let message): batch.relays.append(message)
+    case .relay(let message):
+      if let answer = ReloadAnswer(message) { return .reloaded(answer) }
+      batch.relays.append(message)
     case .miss(let call): batch.relays.append(RelayMessage(.miss, body: call.encoded))
     case .commit(let replacesAll):
       defer { (batch, batchSize) = (Batch(), 0) }

@@ -6,19 +6,6 @@ package struct RelayMessage: Hashable, Sendable {
     case all, map, name, character, account, server, reply, player, shard, carry, variable
   }
 
-  /// Topics that the mesh itself sends or reads.
-  package enum MeshTopic: UInt8, Sendable {
-    case receipt, hello, ready, leader
-    /// From a host to the bridge. The body is a `MissedCall`.
-    case miss
-    /// The actor's door is closing, so the actor is to cross to this same map-server. The body is 1 for "at once".
-    case doorChange
-    /// The body of a `carry` message that an earlier map-server was given, but may not have recorded.
-    case carriedAgain
-    /// Between an extension and the bridge. The body is a `StorageMessage`.
-    case guildStorage
-  }
-
   /// What a topic's number says about who may send it.
   package enum Purpose: Sendable {
     case mesh, player, script, command, operatorOnly
@@ -42,7 +29,7 @@ package struct RelayMessage: Hashable, Sendable {
     (self.topic, self.route, self.target, self.body) = (topic, route, target, body)
   }
 
-  package init(_ topic: MeshTopic, body: [UInt8] = []) { self.init(topic: topic.rawValue, .server, body: body) }
+  package init(_ topic: RelayTopic, body: [UInt8] = []) { self.init(topic: topic.rawValue, .server, body: body) }
 
   /// Reads to the end.
   package init(from reader: inout Reader) throws(WireError) {
@@ -58,15 +45,7 @@ package struct RelayMessage: Hashable, Sendable {
 
   package var size: Int { 25 + name.count + target.count + body.count }
 
-  package var purpose: Purpose {
-    switch topic {
-    case ..<16: .mesh
-    case ..<64: .player
-    case ..<128: .script
-    case ..<192: .command
-    default: .operatorOnly
-    }
-  }
+  package var purpose: Purpose { RelayTopic.purpose(of: topic) }
 
   /// The target of the routes that take a number.
   package var targetNumber: UInt32? {

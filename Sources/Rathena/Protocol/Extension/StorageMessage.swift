@@ -23,7 +23,7 @@ package struct StorageMessage: Hashable, Sendable {
   package init(_ verb: Verb, guild: UInt32) { (self.verb, self.guild) = (verb, guild) }
 
   package init?(_ message: RelayMessage) {
-    guard message.topic == RelayMessage.MeshTopic.guildStorage.rawValue, message.body.count == 5,
+    guard message.topic == RelayTopic.guildStorage.rawValue, message.body.count == 5,
       let verb = Verb(rawValue: message.body[4])
     else { return nil }
     self.init(verb, guild: message.body.withUnsafeBytes { UInt32(littleEndian: $0.loadUnaligned(as: UInt32.self)) })

@@ -1,0 +1,78 @@
+// What every module shares: the records, warnings, clocks and the state of the process.
+#pragma once
+
+#include "../../module.hpp"
+#include "../../relay.hpp"
+#include "compat.hpp"
+#include "pandas.hpp"
+#include "private_state.hpp"
+
+namespace mesh {
+
+enum class Stage {
+  /// Databases and scripts are loading, and OnInit runs.
+  loading,
+  /// No timer runs. Start-up events run at the end of this stage.
+  standby,
+  restoring,
+  playing,
+  /// The last batch is written, and nothing more is recorded.
+  stopping,
+};
+
+inline Stage stage = Stage::loading;
+inline Store records;
+inline Reports reports;
+inline Relay relay(reports);
+
+inline bool playing() { return stage == Stage::playing; }
+
+/// Warns the operator through the node.
+inline void report(std::string_view text) { reports.add(text); }
+
+inline std::int64_t unix_now() {
+  using namespace std::chrono;
+  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+}
+
+/// Unix time minus rAthena's tick. It changes only when the clock is set, so a deadline always encodes the same.
+inline std::int64_t tick_offset() {
+  static std::int64_t offset = 0;
+  const t_tick before = gettick_nocache();
+  const std::int64_t measured = unix_now() - before;
+  if (std::abs(measured - offset) > 50 && gettick_nocache() - before <= 1) offset = measured;
+  return offset != 0 ? offset : measured;
+}
+
+inline std::int64_t to_unix(t_tick tick) { return tick + tick_offset(); }
+inline t_tick to_tick(std::int64_t unix_milliseconds) { return unix_milliseconds - tick_offset(); }
+
+/// When a timer fires in Unix milliseconds, or 0 if `id` is not a running timer.
+inline std::int64_t timer_deadline(int32 id) {
+  const TimerData* timer = get_timer(id);
+  return timer != nullptr && timer->func != nullptr && timer->type != 0 ? to_unix(timer->tick) : 0;
+}
+
+/// The map with this name in this process, or null. Unlike rAthena's lookups, it prints nothing for an unknown name.
+inline map_data* find_map(const std::string& name) {
+  if (name.empty() || name.size() >= MAP_NAME_LENGTH) return nullptr;
+  const auto index = mapindex_name2idx(name.c_str(), nullptr);
+  const int16 id = index != 0 ? map_mapindex2mapid(index) : -1;
+  map_data* found = id >= 0 ? map_getmapdata(id) : nullptr;
+  return found != nullptr && found->cell != nullptr ? found : nullptr;
+}
+
+/// Also finds a player who is entering or leaving.
+inline map_session_data* find_player(std::uint32_t account) {
+  if (map_session_data* sd = map_id2sd(account)) return sd;
+  const auth_node* node = chrif_search(account);
+  return node != nullptr ? node->sd : nullptr;
+}
+
+inline map_data& require_map(const std::string& name) {
+  map_data* found = find_map(name);
+  require(found != nullptr, "the map is not loaded");
+  return *found;
+}
+
+}  // namespace mesh

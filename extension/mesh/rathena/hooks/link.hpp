@@ -1,0 +1,183 @@
+// Carries the extension's messages over rAthena's char-link, and passes the frames inside them to and from rAthena.
+#pragma once
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+
+#include "../../message.hpp"
+#include "../../version.hpp"
+#include "context.hpp"
+
+extern int32 char_fd;
+
+namespace mesh {
+
+class Link {
+ public:
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    virtual void on_message(const Message&) = 0;
+    virtual void on_sent_frame(Frame&) = 0;
+  };
+
+  explicit Link(Listener& listener) : listener_(listener) { instance_ = this; }
+  Link(const Link&) = delete;
+  Link& operator=(const Link&) = delete;
+
+  /// Whether rAthena has connected and its login frame still waits for an announcement.
+  static bool has_new_connection() {
+    if (!session_isActive(char_fd) || session[char_fd]->func_send == &on_send) return false;
+    const Frame first(session[char_fd]->wdata, session[char_fd]->wdata_size);
+    return first.size() >= login_size && first.command() == command::login && first.u8(announcement) == 0;
+  }
+
+  static void announce(bool speaks_protocol) {
+    const std::uint8_t mark[] = {'M', 'X', protocol_version, speaks_protocol};
+    memcpy(session[char_fd]->wdata + announcement, mark, sizeof mark);
+  }
+
+  /// Takes over a new connection.
+  void attach() {
+    announce(true);
+    socket_data& socket = *session[char_fd];
+    std::string written(reinterpret_cast<const char*>(socket.wdata), socket.wdata_size);
+    outbox_ = {};
+    outbox_.add_login(std::string_view(written).substr(0, login_size));
+    for (std::size_t start = login_size; start < written.size(); start += longest_payload) {
+      outbox_.add(MessageKind::link, std::string_view(written).substr(start, longest_payload));
+    }
+    stock_parse_ = std::exchange(socket.func_parse, &on_parse);
+    socket.func_send = &on_send;
+    socket.wdata_size = 0;
+    realloc_writefifo(char_fd, padding + FIFOSIZE_SERVERLINK);
+    socket.wdata_size = padding;
+    require_flush_after_each_frame();
+  }
+
+  bool is_open() const { return session_isActive(char_fd) && session[char_fd]->func_send == &on_send; }
+  Outbox& outbox() { return outbox_; }
+
+  void close(const std::string& reason) {
+    ShowError("athena-mesh: closing the link to the node: %s.\n", reason.c_str());
+    set_eof(char_fd);
+  }
+
+  /// Gives rAthena one frame from the char-server.
+  void deliver(Frame& frame) {
+    if (!is_open()) return;
+    socket_data& socket = *session[char_fd];
+    const auto buffer = std::make_tuple(socket.rdata, socket.rdata_pos, socket.rdata_size);
+    std::tie(socket.rdata, socket.rdata_pos, socket.rdata_size) = std::make_tuple(frame.data(), 0, frame.size());
+    stock_parse_(char_fd);
+    std::tie(socket.rdata, socket.rdata_pos, socket.rdata_size) = buffer;
+  }
+
+  /// Writes what the socket takes without blocking.
+  void flush() {
+    if (!is_open()) outbox_ = {};
+    if (outbox_.waiting().empty()) return;
+    const std::string_view waiting = outbox_.waiting();
+    const ssize_t count = send(char_fd, waiting.data(), waiting.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (count > 0) {
+      outbox_.mark_sent(count);
+      session[char_fd]->wdata_tick = last_tick;
+    } else if (errno != EAGAIN && errno != EINTR) {
+      set_eof(char_fd);
+    }
+    if (outbox_.waiting().size() > most_waiting) close("it has not read 256 MiB");
+  }
+
+  /// Waits a moment for messages from the node and handles them, without serving any other socket.
+  void receive() {
+    if (!is_open()) return;
+    pollfd descriptor{char_fd, POLLIN, 0};
+    if (poll(&descriptor, 1, 10) <= 0) return;
+    session[char_fd]->func_recv(char_fd);
+    if (is_open()) on_parse(char_fd);
+    if (is_open()) RFIFOFLUSH(char_fd);
+  }
+
+  /// Blocks until everything is written. Returns false if the link fails or the time runs out.
+  bool drain(const Budget& budget) {
+    for (flush(); is_open() && !outbox_.waiting().empty(); flush()) {
+      if (budget.spent() || !wait_and_discard(POLLOUT)) return false;
+    }
+    return is_open();
+  }
+
+  /// Blocks until the node has closed its side. Exiting with unread input would reset the connection, and the node
+  /// could lose what it has not read yet.
+  void finish(const Budget& budget) {
+    if (!is_open()) return;
+    shutdown(char_fd, SHUT_WR);
+    while (!budget.spent() && wait_and_discard(0)) {
+    }
+  }
+
+ private:
+  static constexpr std::size_t login_size = 60;
+  static constexpr std::size_t announcement = 50;
+  static constexpr std::size_t most_waiting = 256 << 20;
+  /// rAthena flushes a server's write buffer after any frame that fills it this far. Keeping that many unused bytes at
+  /// its front shows the extension each frame as it is written, without a table of frame lengths.
+  static constexpr std::size_t padding = 2 * FIFOSIZE_SERVERLINK;
+
+  void require_flush_after_each_frame() {
+    is_probing_ = true;
+    WFIFOSET(char_fd, 2);
+    is_probing_ = false;
+    if (session[char_fd]->wdata_size == padding) return;
+    ShowFatalError("athena-mesh: this rAthena's socket buffers are not supported. Remove the extension.\n");
+    exit(EXIT_FAILURE);
+  }
+
+  static int32 on_send(int32 fd) {
+    socket_data& socket = *session[fd];
+    if (socket.wdata_size <= padding) return 0;
+    Frame frame(socket.wdata + padding, socket.wdata_size - padding);
+    socket.wdata_size = padding;
+    if (!instance_->is_probing_) instance_->listener_.on_sent_frame(frame);
+    return 0;
+  }
+
+  static int32 on_parse(int32 fd) {
+    if (fd != char_fd || session[fd]->flag.eof) return instance_->stock_parse_(fd);
+    std::string_view bytes(reinterpret_cast<const char*>(RFIFOP(fd, 0)), RFIFOREST(fd));
+    const std::size_t available = bytes.size();
+    try {
+      while (instance_->is_open()) {
+        const std::optional<Message> message = Message::take(bytes);
+        if (!message) break;
+        instance_->listener_.on_message(*message);
+      }
+    } catch (const BadMessage& error) {
+      instance_->close(error.what());
+    }
+    RFIFOSKIP(fd, available - bytes.size());
+    // rAthena's parser also sends the keepalives.
+    Frame nothing(session[fd]->rdata, 0);
+    instance_->deliver(nothing);
+    return 0;
+  }
+
+  /// Returns false at the end of the input.
+  static bool wait_and_discard(short events) {
+    pollfd descriptor{char_fd, static_cast<short>(events | POLLIN), 0};
+    poll(&descriptor, 1, 20);
+    char discarded[65536];
+    const ssize_t count = recv(char_fd, discarded, sizeof discarded, MSG_DONTWAIT);
+    return count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR));
+  }
+
+  static inline Link* instance_ = nullptr;
+
+  Listener& listener_;
+  Outbox outbox_;
+  ParseFunc stock_parse_ = nullptr;
+  bool is_probing_ = false;
+};
+
+}  // namespace mesh

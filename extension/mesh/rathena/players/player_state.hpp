@@ -1,0 +1,210 @@
+// What a player has in the map-server beyond the character's save: the value of a player record.
+#pragma once
+
+#include "../../fingerprint.hpp"
+#include "player_statuses.hpp"
+
+namespace mesh {
+
+class PlayerState {
+ public:
+  static Writer encode(map_session_data& sd, const StatusRules& rules) {
+    Writer value;
+    value.number(hp, sd.battle_status.hp).number(sp, sd.battle_status.sp).number(ap, sd.battle_status.ap);
+    each_player_status(sd.sc, [&](sc_type type, const status_change_entry& entry) {
+      if (!rules.is_kept(type)) return;
+      const PlayerStatus kept{type, {entry.val1, entry.val2, entry.val3, entry.val4}, timer_deadline(entry.timer)};
+      if (kept.deadline != 0 || entry.timer == INVALID_TIMER) value.message(status, kept.encoded());
+    });
+    each_cooldown(sd, [&](int skill, int32 timer) { add_timed(value, cooldown, skill, timer_deadline(timer)); });
+    const t_tick now = gettick();
+    for (const auto& delay : sd.item_delay) {
+      if (delay.nameid != 0 && delay.tick > now) add_timed(value, item_delay, delay.nameid, to_unix(delay.tick));
+    }
+    for (int index = 0; index < sd.spiritball; ++index) {
+      add_timed(value, sphere, 0, timer_deadline(sd.spirit_timer[index]));
+    }
+    for (int index = 0; index < sd.spiritcharm; ++index) {
+      add_timed(value, charm, sd.spiritcharm_type, timer_deadline(sd.spiritcharm_timer[index]));
+    }
+    value.number(souls, sd.soulball).number(servants, sd.servantball).number(abyss_balls, sd.abyssball);
+    const int32 id = map_getmapdata(block(sd).m)->instance_id;
+    if (const auto found = instances.find(id); found != instances.end()) {
+      value.number(instance, id).number(instance_kind, found->second->id);
+      value.integer(instance_owner, found->second->owner_id);
+    }
+    return value;
+  }
+
+  /// A cheap sign that a status change or a cooldown has begun or ended. Casting a skill moves `canact_tick`.
+  static std::uint64_t counts(const map_session_data& sd) {
+    return Fingerprint().add(status_count(sd.sc), sd.ud.canact_tick, sd.spiritball).value();
+  }
+
+  /// Throws `BadRecord`.
+  PlayerState(const Reader& value, const StatusRules& rules)
+      : hp_(value.number<int32>(hp, 1)),
+        sp_(value.number<int32>(sp)),
+        ap_(value.number<int32>(ap)),
+        cooldowns_(read_timed(value, cooldown, MAX_SKILL)),
+        item_delays_(read_timed(value, item_delay, MAX_ITEMDELAYS)),
+        spheres_(read_timed(value, sphere, MAX_SPIRITBALL)),
+        charms_(read_timed(value, charm, MAX_SPIRITCHARM)),
+        souls_(value.number<int8>(souls, 0, MAX_SOUL_BALL)),
+        servants_(value.number<int8>(servants, 0, MAX_SERVANTBALL)),
+        abyss_balls_(value.number<int8>(abyss_balls, 0, MAX_ABYSSBALL)),
+        instance_(value.number<int32>(instance)),
+        instance_kind_(value.number<int32>(instance_kind)),
+        instance_owner_(value.integer<int32>(instance_owner)) {
+    for (const Reader& entry : value.messages(status, SC_MAX)) {
+      const PlayerStatus decoded = PlayerStatus::decode(entry);
+      if (rules.allows(decoded)) {
+        statuses_.push_back(decoded);
+      } else {
+        report("Dropped a player's status change " + std::to_string(decoded.type) + ": unknown type or unsafe value");
+      }
+    }
+    for (const Timed& entry : cooldowns_) {
+      require(entry.id <= UINT16_MAX && skill_db.exists(entry.id), "a skill is not in the skill database");
+    }
+    for (const Timed& entry : item_delays_) require(item_db.exists(entry.id), "an item is not in the item database");
+    for (const Timed& entry : charms_) {
+      require(entry.id >= CHARM_TYPE_WATER && entry.id <= CHARM_TYPE_WIND, "a charm has no valid element");
+    }
+  }
+
+  /// Moves a player who has just been accepted on an instance's template into the instance, if it still exists.
+  void return_to_instance(map_session_data& sd) const {
+    const auto found = instances.find(instance_);
+    if (found == instances.end()) return;
+    const s_instance_data& restored = *found->second;
+    if (restored.id != instance_kind_ || restored.owner_id != instance_owner_) return;
+    for (const s_instance_map& copy : restored.map) {
+      if (copy.src_m != block(sd).m) continue;
+      pc_setpos(&sd, map_getmapdata(copy.m)->index, block(sd).x, block(sd).y, CLR_OUTSIGHT);
+      return;
+    }
+  }
+
+  /// At the moment when rAthena loads saved status changes.
+  void apply(map_session_data& sd) const {
+    const std::int64_t now = unix_now();
+    for (const PlayerStatus& status : statuses_) {
+      // A timer that is overdue may belong to a periodic status, so rAthena decides whether the status has ended.
+      const t_tick left = status.deadline == 0 ? INFINITE_TICK : std::max<t_tick>(status.deadline - now, 1);
+      const auto& [first, second, third, fourth] = status.values;
+      status_change_start(&block(sd), &block(sd), status.type, 10000, first, second, third, fourth, left,
+                          SCSTART_NOAVOID | SCSTART_NOTICKDEF | SCSTART_LOADED | SCSTART_NORATEDEF);
+    }
+    for (const Timed& entry : cooldowns_) {
+      if (entry.deadline > now) skill_blockpc_start(either(sd), entry.id, entry.deadline - now);
+    }
+    for (std::size_t index = 0; index < item_delays_.size(); ++index) {
+      sd.item_delay[index] = {item_delays_[index].id, to_tick(item_delays_[index].deadline)};
+    }
+    apply_spheres(sd, now);
+    // The status changes may raise the maximums.
+    status_calc_pc(&sd, SCO_FORCE);
+    if (has_effect_without_interval(sd)) {
+      report("Dropped a player's status changes: one of them heals or hurts without an interval");
+      for (const PlayerStatus& status : statuses_) status_change_end(&block(sd), status.type);
+      status_calc_pc(&sd, SCO_FORCE);
+    }
+    sd.status.hp = sd.battle_status.hp = std::min(hp_, sd.battle_status.max_hp);
+    sd.status.sp = sd.battle_status.sp = std::min(sp_, sd.battle_status.max_sp);
+    sd.status.ap = sd.battle_status.ap = std::min(ap_, sd.battle_status.max_ap);
+  }
+
+ private:
+  enum Field : std::uint32_t {
+    hp = 1,
+    sp,
+    ap,
+    status,
+    cooldown,
+    item_delay,
+    sphere,
+    charm,
+    souls,
+    servants,
+    abyss_balls,
+    instance,
+    instance_kind,
+    instance_owner,
+  };
+
+  struct Timed {
+    std::uint32_t id;
+    std::int64_t deadline;
+  };
+
+  static void add_timed(Writer& value, Field field, std::uint32_t id, std::int64_t deadline) {
+    if (deadline != 0) value.message(field, Writer().number(1, id).number(2, deadline));
+  }
+
+  static std::vector<Timed> read_timed(const Reader& value, Field field, std::size_t most) {
+    std::vector<Timed> entries;
+    for (const Reader& entry : value.messages(field, most)) {
+      entries.push_back({entry.number<std::uint32_t>(1), entry.time(2)});
+    }
+    return entries;
+  }
+
+  /// Calls `visit(skill, timer)`. Older versions have an array instead of a map.
+  template <typename Player, typename Visit>
+  static void each_cooldown(const Player& sd, Visit visit) {
+    for (const auto& entry : sd.scd) {
+      if constexpr (std::is_array_v<decltype(sd.scd)>) {
+        if (entry != nullptr) visit(entry->skill_id, entry->timer);
+      } else {
+        visit(entry.first, entry.second);
+      }
+    }
+  }
+
+  /// The script of a status change may turn its values into such an effect, which rAthena would repeat forever.
+  static bool has_effect_without_interval(const map_session_data& sd) {
+    const auto lacks_interval = [](const auto& effect) { return effect.value != 0 && effect.rate <= 0; };
+    // Newer versions have a list of each kind of effect.
+    const auto in_list = [&](const auto& all) -> std::decay_t<decltype(all.empty())> {
+      return std::any_of(all.begin(), all.end(), lacks_interval);
+    };
+    for (const auto* effects :
+         {&sd.hp_loss, &sd.sp_loss, &sd.hp_regen, &sd.sp_regen, &sd.percent_hp_regen, &sd.percent_sp_regen}) {
+      if (first_valid(*effects, in_list, lacks_interval)) return true;
+    }
+    return false;
+  }
+
+  void apply_spheres(map_session_data& sd, std::int64_t now) const {
+    const auto left = [&](const Timed& entry) {
+      return static_cast<int32>(std::clamp<std::int64_t>(entry.deadline - now, 0, INT32_MAX));
+    };
+    for (const Timed& entry : spheres_) {
+      if (left(entry) > 0) pc_addspiritball(&sd, left(entry), MAX_SPIRITBALL);
+    }
+    for (const Timed& entry : charms_) {
+      if (left(entry) > 0) pc_addspiritcharm(&sd, left(entry), MAX_SPIRITCHARM, entry.id);
+    }
+    sd.soulball = souls_;
+    sd.servantball = servants_;
+    sd.abyssball = abyss_balls_;
+  }
+
+  uint32 hp_;
+  uint32 sp_;
+  uint32 ap_;
+  std::vector<PlayerStatus> statuses_;
+  std::vector<Timed> cooldowns_;
+  std::vector<Timed> item_delays_;
+  std::vector<Timed> spheres_;
+  std::vector<Timed> charms_;
+  int8 souls_;
+  int8 servants_;
+  int8 abyss_balls_;
+  int32 instance_;
+  int32 instance_kind_;
+  int32 instance_owner_;
+};
+
+}  // namespace mesh

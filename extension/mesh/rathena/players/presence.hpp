@@ -1,0 +1,158 @@
+// Describes this shard's players to the others, and keeps the directory of theirs.
+#pragma once
+
+#include "../../fingerprint.hpp"
+#include "friend_notices.hpp"
+
+namespace mesh {
+
+inline RemotePlayer describe_player(map_session_data& sd) {
+  RemotePlayer player;
+  player.character = sd.status.char_id;
+  player.account = sd.status.account_id;
+  player.name = sd.status.name;
+  player.group = sd.group_id;
+  player.server = relay.self();
+  if (const char* name = sd.mapindex != 0 ? mapindex_id2name(sd.mapindex) : nullptr) player.map = name;
+  player.x = std::max<int16>(block(sd).x, 0);
+  player.y = std::max<int16>(block(sd).y, 0);
+  player.job = sd.status.class_;
+  player.base_level = sd.status.base_level;
+  player.job_level = sd.status.job_level;
+  player.party = sd.status.party_id;
+  player.guild = sd.status.guild_id;
+  player.clan = sd.status.clan_id;
+  player.battleground = sd.bg_id;
+  player.partner = sd.status.partner_id;
+  if (const party_data* party = party_search(sd.status.party_id)) player.party_name = party->party.name;
+  if (sd.guild != nullptr) player.guild_name = sd.guild->guild.name;
+  player.is_male = sd.status.sex == SEX_MALE;
+  player.is_hidden = pc_isinvisible(&sd);
+  player.is_dead = pc_isdead(&sd);
+  player.is_autotrading = sd.state.autotrade != 0;
+  return player;
+}
+
+class Presence : public Module {
+ public:
+  void install() override {
+    relay.on(Topic::presence, [this](const RelayMessage& message) { receive(message); });
+    relay.on(Topic::hello, [this](const RelayMessage&) {
+      directory.each([&](const RemotePlayer& player) { unconfirmed_.insert(player.character); });
+      confirmation_deadline_ = gettick() + longest_confirmation;
+    });
+    relay.on(Topic::ready, [this](const RelayMessage&) { sent_.clear(); });
+  }
+
+  /// The last frame with variables makes a player active.
+  void after_frame(const Frame& frame) override {
+    map_session_data* sd = frame.command() == command::variables ? map_id2sd(frame.u32(4)) : nullptr;
+    if (sd == nullptr) return;
+    directory.erase(sd->status.char_id);
+    sent_.erase(sd->status.char_id);
+    update(*sd);
+  }
+
+  /// The bridge does not send a shard its own messages, so it notes a departing player itself.
+  void sent_frame(Frame& frame) override {
+    map_session_data* sd = frame.command() == command::change_map_server ? map_id2sd(frame.u32(2)) : nullptr;
+    if (sd == nullptr) return;
+    RemotePlayer player = describe_player(*sd);
+    player.server = 0;
+    directory.put(std::move(player));
+  }
+
+  void scan(const Budget&) override {
+    for (auto entry = sent_.begin(); entry != sent_.end();) {
+      entry = map_charid2sd(entry->first) == nullptr ? sent_.erase(entry) : std::next(entry);
+    }
+    each_local_player([this](map_session_data& sd) { update(sd); });
+    if (unconfirmed_.empty() || gettick() < confirmation_deadline_) return;
+    for (const std::uint32_t character : std::exchange(unconfirmed_, {})) remove(character);
+  }
+
+ private:
+  /// A new bridge waits 30 s for the doors to report their players.
+  static constexpr t_tick longest_confirmation = 35000;
+  static constexpr t_tick standing_interval = 1000;
+  static constexpr t_tick walking_interval = 5000;
+  /// A move of more cells is sent at once.
+  static constexpr unsigned far = 30;
+
+  struct Sent {
+    std::uint64_t state = 0;
+    std::pair<int16, int16> place;
+    t_tick time = 0;
+  };
+
+  static std::uint64_t state_of(map_session_data& sd) {
+    const mmo_charstatus& status = sd.status;
+    Fingerprint print;
+    print.add(sd.mapindex).add(status.class_).add(status.base_level).add(status.job_level).add(status.sex);
+    print.add(status.party_id).add(status.guild_id).add(status.clan_id).add(status.partner_id).add(sd.bg_id);
+    print.add(status.party_id != 0 && party_search(status.party_id) != nullptr).add(sd.guild != nullptr);
+    return print.add(pc_isinvisible(&sd) != 0).add(pc_isdead(&sd)).add(sd.state.autotrade != 0).value();
+  }
+
+  void update(map_session_data& sd) {
+    if (!relay.is_ready()) return;
+    Sent& sent = sent_[sd.status.char_id];
+    const Sent now{state_of(sd), {block(sd).x, block(sd).y}, gettick()};
+    const t_tick interval = sd.ud.walktimer != INVALID_TIMER ? walking_interval : standing_interval;
+    const bool is_far = distance(now.place.first - sent.place.first, now.place.second - sent.place.second) > far;
+    const bool has_moved = now.place != sent.place && (is_far || now.time - sent.time >= interval);
+    if (now.state == sent.state && !has_moved) return;
+    if (relay.send(Topic::presence, Destination::player(), describe_player(sd).encoded(), sd.status.char_id))
+      sent = now;
+  }
+
+  void receive(const RelayMessage& message) {
+    require(message.route == Route::player && message.actor != 0, "it describes no player");
+    unconfirmed_.erase(message.actor);
+    if (message.body.empty()) return remove(message.actor);
+    if (map_charid2sd(message.actor) != nullptr) return;
+    RemotePlayer player = actor_of(message);
+    player.decode(Reader(message.body));
+    const bool is_new = directory.find_character(player.character) == nullptr;
+    require(directory.put(player), "the directory has 65,535 players");
+    if (is_new) tell_friends(player, true);
+  }
+
+  static void remove(std::uint32_t character) {
+    const RemotePlayer* known = directory.find_character(character);
+    if (known == nullptr) return;
+    const RemotePlayer player = *known;
+    directory.erase(character);
+    tell_friends(player, false);
+    mark_offline(player);
+  }
+
+  static void tell_friends(const RemotePlayer& player, bool is_online) {
+    each_local_player(
+        [&](map_session_data& sd) { show_friend_state(sd, player.account, player.character, is_online); });
+  }
+
+  /// The char-server tells nobody if a player leaves the game between two shards.
+  static void mark_offline(const RemotePlayer& player) {
+    if (party_data* party = party_search(player.party)) {
+      for (const party_member member : party->party.member) {
+        if (member.char_id != player.character || !member.online) continue;
+        party_recv_movemap(player.party, member.account_id, member.char_id, 0, member.lv, member.map);
+      }
+    }
+    if (const auto guild = guild_search(player.guild)) {
+      for (const guild_member& member : guild->guild.member) {
+        if (member.char_id != player.character || !member.online) continue;
+        guild_recv_memberinfoshort(player.guild, member.account_id, member.char_id, 0, member.lv, member.class_);
+      }
+    }
+  }
+
+  /// By character.
+  std::unordered_map<std::uint32_t, Sent> sent_;
+  /// Known from before the last `hello`.
+  std::unordered_set<std::uint32_t> unconfirmed_;
+  t_tick confirmation_deadline_ = 0;
+};
+
+}  // namespace mesh

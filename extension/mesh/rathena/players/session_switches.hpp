@@ -1,0 +1,129 @@
+// The settings that `@` commands and scripts make for the length of a login.
+#pragma once
+
+#include "../hooks/context.hpp"
+
+namespace mesh {
+
+/// Where a session comes from.
+enum class SessionSource { record, trusted_shard, volunteer_shard };
+
+class SessionSwitches {
+ public:
+  static Writer encode(const map_session_data& sd) {
+    const auto& state = sd.state;
+    Writer value;
+    value.number(1, state.autoloot).number(2, state.autoloottype);
+    for (const t_itemid item : state.autolootid) {
+      if (item != 0) value.message(3, Writer().number(1, item));
+    }
+    value.flag(4, state.showdelay).flag(5, state.showexp).flag(6, state.showzeny).flag(7, state.noask);
+    value.number(8, state.noks).flag(9, state.ignoreAll).flag(10, state.lesseffect).number(11, sd.fontcolor);
+    for (const auto& entry : sd.ignore) {
+      if (entry.name[0] != '\0') value.element(12, entry.name);
+    }
+    value.flag(13, state.killer).flag(14, state.killable).number(15, state.block_action).text(16, sd.fakename);
+    value.number(17, state.permanent_speed ? sd.base_status.speed : 0).number(18, state.size);
+    value.number(19, static_cast<uint16>(sd.disguise)).number(20, sd.guildspy).number(21, sd.partyspy);
+    return value.number(22, sd.clanspy);
+  }
+
+  /// Throws `BadRecord`.
+  explicit SessionSwitches(const Reader& value)
+      : loot_rate_(value.number<uint16>(1, 0, 10000)),
+        loot_types_(value.number<uint16>(2)),
+        shows_delay_(value.flag(4)),
+        shows_experience_(value.flag(5)),
+        shows_zeny_(value.flag(6)),
+        refuses_requests_(value.flag(7)),
+        kill_protection_(value.number<uint8>(8, 0, 3)),
+        ignores_all_(value.flag(9)),
+        has_fewer_effects_(value.flag(10)),
+        font_colour_(value.number<uint8>(11)),
+        is_killer_(value.flag(13)),
+        is_killable_(value.flag(14)),
+        blocked_actions_(value.number<uint16>(15)),
+        fake_name_(value.text(16, NAME_LENGTH - 1)),
+        speed_(value.number<uint16>(17, 0, MAX_WALK_SPEED)),
+        size_(value.number<uint8>(18, 0, SZ_BIG)),
+        disguise_(value.number<uint16>(19)),
+        spied_{value.number<int32>(20), value.number<int32>(21), value.number<int32>(22)} {
+    for (const Reader& item : value.messages(3, AUTOLOOTITEM_SIZE)) loot_items_.push_back(item.number<t_itemid>(1));
+    for (const std::string_view name : value.elements(12, MAX_IGNORE_LIST)) {
+      require(!name.empty() && name.size() < NAME_LENGTH, "an ignored name is invalid");
+      ignored_.emplace_back(name);
+    }
+  }
+
+  /// Before the player appears on the map. A script may grant what the player's group lacks, but only a class 0 host
+  /// is believed about that.
+  void apply(map_session_data& sd, SessionSource source) const {
+    const auto may = [&](const char* command) {
+      return source == SessionSource::trusted_shard || pc_can_use_command(&sd, command, COMMAND_ATCOMMAND);
+    };
+    const auto may_loot = [&](const char* command) { return source == SessionSource::record || may(command); };
+    auto& state = sd.state;
+    if (may_loot("autoloot")) state.autoloot = loot_rate_;
+    if (may_loot("autoloottype")) state.autoloottype = loot_types_;
+    if (may_loot("autolootitem") || may_loot("alootid")) {
+      std::copy(loot_items_.begin(), loot_items_.end(), state.autolootid);
+      state.autolooting = !loot_items_.empty();
+    }
+    if (may_loot("noks")) state.noks = kill_protection_;
+    state.showdelay = shows_delay_;
+    state.showexp = shows_experience_;
+    state.showzeny = shows_zeny_;
+    state.noask = refuses_requests_;
+    state.ignoreAll = ignores_all_;
+    state.lesseffect = has_fewer_effects_;
+    state.size = size_;
+    sd.fontcolor = font_colour_;
+    for (std::size_t index = 0; index < ignored_.size(); ++index) {
+      safestrncpy(sd.ignore[index].name, ignored_[index].c_str(), NAME_LENGTH);
+    }
+    state.killer = is_killer_ && may("killer");
+    state.killable = is_killable_ && may("killable");
+    if (may("fakename")) safestrncpy(sd.fakename, fake_name_.c_str(), NAME_LENGTH);
+    if (may("guildspy")) sd.guildspy = spied_[0];
+    if (may("partyspy")) sd.partyspy = spied_[1];
+    if (may("clanspy")) sd.clanspy = spied_[2];
+    // After a failover, the dialogue that would have lifted a block is gone.
+    if (source != SessionSource::record) state.block_action = blocked_actions_ & ~PCBLOCK_IMMUNE;
+    if (may("monsterignore")) state.block_action |= blocked_actions_ & PCBLOCK_IMMUNE;
+  }
+
+  /// Once the player is on the map.
+  void apply_on_map(map_session_data& sd, SessionSource source) const {
+    if (speed_ >= MIN_WALK_SPEED &&
+        (source == SessionSource::trusted_shard || pc_can_use_command(&sd, "speed", COMMAND_ATCOMMAND))) {
+      sd.base_status.speed = speed_;
+      sd.state.permanent_speed = 1;
+      status_calc_bl(&block(sd), {SCB_SPEED});
+    }
+    if (disguise_ != 0 && (mobdb_checkid(disguise_) || npcdb_checkid(disguise_))) pc_disguise(&sd, disguise_);
+  }
+
+ private:
+  uint16 loot_rate_;
+  uint16 loot_types_;
+  std::vector<t_itemid> loot_items_;
+  bool shows_delay_;
+  bool shows_experience_;
+  bool shows_zeny_;
+  bool refuses_requests_;
+  uint8 kill_protection_;
+  bool ignores_all_;
+  bool has_fewer_effects_;
+  uint8 font_colour_;
+  std::vector<std::string> ignored_;
+  bool is_killer_;
+  bool is_killable_;
+  uint16 blocked_actions_;
+  std::string fake_name_;
+  uint16 speed_;
+  uint8 size_;
+  uint16 disguise_;
+  std::array<int32, 3> spied_;
+};
+
+}  // namespace mesh

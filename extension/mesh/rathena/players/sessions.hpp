@@ -1,0 +1,361 @@
+// Continues a player's login across a crossing, a change of doors, a planned move and a failover.
+#pragma once
+
+#include "../../fingerprint.hpp"
+#include "../scripts/carried_scripts.hpp"
+#include "crossings.hpp"
+#include "../hooks/event_gate.hpp"
+#include "players.hpp"
+#include "quiet_entries.hpp"
+#include "session_state.hpp"
+
+namespace mesh {
+
+/// An entry continues a login only if its session has arrived, in a `carry` message or a record. Otherwise the `@`
+/// variables are gone, and the login events run to set them up again.
+class Sessions : public Module {
+ public:
+  using Listener = std::function<void(map_session_data&)>;
+
+  /// Called when a player is about to cross, and still stands on the map. Only a player who crosses to this same
+  /// map-server can still have a shop or a battleground team.
+  static inline std::vector<Listener> on_departure;
+  /// Called when a player logs out.
+  static inline std::vector<Listener> on_logout;
+
+  explicit Sessions(Players& players) : players_(players) {}
+
+  void install() override {
+    login_gate_.install();
+    logout_gate_.install();
+    for (const Topic topic : {Topic::session, Topic::carried_again}) {
+      relay.on(topic, [this](const RelayMessage& message) { receive(message); });
+    }
+  }
+
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase != Phase::players) return;
+    for (const Key& key : records.keys(RecordType::player)) {
+      if (key.map != record_group) continue;
+      restoration.one(key, [&](const Key&, const Reader& value) {
+        const SessionSource source = value.flag(2) ? SessionSource::volunteer_shard : SessionSource::record;
+        restored_.emplace(key, Arrival{{value.bytes(1), source}, {}, gettick() + longest_absence});
+      });
+    }
+    arm();
+  }
+
+  void after_reload() override { arm(); }
+
+  void before_timers(std::int64_t) override { arm(); }
+
+  void after_timers() override { quiet_.end_round(); }
+
+  void before_frame(Frame& frame) override {
+    if (frame.command() == command::entry_accepted) {
+      begin_entry(frame);
+    } else if (frame.command() == command::variables) {
+      if (is_arriving(frame.u32(4))) quiet_.begin_activation();
+    } else if (frame.command() == command::guild && frame.size() == 4 + sizeof(mmo_guild)) {
+      const auto& guild = *reinterpret_cast<const mmo_guild*>(frame.data() + 4);
+      if (guild_search(guild.guild_id) != nullptr) return;
+      for (const guild_member& member : guild.member) {
+        const map_session_data* sd = is_arriving(member.account_id) ? map_charid2sd(member.char_id) : nullptr;
+        if (sd != nullptr) quiet_.begin_guild(*sd, guild);
+      }
+    }
+  }
+
+  void after_frame(const Frame& frame) override {
+    quiet_.end_frame();
+    if (frame.command() == command::entry_accepted) finish_entry(frame.u32(4));
+  }
+
+  void sent_frame(Frame& frame) override {
+    quiet_.filter(frame);
+    if (frame.command() != command::change_map_server) return;
+    map_session_data* sd = map_id2sd(frame.u32(2));
+    const auto entry = present_.find(frame.u32(2));
+    if (sd == nullptr || entry == present_.end()) return;
+    quiet_.depart(*sd);
+    carry(*sd, entry->second);
+  }
+
+  void scan(const Budget&) override {
+    turn_ = (turn_ + 1) % turns;
+    for (auto& [account, session] : present_) session.is_due |= account % turns == turn_;
+    if (turn_ != 0) return;
+    for (auto entry = carried_.begin(); entry != carried_.end();) {
+      entry = gettick() >= entry->second.deadline ? carried_.erase(entry) : std::next(entry);
+    }
+    for (auto entry = restored_.begin(); entry != restored_.end();) {
+      if (gettick() >= entry->second.deadline) records.erase(entry->first);
+      entry = gettick() >= entry->second.deadline ? restored_.erase(entry) : std::next(entry);
+    }
+  }
+
+  /// A timer that has fired leaves the record in the batch that has its effects, so it never fires twice.
+  void checkpoint() override {
+    for (auto entry = present_.begin(); entry != present_.end();) {
+      map_session_data* sd = map_id2sd(entry->first);
+      const auth_node* node = sd == nullptr ? chrif_search(entry->first) : nullptr;
+      if (sd != nullptr && !sd->state.autotrade) {
+        record(*sd, entry->second);
+      } else if (node == nullptr || node->state != ST_LOGIN) {
+        entry = forget(entry);
+        continue;
+      }
+      ++entry;
+    }
+    changed_tables_.clear();
+  }
+
+  void seal() override {
+    for (auto& entry : present_) entry.second.is_due = true;
+    checkpoint();
+  }
+
+  /// A player's variable is assigned or removed.
+  static void observe(DBMap* table, DBKey, DBData, DBData*) { changed_tables_.insert(table); }
+  static void observe(DBMap* table, DBKey, DBData*) { changed_tables_.insert(table); }
+
+ private:
+  static constexpr const char* record_group = "session";
+  static constexpr std::size_t character_offset = 25 + entry_frame_shift;
+  /// Switches and channels are recorded once a second.
+  static constexpr std::uint32_t turns = 10;
+  static constexpr t_tick longest_entry = 60000;
+
+  struct Arrival {
+    SessionState state;
+    /// The rest of a `carry` message.
+    std::string message;
+    t_tick deadline;
+    /// An earlier map-server was given the same message. Any record that it has left is newer.
+    bool is_repeated = false;
+  };
+
+  struct Session {
+    Key key;
+    /// Until the player is on the map.
+    std::optional<Arrival> arrival;
+    bool is_on_map = false;
+    bool is_due = false;
+    std::uint64_t timers = 0;
+  };
+
+  using Present = std::unordered_map<std::uint32_t, Session>;
+
+  enum CarryField : std::uint32_t {
+    session_field = 1,
+    player_field,
+    checks_cell_field,
+    online_friends_field,
+    scripts_field
+  };
+
+  static Key key_of(std::uint32_t account, std::uint32_t character, std::uint32_t login_id1) {
+    Key key = player_key(account, character, login_id1);
+    key.map = record_group;
+    return key;
+  }
+
+  void arm() {
+    login_gate_.arm();
+    logout_gate_.arm();
+  }
+
+  bool is_arriving(std::uint32_t account) const {
+    const auto entry = present_.find(account);
+    return entry != present_.end() && entry->second.arrival.has_value();
+  }
+
+  void receive(const RelayMessage& message) {
+    const bool is_repeated = message.topic == Topic::carried_again;
+    require(is_repeated || message.route == Route::carry, "it is not carried by a player");
+    const bool is_trusted = message.trust_class == 0 || message.source == relay.self();
+    const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
+    const Reader value(message.body);
+    value.flag(checks_cell_field);
+    value.bytes(player_field);
+    value.bytes(online_friends_field);
+    value.bytes(scripts_field);
+    Arrival arrival{{value.bytes(session_field), source}, message.body, gettick() + longest_entry, is_repeated};
+    carried_.erase(message.actor);
+    carried_.emplace(message.actor, std::move(arrival));
+  }
+
+  void carry(map_session_data& sd, const Session& session) {
+    // Before the first map has loaded, the login events are still to come.
+    if (!session.is_on_map && !session.arrival) return;
+    Writer value;
+    value.element(session_field, session.arrival ? session.arrival->state.bytes() : SessionState::encode(sd).bytes());
+    if (sd.state.pc_loaded && sd.battle_status.hp > 0) value.message(player_field, players_.state_of(sd));
+    std::string online;
+    for (const s_friend& entry : sd.status.friends) online += is_online(entry) ? '1' : '0';
+    value.flag(checks_cell_field, Crossings::wants_free_cell()).text(online_friends_field, online);
+    value.message(scripts_field, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
+    relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
+  }
+
+  static bool is_online(const s_friend& entry) {
+    return entry.char_id != 0 && (map_charid2sd(entry.char_id) || directory.find_character(entry.char_id));
+  }
+
+  void begin_entry(Frame& frame) {
+    const std::uint32_t account = frame.u32(4);
+    const auth_node* node = chrif_search(account);
+    if (frame.size() != character_offset + sizeof(mmo_charstatus)) {
+      return report("Every entry counts as a login: frame 2afd does not have the expected size");
+    }
+    if (map_id2sd(account) != nullptr || node == nullptr ||
+        node->state != ST_LOGIN || node->sd == nullptr || node->sd->state.autotrade) {
+      return;
+    }
+    if (const auto earlier = present_.find(account); earlier != present_.end()) forget(earlier);
+    auto& character = *reinterpret_cast<mmo_charstatus*>(frame.data() + character_offset);
+    Session& session = present_[account];
+    session.key = key_of(account, character.char_id, frame.u32(8));
+    auto carried = carried_.extract(character.char_id);
+    auto restored = restored_.extract(session.key);
+    const bool is_changing_servers = frame.u8(24) != 0;
+    if (!is_changing_servers || (!carried && !restored)) return records.erase(session.key);
+    session.arrival.emplace(std::move(carried ? carried.mapped() : restored.mapped()));
+    if (session.arrival->is_repeated && carried && restored) prefer(std::move(restored.mapped()), *session.arrival);
+    put(session, session.arrival->state.bytes());
+    quiet_.begin_entry(*node->sd);
+    if (Reader(session.arrival->message).flag(checks_cell_field)) find_free_cell(*node->sd, character);
+  }
+
+  /// A record has only the session. The player's state still comes from the message, unless it has a record too.
+  static void prefer(Arrival earlier, Arrival& repeated) {
+    if (earlier.message.empty()) {
+      earlier.message = Writer().element(player_field, Reader(repeated.message).bytes(player_field)).bytes();
+    }
+    earlier.is_repeated = true;
+    repeated = std::move(earlier);
+  }
+
+  /// The node may have moved the destination to the save point; see docs/internals/re-entry.md.
+  static void find_free_cell(map_session_data& sd, mmo_charstatus& character) {
+    const auto map_of = [](const auto& point) {
+      return find_map(std::string(point.map, strnlen(point.map, sizeof point.map)));
+    };
+    auto& place = map_of(character.last_point) != nullptr ? character.last_point : character.save_point;
+    const map_data* destination = map_of(place);
+    int16 x = place.x;
+    int16 y = place.y;
+    if (destination == nullptr || (x == 0 && y == 0) || !map_getcell(destination->m, x, y, CELL_CHKNOPASS)) return;
+    clif_displaymessage(sd.fd, msg_txt(&sd, 2));
+    const bool is_found = map_search_freecell(nullptr, destination->m, &x, &y, 10, 10, 1) != 0;
+    place.x = is_found ? x : 0;
+    place.y = is_found ? y : 0;
+  }
+
+  void finish_entry(std::uint32_t account) {
+    map_session_data* sd = find_player(account);
+    const auto entry = present_.find(account);
+    if (sd == nullptr || sd->state.active || sd->regs.vars == nullptr || entry == present_.end()) return;
+    TableObserver<Sessions, &DBMap::put>::attach(sd->regs.vars);
+    TableObserver<Sessions, &DBMap::remove>::attach(sd->regs.vars);
+    const std::optional<Arrival>& arrival = entry->second.arrival;
+    if (!arrival) {
+      for (const s_friend& other : sd->status.friends) {
+        if (directory.find_character(other.char_id)) show_friend_state(*sd, other.account_id, other.char_id, true);
+      }
+      return;
+    }
+    arrival->state.apply(*sd);
+    const Reader message(arrival->message);
+    // Friends may have come or gone while the player was on no shard.
+    const std::string_view online = message.bytes(online_friends_field);
+    for (std::size_t index = 0; index < online.size() && index < MAX_FRIENDS; ++index) {
+      const s_friend& other = sd->status.friends[index];
+      if (is_online(other) == (online[index] == '1')) continue;
+      show_friend_state(*sd, other.account_id, other.char_id, is_online(other));
+    }
+    try {
+      const bool is_outdated = arrival->is_repeated && players_.has_state_for(*sd);
+      if (!message.bytes(player_field).empty() && !is_outdated) players_.offer(*sd, message.message(player_field));
+    } catch (const BadRecord& error) {
+      report(std::string("Used the saved status changes of ") + sd->status.name + ": " + error.what());
+    }
+  }
+
+  /// The player's first map has loaded. Returns whether the login events run.
+  bool on_first_map(map_session_data& sd) {
+    const auto entry = present_.find(sd.status.account_id);
+    if (entry == present_.end()) return true;
+    Session& session = entry->second;
+    session.is_on_map = session.is_due = true;
+    if (!session.arrival) return true;
+    session.arrival->state.apply_on_map(sd);
+    quiet_.withhold_friend_notices(sd, true);
+    if (session.arrival->message.empty() || session.arrival->is_repeated || battle_config.guild_notice_changemap == 0)
+      quiet_.withhold_guild_notice(sd);
+    const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
+    CarriedScripts::resume_soon(sd, std::string(Reader(session.arrival->message).bytes(scripts_field)), is_trusted);
+    session.arrival.reset();
+    return false;
+  }
+
+  /// rAthena is about to remove the player. Returns whether the logout events run.
+  static bool on_leaving(map_session_data& sd) {
+    const bool is_crossing = sd.state.warping && sd.state.changemap && sd.state.pmap == block(sd).m &&
+                             session_isActive(sd.fd) && !sd.state.autotrade;
+    for (const Listener& listener : is_crossing ? on_departure : on_logout) listener(sd);
+    if (!is_crossing) return true;
+    // rAthena does these only at a logout, and would keep pointers to a player who has crossed.
+    if (sd.status.clan_id != 0) clan_member_left(either(sd));
+    if (sd.bg_queue_id > 0) bg_queue_leave(&sd, false);
+    if (sd.npc_timer_id != INVALID_TIMER) npc_timerevent_quit(&sd);
+    if (sd.expiration_tid != INVALID_TIMER) {
+      delete_timer(std::exchange(sd.expiration_tid, INVALID_TIMER), pc_expiration_timer);
+    }
+    return false;
+  }
+
+  void record(map_session_data& sd, Session& session) {
+    if (!session.is_on_map) return;
+    Fingerprint timers;
+    for (int32 slot = 0; sd.eventcount > 0 && slot < MAX_EVENTTIMER; ++slot) {
+      if (const TimerData* timer = get_timer(sd.eventtimer[slot])) timers.add(slot).add(timer->tick);
+    }
+    const bool has_new_timers = std::exchange(session.timers, timers.value()) != timers.value();
+    if (std::exchange(session.is_due, false) || has_new_timers || changed_tables_.count(sd.regs.vars) > 0) {
+      put(session, SessionState::encode(sd).bytes());
+    }
+  }
+
+  static void put(const Session& session, const std::string& state) {
+    const bool is_unchecked = session.arrival && session.arrival->state.source() == SessionSource::volunteer_shard;
+    records.put(session.key, Writer().element(1, state).flag(2, is_unchecked));
+  }
+
+  /// An entry that failed leaves its session for the door's next attempt.
+  Present::iterator forget(Present::iterator entry) {
+    Session& session = entry->second;
+    if (session.arrival) {
+      session.arrival->deadline = gettick() + longest_entry;
+      restored_.emplace(session.key, std::move(*session.arrival));
+    } else {
+      records.erase(session.key);
+    }
+    return present_.erase(entry);
+  }
+
+  static inline std::unordered_set<const DBMap*> changed_tables_;
+
+  Players& players_;
+  EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
+  EventGate logout_gate_{NPCE_LOGOUT, &on_leaving};
+  QuietEntries quiet_;
+  /// By character.
+  std::map<std::uint32_t, Arrival> carried_;
+  std::map<Key, Arrival> restored_;
+  /// By account.
+  Present present_;
+  std::uint32_t turn_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,70 @@
+// The relay's topics, for C++ and Swift. A topic says what the body of a relay message means.
+// MESH_TOPIC_RANGE(purpose, first number) decides who may send the topics up to the next range; see docs/internals/relay.md.
+// After a change, run `MESH_WRITE_PAGES=1 bootstrap/test RelayTopicTests` to generate the Swift form.
+
+// The bridge
+MESH_TOPIC_RANGE(mesh, 0)
+MESH_TOPIC(receipt, 0)
+MESH_TOPIC(hello, 1)
+MESH_TOPIC(ready, 2)
+MESH_TOPIC(leader, 3)
+/// From a host to the bridge. The body is a `MissedCall`.
+MESH_TOPIC(miss, 4)
+/// The actor's door is closing, so the actor is to cross to this same map-server. The body is 1 for "at once".
+MESH_TOPIC(door_change, 5)
+/// The body of a `carry` message that an earlier map-server was given, but may not have recorded.
+MESH_TOPIC(carried_again, 6)
+/// Between an extension and the bridge. The body is a `StorageMessage`.
+MESH_TOPIC(guild_storage, 7)
+/// Between an extension and its own node. The body is a `ReloadRequest` or a `ReloadAnswer`.
+MESH_TOPIC(reload, 8)
+
+// Actions and state of a player
+MESH_TOPIC_RANGE(player, 16)
+MESH_TOPIC(presence, 16)
+MESH_TOPIC(session, 17)
+MESH_TOPIC(party_invitation, 20)
+MESH_TOPIC(guild_invitation, 21)
+MESH_TOPIC(invitation_answer, 22)
+MESH_TOPIC(friend_request, 23)
+MESH_TOPIC(friend_answer, 24)
+MESH_TOPIC(friend_removal, 25)
+MESH_TOPIC(channel_message, 26)
+MESH_TOPIC(channel_command, 27)
+MESH_TOPIC(emergency_call, 28)
+MESH_TOPIC(family_call, 29)
+MESH_TOPIC(shop_search, 30)
+MESH_TOPIC(queue_request, 31)
+MESH_TOPIC(guild_storage_log, 32)
+
+// Effects of scripts, and questions
+MESH_TOPIC_RANGE(script, 64)
+MESH_TOPIC(variable, 64)
+/// A variable that the bridge takes only if its version is still the one that the sender saw.
+MESH_TOPIC(initial_variable, 65)
+MESH_TOPIC(call, 66)
+MESH_TOPIC(start_up_calls, 67)
+MESH_TOPIC(export_npc, 68)
+MESH_TOPIC(castle, 69)
+MESH_TOPIC(sale_stock, 70)
+
+// What players' features need from a shard as a whole
+MESH_TOPIC(map_rules, 120)
+MESH_TOPIC(channel_list, 121)
+MESH_TOPIC(party_leader, 122)
+MESH_TOPIC(queue_news, 123)
+MESH_TOPIC(queue_members, 124)
+MESH_TOPIC(battlegrounds, 125)
+
+// A GM's commands
+MESH_TOPIC_RANGE(command, 128)
+MESH_TOPIC(gm_command, 128)
+
+// Scripts that change another player's possessions or account
+MESH_TOPIC_RANGE(operator_only, 192)
+MESH_TOPIC(trusted_call, 192)
+MESH_TOPIC(trusted_start_up_calls, 193)
+MESH_TOPIC(script_move, 194)
+
+// Scripts that run commands
+MESH_TOPIC(script_command, 224)
