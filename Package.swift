@@ -10,9 +10,12 @@ let strict: [SwiftSetting] = [
   .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
+// libuv calls its archive libuv_a.a before version 1.45. bootstrap/package finds out which name this system has.
+let libuvArchive = Context.environment["MESH_LIBUV_ARCHIVE"] ?? "libuv.a"
+
 /// C libraries of the system: as a module, where pkg-config finds it, who has it in Debian, and its static archive.
 let systemLibraries: [(module: String, pkgConfig: String?, debian: String, archive: String?)] = [
-  (module: "CUV", pkgConfig: "libuv", debian: "libuv1-dev", archive: "libuv_a.a"),
+  (module: "CUV", pkgConfig: "libuv", debian: "libuv1-dev", archive: libuvArchive),
   (module: "CSodium", pkgConfig: "libsodium", debian: "libsodium-dev", archive: "libsodium.a"),
   (module: "CLZ4", pkgConfig: "liblz4", debian: "liblz4-dev", archive: "liblz4.a"),
   (module: "CZlib", pkgConfig: "zlib", debian: "zlib1g-dev", archive: "libz.a"),
@@ -33,7 +36,7 @@ let plantedBugs: [SwiftSetting] = isTested ? [.define("MESH_PLANTED_BUGS")] : []
 // MESH_SANITIZED=1 (set by bootstrap/test): only what the sanitizers look at, and long tests are shorter.
 let isSanitized = Context.environment["MESH_SANITIZED"] == "1"
 // MESH_TEST_BUILD=1 (set by bootstrap/test): everything, dependencies included, is compiled with -Onone, which is five
-// times faster. Only the modules declared with `room` are optimised, because simulations spend their time there.
+// times faster. Only the modules declared with `room` are optimised, because simulations and real games spend their time there.
 let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
 
 /// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
@@ -64,8 +67,8 @@ func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: Strin
 }
 
 /// A shell, or a room that no simulation runs.
-func shell(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-  .target(name: name, dependencies: dependencies, swiftSettings: strict + plantedBugs)
+func shell(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil) -> Target {
+  .target(name: name, dependencies: dependencies, path: path, swiftSettings: strict + plantedBugs)
 }
 
 func program(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil) -> Target {
@@ -131,12 +134,15 @@ let package = Package(
         "Wire", deque, "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
         "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
       ]),
-    shell("Configuration", []),
-    shell("Control", []),
-    shell("KeyStore", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control"]),
+    shell("ProcessLaunch", [], path: "Sources/System/Process"),
+    shell("Configuration", ["Wire"]),
+    shell("Control", ["Wire"]),
+    shell("KeyStore", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "ProcessLaunch"]),
     // What a program says to a database, and the client of MariaDB.
     shell("Database", ["CMariaDB"]),
-    shell("RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database"]),
+    room(
+      "RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
+      path: "Sources/Rathena/Tree"),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
@@ -144,7 +150,7 @@ let package = Package(
     shell(
       "MeshNode",
       [
-        "GameLogs", "GameFiles",
+        "GameLogs", "GameFiles", "ProcessLaunch",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
@@ -154,14 +160,15 @@ let package = Package(
     .target(
       name: "Dashboard",
       dependencies: [
-        "Monitoring", "Configuration", "Control", "KeyStore", "Wire", .product(name: "NIOCore", package: "swift-nio"),
+        "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "ProcessLaunch",
+        .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
       ], exclude: ["Page/types.d.ts"],
       resources: [
         "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "clients.js", "dom.js", "format.js", "hosts.js",
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
-    shell("MeshLab", ["Control", "WorldData"]),
+    shell("MeshLab", ["Control", "WorldData", "ProcessLaunch"]),
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.
@@ -211,11 +218,11 @@ let package = Package(
       ["MeshLab", "Control", "RathenaProtocol", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData"],
       path: "Tests/RealGame"),
 
-    .target(name: "TestTier", path: "Tests/TestTier", swiftSettings: strict),
+    .target(name: "TestTier", swiftSettings: strict),
     tests("ArchitectureTests", []),
     tests("WireTests", ["Wire"]),
     // Counts heap allocations of a thread, for the hot paths that may have none.
-    .target(name: "AllocationCounter", path: "Tests/AllocationCounter"),
+    .target(name: "AllocationCounter"),
     tests("EventLoopTests", ["EventLoop", "Wire", "AllocationCounter"]),
     tests(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
@@ -226,7 +233,7 @@ let package = Package(
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     // Rigs and frames that the suites of the roles share, through `@testable import`.
     .target(
-      name: "RathenaTestSupport", dependencies: rathenaModules + ["CZlib"], path: "Tests/RathenaTestSupport",
+      name: "RathenaTestSupport", dependencies: rathenaModules + ["CZlib"],
       swiftSettings: strict + plantedBugs + [.unsafeFlags(["-Onone", "-enable-testing"])]),
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
@@ -279,8 +286,6 @@ let package = Package(
 for target in package.targets {
   if let folder = folders.first(where: { $0.value.contains(target.name) })?.key { target.path = "\(folder)/\(target.name)" }
 }
-
-package.targets.first { $0.name == "RathenaTree" }?.path = "Sources/Rathena/Tree"
 
 // MESH_TESTS="WireTests GossipTests": only these tests and what they need are built, which takes a fraction of the time.
 let chosenTests = Context.environment["MESH_TESTS"]?.split(separator: " ").map(String.init)

@@ -3,7 +3,7 @@
 #   make install [PREFIX=dir] [DESTDIR=dir]
 # For Windows, see ./build-windows.
 
-VERSION := 0.1.0
+VERSION := $(shell sed -n 's/.*static let text = "\(.*\)"/\1/p' ../Sources/Operator/Control/ProductVersion.swift)
 BUILD ?= ../.build-client/native
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib

@@ -24,10 +24,13 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "StandIn": ["Wire", "RathenaProtocol"],
   "StandInLoop": ["StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
-  "Configuration": [],
-  "Control": ["FoundationEssentials", "Glibc"],
+  "Process": ["Glibc"],
+  "Configuration": ["Wire"],
+  "Control": ["Wire", "FoundationEssentials", "Glibc"],
   "Database": ["CMariaDB", "Glibc"],
-  "RathenaTree": ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "Glibc"],
+  "Rathena/Tree": [
+    "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch", "Glibc",
+  ],
   "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc"],
   "GameFiles": [
     "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "Glibc", "Synchronization",
@@ -36,18 +39,18 @@ private let allowedImports: [String: Set<String>] = [
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
-    "GameLogs", "GameFiles",
+    "GameLogs", "GameFiles", "ProcessLaunch",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
     "Synchronization",
   ],
-  "KeyStore": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "Glibc"],
+  "KeyStore": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "ProcessLaunch", "Glibc"],
   "Summary": ["Control", "Configuration", "KeyStore", "Database", "CSQLite", "Glibc"],
   "Monitoring": ["Configuration", "Control", "Wire", "Hashing"],
   "Dashboard": [
     "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "NIOCore", "NIOPosix", "NIOHTTP1", "Dispatch",
-    "Glibc", "Synchronization",
+    "ProcessLaunch", "Glibc", "Synchronization",
   ],
   "mesh-summary": ["ArgumentParser", "Summary", "Database", "Control", "Glibc"],
   "MeshSim": [
@@ -68,7 +71,7 @@ private let allowedImports: [String: Set<String>] = [
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "RathenaTree", "Glibc", "Monitoring", "Enrolment",
   ],
-  "MeshLab": ["Control", "WorldData", "Glibc", "Synchronization"],
+  "MeshLab": ["Control", "WorldData", "ProcessLaunch", "Glibc", "Synchronization"],
   "mesh-bench": [
     "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
     "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
@@ -80,8 +83,8 @@ private let allowedImports: [String: Set<String>] = [
 
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
 private let cores = [
-  "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "Rathena", "NodeCore", "ScriptAnalysis",
-  "Monitoring",
+  "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "ScriptAnalysis", "Monitoring",
+  "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",
@@ -96,8 +99,14 @@ private struct Source {
   let lines: [Substring]
 }
 
+/// The folders that hold one module per entry.
+private let groups = ["Core", "Rathena", "Operator", "System", "Demo", "Programs"].map { "Sources/" + $0 }
+  + ["Tests/Support", "Tests/Benchmarks"]
+private let testHelpers: Set = ["RathenaTestSupport", "TestTier"]
+
 private func sources(of room: String) throws -> [Source] {
-  let folder = root.appendingPathComponent("Sources/\(room)")
+  let folders = (["Sources"] + groups).map { root.appendingPathComponent("\($0)/\(room)") }
+  let folder = try #require(folders.first { FileManager.default.fileExists(atPath: $0.path) }, "\(room) has no folder")
   let files = FileManager.default.enumerator(at: folder, includingPropertiesForKeys: nil)
   return try (files?.compactMap { $0 as? URL } ?? []).filter { $0.pathExtension == "swift" }
     .sorted { $0.path < $1.path }
@@ -128,10 +137,15 @@ private func code(_ line: Substring) -> Substring {
 struct ArchitectureTests {
   @Test("every folder of Sources is a known room")
   func everyRoomIsKnown() throws {
-    let folders = try FileManager.default.contentsOfDirectory(atPath: root.appendingPathComponent("Sources").path)
-    let roles = try FileManager.default.contentsOfDirectory(atPath: root.appendingPathComponent("Sources/Rathena").path)
-    let rooms = folders.filter { $0 != "Rathena" } + roles.map { "Rathena/\($0)" }
-    let swiftRooms = try rooms.filter { try !sources(of: $0).isEmpty }
+    func entries(_ folder: String) throws -> [String] {
+      try FileManager.default.contentsOfDirectory(atPath: root.appendingPathComponent(folder).path)
+    }
+    #expect(try entries("Sources").count <= 12)
+    var rooms = try entries("Sources").filter { !groups.contains("Sources/" + $0) }
+    for group in groups {
+      rooms += try entries(group).map { allowedImports["Rathena/\($0)"] == nil ? $0 : "Rathena/\($0)" }
+    }
+    let swiftRooms = try rooms.filter { try !testHelpers.contains($0) && !sources(of: $0).isEmpty }
     #expect(Set(swiftRooms).subtracting(allowedImports.keys) == [], "rooms without a rule")
   }
 
@@ -179,6 +193,16 @@ struct ArchitectureTests {
       return hasNode && lines.contains { importedModule($0)?.hasPrefix("Rathena") == true || $0.contains("rathena.") }
     }
     #expect(connecting.map(\.path) == ["NodeCore/RathenaAdapter.swift"])
+  }
+
+  @Test("Shell stays small, and no service extends it")
+  func servicesAreTypesOfTheirOwn() throws {
+    for source in try sources(of: "MeshNode/Services") {
+      #expect(!source.lines.contains { $0.contains(/^extension Shell\b/) }, "\(source.path)")
+    }
+    let shell = try #require(try sources(of: "MeshNode/Runtime").first { $0.path.hasSuffix("/Shell.swift") })
+    let body = shell.lines.drop { !$0.hasPrefix("final class Shell") }.prefix { $0 != "}" }
+    #expect((10..<25).contains(body.count { $0.contains(/^  ([a-z()]+ )*(let|var)\s/) }))
   }
 
   @Test("@inlinable stands in Wire only")

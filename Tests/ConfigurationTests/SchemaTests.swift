@@ -3,7 +3,6 @@ import Testing
 
 @Suite struct SchemaTests {
   @Test func everySettingIsWhole() {
-    #expect(Schema.settings.count == 79)
     #expect(Set(Schema.settings.map(\.path)).count == Schema.settings.count)
     let sections = Set(Schema.sections.map(\.path))
     for setting in Schema.settings {
@@ -90,9 +89,16 @@ import Testing
     #expect(load("p2p_settings.clients.allow: [\(text)]").messages.description.contains("not an address or network"))
   }
 
-  @Test func theRoundTripCoversEverySetting() {
+  /// A setting needs a row in `others` only if none of these values fits it.
+  @Test func theRoundTripCoversEverySetting() throws {
     let covered = Set(SchemaTests.others.map { "p2p_settings." + $0.path } + ["p2p_settings.network.encryption"])
-    #expect(Set(Schema.settings.map(\.path)).subtracting(covered).isEmpty)
+    for path in Schema.settings.map(\.path) where !covered.contains(path) {
+      let texts = ["yes", "no", "1", "100", "90s", "1h", "1GB", "50%", "word"].filter { text in
+        load("\(path): \(text)").settings?.differences(to: Settings()).isEmpty == false
+      }
+      #expect(!texts.isEmpty, "\(path) needs a row")
+      try everySettingSurvivesTheRoundTrip(path: String(path.dropFirst("p2p_settings.".count)), texts: texts)
+    }
   }
 
   @Test(

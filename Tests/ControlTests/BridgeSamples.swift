@@ -168,9 +168,6 @@ enum BridgeSamples {
     switch request {
     case .status, .close: return [away.line()]
     case .frames: return [frames.line()]
-    case .logs: return [GameLogsScreenTests.reply.line()]
-    case .calls: return [CallsScreenTests.reply.line()]
-    case .clients, .blockClient, .unblockClient: return [ClientsScreenTests.reply.line()]
     case .queue: return [queue.line()]
     case .players("prontera", _): return [who.line()]
     case .players(let map?, _): return [Fault(.mapUnknown, ["name": map]).line()]
@@ -183,10 +180,20 @@ enum BridgeSamples {
       return [slice.line()]
     case .player("Ayla"): return [player.line()]
     case .player(let name): return [Fault(.playerUnknown, ["name": name]).line()]
-    case .drill("gef"): return [Fault(.drillRefused, ["reason": "another one is under way"]).line()]
-    case .drill: return [DrillReply(drill).line()]
-    case .drills: return [drills.line()]
-    case .scheduleDrill(let minute): return [DrillsReply(at: Samples.now, minute: minute, drills: []).line()]
+    }
+  }
+
+  static func answers(to request: any ServiceRequest) -> [[UInt8]] {
+    switch request {
+    case is GameLogsRequest: [GameLogsScreenTests.reply.line()]
+    case is CallsRequest: [CallsScreenTests.reply.line()]
+    case is ClientsRequest, is BlockRequest, is UnblockRequest: [ClientsScreenTests.reply.line()]
+    case let run as DrillRequest where run.name == "gef":
+      [Fault(.drillRefused, ["reason": "another one is under way"]).line()]
+    case is DrillRequest: [DrillReply(drill).line()]
+    case is DrillHistoryRequest: [drills.line()]
+    case let schedule as DrillScheduleRequest: [DrillsReply(at: Samples.now, minute: schedule.minute, drills: []).line()]
+    default: [Fault(.badRequest, ["reason": "the fake node has no sample for this request"]).line()]
     }
   }
 }

@@ -16,6 +16,16 @@ struct ErrorCodesTests {
     #expect(Set(ErrorCode.allCases.map(\.rawValue)).count == ErrorCode.allCases.count)
   }
 
+  @Test func everyDeclaredCodeIsListed() throws {
+    let folder = Golden.folder.appending(path: "../../../Sources/Operator/Control").standardizedFileURL.path
+    var declared: [String] = []
+    for file in try FileManager.default.subpathsOfDirectory(atPath: folder) where file.hasSuffix(".swift") {
+      let text = try String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)
+      declared += text.matches(of: /ErrorCode\(\s*"(M\d+)"/).map { String($0.1) }
+    }
+    #expect(declared.sorted() == ErrorCode.allCases.map(\.rawValue))
+  }
+
   @Test func everyCheckHasACode() {
     #expect(Set(DoctorCheck.allCases.map(\.code)).count == 11)
     #expect(DoctorCheck.allCases.count == 11)

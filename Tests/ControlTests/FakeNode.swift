@@ -111,6 +111,7 @@ final class FakeNode: @unchecked Sendable {
         case .word(.takeover): [ShardSamples.leftOver.line()]
         case .word: [ShardSamples.voters.line()]
         case .bridge(let request): BridgeSamples.answers(to: request)
+        case .ofService(let request): BridgeSamples.answers(to: request.fields)
         case .firewall: [Fault(.firewallRefused, ["reason": "this host is not a bridge"]).line()]
         }
       })

@@ -93,7 +93,7 @@ struct ShardCommandsTests {
   @Test func explainFindsCodesSettingsMapsAndHosts() async throws {
     #expect(try await run("explain", "M100").output.hasPrefix("M100  no such map or shard"))
     #expect(try await run("explain", "network.port_range").code == 0)
-    #expect(try await run("explain", "geffen", "-q").output == "geffen has no owner: gef-2 is dead, copy on tiny\n")
+    #expect(try await run("explain", "geffen", "-q").output == "geffen has no owner: gef-2 is dead, replica on tiny\n")
     let host = try await run("explain", "mor-1")
     #expect(host.code == 0 && host.output.hasPrefix("mor-1 is alive: loop late 412 ms\n\nhost id   0a11ce0000000004\n"))
     #expect(host.output.hasSuffix("next: mesh-ctl undrain mor-1\n"))
@@ -143,7 +143,7 @@ struct ShardCommandsTests {
     #expect(
       piped.code == 0 && piped.output.hasPrefix("mor-1 is empty and gets nothing until it is undrained\nit took "))
     #expect(piped.output.hasSuffix(", about 2.5 s were expected; the node may be stopped now\n"))
-    #expect(piped.errors.hasPrefix("Drain mor-1: 44 maps in 2 shards and 9 copies go to other hosts"))
+    #expect(piped.errors.hasPrefix("Drain mor-1: 44 maps in 2 shards and 9 replicas go to other hosts"))
     #expect(piped.errors.contains(" of about 2.5 s"))
     #expect(piped.errors.contains("shards [----------------] 0 of 4") && piped.errors.contains("] 1 of 6"))
     #expect(asked.take() == [.drain(host: ShardSamples.mor1.id)])
@@ -152,7 +152,7 @@ struct ShardCommandsTests {
     #expect(lines.map(\.shards) == [4, 3, 0] && lines.map(\.done) == [false, false, true] && json.errors.isEmpty)
     #expect(asked.take() == [.drain(host: nil)])
     let detached = try await run("drain", "mor-1", "-y", "--detach")
-    #expect(detached.output == "mor-1 is being drained: 4 shards and 6 copies are there\n" && detached.code == 0)
+    #expect(detached.output == "mor-1 is being drained: 4 shards and 6 replicas are there\n" && detached.code == 0)
     let shown = try await onTerminal("drain", "mor-1", answer: "y")
     #expect(shown.code == 0 && shown.output.contains("Drain mor-1: 44 maps in 2 shards"))
     #expect(shown.output.contains("mor-1 is empty and gets nothing until it is undrained\r\n"))

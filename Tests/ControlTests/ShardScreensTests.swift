@@ -68,10 +68,10 @@ struct ShardScreensTests {
     #expect(
       verdict(short)
         == Verdict(
-          health: .degraded, sentence: "2 of 2 hosts alive; 1 of 3 shards have fewer copies than wanted"))
+          health: .degraded, sentence: "2 of 2 hosts alive; 1 of 3 shards have fewer replicas than wanted"))
     var held = short
     held.add(maps: 2, .held, copies: 3, wanted: 3, isHere: false)
-    #expect(verdict(held).sentence == "2 of 2 hosts alive; 2 of 15 maps are held")
+    #expect(verdict(held).sentence == "2 of 2 hosts alive; 2 of 15 maps are paused")
     var unowned = held
     unowned.add(maps: 4, .unowned, copies: 3, wanted: 3, isHere: false)
     #expect(verdict(unowned).sentence == "2 of 2 hosts alive; 4 of 19 maps have no owner")
@@ -102,7 +102,7 @@ struct ShardScreensTests {
     }
     let draining = try reply("mor-1", ShardSamples.ring)
     #expect(draining.message == "mor-1 is alive: loop late 412 ms" && draining.command == "mesh-ctl undrain mor-1")
-    #expect(draining.explanation.contains("maps      owns 44 in 2 shards\ncopies    holds 9\n"))
+    #expect(draining.explanation.contains("maps      owns 44 in 2 shards\nreplicas  holds 9\n"))
     #expect(draining.explanation.hasSuffix("owning    it is drained: it gives everything away and gets nothing"))
     #expect(try reply("tiny", ShardSamples.ring).explanation.hasSuffix("it may not: observer, too few cores"))
     #expect(try reply("prt-1", ShardSamples.ring).explanation.hasSuffix("nothing keeps it from owning"))
@@ -116,14 +116,14 @@ struct ShardScreensTests {
   @Test func drainsShowHowFarTheyAre() {
     #expect(
       DrainScreen.progress(ShardSamples.drain(3, 5), seconds: 4)
-        == "shards [####------------] 1 of 4   copies [##--------------] 1 of 6   00:00:04  waits: no voter is there")
+        == "shards [####------------] 1 of 4   replicas [##--------------] 1 of 6   00:00:04  waits: no voter is there")
     #expect(
       [(4, 6), (3, 5), (2, 3), (0, 1), (0, 0)].map { DrainScreen.tenths(ShardSamples.drain($0.0, $0.1)) } == [
         0, 2, 5, 9, 10,
       ])
     var reply = ShardSamples.drain(0, 0)
     (reply.shardsBefore, reply.copiesBefore) = (0, 0)
-    #expect(DrainScreen.progress(reply, seconds: 0) == "shards none   copies none   00:00:00")
+    #expect(DrainScreen.progress(reply, seconds: 0) == "shards none   replicas none   00:00:00")
     #expect(DrainScreen.tenths(reply) == 10, "there was nothing")
     // More came while it was drained.
     reply.shards = 5

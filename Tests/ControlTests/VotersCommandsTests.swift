@@ -117,7 +117,7 @@ struct VotersCommandsTests {
     #expect(wrong.code == 5 && wrong.errors.contains("M057"))
     #expect(recorder.take() == [])
     let dry = try await set("home", "--rebuild", "--gone", "gef-2", "--dry-run")
-    #expect(dry.errors.contains("copies that only they have are lost"))
+    #expect(dry.errors.contains("replicas that only they have are lost"))
     let number = String(try #require(dry.errors.firstMatch(of: /Plan ([0-9a-f]{8}):/)).1)
     let done = try await set(
       "home", "--rebuild", "--gone", "gef-2", "--reason", "fire", "--confirm", number)

@@ -180,6 +180,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
     wake()
   }
 
+  func mapServerShouldReload(_ shard: ShardID, _ request: ReloadRequest) {}
   func mapServerIsOutdated(_ server: MapServer) { supervisor.stop(server.shard) }
   func supervisorDid(_ event: SupervisorEvent) {
     if case .sandbox(let status) = event { return sandboxes.append(status) }

@@ -242,6 +242,21 @@ extension ShellTests {
       }
     }
 
+    @Test("a map-server whose tree was edited while it loaded is ended, and none is started from that tree")
+    func editWhileLoading() async throws {
+      try await Self.withBench { bench in
+        bench.run { bench.trees.count == 1 }
+        bench.supervisor.wish([Bench.wish()], of: bench.trees[0])
+        bench.run { bench.started.count == 1 }
+        bench.folder.write("ra/npc/a.txt", "edited\n")
+        bench.supervisor.note(.linked, of: bench.started[0])
+        bench.run { bench.exited.count == 1 }
+        #expect(bench.supervisor.reports.first?.refusal?.sentence.contains("npc/a.txt") == true)
+        bench.run { bench.trees.count == 2 }
+        #expect(bench.started.count == 1)
+      }
+    }
+
     @Test("a reload with rules that are not the world's keeps the map-servers running")
     func reloadWithOtherRules() async throws {
       try await Self.withBench { bench in

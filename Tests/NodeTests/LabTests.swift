@@ -66,6 +66,22 @@ extension NodeTests.MeshTests {
     }
   }
 
+  @Test("the default demo warns of nothing")
+  func noWarnings() async throws {
+    try await onOwnThread {
+      let run = try Run([])
+      try #require(LabClock.wait(upTo: 120) { run.says("Ctrl-C stops") }, "\(run.process.logTail())")
+      let socket = "\(run.scratch)/temporary/\(try #require(run.folders.first))/n1/data/control.sock"
+      var status: StatusReply?
+      _ = LabClock.wait(upTo: 60, every: 0.5) {
+        status = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+        return status?.warnings.isEmpty == true
+      }
+      #expect(status?.warnings.map(\.sentence) == [])
+      #expect(run.process.terminate(within: 10) != nil)
+    }
+  }
+
   @Test("a kept network is started again as it was, and not twice at once")
   func kept() async throws {
     try await onOwnThread {

@@ -14,7 +14,8 @@ private let realTree: String? = ProcessInfo.processInfo.environment["MESH_RATHEN
   ]
 
   @Test func swiftFormIsCurrent() throws {
-    try compare(try CommandFile().swiftSource, with: "Sources/ScriptAnalysis/Reading/GeneratedCommandRows.swift")
+    try compare(
+      try CommandFile().swiftSource, with: "Sources/Rathena/ScriptAnalysis/Reading/GeneratedCommandRows.swift")
   }
 
   @Test func referencePageIsCurrent() throws {

@@ -87,7 +87,7 @@ extension CertificateRefusal {
     case .notYetValid: "it is not valid yet; the clock may be more than 120 s off"
     case .expired: "it has expired, or the clock is more than 120 s off"
     case .revoked: "the operator has revoked it"
-    case .weakKey: "a key in it is unfit"
+    case .weakKey: "a key in it is invalid"
     case .signature: "the operator's signature on it is wrong"
     }
   }

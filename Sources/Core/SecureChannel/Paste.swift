@@ -1,4 +1,5 @@
 import Hashing
+import Wire
 
 /// One line of text that people carry between machines: a prefix word, then unpadded base64url of
 /// {length 2, body, checksum 4}. The length tells a cut paste, the checksum a damaged one. White space anywhere is

@@ -15,7 +15,7 @@ package enum MapCacheError: Error, Hashable, Sendable {
     case .tooLarge: "it is larger than \(MapCache.sizeLimit >> 20) MiB"
     case .cut(let entry, let offset): "it ends inside map number \(entry), which begins at byte \(offset)"
     case .stream(let map, let offset): "the cells of \(map) at byte \(offset) are damaged"
-    case .tooLong(let map): "the cells of \(map) do not fit \(MapObject.streamLimit) bytes, even compressed anew"
+    case .tooLong(let map): "the cells of \(map) do not fit \(MapObject.streamLimit) bytes, even when compressed again"
     }
   }
 }

@@ -137,7 +137,7 @@ package struct LabFailover {
     }
     guard state.missing.isEmpty else {
       throw LabError(
-        "not all shards have an owner and their copies: \(state.missing.prefix(5).joined(separator: "; "))")
+        "not all shards have an owner and their replicas: \(state.missing.prefix(5).joined(separator: "; "))")
     }
     return state.shards
   }
@@ -156,11 +156,4 @@ package struct LabFailover {
 
   /// The gaps of all shards of all kills, sorted.
   package var gaps: [Double] { kills.flatMap(\.gaps).sorted() }
-}
-
-extension [Double] {
-  /// Of sorted values: the smallest one that `part` of them do not exceed. 0 when there are none.
-  package func quantile(_ part: Double) -> Double {
-    isEmpty ? 0 : self[Swift.min(count - 1, Int((Double(count) * part).rounded(.up)) - 1)]
-  }
 }

@@ -35,13 +35,14 @@ final class StandInHome: LabHome {
   private var charServer: LabProcess?
 
   /// - Parameter port: of the char-server; the next one is the door's.
-  init(folder: String, binaries: String, port: UInt16) throws(LabError) {
+  init(folder: String, binaries: String, port: UInt16, hasExtension: Bool = false) throws(LabError) {
     self.folder = folder
     program = binaries + "/mesh-standin"
     root = folder + "/rathena"
     self.port = port
     doorPort = port + 1
-    try LabCommand.demand([program, "install", root] + LabPlay.maps.flatMap { ["--map", $0] }, folder: folder)
+    let options = LabPlay.maps.flatMap { ["--map", $0] } + (hasExtension ? ["--with-extension"] : [])
+    try LabCommand.demand([program, "install", root] + options, folder: folder)
     try startCharServer()
   }
 

@@ -48,7 +48,7 @@ package final class LabPlay {
         try LabRathena(
           tree: tree, folder: folder, binaries: binaries, address: lab.options.address, port: port)
       } else {
-        try StandInHome(folder: folder, binaries: binaries, port: port)
+        try StandInHome(folder: folder, binaries: binaries, port: port, hasExtension: lab.options.hasExtension)
       }
   }
 

@@ -1,4 +1,5 @@
 package import Glibc
+import ProcessLaunch
 import Synchronization
 
 /// A child process of the lab: its output goes to a file, and it dies with its owner's `stop`, never later.
@@ -27,31 +28,16 @@ package final class LabProcess {
     defer { close(log) }
     let errors = try errorPath.map { path throws(LabError) in try LabFiles.openLog(path) } ?? log
     defer { if errors != log { close(errors) } }
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    posix_spawn_file_actions_adddup2(&actions, log, STDOUT_FILENO)
-    posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO)
-    // Threads of a test runner block signals; children must not inherit that.
-    var attributes = posix_spawnattr_t()
-    posix_spawnattr_init(&attributes)
-    defer { posix_spawnattr_destroy(&attributes) }
-    var none = sigset_t()
-    sigemptyset(&none)
-    posix_spawnattr_setsigmask(&attributes, &none)
-    var all = sigset_t()
-    sigfillset(&all)
-    posix_spawnattr_setsigdefault(&attributes, &all)
-    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
-    var pointers: [UnsafeMutablePointer<CChar>?] = ([executable] + arguments).map { strdup($0) } + [nil]
-    defer { for pointer in pointers { free(pointer) } }
+    var launch = Launch([executable] + arguments)
+    (launch.output, launch.errors) = (.descriptor(log), .descriptor(errors))
     identifier = try LabTraces.all.withLock { found throws(LabError) in
-      var child: pid_t = 0
-      let result = posix_spawn(&child, executable, &actions, &attributes, &pointers, environ)
-      guard result == 0 else { throw LabError("cannot start \(executable): \(String(cString: strerror(result)))") }
-      found.processes.insert(child)
-      return child
+      do throws(Launch.Failure) {
+        let child = try launch.start()
+        found.processes.insert(child)
+        return child
+      } catch {
+        throw LabError("cannot start \(executable): \(error.reason)")
+      }
     }
   }
 

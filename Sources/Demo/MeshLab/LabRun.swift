@@ -79,14 +79,14 @@ package struct LabRun {
     reply.detectedS = kill.knownSeconds
     reply.rejoinedS = kill.joinedSeconds
     reply.ownerGapS = kill.gaps.max()
-    say("its shards took no writes for \((kill.gaps.max() ?? 0).shown) s; all copies are there again; reading back ...")
+    say("its shards took no writes for \((kill.gaps.max() ?? 0).shown) s; all replicas are there again; reading back ...")
     let verdict = failover.verify()
     reply.acknowledged = verdict.acknowledged
     reply.missing = verdict.missing.count
     reply.duplicated = verdict.duplicated.count
     guard verdict.isClean else { throw LabError(verdict.findings.joined(separator: "; ")) }
     say("all \(verdict.acknowledged) acknowledged writes are there, each once")
-    try playOn(lab, killing: failover.spared)
+    try playOn(lab, killing: failover.spared.union([lab.members[0].name]))
     say("stopping all ...")
     reply.ok = lab.stopAll()
   }
@@ -99,7 +99,7 @@ package struct LabRun {
     try play.startPlayers(players)
     let owner = lab.shards().first { $0.name == town }?.owner?.name
     guard let victim = lab.members.first(where: { $0.name == owner && !spared.contains($0.name) }) else {
-      // The only voter owns it: nobody could take over.
+      // The only bridge owns it: players would have to wait for that host.
       _ = try play.stopPlayers()
       return
     }
@@ -199,7 +199,7 @@ package struct LabRun {
       throw LabError("not everything is owned: \(owned.missing.prefix(5).joined(separator: "; "))")
     }
     try options.keep?.keep(lab.members)
-    say("every shard has an owner and its copies after \((LabClock.now - begin).shown) s:")
+    say("every shard has an owner and its replicas after \((LabClock.now - begin).shown) s:")
     say(LabRun.table(owned.shards, lab))
     return (lab, agreed.seconds, owned.shards)
   }
@@ -216,7 +216,7 @@ package struct LabRun {
         "\(own.reduce(0) { $0 + $1.maps.count })", "\(copies)", member.socket,
       ]
     }
-    let titles = ["host", "address", "state", "shards", "maps", "copies", "control socket"]
+    let titles = ["host", "address", "state", "shards", "maps", "replicas", "control socket"]
     return Table.text(titles: titles, numbers: 3...5, rows: rows).split(separator: "\n").map { "  " + $0 }
       .joined(separator: "\n")
   }

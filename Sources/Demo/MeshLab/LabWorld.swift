@@ -125,7 +125,7 @@ extension Lab {
     _ = LabClock.wait(upTo: seconds, every: 0.2) {
       shards = self.shards()
       missing = shards.filter { $0.state != .acting || $0.copies.count < copies }.map { shard in
-        "\(shard.name): \(shard.state.rawValue), copies on \(names(shard.copies)), "
+        "\(shard.name): \(shard.state.rawValue), replicas on \(names(shard.copies)), "
           + (shard.learners.isEmpty ? "" : "\(names(shard.learners)) learning, ")
           + "owner \(shard.owner?.name ?? "none"), "
           + "epoch \(shard.epoch)" + (shard.why.map { " (\($0))" } ?? "")

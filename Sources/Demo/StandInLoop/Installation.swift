@@ -9,14 +9,17 @@ package enum Installation {
   package static let usualMaps = ["prontera", "prt_in", "izlude", "geffen", "payon", "morocc", "alberta", "aldebaran"]
 
   /// - Parameter program: absolute path of the program whose commands `map-server` and `char-server` are the servers.
-  package static func make(at path: String, maps: [String] = usualMaps, program: String) throws {
+  package static func make(at path: String, maps: [String] = usualMaps, program: String, withExtension: Bool = false)
+    throws
+  {
     for folder in ["", "/conf", "/conf/import", "/db", "/db/import", "/db/re", "/db/pre-re", "/npc"] {
       try makeFolder(path + folder)
     }
     let quoted = "'" + program.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
     for server in ["map-server", "char-server"] {
+      let words = server + (withExtension && server == "map-server" ? " --with-extension" : "")
       // The process keeps its number, and signals reach it.
-      try write("#!/bin/sh\nexec \(quoted) \(server) \"$@\"\n", to: "\(path)/\(server)", mode: 0o755)
+      try write("#!/bin/sh\nexec \(quoted) \(words) \"$@\"\n", to: "\(path)/\(server)", mode: 0o755)
     }
     try write(
       """

@@ -43,7 +43,7 @@ extension ShardHost {
     // Before it takes a place: places are never given back.
     guard isProven(proven), let index = known ?? makeIndex(of: record.shard) else { return false }
     guard record.epoch >= replicas[index].epoch else {
-      stop(index, "a later version of the record has an earlier reign", &effects)
+      stop(index, "a later version of the record has an earlier epoch", &effects)
       return false
     }
     let isNewReign = record.epoch != replicas[index].epoch

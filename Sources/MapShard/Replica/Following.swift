@@ -149,7 +149,7 @@ extension ShardHost {
         entries.isEmpty || previous.sequence == last || settings.breaks(.previousEntryUnchecked)
           || settings.breaks(.cutNotAtFirstMatch)
       else {
-        stop(index, "entries of one reign differ at \(previous.sequence + 1)", &effects)
+        stop(index, "entries of one epoch differ at \(previous.sequence + 1)", &effects)
         return nil
       }
       return Matching(cut: nil, entries: previous.sequence == last ? entries : [], match: end, isMatched: true)

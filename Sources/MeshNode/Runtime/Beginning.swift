@@ -9,16 +9,18 @@ import Wire
 
 /// The first moments of a shell: doors open, then the node begins its life.
 extension Shell {
-  func begin(after nanoseconds: UInt64) throws(Fault) {
+  /// - Parameter notices: what start-up has to tell.
+  func begin(_ services: Services, notices: [Announcement], after nanoseconds: UInt64) throws(Fault) {
+    self.services = services
     try watchSignals()
     watchAddress()
-    audit.failed = { [unowned self] fault in auditFailed(fault) }
-    control = try ControlSocket(loop, path: settings.node.controlSocketPath, answering: self)
+    output.control = try ControlSocket(loop, path: settings.node.controlSocketPath, answering: services.control)
     announceStart()
     for announcement in notices { tell(announcement) }
     warnOfThisHost()
     // Others may call while this program is being read: the node must know by then what it is for the game.
     beginRathena()
+    services.start()
 
     schedule(ShellTimer.tick, in: 0)
     schedule(ShellTimer.trim, in: Shell.firstTrim)
@@ -34,23 +36,22 @@ extension Shell {
   private func live(program: [UInt8]?, after nanoseconds: UInt64) {
     guard !ending.hasBegun else { return }
     if program == nil {
-      log.warning(
+      output.log.warning(
         "this program's file cannot be read: others see the version in place of its hash",
         metadata: ["event": "node.start"])
     }
     signer.state(NodeFactory.facts(settings, program: program))
     if let endpoint = advertised ?? listening { command(.setEndpoint(endpoint)) }
-    joining.started(withPeers: !lookup.isEmpty)
-    command(.start(peers: lookup.known))
-    command(.steward(.order(orders.steward)))
+    joining.started(withPeers: !addresses.lookup.isEmpty)
+    command(.start(peers: addresses.lookup.known))
     command(.steward(.residence(settings.maps.checkInterval.nanoseconds)))
-    reportToSteward()
-    liveAt = loop.now.monotonic
+    services?.nodeStarted()
+    life.liveAt = loop.now.monotonic
     tell(
       Announcement(
         name: .nodeStarted, level: .notice, subject: identity.host,
-        text: "ready in \((nanoseconds &+ SystemClock.monotonic &- startedAt.monotonic) / 1_000_000) ms"))
-    notice.ready(statusReply().verdict.sentence)
+        text: "ready in \((nanoseconds &+ SystemClock.monotonic &- life.startedAt.monotonic) / 1_000_000) ms"))
+    output.notice.ready(services?.verdict.sentence ?? "")
     if options.runsOnce { leaveWhenUp() }
   }
 
@@ -65,7 +66,7 @@ extension Shell {
   private func announceStart() {
     let certificate = identity.certificate
     let lines: [(String, Logger.Metadata)] = [
-      ("mesh-node \(ProductVersion.text), settings from \(options.configurationOrigin)", [:]),
+      ("mesh-node \(ProductVersion.shown(ProductVersion.text, commit: ProductVersion.commit)), settings from \(options.configurationOrigin)", [:]),
       (
         "host \(identity.name) (\(identity.host)) of the network \(identity.network.name), roles "
           + certificate.roles.words.joined(separator: ", "), ["host": "\(identity.host)"]
@@ -77,10 +78,10 @@ extension Shell {
       ("data in \(settings.node.dataDirectory), control socket \(settings.node.controlSocketPath)", [:]),
     ]
     for (text, metadata) in lines {
-      log.notice("\(text)", metadata: metadata.merging(["event": "node.start"]) { old, _ in old })
+      output.log.notice("\(text)", metadata: metadata.merging(["event": "node.start"]) { old, _ in old })
     }
     if ports.datagrams.receiveBufferGranted < Int(Datagrams.receiveBufferWanted) {
-      log.info(
+      output.log.info(
         "the kernel granted less than the \(Figures.bytes(UInt64(Datagrams.receiveBufferWanted))) of receive buffer that were asked for",
         metadata: ["event": "node.start", "help": "sysctl -w net.core.rmem_max=\(Datagrams.receiveBufferWanted)"])
     }
@@ -93,13 +94,6 @@ extension Shell {
           name: .nodeMemoryUnlocked, level: .warning, subject: identity.host,
           text: "keys may be written to swap: the limit on locked memory is too small (ulimit -l)",
           code: .memoryNotLocked))
-    }
-    let shortfalls = shortfalls
-    if !shortfalls.isEmpty {
-      tell(
-        Announcement(
-          name: .nodeWarning, level: .warning, subject: identity.host,
-          text: "below host_requirements: " + sentence(of: shortfalls)))
     }
   }
 
@@ -114,12 +108,11 @@ extension Shell {
 
   /// Start-up failed after the shell was made: closes what is open.
   func abandon() {
-    control?.close()
+    output.control?.close()
     links.closeAll()
     rathena?.sockets.closeAll()
-    rathena?.doorPorts?.close()
-    addressWatch?.close()
-    for signal in signals { signal.close() }
+    addresses.watch?.close()
+    for signal in ending.signals { signal.close() }
     ports.close()
   }
 }

@@ -38,6 +38,7 @@ struct Ending {
   var waiting: [ControlConnection] = []
   var closeLimit: UInt64 = 0
   var isDiskIdle = false
+  var signals: [SignalWatch] = []
 
   var hasBegun: Bool { phase != .running }
 }
@@ -58,9 +59,9 @@ extension Shell {
   func watchSignals() throws(Fault) {
     do throws(UVError) {
       for signal in [SIGTERM, SIGINT] {
-        signals.append(try loop.watch(signal: signal) { [unowned self] in askedToStop() })
+        ending.signals.append(try loop.watch(signal: signal) { [unowned self] in askedToStop() })
       }
-      signals.append(try loop.watch(signal: SIGHUP) { [unowned self] in reloadBySignal() })
+      ending.signals.append(try loop.watch(signal: SIGHUP) { [unowned self] in reloadBySignal() })
     } catch {
       throw Fault(.cannotRead, ["file": "signals", "reason": error.message])
     }
@@ -75,7 +76,7 @@ extension Shell {
     guard ending.phase == .running else { return }
     ending.phase = .leaving
     tell(Announcement(name: .nodeLeaving, level: .notice, subject: identity.host, text: "leaving the mesh"))
-    notice.stopping("leaving")
+    output.notice.stopping("leaving")
     if rathena != nil { handle(.rathena(.closeDoor)) }
     closeDoor()
   }
@@ -83,17 +84,17 @@ extension Shell {
   /// Players change doors while this host's bridge and map-servers still serve them.
   func closeDoor() {
     guard ending.phase == .leaving else { return }
-    guard ending.doorClosing.isOver(moving: node.playersToMove(now: loop.now), now: loop.now) else {
+    guard ending.doorClosing.isOver(moving: playersToMove, now: loop.now) else {
       return schedule(ShellTimer.doorClosing, in: DoorClosing.look)
     }
-    if let left = node.clearance(ofDoor: identity.host, now: loop.now), left.moving + left.staying > 0 {
+    if let left = clearance(ofDoor: identity.host), left.moving + left.staying > 0 {
       tell(
         Announcement(
           name: .playerLost, level: .warning, subject: identity.host,
           text: "disconnecting \(Plural.of(left.moving + left.staying, "player")) who could not be moved to another door"))
     }
     joining.leaving()
-    guard rathena?.supervisor != nil else { return releaseShards() }
+    guard services?.mapServers.runsAny == true else { return releaseShards() }
     gather(.rathena(.ending))
     stopMapServers()
   }
@@ -104,7 +105,7 @@ extension Shell {
     guard ending.finalSaves.haveCome(missing: node.rathena.playersToEvacuate, now: loop.now) else {
       return schedule(ShellTimer.finalSaves, in: FinalSaves.look)
     }
-    rathena?.supervisor?.stopAll { [unowned self] in releaseShards() }
+    services?.mapServers.stopAll { [unowned self] in releaseShards() }
   }
 
   func releaseShards() {
@@ -142,16 +143,21 @@ extension Shell {
 
   func joinTimedOut() {
     guard joining.state == .joining, ending.phase == .running, let limit = options.joinTimeout else { return }
-    let peers = lookup.known.prefix(3).map { "\($0.endpoint)" }.joined(separator: ", ")
+    let peers = addresses.lookup.known.prefix(3).map { "\($0.endpoint)" }.joined(separator: ", ")
     end(
       .failed(
         Fault(
           .noPeerAnswers,
           ["time": Double(limit) / 1e9 < 1 ? "\(limit / 1_000_000) ms" : "\(limit / 1_000_000_000) s", "peers": peers],
-          evidence: lookup.known.prefix(5).map { peer in
-            let entry = hellos[peer.endpoint]
+          evidence: addresses.lookup.known.prefix(5).map { peer in
+            let entry = addresses.hellos[peer.endpoint]
             return "\(peer.endpoint): \(Plural.of(entry.sent, "handshake")), \(Plural.of(entry.answered, "answer"))"
           })))
+  }
+
+  func answerLeave(_ connection: ControlConnection, _ state: LeaveReply.State) {
+    let line = LeaveReply(at: Timestamp(nanoseconds: SystemClock.wall), state: state, drainSeconds: Double(drain) / 1e9).line()
+    if state == .left { connection.finish(line) } else { connection.send(line, isLast: false) }
   }
 
   private func close() {
@@ -161,17 +167,13 @@ extension Shell {
     tell(Announcement(name: .nodeStopped, level: .notice, subject: identity.host, text: "stopped"))
     for connection in ending.waiting { answerLeave(connection, .left) }
     ending.waiting.removeAll()
-    control?.close()
+    output.control?.close()
     links.closeAll()
     rathena?.sockets.closeAll()
-    rathena?.doorPorts?.close()
-    addressWatch?.close()
-    endSummaries()
-    gameLogs?.stop()
-    rathena?.variables?.stop()
-    for doctor in doctors { doctor.cancel() }
+    addresses.watch?.close()
+    services?.stop()
     disk.whenIdle { [unowned self] in
-      audit.whenIdle { [unowned self] in
+      output.audit.whenIdle { [unowned self] in
         ending.isDiskIdle = true
         checkClosed()
       }
@@ -190,9 +192,9 @@ extension Shell {
       schedule(ShellTimer.closeCheck, in: 20_000_000)
       return
     }
-    for signal in signals { signal.close() }
+    for signal in ending.signals { signal.close() }
     ports.close()
-    sparePort.take()?.close()
+    addresses.sparePort.take()?.close()
     loop.stop()
   }
 }

@@ -30,7 +30,7 @@ extension Shell {
     case ShellTimer.finalSaves: stopMapServers()
     case ShellTimer.loggedSaves: releaseShards()
     case ShellTimer.closeCheck: checkClosed()
-    case ShellTimer.doctor: doctorIsDue(now: now)
+    case ShellTimer.doctor: services?.doctorIsDue(now: now)
     case ShellTimer.watchdog: feedWatchdog()
     case ShellTimer.linkNews: links.tellDrained()
     case ShellTimer.trim:
@@ -52,15 +52,9 @@ extension Shell {
     if joining.state == .leaving { flags.insert(.draining) }
     if isImpaired { flags.insert(.impaired) }
     command(.setLoad(host.loadRecord(flags: flags)))
-    ticks &+= 1
-    keepShards(tick: ticks)
-    bringRenewals(tick: ticks)
-    keepSummaries(tick: ticks)
-    gameLogs?.tick(hasWorld: activeWorld() != nil)
-    keepGameFiles()
-    keepDrills()
-    rathena?.firewall?.tick(settings.firewall)
-    control?.tick(at: now.monotonic)
+    services?.tick()
+    storeDisk.measureSpace()
+    output.control?.tick(at: now.monotonic)
     keepPlainSockets(at: now.monotonic)
     links.tellDrained()
     if let counters = node.rathena.bridgeCounters { rathena?.notes.sample(counters, at: now.monotonic) }
@@ -71,13 +65,13 @@ extension Shell {
 
   /// Fed only from the loop: one that makes no progress is noticed.
   func feedWatchdog() {
-    guard let interval = notice.watchdogInterval else { return }
-    notice.isAlive()
+    guard let interval = output.notice.watchdogInterval else { return }
+    output.notice.isAlive()
     schedule(ShellTimer.watchdog, in: max(interval / 3, 1_000_000))
   }
 
   func statusChanged() {
-    let report = statusReply()
-    notice.status("\(report.verdict.health.rawValue): \(report.verdict.sentence)")
+    guard let verdict = services?.verdict else { return }
+    output.notice.status("\(verdict.health.rawValue): \(verdict.sentence)")
   }
 }

@@ -60,6 +60,7 @@ struct ShellParts {
   var audit: AuditLog
   var lookup: PeerSource
   var options: RunOptions
+  var entropy: any Entropy
   var notices: [Announcement]
   var database: PrivateDatabase?
 }

@@ -110,7 +110,7 @@ extension JoinState {
 extension Shell {
   func lookUpNames(now: Now) {
     guard joining.state.seeksPeers(alive: node.membership.liveCount), !ending.hasBegun else { return }
-    lookup.lookUp(
+    addresses.lookup.lookUp(
       at: now.monotonic,
       found: { [weak self] peers in
         guard let self, !ending.hasBegun else { return }

@@ -19,8 +19,8 @@ extension Shell {
 
   func reload() throws(Fault) -> ReloadReply {
     guard !ending.hasBegun else { throw Fault(.actionGoesOn, ["action": "leaving", "time": "a moment"]) }
-    notice.reloading(at: SystemClock.monotonic)
-    defer { notice.ready(statusReply().verdict.sentence) }
+    output.notice.reloading(at: SystemClock.monotonic)
+    defer { output.notice.ready(services?.verdict.sentence ?? "") }
     let configured = Configured(options)
     guard let fresh = configured.settings else {
       let errors = configured.loaded.messages.errors.map(\.description)
@@ -45,12 +45,11 @@ extension Shell {
     let differences = settings.differences(to: fresh)
     settings.adopt(fresh)
     Telemetry.set(level: settings.node.logLevel)
-    rathena?.supervisor?.lookAtOwnFiles()
-    applyClientRules()
-    lookup.adopt(listed)
-    if joining.state.seeksPeers(alive: node.membership.liveCount), !lookup.isEmpty {
+    services?.reloaded()
+    addresses.lookup.adopt(listed)
+    if joining.state.seeksPeers(alive: node.membership.liveCount), !addresses.lookup.isEmpty {
       joining.peersFound()
-      command(.introduce(lookup.known))
+      command(.introduce(addresses.lookup.known))
     }
     command(.steward(.residence(settings.maps.checkInterval.nanoseconds)))
     func paths(_ change: Setting.Change) -> [String] { differences.filter { $0.change == change }.map(\.path) }

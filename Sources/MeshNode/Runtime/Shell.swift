@@ -1,10 +1,13 @@
 import Configuration
 import Control
 import EventLoop
+import Hashing
 import KeyStore
 import Logging
 import MapShard
 import NodeCore
+import RathenaBridge
+import RathenaMapHost
 import RathenaProtocol
 import SecureChannel
 import Wire
@@ -13,83 +16,32 @@ import WorldData
 /// Runs one node on one loop: gives it what happens, carries out what it wants, and takes no decision that a peer could
 /// notice.
 ///
-/// What belongs to it stands in files of its own: `Telling` (events and log), `Housekeeping` (once a second), `Answers`
-/// (control socket), `Peers` (bootstrap list), `Ending`.
+/// Features are not part of it: they are the `Services`.
 final class Shell {
   let loop: Loop
   let identity: NodeIdentity
   var settings: Settings
-  var node: Node<Channel>
+  private(set) var node: Node<Channel>
   let signer: RosterSigner
   let ports: Ports
   let disk: Disk
   let storeDisk: StoreDisk
   let worldDisk: WorldDisk
-  var worldRequests: [UInt64: (WorldOutcome) -> Void] = [:]
-  var lastWorldRequest: UInt64 = 0
   let links: LinkSockets
   let rathena: RathenaHost?
-  let audit: AuditLog
-  let lookup: PeerSource
+  let addresses: PeerAddresses
   let host = HostMeasurements()
-  let events = EventLog()
-  let notice = ServiceNotice()
-  let log = Logger(label: "mesh")
-  let startedAt = SystemClock.now
-  /// When the node began its life, `Now.monotonic`.
-  var liveAt: UInt64?
+  let output: NodeOutput
   let options: RunOptions
-  /// What start-up has to tell.
-  let notices: [Announcement]
+  /// From `begin` on.
+  var services: Services?
 
-  var control: ControlSocket?
-  var signals: [SignalWatch] = []
+  var life = Lifetime()
   var joining = JoinProgress()
   var ending = Ending()
-  var doctors: [DoctorRun] = []
-  var hellos = HelloLedger()
-  var sightings = Sightings()
   var seen = SeenFaults()
-  var holds = ShardHolds()
-  var failoverAlarm = FailoverAlarm()
-  let shardRequests = ShardRequests()
-  var shardWatches: [ShardWatch] = []
-  var fetches: [UInt64: Fetched] = [:]
-  var lastFetch: UInt64 = 0
   /// Of the world that was active when they were last asked for.
   var shardNames: (mark: WorldMark, names: ShardNames)?
-  var drains: [DrainProgress] = []
-  var controlWaits: [ControlWait] = []
-  /// Seconds of this life.
-  var ticks: UInt64 = 0
-  var publishedWeight = PublishedWeight()
-  /// This is the host's first life: its weight grows.
-  let isNewHost: Bool
-  var ownedLoads = OwnedLoads()
-  var placementHistory = PlacementHistory()
-  var orders: OrderBook
-  var attendance: Attendance
-  var records: HostRecords
-  var playerHours: PlayerHours = PlayerHours(run: .random(in: 0 ... .max))
-  var uplink = Uplink()
-  /// With `network.advertise`.
-  var addressWatch: AddressWatch?
-  /// The same. Another host would take the spare port for its endpoint.
-  var sparePort: SparePort?
-  let renewalLane: Lane
-  var renewals = PreparedRenewals.Stock()
-  var readmissions: Readmissions = Readmissions()
-  /// Since when peers have offered a newer world than this host has, monotonic.
-  var lacksWorldSince: UInt64?
-  /// At the bridge only.
-  var summaries: SummaryProcess?
-  var gameLogs: LogForwarding?
-  var gameFiles: GameFileHost?
-  let database: PrivateDatabase?
-  /// Replays map journals for `mesh-ctl map`.
-  lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: 4)
-  var summaryMemory = SummaryMemory()
-  var drillClock = DrillClock()
 
   private var effects = NodeEffects()
   /// Takes turns with `effects`; away while effects are being carried out.
@@ -111,7 +63,6 @@ final class Shell {
   /// The parts are made by `Startup` and know their shell from here on.
   init(_ parts: ShellParts) {
     loop = parts.loop
-    renewalLane = parts.loop.lane(waiting: 0)
     identity = parts.identity
     settings = parts.settings
     node = parts.node
@@ -122,15 +73,9 @@ final class Shell {
     worldDisk = parts.worldDisk
     links = parts.links
     rathena = parts.rathena
-    audit = parts.audit
-    database = parts.database
-    lookup = parts.lookup
+    output = NodeOutput(audit: parts.audit)
+    addresses = PeerAddresses(lookup: parts.lookup)
     options = parts.options
-    orders = parts.orders
-    attendance = parts.attendance
-    records = parts.records
-    isNewHost = parts.isNewHost
-    notices = parts.notices
     disk.client = self
     storeDisk.client = self
     worldDisk.client = self
@@ -171,11 +116,9 @@ final class Shell {
       for persist in turn.worldPersists { worldDisk.keep(persist) }
       for serve in turn.serves { self.serve(serve) }
       for event in turn.events { follow(event) }
-      for (request, reply) in turn.worldReplies { worldRequests.removeValue(forKey: request)?(reply) }
-      for (request, reply) in turn.replies {
-        shardRequests.answer(request, reply, at: Timestamp(nanoseconds: SystemClock.wall))
-      }
-      for (request, content) in turn.fetched { fetches.removeValue(forKey: request)?(content) }
+      for (request, reply) in turn.worldReplies { services?.replied(reply, to: request) }
+      for (request, reply) in turn.replies { services?.replied(reply, to: request) }
+      for (request, content) in turn.fetched { services?.fetched(content, for: request) }
       turn.removeAll()
       giveBack()
       node.endTurn(now: loop.now, into: &effects)
@@ -189,8 +132,8 @@ final class Shell {
 
   private func send(_ send: ChannelEffects.Send, _ buffer: MessageBuffer) {
     let bytes = UnsafeRawBufferPointer(buffer.bytes(of: send.message))
-    if bytes.first == HelloLedger.Kind.hello { hellos.sent(to: send.to, at: loop.now.monotonic) }
-    (sparePort?.socket(for: send.to) ?? ports.datagrams).send(bytes, to: send.to)
+    if bytes.first == HelloLedger.Kind.hello { addresses.hellos.sent(to: send.to, at: loop.now.monotonic) }
+    (addresses.sparePort?.socket(for: send.to) ?? ports.datagrams).send(bytes, to: send.to)
   }
 
   private func giveBack() {
@@ -219,6 +162,16 @@ final class Shell {
   }
 }
 
+/// Questions that change the node, if only its caches. Services cannot change it directly.
+extension Shell {
+  func mapServerSeats(standbys: Int) -> [ShardID: MapServerSeat] { node.mapServerSeats(standbys: standbys, now: loop.now) }
+  func clearance(ofDoor host: HostID) -> DoorClearance? { node.clearance(ofDoor: host, now: loop.now) }
+  var canSendRequest: Bool { node.canSendRequest(now: loop.now) }
+  var linkedHosts: [HostID] { node.linkedHosts(now: loop.now) }
+  var doorsToProbe: [LinkAddress] { node.doorsToProbe(now: loop.now) }
+  var playersToMove: Int { node.playersToMove(now: loop.now) }
+}
+
 extension Shell: LoopClient {
   func stalled(by lateness: UInt64, now: Now) {
     node.handle(.stall(lateness), now: now, into: &effects)
@@ -227,9 +180,9 @@ extension Shell: LoopClient {
 
   func received(_ datagram: UnsafeMutableRawBufferPointer, from: Endpoint, on: Datagrams, now: Now) {
     if let kind = datagram.first, kind == HelloLedger.Kind.response || kind == HelloLedger.Kind.cookie {
-      hellos.answered(by: from)
+      addresses.hellos.answered(by: from)
     }
-    sparePort?.heard(from: from, on: on)
+    addresses.sparePort?.heard(from: from, on: on)
     node.handle(.datagram(datagram, from: from), now: now, into: &effects)
   }
 
@@ -237,7 +190,7 @@ extension Shell: LoopClient {
     if timer.room == ShellTimer.room {
       fire(timer, now: now)
     } else if timer.room == Supervisor.room {
-      rathena?.supervisor?.due(timer, now: now)
+      services?.mapServers.due(timer, now: now)
     } else {
       node.handle(.deadline(timer), now: now, into: &effects)
     }
@@ -259,13 +212,33 @@ extension Shell: StoreDiskClient {
   func storeDid(_ input: LogInput) { give(.log(input)) }
 }
 
+extension Shell: WorldDiskClient {
+  func worldStored(_ token: UInt64, _ fault: Fault?) {
+    seen.world = fault
+    give(.world(fault == nil ? .stored(token: token) : .storeFailed(token: token)))
+  }
+
+  func worldObjects(_ bytes: [UInt8]?, lost: [Hashing.Digest], for host: HostID) {
+    if !lost.isEmpty { give(.world(.damaged(lost))) }
+    give(.objects(bytes, to: host))
+  }
+
+  func serve(_ serve: WorldEffects.Serve) {
+    if let world = node.worlds.store[serve.mark]?.world {
+      worldDisk.serve(serve, of: world)
+    } else {
+      give(.objects(nil, to: serve.to))
+    }
+  }
+}
+
 extension Shell: LinkSocketsClient {
   func accepted(_ connection: ConnectionID, from: Endpoint) { handle(.accepted(connection, from: from)) }
   func connected(_ connection: ConnectionID) { handle(.connected(connection)) }
   func received(_ connection: ConnectionID, _ bytes: UnsafeRawBufferPointer) { gather(.received(connection, bytes)) }
   func drained(_ connection: ConnectionID) { give(.drained(connection)) }
   func closed(_ connection: ConnectionID) { give(.closed(connection)) }
-  func measured(_ bytes: UInt64, in span: UInt64) { uplink.took(bytes, in: span) }
+  func measured(_ bytes: UInt64, in span: UInt64) { services?.measured(bytes, in: span) }
 }
 
 /// The shell's own timers.

@@ -51,7 +51,7 @@ package enum Startup {
     let shell = Shell(parts)
     var outcome: Outcome
     do throws(Fault) {
-      try shell.begin(after: SystemClock.monotonic &- begin)
+      try shell.begin(Services(shell, parts), notices: parts.notices, after: SystemClock.monotonic &- begin)
       parts.loop.run(shell)
       outcome = shell.ending.outcome
     } catch {
@@ -62,9 +62,9 @@ package enum Startup {
       try parts.loop.close()
     } catch {
       // A mistake of ours, or a name look-up that hangs; either way the process ends here.
-      shell.log.error("the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
+      shell.output.log.error("the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
     }
-    if case .failed(let fault) = outcome { tell(fault, parts.settings.node.logFormat, shell.log) }
+    if case .failed(let fault) = outcome { tell(fault, parts.settings.node.logFormat, shell.output.log) }
     return outcome.exitCode
   }
 
@@ -136,7 +136,7 @@ package enum Startup {
         isNewHost: state.generation == 0, links: links,
         rathena: try RathenaHost(loop, settings, identity.certificate, entropy: entropy),
         audit: AuditLog(loop, folder: folder.data),
-        lookup: lookup, options: options,
+        lookup: lookup, options: options, entropy: entropy,
         notices: state.notices.map(Announcement.init)
           + store.notices { shard in
             node.worlds.store.active?.world.shards.first { $0.id == shard }?.name.text ?? shard.description
@@ -213,7 +213,7 @@ extension Announcement {
   init(_ notice: SavedState.Notice) {
     self.init(
       name: .nodeStateDamaged, level: .warning, health: .degraded,
-      text: "\(notice.reason); it was moved to \(notice.movedTo) and is made anew", code: .fileDamaged)
+      text: "\(notice.reason); it was moved to \(notice.movedTo) and is created again", code: .fileDamaged)
   }
 }
 

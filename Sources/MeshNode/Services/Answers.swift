@@ -9,18 +9,43 @@ import SecureChannel
 import Wire
 
 /// What the control socket answers.
-extension Shell: ControlAnswering {
+final class ControlDesk: Service, ControlAnswering {
+  /// Who answers the requests that are cases of `ControlRequest`.
+  struct Routes {
+    let status: StatusService
+    let members: MembersService
+    let doctor: DoctorService
+    let shards: ShardService
+    let worlds: WorldService
+    let voters: VoterService
+    let takeovers: TakeoverService
+    let bridge: BridgeService
+    let firewall: FirewallService
+  }
+
+  unowned let shell: Shell
+  private let routes: Routes
+  private let services: [any Service]
+
+  init(_ shell: Shell, _ routes: Routes, services: [any Service]) {
+    self.shell = shell
+    (self.routes, self.services) = (routes, services)
+    shell.output.audit.failed = { [unowned self] fault in auditFailed(fault) }
+  }
+
+  var events: EventLog { shell.output.events }
+
   private var now: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
 
   func answer(_ request: ControlRequest, for connection: ControlConnection) -> ControlAnswer {
     switch request {
     case .status:
-      var reply = statusReply()
-      reply.connections = playerConnections()
+      var reply = routes.status.statusReply()
+      reply.connections = routes.status.playerConnections()
       return .line(reply.line())
-    case .members: return .line(membersReply().line())
+    case .members: return .line(routes.members.membersReply().line())
     case .events(let query): return query.follow ? .follow(query) : .line(events.reply(to: query, at: now).line())
-    case .doctor(let checks): return startDoctor(checks, for: connection)
+    case .doctor(let checks): return routes.doctor.startDoctor(checks, for: connection)
     case .certificates(let hosts): return .line(certificates(of: hosts).line())
     case .leave: return audited(request, connection) { leave(for: connection) }
     case .revoke(let revocation, let reason): return audited(request, connection) { revoke(revocation, reason) }
@@ -29,49 +54,60 @@ extension Shell: ControlAnswering {
     case .shards(.restore(let restore)) where restore.plan != nil:
       return audited(request, connection) {
         (
-          answer(.restore(restore), for: connection),
+          routes.shards.answer(.restore(restore), for: connection),
           Change(.begun, target: "\(restore.shard) to snapshot \(restore.snapshot)")
         )
       }
     case .shards(let shards) where shards.changesSomething && !shards.isState:
-      return audited(request, connection) { (answer(shards, for: connection), Change(.done)) }
-    case .shards(let request): return answer(request, for: connection)
+      return audited(request, connection) { (routes.shards.answer(shards, for: connection), Change(.done)) }
+    case .shards(let request): return routes.shards.answer(request, for: connection)
     case .world(let world) where world.changesSomething:
-      return audited(request, connection) { (answer(world, for: connection), Change(.done)) }
-    case .world(let request): return answer(request, for: connection)
+      return audited(request, connection) { (routes.worlds.answer(world, for: connection), Change(.done)) }
+    case .world(let request): return routes.worlds.answer(request, for: connection)
     case .word(let word) where word.changesSomething:
       return audited(request, connection) { obey(word, for: connection) }
     case .word(let request): return answer(request, for: connection)
-    case .bridge(.blockClient(let subject, let seconds)):
-      return audited(request, connection) { changeBlock(of: subject, seconds: seconds) }
-    case .bridge(.unblockClient(let subject)):
-      return audited(request, connection) { changeBlock(of: subject, seconds: nil) }
+    case .ofService(let service) where request.changesSomething:
+      return audited(request, connection) { serve(service.fields, for: connection) }
+    case .ofService(let service): return serve(service.fields, for: connection).0
     case .bridge(let bridge) where bridge.changesSomething:
-      return audited(request, connection) { (answer(bridge, for: connection), Change(.done)) }
-    case .bridge(let request): return answer(request, for: connection)
+      return audited(request, connection) { (routes.bridge.answer(bridge, for: connection), Change(.done)) }
+    case .bridge(let request): return routes.bridge.answer(request, for: connection)
     case .firewall(let firewall) where firewall.changesSomething:
       announce(request, by: connection.user, "asked for")
       write(Change(.begun, target: firewall.target), request, by: connection.user)
-      return answer(firewall, for: connection) { [weak self] fault in
+      return routes.firewall.answer(firewall, for: connection) { [weak self] fault in
         let change = fault.map { Change($0, target: firewall.target) } ?? Change(.done, target: firewall.target)
         self?.write(change, request, by: connection.user)
       }
-    case .firewall(let request): return answer(request, for: connection) { _ in }
+    case .firewall(let request): return routes.firewall.answer(request, for: connection) { _ in }
     }
+  }
+
+  private func serve(_ request: any ServiceRequest, for connection: ControlConnection) -> (ControlAnswer, Change) {
+    do throws(Fault) {
+      for service in services {
+        guard let answer = try service.answer(request, for: connection) else { continue }
+        return (answer, Change(.done, target: request.target))
+      }
+    } catch {
+      return (.line(error.line()), Change(error, target: request.target))
+    }
+    preconditionFailure("no service answers `\(type(of: request).verb)`")
   }
 
   private func answer(_ request: OperatorRequest, for connection: ControlConnection) -> ControlAnswer {
     switch request {
-    case .voters: .line(votersReply().line())
-    case .takeover(let map): inquire(map, for: connection)
+    case .voters: .line(routes.voters.votersReply().line())
+    case .takeover(let map): routes.takeovers.inquire(map, for: connection)
     case .adoptVoters, .takeUncleanly: .line(Fault(.badRequest, ["reason": "it changes something"]).line())
     }
   }
 
   private func obey(_ request: OperatorRequest, for connection: ControlConnection) -> (ControlAnswer, Change) {
     switch request {
-    case .adoptVoters(let signed, _): adoptVoters(signed)
-    case .takeUncleanly(let map, let signed, _): takeUncleanly(map, signed, for: connection)
+    case .adoptVoters(let signed, _): routes.voters.adoptVoters(signed)
+    case .takeUncleanly(let map, let signed, _): routes.takeovers.takeUncleanly(map, signed, for: connection)
     case .voters, .takeover: (answer(request, for: connection), Change(.done))
     }
   }
@@ -90,21 +126,6 @@ extension Shell: ControlAnswering {
 
   // MARK: Audit
 
-  /// What came of a change, for its line in the audit log.
-  struct Change {
-    var result: AuditEntry.Result
-    var target: String?
-    var detail: String?
-
-    init(_ result: AuditEntry.Result, target: String? = nil, detail: String? = nil) {
-      self.result = result
-      self.target = target
-      self.detail = detail
-    }
-
-    init(_ fault: Fault, target: String? = nil) { self.init(.failed, target: target, detail: fault.sentence) }
-  }
-
   private func audited(
     _ request: ControlRequest, _ connection: ControlConnection, _ body: () -> (ControlAnswer, Change)
   ) -> ControlAnswer {
@@ -120,14 +141,14 @@ extension Shell: ControlAnswering {
     if case .firewall(let firewall) = request { reason = firewall.reason }
     if case .word(let word) = request { reason = word.reason }
     if case .shards(.restore(let restore)) = request, !restore.reason.isEmpty { reason = restore.reason }
-    audit.append(
+    shell.output.audit.append(
       AuditEntry(
         at: now, user: user, verb: request.verb, target: change.target?.printable(limit: 300),
         request: AuditTrail.digest(of: request), reason: reason, result: change.result,
         detail: change.detail?.printable(limit: 300)), monotonic: loop.now.monotonic)
   }
 
-  func auditFailed(_ fault: Fault) {
+  private func auditFailed(_ fault: Fault) {
     tell(
       Announcement(
         name: .nodeAuditFailed, level: .error, health: .degraded, subject: identity.host,
@@ -137,19 +158,14 @@ extension Shell: ControlAnswering {
   // MARK: leave
 
   private func leave(for connection: ControlConnection) -> (ControlAnswer, Change) {
-    answerLeave(connection, .leaving)
-    if ending.phase == .closing {
-      answerLeave(connection, .left)
+    shell.answerLeave(connection, .leaving)
+    if shell.ending.phase == .closing {
+      shell.answerLeave(connection, .left)
     } else {
-      ending.waiting.append(connection)
-      leave()
+      shell.ending.waiting.append(connection)
+      shell.leave()
     }
     return (.later, Change(.begun))
-  }
-
-  func answerLeave(_ connection: ControlConnection, _ state: LeaveReply.State) {
-    let line = LeaveReply(at: now, state: state, drainSeconds: Double(drain) / 1e9).line()
-    if state == .left { connection.finish(line) } else { connection.send(line, isLast: false) }
   }
 
   // MARK: revoke
@@ -238,10 +254,25 @@ extension Shell: ControlAnswering {
 
   private func reloadByRequest() -> (ControlAnswer, Change) {
     do throws(Fault) {
-      let reply = try reload()
+      let reply = try shell.reload()
       return (.line(reply.line()), Change(.done, detail: reply.summary))
     } catch {
       return (.line(error.line()), Change(error))
     }
   }
+}
+
+/// What came of a change, for its line in the audit log.
+struct Change {
+  var result: AuditEntry.Result
+  var target: String?
+  var detail: String?
+
+  init(_ result: AuditEntry.Result, target: String? = nil, detail: String? = nil) {
+    self.result = result
+    self.target = target
+    self.detail = detail
+  }
+
+  init(_ fault: Fault, target: String? = nil) { self.init(.failed, target: target, detail: fault.sentence) }
 }

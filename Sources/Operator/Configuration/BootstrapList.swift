@@ -1,3 +1,5 @@
+import Wire
+
 /// A peer of a bootstrap list: whom to call first, and by which key to know him.
 package struct BootstrapPeer: Hashable, Sendable {
   /// As in its certificate: 1 to 31 of a-z, 0-9 and `-`.
@@ -62,7 +64,7 @@ package enum BootstrapList {
 
   /// The line of a peer, as `read` takes it.
   package static func line(for peer: BootstrapPeer) -> String {
-    "\(peer.name) \(HostAndPort(host: peer.host, port: peer.port).text) \(Base64URL.text(peer.publicKey))"
+    "\(peer.name) \(HostAndPort(host: peer.host, port: peer.port).text) \(Base64URL.text(of: peer.publicKey))"
   }
 
   private struct Refusal: Error { var problem: Problem }
@@ -135,7 +137,7 @@ package enum BootstrapList {
     func refuse(_ part: Range<Int>, _ text: String, _ help: String) -> Refusal {
       Refusal(problem: Problem(.badPeerKey, part, text, help: help))
     }
-    if let bad = characters.firstIndex(where: { Base64URL.digit($0) == nil }) {
+    if let bad = characters.firstIndex(where: { Base64URL.value(of: $0) == nil }) {
       switch characters[bad] {
       case UInt8(ascii: "="):
         throw refuse(bad..<span.upperBound, "a public key has no `=` at its end", "leave it out")
@@ -150,7 +152,7 @@ package enum BootstrapList {
     guard characters.count == keyLength else {
       throw refuse(span, "a public key has \(keyLength) characters, this has \(characters.count)", "copy it whole")
     }
-    guard let key = Base64URL.bytes(characters) else {
+    guard let key = Base64URL.bytes(of: characters) else {
       throw refuse(
         span.upperBound - 1..<span.upperBound, "a public key cannot end so", "its last character was copied wrongly")
     }
@@ -175,56 +177,5 @@ package enum BootstrapList {
         problem: Problem(.peerTwice, span, text, help: "remove one of the two", other: ("the first one is here", place))
       )
     }
-  }
-}
-
-/// RFC 4648, 5, without padding, and strict: one text for each value.
-enum Base64URL {
-  private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
-
-  static func digit(_ byte: UInt8) -> UInt8? {
-    switch byte {
-    case UInt8(ascii: "A")...UInt8(ascii: "Z"): byte - UInt8(ascii: "A")
-    case UInt8(ascii: "a")...UInt8(ascii: "z"): byte - UInt8(ascii: "a") + 26
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0") + 52
-    case UInt8(ascii: "-"): 62
-    case UInt8(ascii: "_"): 63
-    default: nil
-    }
-  }
-
-  /// `nil` for other characters, an impossible length or bits left over that are not zero.
-  static func bytes(_ characters: some Sequence<UInt8>) -> [UInt8]? {
-    var result: [UInt8] = []
-    var bits: UInt32 = 0
-    var count = 0
-    for character in characters {
-      guard let digit = digit(character) else { return nil }
-      bits = bits << 6 | UInt32(digit)
-      count += 6
-      if count >= 8 {
-        count -= 8
-        result.append(UInt8(truncatingIfNeeded: bits >> UInt32(count)))
-        bits &= (1 << UInt32(count)) - 1
-      }
-    }
-    return count < 6 && bits == 0 ? result : nil
-  }
-
-  static func text(_ bytes: [UInt8]) -> String {
-    var result: [UInt8] = []
-    var bits: UInt32 = 0
-    var count = 0
-    for byte in bytes {
-      bits = bits << 8 | UInt32(byte)
-      count += 8
-      while count >= 6 {
-        count -= 6
-        result.append(alphabet[Int(bits >> UInt32(count) & 63)])
-      }
-      bits &= (1 << UInt32(count)) - 1
-    }
-    if count > 0 { result.append(alphabet[Int(bits << UInt32(6 - count) & 63)]) }
-    return String(decoding: result, as: UTF8.self)
   }
 }

@@ -62,12 +62,12 @@ struct Checks<Source: FileSource> {
       return [
         message(
           .error, .moreMinimumThanCopies, "map_settings.min_replication", or: "map_settings.replication_factor",
-          "min_replication is \(maps.minimumReplication), but only \(maps.replicationFactor) copies are wanted (replication_factor)",
+          "min_replication is \(maps.minimumReplication), but only \(maps.replicationFactor) replicas are wanted (replication_factor)",
           help: "raise replication_factor or lower min_replication")
       ]
     }
     if let hosts = surroundings.admittedHosts, hosts < maps.minimumReplication {
-      let copies = hosts == 1 ? "1 copy" : "\(hosts) copies"
+      let copies = hosts == 1 ? "1 replica" : "\(hosts) replicas"
       return [
         message(
           .warning, .copyMissing, "map_settings.min_replication",

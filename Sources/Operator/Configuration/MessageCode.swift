@@ -298,14 +298,14 @@ extension MessageCode {
       )
     case .moreMinimumThanCopies:
       (
-        "min_replication is the smallest set of hosts that must hold a write before it counts; replication_factor is how many copies are wanted. The first cannot be larger than the second.",
+        "min_replication is the smallest set of hosts that must hold a write before it counts; replication_factor is how many replicas are wanted. The first cannot be larger than the second.",
         "mesh-ctl config explain p2p_settings.map_settings.min_replication"
       )
     case .incomplete:
       ("Another setting needs this one. The message names both.", MessageCode.show)
     case .copyMissing:
       (
-        "With fewer hosts than min_replication everything works, but there are fewer copies than asked for: with one host there is one, until a second host joins.",
+        "With fewer hosts than min_replication everything works, but there are fewer replicas than asked for: with one host there is one, until a second host joins.",
         "mesh-ctl members"
       )
     case .fewerPortsThanServers:

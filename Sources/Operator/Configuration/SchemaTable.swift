@@ -4,7 +4,7 @@ extension Schema {
     (root, "General"),
     (root + ".security", "Certificates and key protection"),
     (root + ".host_requirements", "What a host needs to own shards"),
-    (root + ".map_settings", "Placement, copies and takeover of shards"),
+    (root + ".map_settings", "Placement, replicas and takeover of shards"),
     (root + ".network", "Ports, addresses and peers"),
     (root + ".node", "Files and logs of this node"),
     (root + ".bridge", "The node beside the char-server"),

@@ -38,56 +38,6 @@ package enum JSONLine {
   }
 }
 
-/// base64url without padding (RFC 4648, 5), as pastes and the control socket use it. One text per byte string: a
-/// decoder that took several would let two lines name one certificate. (The room of the keys has the same; this one
-/// stays inside, because a room that holds only words should not import cryptography for it.)
-enum Base64URL {
-  private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
-
-  static func encode(_ bytes: [UInt8]) -> String {
-    var text: [UInt8] = []
-    text.reserveCapacity((bytes.count * 4 + 2) / 3)
-    var word: UInt32 = 0
-    var bits = 0
-    for byte in bytes {
-      word = word << 8 | UInt32(byte)
-      bits += 8
-      while bits >= 6 {
-        bits -= 6
-        text.append(alphabet[Int(word >> UInt32(bits) & 63)])
-      }
-    }
-    if bits > 0 { text.append(alphabet[Int(word << UInt32(6 - bits) & 63)]) }
-    return String(decoding: text, as: UTF8.self)
-  }
-
-  /// `nil` for a foreign character, a length that no bytes have, or leftover bits that are not zero.
-  static func decode(_ text: some StringProtocol) -> [UInt8]? {
-    var bytes: [UInt8] = []
-    var word: UInt32 = 0
-    var bits = 0
-    for character in text.utf8 {
-      let value: UInt32
-      switch character {
-      case UInt8(ascii: "A")...UInt8(ascii: "Z"): value = UInt32(character - UInt8(ascii: "A"))
-      case UInt8(ascii: "a")...UInt8(ascii: "z"): value = UInt32(character - UInt8(ascii: "a")) + 26
-      case UInt8(ascii: "0")...UInt8(ascii: "9"): value = UInt32(character - UInt8(ascii: "0")) + 52
-      case UInt8(ascii: "-"): value = 62
-      case UInt8(ascii: "_"): value = 63
-      default: return nil
-      }
-      word = (word << 6 | value) & 0xffff
-      bits += 6
-      if bits >= 8 {
-        bits -= 8
-        bytes.append(UInt8(truncatingIfNeeded: word >> UInt32(bits)))
-      }
-    }
-    guard bits < 6, word & (1 << UInt32(bits) - 1) == 0 else { return nil }
-    return bytes
-  }
-}
-
 extension String {
   /// The text with control characters shown as `\x1b`, so that a name from outside cannot steer a terminal, and cut to
   /// `limit` characters.

@@ -1,3 +1,5 @@
+import Wire
+
 /// The operator's words about voters and about shards that the rules alone would not bring back. The verb is the `request`
 /// field; what is signed is base64url in `signed`.
 package enum OperatorRequest: Hashable, Sendable {
@@ -48,12 +50,12 @@ extension OperatorRequest {
     switch self {
     case .voters: break
     case .adoptVoters(let signed, let reason):
-      form.signed = Base64URL.encode(signed)
+      form.signed = Base64URL.text(of: signed)
       form.reason = reason
     case .takeover(let map): form.map = map
     case .takeUncleanly(let map, let signed, let reason):
       form.map = map
-      form.signed = Base64URL.encode(signed)
+      form.signed = Base64URL.text(of: signed)
       form.reason = reason
     }
     return form
@@ -82,7 +84,7 @@ extension OperatorRequest {
   }
 
   private static func signed(_ form: Form) throws(Fault) -> [UInt8] {
-    guard let text = form.signed, let bytes = Base64URL.decode(text) else {
+    guard let text = form.signed, let bytes = Base64URL.bytes(of: text.utf8) else {
       throw Fault(.badRequest, ["reason": "`signed` is missing or is not base64url"])
     }
     return bytes

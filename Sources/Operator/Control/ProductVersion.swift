@@ -1,4 +1,5 @@
 /// The version of everything in this package; `mesh-node`, `mesh-ctl` and their documents carry it.
 package enum ProductVersion {
-  package static let text = "0.1.0"
+  /// The only source of the version: client/Makefile reads this line, and the packages ask `mesh-node`.
+  package static let text = "0.2.0"
 }

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Wire
 
 /// What `mesh-ctl` and the client library ask of a node. One JSON object on one line:
 /// `{"control":1,"request":"events","follow":true}`. Answers are in `Replies`; a refusal is a `Fault`.
@@ -35,6 +36,8 @@ package enum ControlRequest: Hashable, Sendable {
   case bridge(BridgeRequest)
   /// The firewall and the history of characters; see `FirewallRequest`.
   case firewall(FirewallRequest)
+  /// A request that a service declares; see `ServiceContract`.
+  case ofService(AnyServiceRequest)
 
   /// Raised when an old node would misunderstand a request. Additions do not raise it.
   package static let version = 1
@@ -55,6 +58,7 @@ package enum ControlRequest: Hashable, Sendable {
     case .word(let request): request.changesSomething
     case .bridge(let request): request.changesSomething
     case .firewall(let request): request.changesSomething
+    case .ofService(let request): type(of: request.fields).changesSomething
     }
   }
 
@@ -75,6 +79,7 @@ package enum ControlRequest: Hashable, Sendable {
     case .word(let request): request.verb
     case .bridge(let request): request.verb
     case .firewall(let request): request.verb
+    case .ofService(let request): type(of: request.fields).verb
     }
   }
 }
@@ -145,10 +150,10 @@ extension ControlRequest {
       form.follow = query.follow
     case .doctor(let checks): form.checks = checks
     case .revoke(let revocation, let reason):
-      form.revocation = Base64URL.encode(revocation)
+      form.revocation = Base64URL.text(of: revocation)
       form.reason = reason
     case .certificates(let hosts): form.hosts = hosts
-    case .renew(let certificates): form.certificates = certificates.map(Base64URL.encode)
+    case .renew(let certificates): form.certificates = certificates.map(Base64URL.text(of:))
     case .shards(let request):
       return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request.form))
     case .word(let request):
@@ -157,6 +162,8 @@ extension ControlRequest {
       return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request.form))
     case .firewall(let request):
       return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request.form))
+    case .ofService(let request):
+      return JSONLine.encode(FlatForm(control: form.control, request: form.request, fields: request))
     case .world(let request):
       form.version = request.version
       form.file = request.file
@@ -191,6 +198,8 @@ extension ControlRequest {
         request = .success(try Line.request(head, decoder))
       } catch let fault as Fault {
         request = .failure(fault)
+      } catch DecodingError.keyNotFound(let key, _) {
+        request = .failure(Fault(.badRequest, ["reason": "`\(key.stringValue)` is missing"]))
       } catch {
         let verb = head.request.printable(limit: 32)
         request = .failure(Fault(.badRequest, ["reason": "a field of `\(verb)` is not of its type"]))
@@ -214,6 +223,11 @@ extension ControlRequest {
       }
       if let verb = FirewallRequest.Verb(rawValue: head.request) {
         return .firewall(try FirewallRequest(verb, try FirewallRequest.Form(from: decoder)))
+      }
+      if let type = ServiceContract.request(called: head.request) {
+        let request = try type.init(from: decoder)
+        try request.validate()
+        return .service(request)
       }
       let form = try Form(from: decoder)
       if let request = try ControlRequest(verb: head.request, form) { return request }
@@ -239,7 +253,7 @@ extension ControlRequest {
     case "doctor": self = .doctor(checks: try ControlRequest.bounded(form.checks ?? []))
     case "leave": self = .leave
     case "revoke":
-      guard let text = form.revocation, let bytes = Base64URL.decode(text) else {
+      guard let text = form.revocation, let bytes = Base64URL.bytes(of: text.utf8) else {
         throw Fault(.badRequest, ["reason": "`revocation` is missing or is not base64url"])
       }
       self = .revoke(revocation: bytes, reason: (form.reason ?? "").printable(limit: ControlRequest.reasonLimit))
@@ -248,7 +262,7 @@ extension ControlRequest {
     case "renew":
       var certificates: [[UInt8]] = []
       for text in try ControlRequest.bounded(form.certificates ?? []) {
-        guard let bytes = Base64URL.decode(text) else {
+        guard let bytes = Base64URL.bytes(of: text.utf8) else {
           throw Fault(.badRequest, ["reason": "a certificate is not base64url"])
         }
         certificates.append(bytes)

@@ -1,3 +1,5 @@
+import Wire
+
 /// What may be asked about shards and their state. The verbs stand in the `request` field like all others.
 package enum ShardRequest: Hashable, Sendable {
   /// Hosts with weight, share, load, shards and copies. -> `RingReply`
@@ -126,7 +128,7 @@ package struct StateBytes: Codable, Hashable, Sendable {
     if let text = String(validating: bytes, as: UTF8.self) {
       self.text = text
     } else {
-      base64url = Base64URL.encode(bytes)
+      base64url = Base64URL.text(of: bytes)
     }
   }
 
@@ -134,7 +136,7 @@ package struct StateBytes: Codable, Hashable, Sendable {
   package var bytes: [UInt8]? {
     switch (text, base64url) {
     case (let text?, nil): Array(text.utf8)
-    case (nil, let encoded?): Base64URL.decode(encoded)
+    case (nil, let encoded?): Base64URL.bytes(of: encoded.utf8)
     default: nil
     }
   }

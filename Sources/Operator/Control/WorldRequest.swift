@@ -9,17 +9,13 @@ package enum WorldRequest: Hashable, Sendable {
   case publish(file: String)
   /// Make a version that is complete here the active one now. -> `WorldChangeReply`
   case activate(version: UInt64)
-  /// -> `GameFilesReply`
-  case files
-  /// Verifies the release of this version in the node's store, before its world is published. -> `GameFilesReply`
-  case loadFiles(version: UInt64)
 
   package static let pathLimit = 4_096
 
   package var changesSomething: Bool {
     switch self {
-    case .show, .document, .files: false
-    case .publish, .activate, .loadFiles: true
+    case .show, .document: false
+    case .publish, .activate: true
     }
   }
 
@@ -29,15 +25,13 @@ package enum WorldRequest: Hashable, Sendable {
     case .document: "world-document"
     case .publish: "world-publish"
     case .activate: "world-activate"
-    case .files: "world-files"
-    case .loadFiles: "world-load-files"
     }
   }
 
   var version: UInt64? {
     switch self {
-    case .document(let version), .activate(let version), .loadFiles(let version): version
-    case .show, .publish, .files: nil
+    case .document(let version), .activate(let version): version
+    case .show, .publish: nil
     }
   }
 
@@ -55,8 +49,6 @@ package enum WorldRequest: Hashable, Sendable {
     case "world": self = .show
     case "world-document": self = .document(version: try needed(version, "version"))
     case "world-activate": self = .activate(version: try needed(version, "version"))
-    case "world-files": self = .files
-    case "world-load-files": self = .loadFiles(version: try needed(version, "version"))
     case "world-publish":
       let path = try needed(file, "file")
       guard path.hasPrefix("/"), path.utf8.count <= WorldRequest.pathLimit, !path.utf8.contains(0) else {

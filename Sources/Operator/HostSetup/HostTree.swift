@@ -95,9 +95,10 @@ package struct HostTree {
       return finding?.status == .ok
     }
     guard !isUsable else { return }
+    let profile = DatabaseProfile(blocking: settings.node.dataDirectory + "/database")
     throw Fault(
-      .privateDatabaseDown, ["reason": finding?.sentence ?? ""], evidence: finding?.evidence ?? [],
-      notes: ["The node's log has the cause: \(log)"])
+      .privateDatabaseDown, ["reason": profile?.sentence ?? finding?.sentence ?? ""], evidence: finding?.evidence ?? [],
+      notes: [profile?.advice ?? "The node's log has the cause: \(log)"])
   }
 
   /// The changes that remove the mesh from a host's tree.

@@ -1,5 +1,6 @@
 package import Control
 import Glibc
+import ProcessLaunch
 
 /// A child process for code that may block. It keeps running when this object is released.
 package final class Subprocess {
@@ -10,9 +11,6 @@ package final class Subprocess {
     /// Both streams are appended to a file.
     case log(String)
   }
-
-  /// POSIX_SPAWN_SETSID, which Swift's Glibc module does not declare.
-  private static let newSession: Int32 = 0x80
 
   package let identifier: Int32
   private let name: String
@@ -27,48 +25,25 @@ package final class Subprocess {
     _ words: [String], in directory: String = ".", input: Int32? = nil, output: Output, isDetached: Bool = false
   ) throws(Fault) {
     name = String(PrivateFile.name(of: words[0]))
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    if let input {
-      posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO)
-    } else {
-      posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    }
+    var launch = Launch(directory == "." ? words : ["/usr/bin/env", "-C", directory] + words)
+    launch.input = input.map(Launch.Stream.descriptor) ?? .null
     switch output {
     case .inherited: log = nil
     case .standardError:
       log = nil
-      posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO)
+      launch.output = .descriptor(STDERR_FILENO)
     case .log(let path):
       log = path
-      posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o600)
-      posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
+      (launch.output, launch.errors) = (.file(path, appends: true), .descriptor(STDOUT_FILENO))
     }
-    var attributes = posix_spawnattr_t()
-    posix_spawnattr_init(&attributes)
-    defer { posix_spawnattr_destroy(&attributes) }
-    var (none, all) = (sigset_t(), sigset_t())
-    sigemptyset(&none)
-    sigfillset(&all)
-    posix_spawnattr_setsigmask(&attributes, &none)
-    posix_spawnattr_setsigdefault(&attributes, &all)
-    let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (isDetached ? Subprocess.newSession : 0)
-    posix_spawnattr_setflags(&attributes, Int16(flags))
-    let command = directory == "." ? words : ["/usr/bin/env", "-C", directory] + words
-    var pointers: [UnsafeMutablePointer<CChar>?] = command.map { strdup($0) } + [nil]
-    defer { for pointer in pointers { free(pointer) } }
+    launch.group = isDetached ? .session : .inherited
     // MariaDB would report its own state to the node's systemd unit.
-    let variables = sequence(first: environ) { $0 + 1 }.lazy.map(\.pointee).prefix { $0 != nil }
-    var environment =
-      Array(variables.filter { $0.map { !String(cString: $0).hasPrefix("NOTIFY_SOCKET=") } == true }) + [nil]
-    var child: pid_t = 0
-    let result = posix_spawnp(&child, command[0], &actions, &attributes, &pointers, &environment)
-    guard result == 0 else {
-      let reason = "cannot be started: \(String(cString: strerror(result)))"
-      throw Fault(.programFailed, ["program": name, "reason": reason], at: log)
+    launch.environment.removeAll { $0.hasPrefix("NOTIFY_SOCKET=") }
+    do throws(Launch.Failure) {
+      identifier = try launch.start()
+    } catch {
+      throw Fault(.programFailed, ["program": name, "reason": "cannot be started: \(error.reason)"], at: log)
     }
-    identifier = child
   }
 
   /// The exit code, or 128 plus the signal; `nil` while the process runs.

@@ -23,7 +23,7 @@ struct HardwareCheck {
       return Finding(.hardware, .ok, "\(Plural.of(cores, "core")), \(Figures.bytes(memory)) memory")
     }
     return Finding(
-      .hardware, .warn, "\(missing.joined(separator: "; ")): holds copies, but owns no maps",
+      .hardware, .warn, "\(missing.joined(separator: "; ")): holds replicas, but owns no maps",
       fix: "mesh-ctl explain host_requirements.min_cpu_cores")
   }
 

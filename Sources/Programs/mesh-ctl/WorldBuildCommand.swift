@@ -116,80 +116,19 @@ struct WorldBuildCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
-      if let rathena, PrivateFile.exists(rathena + "/conf/map_athena.conf") { _ = try TreeRecords(of: rathena, console) }
-      let (world, objects, report) = try build(after: before, network, keyring, console)
+      if let rathena, PrivateFile.exists(rathena + "/conf/map_athena.conf") {
+        _ = try TreeRecords(of: rathena, console)
+      }
+      let (world, objects, report) = try recipe.build(after: before, network, keyring, console)
       return try finish(world, objects, report, network, console)
     }
   }
 
-  func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
-    -> (world: World, objects: [MapObject], report: ScriptReport?)
-  {
-    let hasCatalogue = rathena != nil || before?.catalogue != nil || catalogueOptions.isGiven
-    let catalogue = hasCatalogue ? try catalogueOptions.apply(to: before?.catalogue, console) : nil
-    let profile = try measureBuild(console)
-    let isRenewal = !preRenewal && profile?.isRenewal != false
-    let inputs = try WorldInputs(
-      caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
-      interConfiguration: console.setup().settings.supervisor.interConfiguration)
-    console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
-    let voters = try chooseVoters(before, console)
-    let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
-      try WorldBuilder(inputs.list, in: inputs.search)
-    }
-    let grouping = try grouping(builder, console)
-    let tree = inputs.tree.map(published)
-    let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
-    let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files)
-    let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
-      try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
-    }
-    let objects = try read(builder, inputs, console)
-    var world = World(
-      network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
-      expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
-      voters: voters, settings: try console.setup().settings.world,
-      tree: tree,
-      maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
-      shards: shards)
-    let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !scriptOptions.ignoreScriptSql)
-    world.tree?.profile = profile
-    world.catalogue = catalogue
-    world.catalogue?.neighbours = scripts?.neighbours ?? [:]
-    if world.format > worldFormat {
-      console.say(
-        "note: format 1 omits the build profile, the game rules, instance maps, database placement and the client "
-          + "catalogue; doors use bridge.client_date")
-    }
-    return (worldFormat == 1 ? world.inFormat1 : world, objects, report)
-  }
-
-  private func published(_ files: WorldTree) -> WorldTree {
-    var tree = files
-    tree.charStatusSize = charStatusSize
-    // The exact listing hashes files with passwords, and only format 1 needs it.
-    if worldFormat > 1, let empty = TreeListing([]) { tree.listing = empty }
-    return tree
-  }
-
-  private func measureBuild(_ console: Console) throws(Fault) -> BuildProfile? {
-    guard let rathena else { return nil }
-    let profile = try console.measureBuild(of: rathena)
-    if let profile { console.say("build: \(profile.summary)") }
-    if preRenewal, profile?.isRenewal == true {
-      console.say("warning: --pre-renewal selects db/pre-re, but the tree is configured for renewal")
-    }
-    return profile
-  }
-
-  private func told<Value>(
-    _ inputs: WorldInputs, _ body: () throws(WorldBuilder.Failure) -> Value
-  ) throws(Fault) -> Value {
-    do throws(WorldBuilder.Failure) {
-      return try body()
-    } catch {
-      throw error.fault(inputs)
-    }
+  private var recipe: WorldRecipe {
+    WorldRecipe(
+      rathena: rathena, shards: shards?.rule, mapCache: mapCache, preRenewal: preRenewal, maps: maps, regroup: regroup,
+      newSalt: newSalt, number: number, voters: voter.map(\.voter), charStatusSize: charStatusSize,
+      worldFormat: worldFormat, ignoresScriptSQL: scriptOptions.ignoreScriptSql, catalogueOptions: catalogueOptions)
   }
 
   private func previousWorld(_ path: String, _ network: Network) throws(Fault) -> World {
@@ -201,95 +140,6 @@ struct WorldBuildCommand: ParsableCommand {
         at: path)
     }
     return world
-  }
-
-  private func salt(_ before: World?, _ keyring: Keyring) -> [UInt8] {
-    if let before, !newSalt { return before.salt }
-    var salt = [UInt8](repeating: 0, count: World.saltSize)
-    salt.withUnsafeMutableBytes { keyring.entropy.fill($0) }
-    return salt
-  }
-
-  /// Those that are given, those of the world before, or those that the node of this machine suggests.
-  private func chooseVoters(_ before: World?, _ console: Console) throws(Fault) -> [WorldVoter] {
-    if let before {
-      guard voter.isEmpty || voter.map(\.voter) == before.voters else {
-        throw Fault(
-          .worldInput,
-          [
-            "reason": "`--voter` names other voters than the world before (\(before.voters.shown)): "
-              + "the register is with those, and nodes refuse a world that names others"
-          ])
-      }
-      return before.voters
-    }
-    if !voter.isEmpty { return voter.map(\.voter) }
-    let reply: WorldReply
-    do throws(Fault) {
-      reply = try console.connect().ask(.world(.show))
-    } catch {
-      var told = error
-      told.notes.append("The first world names its voters: this machine's node is asked, or give --voter HOST:STORE.")
-      throw told
-    }
-    if let active = reply.active, number == nil {
-      throw Fault(
-        .worldInput,
-        ["reason": "version \(active) is active, and one that does not follow it would move nearly every shard"],
-        notes: [
-          "`--previous FILE`, with the file of version \(active), makes the next one.",
-          "`--number \(active &+ 1)` starts over anyway.",
-        ])
-    }
-    let seats = reply.suggestedVoters?.map(\.seat) ?? [reply.voter]
-    let voters = seats.compactMap { WorldVoter($0) }
-    guard voters.count == seats.count else {
-      throw Fault(.badReply, ["socket": try console.socketPath(), "reason": "`voter` is not host:store"])
-    }
-    if let names = reply.suggestedVoters?.map({ $0.host.shown.printable(limit: 31) }) {
-      console.say("voters: \(names.joined(separator: " ")); two of them must activate the world before shards start")
-    } else {
-      console.say("note: this host is the only voter; once three class 0 hosts are up, run `mesh-ctl voters set`")
-    }
-    return voters
-  }
-
-  private func grouping(_ builder: WorldBuilder, _ console: Console) throws(Fault) -> WorldBuilder.Grouping {
-    let configured = try console.setup().settings.maps.shards
-    switch shards?.rule ?? configured {
-    case .automatic(let shards): return .automatic(shards: shards)
-    case .perMap: return .perMap
-    case .file(let path):
-      let bytes = try WorldFile.content(path, limit: ShardFile.sizeLimit)
-      let text = bytes.count > ShardFile.sizeLimit ? bytes : SavedText.normalized(bytes)
-      let file = ShardFile(text, known: builder.names) { word, names in
-        let near = names.min { Misspelling.distance($0, word) < Misspelling.distance($1, word) }
-        return near.flatMap { Misspelling.distance($0, word) <= max(1, word.count / 3) ? $0 : nil }
-      }
-      if let first = file.problems.first {
-        throw Fault(
-          .worldShards, ["file": path, "errors": Plural.of(file.problemCount, "error")],
-          at: "\(path):\(first.line):\(first.column)",
-          evidence: file.problems.map { problem in
-            "\(problem.line):\(problem.column)  \(problem.text.printable(limit: 160))"
-              + (problem.meant.map { "; did you mean `\($0)`?" } ?? "")
-          } + (file.problemCount > file.problems.count ? ["…"] : []))
-      }
-      return .file(file)
-    }
-  }
-
-  private func read(
-    _ builder: WorldBuilder, _ inputs: WorldInputs, _ console: Console
-  ) throws(Fault) -> [MapObject] {
-    let progress = ProgressLine("maps", of: builder.maps.count, console)
-    var objects: [MapObject] = []
-    for index in builder.maps.indices {
-      objects.append(try told(inputs) { () throws(WorldBuilder.Failure) in try builder.object(index) })
-      progress.show(objects.count, builder.maps[index].name.text)
-    }
-    progress.end()
-    return objects
   }
 
   private func finish(
@@ -354,23 +204,5 @@ struct VoterArgument: ExpressibleByArgument {
   init?(argument: String) {
     guard let voter = WorldVoter(argument) else { return nil }
     self.voter = voter
-  }
-}
-
-extension Settings {
-  /// What travels in the world.
-  fileprivate var world: WorldSettings {
-    var result = WorldSettings()
-    result.replicationFactor = UInt8(clamping: maps.replicationFactor)
-    result.minReplication = UInt8(clamping: maps.minimumReplication)
-    result.minHosts = UInt16(clamping: maps.minimumHosts)
-    result.maxMapsPerHost = UInt32(clamping: maps.maximumMapsPerHost ?? 0)
-    result.ownersTrustClass = UInt8(clamping: maps.ownersTrustClass)
-    result.autoDistribute = maps.movesByItself
-    result.minCores = UInt16(clamping: hostRequirements.cpuCores)
-    result.minMemoryBytes = hostRequirements.memoryBytes
-    result.minBandwidthBitsPerSecond = hostRequirements.bandwidthBitsPerSecond
-    result.minUptimePerMille = UInt16(clamping: hostRequirements.uptimePerMille)
-    return result
   }
 }

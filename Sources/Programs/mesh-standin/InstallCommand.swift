@@ -10,11 +10,14 @@ struct InstallCommand: ParsableCommand {
   @Option(name: .customLong("map"), help: "A map that it has; may be repeated. Without any, some towns.") var maps:
     [String] = []
 
+  @Flag(help: "Its map-server keeps map state, as one with the extension does.") var withExtension = false
+
   func run() throws {
     guard maps.allSatisfy({ (1...11).contains($0.utf8.count) }) else {
       throw ValidationError("a map's name has 1 to 11 characters")
     }
     try Installation.make(
-      at: folder, maps: maps.isEmpty ? Installation.usualMaps : maps, program: Installation.ownProgram())
+      at: folder, maps: maps.isEmpty ? Installation.usualMaps : maps, program: Installation.ownProgram(),
+      withExtension: withExtension)
   }
 }

@@ -16,10 +16,12 @@ struct MapServerCommand: ParsableCommand {
   @Option(help: "Keys and imports as in conf/map_athena.conf.") var mapConfig = "conf/map_athena.conf"
   @Option(help: "Read for autosave_time and minsave_time.") var battleConfig: String?
   @Flag(help: "Print what happens as JSON lines.") var json = false
+  @Flag(help: "Keep map state, as a map-server with the extension does.") var withExtension = false
   @Argument(parsing: .allUnrecognized, help: .hidden) var others: [String] = []
 
   func run() throws {
     var settings = StockMapServer.Settings()
+    settings.hasExtension = withExtension
     for path in [mapConfig, battleConfig].compactMap({ $0 }) {
       do throws(ConfigurationFault) {
         try settings.read(path) { path in

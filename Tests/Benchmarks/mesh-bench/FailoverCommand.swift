@@ -2,6 +2,7 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 import MeshLab
+import Wire
 
 /// Kills the owner of shards again and again, under load, on one mesh of real processes. Ends with 1 when an
 /// acknowledged write is missing or was applied twice.

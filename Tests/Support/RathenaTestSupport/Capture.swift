@@ -22,7 +22,7 @@ struct Capture {
   let records: [Record]
 
   static let file = URL(filePath: #filePath)
-    .appending(path: "../../../../shared/data/captures/two-map-servers.rec.gz").standardizedFileURL
+    .appending(path: "../../../../../shared/data/captures/two-map-servers.rec.gz").standardizedFileURL
   static let isThere = FileManager.default.fileExists(atPath: file.path())
   static let absence: Comment = "skipped: ../shared/data is not there"
 

@@ -13,31 +13,20 @@ import SecureChannel
 import Wire
 import WorldData
 
-/// The shell's side of the rAthena beside this node: its sockets, its map-servers, and what the configuration says of them.
+/// The shell's side of the rAthena beside this node: its sockets, and what the configuration says of them.
 final class RathenaHost {
   let sockets: PlainSockets
-  let supervisor: Supervisor?
-  /// At a bridge only.
-  let refusedSaves: RefusedSaves?
-  let drills: DrillBook?
-  let firewall: FirewallDesk?
-  var doorPorts: DoorPorts?
-  var home: HomeSettingsHost?
+  /// Where map-servers open their char-links, at 127.0.0.1. `nil` on a host that runs none.
+  let charLinkPort: UInt16?
   var stockPort: StockMapPort?
-  var survey: SiteSurvey = SiteSurvey()
   let duties: RathenaDuties
   /// The char-server's address; a name is looked up for each connection.
   let charServer: HostAndPort
   private let lookup: NameLookup
-  /// Map-servers by their char-links.
-  var servers: [PlainConnectionID: MapServer] = [:]
   var sources: PlayerSources
   let hasOperatorDatabase: Bool
   /// The file that has ordered a fresh start, until it is removed.
   private var freshStartFile: String?
-  var playHistory: PlayHistory = PlayHistory()
-  /// On a host that runs map-servers.
-  var variables: VariableSync?
   var notes: BridgeNotes
   /// Connections turned away, as people were told last, and when that was.
   var told: (turnedAway: PlainSockets.TurnedAway, at: UInt64)?
@@ -85,16 +74,10 @@ final class RathenaHost {
     if runsMapServers {
       let own = try RathenaHost.listen(
         sockets, on: Endpoint(ipv4: 0x7f00_0001, port: 0), .charLink, limit: MapServerLinks.limit)
-      supervisor = try Supervisor(
-        loop, settings, dataFolder: settings.node.dataDirectory, charLinkPort: own.port,
-        isOperators: certificate.trustClass == 0, entropy: entropy,
-        sandbox: MapServerSandbox(settings, isOperators: certificate.trustClass == 0))
+      charLinkPort = own.port
     } else {
-      supervisor = nil
+      charLinkPort = nil
     }
-    drills = isBridge ? try DrillBook(loop, folder: settings.node.dataDirectory) : nil
-    firewall = isBridge ? try FirewallDesk(loop, folder: settings.node.dataDirectory) : nil
-    refusedSaves = isBridge ? RefusedSaves(loop, folder: settings.node.dataDirectory) : nil
     hasOperatorDatabase = certificate.trustClass == 0 && roles.contains(.home)
     self.sockets = sockets
     self.duties = duties
@@ -171,8 +154,7 @@ final class RathenaHost {
     }
   }
 
-  func openMapServer(_ connection: PlainConnectionID, _ shard: ShardID, from alias: AddressAlias?) {
-    let port = servers.values.filter { $0.shard == shard }.max { $0.process < $1.process }?.port
+  func openMapServer(_ connection: PlainConnectionID, _ shard: ShardID, at port: UInt16?, from alias: AddressAlias?) {
     sockets.open(
       connection, to: port.map { Endpoint(ipv4: 0x7f00_0001, port: $0) }, from: sources.source(alias, for: shard))
   }

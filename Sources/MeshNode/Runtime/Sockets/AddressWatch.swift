@@ -95,18 +95,18 @@ final class AddressWatch {
 
 extension Shell {
   func watchAddress() {
-    addressWatch = settings.network.advertised.map { advertised in
+    addresses.watch = settings.network.advertised.map { advertised in
       AddressWatch(loop, advertised, meshPort: ports.endpoint.port) { [weak self] in self?.follow($0) }
     }
-    if addressWatch != nil { sparePort = SparePort(loop, beside: ports) }
+    if addresses.watch != nil { addresses.sparePort = SparePort(loop, beside: ports) }
   }
 
   /// Once a second.
   func keepAddress(at monotonic: UInt64) {
-    guard let addressWatch, !ending.hasBegun else { return }
+    guard let addressWatch = addresses.watch, !ending.hasBegun else { return }
     let source = node.membership.sourceAddress
     addressWatch.tick(at: monotonic, source: source)
-    sparePort?.tick(at: monotonic, advertised: addressWatch.current, source: source)
+    addresses.sparePort?.tick(at: monotonic, advertised: addressWatch.current, source: source)
   }
 
   private func follow(_ news: AddressWatch.News) {

@@ -68,7 +68,7 @@ package struct StoreStart {
         notes: [
           "moved here after the node had stopped, and never to run at the old place again: rm "
             + StateFolder.path(of: .place, in: folder),
-          "from a backup, and other hosts have copies: mv \(folder)/\(StoreDisk.folderName) \(folder)/store.old",
+          "from a backup, and other hosts have replicas: mv \(folder)/\(StoreDisk.folderName) \(folder)/store.old",
           "to be one more host: it needs keys of its own, `mesh-ctl init` in an empty folder",
         ])
     }
@@ -107,7 +107,7 @@ package struct StoreStart {
       notices.append(
         Announcement(
           name: .nodeStateDamaged, level: .warning, health: .degraded,
-          text: "the file with the store's id was damaged; the log in \(path) names it, and it is written anew",
+          text: "the file with the store's id was damaged; the log in \(path) names it, and it is written again",
           code: .fileDamaged))
     }
     return notices

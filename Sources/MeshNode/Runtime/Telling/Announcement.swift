@@ -100,7 +100,7 @@ struct Announcer {
         name: .nodeSynchronized, level: .notice, subject: own, text: "member table complete: \(Plural.hosts(members))")
     case .alive(let host, let incarnation):
       Announcement(
-        name: .memberAlive, level: .notice, subject: host, text: "\(names(host)) is alive (life \(incarnation))")
+        name: .memberAlive, level: .notice, subject: host, text: "\(names(host)) is alive (process instance \(incarnation))")
     case .suspected(let host, let accuser):
       Announcement(
         name: .memberSuspected, level: .info, health: .degraded, subject: host,
@@ -110,7 +110,7 @@ struct Announcer {
     case .dead(let host, let incarnation, let accusers):
       Announcement(
         name: .memberDead, level: .warning, health: .degraded, subject: host,
-        text: "\(names(host)) is dead (life \(incarnation)): no answer to \(list(accusers))"
+        text: "\(names(host)) is dead (process instance \(incarnation)): no answer to \(list(accusers))"
           + (silence(host).map { ", silent for \(Figures.short(nanoseconds: $0))" } ?? ""), code: .hostDead)
     case .left(let host):
       Announcement(name: .memberLeft, level: .notice, subject: host, text: "\(names(host)) has left")
@@ -136,7 +136,7 @@ struct Announcer {
     case .refutedSelf(let incarnation):
       Announcement(
         name: .nodeRefuted, level: .warning, health: .degraded, subject: own,
-        text: "others held this host suspect or dead; it answered (life \(incarnation))")
+        text: "others thought this host suspect or dead; it answered (process instance \(incarnation))")
     case .identityConflict:
       Announcement(
         name: .nodeIdentityConflict, level: .critical, health: .unhealthy, subject: own,

@@ -1,7 +1,9 @@
 package import Control
 import EventLoop
+import Glibc
 import Gossip
 import Logging
+import MapShard
 import NodeCore
 import SecureChannel
 package import Wire
@@ -9,49 +11,25 @@ import WorldData
 
 /// The shell tells what happens: event log, followers, log, service manager, exit.
 extension Shell {
-  func name(of host: HostID) -> String {
-    host == identity.host ? identity.name : identity.roster.certificate(of: host)?.name ?? host.description
-  }
-
-  func hostName(_ host: HostID) -> HostName {
-    HostName(id: host.description, name: identity.roster.certificate(of: host)?.name)
-  }
-
   /// An event of the node: remembered, told, and acted upon where it concerns the process.
   func follow(_ event: NodeEvent) {
     remember(event)
-    if !holds.keepsBack(event, at: loop.now.monotonic) { announce(event) }
+    services?.follow(event)
     act(on: event)
-    followShards(event)
-    if case .rathena(let event) = event { followRathena(event) }
     if options.runsOnce { leaveWhenUp() }
   }
 
-  private func announce(_ event: NodeEvent) {
-    // A deploy's world arrives before its files. `game-files.failed` and `status` report files that stay away.
-    if case .world(.waits(let mark, .tree)) = event, gameFiles?.expectsFiles(ofWorld: mark.version) == true { return }
-    let announcer = Announcer(
-      own: identity.host, names: { self.name(of: $0) }, shards: { self.name(of: $0) },
-      silence: { self.node.membership.member($0)?.silence })
-    if let announcement = announcer.announcement(of: event) { tell(announcement) }
-  }
-
-  /// Shards that are still held after a while.
-  func tellHolds() {
-    for event in holds.lasting(at: loop.now.monotonic) { announce(event) }
-  }
-
   func tell(_ announcement: Announcement) {
-    events.append(
+    output.events.append(
       announcement.name, health: announcement.health, subject: announcement.subject.map(hostName),
       text: announcement.text, code: announcement.code, at: Timestamp(nanoseconds: SystemClock.wall))
-    control?.eventHappened()
-    guard announcement.level >= log.logLevel else { return }
+    output.control?.eventHappened()
+    guard announcement.level >= output.log.logLevel else { return }
     var metadata: Logger.Metadata = ["event": "\(announcement.name.rawValue)"]
     if let subject = announcement.subject { metadata["peer"] = "\(subject)" }
     if let code = announcement.code { metadata["code"] = "\(code.rawValue)" }
-    if let address = announcement.address, log.logLevel <= .debug { metadata["address"] = "\(address)" }
-    log.log(level: announcement.level, "\(announcement.text)", metadata: metadata)
+    if let address = announcement.address, output.log.logLevel <= .debug { metadata["address"] = "\(address)" }
+    output.log.log(level: announcement.level, "\(announcement.text)", metadata: metadata)
   }
 
   func announceStall(_ lateness: UInt64) {
@@ -64,12 +42,11 @@ extension Shell {
   /// What screens and the doctor want to know later.
   private func remember(_ event: NodeEvent) {
     switch event {
-    case .membership(.ownEndpoint(let endpoint)): sightings.observed(endpoint)
+    case .membership(.ownEndpoint(let endpoint)): addresses.sightings.observed(endpoint)
     case .channel(.sessionUp(_, let endpoint)):
-      if endpoint.port != 0, !hellos.hasAsked(endpoint, at: loop.now.monotonic) { sightings.sessionsFromOutside &+= 1 }
-    case .channel(.surveyed(let host, let wall, let roundTrip)):
-      for run in doctors { run.surveyed(host, wall: wall, roundTrip: roundTrip, at: SystemClock.wall) }
-    case .channel(.violation(let host, let violation, _)): records.noteViolation(of: host, points: violation.points)
+      if endpoint.port != 0, !addresses.hellos.hasAsked(endpoint, at: loop.now.monotonic) { addresses.sightings.sessionsFromOutside &+= 1 }
+    case .log(.failed(let file, let code)):
+      seen.store = Fault(.storeHasFailed, ["reason": "\(storeDisk.path)/\(file): \(String(cString: strerror(code)))"])
     case .membership(let event): joining.follow(event, own: identity.host)
     case .channel(.identityConflict(let host, _, _)): seen.keyIsCopied(of: host, at: loop.now.monotonic)
     default: break
@@ -80,7 +57,6 @@ extension Shell {
     switch event {
     case .membership(.identityConflict):
       end(.failed(Fault(.identityConflict, ["host": identity.name])))
-    case .channel(.expiredHello(let certificate, let endpoint)): readmit(certificate, at: endpoint)
     case .membership(.leaveFinished): leaveFinished()
     case .membership(.joined), .membership(.synchronized), .membership(.alive), .membership(.dead):
       statusChanged()

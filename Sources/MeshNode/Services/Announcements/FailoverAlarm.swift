@@ -1,7 +1,3 @@
-import Configuration
-import Control
-import EventLoop
-import Logging
 package import Wire
 
 /// The alarm of `map_settings.failover_timeout`: shards that nobody has acted for since longer. Times in nanoseconds.
@@ -25,28 +21,5 @@ package struct FailoverAlarm {
     let late = since.filter { now &- $0.value >= limit && !told.contains($0.key) }.keys.sorted()
     told.formUnion(late)
     return (late, served, after)
-  }
-}
-
-extension Shell {
-  func keepFailoverAlarm() {
-    let unserved = unserved
-    let limit = settings.maps.failoverTimeout.nanoseconds
-    let news = failoverAlarm.follow(unserved.keys, at: loop.now.monotonic, limit: limit)
-    func named(_ shards: [ShardID]) -> String { Plural.named(shards) { self.name(of: $0) } }
-    if let first = news.late.first {
-      tell(
-        Announcement(
-          name: .shardUnserved, level: .error, health: .unhealthy, subject: nil,
-          text:
-            "nobody has served \(named(news.late)) for \(Figures.short(nanoseconds: limit)): \(unserved[first] ?? "")",
-          code: .mapsUnowned))
-    }
-    if !news.served.isEmpty {
-      tell(
-        Announcement(
-          name: .shardServed, level: .notice, subject: nil,
-          text: "\(named(news.served)): served again after \(Figures.short(nanoseconds: news.after))"))
-    }
   }
 }

@@ -67,7 +67,7 @@ struct RathenaAnnouncer {
     case .bridge(.drilled): nil
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
-    case .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .bridge(.request),
+    case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .bridge(.request),
       .reply:
       nil
     case .missingRole(let host, let role, let count):
@@ -93,7 +93,7 @@ struct RathenaAnnouncer {
     case .hostTooSlow(let host):
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: host,
-        text: "\(names(host)) does not take what it is sent; its char-links begin anew")
+        text: "\(names(host)) does not take what it is sent; its char-links are opened again")
     }
   }
 
@@ -110,7 +110,7 @@ struct RathenaAnnouncer {
     case .beginsAnew:
       Announcement(
         name: .mapServerFault, level: .info, subject: own,
-        text: "the map-server of \(shards(shard)) links anew: the bridge was lost while it started")
+        text: "the map-server of \(shards(shard)) reconnects: the bridge was lost while it started")
     case .heldFull:
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: own,
@@ -156,7 +156,7 @@ struct RathenaAnnouncer {
     case .upstreamSilent:
       Announcement(
         name: .charServerLost, level: .warning, health: .degraded, subject: own,
-        text: "the char-server does not answer; the link is made anew")
+        text: "the char-server does not answer; the bridge reconnects")
     case .outdated, .serving, .fenced, .kickWithoutServer, .takenOver: nil
     case .mapsLeftOut(let count):
       count == 0

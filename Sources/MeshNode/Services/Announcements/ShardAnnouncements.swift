@@ -45,7 +45,7 @@ struct ShardAnnouncer {
     case .held(let shard, _, let reason):
       Announcement(
         name: .shardHeld, level: .warning, health: .degraded, subject: own,
-        text: "\(shards(shard)) is held: \(reason.words(names))", code: .shardHeld)
+        text: "\(shards(shard)) is paused: \(reason.words(names))", code: .shardHeld)
     case .lost(let shard, let epoch, let to):
       Announcement(
         name: .shardLost, level: .info, subject: to.host,
@@ -71,7 +71,7 @@ struct ShardAnnouncer {
     case .differs(let shard, let host):
       Announcement(
         name: .shardDiffers, level: .warning, health: .degraded, subject: host,
-        text: "the copy of \(shards(shard)) on \(names(host)) differs from the owner's and is repaired")
+        text: "the replica of \(shards(shard)) on \(names(host)) differs from the owner's and is repaired")
     }
   }
 
@@ -148,7 +148,7 @@ struct ShardAnnouncer {
     case .healing(let maps):
       Announcement(
         name: .worldHealing, level: .warning, health: .degraded, subject: own,
-        text: "\(maps.count) damaged maps are fetched anew from other hosts")
+        text: "\(maps.count) damaged maps are fetched again from other hosts")
     case .storeFailed:
       Announcement(
         name: .worldHealing, level: .error, health: .degraded, subject: own,

@@ -214,7 +214,7 @@ extension MapServerReport {
       let start = nanoseconds > 0 ? "it starts in \(Figures.short(nanoseconds: nanoseconds))" : "it is about to start"
       return lastEnd.map { "\(start) again; it has ended: \($0)" } ?? start
     case .loading: return "it loads its maps"
-    case .frozen: return "frozen while its shard is held"
+    case .frozen: return "frozen while its shard is paused"
     case .ending: return "it is being stopped"
     case .standby, .serving: return nil
     }

@@ -1,6 +1,3 @@
-import Gossip
-import NodeCore
-import SecureChannel
 import Wire
 
 /// The doctor's questions of full size: one to each of a few hosts until it has answered, or has had its chances.
@@ -26,40 +23,5 @@ extension DoctorRun {
     let half = Double(roundTrip) / 2e9
     surveys[index].evidence.ahead = (wall >= own ? Double(wall - own) : -Double(own - wall)) / 1e9 + half
     surveys[index].evidence.precision = half
-  }
-}
-
-extension Shell {
-  /// Living hosts with whom a session stands.
-  func doctorSurveys() -> [DoctorRun.Survey] {
-    let reached = memberViews.lazy.filter { [node] view in
-      view.host != self.identity.host && view.status.isLive && node.channel.hasSession(with: view.host)
-    }
-    return reached.prefix(DoctorRun.peerLimit).map {
-      DoctorRun.Survey(host: $0.host, evidence: SurveyEvidence(name: name(of: $0.host), endpoint: $0.endpoint))
-    }
-  }
-
-  /// Asks those that have not answered again. True when no more is to be learned.
-  func continueSurveys(_ run: DoctorRun, now: Now) -> Bool {
-    var isOver = true
-    for index in run.surveys.indices where run.surveys[index].evidence.ahead == nil {
-      let survey = run.surveys[index]
-      if now.monotonic < survey.lastAsked &+ DoctorRun.questionPause, survey.lastAsked > 0 {
-        isOver = false
-      } else if survey.evidence.questions < DoctorRun.questions {
-        run.surveys[index].evidence.questions += 1
-        run.surveys[index].lastAsked = now.monotonic
-        isOver = false
-        command(.survey(survey.host))
-      } else {
-        let silence = node.membership.member(survey.host)?.silence ?? .max
-        run.surveys[index].evidence.isHeard = silence < now.monotonic &- run.startedAt
-        if !run.surveys[index].evidence.isHeard, now.monotonic < run.startedAt &+ DoctorRun.hearingLimit {
-          isOver = false
-        }
-      }
-    }
-    return isOver
   }
 }

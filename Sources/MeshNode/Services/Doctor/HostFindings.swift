@@ -8,7 +8,17 @@ import SecureChannel
 import Wire
 
 /// The checks of this machine itself.
-extension Shell {
+final class HostFindings: Service {
+  unowned let shell: Shell
+  private let machine: MachineService
+  private let mapServers: MapServerService
+
+  init(_ shell: Shell, machine: MachineService, mapServers: MapServerService) {
+    self.shell = shell
+    self.machine = machine
+    self.mapServers = mapServers
+  }
+
   func hostFindings(_ run: DoctorRun) -> [Finding] {
     run.wanted.compactMap { check in
       switch check {
@@ -17,19 +27,19 @@ extension Shell {
       case .hardware: hardwareFinding()
       case .disk: run.diskFinding ?? Finding(.disk, .fail, "the disk has not answered in time")
       case .keys: keysFinding()
-      case .sandbox: rathena?.supervisor?.sandboxFinding ?? Finding(.sandbox, .skip, "this host runs no map-servers")
+      case .sandbox: mapServers.sandboxFinding
       case .udpOut, .udpIn, .tcpIn, .mtu, .nat: nil
       }
     }
   }
 
   private func configFinding() -> Finding {
-    let warnings = options.loaded?.messages.warnings.map(\.text) ?? []
+    let warnings = shell.options.loaded?.messages.warnings.map(\.text) ?? []
     let count = warnings.count
     return count == 0
-      ? Finding(.config, .ok, "the node runs with \(options.configurationOrigin)")
+      ? Finding(.config, .ok, "the node runs with \(shell.options.configurationOrigin)")
       : Finding(
-        .config, .warn, "the node runs with \(options.configurationOrigin); \(Plural.of(count, "warning"))",
+        .config, .warn, "the node runs with \(shell.options.configurationOrigin); \(Plural.of(count, "warning"))",
         evidence: Array(warnings.prefix(5)), fix: "mesh-ctl config check")
   }
 
@@ -42,17 +52,18 @@ extension Shell {
   }
 
   private func hardwareFinding() -> Finding {
+    let host = shell.host
     let cores =
       host.processors.rounded() == host.processors
       ? Plural.of(Int(host.processors), "core") : "\(Figures.decimal(host.processors, 1)) cores"
     let words = [cores, host.memoryLimit.map { "\(Figures.bytes($0)) memory" }].compactMap { $0 }.joined(
       separator: ", ")
-    let shortfalls = shortfalls
+    let shortfalls = machine.shortfalls
     guard let first = shortfalls.first else {
       return Finding(.hardware, .ok, "\(words); the loop was late by at most \(host.loopLag / 1_000_000) ms in 5 s")
     }
     return Finding(
-      .hardware, .warn, sentence(of: shortfalls), evidence: [words],
+      .hardware, .warn, machine.sentence(of: shortfalls), evidence: [words],
       fix: "mesh-ctl explain p2p_settings.\(first.setting)")
   }
 
@@ -75,11 +86,11 @@ extension Shell {
   }
 
   /// Writes, makes durable and removes a small file, on the pool.
-  func probeDisk(_ run: DoctorRun) {
+  func probeDisk(_ run: DoctorRun, then done: @escaping () -> Void) {
     let folder = settings.node.dataDirectory
-    let hasBegun = loop.lane(waiting: 0).run({ DiskProbe(folder) }) { [weak self] probe in
+    let hasBegun = loop.lane(waiting: 0).run({ DiskProbe(folder) }) { probe in
       run.diskFinding = probe?.finding
-      self?.doctorIsDue(now: SystemClock.now)
+      done()
     }
     if !hasBegun { run.diskFinding = Finding(.disk, .skip, "the node is ending") }
   }

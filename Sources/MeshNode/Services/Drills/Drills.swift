@@ -1,3 +1,4 @@
+import Configuration
 import Control
 import EventLoop
 import Glibc
@@ -23,45 +24,71 @@ package struct DrillClock: Sendable {
 }
 
 /// Drills at the control socket and by the clock.
-extension Shell {
-  private var at: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
+final class DrillService: Service {
+  unowned let shell: Shell
+  private let orders: OrderFile
+  private let waits: ControlWaits
+  /// At a bridge only.
+  private let book: DrillBook?
+  private var drillClock = DrillClock()
 
-  var drillsReply: DrillsReply {
-    DrillsReply(at: at, minute: orders.drillMinute.map(Int.init), drills: rathena?.drills?.entries ?? [])
+  init(_ shell: Shell, orders: OrderFile, waits: ControlWaits) throws(Fault) {
+    self.shell = shell
+    self.orders = orders
+    self.waits = waits
+    book = shell.rathena?.duties.bridge == nil ? nil : try DrillBook(shell.loop, folder: shell.settings.node.dataDirectory)
   }
 
-  func beginDrill(_ name: String?, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
-    let shard = try name.map { name throws(Fault) in try place(name).shard }
+  func follow(_ event: NodeEvent) {
+    if case .rathena(.bridge(.drilled(let drill))) = event { noteDrill(drill) }
+  }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    switch request {
+    case let request as DrillRequest: return try beginDrill(request.name, for: connection)
+    case let request as DrillScheduleRequest: return try scheduleDrill(request.minute)
+    case is DrillHistoryRequest: return .line(drillsReply.line())
+    default: return nil
+    }
+  }
+
+  private var at: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
+
+  private var drillsReply: DrillsReply {
+    DrillsReply(at: at, minute: orders.book.drillMinute.map(Int.init), drills: book?.entries ?? [])
+  }
+
+  private func beginDrill(_ name: String?, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
+    let shard = try name.map { name throws(Fault) in try shell.place(name).shard }
     try beginDrill(shard)
     let began = at
-    return wait(connection, Drill.limit &+ 2_000_000_000) { [weak self] isLast in
-      if let drill = self?.rathena?.drills?.entries.last, drill.at >= began { return DrillReply(drill).line() }
+    return waits.wait(connection, Drill.limit &+ 2_000_000_000) { [weak self] isLast in
+      if let drill = self?.book?.entries.last, drill.at >= began { return DrillReply(drill).line() }
       return isLast ? Fault(.drillRefused, ["reason": "this host has ceased to be the bridge meanwhile"]).line() : nil
     }
   }
 
   private func beginDrill(_ shard: ShardID?) throws(Fault) {
     do throws(Drill.Refusal) {
-      gather(.rathena(.drill(try node.rathena.drillTarget(shard))))
+      gather(.rathena(.drill(try shell.node.rathena.drillTarget(shard))))
     } catch {
       throw Fault(.drillRefused, ["reason": error.words])
     }
   }
 
-  func scheduleDrill(_ minute: Int?) throws(Fault) -> ControlAnswer {
-    guard rathena?.drills != nil else { throw Fault(.drillRefused, ["reason": Drill.Refusal.notBridge.words]) }
-    orders.drillMinute = minute.map { UInt16($0) }
-    keepOrders()
+  private func scheduleDrill(_ minute: Int?) throws(Fault) -> ControlAnswer {
+    guard book != nil else { throw Fault(.drillRefused, ["reason": Drill.Refusal.notBridge.words]) }
+    orders.change { $0.drillMinute = minute.map { UInt16($0) } }
     return .line(drillsReply.line())
   }
 
   /// Once a second: the day's drill when its minute has come.
-  func keepDrills() {
+  func tick(_ count: UInt64) {
     var seconds = time_t(SystemClock.wall / 1_000_000_000)
     var today = tm()
     localtime_r(&seconds, &today)
     let minute = UInt16(today.tm_hour * 60 + today.tm_min)
-    guard drillClock.isDue(orders.drillMinute, at: minute), node.rathena.isActive else { return }
+    guard drillClock.isDue(orders.book.drillMinute, at: minute), shell.node.rathena.isActive else { return }
     do throws(Fault) {
       try beginDrill(nil)
     } catch {
@@ -72,14 +99,14 @@ extension Shell {
     }
   }
 
-  func noteDrill(_ drill: Drill) {
+  private func noteDrill(_ drill: Drill) {
     let times = drill.times.sorted().map { Double($0) / 1e9 }
     let report = DrillReport(
       at: at, shard: name(of: drill.reign.shard), host: hostName(drill.reign.host), next: drill.next.map(hostName),
       players: drill.players, returned: times.count, lost: drill.lost,
       medianSeconds: times.isEmpty ? nil : times[times.count / 2], longestSeconds: times.last,
       oldestSaveSeconds: Double(drill.oldestSave) / 1e9)
-    rathena?.drills?.append(report)
+    book?.append(report)
     tell(
       Announcement(
         name: .drill, level: report.health == .ok ? .notice : .warning, health: report.health, subject: identity.host,

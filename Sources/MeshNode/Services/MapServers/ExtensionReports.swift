@@ -7,36 +7,36 @@ import RathenaProtocol
 import Wire
 import WorldData
 
-/// Which hosts have the extension: for the steward, for `status`, and for copying `$` variables without it.
-extension Shell {
-  /// `nil` if this host runs no map-servers. Running processes count before the program, which may have been rebuilt.
-  private var ownExtension: ExtensionState? {
-    guard gameFiles?.isTreeReady != false else { return nil }
-    let running = node.rathena.links.filter { $0.state != .gone }.map(\.extensionState)
-    return running.first { $0 != .active } ?? running.first ?? rathena?.supervisor?.builtExtension
+/// Which hosts have the extension, for the steward and for `status`.
+final class ExtensionReports: Service {
+  unowned let shell: Shell
+  private let mapServers: MapServerService
+  private var history: PlayHistory = PlayHistory()
+
+  init(_ shell: Shell, mapServers: MapServerService) {
+    self.shell = shell
+    self.mapServers = mapServers
   }
 
-  /// Once a second.
-  func keepGames(isReportDue: Bool) {
-    guard let rathena, let (world, _) = activeWorld(), !ending.hasBegun else { return }
-    var players = Dictionary(world.shards.filter { node.shards.owns($0.id) }.map { ($0.id, 0) }) { first, _ in first }
-    for link in node.rathena.links where link.isOwner { players[link.reign.shard]? += link.users }
-    rathena.playHistory.note(players: players, monotonic: loop.now.monotonic)
-    if isReportDue { rathena.supervisor?.readBuiltExtension() }
-    guard let state = ownExtension else { return }
-    rathena.variables?.tick(isNeeded: state != .active && rathena.supervisor?.builtExtension != nil)
-    guard isReportDue else { return }
-    command(.steward(.games(GameReport(extensionState: state, shardsInPlay: rathena.playHistory.shardsInPlay))))
+  func tick(_ count: UInt64) {
+    guard let (world, _) = activeWorld(), !shell.ending.hasBegun else { return }
+    var players = Dictionary(world.shards.filter { shell.node.shards.owns($0.id) }.map { ($0.id, 0) }) { first, _ in
+      first
+    }
+    for link in shell.node.rathena.links where link.isOwner { players[link.reign.shard]? += link.users }
+    history.note(players: players, monotonic: loop.now.monotonic)
+    guard count % StewardReporter.period == 0, let state = mapServers.ownExtension else { return }
+    command(.steward(.games(GameReport(extensionState: state, shardsInPlay: history.shardsInPlay))))
   }
 
   /// As far as hosts report to this one.
-  var extensionStates: [HostID: ExtensionState] {
-    var states = node.stewardship.games.extensionStates(now: loop.now)
-    states[identity.host] = ownExtension
+  private var extensionStates: [HostID: ExtensionState] {
+    var states = shell.node.stewardship.games.extensionStates(now: loop.now)
+    states[identity.host] = mapServers.ownExtension
     return states
   }
 
-  var extensionEntries: [HostExtension]? {
+  var entries: [HostExtension]? {
     let entries = extensionStates.map { host, state in
       switch state {
       case .absent: HostExtension(host: hostName(host), state: .absent, version: nil)
@@ -47,11 +47,12 @@ extension Shell {
     return entries.isEmpty ? nil : entries.sorted { $0.host.shown < $1.host.shown }
   }
 
-  var extensionWarnings: [Warning] {
+  var warnings: [Warning] {
     let states = extensionStates
     var exposed: [HostID: [String]] = [:]
     for shard in activeWorld()?.world.shards ?? [] {
-      guard let entry = node.stewardship.directory[shard.id], entry.owner.flatMap({ states[$0] }) == .active else {
+      guard let entry = shell.node.stewardship.directory[shard.id], entry.owner.flatMap({ states[$0] }) == .active
+      else {
         continue
       }
       for member in entry.members { exposed[member, default: []].append(shard.name.text) }
@@ -67,6 +68,6 @@ extension Shell {
       case .active: return nil
       }
     }
-    return Array(warnings.prefix(Shell.warningsOfAKind))
+    return Array(warnings.prefix(StatusService.warningsOfAKind))
   }
 }

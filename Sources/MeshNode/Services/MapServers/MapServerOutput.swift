@@ -39,9 +39,6 @@ final class MapServerOutput: StreamClient {
       .suffix(MapServerOutput.shownLines).map { $0.printable(limit: 200) }
   }
 
-  /// Among the last lines.
-  func hasPrinted(_ text: String) -> Bool { tail.contains(text.utf8) }
-
   /// Somebody else still has the pipes of a process that has ended.
   func cut() { for stream in streams { stream.reset() } }
 

@@ -1,4 +1,5 @@
 import Hashing
+import RathenaProtocol
 import Wire
 
 /// The scripts whose reload takes a map-server from one set of rules to the next.
@@ -10,7 +11,7 @@ struct ReloadPlan {
 
 /// Keeps track of the editions that running map-servers reach by reloading scripts instead of being replaced.
 struct ScriptReloads {
-  /// A map-server without the extension never answers.
+  /// A map-server with the extension of version 0.1.0 never answers.
   static let answerTime: UInt64 = Nanoseconds.seconds(10)
 
   /// By shard, the editions that do not count for it.
@@ -21,24 +22,18 @@ struct ScriptReloads {
 
   func isPending(_ shard: ShardID) -> Bool { pending[shard] != nil }
 
-  /// Returns the text of the request file.
-  mutating func begin(_ scripts: [String], of shard: ShardID, now: Now) -> String {
+  mutating func begin(_ scripts: [String], of shard: ShardID, now: Now) -> ReloadRequest {
     precondition(!isPending(shard))
     skipped[shard, default: 0] &+= 1
     pending[shard] = (now.wall, now.monotonic &+ ScriptReloads.answerTime)
-    return (["\(now.wall)"] + scripts).map { $0 + "\n" }.joined()
+    return ReloadRequest(number: now.wall, scripts: scripts)
   }
 
-  /// Looks for the extension's answer in a map-server's latest output. Returns whether it has reloaded, or `nil`.
-  mutating func answer(of shard: ShardID, printed: (String) -> Bool) -> Bool? {
-    guard let number = pending[shard]?.number else { return nil }
-    if printed("athena-mesh: reload \(number) done") {
-      pending[shard] = nil
-      return true
-    }
-    guard printed("athena-mesh: reload \(number) declined") else { return nil }
-    giveUp(shard)
-    return false
+  /// Returns false for an answer that nobody waits for.
+  mutating func take(_ answer: ReloadAnswer, of shard: ShardID) -> Bool {
+    guard pending[shard]?.number == answer.number else { return false }
+    if answer.isDone { pending[shard] = nil } else { giveUp(shard) }
+    return true
   }
 
   /// Returns the shards whose map-servers have not answered in time.

@@ -17,6 +17,8 @@ package protocol SupervisorClient: AnyObject {
   func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool)
   /// There are other files: players are to leave it, then `stop`.
   func mapServerIsOutdated(_ server: MapServer)
+  /// The answer goes to `Supervisor.note(_:of:)`.
+  func mapServerShouldReload(_ shard: ShardID, _ request: ReloadRequest)
   func supervisorDid(_ event: SupervisorEvent)
   /// This host's tree was read, and is another one than before: the node decides by it whether a world can be active here.
   func rathenaTreeRead(_ tree: WorldTree)
@@ -39,8 +41,9 @@ package final class Supervisor {
     let output: MapServerOutput
     let sandbox: SandboxStatus
     let edition: UInt32
-    let folder: String
     var exit: MapServerExit?
+    /// It has not begun a char-link yet, so it may still read any file.
+    var isLoading = true
   }
 
   package weak var client: (any SupervisorClient)?
@@ -57,6 +60,7 @@ package final class Supervisor {
   /// Separate from `preparing`, so that no start waits for the compiler.
   private let measuring: Lane
   private let inspecting: Lane
+  private let watching: Lane
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
   private var wantedTree: WorldTree?
@@ -106,7 +110,8 @@ package final class Supervisor {
       dataFolder: dataFolder, hasOwnBuild: settings.supervisor.receives != .everything)
     measuring = loop.lane(atOnce: 1, waiting: 1)
     inspecting = loop.lane(atOnce: 1, waiting: 0)
-    preparing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit + 2)
+    watching = loop.lane(atOnce: 1, waiting: 0)
+    preparing = loop.lane(atOnce: 1, waiting: 2 * MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
     readTree()
     lookAtOwnFiles()
@@ -159,19 +164,13 @@ package final class Supervisor {
     guard let plan = reloadPlan, !plan.scripts.isEmpty, tree.builtExtension.latest == .active, let new,
       let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
     else { return }
-    for (shard, running) in running where keeper.hasServed(shard) && !reloads.isPending(shard) {
-      let (request, path) = (reloads.begin(plan.scripts, of: shard, now: loop.now), running.folder + "/reload")
-      // A request that cannot be written gets no answer, which ends in a replacement.
-      writing.run({ _ = try? MapServerPlace.write(request, to: path) }) { _ in }
+    for shard in running.keys where keeper.hasServed(shard) && !reloads.isPending(shard) {
+      client?.mapServerShouldReload(shard, reloads.begin(plan.scripts, of: shard, now: loop.now))
     }
   }
 
-  private func noteOutput(of server: MapServer) {
-    note(.printed, of: server)
-    guard let output = running[server.shard]?.output,
-      let isDone = reloads.answer(of: server.shard, printed: output.hasPrinted)
-    else { return }
-    client?.supervisorDid(.reloaded(shard: name(server.shard), isDone: isDone))
+  func note(_ answer: ReloadAnswer, of shard: ShardID) {
+    if reloads.take(answer, of: shard) { client?.supervisorDid(.reloaded(shard: name(shard), isDone: answer.isDone)) }
   }
 
   /// Whose 2af8 this is: the first frame of a connection, whole. `nil`: a stranger, or a process that has been given up.
@@ -188,7 +187,32 @@ package final class Supervisor {
     }?.server
   }
 
-  package func note(_ news: MapServerNews, of server: MapServer) { handle(.news(news, of: server)) }
+  package func note(_ news: MapServerNews, of server: MapServer) {
+    if case .linked = news, running[server.shard]?.server == server, running[server.shard]?.isLoading == true {
+      running[server.shard]?.isLoading = false
+      endIfTreeDiffers([server], on: preparing)
+    }
+    handle(.news(news, of: server))
+  }
+
+  /// Once a second.
+  func watchLoading() { endIfTreeDiffers(running.values.filter(\.isLoading).map(\.server), on: watching) }
+
+  /// The tree was the world's when these map-servers started. After an edit, they may have loaded what is not deployed.
+  private func endIfTreeDiffers(_ servers: [MapServer], on lane: Lane) {
+    guard !servers.isEmpty, wantedTree != nil else { return }
+    lane.run({ [tree] in try? tree.readIfEdited() }) { [weak self] files in
+      guard let self, let difference = (files ?? nil)?.mismatch(withActive: wantedTree, next: nextTree) else { return }
+      let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(tree.root)/\(difference.path)")
+      for server in servers where running[server.shard]?.server == server { end(server, because: fault) }
+    }
+  }
+
+  private func end(_ server: MapServer, because fault: Fault) {
+    if !refusals.values.contains(fault) { client?.supervisorDid(.refused(shard: name(server.shard), fault)) }
+    refusals[server.shard] = fault
+    kill(server.shard)
+  }
 
   package func due(_ timer: Wire.Timer, now: Now) {
     if timer.kind == Supervisor.outputTimer {
@@ -325,13 +349,13 @@ package final class Supervisor {
     let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
     output.follow(child)
     output.printed = { [weak self] in
-      self?.noteOutput(of: server)
+      self?.note(.printed, of: server)
       self?.schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
     }
     output.missed = { [weak self] path in self?.tolerates(missing: path, in: server) ?? false }
     output.closed = { [weak self] in self?.reportEnd(server) }
     running[server.shard] = Running(
-      server: server, child: child, output: output, sandbox: sandbox, edition: edition, folder: folder)
+      server: server, child: child, output: output, sandbox: sandbox, edition: edition)
     logins[server] = login
   }
 
@@ -342,9 +366,7 @@ package final class Supervisor {
     let fault = Fault(
       .mapServerRefused, ["reason": "it cannot open \(path.printable(limit: 255)), which is one of the game's files"],
       notes: ["If the sandbox hides the file, add it to supervisor.sandbox_read."])
-    if !refusals.values.contains(fault) { client?.supervisorDid(.refused(shard: name(server.shard), fault)) }
-    refusals[server.shard] = fault
-    kill(server.shard)
+    end(server, because: fault)
     return false
   }
 
@@ -528,7 +550,8 @@ extension MapServerWish {
   /// knows which that is: so each has those of all.
   package init(_ shard: WorldShard, of world: World, isOwner: Bool, isHeld: Bool) {
     let own = shard.maps.map { world.maps[$0].name }
-    let others = world.instanceTemplates.filter { !own.contains($0) }
+    let known = Set(own)
+    let others = world.instanceTemplates.filter { !known.contains($0) }
     self.init(
       shard: shard.id, name: shard.name.text, maps: (own + others).map(\.text), isOwner: isOwner, isHeld: isHeld)
   }

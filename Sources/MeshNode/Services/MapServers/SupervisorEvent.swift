@@ -57,9 +57,9 @@ extension MapServerStop {
   var words: String {
     switch self {
     case .notWished: "its shard is not served here any more"
-    case .otherFiles: "its shard has other maps now, or rAthena other files"
+    case .otherFiles: "it is replaced, because a deploy or a reload has changed its maps or files"
     case .moving: "its shard moves, and only shops without a client are left there"
-    case .demoted: "another host serves its shard now; it begins anew as a standby"
+    case .demoted: "another host serves its shard now; it restarts as a standby"
     case .outdated: "a younger process has spoken for its shard"
     case .notLinked: "it has neither called nor printed anything for \(MapServerKeeper.linkLimit / 1_000_000_000) s"
     case .silent: "it has said nothing for \(MapServerKeeper.silenceLimit / 1_000_000_000) s"

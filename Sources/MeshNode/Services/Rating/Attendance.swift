@@ -1,6 +1,3 @@
-import EventLoop
-import Gossip
-import NodeCore
 package import Wire
 
 /// How much of the time the other hosts were there, as this one sees it; for `host_requirements.min_uptime_percent`. Nobody is
@@ -63,19 +60,5 @@ package struct Attendance {
     }
     guard let missed else { return nil }
     self.missed = missed
-  }
-}
-
-extension Shell {
-  /// How often it is written down, in looks.
-  private static let attendancePeriod: UInt64 = 120
-
-  func keepAttendance(tick: UInt64) {
-    let hosts = memberViews.map { (host: $0.host, isThere: $0.status.isLive) }
-    attendance.look(at: hosts, monotonic: loop.now.monotonic)
-    command(.steward(.uptimes(attendance.uptimes)))
-    let stores = tick / Shell.reportTicks % Shell.attendancePeriod == 0
-    if stores { disk.keep(attendance.encoded, in: .attendance) }
-    keepRatings(stores: stores)
   }
 }

@@ -1,5 +1,12 @@
 import Configuration
 import Control
+import EventLoop
+import Gossip
+import Logging
+import MapShard
+import NodeCore
+import SecureChannel
+import Wire
 import WorldData
 
 /// A number of `host_requirements` that this machine does not reach.
@@ -10,18 +17,44 @@ struct HardwareShortfall: Equatable {
   var words: String
 }
 
-extension Shell {
+/// The size of this machine, and whether it is enough.
+final class MachineService: Service {
+  unowned let shell: Shell
+  private(set) var uplink = Uplink()
+
+  init(_ shell: Shell) { self.shell = shell }
+
+  func start() {
+    let shortfalls = shortfalls
+    if !shortfalls.isEmpty {
+      tell(
+        Announcement(
+          name: .nodeWarning, level: .warning, subject: identity.host,
+          text: "below host_requirements: " + sentence(of: shortfalls)))
+    }
+  }
+
+  func tick(_ count: UInt64) {
+    if count % StewardReporter.period == 0 { testUplink() }
+  }
+
+  func follow(_ event: NodeEvent) {
+    if case .transferEnded(.speedTest, _, _) = event { uplink.testEnded() }
+  }
+
+  func measured(_ bytes: UInt64, in span: UInt64) { uplink.took(bytes, in: span) }
+
   /// What this machine lacks, each with where it is asked for: `1 core < 4 (world 2)`. The figures are those of the active
   /// world; before there is one, those that this machine's configuration would give it: `(conf/p2p_athena.conf:6)`.
   var shortfalls: [HardwareShortfall] {
     let world = activeWorld()?.world
     var wanted = settings.hostRequirements
     if let world { wanted.adopt(world.settings) }
-    return wanted.shortfalls(of: host, uplink: uplink.bitsPerSecond).map { shortfall in
+    return wanted.shortfalls(of: shell.host, uplink: uplink.bitsPerSecond).map { shortfall in
       var shortfall = shortfall
       if let world {
         shortfall.words += " (world \(world.version))"
-      } else if case .set(let places)? = options.loaded?.origin(of: "p2p_settings." + shortfall.setting),
+      } else if case .set(let places)? = shell.options.loaded?.origin(of: "p2p_settings." + shortfall.setting),
         let place = places.last
       {
         shortfall.words += " (\(place.file.printable(limit: 60)):\(place.line))"
@@ -33,7 +66,27 @@ extension Shell {
   /// The same as a sentence, with what follows from it.
   func sentence(of shortfalls: [HardwareShortfall]) -> String {
     shortfalls.map(\.words).joined(separator: ", ") + (activeWorld() == nil ? ": in a world of these figures" : ":")
-      + " this host holds copies but owns nothing"
+      + " this host holds replicas but owns nothing"
+  }
+
+  func machine(of member: HostID) -> (cores: Int?, memoryBytes: UInt64?, uplinkBitsPerSecond: UInt64?) {
+    if member == identity.host {
+      return (max(1, Int(shell.host.processors.rounded(.down))), shell.host.memoryLimit, uplink.bitsPerSecond)
+    }
+    let told = shell.node.stewardship.resources(of: member)
+    return (told?.cores, told?.memoryBytes, told?.uplinkBitsPerSecond)
+  }
+
+  /// Of three others the farthest: the next one may stand in the same room, and the line outside is what counts.
+  private func testUplink() {
+    guard shell.life.liveAt != nil, !shell.ending.hasBegun else { return }
+    let others = memberViews.filter {
+      $0.status == .alive && $0.host != identity.host && !shell.node.channel.needsRelay(to: $0.host)
+    }
+    guard let farthest = others.shuffled().prefix(3).max(by: { ($0.roundTrip ?? 0) < ($1.roundTrip ?? 0) }),
+      uplink.beginTest(at: loop.now.monotonic)
+    else { return }
+    command(.testSpeed(farthest.host))
   }
 }
 

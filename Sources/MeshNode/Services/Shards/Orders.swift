@@ -75,81 +75,105 @@ struct OrderBook: Equatable {
   }
 }
 
+/// The orders in force. Each change goes to the disk and to the steward.
+final class OrderFile {
+  private unowned let shell: Shell
+  private(set) var book: OrderBook
+
+  init(_ shell: Shell, _ book: OrderBook) {
+    self.shell = shell
+    self.book = book
+  }
+
+  func change(_ body: (inout OrderBook) -> Void) {
+    body(&book)
+    shell.disk.keep(book.encoded, in: .orders)
+    tellSteward()
+  }
+
+  func tellSteward() { shell.command(.steward(.order(book.steward))) }
+}
+
 /// Orders at the control socket.
-extension Shell {
+final class OrderService: Service {
+  unowned let shell: Shell
+  private let orders: OrderFile
+  private let placement: PlacementService
+  private let reporter: StewardReporter
+  private let mapServers: MapServerService
+  private var drains: [DrainProgress] = []
+
+  init(_ shell: Shell, orders: OrderFile, placement: PlacementService, reporter: StewardReporter, mapServers: MapServerService) {
+    self.shell = shell
+    self.orders = orders
+    self.placement = placement
+    self.reporter = reporter
+    self.mapServers = mapServers
+  }
+
+  func tick(_ count: UInt64) { tellDrains() }
+
+  func follow(_ event: NodeEvent) {
+    if case .directoryChanged = event { tellDrains() }
+  }
+
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
 
   /// Orders about others are taken where they are carried out: whoever may use that node's socket is trusted with it.
   private func requireSteward() throws(Fault) {
-    guard let steward = node.stewardship.stewardHost(seenBy: identity.host) else {
+    guard let steward = shell.node.stewardship.stewardHost(seenBy: identity.host) else {
       throw Fault(.notSteward, ["steward": "the first living voter, and none is there now"])
     }
     guard steward == identity.host else { throw Fault(.notSteward, ["steward": name(of: steward)]) }
   }
 
-  func host(named text: String) throws(Fault) -> HostID {
-    if let id = HostID(text), identity.roster.certificate(of: id) != nil { return id }
-    let found = identity.roster.hosts.filter { name(of: $0) == text }
-    guard let host = found.first, found.count == 1 else {
-      throw Fault(.hostUnknown, ["name": text.printable(limit: 40)])
-    }
-    return host
-  }
-
   func drainTarget(_ named: String?) throws(Fault) -> HostID {
-    if let named { try host(named: named) } else { identity.host }
+    if let named { try shell.host(named: named) } else { identity.host }
   }
 
   func drain(_ named: String?, _ wanted: Bool, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
     let target = try drainTarget(named)
     if target == identity.host {
-      orders.drainsHere = wanted
+      orders.change { $0.drainsHere = wanted }
     } else {
       try requireSteward()
       if wanted {
-        guard orders.drained.contains(target) || orders.drained.count < OrderBook.limit else {
+        guard orders.book.drained.contains(target) || orders.book.drained.count < OrderBook.limit else {
           throw Fault(.badRequest, ["reason": "\(OrderBook.limit) hosts are drained already"])
         }
-        orders.drained.insert(target)
+        orders.change { $0.drained.insert(target) }
       } else {
-        orders.drained.remove(target)
+        orders.change { $0.drained.remove(target) }
       }
     }
-    keepOrders()
-    reportToSteward()
+    reporter.reportToSteward()
     guard wanted else { return .line(drainReply(target, before: nil, wanted: false).line()) }
-    drains.append(DrainProgress(connection: connection, host: target, before: holdings(of: target)))
+    drains.append(DrainProgress(connection: connection, host: target, before: shell.holdings(of: target)))
     tellDrains()
     return .later
   }
 
   func pin(_ map: String, _ named: String?, _ names: ShardNames) throws(Fault) -> ControlAnswer {
     let (id, shard) = try names.find(map)
-    let host: HostID? = if let named { try self.host(named: named) } else { nil }
+    let host: HostID? = if let named { try shell.host(named: named) } else { nil }
     try requireSteward()
-    guard host == nil || orders.pins.count < OrderBook.limit else {
+    guard host == nil || orders.book.pins.count < OrderBook.limit else {
       throw Fault(.badRequest, ["reason": "\(OrderBook.limit) shards are pinned already"])
     }
-    orders.pins[id] = host
-    keepOrders()
+    orders.change { $0.pins[id] = host }
     let maps = names.shard(id).map(names.maps(of:)) ?? []
     return .line(PinReply(at: at, shard: shard, maps: maps, host: host.map(hostName)).line())
-  }
-
-  func keepOrders() {
-    disk.keep(orders.encoded, in: .orders)
-    command(.steward(.order(orders.steward)))
   }
 
   // MARK: Plans of drains
 
   func drainPlanReply(_ host: HostID, _ names: ShardNames) -> DrainPlanReply {
-    let now = holdings(of: host)
+    let now = shell.holdings(of: host)
     return DrainPlanReply(
-      at: at, host: hostName(host), shards: now.shards, maps: mapsOwned()?[host] ?? 0, copies: now.copies,
-      forecast: node.stewardship.plan(draining: host).map { forecast($0, names) },
+      at: at, host: hostName(host), shards: now.shards, maps: placement.mapsOwned()?[host] ?? 0, copies: now.copies,
+      forecast: shell.node.stewardship.plan(draining: host).map { forecast($0, names) },
       obstacle: now.copies > 0 ? scarcity(without: host) : nil,
-      steward: node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
+      steward: shell.node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
   }
 
   private func forecast(_ plan: Plan, _ names: ShardNames) -> DrainPlanReply.Forecast {
@@ -166,7 +190,7 @@ extension Shell {
     }
     for copy in plan.copies { taker(copy.to) { $0.copies += 1 } }
     // The next owners load one map-server after the other, as long as this host's own took.
-    let loading = Double(plan.moves.count { $0.maps > 0 }) * (rathena?.supervisor?.loadingSeconds ?? 0)
+    let loading = Double(plan.moves.count { $0.maps > 0 }) * mapServers.loadingSeconds
     return DrainPlanReply.Forecast(
       takers: takers.values.sorted { ($1.maps, $1.copies, $0.host.id) < ($0.maps, $0.copies, $1.host.id) },
       players: plan.moves.reduce(0) { $0 + $1.players }, bytes: plan.copies.reduce(0) { $0 &+ $1.bytes },
@@ -176,33 +200,22 @@ extension Shell {
   }
 
   private func scarcity(without host: HostID) -> String? {
-    node.stewardship.scarcity(without: host).map { scarcity in
-      "a copy has to stay: \(Plural.of(scarcity.holders, "other host")) can hold copies, "
-        + "and \(Plural.of(scarcity.minimum, "copy", "copies")) are the least (min_replication); add a host"
+    shell.node.stewardship.scarcity(without: host).map { scarcity in
+      "a replica has to stay: \(Plural.of(scarcity.holders, "other host")) can hold replicas, "
+        + "and \(Plural.of(scarcity.minimum, "replica")) are the least (min_replication); add a host"
     }
   }
 
   // MARK: Progress of drains
 
-  /// Shards that a host owns, and copies that it holds, as far as this node knows.
-  func holdings(of host: HostID) -> (shards: Int, copies: Int) {
-    var shards = 0
-    var copies = 0
-    for entry in node.stewardship.directory.all {
-      if entry.owner == host { shards += 1 }
-      if entry.members.contains(host) { copies += 1 }
-    }
-    return (shards, copies)
-  }
-
   private func drainReply(_ host: HostID, before: (shards: Int, copies: Int)?, wanted: Bool) -> DrainReply {
-    let now = holdings(of: host)
-    let door = (wanted ? node.clearance(ofDoor: host, now: loop.now) : nil) ?? DoorClearance()
+    let now = shell.holdings(of: host)
+    let door = (wanted ? shell.clearance(ofDoor: host) : nil) ?? DoorClearance()
     let isEmpty = now.shards == 0 && now.copies == 0
-    let isDoorUnknown = node.awaitsClearance(ofDoor: host)
+    let isDoorUnknown = shell.node.awaitsClearance(ofDoor: host)
     let isDone = isEmpty && door.moving == 0 && !isDoorUnknown
     // Its own word, which only that host takes back, or its leaving.
-    let drainsItself = !wanted && host != identity.host && node.stewardship.isDraining(host)
+    let drainsItself = !wanted && host != identity.host && shell.node.stewardship.isDraining(host)
     var reply = DrainReply(
       at: at, host: hostName(host), draining: wanted || drainsItself, shards: now.shards, copies: now.copies,
       shardsBefore: before?.shards ?? now.shards, copiesBefore: before?.copies ?? now.copies,
@@ -222,15 +235,15 @@ extension Shell {
 
   /// Why a drain has not come to its end.
   private func waitsFor(_ host: HostID, _ owned: Int) -> String? {
-    guard node.stewardship.stewardHost(seenBy: identity.host) != nil else {
+    guard shell.node.stewardship.stewardHost(seenBy: identity.host) != nil else {
       return "no voter is there to decide where shards go"
     }
     if let scarcity = scarcity(without: host) { return scarcity }
-    let entry = node.stewardship.directory.all.first { entry in
+    let entry = shell.node.stewardship.directory.all.first { entry in
       entry.members.contains(host) && entry.replicas.contains { $0 != host && !entry.members.contains($0) }
     }
     if let entry { return "\(name(of: entry.shard)) is being copied to another host" }
-    if owned == 1, node.stewardship.directory[BridgeState.shard]?.owner == host {
+    if owned == 1, shell.node.stewardship.directory[BridgeState.shard]?.owner == host {
       return "@bridge goes to another host with role bridge, if there is one"
     }
     if owned > 0 { return "its shards move one after the other" }
@@ -238,7 +251,7 @@ extension Shell {
   }
 
   /// Called with each change of the directory and once a second.
-  func tellDrains() {
+  private func tellDrains() {
     guard !drains.isEmpty else { return }
     var open: [DrainProgress] = []
     for var drain in drains where drain.connection.isOpen {

@@ -32,24 +32,40 @@ package struct OwnerSight {
 
 /// How shards stand, as people and machines are told. What a host cannot know itself comes from the steward: owners and
 /// copies from its directory, ranks and loads when it is asked.
-extension Shell {
+final class PlacementService: Service {
+  unowned let shell: Shell
+  private let orders: OrderFile
+  private let controlWaits: ControlWaits
+  private var placementHistory = PlacementHistory()
+
+  init(_ shell: Shell, orders: OrderFile, controlWaits: ControlWaits) {
+    self.shell = shell
+    self.orders = orders
+    self.controlWaits = controlWaits
+  }
+
+  func follow(_ event: NodeEvent) {
+    guard case .directoryChanged = event else { return }
+    for entry in shell.node.stewardship.directory.all { placementHistory.note(entry, at: SystemClock.wall) }
+  }
+
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
 
   /// Answers when the steward has told what it sees; if it does not in time, with what is known here.
-  func inSight(_ connection: ControlConnection, _ answer: @escaping (Shell) -> [UInt8]) -> ControlAnswer {
+  func inSight(_ connection: ControlConnection, _ answer: @escaping () -> [UInt8]) -> ControlAnswer {
     command(.steward(.look))
-    let steward = node.stewardship.stewardHost(seenBy: identity.host)
-    guard !node.stewardship.isInSight, let steward, steward != identity.host else { return .line(answer(self)) }
-    return wait(connection, Shell.inquiryTime) { [weak self] isLast in
-      guard let self, isLast || node.stewardship.isInSight else { return nil }
-      return answer(self)
+    let steward = shell.node.stewardship.stewardHost(seenBy: identity.host)
+    guard !shell.node.stewardship.isInSight, let steward, steward != identity.host else { return .line(answer()) }
+    return controlWaits.wait(connection, TakeoverService.inquiryTime) { [weak self] isLast in
+      guard let self, isLast || shell.node.stewardship.isInSight else { return nil }
+      return answer()
     }
   }
 
   func mapsReply(_ world: World, _ names: ShardNames) -> MapsReply {
     let wanted = wantedCopies
     return MapsReply(
-      at: at, network: networkName, world: world.version,
+      at: at, network: shell.networkName, world: world.version,
       shards: world.shards.map { shardReport($0, names, wanted: wanted) })
   }
 
@@ -69,15 +85,15 @@ extension Shell {
   }
 
   func sight(of shard: ShardID) -> (entry: DirectoryEntry, state: Control.ShardState, why: String?) {
-    let known = node.stewardship.directory[shard]
+    let known = shell.node.stewardship.directory[shard]
     var entry = known ?? DirectoryEntry(shard: shard)
     var life: Life?
     // A record that is held here may be newer than what the steward has told, and names the owner's life.
-    if let record = node.shards.newestRecord(of: shard), record.version >= entry.version {
+    if let record = shell.node.shards.newestRecord(of: shard), record.version >= entry.version {
       entry.take(record, since: entry.since)
       life = record.owner.life
     }
-    let view = node.shards.holds(shard) ? node.shards.view(of: shard) : nil
+    let view = shell.node.shards.holds(shard) ? shell.node.shards.view(of: shard) : nil
     let (state, why) = state(of: view, owner: entry.owner, life: life, epoch: entry.epoch, isKnown: known != nil)
     return (entry, state, why)
   }
@@ -89,13 +105,13 @@ extension Shell {
       let state = host == identity.host ? .alive : memberState(of: host)
       return roles.contains(.host) && !roles.contains(.observer) && state != .left && state != .revoked
     }
-    return max(1, min(node.stewardship.world?.rules.replicationFactor ?? 1, holders))
+    return max(1, min(shell.node.stewardship.world?.rules.replicationFactor ?? 1, holders))
   }
 
   /// For `status`; `nil` without an active world, and as long as this host has heard nothing of its shards.
   func shardCounts() -> ShardCounts? {
     // Before the steward has told anything, nothing is known, which is not the same as nobody.
-    guard node.stewardship.directory.count > 0, let (world, names) = activeWorld() else { return nil }
+    guard shell.node.stewardship.directory.count > 0, let (world, names) = activeWorld() else { return nil }
     var counts = ShardCounts()
     let here = identity.host.description
     let wanted = wantedCopies
@@ -110,10 +126,10 @@ extension Shell {
 
   /// Maps that each host owns, as far as is known here; `nil` likewise.
   func mapsOwned() -> [HostID: Int]? {
-    guard let world = node.worlds.store.active?.world, node.stewardship.directory.count > 0 else { return nil }
+    guard let world = shell.node.worlds.store.active?.world, shell.node.stewardship.directory.count > 0 else { return nil }
     var owned: [HostID: Int] = [:]
     for shard in world.shards {
-      guard let owner = node.stewardship.directory[shard.id]?.owner else { continue }
+      guard let owner = shell.node.stewardship.directory[shard.id]?.owner else { continue }
       owned[owner, default: 0] += shard.maps.count
     }
     return owned
@@ -121,7 +137,7 @@ extension Shell {
 
   /// Shards that nobody acts for, and why; none before this host has heard of them.
   var unserved: [ShardID: String] {
-    guard node.stewardship.directory.count > 0, let world = node.worlds.store.active?.world else { return [:] }
+    guard shell.node.stewardship.directory.count > 0, let world = shell.node.worlds.store.active?.world else { return [:] }
     var found: [ShardID: String] = [:]
     for shard in world.shards {
       let (_, state, why) = sight(of: shard.id)
@@ -143,7 +159,7 @@ extension Shell {
     }
     if owner == identity.host { return (.unowned, "\(identity.name) has restarted") }
     let sight = OwnerSight(
-      host: name(of: owner), state: memberState(of: owner), recorded: life, present: node.channel.life(of: owner))
+      host: name(of: owner), state: memberState(of: owner), recorded: life, present: shell.node.channel.life(of: owner))
     if let whyNot = sight.whyNot { return (.unowned, whyNot) }
     return (.acting, memberState(of: owner) == .suspect ? "\(name(of: owner)) is suspect" : nil)
   }
@@ -151,17 +167,17 @@ extension Shell {
   // MARK: Ring
 
   func ringReply(_ world: World, _ names: ShardNames) -> RingReply {
-    let placement = node.stewardship.placement
-    let steward = node.stewardship.stewardHost(seenBy: identity.host)
-    let isSeen = node.stewardship.isInSight
-    let heaviest = node.stewardship.heaviestShards
-    let obstacles = node.stewardship.obstacles
+    let placement = shell.node.stewardship.placement
+    let steward = shell.node.stewardship.stewardHost(seenBy: identity.host)
+    let isSeen = shell.node.stewardship.isInSight
+    let heaviest = shell.node.stewardship.heaviestShards
+    let obstacles = shell.node.stewardship.obstacles
     let weights = Dictionary(placement.loads.map { ($0.host, $0) }) { first, _ in first }
     let total = Double(max(1, placement.totalShare))
     var owned: [HostID: (shards: Int, maps: Int)] = [:]
     var copies: [HostID: Int] = [:]
     for shard in world.shards {
-      guard let entry = node.stewardship.directory[shard.id] else { continue }
+      guard let entry = shell.node.stewardship.directory[shard.id] else { continue }
       if let owner = entry.owner {
         owned[owner, default: (0, 0)].shards += 1
         owned[owner, default: (0, 0)].maps += shard.maps.count
@@ -178,17 +194,17 @@ extension Shell {
         share: isSeen ? Double(load?.share ?? 0) / total : nil,
         load: isSeen ? (fair > 0 ? Double(load?.load ?? 0) / fair : 0) : nil, shards: owned[host]?.shards ?? 0,
         maps: owned[host]?.maps ?? 0, copies: copies[host] ?? 0,
-        draining: node.stewardship.isDraining(host) || (host == identity.host && orders.drainsHere),
+        draining: shell.node.stewardship.isDraining(host) || (host == identity.host && orders.book.drainsHere),
         unfit: unfit(obstacles[host] ?? [], isUnknown: isSeen && load == nil),
         heaviest: heaviest[host].map(name(of:)))
     }
-    let moved = node.stewardship.directory.all.filter { $0.epoch > Epoch(1) }.map(\.since).max()
+    let moved = shell.node.stewardship.directory.all.filter { $0.epoch > Epoch(1) }.map(\.since).max()
     return RingReply(
-      at: at, network: networkName, world: world.version, hosts: hosts,
+      at: at, network: shell.networkName, world: world.version, hosts: hosts,
       maxOverMean: isSeen ? Double(placement.balancePerMille) / 1_000 : nil,
       lastMoveAt: moved.map { Timestamp(seconds: $0) },
-      pins: node.stewardship.directory.all.count { $0.pin != nil },
-      voters: node.stewardship.voters.map(hostName),
+      pins: shell.node.stewardship.directory.all.count { $0.pin != nil },
+      voters: shell.node.stewardship.voters.map(hostName),
       steward: steward.map(hostName))
   }
 
@@ -202,10 +218,10 @@ extension Shell {
   func placementReply(_ map: String, _ id: ShardID, _ names: ShardNames) -> PlacementReply {
     let shard = names.shard(id)
     let report = shard.map { shardReport($0, names, wanted: wantedCopies) }
-    let entry = node.stewardship.directory[id]
-    let explanation = node.stewardship.explanation(of: id)
+    let entry = shell.node.stewardship.directory[id]
+    let explanation = shell.node.stewardship.explanation(of: id)
     let candidates = (explanation?.rows ?? []).map { row in
-      let obstacles = node.stewardship.obstacles(in: row)
+      let obstacles = shell.node.stewardship.obstacles(in: row)
       return PlacementReply.Candidate(
         rank: row.rank, host: hostName(row.host), score: Double(row.score) / 1_000, eligible: row.unfit.isEmpty,
         incumbent: row.host == explanation?.standing?.owner,
@@ -213,15 +229,15 @@ extension Shell {
         evidence: obstacles.isEmpty ? nil : obstacles.joined(separator: ", "))
     }
     var waits: [String] = []
-    if let view = node.shards.holds(id) ? node.shards.view(of: id) : nil, view.isOwner, !view.acts(at: loop.now) {
+    if let view = shell.node.shards.holds(id) ? shell.node.shards.view(of: id) : nil, view.isOwner, !view.acts(at: loop.now) {
       waits = view.followers.filter { $0.countsForPromises && $0.promisedUntil <= loop.now.monotonic }
-        .map { "the promise of \(name(of: $0.member.host))" }
+        .map { "the lease of \(name(of: $0.member.host))" }
     } else if report?.state == .unowned {
       // One of them that has kept its seat takes over at once. After a restart all are needed, to know who has the most.
       waits = (entry?.members ?? []).filter {
         $0 != identity.host && ![.alive, .suspect].contains(memberState(of: $0))
       }
-      .map { "\(name(of: $0)), which has a copy in sync and is \(memberState(of: $0).rawValue)" }
+      .map { "\(name(of: $0)), which has a replica in sync and is \(memberState(of: $0).rawValue)" }
     }
     var reply = PlacementReply(
       at: at, map: map,
@@ -238,8 +254,8 @@ extension Shell {
           at: Timestamp(nanoseconds: move.wall), from: move.from.map(hostName), to: hostName(move.to),
           epoch: move.epoch.rawValue, reason: move.reason?.words ?? "as this host found it",
           plan: move.plan == 0 ? nil : move.plan)
-      }, waitsFor: waits, steward: node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
-    reply.staysForGame = node.stewardship.staysForGame(id)
+      }, waitsFor: waits, steward: shell.node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
+    reply.staysForGame = shell.node.stewardship.staysForGame(id)
     return reply
   }
 }
@@ -303,13 +319,13 @@ extension ChangeReason {
     case .pin: "pinned by the operator"
     case .order: "moved by the operator"
     case .comeback: "back to where it belongs"
-    case .shrink: "a copy does not answer"
-    case .expand: "a copy has caught up"
+    case .shrink: "a replica does not answer"
+    case .expand: "a replica has caught up"
     case .touch: "confirmed"
-    case .renew: "its owner began anew"
+    case .renew: "its owner started again"
     case .recover: "all its hosts had restarted"
     case .unclean: "taken over by the operator's word"
-    case .placement: "its owner is not on its list any more"
+    case .placement: "placement no longer allows its owner, for example because the shard's scripts use SQL"
     case .mapServer: "its map-server had ended or was replaced, and this host had one ready"
     }
   }

@@ -4,12 +4,26 @@ import NodeCore
 import Wire
 
 /// Snapshots of a shard, and the way back to one, at the control socket.
-extension Shell {
+final class RestoreService: Service {
+  unowned let shell: Shell
+  private let shardRequests: ShardRequests
+  private var fetches: [UInt64: Fetched] = [:]
+  private var lastFetch: UInt64 = 0
+
+  init(_ shell: Shell, shardRequests: ShardRequests) {
+    self.shell = shell
+    self.shardRequests = shardRequests
+  }
+
+  func fetched(_ content: Result<ShardContent, SnapshotRefusal>, for request: UInt64) {
+    fetches.removeValue(forKey: request)?(content)
+  }
+
   /// Contents of snapshots that are read from the disk.
   typealias Fetched = (Result<ShardContent, SnapshotRefusal>) -> Void
 
   func history(_ shard: (id: ShardID, name: String)) -> ControlAnswer {
-    let snapshots = node.store.history(of: shard.id).reversed().map { snapshot in
+    let snapshots = shell.node.store.history(of: shard.id).reversed().map { snapshot in
       StateHistoryReply.Snapshot(
         snapshot: snapshot.number, takenAt: Timestamp(nanoseconds: snapshot.wall),
         epoch: snapshot.position.epoch.rawValue, sequence: snapshot.position.sequence, keys: snapshot.keys,
@@ -21,7 +35,7 @@ extension Shell {
       ).line())
   }
 
-  private func owns(_ shard: ShardID) -> Bool { node.shards.view(of: shard)?.isOwner == true }
+  private func owns(_ shard: ShardID) -> Bool { shell.node.shards.view(of: shard)?.isOwner == true }
 
   /// Reads the snapshot, says what going back to it would change and, when that was what was wanted, does it.
   func restore(
@@ -29,14 +43,14 @@ extension Shell {
   ) throws(Fault) -> ControlAnswer {
     // Refused before the disk has work.
     _ = try present(shard)
-    guard let snapshot = node.store.history(of: shard.id).first(where: { $0.number == request.snapshot }) else {
+    guard let snapshot = shell.node.store.history(of: shard.id).first(where: { $0.number == request.snapshot }) else {
       throw Fault(.snapshotMissing, ["shard": shard.name, "which": "number \(request.snapshot)"])
     }
     lastFetch &+= 1
     fetches[lastFetch] = { [weak self] content in
       self?.goOn(with: content, snapshot, shard, request, for: connection)
     }
-    handle(.log(.fetch(shard.id, snapshot: snapshot.number, request: lastFetch)))
+    shell.handle(.log(.fetch(shard.id, snapshot: snapshot.number, request: lastFetch)))
     return .later
   }
 
@@ -52,7 +66,7 @@ extension Shell {
       let waiting = ShardRequests.Waiting(
         connection: connection, shard: shard.name, kind: .restore(plan),
         name: { [weak self] host in self?.name(of: host) ?? host.description },
-        owner: { [weak self] in self?.owner(of: shard.id) ?? "nobody just now" })
+        owner: { [weak self] in self?.shell.owner(of: shard.id) ?? "nobody just now" })
       guard let number = shardRequests.begin(waiting) else {
         throw Fault(.shardBusy, ["shard": shard.name, "why": "too many requests wait on this host"])
       }
@@ -77,10 +91,10 @@ extension Shell {
 
   /// The committed state; only the owner's is the shard's.
   private func present(_ shard: (id: ShardID, name: String)) throws(Fault) -> (ShardContent, Record) {
-    guard owns(shard.id), let record = node.shards.view(of: shard.id)?.rec?.record else {
-      throw Fault(.shardElsewhere, ["shard": shard.name, "owner": owner(of: shard.id)])
+    guard owns(shard.id), let record = shell.node.shards.view(of: shard.id)?.rec?.record else {
+      throw Fault(.shardElsewhere, ["shard": shard.name, "owner": shell.owner(of: shard.id)])
     }
-    return (node.shards.content(of: shard.id) ?? ShardContent(shard: shard.id, position: .start), record)
+    return (shell.node.shards.content(of: shard.id) ?? ShardContent(shard: shard.id, position: .start), record)
   }
 
   private func plan(

@@ -7,7 +7,37 @@ import Wire
 import WorldData
 
 /// What the control socket answers about shards.
-extension Shell {
+final class ShardService: Service {
+  unowned let shell: Shell
+  private let placement: PlacementService
+  private let orders: OrderService
+  private let shardRequests = ShardRequests()
+  private let restores: RestoreService
+  private let mapStates: MapStateService
+  private var shardWatches: [ShardWatch] = []
+
+  init(_ shell: Shell, placement: PlacementService, orders: OrderService) {
+    self.shell = shell
+    self.placement = placement
+    self.orders = orders
+    restores = RestoreService(shell, shardRequests: shardRequests)
+    mapStates = MapStateService(shell)
+  }
+
+  func tick(_ count: UInt64) { endWatchesWithoutCopy() }
+
+  func follow(_ event: NodeEvent) {
+    if case .shard(.committed(let shard, let position)) = event { tellWatches(shard, position) }
+  }
+
+  func replied(_ reply: ShardReply, to request: UInt64) {
+    shardRequests.answer(request, reply, at: Timestamp(nanoseconds: SystemClock.wall))
+  }
+
+  func fetched(_ content: Result<ShardContent, SnapshotRefusal>, for request: UInt64) {
+    restores.fetched(content, for: request)
+  }
+
   func answer(_ request: ShardRequest, for connection: ControlConnection) -> ControlAnswer {
     guard let (world, names) = activeWorld() else { return .line(Fault(.noWorld).line()) }
     do throws(Fault) {
@@ -26,56 +56,43 @@ extension Shell {
       case .watch(let shard, let prefix):
         // Without a copy nothing would ever come.
         let (id, name) = try here(shard, names)
-        guard keepsCopy(of: id) else { throw elsewhere(id, name) }
+        guard shell.keepsCopy(of: id) else { throw elsewhere(id, name) }
         guard shardWatches.count < ShardWatch.limit else {
           throw Fault(.shardBusy, ["shard": name, "why": "too many clients watch on this host"])
         }
         shardWatches.append(ShardWatch(connection: connection, shard: id, name: name, prefix: prefix))
         return .later
-      case .history(let shard): return history(try here(shard, names))
-      case .restore(let restore): return try self.restore(try here(restore.shard, names), restore, for: connection)
-      case .maps: return .line(mapsReply(world, names).line())
-      case .ring: return inSight(connection) { $0.ringReply(world, names).line() }
+      case .history(let shard): return restores.history(try here(shard, names))
+      case .restore(let restore): return try restores.restore(try here(restore.shard, names), restore, for: connection)
+      case .maps: return .line(placement.mapsReply(world, names).line())
+      case .ring: return placement.inSight(connection) { self.placement.ringReply(world, names).line() }
       case .explain(let map):
         let (id, _) = try names.find(map)
-        return inSight(connection) { $0.placementReply(map, id, names).line() }
-      case .mapState(let map): return try mapState(of: names.find(map), for: connection)
+        return placement.inSight(connection) { self.placement.placementReply(map, id, names).line() }
+      case .mapState(let map): return try mapStates.mapState(of: names.find(map), for: connection)
       case .drainPlan(let host):
-        let target = try drainTarget(host)
-        return inSight(connection) { $0.drainPlanReply(target, names).line() }
-      case .drain(let host): return try drain(host, true, for: connection)
-      case .undrain(let host): return try drain(host, false, for: connection)
-      case .pin(let map, let host): return try pin(map, host, names)
-      case .unpin(let map): return try pin(map, nil, names)
+        let target = try orders.drainTarget(host)
+        return placement.inSight(connection) { self.orders.drainPlanReply(target, names).line() }
+      case .drain(let host): return try orders.drain(host, true, for: connection)
+      case .undrain(let host): return try orders.drain(host, false, for: connection)
+      case .pin(let map, let host): return try orders.pin(map, host, names)
+      case .unpin(let map): return try orders.pin(map, nil, names)
       }
     } catch {
       return .line(error.line())
     }
   }
 
-  /// The active world and its names. They are made anew for another world only: a request for one key must not cost as
-  /// much as the world has shards.
-  func activeWorld() -> (world: World, names: ShardNames)? {
-    guard let active = node.worlds.store.active else { return nil }
-    if let known = shardNames, known.mark == active.mark { return (active.world, known.names) }
-    let names = ShardNames(active.world)
-    shardNames = (active.mark, names)
-    return (active.world, names)
-  }
-
   /// A shard that this host has a copy of, or a place for one.
   private func here(_ shard: String, _ names: ShardNames) throws(Fault) -> (id: ShardID, name: String) {
     let found = try names.find(shard)
-    guard node.shards.holds(found.id) else { throw elsewhere(found.id, found.name) }
+    guard shell.node.shards.holds(found.id) else { throw elsewhere(found.id, found.name) }
     return found
   }
 
   private func elsewhere(_ id: ShardID, _ name: String) -> Fault {
-    Fault(.shardElsewhere, ["shard": name, "owner": owner(of: id)])
+    Fault(.shardElsewhere, ["shard": name, "owner": shell.owner(of: id)])
   }
-
-  /// The newest that is known here, by name.
-  func owner(of shard: ShardID) -> String { newestOwner(of: shard).map(name(of:)) ?? "nobody just now" }
 
   private func ask(
     _ kind: ShardRequests.Waiting.Kind, of shard: (id: ShardID, name: String),
@@ -86,7 +103,7 @@ extension Shell {
       name: { [identity] host in
         identity.roster.certificate(of: host)?.name ?? host.description
       },
-      owner: { [weak self] in self?.owner(of: shard.id) ?? "nobody just now" })
+      owner: { [weak self] in self?.shell.owner(of: shard.id) ?? "nobody just now" })
     guard let number = shardRequests.begin(request) else {
       return .line(Fault(.shardBusy, ["shard": shard.name, "why": "too many requests wait on this host"]).line())
     }
@@ -94,18 +111,10 @@ extension Shell {
     return .later
   }
 
-  private func newestOwner(of shard: ShardID) -> HostID? {
-    let told = node.stewardship.directory[shard]
-    guard let held = node.shards.view(of: shard)?.rec?.record, held.version >= told?.version ?? 0 else {
-      return told?.owner
-    }
-    return held.owner.host
-  }
-
   private func list(
     _ id: ShardID, _ name: String, _ prefix: [UInt8], _ after: [UInt8]?, _ limit: Int
   ) -> ControlAnswer {
-    switch node.shards.list(id, prefix: prefix, after: after, limit: limit) {
+    switch shell.node.shards.list(id, prefix: prefix, after: after, limit: limit) {
     case .success(let found):
       let entries = found.items.map {
         StateListReply.Entry(key: $0.key, sequence: $0.sequence, size: $0.value.count)
@@ -114,6 +123,29 @@ extension Shell {
     case .failure(let failure):
       if case .notOwner = failure.refusal { return .line(elsewhere(id, name).line()) }
       return .line(failure.refusal.fault(shard: name, name: self.name(of:)).line())
+    }
+  }
+
+  /// A host whose copy has moved away hears of no change any more: who watches here is told where to go on.
+  private func endWatchesWithoutCopy() {
+    for watch in shardWatches where !shell.keepsCopy(of: watch.shard) {
+      watch.connection.finish(elsewhere(watch.shard, watch.name).line())
+    }
+    shardWatches.removeAll { !$0.connection.isOpen || !shell.keepsCopy(of: $0.shard) }
+  }
+
+  private func tellWatches(_ shard: ShardID, _ position: Position) {
+    guard !shardWatches.isEmpty else { return }
+    shardWatches.removeAll { !$0.connection.isOpen }
+    guard shardWatches.contains(where: { $0.shard == shard }),
+      let entry = shell.node.shards.committed(shard, at: position)
+    else { return }
+    for watch in shardWatches where watch.shard == shard && entry.key.starts(with: watch.prefix) {
+      let line = StateChangeReply(
+        shard: watch.name, epoch: position.epoch.rawValue, sequence: position.sequence, key: entry.key,
+        value: entry.change == .put ? entry.value : nil
+      ).line()
+      watch.connection.send(line, isLast: false)
     }
   }
 }
@@ -132,32 +164,6 @@ extension WriteRequest {
   }
 }
 
-/// Names of the active world's shards and maps.
-struct ShardNames {
-  private let world: World
-  private let indexOfShard: [String: Int]
-  private let shardOfMap: [Int]
-
-  init(_ world: World) {
-    self.world = world
-    shardOfMap = world.shardOfMap
-    indexOfShard = Dictionary(world.shards.enumerated().map { ($1.name.text, $0) }) { first, _ in first }
-  }
-
-  /// A shard by its own name, or by that of one of its maps.
-  func find(_ name: String) throws(Fault) -> (id: ShardID, name: String) {
-    if let shard = indexOfShard[name] { return (world.shards[shard].id, name) }
-    if let map = MapName(name).flatMap(world.index(of:)) {
-      let shard = world.shards[shardOfMap[map]]
-      return (shard.id, shard.name.text)
-    }
-    throw Fault(.mapUnknown, ["name": name.printable(limit: 32)])
-  }
-
-  func maps(of shard: WorldShard) -> [String] { shard.maps.map { world.maps[$0].name.text } }
-  func shard(_ id: ShardID) -> WorldShard? { world.shards.first { $0.id == id } }
-}
-
 /// A client that is told every committed change under a prefix.
 struct ShardWatch {
   static let limit = 64
@@ -166,40 +172,4 @@ struct ShardWatch {
   var shard: ShardID
   var name: String
   var prefix: [UInt8]
-}
-
-extension Shell {
-  /// A host whose copy has moved away hears of no change any more: who watches here is told where to go on.
-  func endWatchesWithoutCopy() {
-    for watch in shardWatches where !keepsCopy(of: watch.shard) {
-      watch.connection.finish(elsewhere(watch.shard, watch.name).line())
-    }
-    shardWatches.removeAll { !$0.connection.isOpen || !keepsCopy(of: $0.shard) }
-  }
-
-  /// By the newest that is known here: a host that has left the set is told of later records by the steward alone.
-  func keepsCopy(of shard: ShardID) -> Bool {
-    let told = node.stewardship.directory[shard]
-    if told?.replicas.contains(identity.host) ?? false { return true }
-    if let held = node.shards.view(of: shard)?.rec?.record, held.version >= told?.version ?? 0 {
-      return held.members.contains { $0.host == identity.host } || held.learners.contains(identity.host)
-    }
-    guard let told else { return node.shards.holds(shard) }
-    return told.members.contains(identity.host) || told.learners.contains(identity.host)
-  }
-
-  func tellWatches(_ shard: ShardID, _ position: Position) {
-    guard !shardWatches.isEmpty else { return }
-    shardWatches.removeAll { !$0.connection.isOpen }
-    guard shardWatches.contains(where: { $0.shard == shard }),
-      let entry = node.shards.committed(shard, at: position)
-    else { return }
-    for watch in shardWatches where watch.shard == shard && entry.key.starts(with: watch.prefix) {
-      let line = StateChangeReply(
-        shard: watch.name, epoch: position.epoch.rawValue, sequence: position.sequence, key: entry.key,
-        value: entry.change == .put ? entry.value : nil
-      ).line()
-      watch.connection.send(line, isLast: false)
-    }
-  }
 }

@@ -49,7 +49,7 @@ extension ShardRequests.Waiting {
       return StateWriteReply(shard: shard, epoch: epoch.rawValue, sequence: sequence).line()
     case (.restored(let restored), .restore(let plan)): return plan.done(restored).line()
     case (.refused(.busy), .restore):
-      return Fault(.shardBusy, ["shard": shard, "why": "it is being moved or restored, or its copies do not keep up"])
+      return Fault(.shardBusy, ["shard": shard, "why": "it is being moved or restored, or its replicas do not keep up"])
         .line()
     case (.refused(.notOwner), _): return Fault(.shardElsewhere, ["shard": shard, "owner": owner()]).line()
     case (.refused(let refusal), .get(let key)), (.refused(let refusal), .write(let key)):
@@ -80,7 +80,7 @@ extension ShardRefusal {
     case .noRoom(.slow):
       return Fault(.shardBusy, ["shard": shard, "why": "the disk of its owner does not keep up"])
     case .noRoom: return Fault(.shardBusy, ["shard": shard, "why": "the disk of its owner is full"])
-    case .busy: return Fault(.shardBusy, ["shard": shard, "why": "too many writes wait for their copies"])
+    case .busy: return Fault(.shardBusy, ["shard": shard, "why": "too many writes wait for their replicas"])
     case .moveCancelled:
       return Fault(.moveNotMade, ["shard": shard, "why": "it could not begin in time"])
     case .unknownShard:
@@ -95,7 +95,7 @@ extension HoldReason {
     switch self {
     case .silent(let hosts, let voterAnswers):
       let who =
-        hosts.isEmpty ? "a copy does" : hosts.map(name).joined(separator: ", ") + (hosts.count == 1 ? " does" : " do")
+        hosts.isEmpty ? "a replica does" : hosts.map(name).joined(separator: ", ") + (hosts.count == 1 ? " does" : " do")
       return "\(who) not answer" + (voterAnswers ? "" : ", and no voter does")
     case .moving: return "it is being moved"
     case .released: return "this host has given it up"

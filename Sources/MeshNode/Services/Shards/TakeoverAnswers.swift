@@ -8,55 +8,27 @@ import SecureChannel
 import Wire
 import WorldData
 
-/// A client that waits for something that comes by itself; looked at once a second.
-struct ControlWait {
-  static let limit = 32
-
-  var connection: ControlConnection
-  /// Monotonic.
-  var until: UInt64
-  /// The answer, once there is one; with `true` there has to be one now.
-  var answer: (_ isLast: Bool) -> [UInt8]?
-}
-
 /// What is left of a shard, and the operator's order past the rules.
-extension Shell {
+final class TakeoverService: Service {
+  unowned let shell: Shell
+  private let placement: PlacementService
+  private let waits: ControlWaits
+
+  init(_ shell: Shell, placement: PlacementService, waits: ControlWaits) {
+    self.shell = shell
+    self.placement = placement
+    self.waits = waits
+  }
+
   /// Hosts answer within a round trip; those that do not are silent.
   static let inquiryTime: UInt64 = 1_500_000_000
   private static let takeoverTime: UInt64 = 15_000_000_000
-
-  func tellWaits() {
-    guard !controlWaits.isEmpty else { return }
-    let now = loop.now.monotonic
-    var open: [ControlWait] = []
-    let waits = controlWaits
-    controlWaits = []
-    for wait in waits where wait.connection.isOpen {
-      if let line = wait.answer(now >= wait.until) {
-        wait.connection.send(line)
-      } else {
-        open.append(wait)
-      }
-    }
-    controlWaits += open
-  }
-
-  func wait(
-    _ connection: ControlConnection, _ time: UInt64, for answer: @escaping (Bool) -> [UInt8]?
-  ) -> ControlAnswer {
-    guard controlWaits.count < ControlWait.limit else {
-      return .line(Fault(.badRequest, ["reason": "this node is busy with other orders; ask again"]).line())
-    }
-    controlWaits.append(
-      ControlWait(connection: connection, until: loop.now.monotonic &+ time, answer: answer))
-    return .later
-  }
 
   /// A shard that this node has a part in, as a voter or with a copy: others know too little of it.
   private func shardWithPart(_ map: String) throws(Fault) -> (id: ShardID, name: String, names: ShardNames) {
     guard let (_, names) = activeWorld() else { throw Fault(.noWorld) }
     let (id, name) = map == BridgeState.name ? (BridgeState.shard, map) : try names.find(map)
-    guard node.shards.holds(id) else {
+    guard shell.node.shards.holds(id) else {
       throw Fault(
         .takeoverRefused, ["shard": name, "reason": "this node has no part in it; ask a voter (mesh-ctl voters)"])
     }
@@ -67,7 +39,7 @@ extension Shell {
     do throws(Fault) {
       let (id, _, names) = try shardWithPart(map)
       command(.shards(.inquire(id)))
-      return wait(connection, Shell.inquiryTime) { [weak self] isLast in
+      return waits.wait(connection, TakeoverService.inquiryTime) { [weak self] isLast in
         isLast ? self?.takeoverReply(id, names).line() : nil
       }
     } catch {
@@ -77,9 +49,9 @@ extension Shell {
 
   private func takeoverReply(_ id: ShardID, _ names: ShardNames) -> TakeoverReply {
     let shard = names.shard(id)
-    let report = shard.map { shardReport($0, names, wanted: 1) }
-    let record = node.shards.newestRecord(of: id)
-    let answers = node.shards.inquiry(of: id) ?? [:]
+    let report = shard.map { placement.shardReport($0, names, wanted: 1) }
+    let record = shell.node.shards.newestRecord(of: id)
+    let answers = shell.node.shards.inquiry(of: id) ?? [:]
     let members = record?.members ?? []
     let hosts = Set(answers.keys).union(members.map(\.host))
     let copies = hosts.compactMap { host -> TakeoverReply.Copy? in
@@ -108,11 +80,11 @@ extension Shell {
   func takeUncleanly(_ map: String, _ signed: [UInt8], for connection: ControlConnection) -> (ControlAnswer, Change) {
     do throws(Fault) {
       let (id, name, names) = try shardWithPart(map)
-      guard let order = UncleanOrder(signed, signer), order.shard == id else {
+      guard let order = UncleanOrder(signed, shell.signer), order.shard == id else {
         throw Fault(
           .takeoverRefused, ["shard": name, "reason": "the order is not signed by an operator of this network"])
       }
-      let version = node.shards.newestRecord(of: id)?.version ?? 0
+      let version = shell.node.shards.newestRecord(of: id)?.version ?? 0
       guard order.version == version else {
         throw Fault(
           .takeoverRefused,
@@ -126,12 +98,12 @@ extension Shell {
         Announcement(
           name: .controlChange, level: .warning, subject: order.host,
           text: "\(taker) is to take shard \(name) by the operator's word, whatever is lost"))
-      let epoch = node.shards.newestRecord(of: id)?.epoch ?? .none
+      let epoch = shell.node.shards.newestRecord(of: id)?.epoch ?? .none
       command(.steward(.carry(signed)))
-      let answer = wait(connection, Shell.takeoverTime) { [weak self] isLast in
+      let answer = waits.wait(connection, TakeoverService.takeoverTime) { [weak self] isLast in
         guard let self else { return nil }
         // It may have moved on already: who is no bridge gives the bridge's state away at once.
-        if let record = node.shards.newestRecord(of: id), record.lastLoss > epoch {
+        if let record = shell.node.shards.newestRecord(of: id), record.lastLoss > epoch {
           return takeoverReply(id, names).line()
         }
         guard isLast else { return nil }

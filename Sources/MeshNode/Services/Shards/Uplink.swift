@@ -1,8 +1,4 @@
-import EventLoop
-import Gossip
 import MapShard
-import NodeCore
-import SecureChannel
 import Wire
 
 /// How fast this host sends to the others, for its weight and `host_requirements.min_bandwidth_mbps`. It is measured with
@@ -47,19 +43,5 @@ package struct Uplink {
   package mutating func testEnded() {
     isUnderWay = false
     if notBefore == 0 { testsLeft -= 1 }
-  }
-}
-
-extension Shell {
-  /// Of three others the farthest: the next one may stand in the same room, and the line outside is what counts.
-  func testUplink() {
-    guard liveAt != nil, !ending.hasBegun else { return }
-    let others = memberViews.filter {
-      $0.status == .alive && $0.host != identity.host && !node.channel.needsRelay(to: $0.host)
-    }
-    guard let farthest = others.shuffled().prefix(3).max(by: { ($0.roundTrip ?? 0) < ($1.roundTrip ?? 0) }),
-      uplink.beginTest(at: loop.now.monotonic)
-    else { return }
-    command(.testSpeed(farthest.host))
   }
 }

@@ -9,18 +9,24 @@ import Wire
 import WorldData
 
 /// The set of voters at the control socket and among the warnings.
-extension Shell {
+final class VoterService: Service {
+  unowned let shell: Shell
+
+  init(_ shell: Shell) { self.shell = shell }
+
+  var warnings: [Warning] { voterWarnings + singleVoterWarnings }
+
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
 
   func votersReply() -> VotersReply {
-    let set = node.shards.voterSet
+    let set = shell.node.shards.voterSet
     let seats = set?.voters ?? []
     let isHere = { [identity] (host: HostID) in host == identity.host }
     var candidates = identity.roster.hosts.compactMap { host -> VotersReply.Candidate? in
       let known =
         isHere(host)
-        ? node.shards.store
-        : node.stewardship.seatReport(of: host, now: loop.now)?.store ?? seats.first { $0.host == host }?.store
+        ? shell.node.shards.store
+        : shell.node.stewardship.seatReport(of: host, now: loop.now)?.store ?? seats.first { $0.host == host }?.store
       guard let store = known, store != 0 else { return nil }
       return VotersReply.Candidate(host: hostName(host), seat: WorldVoter(host: host, store: store).description)
     }
@@ -28,37 +34,37 @@ extension Shell {
       candidates.append(
         VotersReply.Candidate(
           host: hostName(identity.host),
-          seat: WorldVoter(host: identity.host, store: node.shards.store).description))
+          seat: WorldVoter(host: identity.host, store: shell.node.shards.store).description))
     }
     return VotersReply(
-      at: at, number: node.shards.voterSetNumber,
+      at: at, number: shell.node.shards.voterSetNumber,
       voters: seats.map { seat in
         VotersReply.Voter(
           host: hostName(seat.host), seat: WorldVoter(host: seat.host, store: seat.store).description,
           state: seatWord(seat, of: set?.number ?? 0))
-      }, steward: node.stewardship.stewardHost(seenBy: identity.host).map(hostName),
+      }, steward: shell.node.stewardship.stewardHost(seenBy: identity.host).map(hostName),
       waitsFor: seatWaitsFor, candidates: candidates)
   }
 
   private func seatWord(_ seat: VoterSeat, of number: UInt64) -> VotersReply.SeatWord {
     if seat.host == identity.host {
-      return switch node.shards.seat {
+      return switch shell.node.shards.seat {
       case .voting, .opening: .voting
       case .copying, .rebuilding: .opening
       case .damaged, .otherStore, .none: .lost
       }
     }
-    let state = node.membership.status(of: seat.host)
+    let state = shell.node.membership.status(of: seat.host)
     // Before this host has joined it knows nothing of the others.
-    if state == nil, joining.state != .member, joining.state != .alone { return .unknown }
+    if state == nil, shell.joining.state != .member, shell.joining.state != .alone { return .unknown }
     guard state == .alive || state == .suspect else { return .away }
-    guard let report = node.stewardship.seatReport(of: seat.host, now: loop.now) else { return .unknown }
+    guard let report = shell.node.stewardship.seatReport(of: seat.host, now: loop.now) else { return .unknown }
     if report.store != seat.store || report.votes == HostReport.neverVotes { return .lost }
     return report.votes == number ? .voting : .opening
   }
 
   private var seatWaitsFor: String? {
-    switch node.shards.seat {
+    switch shell.node.shards.seat {
     case .none, .voting: return nil
     case .opening: return "its disk"
     case .otherStore: return "the set names another data folder of this host; that seat is lost"
@@ -71,14 +77,14 @@ extension Shell {
   }
 
   var suggestedVoters: [VotersReply.Candidate]? {
-    node.suggestedVoters(now: loop.now)?.map {
+    shell.node.suggestedVoters(now: loop.now)?.map {
       VotersReply.Candidate(host: hostName($0.host), seat: WorldVoter(host: $0.host, store: $0.store).description)
     }
   }
 
   /// A mesh of one or two hosts can do nothing about it.
-  var singleVoterWarnings: [Warning] {
-    guard let voters = node.shards.voterSet?.voters, voters.count == 1, node.membership.liveCount >= 3 else { return [] }
+  private var singleVoterWarnings: [Warning] {
+    guard let voters = shell.node.shards.voterSet?.voters, voters.count == 1, shell.node.membership.liveCount >= 3 else { return [] }
     let voter = voters[0].host
     let hosts = suggestedVoters?.map(\.host.shown) ?? [name(of: voter), "HOST", "HOST"]
     return [
@@ -87,8 +93,8 @@ extension Shell {
   }
 
   /// Voters of the set that do not vote, for `status`.
-  var voterWarnings: [Warning] {
-    guard node.worlds.store.active != nil else { return [] }
+  private var voterWarnings: [Warning] {
+    guard shell.node.worlds.store.active != nil else { return [] }
     let reply = votersReply()
     let missing = reply.missing
     guard !missing.isEmpty else { return [] }
@@ -104,9 +110,9 @@ extension Shell {
 
   /// Takes the next set, when it is that and the operator has signed it; from here every host hears of it.
   func adoptVoters(_ signed: [UInt8]) -> (ControlAnswer, Change) {
-    let before = node.shards.voterSetNumber
+    let before = shell.node.shards.voterSetNumber
     command(.shards(.changeVoters(signed: signed)))
-    let set = node.shards.voterSet
+    let set = shell.node.shards.voterSet
     guard let set, set.number > before else {
       let fault = Fault(
         .votersRefused,

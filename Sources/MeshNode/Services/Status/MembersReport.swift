@@ -8,42 +8,35 @@ import SecureChannel
 import Wire
 
 /// What the membership holds, as the screens show it.
-extension Shell {
-  var memberViews: [MemberView] { node.membership.members() }
+final class MembersService: Service {
+  unowned let shell: Shell
+  private let placement: PlacementService
+  private let machines: MachineService
+  private let rating: RatingService
 
-  func memberState(of host: HostID) -> MemberState {
-    if identity.roster.isRevoked(host) { return .revoked }
-    return node.membership.member(host).map { MemberState($0.status) } ?? .dead
+  init(_ shell: Shell, placement: PlacementService, machines: MachineService, rating: RatingService) {
+    self.shell = shell
+    self.placement = placement
+    self.machines = machines
+    self.rating = rating
   }
 
   func membersReply() -> MembersReply {
     let now = SystemClock.now
-    let owned = mapsOwned()
+    let owned = placement.mapsOwned()
     let views = memberViews
-    let ratings = ratings(of: views)
-    let traffic = LinkTraffic(links: links.traffic, hosts: views.filter(\.status.isLive).map(\.endpoint))
+    let ratings = rating.ratings(of: views)
+    let traffic = LinkTraffic(links: shell.links.traffic, hosts: views.filter(\.status.isLive).map(\.endpoint))
     return MembersReply(
-      at: Timestamp(nanoseconds: now.wall), network: networkName,
+      at: Timestamp(nanoseconds: now.wall), network: shell.networkName,
       members: views.map { view in
         var report = report(view, now: now)
         report.rating = ratings[view.host]
         report.maps = owned.map { $0[view.host] ?? 0 }
-        (report.cores, report.memoryBytes, report.uplinkBitsPerSecond) = machine(of: view.host)
+        (report.cores, report.memoryBytes, report.uplinkBitsPerSecond) = machines.machine(of: view.host)
         if view.status.isLive, !report.isSelf { report.linkBytes = traffic.bytes(with: view.endpoint) }
         return report
       })
-  }
-
-  func machine(of member: HostID) -> (cores: Int?, memoryBytes: UInt64?, uplinkBitsPerSecond: UInt64?) {
-    if member == identity.host {
-      return (max(1, Int(host.processors.rounded(.down))), host.memoryLimit, uplink.bitsPerSecond)
-    }
-    let told = node.stewardship.resources(of: member)
-    return (told?.cores, told?.memoryBytes, told?.uplinkBitsPerSecond)
-  }
-
-  var networkName: NetworkName {
-    NetworkName(name: identity.network.name, id: identity.network.id.description)
   }
 
   private func report(_ view: MemberView, now: Now) -> MemberReport {
@@ -52,16 +45,16 @@ extension Shell {
     var report = MemberReport(
       id: view.host.description, name: certificate?.name, state: MemberState(view.status),
       since: Timestamp(nanoseconds: now.wall &- min(now.wall, view.age)), isSelf: isSelf,
-      address: "\(isSelf ? ownAddress : view.endpoint)", roles: view.roles.words,
+      address: "\(isSelf ? shell.ownAddress : view.endpoint)", roles: view.roles.words,
       trustClass: certificate.map { Int($0.trustClass) }, contributor: certificate?.contributor,
       certificateNotAfter: certificate.map { Timestamp(seconds: $0.notAfter) },
       generation: view.incarnation.generation, refutation: view.incarnation.refutation, impaired: view.isImpaired)
     if isSelf {
-      report.cpuRatio = host.processorRatio
-      report.memoryRatio = host.memoryRatio
-      report.loopLagSeconds = Double(host.loopLag) / 1e9
-      report.draining = joining.state == .leaving
-      report.impaired = isImpaired
+      report.cpuRatio = shell.host.processorRatio
+      report.memoryRatio = shell.host.memoryRatio
+      report.loopLagSeconds = Double(shell.host.loopLag) / 1e9
+      report.draining = shell.joining.state == .leaving
+      report.impaired = shell.isImpaired
     } else {
       if let load = view.load {
         report.cpuRatio = LoadScale.processorRatio(load.processor)
@@ -76,7 +69,9 @@ extension Shell {
     }
     if let facts = identity.roster.facts(of: view.host) {
       report.build = MembersReport.digits(facts.build)
-      report.settings = MembersReport.digits(facts.configuration)
+      report.settings = MembersReport.digits(ReleaseStamp.hash(in: facts.configuration))
+      let release = ReleaseStamp(in: facts.configuration)
+      (report.version, report.commit) = (release.version, release.commit)
     }
     report.why = why(view, certificate, isSelf: isSelf, now: now)
     return report
@@ -99,7 +94,7 @@ extension Shell {
       }
     }
     if view.isImpaired { return "answers late" }
-    if isSelf { return shortfalls.first?.words }
+    if isSelf { return machines.shortfalls.first?.words }
     return nil
   }
 }

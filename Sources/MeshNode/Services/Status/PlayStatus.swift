@@ -7,12 +7,20 @@ import Wire
 import WorldData
 
 /// The part of `status` that is about players.
-extension Shell {
+final class PlayStatus: Service {
+  unowned let shell: Shell
+  private let placement: PlacementService
+
+  init(_ shell: Shell, placement: PlacementService) {
+    self.shell = shell
+    self.placement = placement
+  }
+
   /// The recent reports of live hosts, and this host's as of now.
   func playReports(now: Now) -> [HostID: PlayReport] {
     var reports: [HostID: PlayReport] = [:]
-    for host in liveHosts { reports[host] = node.stewardship.play.current(of: host, now: now) }
-    reports[identity.host] = node.playReport(now: now)
+    for host in liveHosts { reports[host] = shell.node.stewardship.play.current(of: host, now: now) }
+    reports[identity.host] = shell.node.playReport(now: now)
     return reports
   }
 
@@ -20,7 +28,7 @@ extension Shell {
     guard let (world, _) = activeWorld() else { return nil }
     let live = Set(liveHosts)
     let shards = world.shards.map { shard in
-      let (entry, state, _) = sight(of: shard.id)
+      let (entry, state, _) = placement.sight(of: shard.id)
       return PlayTally.Shard(
         id: shard.id, name: shard.name.text, owner: entry.owner, members: entry.members.filter(live.contains),
         isActing: state == .acting || state == .moving)

@@ -10,7 +10,23 @@ import SecureChannel
 import Wire
 
 /// How this host and the mesh are, as seen from here.
-extension Shell {
+final class StatusService: Service {
+  unowned let shell: Shell
+  private let placement: PlacementService
+  private let worlds: WorldWarnings
+  private let extensions: ExtensionReports
+  private let sources: [any Service]
+  private let players: PlayStatus
+
+  init(_ shell: Shell, placement: PlacementService, worlds: WorldWarnings, extensions: ExtensionReports, sources: [any Service]) {
+    self.shell = shell
+    self.placement = placement
+    self.worlds = worlds
+    self.extensions = extensions
+    self.sources = sources
+    players = PlayStatus(shell, placement: placement)
+  }
+
   func statusReply() -> StatusReply {
     let now = SystemClock.now
     let views = memberViews
@@ -25,50 +41,51 @@ extension Shell {
       }
     }
     let agreement = viewAgreement()
-    let shards = shardCounts()
-    let reports = playReports(now: now)
-    let play = playTally(reports)
-    let risks: [Warning] = (play?.warnings ?? []) + worldWarnings(views, reports, now: now) + singleVoterWarnings
+    let shards = placement.shardCounts()
+    let reports = players.playReports(now: now)
+    let play = players.playTally(reports)
+    let risks: [Warning] = (play?.warnings ?? []) + worlds.worldWarnings(views, reports, now: now)
     var reply = StatusReply(
-      at: Timestamp(nanoseconds: now.wall), network: networkName, hosts: counts, view: agreement,
+      at: Timestamp(nanoseconds: now.wall), network: shell.networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards,
-      warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + voterWarnings
-        + (rathena?.firewall?.warnings ?? []) + extensionWarnings + callWarnings + risks)
+      warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + sources.flatMap(\.warnings) + risks)
     reply.play = play?.counts
-    reply.extensions = extensionEntries
+    reply.extensions = extensions.entries
+    reply.own.commit = ProductVersion.commit
     return reply
   }
 
-  /// What this host tells others about where it is.
-  var ownAddress: Endpoint {
-    advertised ?? node.membership.endpoint ?? ports.endpoint
+  /// Of the connections to the map door, which listens on the second port of `network.port_range`.
+  func playerConnections() -> PlayerConnections? {
+    PlayerConnections(
+      loop.qualityOfStreams(acceptedOn: settings.network.ports.first &+ 1).map {
+        (Double($0.roundTripMicroseconds) / 1e6, UInt64($0.segmentsSent), UInt64($0.segmentsResent))
+      })
   }
-
-  var advertised: Endpoint? { addressWatch?.current }
 
   private func ownHost(now: Now) -> OwnHost {
     let certificate = identity.certificate
-    let incarnation = node.membership.incarnation
-    let observed = sightings.ownEndpoints.last
-    let datagrams = ports.datagrams.counters
-    let streams = links.totals
+    let incarnation = shell.node.membership.incarnation
+    let observed = shell.addresses.sightings.ownEndpoints.last
+    let datagrams = shell.ports.datagrams.counters
+    let streams = shell.links.totals
     return OwnHost(
-      id: identity.host.description, name: identity.name, state: joining.state, address: "\(ownAddress)",
-      observedAddress: observed == ownAddress ? nil : observed.map { "\($0)" }, roles: certificate.roles.words,
+      id: identity.host.description, name: identity.name, state: shell.joining.state, address: "\(shell.ownAddress)",
+      observedAddress: observed == shell.ownAddress ? nil : observed.map { "\($0)" }, roles: certificate.roles.words,
       trustClass: Int(certificate.trustClass), contributor: certificate.contributor,
       generation: incarnation.generation, refutation: incarnation.refutation,
       profile: settings.network.profile.rawValue, version: ProductVersion.text, processId: Int(getpid()),
-      uptimeSeconds: Double(now.monotonic &- startedAt.monotonic) / 1e9,
+      uptimeSeconds: Double(now.monotonic &- shell.life.startedAt.monotonic) / 1e9,
       certificateNotBefore: Timestamp(seconds: certificate.notBefore),
-      certificateNotAfter: Timestamp(seconds: certificate.notAfter), loopLagSeconds: Double(host.loopLag) / 1e9,
-      residentBytes: host.residentBytes, receivedBytes: datagrams.bytesReceived &+ streams.bytesReceived,
-      sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: node.channel.sessionCount, links: links.count)
+      certificateNotAfter: Timestamp(seconds: certificate.notAfter), loopLagSeconds: Double(shell.host.loopLag) / 1e9,
+      residentBytes: shell.host.residentBytes, receivedBytes: datagrams.bytesReceived &+ streams.bytesReceived,
+      sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.node.channel.sessionCount, links: shell.links.count)
   }
 
   private func viewAgreement() -> ViewAgreement {
-    let agreement = node.membership.rootAgreement
+    let agreement = shell.node.membership.rootAgreement
     return ViewAgreement(
-      digest: HostID(rawValue: node.membership.root).description, agreeing: agreement.agreeing, heard: agreement.heard,
+      digest: HostID(rawValue: shell.node.membership.root).description, agreeing: agreement.agreeing, heard: agreement.heard,
       differingSeconds: Double(agreement.differingFor) / 1e9)
   }
 
@@ -80,13 +97,13 @@ extension Shell {
   private func warnings(_ views: [MemberView], _ agreement: ViewAgreement, now: Now) -> [Warning] {
     var warnings: [Warning] = []
     let since = { (view: MemberView) in Timestamp(nanoseconds: now.wall &- min(now.wall, view.age)) }
-    for view in views.filter({ $0.status == .suspect && $0.host != identity.host }).prefix(Shell.warningsOfAKind) {
+    for view in views.filter({ $0.status == .suspect && $0.host != identity.host }).prefix(StatusService.warningsOfAKind) {
       warnings.append(
         Warning(
           .hostSuspect, ["host": name(of: view.host), "address": "\(view.endpoint)"], subject: hostName(view.host),
           since: since(view)))
     }
-    for view in views.filter({ $0.status == .dead }).prefix(Shell.warningsOfAKind) {
+    for view in views.filter({ $0.status == .dead }).prefix(StatusService.warningsOfAKind) {
       warnings.append(
         Warning(
           .hostDead, ["host": name(of: view.host), "address": "\(view.endpoint)"], subject: hostName(view.host),
@@ -95,8 +112,8 @@ extension Shell {
     if agreement.differingSeconds > 10, agreement.agreeing < agreement.heard {
       warnings.append(Warning(.viewsDiffer, ["agreeing": "\(agreement.agreeing)", "all": "\(agreement.heard)"]))
     }
-    let full = node.stewardship.hostsWithFullDisk(now: now).filter { $0 != identity.host }
-    warnings += full.prefix(Shell.warningsOfAKind).map { host in
+    let full = shell.node.stewardship.hostsWithFullDisk(now: now).filter { $0 != identity.host }
+    warnings += full.prefix(StatusService.warningsOfAKind).map { host in
       Warning(
         .stateNotWritten, ["file": "the store of \(name(of: host))", "reason": "no space is left"],
         subject: hostName(host))
@@ -108,35 +125,31 @@ extension Shell {
   private func ownWarnings(now: Now) -> [Warning] {
     var warnings: [Warning] = []
     let own = hostName(identity.host)
-    switch joining.state {
+    switch shell.joining.state {
     case .joining:
-      let peers = lookup.known.count
-      warnings.append(Warning(.notJoined, ["peers": Plural.of(max(peers, lookup.listed.count), "peer")], subject: own))
+      let peers = shell.addresses.lookup.known.count
+      warnings.append(Warning(.notJoined, ["peers": Plural.of(max(peers, shell.addresses.lookup.listed.count), "peer")], subject: own))
     case .alone: warnings.append(Warning(.alone, subject: own))
     case .revoked:
       let reason = identity.roster.revocation(of: identity.host).map { "\($0.reason)" } ?? "no reason"
       warnings.append(Warning(.revokedHere, ["reason": reason], subject: own))
     case .synchronizing, .member, .leaving: break
     }
-    for (name, reason) in lookup.failures.sorted(by: { $0.key < $1.key }) where joining.state == .joining {
+    for (name, reason) in shell.addresses.lookup.failures.sorted(by: { $0.key < $1.key }) where shell.joining.state == .joining {
       warnings.append(Warning(.nameNotResolved, ["name": name, "reason": reason]))
     }
-    if isImpaired {
-      warnings.append(Warning(.impaired, ["lag": Figures.short(nanoseconds: host.loopLag)], subject: own))
+    if shell.isImpaired {
+      warnings.append(Warning(.impaired, ["lag": Figures.short(nanoseconds: shell.host.loopLag)], subject: own))
     }
-    for host in seen.copiedKeys(at: now.monotonic) {
+    for host in shell.seen.copiedKeys(at: now.monotonic) {
       warnings.append(Warning(.identityConflict, ["host": name(of: host)], subject: hostName(host)))
     }
-    if renewals.isRunningOut(at: now.wallSeconds), let end = renewals.times?.upperBound {
-      let left = Double(end - min(end, now.wallSeconds))
-      warnings.append(Warning(.renewalsEnding, ["time": Figures.coarse(left)], subject: own))
-    }
-    if node.store.admission == .full {
+    if shell.node.store.admission == .full {
       warnings.append(
-        Warning(.stateNotWritten, ["file": storeDisk.path, "reason": "no space is left"], subject: own))
+        Warning(.stateNotWritten, ["file": shell.storeDisk.path, "reason": "no space is left"], subject: own))
     }
-    warnings += (seen.ofDisk + [renewals.fault, database?.fault].compactMap { $0 }).map { Warning($0, subject: own) }
-    for (shard, why) in node.shards.stoppedShards.prefix(Shell.warningsOfAKind) {
+    warnings += shell.seen.ofDisk.map { Warning($0, subject: own) }
+    for (shard, why) in shell.node.shards.stoppedShards.prefix(StatusService.warningsOfAKind) {
       warnings.append(Warning(.shardStopped, ["shard": name(of: shard), "why": why], subject: own))
     }
     if !identity.arena.isLocked {
@@ -148,7 +161,7 @@ extension Shell {
   private func doorWarnings(_ views: [MemberView]) -> [Warning] {
     let hosts = [identity.host] + views.filter { $0.status <= .suspect && $0.host != identity.host }.map(\.host)
     return hosts.compactMap { identity.roster.certificate(of: $0) }
-      .filter { $0.roles.contains(.door) && $0.trustClass != 0 }.prefix(Shell.warningsOfAKind).map {
+      .filter { $0.roles.contains(.door) && $0.trustClass != 0 }.prefix(StatusService.warningsOfAKind).map {
         Warning(.untrustedDoor, ["host": $0.name, "class": "\($0.trustClass)"], subject: hostName($0.hostID))
       }
   }
@@ -169,6 +182,6 @@ extension Shell {
         .certificateExpiring,
         ["host": certificate.name, "time": Figures.coarse(Double(certificate.notAfter - seconds))],
         subject: hostName(host))
-    }.prefix(Shell.warningsOfAKind).map { $0 }
+    }.prefix(StatusService.warningsOfAKind).map { $0 }
   }
 }

@@ -13,28 +13,42 @@ import Wire
 import WorldData
 
 /// How hosts and maps are, for the operator's database (docs/reference/sql.md).
-extension Shell {
+final class SummaryService: Service {
+  unowned let shell: Shell
+  private let placement: PlacementService
+  private let machines: MachineService
+  /// At the bridge only.
+  private var summaries: SummaryProcess?
+  private var summaryMemory = SummaryMemory()
+  private var playerHours = PlayerHours(run: .random(in: 0 ... .max))
+
+  init(_ shell: Shell, placement: PlacementService, machines: MachineService) {
+    self.shell = shell
+    self.placement = placement
+    self.machines = machines
+  }
+
   /// Everything is told so often. What has changed is told with the next report to the steward, which is as soon as this
   /// host can know.
   static let summaryTicks: UInt64 = 30
 
   /// Once a second; only the bridge has something to do. Of two the one that serves: the other knows no players.
-  func keepSummaries(tick: UInt64) {
-    guard settings.bridge.isEnabled, node.rathena.bridge ?? identity.host == identity.host else { return }
+  func tick(_ tick: UInt64) {
+    guard settings.bridge.isEnabled, shell.node.rathena.bridge ?? identity.host == identity.host else { return }
     let process = summaries ?? summaryProcess()
     summaries = process
     process.keepRunning()
-    let isWhole = tick % Shell.summaryTicks == 0 || process.isNew
-    guard isWhole || tick % Shell.reportTicks == 0 else { return }
+    let isWhole = tick % SummaryService.summaryTicks == 0 || process.isNew
+    guard isWhole || tick % StewardReporter.period == 0 else { return }
     if isWhole { summaryMemory.measure(bytes: carriedBytes, at: loop.now.monotonic) }
-    playerHours.count(node.rathena.connectedPlayers, now: loop.now)
+    playerHours.count(shell.node.rathena.connectedPlayers, now: loop.now)
     let lines = summaryLines()
     let news = summaryMemory.news(in: lines)
     process.tell(isWhole ? lines + hourLines : news)
   }
 
   /// The last word, in which this host has left.
-  func endSummaries() {
+  func stop() {
     guard let summaries else { return }
     summaries.tell(summaryLines() + hourLines)
     summaries.end()
@@ -72,8 +86,8 @@ extension Shell {
   private func summary(of view: MemberView, now: Now) -> SummaryLine.Host {
     let certificate = identity.roster.certificate(of: view.host)
     let isSelf = view.host == identity.host
-    let machine = machine(of: view.host)
-    let status = isSelf && ending.hasBegun ? .left : MemberState(view.status)
+    let machine = machines.machine(of: view.host)
+    let status = isSelf && shell.ending.hasBegun ? .left : MemberState(view.status)
     let isThere = isSelf || view.status == .alive || view.status == .suspect
     return SummaryLine.Host(
       id: view.host.description, name: certificate?.name ?? view.host.description,
@@ -86,8 +100,8 @@ extension Shell {
   private func sample(of view: MemberView, at: Timestamp) -> SummaryLine.Sample? {
     if view.host == identity.host {
       return SummaryLine.Sample(
-        host: view.host.description, cpuPercent: host.processorRatio.map { $0 * 100 },
-        memoryPercent: host.memoryRatio.map { $0 * 100 }, networkMbps: summaryMemory.megabitsPerSecond, latencyMs: 0,
+        host: view.host.description, cpuPercent: shell.host.processorRatio.map { $0 * 100 },
+        memoryPercent: shell.host.memoryRatio.map { $0 * 100 }, networkMbps: summaryMemory.megabitsPerSecond, latencyMs: 0,
         at: at)
     }
     guard view.status == .alive, view.load != nil || view.roundTrip != nil else { return nil }
@@ -100,10 +114,10 @@ extension Shell {
   /// Of shards that this host has heard of.
   private func shardSummaries(at: Timestamp) -> [SummaryLine] {
     guard let (world, names) = activeWorld() else { return [] }
-    let players = node.rathena.multiplexer?.playersByMap ?? [:]
+    let players = shell.node.rathena.multiplexer?.playersByMap ?? [:]
     return world.shards.compactMap { shard -> SummaryLine? in
-      guard node.stewardship.directory[shard.id] != nil else { return nil }
-      let report = shardReport(shard, names, wanted: 0)
+      guard shell.node.stewardship.directory[shard.id] != nil else { return nil }
+      let report = placement.shardReport(shard, names, wanted: 0)
       // The last owner of a shard that nobody owns is one of its copies.
       let owner = report.state == .unowned ? nil : report.owner?.id
       var holders = report.copies.map { SummaryLine.Holder(host: $0.id, role: $0.id == owner ? .owner : .copy) }
@@ -115,15 +129,15 @@ extension Shell {
       return .shard(
         SummaryLine.Shard(
           name: report.name, epoch: report.epoch, status: report.state.rawValue,
-          load: Double(node.stewardship.load(of: shard.id)) / 1_000, holders: holders, maps: report.maps,
+          load: Double(shell.node.stewardship.load(of: shard.id)) / 1_000, holders: holders, maps: report.maps,
           players: Dictionary(uniqueKeysWithValues: (players[shard.id] ?? [:]).map { ($0.key.description, $0.value) }),
           at: at))
     }
   }
 
   private var carriedBytes: UInt64 {
-    let datagrams = ports.datagrams.counters
-    let streams = links.totals
+    let datagrams = shell.ports.datagrams.counters
+    let streams = shell.links.totals
     return datagrams.bytesReceived &+ datagrams.bytesSent &+ streams.bytesReceived &+ streams.bytesSent
   }
 }

@@ -2,7 +2,6 @@ import Configuration
 import EventLoop
 import GameLogs
 import MapShard
-import NodeCore
 import RathenaBridge
 import RathenaMapHost
 import Wire
@@ -84,24 +83,5 @@ final class VariableSync {
       let owned = node.heldStates.filter(\.isOwned).map(\.shard)
       for (place, bytes) in exchange.writes(to: owned, stored: storedBuckets()) { node.write(bytes, at: place) }
     }
-  }
-}
-
-extension Shell: VariableSyncNode {
-  var heldStates: [(shard: ShardID, state: MapShard.ShardState, isOwned: Bool)] {
-    (activeWorld()?.world.shards ?? []).compactMap { shard in
-      node.shards.committedState(of: shard.id).map { (shard.id, $0, node.shards.acts(for: shard.id, at: loop.now)) }
-    }
-  }
-
-  func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
-    guard rathena?.hasOperatorDatabase == true, !node.rathena.links.contains(where: \.isOwner) else { return [] }
-    return node.rathena.sharedVariables(after: version)
-  }
-
-  func write(_ value: [UInt8], at place: VariableExchange.Place) {
-    let request = WriteRequest(
-      entryClass: .normal, change: value.isEmpty ? .delete : .put, key: place.key, value: value)
-    gather(.command(.shards(.write(place.shard, request, request: 0))))
   }
 }

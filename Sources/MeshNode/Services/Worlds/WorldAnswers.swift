@@ -8,27 +8,19 @@ import SecureChannel
 import Wire
 import WorldData
 
-/// Worlds at the control socket and on the disk.
-extension Shell: WorldDiskClient {
-  func worldStored(_ token: UInt64, _ fault: Fault?) {
-    seen.world = fault
-    give(.world(fault == nil ? .stored(token: token) : .storeFailed(token: token)))
+/// Worlds at the control socket.
+final class WorldService: Service {
+  unowned let shell: Shell
+  private let voters: VoterService
+  private var worldRequests: [UInt64: (WorldOutcome) -> Void] = [:]
+  private var lastWorldRequest: UInt64 = 0
+
+  init(_ shell: Shell, voters: VoterService) {
+    self.shell = shell
+    self.voters = voters
   }
 
-  func worldObjects(_ bytes: [UInt8]?, lost: [Hashing.Digest], for host: HostID) {
-    if !lost.isEmpty { give(.world(.damaged(lost))) }
-    give(.objects(bytes, to: host))
-  }
-
-  func serve(_ serve: WorldEffects.Serve) {
-    if let world = node.worlds.store[serve.mark]?.world {
-      worldDisk.serve(serve, of: world)
-    } else {
-      give(.objects(nil, to: serve.to))
-    }
-  }
-
-  // MARK: Requests
+  func replied(_ reply: WorldOutcome, to request: UInt64) { worldRequests.removeValue(forKey: request)?(reply) }
 
   /// Requests that wait; each is one operator's command.
   static let worldRequestLimit = 16
@@ -36,29 +28,27 @@ extension Shell: WorldDiskClient {
   func answer(_ request: WorldRequest, for connection: ControlConnection) -> ControlAnswer {
     switch request {
     case .show:
-      let voter = WorldVoter(host: identity.host, store: node.shards.store)
-      var reply = WorldReply(node.worlds, voter: voter, now: loop.now)
+      let voter = WorldVoter(host: identity.host, store: shell.node.shards.store)
+      var reply = WorldReply(shell.node.worlds, voter: voter, now: loop.now)
       reply.newestFormat = World.newestFormat
-      if reply.active == nil { reply.suggestedVoters = suggestedVoters }
-      let outdated = hosts(unableToRead: node.worlds.store.newest?.world.format ?? 1)
+      if reply.active == nil { reply.suggestedVoters = voters.suggestedVoters }
+      let outdated = hosts(unableToRead: shell.node.worlds.store.newest?.world.format ?? 1)
       reply.outdatedHosts = outdated.isEmpty ? nil : outdated
       return .line(reply.line())
     case .document(let version):
-      guard let document = node.worlds.store[version: version] else {
+      guard let document = shell.node.worlds.store[version: version] else {
         return .line(Fault(.worldUnknown, ["version": "\(version)"]).line())
       }
       return .line(WorldDocumentReply(version: version, document: document.bytes).line())
     case .activate(let version):
       return askWorlds(.activate(version), version: version, for: connection)
     case .publish(let file): return publish(file, for: connection)
-    case .files: return .line(gameFilesReply.line())
-    case .loadFiles(let version): return loadRelease(version, for: connection)
     }
   }
 
   /// Read, examined, its maps written, and then taken: each step only after the one before.
   private func publish(_ file: String, for connection: ControlConnection) -> ControlAnswer {
-    let begun = worldDisk.read(file, askedBy: connection.user) { [weak self] result in
+    let begun = shell.worldDisk.read(file, askedBy: connection.user) { [weak self] result in
       guard let self else { return }
       switch result {
       case .failure(let fault): connection.send(fault.line())
@@ -92,7 +82,7 @@ extension Shell: WorldDiskClient {
     let asked = askWorlds(.prepare(bundle.document.bytes)) { [weak self] reply in
       guard let self else { return }
       guard case .prepared = reply else { return self.send(reply, version: version, to: connection) }
-      let begun = self.worldDisk.keep(bundle.objects) { fault in
+      let begun = self.shell.worldDisk.keep(bundle.objects) { fault in
         if let fault { return connection.send(fault.line()) }
         let command = WorldCommand.publish(bundle.document.bytes, objects: bundle.objects.map(\.address))
         let asked = self.askWorlds(command) { self.send($0, version: version, to: connection) }
@@ -111,10 +101,10 @@ extension Shell: WorldDiskClient {
   }
 
   private func askWorlds(_ command: WorldCommand, then done: @escaping (WorldOutcome) -> Void) -> Bool {
-    guard worldRequests.count < Shell.worldRequestLimit else { return false }
+    guard worldRequests.count < WorldService.worldRequestLimit else { return false }
     lastWorldRequest &+= 1
     worldRequests[lastWorldRequest] = done
-    give(.world(.command(command, request: lastWorldRequest)))
+    shell.give(.world(.command(command, request: lastWorldRequest)))
     return true
   }
 
@@ -127,7 +117,7 @@ extension Shell: WorldDiskClient {
           at: at, version: mark.version, root: mark.root.hex, state: .incomplete, missing: 0
         ).line())
     case .published(let mark, let missing):
-      let isActive = node.worlds.store.state.active == mark
+      let isActive = shell.node.worlds.store.state.active == mark
       connection.send(
         WorldChangeReply(
           at: at, version: mark.version, root: mark.root.hex,
@@ -137,11 +127,11 @@ extension Shell: WorldDiskClient {
       connection.send(
         WorldChangeReply(at: at, version: mark.version, root: mark.root.hex, state: .active, missing: 0).line())
     case .refused(let refusal):
-      let maps = node.worlds.store[version: version]?.world.maps.count ?? 0
+      let maps = shell.node.worlds.store[version: version]?.world.maps.count ?? 0
       connection.send(refusal.fault(version: version, network: identity.network.name, maps: maps).line())
     case .storeFailed:
       connection.send(
-        Fault(.stateNotWritten, ["file": worldDisk.files.folder, "reason": "the write failed"]).line())
+        Fault(.stateNotWritten, ["file": shell.worldDisk.files.folder, "reason": "the write failed"]).line())
     }
   }
 }

@@ -7,39 +7,47 @@ import Wire
 import WorldData
 
 /// Warnings about worlds: one that ends soon, hosts that lack it, and rAthena trees that no longer match it.
-extension Shell {
+final class WorldWarnings: Service {
+  unowned let shell: Shell
+  private let mapServers: MapServerService
+  /// Since when peers have offered a newer world than this host has, monotonic.
+  private var lacksWorldSince: UInt64?
+
+  init(_ shell: Shell, mapServers: MapServerService) {
+    self.shell = shell
+    self.mapServers = mapServers
+  }
+
   /// A stock world downloads in a few seconds.
   private static let worldPatience: UInt64 = Nanoseconds.seconds(30)
-  /// Reading a stock tree takes a fraction of a second of a pool thread.
-  private static let treeTicks: UInt64 = 60
 
-  /// Once a second.
-  func watchWorld(tick: UInt64) {
-    let isBehind = node.worlds.newestOffered ?? 0 > node.worlds.announced?.version ?? 0
+  func tick(_ count: UInt64) {
+    let isBehind = shell.node.worlds.newestOffered ?? 0 > shell.node.worlds.announced?.version ?? 0
     lacksWorldSince = isBehind ? lacksWorldSince ?? loop.now.monotonic : nil
-    guard let supervisor = rathena?.supervisor, node.worlds.store.active?.world.tree != nil else { return }
-    if tick % Shell.treeTicks == 0 { supervisor.readTree() }
-    if tick % Shell.reportTicks == 0 { command(.steward(.otherTree(supervisor.treeDrift != nil))) }
+    guard count % StewardReporter.period == 0, mapServers.runsAny, shell.node.worlds.store.active?.world.tree != nil
+    else {
+      return
+    }
+    command(.steward(.otherTree(mapServers.treeDrift != nil)))
   }
 
   func worldWarnings(_ views: [MemberView], _ reports: [HostID: PlayReport], now: Now) -> [Warning] {
     [endingWarning(now: now), ownWorldWarning(now: now)].compactMap(\.self)
-      + gameFileWarnings.prefix(Shell.warningsOfAKind)
-      + hostsWithoutWorld(views, now: now).prefix(Shell.warningsOfAKind)
-      + driftWarnings(reports).prefix(Shell.warningsOfAKind)
+      + hostsWithoutWorld(views, now: now).prefix(StatusService.warningsOfAKind)
+      + driftWarnings(reports).prefix(StatusService.warningsOfAKind)
   }
 
   private func endingWarning(now: Now) -> Warning? {
-    guard let world = node.worlds.store.active?.world, world.expiry <= now.wallSeconds &+ World.warningSpan else {
+    guard let world = shell.node.worlds.store.active?.world, world.expiry <= now.wallSeconds &+ World.warningSpan else {
       return nil
     }
     return Warning(.worldEnding, ["version": "\(world.version)", "time": "\(Timestamp(seconds: world.expiry))"])
   }
 
   private func ownWorldWarning(now: Now) -> Warning? {
-    let store = node.worlds.store
-    if let since = lacksWorldSince, now.monotonic &- since >= Shell.worldPatience,
-      let offered = node.worlds.newestOffered
+    let store = shell.node.worlds.store
+    if let since = lacksWorldSince, now.monotonic &- since >= WorldWarnings.worldPatience,
+      let offered = shell.node.worlds.newestOffered
     {
       return missing(offered, at: identity.host, "peers offer it, but the download has not finished")
     }
@@ -56,12 +64,14 @@ extension Shell {
 
   /// Only voters get reports.
   private func hostsWithoutWorld(_ views: [MemberView], now: Now) -> [Warning] {
-    guard let world = node.stewardship.world, node.stewardship.voters.contains(identity.host),
-      node.stewardship.isWorldOlder(than: Shell.worldPatience, now: now)
+    guard let world = shell.node.stewardship.world, shell.node.stewardship.voters.contains(identity.host),
+      shell.node.stewardship.isWorldOlder(than: WorldWarnings.worldPatience, now: now)
     else { return [] }
     return views.compactMap { view in
-      guard view.host != identity.host, view.status == .alive, view.age >= Shell.worldPatience else { return nil }
-      switch node.stewardship.activeWorld(of: view.host, now: now) {
+      guard view.host != identity.host, view.status == .alive, view.age >= WorldWarnings.worldPatience else {
+        return nil
+      }
+      switch shell.node.stewardship.activeWorld(of: view.host, now: now) {
       case nil: return missing(world.version, at: view.host, "it sends no reports to this voter")
       case 0?: return missing(world.version, at: view.host, "it has no active world")
       case let version? where version < world.version:
@@ -78,7 +88,7 @@ extension Shell {
 
   private func driftWarnings(_ reports: [HostID: PlayReport]) -> [Warning] {
     var reasons = reports.filter(\.value.hasOtherTree).mapValues { _ in "`mesh-ctl status` there names the file" }
-    reasons[identity.host] = rathena?.supervisor?.treeDrift?.sentence
+    reasons[identity.host] = mapServers.treeDrift?.sentence
     return reasons.sorted { $0.key < $1.key }.map { host, reason in
       Warning(.treeDrifted, ["host": name(of: host), "reason": reason], subject: hostName(host))
     }

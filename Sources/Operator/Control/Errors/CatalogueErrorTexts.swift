@@ -1,7 +1,10 @@
 /// Errors of the client catalogue and of `connect-config`.
-extension ErrorCode.Text {
-  static let clientFilesRefused: ErrorCode.Text = ErrorCode.Text(
-    "client files refused", "{file} cannot be listed for clients: {reason}", help: "mesh-ctl world build --help",
+extension ErrorCode {
+  static let catalogueErrors: [ErrorCode] = [.clientFilesRefused, .loginServerUnknown]
+
+  package static let clientFilesRefused: ErrorCode = ErrorCode(
+    "M290", "client files refused", "{file} cannot be listed for clients: {reason}",
+    help: "mesh-ctl world build --help",
     exit: .badInput,
     """
     --client-files takes the game's folder as players receive it, with the .exe or .grf files at its top. Every path \
@@ -9,8 +12,9 @@ extension ErrorCode.Text {
     list holds 8,192 files in 640 KiB; pack a larger data folder into a GRF, or exclude it.
     """)
 
-  static let loginServerUnknown: ErrorCode.Text = ErrorCode.Text(
-    "login-server unknown", "the login-server's address is unknown: {reason}", help: "mesh-ctl connect-config --help",
+  package static let loginServerUnknown: ErrorCode = ErrorCode(
+    "M291", "login-server unknown", "the login-server's address is unknown: {reason}",
+    help: "mesh-ctl connect-config --help",
     exit: .badInput,
     """
     At home, the address comes from network.advertise or rAthena's char_ip, and the port from rAthena's login_port. \

@@ -4,7 +4,7 @@ package enum ErrorDocument {
     var text = """
       # Errors and exit codes
 
-      Generated from `Sources/Control/Errors`; `mesh-ctl explain CODE` shows the same text.
+      Generated from `Sources/Operator/Control/Errors`; `mesh-ctl explain CODE` shows the same text.
       Codes `C0xx` are listed under [configuration](configuration.md#error-codes).
 
       ## Exit codes

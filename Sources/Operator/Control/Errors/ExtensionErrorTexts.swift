@@ -1,15 +1,20 @@
 /// The map-server extension and the state that it preserves.
-extension ErrorCode.Text {
-  static let extensionFiles: ErrorCode.Text = ErrorCode.Text(
-    "extension files cannot be changed", "{reason}", help: "mesh-ctl rathena write --help", exit: .badInput,
+extension ErrorCode {
+  static let extensionErrors: [ErrorCode] = [
+    .extensionFiles, .extensionVersion, .extensionMissing, .mapStateLost, .checkTreeExtension,
+  ]
+
+  package static let extensionFiles: ErrorCode = ErrorCode(
+    "M132", "extension files cannot be changed", "{reason}", help: "mesh-ctl rathena write --help", exit: .badInput,
     """
     `mesh-ctl rathena write --extension` copies the package's `extension` folder to src/custom/mesh and adds a marked \
     block to some files in src/custom. If the sources are missing, a marker is damaged or one of your files is in the \
     way, the command changes nothing. Fix the named file and repeat the command.
     """)
 
-  static let extensionVersion: ErrorCode.Text = ErrorCode.Text(
-    "extension version mismatch", "the map-server of {host} has extension version {version}, which its node cannot use",
+  package static let extensionVersion: ErrorCode = ErrorCode(
+    "M133", "extension version mismatch",
+    "the map-server of {host} has extension version {version}, which its node cannot use",
     help: "mesh-ctl rathena write --help",
     """
     The map-server was built with the extension of another release. It runs as a stock map-server, so a failover or \
@@ -17,8 +22,8 @@ extension ErrorCode.Text {
     `mesh-ctl reload`.
     """)
 
-  static let extensionMissing: ErrorCode.Text = ErrorCode.Text(
-    "map-server lacks the extension", "{host} lacks the extension, so a failover to it would reset {shards}",
+  package static let extensionMissing: ErrorCode = ErrorCode(
+    "M134", "map-server lacks the extension", "{host} lacks the extension, so a failover to it would reset {shards}",
     help: "mesh-ctl rathena write --help",
     """
     The owner runs these shards with the extension. If the named host takes over, bosses, ground items, instances and \
@@ -26,16 +31,17 @@ extension ErrorCode.Text {
     `mesh-ctl reload`. The warning is expected while you install the extension one host at a time.
     """)
 
-  static let mapStateLost: ErrorCode.Text = ErrorCode.Text(
-    "map state not fully preserved", "the map state of {shard} is incomplete: {reason}", help: "mesh-ctl map {shard}",
+  package static let mapStateLost: ErrorCode = ErrorCode(
+    "M135", "map state not fully preserved", "the map state of {shard} is incomplete: {reason}",
+    help: "mesh-ctl map {shard}",
     """
     Records that are damaged, exceed a limit or no longer match the scripts are dropped; that is normal after a new \
     world. After two crashes soon after a restore, only bosses and variables are restored. `mesh-ctl map` on the \
     shard's owner shows the last restore and the extension's reports.
     """)
 
-  static let checkTreeExtension: ErrorCode.Text = ErrorCode.Text(
-    "check: extension", "the map-server is built with this release's extension",
+  package static let checkTreeExtension: ErrorCode = ErrorCode(
+    "M136", "check: extension", "the map-server is built with this release's extension",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     The extension preserves bosses, ground items, instances, shops and script state across failovers and moves. The \

@@ -1,67 +1,76 @@
 /// Keys, pastes and certificates.
-extension ErrorCode.Text {
-  static let requestDamaged = ErrorCode.Text(
-    "invalid request line", "invalid request line: {reason}", help: "mesh-ctl init --help",
+extension ErrorCode {
+  static let keyErrors: [ErrorCode] = [
+    .requestDamaged, .welcomeDamaged, .welcomeForAnother, .otherNetworkHere, .passphraseWrong, .passphraseUnfit,
+    .networkExists, .noIdentity, .noNetwork, .noOperatorKey, .fileMode, .fileKind, .fileDamaged, .cannotWrite,
+    .cannotRead, .hostUnknown, .confirmationMissing, .confirmationWrong, .badName, .wrongOperator, .badOption,
+    .actionGoesOn, .hostUnreachable, .unknownTopic, .timeOut, .labFailed,
+  ]
+
+  package static let requestDamaged = ErrorCode(
+    "M040", "invalid request line", "invalid request line: {reason}", help: "mesh-ctl init --help",
     exit: .badInput,
     """
     Chat programs can truncate, wrap or alter long lines. Run `mesh-ctl init` again to print the same request line, \
     and copy it in one piece.
     """)
 
-  static let welcomeDamaged = ErrorCode.Text(
-    "invalid welcome line", "invalid welcome line: {reason}", help: "mesh-ctl accept --help",
+  package static let welcomeDamaged = ErrorCode(
+    "M041", "invalid welcome line", "invalid welcome line: {reason}", help: "mesh-ctl accept --help",
     exit: .badInput,
     """
     Copy the whole line that `mesh-ctl admit` printed. Nothing was written. The operator can admit the same request \
     line again.
     """)
 
-  static let welcomeForAnother = ErrorCode.Text(
-    "welcome for another machine", "this welcome line is for {theirs}, not for this host ({ours})",
+  package static let welcomeForAnother = ErrorCode(
+    "M042", "welcome for another machine", "this welcome line is for {theirs}, not for this host ({ours})",
     help: "mesh-ctl init --help", exit: .badInput,
     """
     A welcome line is encrypted for the host that made the request. It was pasted on the wrong machine, or this \
     host's keys were replaced after the request.
     """)
 
-  static let otherNetworkHere = ErrorCode.Text(
-    "already in another network", "this data directory belongs to the network `{ours}`, the line to `{theirs}`",
+  package static let otherNetworkHere = ErrorCode(
+    "M043", "already in another network", "this data directory belongs to the network `{ours}`, the line to `{theirs}`",
     help: "mesh-ctl accept --help", exit: .refused,
     """
     A data directory belongs to one network. To be in two, give the second one its own directory with --dir (and \
     its own request line). Nothing was changed.
     """)
 
-  static let passphraseWrong = ErrorCode.Text(
-    "wrong passphrase", "the passphrase does not open {file}", help: "mesh-ctl admit --help", exit: .notPermitted,
+  package static let passphraseWrong = ErrorCode(
+    "M044", "wrong passphrase", "the passphrase does not open {file}", help: "mesh-ctl admit --help",
+    exit: .notPermitted,
     """
     The operator key is encrypted with a passphrase (Argon2id), which cannot be recovered. Without it, the network \
     runs until its certificates expire, but you cannot admit hosts or sign changes.
     """)
 
-  static let passphraseUnfit = ErrorCode.Text(
-    "invalid passphrase", "the passphrase {reason}", help: "mesh-ctl network create --help", exit: .usage,
+  package static let passphraseUnfit = ErrorCode(
+    "M045", "invalid passphrase", "the passphrase {reason}", help: "mesh-ctl network create --help", exit: .usage,
     """
     A passphrase has 8 to 1,024 bytes. In scripts, put it on the first line of a file with mode 0600 and pass \
     --passphrase-file.
     """)
 
-  static let networkExists = ErrorCode.Text(
-    "keys already exist", "{directory} already holds the keys of {what}", help: "mesh-ctl network create --help",
+  package static let networkExists = ErrorCode(
+    "M046", "keys already exist", "{directory} already holds the keys of {what}",
+    help: "mesh-ctl network create --help",
     exit: .refused,
     """
     Keys are never overwritten. Use another --dir, or move the old folder away if you no longer need it.
     """)
 
-  static let noIdentity = ErrorCode.Text(
-    "no identity here", "{directory} holds no host keys", help: "mesh-ctl init --help", exit: .failed,
+  package static let noIdentity = ErrorCode(
+    "M047", "no identity here", "{directory} holds no host keys", help: "mesh-ctl init --help", exit: .failed,
     """
     A host has keys of its own. `mesh-ctl init --name NAME` makes them on a new machine, \
     `mesh-ctl network create NAME` on the operator's first one.
     """)
 
-  static let noNetwork = ErrorCode.Text(
-    "not in a network", "this host has not joined a network yet (no welcome in {directory})",
+  package static let noNetwork = ErrorCode(
+    "M048", "not in a network", "this host has not joined a network yet (no welcome in {directory})",
     help: "mesh-ctl accept --help",
     exit: .failed,
     """
@@ -69,117 +78,119 @@ extension ErrorCode.Text {
     to `mesh-ctl accept` here.
     """)
 
-  static let noOperatorKey = ErrorCode.Text(
-    "no operator key here", "{directory} holds no operator key", help: "mesh-ctl admit --help", exit: .notPermitted,
+  package static let noOperatorKey = ErrorCode(
+    "M049", "no operator key here", "{directory} holds no operator key", help: "mesh-ctl admit --help",
+    exit: .notPermitted,
     """
     This command needs the operator key, which `mesh-ctl network create` wrote to the first host's keys folder. If \
     you moved it, pass --operator-key FILE.
     """)
 
-  static let fileMode = ErrorCode.Text(
-    "unsafe file permissions", "{file} {reason}", help: "{fix}", exit: .notPermitted,
+  package static let fileMode = ErrorCode(
+    "M050", "unsafe file permissions", "{file} {reason}", help: "{fix}", exit: .notPermitted,
     """
     A secret file must belong to the current user or root, have mode 0600, and be in a folder that other users \
     cannot write to.
     """)
 
-  static let fileKind = ErrorCode.Text(
-    "not a regular file", "{file} is {kind}, not a regular file", help: "ls -l {file}", exit: .notPermitted,
+  package static let fileKind = ErrorCode(
+    "M051", "not a regular file", "{file} is {kind}, not a regular file", help: "ls -l {file}", exit: .notPermitted,
     """
     Key files must be regular files. Symbolic links, pipes and devices are rejected, because their content could \
     change after the permission check.
     """)
 
-  static let fileDamaged = ErrorCode.Text(
-    "file damaged", "{file} is damaged: {reason}", help: "ls -l {file}", exit: .badInput,
+  package static let fileDamaged = ErrorCode(
+    "M052", "file damaged", "{file} is damaged: {reason}", help: "ls -l {file}", exit: .badInput,
     """
     The mesh writes files atomically, so this one was changed externally or comes from another release. Restore it \
     from a backup. Lost host keys can be replaced with `mesh-ctl init` and a new admission.
     """)
 
-  static let cannotWrite = ErrorCode.Text(
-    "cannot write", "cannot write {file}: {reason}", help: "mesh-ctl doctor disk", exit: .cannotWrite,
+  package static let cannotWrite = ErrorCode(
+    "M053", "cannot write", "cannot write {file}: {reason}", help: "mesh-ctl doctor disk", exit: .cannotWrite,
     severity: .unhealthy,
     """
     The existing file is unchanged. Check the folder's owner, permissions and free space.
     """)
 
-  static let cannotRead = ErrorCode.Text(
-    "cannot read", "cannot read {file}: {reason}", help: "ls -l {file}", exit: .failed,
+  package static let cannotRead = ErrorCode(
+    "M054", "cannot read", "cannot read {file}: {reason}", help: "ls -l {file}", exit: .failed,
     """
     The file is missing, or this user may not read it. Files of a node belong to the user that runs it.
     """)
 
-  static let hostUnknown = ErrorCode.Text(
-    "unknown host", "no host is called `{name}`", help: "mesh-ctl members", exit: .failed,
+  package static let hostUnknown = ErrorCode(
+    "M055", "unknown host", "no host is called `{name}`", help: "mesh-ctl members", exit: .failed,
     """
     Give the name in the host's certificate or its id (16 hexadecimal digits). Use the id if two hosts share a name.
     """)
 
-  static let confirmationMissing = ErrorCode.Text(
-    "confirmation missing", "confirmation is required but prompting is not possible: {flag}",
+  package static let confirmationMissing = ErrorCode(
+    "M056", "confirmation missing", "confirmation is required but prompting is not possible: {flag}",
     help: "mesh-ctl {command} --help", exit: .usage,
     """
     This command asks for confirmation on a terminal. In a script, pass the flag shown in the message.
     """)
 
-  static let confirmationWrong = ErrorCode.Text(
-    "not confirmed", "nothing was done: the answer was not `{expected}`", help: "mesh-ctl members", exit: .refused,
+  package static let confirmationWrong = ErrorCode(
+    "M057", "not confirmed", "nothing was done: the answer was not `{expected}`", help: "mesh-ctl members",
+    exit: .refused,
     """
     The name is typed to be sure that the right host is meant. Nothing was changed.
     """)
 
-  static let badName = ErrorCode.Text(
-    "invalid name", "`{name}` cannot be a name: {reason}", help: "mesh-ctl init --help", exit: .usage,
+  package static let badName = ErrorCode(
+    "M058", "invalid name", "`{name}` cannot be a name: {reason}", help: "mesh-ctl init --help", exit: .usage,
     """
     Host and network names have 1 to 31 characters from a-z, 0-9 and `-`.
     """)
 
-  static let wrongOperator = ErrorCode.Text(
-    "another operator", "the key in {file} is not the operator key of the network `{network}`",
+  package static let wrongOperator = ErrorCode(
+    "M059", "another operator", "the key in {file} is not the operator key of the network `{network}`",
     help: "mesh-ctl admit --help", exit: .badInput,
     """
     The file opened, but it holds the key of another network's operator. What it signs would be refused by \
     every host here.
     """)
 
-  static let badOption = ErrorCode.Text(
-    "invalid option", "{option}: {reason}", help: "mesh-ctl {command} --help", exit: .usage,
+  package static let badOption = ErrorCode(
+    "M060", "invalid option", "{option}: {reason}", help: "mesh-ctl {command} --help", exit: .usage,
     """
     The option's value is invalid. The message lists the allowed values, and `--help` has an example.
     """)
 
-  static let actionGoesOn = ErrorCode.Text(
-    "still running", "{action} did not finish within {time} and is still running", help: "mesh-ctl status",
+  package static let actionGoesOn = ErrorCode(
+    "M061", "still running", "{action} did not finish within {time} and is still running", help: "mesh-ctl status",
     exit: .timedOut,
     """
     The command stopped waiting, but the action continues. Check its result with the command shown.
     """)
 
-  static let hostUnreachable = ErrorCode.Text(
-    "host unreachable", "{host} could not be reached: {reason}", help: "mesh-ctl members",
+  package static let hostUnreachable = ErrorCode(
+    "M062", "host unreachable", "{host} could not be reached: {reason}", help: "mesh-ctl members",
     exit: .failed,
     """
     Try again when `mesh-ctl members` shows the host as alive. To deliver a certificate by hand, admit the host \
     again and send it the new welcome line.
     """)
 
-  static let unknownTopic = ErrorCode.Text(
-    "nothing to explain", "there is no error code or setting called `{topic}`", help: "mesh-ctl explain M001",
+  package static let unknownTopic = ErrorCode(
+    "M063", "nothing to explain", "there is no error code or setting called `{topic}`", help: "mesh-ctl explain M001",
     exit: .usage,
     """
     `explain` knows error codes (M001, C020) and settings by their full name (network.listen). docs/reference/errors.md \
     lists all codes.
     """)
 
-  static let timeOut = ErrorCode.Text(
-    "timed out", "timed out after {time} waiting for: {what}", help: "mesh-ctl status", exit: .timedOut,
+  package static let timeOut = ErrorCode(
+    "M064", "timed out", "timed out after {time} waiting for: {what}", help: "mesh-ctl status", exit: .timedOut,
     """
     The command stopped waiting. The condition may still be met later.
     """)
 
-  static let labFailed = ErrorCode.Text(
-    "the lab failed", "the lab failed: {reason}", help: "mesh-ctl lab run --once",
+  package static let labFailed = ErrorCode(
+    "M065", "the lab failed", "the lab failed: {reason}", help: "mesh-ctl lab run --once",
     """
     The demo mesh did not start or converge in time. The message names the node and its last output. On a busy \
     machine, try again.

@@ -1,69 +1,74 @@
 /// Talking to a node.
-extension ErrorCode.Text {
-  static let noNode = ErrorCode.Text(
-    "no node runs here", "no node answers on {socket}", help: "mesh-node", exit: .noNode,
+extension ErrorCode {
+  static let nodeErrors: [ErrorCode] = [
+    .noNode, .socketNotPermitted, .noAnswer, .controlVersion, .badReply, .socketPathTooLong, .badRequest,
+    .tooManyClients, .requestNotPermitted,
+  ]
+
+  package static let noNode = ErrorCode(
+    "M001", "no node runs here", "no node answers on {socket}", help: "mesh-node", exit: .noNode,
     """
     Nothing is listening on the control socket. Start mesh-node, or pass the same --dir or --config as the running \
     node, or name the socket with --socket. The node removes a stale socket when it starts.
     """)
 
-  static let socketNotPermitted = ErrorCode.Text(
-    "control socket not permitted", "permission denied for the control socket {socket}", help: "mesh-ctl status",
+  package static let socketNotPermitted = ErrorCode(
+    "M002", "control socket not permitted", "permission denied for the control socket {socket}", help: "mesh-ctl status",
     exit: .notPermitted,
     """
     The control socket is open to root, to the user that the node runs as, and to that user's group (mode 0660), \
     inside a directory that others cannot enter. Run the command as that user, for example with sudo -u.
     """)
 
-  static let noAnswer = ErrorCode.Text(
-    "node timed out", "the node on {socket} took the request but did not answer within {time}",
+  package static let noAnswer = ErrorCode(
+    "M003", "node timed out", "the node on {socket} took the request but did not answer within {time}",
     help: "mesh-ctl --timeout 30s status", exit: .noNode,
     """
     The node accepted the connection but did not reply. It may be suspended, short of CPU time or blocked on its \
     disk. `mesh-ctl doctor disk` works without the node.
     """)
 
-  static let controlVersion = ErrorCode.Text(
-    "control version mismatch", "the request has control version {theirs}, this node speaks {ours}",
+  package static let controlVersion = ErrorCode(
+    "M004", "control version mismatch", "the request has control version {theirs}, this node speaks {ours}",
     help: "mesh-ctl version", exit: .failed,
     """
     mesh-ctl and mesh-node use incompatible control protocols. Use programs from the same release.
     """)
 
-  static let badReply = ErrorCode.Text(
-    "invalid reply", "invalid reply from {socket}: {reason}",
+  package static let badReply = ErrorCode(
+    "M005", "invalid reply", "invalid reply from {socket}: {reason}",
     help: "mesh-ctl version", exit: .failed,
     """
     The reply is malformed, larger than 4 MiB or of an unknown type. Another program may be using the socket, or the \
     node is from a different release.
     """)
 
-  static let socketPathTooLong = ErrorCode.Text(
-    "socket path too long", "the socket path {socket} has {length} bytes; a Unix socket's path has at most 107",
+  package static let socketPathTooLong = ErrorCode(
+    "M006", "socket path too long", "the socket path {socket} has {length} bytes; a Unix socket's path has at most 107",
     help: "mesh-ctl explain node.control_socket", exit: .configuration,
     """
     The operating system limits the path of a Unix socket to 107 bytes. Set node.control_socket to a shorter path, \
     or use a data directory nearer to the root.
     """)
 
-  static let badRequest = ErrorCode.Text(
-    "invalid request", "the node did not understand the request: {reason}", help: "mesh-ctl version",
+  package static let badRequest = ErrorCode(
+    "M007", "invalid request", "the node did not understand the request: {reason}", help: "mesh-ctl version",
     exit: .failed,
     """
     A control request is one line of JSON, at most 64 KiB. This one came from a faulty client or from a mesh-ctl \
     newer than the node.
     """)
 
-  static let tooManyClients = ErrorCode.Text(
-    "too many control clients", "the node serves {limit} control connections already", help: "mesh-ctl status",
+  package static let tooManyClients = ErrorCode(
+    "M008", "too many control clients", "the node serves {limit} control connections already", help: "mesh-ctl status",
     exit: .noNode,
     """
     The node limits control connections to protect its file descriptors. Stop commands that follow events or watch \
     state, then try again.
     """)
 
-  static let requestNotPermitted = ErrorCode.Text(
-    "not permitted", "user {user} has read-only access and may not run `{request}`", help: "mesh-ctl status",
+  package static let requestNotPermitted = ErrorCode(
+    "M009", "not permitted", "user {user} has read-only access and may not run `{request}`", help: "mesh-ctl status",
     exit: .notPermitted,
     """
     Requests that change something need root, the user that the node runs as, or a member of that user's group. \

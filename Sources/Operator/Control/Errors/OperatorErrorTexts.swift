@@ -1,23 +1,25 @@
 /// The operator's words about voters and lost shards.
-extension ErrorCode.Text {
-  static let votersRefused = ErrorCode.Text(
-    "voters not changed", "the set of voters was not changed: {reason}", help: "mesh-ctl voters", exit: .refused,
+extension ErrorCode {
+  static let operatorErrors: [ErrorCode] = [.votersRefused, .votersIncomplete, .takeoverRefused]
+
+  package static let votersRefused = ErrorCode(
+    "M115", "voters not changed", "the set of voters was not changed: {reason}", help: "mesh-ctl voters", exit: .refused,
     """
     A new voter set needs the next number, the operator's signature and a majority of the current voters. If that \
     majority is permanently lost, use `mesh-ctl voters set … --rebuild`, which can lose records that only those \
     voters had.
     """)
 
-  static let votersIncomplete = ErrorCode.Text(
-    "voters are missing", "no vote from {names} ({count} of {all} of set {number})", help: "mesh-ctl voters",
+  package static let votersIncomplete = ErrorCode(
+    "M116", "voters are missing", "no vote from {names} ({count} of {all} of set {number})", help: "mesh-ctl voters",
     """
     Takeovers, moves and new replicas need a majority of voters. Without one, a shard keeps running only while its \
     owner and all its replicas are up. Start the missing node, or replace it with `mesh-ctl voters set` if its data \
     is lost.
     """)
 
-  static let takeoverRefused = ErrorCode.Text(
-    "takeover refused", "shard `{shard}` was not given to another host: {reason}", help: "mesh-ctl maps",
+  package static let takeoverRefused = ErrorCode(
+    "M117", "takeover refused", "shard `{shard}` was not given to another host: {reason}", help: "mesh-ctl maps",
     exit: .refused,
     """
     Takeover is automatic while an in-sync replica and a majority of voters are up. A forced takeover loses data and \

@@ -1,7 +1,13 @@
 /// Map-servers of this host, and what `rathena check` looks at.
-extension ErrorCode.Text {
-  static let mapServerRefused = ErrorCode.Text(
-    "map-server cannot be started", "no map-server can be started here: {reason}",
+extension ErrorCode {
+  static let rathenaErrors: [ErrorCode] = [
+    .mapServerRefused, .mapServerEnds, .checkTreeVersion, .checkTreePassword, .checkTreeAccount, .checkTreeAddress,
+    .checkTreePublic, .checkTreeSubnet, .checkTreeSockets, .checkTreeSyntax, .checkTreeShops, .checkTreeTables,
+    .checkTreeWeb, .checkTreeBridge, .checkTreeAnswer,
+  ]
+
+  package static let mapServerRefused = ErrorCode(
+    "M130", "map-server cannot be started", "no map-server can be started here: {reason}",
     help: "mesh-ctl rathena check --help", exit: .configuration, severity: .unhealthy,
     """
     This host owns shards or is a standby for them, but cannot start their map-servers. The node retries every 30 \
@@ -9,16 +15,16 @@ extension ErrorCode.Text {
     check DIR --map-host` checks it.
     """)
 
-  static let mapServerEnds = ErrorCode.Text(
-    "a map-server has ended", "the map-server of {shard} has ended: {how}", help: "mesh-ctl events",
+  package static let mapServerEnds = ErrorCode(
+    "M131", "a map-server has ended", "the map-server of {shard} has ended: {how}", help: "mesh-ctl events",
     """
     A map-server crashed, hung or exited. The node restarts it at once, and waits up to a minute if it fails again \
     within five minutes. The event shows its last output; the full output is in `map-servers/SHARD/output` in the \
     node's data folder. Players of the shard continue on a warm standby if there is one.
     """)
 
-  static let checkTreeVersion = ErrorCode.Text(
-    "check: version", "this rAthena build works with the mesh",
+  package static let checkTreeVersion = ErrorCode(
+    "M140", "check: version", "this rAthena build works with the mesh",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     The mesh needs rAthena from January 2023 or later, built for Linux from the same sources and options on all hosts. \
@@ -26,8 +32,8 @@ extension ErrorCode.Text {
     `bridge.client_date` only overrides the date, and conf/mesh_lengths.txt sets lengths that cannot be measured.
     """)
 
-  static let checkTreePassword = ErrorCode.Text(
-    "check: password", "the inter-server password is not the default",
+  package static let checkTreePassword = ErrorCode(
+    "M141", "check: password", "the inter-server password is not the default",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     Anyone who logs in to the char-server as a map-server can load and overwrite every character. Stock rAthena uses \
@@ -35,8 +41,8 @@ extension ErrorCode.Text {
     file that `bridge.passwd_file` names.
     """)
 
-  static let checkTreeAccount: ErrorCode.Text = ErrorCode.Text(
-    "check: account", "home's map-servers cannot read the `login` table",
+  package static let checkTreeAccount: ErrorCode = ErrorCode(
+    "M137", "check: account", "home's map-servers cannot read the `login` table",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     Stock rAthena gives all servers one database user, so a script with `query_sql` can read and change passwords and \
@@ -44,8 +50,8 @@ extension ErrorCode.Text {
     has its own shop tables, so repeat the check after a world with new shards has started.
     """)
 
-  static let checkTreeAddress = ErrorCode.Text(
-    "check: address", "players reach the char door, and only the bridge reaches the char-server",
+  package static let checkTreeAddress = ErrorCode(
+    "M142", "check: address", "players reach the char door, and only the bridge reaches the char-server",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     Players connect to `char_ip` and `char_port`. The bridge's char door must answer there, directly or through a \
@@ -53,8 +59,8 @@ extension ErrorCode.Text {
     char-server: one short packet can crash it, and the door rejects such packets.
     """)
 
-  static let checkTreePublic = ErrorCode.Text(
-    "check: public", "players can use the addresses that they are sent to",
+  package static let checkTreePublic = ErrorCode(
+    "M138", "check: public", "players can use the addresses that they are sent to",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     Players are sent first to `char_ip` and then to the `network.advertise` address of a host with the door role. \
@@ -63,8 +69,8 @@ extension ErrorCode.Text {
     without the door role. The check does not test firewalls or port forwarding.
     """)
 
-  static let checkTreeSubnet = ErrorCode.Text(
-    "check: subnet", "the char-server sends players to the map doors",
+  package static let checkTreeSubnet = ErrorCode(
+    "M143", "check: subnet", "the char-server sends players to the map doors",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     For players in a range of conf/subnet_athena.conf, the char-server replaces the map-server's address. Behind the \
@@ -72,8 +78,8 @@ extension ErrorCode.Text {
     127.0.0.1. Put `//` before the line, or start the char-server with `--lan-config /dev/null`.
     """)
 
-  static let checkTreeSockets = ErrorCode.Text(
-    "check: sockets", "rAthena accepts all connections from the doors",
+  package static let checkTreeSockets = ErrorCode(
+    "M144", "check: sockets", "rAthena accepts all connections from the doors",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     Stock rAthena blocks an address for ten minutes after a burst of connections. Players reach local servers from \
@@ -82,8 +88,8 @@ extension ErrorCode.Text {
     in scripts and logs.
     """)
 
-  static let checkTreeSyntax = ErrorCode.Text(
-    "check: syntax", "rAthena reads its configuration as written",
+  package static let checkTreeSyntax = ErrorCode(
+    "M139", "check: syntax", "rAthena reads its configuration as written",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     In most of rAthena's configuration files, a comment or space after a value is part of the value. That changes a \
@@ -92,8 +98,8 @@ extension ErrorCode.Text {
     byte order mark.
     """)
 
-  static let checkTreeShops = ErrorCode.Text(
-    "check: shops", "map-servers have a database that they may use",
+  package static let checkTreeShops = ErrorCode(
+    "M145", "check: shops", "map-servers have a database that they may use",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     A map-server writes open shops, `$` variables and logs directly to a database. Hosts of trust class 0 may use \
@@ -101,8 +107,8 @@ extension ErrorCode.Text {
     shard creates its own shop tables, so the database user needs the CREATE privilege.
     """)
 
-  static let checkTreeTables = ErrorCode.Text(
-    "check: tables", "the map-servers' database holds the game data",
+  package static let checkTreeTables = ErrorCode(
+    "M148", "check: tables", "the map-servers' database holds the game data",
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     A map-server loads roulette prizes from its database, and with `use_sql_db` also items, monsters and monster \
@@ -110,8 +116,8 @@ extension ErrorCode.Text {
     they change. The check counts rows; it does not compare their content between hosts.
     """)
 
-  static let checkTreeWeb = ErrorCode.Text(
-    "check: web", "rAthena's web-server is running",
+  package static let checkTreeWeb = ErrorCode(
+    "M149", "check: web", "rAthena's web-server is running",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     Clients newer than March 2020 use the web-server for guild emblems, saved settings and party bookings. They \
@@ -120,8 +126,8 @@ extension ErrorCode.Text {
     check.
     """)
 
-  static let checkTreeBridge = ErrorCode.Text(
-    "check: bridge", "the bridge settings match the char-server",
+  package static let checkTreeBridge = ErrorCode(
+    "M146", "check: bridge", "the bridge settings match the char-server",
     help: "mesh-ctl config show", exit: .unhealthy,
     """
     Compares the `bridge` section of the mesh configuration with conf/char_athena.conf and its imports: the \
@@ -129,8 +135,8 @@ extension ErrorCode.Text {
     `char_ip`, because a router may forward a different port.
     """)
 
-  static let checkTreeAnswer = ErrorCode.Text(
-    "check: answer", "the char-server can be reached from here",
+  package static let checkTreeAnswer = ErrorCode(
+    "M147", "check: answer", "the char-server can be reached from here",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     Opens a connection to the char-server and closes it. If that fails, the char-server is not running, listens on \

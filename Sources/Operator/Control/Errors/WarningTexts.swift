@@ -1,7 +1,13 @@
 /// What a node warns about.
-extension ErrorCode.Text {
-  static let notJoined = ErrorCode.Text(
-    "not joined", "{peers} asked, no answer", help: "mesh-ctl doctor",
+extension ErrorCode {
+  static let warningErrors: [ErrorCode] = [
+    .notJoined, .hostSuspect, .hostDead, .viewsDiffer, .impaired, .identityConflict, .folderCopied,
+    .certificateExpiring, .renewalsEnding, .untrustedDoor, .certificateExpired, .settingsDiffer, .alone, .revokedHere,
+    .stateNotWritten, .memoryNotLocked, .limitHit, .selfTestFailed, .unsafeEnvironment, .auditBroken,
+  ]
+
+  package static let notJoined = ErrorCode(
+    "M010", "not joined", "{peers} asked, no answer", help: "mesh-ctl doctor",
     exit: .noNode,
     severity: .unhealthy,
     """
@@ -10,47 +16,47 @@ extension ErrorCode.Text {
     strangers, so a wrong network looks like a closed port.
     """)
 
-  static let hostSuspect = ErrorCode.Text(
-    "host suspect", "{host} is suspect: it does not answer on {address}",
+  package static let hostSuspect = ErrorCode(
+    "M011", "host suspect", "{host} is suspect: it does not answer on {address}",
     help: "mesh-ctl members --state suspect",
     """
     The host has missed probes. It stays suspect until it answers or enough peers confirm the failure. Brief \
     suspicion is common on slow machines and lossy links.
     """)
 
-  static let hostDead = ErrorCode.Text(
-    "host dead", "{host} does not answer on {address}", help: "mesh-ctl members --state dead",
+  package static let hostDead = ErrorCode(
+    "M012", "host dead", "{host} does not answer on {address}", help: "mesh-ctl members --state dead",
     """
     At least two hosts (one in a mesh of three) agree that this host does not answer. It comes back by itself when \
     it is reachable again. If the machine is gone for good and you want its keys refused for ever, revoke it: \
     `mesh-ctl revoke NAME --reason TEXT`.
     """)
 
-  static let viewsDiffer = ErrorCode.Text(
-    "views differ", "{agreeing} of {all} hosts agree with this one about who is a member", help: "mesh-ctl members",
+  package static let viewsDiffer = ErrorCode(
+    "M013", "views differ", "{agreeing} of {all} hosts agree with this one about who is a member", help: "mesh-ctl members",
     """
     Hosts compare a digest of the whole member table with every probe. For some seconds after a change they differ; \
     for longer it means that some hosts cannot reach each other. `mesh-ctl events --since 10m` shows what changed.
     """)
 
-  static let impaired = ErrorCode.Text(
-    "this host is slow", "this host is responding slowly (loop lag {lag})",
+  package static let impaired = ErrorCode(
+    "M014", "this host is slow", "this host is responding slowly (loop lag {lag})",
     help: "mesh-ctl doctor hardware",
     """
     The event loop ran late, or probes to healthy hosts failed. The node now waits longer before suspecting peers. \
     Check for a shortage of memory or CPU time.
     """)
 
-  static let identityConflict = ErrorCode.Text(
-    "identity used twice", "another process is using this host's identity ({host})",
+  package static let identityConflict = ErrorCode(
+    "M015", "identity used twice", "another process is using this host's identity ({host})",
     help: "mesh-ctl explain M015", exit: .refused, severity: .unhealthy,
     """
     Two processes use the same keys, and the newer one exits. If you cloned a disk or container, run `mesh-ctl init \
     --name NAME` in an empty folder on the clone. Otherwise assume the keys were stolen and revoke the host.
     """)
 
-  static let folderCopied = ErrorCode.Text(
-    "data folder is a copy", "{folder} was copied, restored or moved since the node ran last",
+  package static let folderCopied = ErrorCode(
+    "M028", "data folder is a copy", "{folder} was copied, restored or moved since the node ran last",
     help: "mesh-ctl explain M028", exit: .refused, severity: .unhealthy,
     """
     Starting from a copied data folder or cloned machine could give a shard two owners. If you moved the folder \
@@ -60,24 +66,24 @@ extension ErrorCode.Text {
     the node cannot detect.
     """)
 
-  static let certificateExpiring = ErrorCode.Text(
-    "certificate expires soon", "the certificate of {host} expires in {time}", help: "mesh-ctl renew {host}",
+  package static let certificateExpiring = ErrorCode(
+    "M016", "certificate expires soon", "the certificate of {host} expires in {time}", help: "mesh-ctl renew {host}",
     """
     Less than a third of the certificate's lifetime remains, and peers will reject the host when it expires. Either \
     the operator's node, which delivers renewals, has been down, the host was admitted with --days, or the year of \
     pre-signed certificates is over. Run `mesh-ctl renew all`.
     """)
 
-  static let renewalsEnding = ErrorCode.Text(
-    "renewals end soon", "pre-signed certificates run out in {time}", help: "mesh-ctl renew all",
+  package static let renewalsEnding = ErrorCode(
+    "M027", "renewals end soon", "pre-signed certificates run out in {time}", help: "mesh-ctl renew all",
     severity: .notice,
     """
     This node is close to delivering its last pre-signed certificates. Run `mesh-ctl renew all` to sign another \
     year.
     """)
 
-  static let untrustedDoor: ErrorCode.Text = ErrorCode.Text(
-    "door on a less trusted host", "{host} is a door of class {class}: it can read and act for the players it carries",
+  package static let untrustedDoor: ErrorCode = ErrorCode(
+    "M029", "door on a less trusted host", "{host} is a door of class {class}: it can read and act for the players it carries",
     help: "mesh-ctl admit LINE --class {class} --roles host", severity: .notice,
     """
     A door sees everything that its players send and receive, and can send packets in their name. GMs are sent to \
@@ -85,8 +91,8 @@ extension ErrorCode.Text {
     on the host, admit its request line without `door`, run `mesh-ctl accept` there and restart its node.
     """)
 
-  static let certificateExpired = ErrorCode.Text(
-    "certificate expired", "the certificate of {host} expired {time} ago", help: "mesh-ctl init --name {host}",
+  package static let certificateExpired = ErrorCode(
+    "M017", "certificate expired", "the certificate of {host} expired {time} ago", help: "mesh-ctl init --name {host}",
     severity: .unhealthy,
     """
     Peers reject an expired certificate. The node keeps calling them, and the operator's node sends it a pre-signed \
@@ -95,53 +101,53 @@ extension ErrorCode.Text {
     host, `mesh-ctl admit` at the operator's, and `mesh-ctl accept` on the host.
     """)
 
-  static let settingsDiffer = ErrorCode.Text(
-    "settings differ", "{count} hosts have different settings from this one", help: "mesh-ctl config show",
+  package static let settingsDiffer = ErrorCode(
+    "M018", "settings differ", "{count} hosts have different settings from this one", help: "mesh-ctl config show",
     severity: .notice,
     """
     Hosts compare a digest of their settings. Ports and folders may differ, but check for unintended differences \
     such as security_level.
     """)
 
-  static let alone = ErrorCode.Text(
-    "alone", "this host knows no other host yet", help: "mesh-ctl admit --help", severity: .notice,
+  package static let alone = ErrorCode(
+    "M019", "alone", "this host knows no other host yet", help: "mesh-ctl admit --help", severity: .notice,
     """
     A network of one host works; it waits to be found. Admit a second host: `mesh-ctl init --name NAME` there, \
     `mesh-ctl admit LINE` here, `mesh-ctl accept LINE` there.
     """)
 
-  static let revokedHere = ErrorCode.Text(
-    "revoked", "the operator revoked this host: {reason}", help: "mesh-ctl events", exit: .notPermitted,
+  package static let revokedHere = ErrorCode(
+    "M020", "revoked", "the operator revoked this host: {reason}", help: "mesh-ctl events", exit: .notPermitted,
     severity: .unhealthy,
     """
     A revocation is final for these keys. Ask the operator. To come back, the host needs new keys: an empty data \
     directory, `mesh-ctl init`, and a new welcome.
     """)
 
-  static let stateNotWritten = ErrorCode.Text(
-    "state not written", "{file} cannot be written: {reason}", help: "mesh-ctl doctor disk", exit: .cannotWrite,
+  package static let stateNotWritten = ErrorCode(
+    "M021", "state not written", "{file} cannot be written: {reason}", help: "mesh-ctl doctor disk", exit: .cannotWrite,
     severity: .unhealthy,
     """
     The node could not write a change to disk and will not act on it until it can. Check free space and disk health.
     """)
 
-  static let memoryNotLocked = ErrorCode.Text(
-    "memory not locked", "keys may be written to swap: {reason}", help: "mesh-ctl explain M022", severity: .notice,
+  package static let memoryNotLocked = ErrorCode(
+    "M022", "memory not locked", "keys may be written to swap: {reason}", help: "mesh-ctl explain M022", severity: .notice,
     """
     The node keeps its keys in memory that is locked, so that it never reaches a swap file. The limit on locked \
     memory (ulimit -l, LimitMEMLOCK= of a unit) was too small, or a container forbids locking (give it \
     CAP_IPC_LOCK). With security_level high the node refuses to start.
     """)
 
-  static let limitHit = ErrorCode.Text(
-    "limit reached", "{what} is at its limit of {limit}; {count} were refused", help: "mesh-ctl status --json",
+  package static let limitHit = ErrorCode(
+    "M023", "limit reached", "{what} is at its limit of {limit}; {count} were refused", help: "mesh-ctl status --json",
     """
     Tables and queues are bounded to protect memory. Reaching a limit means that the mesh has outgrown a default or \
     is being flooded.
     """)
 
-  static let selfTestFailed = ErrorCode.Text(
-    "self-test failed", "the cryptography of this machine gives wrong answers: {parts}",
+  package static let selfTestFailed = ErrorCode(
+    "M024", "self-test failed", "the cryptography of this machine gives wrong answers: {parts}",
     help: "mesh-ctl explain M024", severity: .unhealthy,
     """
     Before it does anything a node computes known answers (hash, HMAC, key derivation, cipher, key exchange, \
@@ -149,16 +155,16 @@ extension ErrorCode.Text {
     faulty. Install libsodium from the distribution again; if that does not help, test the memory.
     """)
 
-  static let unsafeEnvironment = ErrorCode.Text(
-    "unsafe environment", "{variable} is set, which allows hash flooding",
+  package static let unsafeEnvironment = ErrorCode(
+    "M025", "unsafe environment", "{variable} is set, which allows hash flooding",
     help: "mesh-node --help", exit: .configuration, severity: .unhealthy,
     """
     SWIFT_DETERMINISTIC_HASHING is a debugging option that lets an attacker choose colliding hash keys. Unset it and \
     restart.
     """)
 
-  static let auditBroken = ErrorCode.Text(
-    "audit log broken", "the chain of {file} is broken: {reason}", help: "mesh-ctl audit --limit 50",
+  package static let auditBroken = ErrorCode(
+    "M026", "audit log broken", "the chain of {file} is broken: {reason}", help: "mesh-ctl audit --limit 50",
     exit: .unhealthy, severity: .unhealthy,
     """
     Each audit line contains the hash of the previous line. A line was changed, moved or removed, by a person or by \

@@ -10,22 +10,27 @@ extension Fault {
 }
 
 /// Worlds: building, signing, publishing, activating.
-extension ErrorCode.Text {
-  static let worldInput = ErrorCode.Text(
-    "world cannot be built", "the world cannot be built: {reason}", help: "mesh-ctl world build --help",
+extension ErrorCode {
+  static let worldErrors: [ErrorCode] = [
+    .worldInput, .worldFile, .worldMapsMissing, .worldShards, .worldUntrusted, .worldRefused, .worldTree, .worldUnknown,
+    .worldEnding, .worldIncomplete,
+  ]
+
+  package static let worldInput = ErrorCode(
+    "M070", "world cannot be built", "the world cannot be built: {reason}", help: "mesh-ctl world build --help",
     exit: .badInput,
     """
     An input of `world build` is invalid. The message names the file and position. Nothing was written.
     """)
 
-  static let worldFile = ErrorCode.Text(
-    "no world file", "{file} is not a world: {reason}", help: "mesh-ctl world build --help", exit: .badInput,
+  package static let worldFile = ErrorCode(
+    "M071", "no world file", "{file} is not a world: {reason}", help: "mesh-ctl world build --help", exit: .badInput,
     """
     The file is truncated, altered or not a world. Copy it again from the machine that built it, or rebuild it.
     """)
 
-  static let worldMapsMissing = ErrorCode.Text(
-    "maps without cells", "{count} of the listed maps are in none of the map caches",
+  package static let worldMapsMissing = ErrorCode(
+    "M072", "maps without cells", "{count} of the listed maps are in none of the map caches",
     help: "mesh-ctl world build --help",
     exit: .badInput,
     """
@@ -34,23 +39,23 @@ extension ErrorCode.Text {
     conf/import/map_conf.txt.
     """)
 
-  static let worldShards = ErrorCode.Text(
-    "invalid shard file", "{file} has {errors}", help: "mesh-ctl explain map_settings.shards", exit: .badInput,
+  package static let worldShards = ErrorCode(
+    "M073", "invalid shard file", "{file} has {errors}", help: "mesh-ctl explain map_settings.shards", exit: .badInput,
     """
     A shard file has lines `shard NAME: map map …` and, for all other maps, one last line `auto N` or `per-map`. Every \
     map must be a map of the world, and stand in one shard only. Up to ten errors are shown at once.
     """)
 
-  static let worldUntrusted = ErrorCode.Text(
-    "world not signed", "version {version} is not signed by an operator of the network `{network}`",
+  package static let worldUntrusted = ErrorCode(
+    "M074", "world not signed", "version {version} is not signed by an operator of the network `{network}`",
     help: "mesh-ctl world sign --help", exit: .unhealthy,
     """
     Hosts take a world only with the signature of their network's operator over every byte of it. Either the file has \
     not been signed yet, or another network's operator signed it, or it was altered afterwards.
     """)
 
-  static let worldRefused = ErrorCode.Text(
-    "world refused", "the node does not take version {version}: {reason}", help: "mesh-ctl world history",
+  package static let worldRefused = ErrorCode(
+    "M075", "world refused", "the node does not take version {version}: {reason}", help: "mesh-ctl world history",
     exit: .refused,
     """
     A version is never replaced by an older one, nor by another document with the same version: that would let \
@@ -61,8 +66,8 @@ extension ErrorCode.Text {
     again too.
     """)
 
-  static let worldTree = ErrorCode.Text(
-    "another rAthena tree", "this rAthena tree is not that of the world: {reason}",
+  package static let worldTree = ErrorCode(
+    "M076", "another rAthena tree", "this rAthena tree is not that of the world: {reason}",
     help: "mesh-ctl world verify --help", exit: .unhealthy,
     """
     Every host that runs map-servers needs the world's game rules (files and settings in db, npc and conf) and an equal \
@@ -71,23 +76,23 @@ extension ErrorCode.Text {
     one, build a new world from it.
     """)
 
-  static let worldUnknown = ErrorCode.Text(
-    "version not known", "there is no version {version} at this node", help: "mesh-ctl world history",
+  package static let worldUnknown = ErrorCode(
+    "M077", "version not known", "there is no version {version} at this node", help: "mesh-ctl world history",
     exit: .badInput,
     """
     A node keeps three versions of the world. Older ones are gone; the operator may still have their files.
     """)
 
-  static let worldEnding = ErrorCode.Text(
-    "world expires soon", "the active world (version {version}) ends on {time}", help: "mesh-ctl world sign --help",
+  package static let worldEnding = ErrorCode(
+    "M078", "world expires soon", "the active world (version {version}) ends on {time}", help: "mesh-ctl world sign --help",
     severity: .degraded,
     """
-    An expired world stays active and play continues, but no further host can activate it. Sign the same file again \
-    and publish it.
+    An expired world stays active and play continues, but no further host can activate it. Repeat `mesh-ctl setup` at \
+    home. After a set-up by hand, run `mesh-ctl world sign` and `world publish` on the same file.
     """)
 
-  static let worldIncomplete = ErrorCode.Text(
-    "world not complete here", "version {version} is not complete at this host: {have} of {total} maps",
+  package static let worldIncomplete = ErrorCode(
+    "M079", "world not complete here", "version {version} is not complete at this host: {have} of {total} maps",
     help: "mesh-ctl world show", exit: .degraded,
     """
     This host is still fetching maps and cannot own the world's shards yet. `world show` reports progress. If it \

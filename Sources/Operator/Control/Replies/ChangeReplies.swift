@@ -1,3 +1,5 @@
+import Wire
+
 package struct LeaveReply: Reply, Hashable {
   package enum State: String, Codable, Sendable, CaseIterable { case leaving, left }
   package static let schemaName = "mesh.leave/1"
@@ -50,11 +52,11 @@ package struct CertificatesReply: Reply, Hashable {
     package init(host: HostName, state: MemberState, certificate: [UInt8]) {
       self.host = host
       self.state = state
-      self.certificate = Base64URL.encode(certificate)
+      self.certificate = Base64URL.text(of: certificate)
     }
 
     /// `nil` when the text is no base64url.
-    package var certificateBytes: [UInt8]? { Base64URL.decode(certificate) }
+    package var certificateBytes: [UInt8]? { Base64URL.bytes(of: certificate.utf8) }
   }
 
   package init(at: Timestamp, certificates: [Entry]) {

@@ -43,6 +43,9 @@ package struct VersionReply: Reply, Hashable {
   package var control: Int
   /// Of the node that runs here, if one does.
   package var node: String?
+  /// What `mesh-ctl` and the node were built from, if that is known.
+  package var commit: String?
+  package var nodeCommit: String?
 
   package init(program: String, control: Int, node: String?) {
     self.program = program

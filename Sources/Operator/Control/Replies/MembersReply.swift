@@ -52,6 +52,9 @@ package struct MemberReport: Codable, Hashable, Sendable {
   /// Hash of the program that it runs, and of its settings, in hexadecimal digits, as it states them.
   package var build: String?
   package var settings: String?
+  /// The release that it runs and the commit of that build, as it states them.
+  package var version: String?
+  package var commit: String?
   /// The machine's size and measured upload speed. Voters know them of all hosts, other hosts only their own.
   package var cores: Int?
   package var memoryBytes: UInt64?

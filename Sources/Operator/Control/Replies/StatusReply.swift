@@ -170,6 +170,7 @@ package struct OwnHost: Codable, Hashable, Sendable {
   package var refutation: UInt64
   package var profile: String
   package var version: String
+  package var commit: String?
   package var processId: Int
   package var uptimeSeconds: Double
   package var certificateNotBefore: Timestamp

@@ -1,3 +1,5 @@
+import Wire
+
 /// What a node has of worlds: `mesh-ctl world show` and `world history`.
 package struct WorldReply: Reply, Hashable {
   package static let schemaName = "mesh.world/1"
@@ -100,10 +102,10 @@ package struct WorldDocumentReply: Reply, Hashable {
 
   package init(version: UInt64, document: [UInt8]) {
     self.version = version
-    self.document = Base64URL.encode(document)
+    self.document = Base64URL.text(of: document)
   }
 
-  package var bytes: [UInt8]? { Base64URL.decode(document) }
+  package var bytes: [UInt8]? { Base64URL.bytes(of: document.utf8) }
 }
 
 /// A world was published or made the active one.

@@ -19,7 +19,6 @@ package struct ReplySchema: Sendable {
       ReplySchema(NetworkReply.self, "network create"), ReplySchema(InitReply.self, "init"),
       ReplySchema(AdmitReply.self, "admit"), ReplySchema(AcceptReply.self, "accept"),
       ReplySchema(SetupReply.self, "setup", "join"), ReplySchema(InviteReply.self, "invite"),
-      ReplySchema(DeployReply.self, "deploy"), ReplySchema(GameFilesReply.self),
       ReplySchema(KeyReply.self, "key"), ReplySchema(CertificatesReply.self), ReplySchema(RenewReply.self, "renew"),
       ReplySchema(RevokeReply.self, "revoke"), ReplySchema(LeaveReply.self, "leave"),
       ReplySchema(ReloadReply.self, "reload"), ReplySchema(AuditReply.self, "audit show"),
@@ -41,17 +40,9 @@ package struct ReplySchema: Sendable {
       ReplySchema(TakeoverReply.self, "takeover"), ReplySchema(RathenaReply.self, "rathena write"),
       ReplySchema(BridgeReply.self, "bridge status"), ReplySchema(BridgeFramesReply.self, "bridge frames"),
       ReplySchema(BridgeQueueReply.self, "bridge queue"), ReplySchema(PlayersReply.self, "players", "who"),
-      ReplySchema(PlayerReply.self, "player"), ReplySchema(DrillReply.self, "drill run"),
-      ReplySchema(GameLogsReply.self, "bridge logs"), ReplySchema(CallsReply.self, "bridge calls"),
-      ReplySchema(ClientsReply.self, "clients"),
-      ReplySchema(DrillsReply.self, "drill history", "drill schedule"),
-      ReplySchema(FirewallReply.self, "firewall status"),
-      ReplySchema(IncidentsReply.self, "firewall list", "firewall show"),
-      ReplySchema(FirewallChangeReply.self, "firewall release", "firewall drop", "char restore"),
-      ReplySchema(CharacterHistoryReply.self, "char history"), ReplySchema(CharacterDiffReply.self, "char diff"),
-      ReplySchema(TouchedReply.self, "char touched"),
+      ReplySchema(PlayerReply.self, "player"),
       ReplySchema(Fault.self, "every command that fails"),
-    ]
+    ] + ServiceContract.all.flatMap(\.replies)
   }
 
   /// JSON Schema, draft 2020-12.

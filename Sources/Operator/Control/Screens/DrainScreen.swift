@@ -10,7 +10,7 @@ package enum DrainScreen {
       return "Drain \(name): it has no shards, and gets none until it is undrained"
     }
     let maps = "\(Plural.of(reply.maps, "map")) in \(Plural.of(reply.shards, "shard"))"
-    return "Drain \(name): \(maps) and \(Plural.of(reply.copies, "copy", "copies")) go to other hosts, "
+    return "Drain \(name): \(maps) and \(Plural.of(reply.copies, "replica")) go to other hosts, "
       + "and it gets nothing until it is undrained"
   }
 
@@ -53,7 +53,7 @@ package enum DrainScreen {
       lines.append("no other host may own \(named(forecast.staying)): they stay until one may")
     }
     if !forecast.degraded.isEmpty {
-      lines.append("fewer copies afterwards, or copies less far apart: \(named(forecast.degraded))")
+      lines.append("fewer replicas afterwards, or replicas less far apart: \(named(forecast.degraded))")
     }
     return lines
   }
@@ -85,7 +85,7 @@ package enum DrainScreen {
 
   /// `shards [####············] 3 of 12   copies [##··············] 4 of 31   00:00:04`
   package static func progress(_ reply: DrainReply, seconds: Double, expected: Double? = nil) -> String {
-    var text = "shards \(bar(reply.shardsBefore, reply.shards))   copies \(bar(reply.copiesBefore, reply.copies))"
+    var text = "shards \(bar(reply.shardsBefore, reply.shards))   replicas \(bar(reply.copiesBefore, reply.copies))"
     text += "   \(Figures.long(seconds))"
     if let expected { text += " of about \(Figures.short(expected))" }
     if let reason = reply.waitsFor { text += "  waits: \(reason.printable(limit: 80))" }
@@ -95,7 +95,7 @@ package enum DrainScreen {
   package static func result(_ reply: DrainReply, seconds: Double, expected: Double?) -> String {
     let name = reply.host.shown
     guard reply.done else {
-      let copies = Plural.of(reply.copies, "copy", "copies")
+      let copies = Plural.of(reply.copies, "replica")
       return "\(name) is being drained: \(Plural.of(reply.shards, "shard")) and \(copies) are there\n"
     }
     let forecast = expected.map { ", about \(Figures.short($0)) were expected" } ?? ""

@@ -16,7 +16,7 @@ package enum HostExplanation {
     }
     if let ring {
       lines.append("maps      \(owned(part))")
-      lines.append("copies    \(part.map { "holds \($0.copies)" } ?? "holds none")")
+      lines.append("replicas  \(part.map { "holds \($0.copies)" } ?? "holds none")")
       if let part { lines += weight(part) }
       lines.append("owning    \(owning(part, ring))")
     } else {

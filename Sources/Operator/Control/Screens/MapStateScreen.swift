@@ -11,7 +11,7 @@ struct MapStateScreen {
   var text: String {
     let owner = reply.shard.owner?.shown ?? "the owner"
     guard state.source != .none else {
-      return terminal.field("records", ["no copy on this host", "run this command on \(owner)"])
+      return terminal.field("records", ["no replica on this host", "run this command on \(owner)"])
     }
     guard !state.counts.isEmpty || state.lastRestore != nil else {
       return terminal.field("records", ["none", "only map-servers with the extension keep map state"])

@@ -59,9 +59,9 @@ package struct MapsScreen {
     let counts = reply.counts
     let health: Health = counts.mapsOwned < counts.maps || counts.mapsHeld + counts.shardsShort > 0 ? .degraded : .ok
     var sentence = "\(terminal.number(counts.mapsOwned)) of \(terminal.number(counts.maps)) maps owned"
-    if counts.mapsHeld > 0 { sentence += "; \(terminal.number(counts.mapsHeld)) held" }
+    if counts.mapsHeld > 0 { sentence += "; \(terminal.number(counts.mapsHeld)) paused" }
     if counts.shardsShort > 0 {
-      sentence += "; \(terminal.number(counts.shardsShort)) of \(Plural.of(counts.shards, "shard")) with too few copies"
+      sentence += "; \(terminal.number(counts.shardsShort)) of \(Plural.of(counts.shards, "shard")) with too few replicas"
     }
     return terminal.verdict(reply.network.name.printable(limit: 31), health, sentence)
   }

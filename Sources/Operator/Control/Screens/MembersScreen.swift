@@ -89,6 +89,9 @@ package enum MembersScreen {
       .init(title: "LOSS", isNumber: true, dropRank: 1), .init(title: "SEEN", isNumber: true),
       .init(title: "WHY", isRemark: true),
     ])
+    // Only at a terminal, because programs count the columns of the other forms.
+    let showsVersions = terminal.isTerminal && reply.members.contains { $0.version != nil }
+    if showsVersions { table.columns.insert(.init(title: "VERSION", dropRank: 6), at: 4) }
     func time(_ seconds: Double?) -> String? {
       // Without the blank every cell is one word.
       seconds.map { terminal.isTerminal ? Figures.short($0) : Figures.short($0).filter { $0 != " " } }
@@ -107,6 +110,10 @@ package enum MembersScreen {
         .init(member.isSelf ? nil : member.lossRatio.map(Figures.finePercent)),
         .init(member.isSelf ? nil : time(member.seenSecondsAgo)), .init(why?.printable(limit: 200)),
       ])
+      if showsVersions {
+        let version = member.version.map { ProductVersion.shown($0, commit: member.commit) }
+        table.rows[table.rows.count - 1].insert(.init(version), at: 4)
+      }
     }
     return table
   }

@@ -13,14 +13,14 @@ package struct PlacementScreen {
     switch (shard.state, shard.owner) {
     case (.acting, let owner?): text += " runs on \(owner.shown)\(since(reply)) (epoch \(shard.epoch))"
     case (.moving, let owner?): text += " is being moved away from \(owner.shown) (epoch \(shard.epoch))"
-    case (.held, let owner?): text += " is held on \(owner.shown)\(since(reply)) (epoch \(shard.epoch))"
+    case (.held, let owner?): text += " is paused on \(owner.shown)\(since(reply)) (epoch \(shard.epoch))"
     case (.unowned, _), (_, nil): text += " has no owner"
     }
     if let why = shard.why { text += ": \(why.printable(limit: 200))" }
     let others = shard.copies.filter { $0 != shard.owner }.map(\.shown)
     text +=
       others.isEmpty
-      ? ", no other copy" : ", \(others.count == 1 ? "copy" : "copies") on \(others.joined(separator: ", "))"
+      ? ", no other replica" : ", \(others.count == 1 ? "replica" : "replicas") on \(others.joined(separator: ", "))"
     return terminal.wrap(text, first: terminal.width, rest: terminal.width - 2).joined(separator: "\n  ") + "\n"
   }
 
@@ -35,7 +35,7 @@ package struct PlacementScreen {
       "state", [terminal.paint(MapsScreen.colour(shard.state), shard.state.rawValue), "epoch \(shard.epoch)"])
     text += terminal.field("owner", [owner(reply)])
     let short = shard.copies.count < shard.wanted ? ", too few" : ""
-    text += terminal.field("copies", ["\(shard.copies.count) of \(shard.wanted)\(short)"] + shard.copies.map(\.shown))
+    text += terminal.field("replicas", ["\(shard.copies.count) of \(shard.wanted)\(short)"] + shard.copies.map(\.shown))
     if !shard.learners.isEmpty { text += terminal.field("learning", shard.learners.map(\.shown)) }
     if let host = shard.pinned { text += terminal.field("pinned", ["to \(host.shown)"]) }
     if !reply.waitsFor.isEmpty { text += terminal.field("waits for", reply.waitsFor.map { $0.printable(limit: 80) }) }
@@ -94,7 +94,7 @@ package struct PlacementScreen {
     if let weight = reply.leastWeight, weight > 1 { text += "; hosts below a weight of \(weight) are too weak for it" }
     if reply.staysForGame == true {
       text +=
-        ". It is not moved for balance: it has had players in the last 12 hours, and a host with a copy lacks the "
+        ". It is not moved for balance: it has had players in the last 12 hours, and a host with a replica lacks the "
         + "extension, so a move could reset bosses and instances. A drain or pin still moves it"
     } else {
       text +=

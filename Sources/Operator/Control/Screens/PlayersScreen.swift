@@ -114,7 +114,7 @@ package struct PlayersScreen {
     case .limbo: return words(event.cause, server ?? "the map-server")
     case .served:
       return "plays on" + (server.map { " with \($0)" } ?? "") + (gap.map { " after \(Figures.short($0))" } ?? "")
-    case .takenOver: return "logged in anew, away from \(server ?? "a map-server")"
+    case .takenOver: return "logged in again, away from \(server ?? "a map-server")"
     case .left: return "left the game"
     }
   }

@@ -22,7 +22,7 @@ package enum StatusScreen {
         "process",
         [
           "version \(own.version)", "pid \(own.processId)", "profile \(own.profile)",
-          "life \(own.generation).\(own.refutation)", "loop lag \(Figures.short(own.loopLagSeconds))",
+          "instance \(own.generation).\(own.refutation)", "loop lag \(Figures.short(own.loopLagSeconds))",
           "memory \(Figures.bytes(own.residentBytes))", "received \(Figures.bytes(own.receivedBytes))",
           "sent \(Figures.bytes(own.sentBytes))", Plural.of(own.sessions, "session"), Plural.of(own.links, "link"),
         ])
@@ -79,7 +79,7 @@ package enum StatusScreen {
         "\(terminal.number(counts.mapsHere)) by this host",
       ])
       + terminal.field(
-        "copies", ["\(terminal.number(counts.shardsFull)) full  \(terminal.number(counts.shardsShort)) short"])
+        "replicas", ["\(terminal.number(counts.shardsFull)) full  \(terminal.number(counts.shardsShort)) short"])
   }
 
   private static func extensionParts(_ extensions: [HostExtension]) -> [String] {

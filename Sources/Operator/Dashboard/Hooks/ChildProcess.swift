@@ -1,5 +1,6 @@
 import Control
 import Glibc
+import ProcessLaunch
 
 /// Runs a program without a shell, and waits for it.
 enum ChildProcess {
@@ -18,10 +19,17 @@ enum ChildProcess {
       return .failed("cannot be started: \(systemError())")
     }
     defer { close(ends[0]) }
-    var child: pid_t = 0
-    let result = spawn(&child, words, channel: ends[1], keepsOutput: keepsOutput)
-    close(ends[1])
-    guard result == 0 else { return .failed("cannot be started: \(systemError(result))") }
+    var launch = Launch(words)
+    (launch.input, launch.output) = (.descriptor(ends[1]), .descriptor(keepsOutput ? ends[1] : STDERR_FILENO))
+    // A hook must not inherit the listening sockets or the channel of another hook. A timeout also ends its children.
+    (launch.closed, launch.group) = (3..<descriptorLimit, .own)
+    let child: pid_t
+    do throws(Launch.Failure) {
+      defer { close(ends[1]) }
+      child = try launch.start()
+    } catch {
+      return .failed("cannot be started: \(error.reason)")
+    }
 
     let deadline = ContinuousClock.now + time
     var unsent = input[...]
@@ -42,30 +50,5 @@ enum ChildProcess {
       max(0, recv(ends[0], $0.baseAddress, 64, Int32(MSG_DONTWAIT)))
     }
     return .exited(status >> 8 & 0xff, output: output)
-  }
-
-  private static func spawn(_ child: inout pid_t, _ words: [String], channel: Int32, keepsOutput: Bool) -> Int32 {
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    posix_spawn_file_actions_adddup2(&actions, channel, STDIN_FILENO)
-    posix_spawn_file_actions_adddup2(&actions, keepsOutput ? channel : STDERR_FILENO, STDOUT_FILENO)
-    // A hook must not inherit the listening sockets or the channel of another hook.
-    for descriptor in 3..<descriptorLimit { posix_spawn_file_actions_addclose(&actions, descriptor) }
-
-    var attributes = posix_spawnattr_t()
-    posix_spawnattr_init(&attributes)
-    defer { posix_spawnattr_destroy(&attributes) }
-    var signals = sigset_t()
-    sigemptyset(&signals)
-    posix_spawnattr_setsigmask(&attributes, &signals)
-    sigfillset(&signals)
-    posix_spawnattr_setsigdefault(&attributes, &signals)
-    // A group of its own, so that a timeout also ends the program's children.
-    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-
-    let arguments = words.map { strdup($0) } + [nil]
-    defer { for argument in arguments { free(argument) } }
-    return posix_spawnp(&child, words[0], &actions, &attributes, arguments, environ)
   }
 }

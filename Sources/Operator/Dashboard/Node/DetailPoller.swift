@@ -20,7 +20,7 @@ enum DetailPoller {
     let client = try ControlClient(socket: socket, timeout: .seconds(10))
     var details = Details()
     details.ring = try client.askIfAvailable(.shards(.ring))
-    details.clients = try client.askIfAvailable(.bridge(.clients(about: nil)))
+    details.clients = try client.askIfAvailable(.service(ClientsRequest(name: nil)))
     details.firewall = try client.askIfAvailable(.firewall(.status))
     guard details.firewall != nil else { return details }
     // Incidents on display are fetched again, because their state changes.

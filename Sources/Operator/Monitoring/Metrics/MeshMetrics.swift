@@ -40,7 +40,7 @@ package struct MeshMetrics {
       "mesh_view_differing_seconds", "How long hosts have disagreed about the members.", status?.view.differingSeconds)
     out.gauge("mesh_maps", "Maps of the active world.", shards?.maps.metric)
     out.gauge(
-      "mesh_maps_unserved", "Maps without an owner, or held.",
+      "mesh_maps_unserved", "Maps without an owner, or paused.",
       shards.map { $0.maps.metric - $0.mapsOwned.metric + $0.mapsHeld.metric })
     out.gauge("mesh_shards_under_replicated", "Shards with fewer replicas than wanted.", shards?.shardsShort.metric)
     out.gauge("mesh_shards_without_standby", "Shards without a loaded standby.", play?.shardsWithoutStandby.metric)

@@ -13,8 +13,8 @@ struct ClientsCommand: ParsableCommand {
     subcommands: [ClientsShowCommand.self, ClientsBlockCommand.self, ClientsUnblockCommand.self],
     defaultSubcommand: ClientsShowCommand.self)
 
-  fileprivate static func show(_ request: BridgeRequest, _ console: Console) throws(Fault) -> Control.ExitCode {
-    let reply: ClientsReply = try console.connect().ask(.bridge(request))
+  fileprivate static func show(_ request: some ServiceRequest, _ console: Console) throws(Fault) -> Control.ExitCode {
+    let reply: ClientsReply = try console.connect().ask(.service(request))
     let screen = ClientsScreen(reply, for: console.terminal)
     console.show(reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)
     return .ok
@@ -35,7 +35,7 @@ struct ClientsShowCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
-      try console.repeating { () throws(Fault) in try ClientsCommand.show(.clients(about: subject), console) }
+      try console.repeating { () throws(Fault) in try ClientsCommand.show(ClientsRequest(name: subject), console) }
     }
   }
 }
@@ -56,12 +56,12 @@ struct ClientsBlockCommand: ParsableCommand {
   var time: Span = Span(.seconds(600))
 
   func validate() throws {
-    guard BridgeRequest.blockSeconds.contains(Int(time.seconds)) else { throw ValidationError("--for is 1s to 1d.") }
+    guard BlockRequest.allowedSeconds.contains(Int(time.seconds)) else { throw ValidationError("--for is 1s to 1d.") }
   }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      try ClientsCommand.show(.blockClient(subject, seconds: Int(time.seconds)), console)
+      try ClientsCommand.show(BlockRequest(name: subject, seconds: Int(time.seconds)), console)
     }
   }
 }
@@ -74,6 +74,6 @@ struct ClientsUnblockCommand: ParsableCommand {
   @Argument(help: "An account id or an IP address.") var subject: String
 
   func run() throws {
-    try Console.run(global) { console throws(Fault) in try ClientsCommand.show(.unblockClient(subject), console) }
+    try Console.run(global) { console throws(Fault) in try ClientsCommand.show(UnblockRequest(name: subject), console) }
   }
 }

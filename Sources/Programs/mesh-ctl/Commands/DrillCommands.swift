@@ -37,7 +37,7 @@ struct DrillRunCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let client = try console.connect()
       // The node answers when everybody plays, or after a minute.
-      try client.send(.bridge(.drill(shard: shard)))
+      try client.send(.service(DrillRequest(name: shard)))
       guard let reply = try client.next(DrillReply.self, within: .seconds(65)) else {
         throw Fault(.noNode, ["socket": try console.socketPath()], evidence: ["the node closed the connection"])
       }
@@ -58,11 +58,11 @@ struct DrillHistoryCommand: ParsableCommand {
 
   @OptionGroup var global: GlobalOptions
 
-  func run() throws { try DrillHistoryCommand.show(.drills, global) }
+  func run() throws { try DrillHistoryCommand.show(DrillHistoryRequest(), global) }
 
-  static func show(_ request: BridgeRequest, _ options: GlobalOptions) throws {
+  static func show(_ request: some ServiceRequest, _ options: GlobalOptions) throws {
     try Console.run(options) { console throws(Fault) in
-      let reply: DrillsReply = try console.connect().ask(.bridge(request))
+      let reply: DrillsReply = try console.connect().ask(.service(request))
       let screen = DrillScreen(for: console.terminal)
       console.show(
         reply, text: screen.text(reply), plain: DrillScreen.plain(reply, header: console.wantsHeader),
@@ -94,5 +94,5 @@ struct DrillScheduleCommand: ParsableCommand {
     }
   }
 
-  func run() throws { try DrillHistoryCommand.show(.scheduleDrill(minute: DrillScreen.minute(time)), global) }
+  func run() throws { try DrillHistoryCommand.show(DrillScheduleRequest(minute: DrillScreen.minute(time)), global) }
 }

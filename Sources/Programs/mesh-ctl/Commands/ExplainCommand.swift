@@ -92,11 +92,14 @@ struct VersionCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let status: StatusReply? = try? console.connect(timeout: .seconds(1)).ask(.status)
-      let reply = VersionReply(
+      var reply = VersionReply(
         program: ProductVersion.text, control: ControlRequest.version, node: status?.own.version)
+      (reply.commit, reply.nodeCommit) = (ProductVersion.commit, status?.own.commit)
       let lines =
-        "mesh-ctl \(reply.program), control protocol \(reply.control)\n"
-        + (reply.node.map { "mesh-node \($0.printable(limit: 40)) runs here\n" } ?? "")
+        "mesh-ctl \(reply.program), control protocol \(reply.control)"
+        + (reply.commit.map { ", commit \($0)\n" } ?? "\n")
+        + (reply.node.map { "mesh-node \($0.printable(limit: 40)) runs here" } ?? "")
+        + (reply.nodeCommit.map { ", commit \($0.printable(limit: 40))" } ?? "") + (reply.node == nil ? "" : "\n")
       console.show(reply, text: lines, plain: lines, verdict: "\(reply.program)\n")
       return .ok
     }

@@ -43,7 +43,7 @@ struct LabRunCommand: ParsableCommand {
   @Option(name: .long, help: ArgumentHelp("auto N, per-map, or a shard file (default: auto 64).", valueName: "rule"))
   var shards: String?
 
-  @Option(name: .long, help: ArgumentHelp("How many hosts vote (default: 1).", valueName: "1|3|5"))
+  @Option(name: .long, help: ArgumentHelp("How many hosts vote (default: 3).", valueName: "1|3|5"))
   var voters: Int?
 
   @Option(name: .long, help: "Number of simulated players; 0 runs no game.")
@@ -64,7 +64,7 @@ struct LabRunCommand: ParsableCommand {
   var keep: String?
 
   func validate() throws {
-    let (nodes, voters) = (nodes ?? LabRunCommand.usualNodes, voters ?? 1)
+    let (nodes, voters) = (nodes ?? LabRunCommand.usualNodes, voters ?? LabRunCommand.usualVoters)
     guard (3...64).contains(nodes) else { throw ValidationError("--nodes is a number from 3 to 64") }
     guard [1, 3, 5].contains(voters), voters <= nodes else { throw ValidationError("--voters is 1, 3 or 5") }
     guard once || !global.json else { throw ValidationError("--json goes with --once") }
@@ -80,6 +80,7 @@ struct LabRunCommand: ParsableCommand {
   }
 
   private static let usualNodes = 5
+  private static let usualVoters = 3
   private var hasOwnMaps: Bool { !mapCache.isEmpty || rathena != nil || shards != nil }
 
   private var world: LabWorld {
@@ -87,7 +88,7 @@ struct LabRunCommand: ParsableCommand {
     if let rathena { world = LabWorld(.rathena(absolute(rathena))) }
     if !mapCache.isEmpty { world = LabWorld(.caches(mapCache.map(absolute))) }
     world.shards = shards ?? world.shards
-    world.voters = voters ?? 1
+    world.voters = voters ?? LabRunCommand.usualVoters
     return world
   }
 
@@ -111,6 +112,9 @@ struct LabRunCommand: ParsableCommand {
     let players = players ?? (hasOwnMaps && !play ? 0 : 10)
     options.plays = players > 0 || play
     options.rathena = play ? rathena.map(absolute) : nil
+    // All hosts are this machine, and are doors.
+    options.trustClass = 0
+    options.hasExtension = true
     options.ports = 7_000...7_999
     options.keep = keep
     var lab = LabRun(nodes: nodes ?? LabRunCommand.usualNodes, options: options, world: world, say: say)

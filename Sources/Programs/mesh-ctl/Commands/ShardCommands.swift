@@ -41,13 +41,13 @@ struct MapsCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Only shards in this state (short: with too few copies); may be repeated.",
+      "Only shards in this state (short: with too few replicas); may be repeated.",
       valueName: "acting|held|moving|unowned|short|pinned"))
   var state: [ShardFilter.Kind] = []
 
   @Option(
     name: .customLong("host"),
-    help: ArgumentHelp("Only shards that this host owns or holds a copy of; may be repeated.", valueName: "name"))
+    help: ArgumentHelp("Only shards that this host owns or holds a replica of; may be repeated.", valueName: "name"))
   var hosts: [String] = []
 
   @Option(
@@ -81,7 +81,7 @@ struct MapCommand: ParsableCommand {
     discussion: """
         mesh-ctl map prontera
 
-      The state needs the extension, and a host with a copy of the shard. Only the owner shows the replication lag and \
+      The state needs the extension, and a host with a replica of the shard. Only the owner shows the replication lag and \
       the last restore. `mesh-ctl explain prontera` gives the reasons for the placement.
       """)
 

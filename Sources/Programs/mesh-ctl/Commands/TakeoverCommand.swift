@@ -121,7 +121,7 @@ struct TakeoverCommand: ParsableCommand {
     let silent = left.copies.filter { $0.member && $0.state == .silent }.map(\.host.shown)
     if !silent.isEmpty {
       text += "\n  \(silent.joined(separator: ", ")): no answer; what they have beyond that is lost, also what was"
-      text += " acknowledged, and their copies are overwritten when they come back"
+      text += " acknowledged, and their replicas are overwritten when they come back"
     }
     return text
   }

@@ -174,7 +174,7 @@ struct VotersSetCommand: ParsableCommand {
     if set.isRebuild {
       text += "\n  the register is rebuilt from the replicas; records that only the lost voters had are gone"
       if !gone.isEmpty {
-        text += "\n  nobody waits for \(gone.joined(separator: " ")): copies that only they have are lost"
+        text += "\n  nobody waits for \(gone.joined(separator: " ")): replicas that only they have are lost"
       }
       text += "\n  a lost voter must never run again with its old data folder"
     } else {

@@ -24,7 +24,7 @@ struct Deploy {
     (self.command, self.console) = (command, console)
     let settings = try console.setup().settings.supervisor
     Interruption.report("nothing was deployed, and the game is unchanged", console)
-    let files: GameFilesReply = try console.connect().ask(.world(.files))
+    let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
     guard files.isSource, !settings.rathenaDirectory.isEmpty, settings.receives != .everything else {
       throw Fault(
         .deployBlocked, ["reason": "this host is not home, or is not the serving bridge"],
@@ -148,11 +148,8 @@ struct Deploy {
 
   /// - Parameter catalogue: the one to which the command's options apply.
   private func build(catalogue: ClientCatalogue?) throws(Fault) -> Built {
-    guard var builder = try? WorldBuildCommand.parse(["--rathena=\(root)", "--shards=auto \(world.shards.count)"])
-    else {
-      preconditionFailure("a world has a valid number of shards")
-    }
-    builder.catalogueOptions = command.catalogueOptions
+    let builder = WorldRecipe(
+      rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions)
     var before = world
     before.catalogue = catalogue
     return try builder.build(after: before, network, keyring, console)
@@ -184,7 +181,7 @@ struct Deploy {
     let version = built.world.version
     let path = try worldPath(version)
     let document = try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: path)
-    let _: GameFilesReply = try console.connect().ask(.world(.loadFiles(version: version)))
+    let _: GameFilesReply = try console.connect().ask(.service(LoadFilesRequest(version: version)))
     _ = try WorldPublishCommand.publish(path, with: document, console)
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
     for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(try worldPath(old)) }

@@ -18,7 +18,7 @@ struct FirstDownload {
     var hasCompared = false
     defer { progress?.end() }
     while true {
-      let reply: GameFilesReply = try console.connect().ask(.world(.files))
+      let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
       guard let own = reply.hosts.first, own.receives else { return }
       if own.release > 0, own.problem == nil { return }
       if own.world > 0, !hasCompared {

@@ -17,7 +17,7 @@ struct RollOut {
     var troubled: [String: ContinuousClock.Instant] = [:]
     var last = (text: "", changedAt: ContinuousClock.now, shown: "", shownAt: ContinuousClock.now)
     while true {
-      let reply: GameFilesReply = try console.connect().ask(.world(.files))
+      let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
       guard reply.isSource else { throw failure("home is no longer the serving bridge") }
       let followed = reply.hosts.enumerated().filter { $0 == 0 || $1.receives || $1.world >= world }.map(\.element)
       let behind = followed.filter { $0.world < world || $0.receives && $0.release < release || $0.outdatedServers > 0 }
@@ -69,7 +69,7 @@ struct RollOut {
   }
 
   static func showStatus(_ console: Console) throws(Fault) -> ExitCode {
-    let reply: GameFilesReply = try console.connect().ask(.world(.files))
+    let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
     let newest = reply.hosts.map(\.world).max() ?? 0
     let rows = reply.hosts.map { [$0.host.shown, "version \($0.world)", state(of: $0, world: newest)] }
     let width = rows.map { $0[0].count }.max() ?? 0

@@ -1,4 +1,3 @@
-import ArgumentParser
 import Configuration
 import Control
 import GameFiles
@@ -65,16 +64,14 @@ struct HomeWorld {
   private func build(_ rule: String, after before: World?, _ network: Network) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
   {
-    guard var command = try? WorldBuildCommand.parse(["--rathena=\(root)", "--shards=\(rule)"]) else {
-      preconditionFailure("the shard rule was validated")
-    }
-    command.regroup = shards != nil
+    guard let argument = ShardRuleArgument(argument: rule) else { preconditionFailure("the shard rule was validated") }
+    var recipe = WorldRecipe(rathena: root, shards: argument.rule, regroup: shards != nil)
     if before == nil {
       // Home alone; `invite` adds voters when their hosts are there.
       let own: WorldReply = try console.connect().ask(.world(.show))
-      command.voter = VoterArgument(argument: own.voter).map { [$0] } ?? []
+      recipe.voters = WorldVoter(own.voter).map { [$0] } ?? []
     }
-    return try command.build(after: before, network, node.keyring, console)
+    return try recipe.build(after: before, network, node.keyring, console)
   }
 }
 

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import Glibc
 import KeyStore
+import ProcessLaunch
 
 /// Why a part of a build could not be measured.
 struct ProbeFailure: Error {
@@ -133,29 +134,17 @@ final class Compiler {
   }
 
   private func spawn(_ words: [String]) throws(ProbeFailure) -> pid_t {
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, folder + "/output", O_WRONLY | O_CREAT | O_TRUNC, 0o600)
-    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, folder + "/errors", O_WRONLY | O_CREAT | O_TRUNC, 0o600)
-    var attributes = posix_spawnattr_t()
-    posix_spawnattr_init(&attributes)
-    defer { posix_spawnattr_destroy(&attributes) }
-    // A process group, so that a limit also ends the driver's children.
-    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP))
-    let inherited = ["PATH", "HOME", "LD_LIBRARY_PATH", "CPATH", "CPLUS_INCLUDE_PATH"].compactMap {
-      (name: String) -> String? in
-      getenv(name).map { "\(name)=\(String(cString: $0))" }
+    var launch = Launch(words)
+    launch.output = .file(folder + "/output", appends: false)
+    launch.errors = .file(folder + "/errors", appends: false)
+    // So that a limit also ends the driver's children.
+    launch.group = .own
+    let inherited = ["PATH=", "HOME=", "LD_LIBRARY_PATH=", "CPATH=", "CPLUS_INCLUDE_PATH="]
+    launch.environment = launch.environment.filter { inherited.contains(where: $0.hasPrefix) } + ["LC_ALL=C"]
+    do throws(Launch.Failure) {
+      return try launch.start()
+    } catch {
+      throw ProbeFailure(reason: "cannot run \(words[0]): \(error.reason)")
     }
-    let arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
-    let environment: [UnsafeMutablePointer<CChar>?] = (inherited + ["LC_ALL=C"]).map { strdup($0) } + [nil]
-    defer { for pointer in arguments + environment { free(pointer) } }
-    var child: pid_t = 0
-    let result = posix_spawnp(&child, words[0], &actions, &attributes, arguments, environment)
-    guard result == 0 else {
-      throw ProbeFailure(reason: "cannot run \(words[0]): \(String(cString: strerror(result)))")
-    }
-    return child
   }
 }

@@ -20,7 +20,7 @@ package struct ExtensionSources: Sendable {
     let package = PrivateFile.folder(of: ProgramFolder.path)
     let parents = sequence(first: package, next: PrivateFile.folder(of:)).prefix(4)
     let isPackage = PrivateFile.exists(package + "/extension")
-    let checkout = parents.first { PrivateFile.exists($0 + "/Sources/mesh-ctl") }
+    let checkout = parents.first { PrivateFile.exists($0 + "/Sources/Programs/mesh-ctl") }
     return (isPackage ? package : checkout ?? package) + "/extension"
   }
 

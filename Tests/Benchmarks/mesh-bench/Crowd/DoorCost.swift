@@ -65,8 +65,10 @@ struct DoorCost {
       """
     let listeners = towns.mapPorts.map { "listen port\($0)\n  bind 127.0.0.1:\($0)\n  server map 127.0.0.2:\($0)\n" }
     let file = try towns.write(general + listeners.joined(), named: "haproxy.cfg")
+    // Debian keeps libraries in a folder that is named after the processor.
+    let libraries = ["x86_64", "aarch64"].map { "\(peers)/usr/lib/\($0)-linux-gnu" }.joined(separator: ":")
     let proxy = try towns.start(
-      "haproxy", [StatePeers.libraries(in: peers), peers + "/usr/sbin/haproxy", "-db", "-f", file])
+      "haproxy", ["LD_LIBRARY_PATH=" + libraries, peers + "/usr/sbin/haproxy", "-db", "-f", file])
     for port in towns.mapPorts { try towns.waitUntilListening(port) }
     return proxy
   }

@@ -4,7 +4,6 @@ import MeshLab
 /// Where a connection goes.
 enum StatePlace: Hashable {
   case unix(String)
-  case loopback(port: UInt16)
 
   /// A connected socket that does not block.
   func open() throws(LabError) -> Int32 {
@@ -23,17 +22,6 @@ enum StatePlace: Hashable {
           connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
         }
       }
-    case .loopback(let port):
-      descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-      var address = sockaddr_in()
-      address.sin_family = sa_family_t(AF_INET)
-      address.sin_port = port.bigEndian
-      address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-      result = withUnsafePointer(to: &address) {
-        $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-          connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-        }
-      }
     }
     guard result == 0 else {
       let reason = String(cString: strerror(errno))
@@ -41,16 +29,12 @@ enum StatePlace: Hashable {
       throw LabError("cannot connect to \(self): \(reason)")
     }
     _ = fcntl(descriptor, F_SETFL, O_NONBLOCK)
-    var one: Int32 = 1
-    if case .loopback = self {
-      setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &one, socklen_t(MemoryLayout<Int32>.size))
-    }
     return descriptor
   }
 }
 
-/// Clients with one write under way each, all on one thread that polls: the same generator for every system.
-final class ClosedLoop<Dialect: StateDialect> {
+/// Clients with one write under way each, all on one thread that polls.
+final class ClosedLoop {
   /// One client: where it writes to, and which keys it fills in the beginning.
   struct Client {
     var place: StatePlace
@@ -72,7 +56,7 @@ final class ClosedLoop<Dialect: StateDialect> {
   private struct Connection {
     var descriptor: Int32
     var client: Client
-    var dialect: Dialect
+    var dialect: MeshDialect
     var toFill: [(shard: Int, key: Int)]
     var request: [UInt8] = []
     var received: [UInt8] = []
@@ -87,7 +71,7 @@ final class ClosedLoop<Dialect: StateDialect> {
   private var chance = BenchChance(seed: 2)
   private var chunk = [UInt8](repeating: 0, count: 16 << 10)
 
-  init(_ dialect: Dialect, _ clients: [Client]) throws(LabError) {
+  init(_ dialect: MeshDialect, _ clients: [Client]) throws(LabError) {
     for client in clients {
       let keys = client.shards.flatMap { shard in (0..<StateWorkload.keysPerShard).map { (shard: shard, key: $0) } }
       let own = keys.enumerated().filter { $0.offset % client.part.count == client.part.index }.map(\.element)

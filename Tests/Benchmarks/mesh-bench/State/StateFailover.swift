@@ -1,13 +1,10 @@
 import Glibc
 import MeshLab
+import Wire
 
-/// The owner (etcd: the leader, Redis: a master of a cluster) is killed under load: how long nothing is acknowledged of
-/// what it owned, and what is missing afterwards.
+/// The owner is killed under load: how long nothing is acknowledged of what it owned, and what is missing afterwards.
 struct StateFailover {
   var binaries: String
-  /// Where they are unpacked; `nil`: they are left out.
-  var etcd: String?
-  var redis: String?
   var kills: Int
 
   struct Result {
@@ -19,34 +16,10 @@ struct StateFailover {
 
   func rows() throws -> [BenchRow] {
     let mesh = try killOwners()
-    var peers: [(name: String, result: Result)] = []
-    if let etcd {
-      let servers = try StatePeers(root: etcd)
-      defer { servers.stop() }
-      try servers.startEtcd()
-      let result = try PeerFailover.run(EtcdFailover(peers: servers), "etcd's leader", kills: kills)
-      peers.append(("etcd, leader killed", result))
-    }
-    if let redis {
-      let servers = try StatePeers(root: redis)
-      defer { servers.stop() }
-      try servers.startRedisCluster()
-      let result = try PeerFailover.run(RedisCluster(servers), "a master of Redis", kills: kills)
-      peers.append(("Redis Cluster, master killed, SET without WAIT", result))
-    }
     func rows(
       _ what: String, _ unit: String, budget: Double? = nil, _ figure: (Result) -> Double
     ) -> [BenchRow] {
-      let own = BenchRow(
-        what: "owner killed, \(kills) kills: \(what)", measured: figure(mesh), unit: unit, budget: budget)
-      return peers.isEmpty
-        ? [own]
-        : peers.map { peer in
-          var row = own
-          row.reference = peer.name
-          row.referenceMeasured = figure(peer.result)
-          return row
-        }
+      [BenchRow(what: "owner killed, \(kills) kills: \(what)", measured: figure(mesh), unit: unit, budget: budget)]
     }
     return rows("no acknowledgement for, p50", "s", budget: 1.5) { $0.gaps.quantile(0.5) }
       + rows("no acknowledgement for, slowest", "s", budget: 3) { $0.gaps.last ?? 0 }

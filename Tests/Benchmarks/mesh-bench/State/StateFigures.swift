@@ -1,5 +1,6 @@
 import Glibc
 import MeshLab
+import Wire
 
 /// What one span of the workload has shown of one system.
 struct StateFigures {
@@ -18,8 +19,8 @@ struct StateFigures {
   private static let warmUp = 2.0
 
   /// Loads the system for `seconds` after a short time that does not count.
-  static func measure<Dialect>(
-    _ loop: ClosedLoop<Dialect>, _ processes: [LabProcess], seconds: Double
+  static func measure(
+    _ loop: ClosedLoop, _ processes: [LabProcess], seconds: Double
   ) throws(LabError) -> StateFigures {
     _ = try loop.run(seconds: warmUp)
     let before = try costs(processes)

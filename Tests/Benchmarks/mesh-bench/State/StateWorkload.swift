@@ -9,7 +9,7 @@ struct StateWorkload {
 
   private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
 
-  /// What all clients draw from. The same for all systems.
+  /// What all clients draw from.
   static let values: [[UInt8]] = {
     var chance = BenchChance(seed: 1)
     return (0..<256).map { _ in (0..<valueSize).map { _ in alphabet[Int(chance.next() % 64)] } }
@@ -42,17 +42,8 @@ enum StateOutcome {
   case refused(String)
 }
 
-/// How a system is spoken to; each connection has a copy of its own. Everything that can be prepared is, so that the load generator costs
-/// little beside the system, and about as much with each of them.
-protocol StateDialect {
-  /// Appends the request that puts the value with this number under a key of a shard.
-  mutating func write(key: Int, ofShard shard: Int, value: Int, to request: inout [UInt8])
-  /// Reads one answer from the beginning: its length and its meaning; `nil` when it has not come whole.
-  mutating func answer(_ bytes: ArraySlice<UInt8>) -> (length: Int, outcome: StateOutcome)?
-}
-
 /// The control socket of a node: JSON, one object on a line.
-struct MeshDialect: StateDialect {
+struct MeshDialect {
   private let heads: [[UInt8]]
   private let middle = Array("\"},\"value\":{\"text\":\"".utf8)
   private let tail = Array("\"}}\n".utf8)
@@ -83,47 +74,4 @@ struct MeshDialect: StateDialect {
       line.contains(MeshDialect.written) ? .acknowledged : .refused(String(decoding: line, as: UTF8.self))
     return (end + 1 - bytes.startIndex, outcome)
   }
-}
-
-/// SET and WAIT in one packet, as a client sends them that wants to know of its copies (RESP 2).
-struct RedisDialect: StateDialect {
-  private let copies: Int
-  private let heads: [[UInt8]]
-  private let middle = Array("\r\n$\(StateWorkload.valueSize)\r\n".utf8)
-  private let tail: [UInt8]
-
-  init(waitingFor copies: Int) {
-    self.copies = copies
-    heads = (0..<StateWorkload.shards * StateWorkload.keysPerShard).map { number in
-      let (shard, key) = number.quotientAndRemainder(dividingBy: StateWorkload.keysPerShard)
-      let name = StateKey.flat(shard: shard, key: key)
-      return Array("*3\r\n$3\r\nSET\r\n$\(name.utf8.count)\r\n\(name)".utf8)
-    }
-    tail = Array("\r\n*3\r\n$4\r\nWAIT\r\n$1\r\n\(copies)\r\n$4\r\n1000\r\n".utf8)
-  }
-
-  func write(key: Int, ofShard shard: Int, value: Int, to request: inout [UInt8]) {
-    request += heads[shard * StateWorkload.keysPerShard + key]
-    request += middle
-    request += StateWorkload.values[value]
-    request += tail
-  }
-
-  func answer(_ bytes: ArraySlice<UInt8>) -> (length: Int, outcome: StateOutcome)? {
-    guard let first = bytes.firstIndex(of: 0x0a), let second = bytes[(first + 1)...].firstIndex(of: 0x0a) else {
-      return nil
-    }
-    let count = second + 1 - bytes.startIndex
-    let set = String(decoding: bytes[..<first], as: UTF8.self).filter { $0 != "\r" }
-    let wait = String(decoding: bytes[(first + 1)..<second], as: UTF8.self).filter { $0 != "\r" }
-    guard set == "+OK", wait.first == ":", let reached = Int(wait.dropFirst()), reached >= copies else {
-      return (count, .refused("SET \(set), WAIT \(copies) \(wait)"))
-    }
-    return (count, .acknowledged)
-  }
-}
-
-enum StateKey {
-  /// For systems without shards.
-  static func flat(shard: Int, key: Int) -> String { "s\(shard < 10 ? "0" : "")\(shard)/\(StateWorkload.key(key))" }
 }

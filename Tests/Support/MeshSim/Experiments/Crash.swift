@@ -33,10 +33,10 @@ extension Experiment {
       first.append(times.min() ?? 0)
       all.append(times.max() ?? 0)
     }
-    trial.report("first_p50_s", percentile(first, 0.5))
-    trial.report("first_p99_s", percentile(first, 0.99))
-    trial.report("all_p50_s", percentile(all, 0.5))
-    trial.report("all_p99_s", percentile(all, 0.99))
+    trial.report("first_p50_s", first.quantile(0.5))
+    trial.report("first_p99_s", first.quantile(0.99))
+    trial.report("all_p50_s", all.quantile(0.5))
+    trial.report("all_p99_s", all.quantile(0.99))
     trial.report("not_known_to_all_within_180_s", Double(missed))
   }
 }

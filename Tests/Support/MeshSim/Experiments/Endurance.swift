@@ -62,7 +62,7 @@ extension Experiment {
       let sideOf = { (machine: Int32) in side.contains(Int(machine)) }
       merges += world.observations.entries.count { $0.kind == .dead && sideOf($0.observer) == sideOf($0.subject) }
     }
-    trial.report("healed_p50_s", percentile(healed, 0.5))
+    trial.report("healed_p50_s", healed.quantile(0.5))
     trial.report("healed_max_s", healed.max() ?? 0)
     trial.report("evictions_by_the_merge", Double(merges))
     trial.report("not_healed_within_600_s", Double(failed))
@@ -94,7 +94,7 @@ extension Experiment {
       trial.expect(done, check: 16, "mass restart", "not complete after 600 s", in: world, run: run)
       if done { complete.append(Double(world.time - began) / 1e9) } else { failed += 1 }
     }
-    trial.report("complete_p50_s", percentile(complete, 0.5))
+    trial.report("complete_p50_s", complete.quantile(0.5))
     trial.report("complete_max_s", complete.max() ?? 0)
     trial.report("not_complete_within_600_s", Double(failed))
   }

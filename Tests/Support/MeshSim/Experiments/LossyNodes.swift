@@ -58,6 +58,6 @@ extension Experiment {
     trial.report("evictions_of_healthy", Double(evictions))
     trial.report("ring_changes_per_view", Double(changes) / Double(max(1, views)))
     trial.report("evictions_of_healthy_at_healthy", Double(evictionsAtHealthy))
-    trial.report("first_eviction_of_the_sick_p50_s", percentile(firstEvictions, 0.5))
+    trial.report("first_eviction_of_the_sick_p50_s", firstEvictions.quantile(0.5))
   }
 }

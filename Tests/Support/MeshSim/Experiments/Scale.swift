@@ -35,9 +35,9 @@ extension Experiment {
         failed += 1
       }
     }
-    trial.report("all_see_all_s", percentile(times, 0.5))
+    trial.report("all_see_all_s", times.quantile(0.5))
     trial.report("all_see_all_max_s", times.max() ?? 0)
-    trial.report("datagram_kilobytes_per_node", percentile(bytes, 0.5) / 1e3)
+    trial.report("datagram_kilobytes_per_node", bytes.quantile(0.5) / 1e3)
     trial.report("not_complete_within_300_s", Double(failed))
   }
 

@@ -46,12 +46,3 @@ package struct ExperimentResult: Sendable {
 
   package func metric(_ name: String) -> Double? { metrics.first { $0.name == name }?.value }
 }
-
-/// The value below which a share of the samples lies (nearest rank). 0 for no samples.
-package func percentile(_ samples: [Double], _ share: Double) -> Double {
-  guard !samples.isEmpty else { return 0 }
-  let sorted = samples.sorted()
-  let place = share * Double(sorted.count)
-  let rank = Int(place) + (Double(Int(place)) < place ? 1 : 0)
-  return sorted[max(0, min(sorted.count - 1, rank - 1))]
-}

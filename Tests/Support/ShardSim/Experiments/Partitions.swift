@@ -20,7 +20,7 @@ extension ShardExperiment {
       }
       trial.progress("\(row.rawValue) done")
       trial.report("\(row.rawValue)_failed", Double(outcomes.count { $0.failure != nil }))
-      trial.report("\(row.rawValue)_silent_p50_s", percentile(outcomes.map(\.silent), 0.5))
+      trial.report("\(row.rawValue)_silent_p50_s", outcomes.map(\.silent).quantile(0.5))
       trial.report("\(row.rawValue)_silent_max_s", outcomes.map(\.silent).max() ?? 0)
     }
   }

@@ -42,12 +42,12 @@ extension ShardExperiment {
       case .two: withSecond.append(gap)
       }
     }
-    trial.report("gap_p50_s", percentile(gaps, 0.5))
-    trial.report("gap_p99_s", percentile(gaps, 0.99))
-    trial.report("gap_power_loss_p50_s", percentile(withoutPower, 0.5))
-    trial.report("gap_power_loss_p99_s", percentile(withoutPower, 0.99))
-    trial.report("gap_two_dead_p50_s", percentile(withSecond, 0.5))
-    trial.report("gap_two_dead_p99_s", percentile(withSecond, 0.99))
+    trial.report("gap_p50_s", gaps.quantile(0.5))
+    trial.report("gap_p99_s", gaps.quantile(0.99))
+    trial.report("gap_power_loss_p50_s", withoutPower.quantile(0.5))
+    trial.report("gap_power_loss_p99_s", withoutPower.quantile(0.99))
+    trial.report("gap_two_dead_p50_s", withSecond.quantile(0.5))
+    trial.report("gap_two_dead_p99_s", withSecond.quantile(0.99))
     trial.report("acknowledged", Double(acknowledged))
     trial.report("lost", Double(lost))
     trial.report("duplicated", Double(duplicated))

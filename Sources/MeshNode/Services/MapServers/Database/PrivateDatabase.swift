@@ -15,6 +15,7 @@ final class PrivateDatabase: Sendable {
     var isStopping: Bool = false
     var hasStopped: Bool = false
     var fault: Fault?
+    var profileFinding: Finding?
     /// Nil until home's is known.
     var zone: GameTimeZone?
     /// Of the running server.
@@ -60,6 +61,9 @@ final class PrivateDatabase: Sendable {
   /// From a failure until the server answers again.
   var fault: Fault? { state.withLock { $0.fault } }
 
+  /// While the server is down and an AppArmor profile explains that.
+  var profileFinding: Finding? { state.withLock { $0.fault == nil ? nil : $0.profileFinding } }
+
   /// A server reads its zone only at its start, so one whose clock would differ is restarted.
   func use(_ zone: GameTimeZone) {
     state.withLock {
@@ -89,8 +93,11 @@ final class PrivateDatabase: Sendable {
         try runServer()
         continue
       } catch {
-        let fault = Fault(.privateDatabaseDown, ["reason": error.sentence])
-        state.withLock { ($0.fault, $0.startedZone, $0.isStarting) = (fault, nil, false) }
+        let profile = DatabaseProfile(blocking: folder.path)
+        let fault = Fault(
+          .privateDatabaseDown, ["reason": error.sentence + (profile.map { "; " + $0.sentence } ?? "")])
+        let finding = profile.map { Finding(.sandbox, .fail, $0.sentence, evidence: [$0.advice]) }
+        state.withLock { ($0.fault, $0.profileFinding, $0.startedZone, $0.isStarting) = (fault, finding, nil, false) }
         let evidence = (error.evidence + error.notes).joined(separator: "; ")
         log.error(
           "\(fault.sentence)", metadata: ["event": "database.down", "code": "\(fault.code)", "evidence": "\(evidence)"])

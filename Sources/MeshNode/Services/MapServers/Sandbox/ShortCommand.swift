@@ -1,4 +1,5 @@
 import Glibc
+import ProcessLaunch
 
 /// Runs a program that finishes at once, and collects what it prints. Blocks, so it belongs on the pool.
 struct ShortCommand {
@@ -16,11 +17,14 @@ struct ShortCommand {
       return
     }
     defer { close(ends[0]) }
-    var child: pid_t = 0
-    let error = ShortCommand.spawn(&child, words, environment, output: ends[1])
-    close(ends[1])
-    guard error == 0 else {
-      (succeeded, output) = (false, "cannot run \(words[0]): \(String(cString: strerror(error)))")
+    var launch = Launch(words)
+    (launch.output, launch.errors, launch.environment) = (.descriptor(ends[1]), .descriptor(ends[1]), environment)
+    let child: pid_t
+    do throws(Launch.Failure) {
+      defer { close(ends[1]) }
+      child = try launch.start()
+    } catch {
+      (succeeded, output) = (false, "cannot run \(words[0]): \(error.reason)")
       return
     }
     let (bytes, isComplete) = ShortCommand.readAll(ends[0])
@@ -30,18 +34,6 @@ struct ShortCommand {
     succeeded = status == 0
     let signal = status & 0x7f
     output = signal == 0 ? String(decoding: bytes, as: UTF8.self) : "\(words[0]) was ended by signal \(signal)"
-  }
-
-  private static func spawn(_ child: inout pid_t, _ words: [String], _ environment: [String], output: Int32) -> Int32 {
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    for target in [STDOUT_FILENO, STDERR_FILENO] { posix_spawn_file_actions_adddup2(&actions, output, target) }
-    let arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
-    let variables: [UnsafeMutablePointer<CChar>?] = environment.map { strdup($0) } + [nil]
-    defer { for pointer in arguments + variables { free(pointer) } }
-    return posix_spawn(&child, words[0], &actions, nil, arguments, variables)
   }
 
   private static func readAll(_ descriptor: Int32) -> (bytes: [UInt8], isComplete: Bool) {

@@ -7,13 +7,18 @@ package import RathenaProtocol
 import Wire
 
 /// The map state for `mesh-ctl map`: live on the owner, and replayed from the local copy on a replica.
-extension Shell {
+final class MapStateService: Service {
+  unowned let shell: Shell
+  private lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: 4)
+
+  init(_ shell: Shell) { self.shell = shell }
+
   func mapState(of shard: (id: ShardID, name: String), for connection: ControlConnection) throws(Fault) -> ControlAnswer
   {
-    let isOwner = node.shards.owns(shard.id)
+    let isOwner = shell.node.shards.owns(shard.id)
     var reply = MapStateReply(shard: shard.name, source: isOwner ? .owner : .none)
     if isOwner {
-      guard let sight = node.rathena.mapState(of: shard.id, now: loop.now) else { return .line(reply.line()) }
+      guard let sight = shell.node.rathena.mapState(of: shard.id, now: loop.now) else { return .line(reply.line()) }
       reply.summarise(sight.records)
       (reply.isLogged, reply.lagSeconds) = (sight.isLogged, Double(sight.lag) / 1e9)
       reply.reports = sight.reports.map { MapStateReply.text($0, limit: 300) }
@@ -25,7 +30,7 @@ extension Shell {
       return .line(reply.line())
     }
     // A former replica keeps an outdated copy.
-    guard keepsCopy(of: shard.id), let state = node.shards.committedState(of: shard.id) else {
+    guard shell.keepsCopy(of: shard.id), let state = shell.node.shards.committedState(of: shard.id) else {
       return .line(reply.line())
     }
     reply.source = .replica

@@ -7,10 +7,22 @@ import Wire
 import WorldData
 
 /// What the control socket says about calls between shards.
-extension Shell {
-  func callsReply(_ view: BridgeView) -> CallsReply {
+final class CallService: Service {
+  unowned let shell: Shell
+  private let bridge: BridgeService
+
+  init(_ shell: Shell, bridge: BridgeService) {
+    self.shell = shell
+    self.bridge = bridge
+  }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    request is CallsRequest ? .line(callsReply(bridge.bridgeReporter.view).line()) : nil
+  }
+
+  private func callsReply(_ view: BridgeView) -> CallsReply {
     let now = Timestamp(nanoseconds: SystemClock.now.wall)
-    guard let sight = node.rathena.relay else { return CallsReply(at: now, view: view) }
+    guard let sight = shell.node.rathena.relay else { return CallsReply(at: now, view: view) }
     let world = activeWorld()?.world
     func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
     let misses = sight.misses.map { miss, count in
@@ -31,8 +43,8 @@ extension Shell {
     return reply
   }
 
-  var callWarnings: [Warning] {
-    let missed = node.rathena.relay.map { $0.misses.values.reduce($0.otherMisses, &+) } ?? 0
+  var warnings: [Warning] {
+    let missed = shell.node.rathena.relay.map { $0.misses.values.reduce($0.otherMisses, &+) } ?? 0
     return missed == 0 ? [] : [Warning(.callsMissed, ["calls": Plural.of(Int(clamping: missed), "call")])]
   }
 }

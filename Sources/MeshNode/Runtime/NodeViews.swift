@@ -1,0 +1,128 @@
+import Control
+import Gossip
+import MapShard
+import NodeCore
+import RathenaBridge
+import SecureChannel
+import Wire
+import WorldData
+
+/// Questions about the node that several services ask.
+extension Shell {
+  func name(of host: HostID) -> String {
+    host == identity.host ? identity.name : identity.roster.certificate(of: host)?.name ?? host.description
+  }
+
+  func hostName(_ host: HostID) -> HostName {
+    HostName(id: host.description, name: identity.roster.certificate(of: host)?.name)
+  }
+
+  /// `prontera`, or the id of a shard that the active world does not have.
+  func name(of shard: ShardID) -> String {
+    if shard == BridgeState.shard { return BridgeState.name }
+    return node.worlds.store.active?.world.shards.first { $0.id == shard }?.name.text ?? shard.description
+  }
+
+  var memberViews: [MemberView] { node.membership.members() }
+
+  func memberState(of host: HostID) -> MemberState {
+    if identity.roster.isRevoked(host) { return .revoked }
+    return node.membership.member(host).map { MemberState($0.status) } ?? .dead
+  }
+
+  var networkName: NetworkName {
+    NetworkName(name: identity.network.name, id: identity.network.id.description)
+  }
+
+  /// The active world and its names. They are computed once per world: a request for one key must not cost as
+  /// much as the world has shards.
+  func activeWorld() -> (world: World, names: ShardNames)? {
+    guard let active = node.worlds.store.active else { return nil }
+    if let known = shardNames, known.mark == active.mark { return (active.world, known.names) }
+    let names = ShardNames(active.world)
+    shardNames = (active.mark, names)
+    return (active.world, names)
+  }
+
+  /// The newest that is known here, by name.
+  func owner(of shard: ShardID) -> String { newestOwner(of: shard).map(name(of:)) ?? "nobody just now" }
+
+  private func newestOwner(of shard: ShardID) -> HostID? {
+    let told = node.stewardship.directory[shard]
+    guard let held = node.shards.view(of: shard)?.rec?.record, held.version >= told?.version ?? 0 else {
+      return told?.owner
+    }
+    return held.owner.host
+  }
+
+  /// By the newest that is known here: a host that has left the set is told of later records by the steward alone.
+  func keepsCopy(of shard: ShardID) -> Bool {
+    let told = node.stewardship.directory[shard]
+    if told?.replicas.contains(identity.host) ?? false { return true }
+    if let held = node.shards.view(of: shard)?.rec?.record, held.version >= told?.version ?? 0 {
+      return held.members.contains { $0.host == identity.host } || held.learners.contains(identity.host)
+    }
+    guard let told else { return node.shards.holds(shard) }
+    return told.members.contains(identity.host) || told.learners.contains(identity.host)
+  }
+
+  func host(named text: String) throws(Fault) -> HostID {
+    if let id = HostID(text), identity.roster.certificate(of: id) != nil { return id }
+    let found = identity.roster.hosts.filter { name(of: $0) == text }
+    guard let host = found.first, found.count == 1 else {
+      throw Fault(.hostUnknown, ["name": text.printable(limit: 40)])
+    }
+    return host
+  }
+
+  /// Shards that a host owns, and copies that it holds, as far as this node knows.
+  func holdings(of host: HostID) -> (shards: Int, copies: Int) {
+    var shards = 0
+    var copies = 0
+    for entry in node.stewardship.directory.all {
+      if entry.owner == host { shards += 1 }
+      if entry.members.contains(host) { copies += 1 }
+    }
+    return (shards, copies)
+  }
+
+  /// A shard may be called like one of its maps: then the map is meant.
+  func place(_ name: String) throws(Fault) -> BridgeReporter.Place {
+    guard let (world, names) = activeWorld() else { throw Fault(.noWorld) }
+    let isMap = MapName(name).flatMap(world.index(of:)) != nil
+    return BridgeReporter.Place(shard: try names.find(name).id, map: isMap ? name : nil)
+  }
+
+  /// What this host tells others about where it is.
+  var ownAddress: Endpoint {
+    advertised ?? node.membership.endpoint ?? ports.endpoint
+  }
+
+  var advertised: Endpoint? { addresses.watch?.current }
+}
+
+/// Names of the active world's shards and maps.
+struct ShardNames {
+  private let world: World
+  private let indexOfShard: [String: Int]
+  private let shardOfMap: [Int]
+
+  init(_ world: World) {
+    self.world = world
+    shardOfMap = world.shardOfMap
+    indexOfShard = Dictionary(world.shards.enumerated().map { ($1.name.text, $0) }) { first, _ in first }
+  }
+
+  /// A shard by its own name, or by that of one of its maps.
+  func find(_ name: String) throws(Fault) -> (id: ShardID, name: String) {
+    if let shard = indexOfShard[name] { return (world.shards[shard].id, name) }
+    if let map = MapName(name).flatMap(world.index(of:)) {
+      let shard = world.shards[shardOfMap[map]]
+      return (shard.id, shard.name.text)
+    }
+    throw Fault(.mapUnknown, ["name": name.printable(limit: 32)])
+  }
+
+  func maps(of shard: WorldShard) -> [String] { shard.maps.map { world.maps[$0].name.text } }
+  func shard(_ id: ShardID) -> WorldShard? { world.shards.first { $0.id == id } }
+}

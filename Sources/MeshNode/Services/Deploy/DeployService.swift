@@ -1,0 +1,209 @@
+import Configuration
+import Control
+import EventLoop
+import GameFiles
+import Logging
+import NodeCore
+import RathenaBridge
+import RathenaProtocol
+import SecureChannel
+import Wire
+import WorldData
+
+/// This host's part in a deploy: carries out what `DeployMachine` decides.
+final class DeployService: Service {
+  private static let topic: UInt8 = 3
+
+  unowned let shell: Shell
+  /// Called when this host can serve maps for the first time.
+  var becameReady: () -> Void = {}
+  private let supervisor: Supervisor?
+  private let store: ReleaseStore
+  private let sender: ReleaseSender
+  /// Unless `supervisor.receive` is `nothing`.
+  private var receiver: ReleaseReceiver?
+  private var machine: DeployMachine = DeployMachine(receivesFiles: false, isComplete: true)
+  /// The release that `mesh-ctl deploy` announced last.
+  private var loadedVersion: UInt64?
+
+  init(_ shell: Shell, supervisor: Supervisor?) {
+    self.shell = shell
+    self.supervisor = supervisor
+    let (network, keys) = (shell.identity.network.id, shell.identity.network.operators)
+    store = ReleaseStore(dataFolder: shell.settings.node.dataDirectory, network: network) { id, signature, body in
+      keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
+    }
+    sender = ReleaseSender(shell.loop, store)
+    guard supervisor != nil, settings.supervisor.receives != .nothing else { return }
+    receiver = ReleaseReceiver(loop, settings.supervisor, store: store, node: self)
+    machine = DeployMachine(receivesFiles: true, isComplete: receiver?.installed ?? 0 > 0 && hasAllFiles)
+  }
+
+  func tick(_ count: UInt64) { advance() }
+
+  func follow(_ event: NodeEvent) {
+    switch event {
+    case .world(.activated):
+      treeWasRead()
+      advance()
+    case .world(.whole): advance()
+    case .rathena(.bridge(.request(DeployService.topic, let host, let bytes))):
+      guard let message = FileMessage(bytes) else { return }
+      sender.received(message, from: host, now: loop.now.monotonic) { [weak self] answer in
+        guard let self, !shell.ending.hasBegun else { return }
+        gather(.rathena(.reply(topic: DeployService.topic, to: host, answer.bytes)))
+      }
+    case .rathena(.reply(DeployService.topic, let bytes)):
+      if let message = FileMessage(bytes) { receiver?.received(message) }
+    default: break
+    }
+  }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    switch request {
+    case is GameFilesRequest: return .line(reply.line())
+    case let request as LoadFilesRequest: return try load(request.version, for: connection)
+    default: return nil
+    }
+  }
+
+  /// About this host, and at the serving bridge about all hosts.
+  var warnings: [Warning] {
+    guard let version = shell.node.worlds.store.newestWhole?.mark.version else { return [] }
+    let warnings = fileEntries { !$0.problem.isEmpty }.compactMap { entry in
+      entry.problem.map {
+        let reason = "\(entry.host.shown) cannot follow: \($0)"
+        return Warning(.rollOutFailed, ["version": "\(version)", "reason": reason], subject: entry.host)
+      }
+    }
+    return Array(warnings.prefix(StatusService.warningsOfAKind))
+  }
+
+  /// Whether the tree will match that world without the operator's help.
+  func expectsFiles(ofWorld version: UInt64) -> Bool { receiver != nil || loadedVersion == version }
+
+  private var hasAllFiles: Bool {
+    (settings.supervisor.receives == .rules || receiver?.installed ?? 0 > 0)
+      && (settings.supervisor.databasePort == 0 || DatabaseFolder(settings).hasSchema)
+  }
+
+  private func advance() {
+    guard let supervisor, !shell.ending.hasBegun else { return }
+    if let world = shell.node.worlds.store.newestWhole?.world, world.tree?.rules != nil {
+      let mismatch = supervisor.mismatch(with: world)
+      let difference: DeployMachine.Tree? = mismatch.map { $0.isOfBuild ? .otherBuild : .otherFiles }
+      let tree = supervisor.toldTree == nil ? .unread : difference ?? .matching
+      handle(.compared(world: world.version, tree, hasAllFiles: machine.isTreeReady || hasAllFiles))
+    }
+    handle(.active(world: shell.node.worlds.store.state.active?.version ?? 0))
+    sender.report(fileProgress, now: loop.now.monotonic, send: askBridge)
+  }
+
+  private func handle(_ input: DeployMachine.Input) {
+    for action in machine.handle(input) {
+      switch action {
+      case .fetch(let treeDiffers):
+        guard let world = shell.node.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
+        receiver?.follow(world: world.version, rules: rules, treeDiffers: treeDiffers)
+      case .announceReady: becameReady()
+      case .readTree: supervisor?.rereadTree()
+      case .checkProgram: supervisor?.lookAtOwnFiles()
+      }
+    }
+  }
+
+  private func load(_ version: UInt64, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
+    guard shell.rathena != nil else { throw Fault(.deployBlocked, ["reason": "the node is no bridge"]) }
+    loadedVersion = version
+    let hasBegun = sender.load(version) { [weak self] result in
+      guard let self else { return }
+      switch result {
+      case .failure(let fault): connection.send(fault.line())
+      case .success(let release):
+        releaseIsStored(release)
+        handle(.installed(release: version, onlyScripts: !release.reloads.isEmpty))
+        connection.send(reply.line())
+      }
+    }
+    guard hasBegun else { throw Fault(.deployBlocked, ["reason": "the node is busy"]) }
+    return .later
+  }
+
+  // MARK: Reports
+
+  private var reply: GameFilesReply {
+    GameFilesReply(isSource: shell.node.rathena.isActive, hosts: fileEntries { _ in true })
+  }
+
+  private var fileProgress: FileProgress {
+    let worlds = shell.node.worlds.store
+    var progress = FileProgress(receives: receiver != nil)
+    progress.world = worlds.state.active?.version ?? 0
+    progress.outdatedServers = UInt16(clamping: supervisor?.outdatedCount ?? 0)
+    guard let receiver else { return progress }
+    progress.release = receiver.installed
+    progress.fetchedBytes = UInt64(receiver.progress.fetched)
+    progress.wantedBytes = UInt64(receiver.progress.wanted)
+    let mismatch = receiver.isSettled ? worlds.newestWhole.flatMap { supervisor?.mismatch(with: $0.world) } : nil
+    progress.problem = receiver.problem?.sentence ?? mismatch?.sentence ?? ""
+    return progress
+  }
+
+  /// This host, and then those of the others that pass the filter, by name.
+  private func fileEntries(ofOthersWhere isIncluded: (FileProgress) -> Bool) -> [GameFilesReply.Host] {
+    func entry(_ host: HostID, _ progress: FileProgress) -> GameFilesReply.Host {
+      var entry = GameFilesReply.Host(host: hostName(host), receives: progress.receives)
+      (entry.world, entry.release) = (progress.world, progress.release)
+      (entry.fetchedBytes, entry.wantedBytes) = (progress.fetchedBytes, progress.wantedBytes)
+      entry.outdatedServers = Int(progress.outdatedServers)
+      entry.problem = progress.problem.isEmpty ? nil : progress.problem.printable(limit: FileProgress.problemLimit)
+      return entry
+    }
+    let reports = sender.currentReports(now: loop.now.monotonic)
+    let others = reports.filter { $0.key != identity.host && isIncluded($0.value) }
+    return [entry(identity.host, fileProgress)] + others.map(entry).sorted { $0.host.shown < $1.host.shown }
+  }
+}
+
+extension DeployService: TreeKeeper {
+  var isTreeReady: Bool { machine.isTreeReady }
+
+  /// A host that receives files needs an active world to find the bridge, so its first world ignores the tree.
+  func treeWasRead() {
+    guard let tree = supervisor?.toldTree, receiver == nil || shell.node.worlds.store.active != nil else { return }
+    gather(.world(.tree(tree)))
+  }
+
+  func scriptsWereReloaded() { advance() }
+}
+
+extension DeployService: ReleaseReceiverNode {
+  func askBridge(_ message: FileMessage) -> Bool {
+    guard !shell.ending.hasBegun, shell.canSendRequest else { return false }
+    gather(.rathena(.request(topic: DeployService.topic, message.bytes)))
+    return true
+  }
+
+  func releaseIsStored(_ release: Release) {
+    supervisor?.reloadPlan = ReloadPlan(from: release.base, to: release.rules, scripts: release.reloads)
+  }
+
+  func releaseIsInstalled(_ release: Release, then done: @escaping () -> Void) {
+    tell(
+      Announcement(
+        name: EventName(rawValue: "game-files.installed"), level: .notice, subject: identity.host,
+        text: "the game's files of version \(release.version) are installed"))
+    handle(.installed(release: release.version, onlyScripts: !release.reloads.isEmpty))
+    supervisor?.rereadTree { [weak self] in
+      done()
+      self?.advance()
+    }
+  }
+
+  func releaseFailed(_ fault: Fault) {
+    tell(
+      Announcement(
+        name: EventName(rawValue: "game-files.failed"), level: .error, health: .degraded, subject: identity.host,
+        text: fault.sentence, code: ErrorCode(rawValue: fault.code)))
+  }
+}

@@ -1,0 +1,165 @@
+import Configuration
+import Control
+import EventLoop
+import Glibc
+import Gossip
+import NodeCore
+import SecureChannel
+import Wire
+
+/// Runs the checks of `mesh-ctl doctor` that need the node.
+final class DoctorService: Service {
+  /// Two at a time: each watches the same handshakes.
+  private static let doctorLimit: Int = 2
+
+  unowned let shell: Shell
+  private let machine: HostFindings
+  private var doctors: [DoctorRun] = []
+
+  init(_ shell: Shell, machine: HostFindings) {
+    self.shell = shell
+    self.machine = machine
+  }
+
+  func follow(_ event: NodeEvent) {
+    guard case .channel(.surveyed(let host, let wall, let roundTrip)) = event else { return }
+    for run in doctors { run.surveyed(host, wall: wall, roundTrip: roundTrip, at: SystemClock.wall) }
+  }
+
+  func stop() { for doctor in doctors { doctor.cancel() } }
+
+  func startDoctor(_ names: [String], for connection: ControlConnection) -> ControlAnswer {
+    var wanted: [DoctorCheck] = []
+    for name in names {
+      guard let check = DoctorCheck(rawValue: name) else {
+        return .line(Fault(.badRequest, ["reason": "no check is called `\(name.printable(limit: 32))`"]).line())
+      }
+      wanted.append(check)
+    }
+    if wanted.isEmpty { wanted = DoctorCheck.allCases }
+    guard doctors.count < DoctorService.doctorLimit else {
+      return .line(Fault(.limitHit, ["what": "doctor", "limit": "\(DoctorService.doctorLimit)", "count": "1"]).line())
+    }
+    let run = DoctorRun(connection, wanted: wanted, peers: doctorPeers(), at: loop.now.monotonic)
+    doctors.append(run)
+    if wanted.contains(where: { [.clock, .mtu].contains($0) }) { run.surveys = doctorSurveys() }
+    if wanted.contains(.disk) { machine.probeDisk(run) { [weak self] in self?.doctorIsDue(now: SystemClock.now) } }
+    if wanted.contains(where: { [.udpOut, .udpIn].contains($0) }), !anySession(run) { run.tryTCP(loop) }
+    shell.schedule(ShellTimer.doctor, in: 0)
+    return .later
+  }
+
+  private func doctorPeers() -> [DoctorRun.Peer] {
+    var known = shell.addresses.lookup.known
+    for peer in shell.addresses.lookup.listed {
+      guard let endpoint = shell.addresses.lookup.resolved[peer.key.hostID] else { continue }
+      known.append(KnownPeer(key: peer.key, host: peer.key.hostID, endpoint: endpoint))
+    }
+    return known.prefix(DoctorRun.peerLimit).map { peer in
+      let listed = shell.addresses.lookup.listed.first { $0.key.hostID == peer.host }?.name
+      return DoctorRun.Peer(
+        name: listed ?? name(of: peer.host), known: peer, before: shell.addresses.hellos[peer.endpoint])
+    }
+  }
+
+  private func anySession(_ run: DoctorRun) -> Bool {
+    shell.node.channel.sessionCount > 0 && run.peers.contains { shell.node.channel.hasSession(with: $0.known.host) }
+  }
+
+  func doctorIsDue(now: Now) {
+    for run in doctors where !run.isCancelled && isFinished(run, now: now) {
+      doctors.removeAll { $0 === run }
+      run.connection.send(DoctorReply(at: Timestamp(nanoseconds: now.wall), checks: findings(of: run)).line())
+      run.cancel()
+    }
+    doctors.removeAll { $0.isCancelled }
+    if !doctors.isEmpty { shell.schedule(ShellTimer.doctor, in: DoctorRun.step) }
+  }
+
+  /// Enough is known, or it took too long.
+  private func isFinished(_ run: DoctorRun, now: Now) -> Bool {
+    // Before it lives it asks nobody, so its silence says nothing.
+    guard let liveAt = shell.life.liveAt else { return shell.ending.hasBegun }
+    if now.monotonic >= max(run.startedAt, liveAt) &+ DoctorRun.limit { return true }
+    guard continueSurveys(run, now: now) else { return false }
+    if run.wanted.contains(.disk), run.diskFinding == nil { return false }
+    guard run.wanted.contains(where: { [.udpOut, .udpIn].contains($0) }) else { return true }
+    if run.peers.isEmpty || anySession(run) { return true }
+    if run.isTryingTCP { return false }
+    return run.peers.contains { peer in
+      let entry = shell.addresses.hellos[peer.known.endpoint]
+      let sent = entry.sent - min(entry.sent, peer.before.sent)
+      return entry.answered > peer.before.answered
+        || (sent >= DoctorRun.handshakesWanted && now.monotonic >= entry.lastSent &+ DoctorRun.answerLimit)
+    }
+  }
+
+  private func findings(of run: DoctorRun) -> [Finding] {
+    evidence(of: run).findings(Set(run.wanted)) + machine.hostFindings(run)
+  }
+
+  private func evidence(of run: DoctorRun) -> NetworkEvidence {
+    var evidence = NetworkEvidence(port: shell.ports.endpoint.port)
+    let failures = shell.ports.datagrams.sendFailures
+    evidence.peers = run.peers.map { peer in
+      var found = PeerEvidence(name: peer.name, endpoint: peer.known.endpoint)
+      let entry = shell.addresses.hellos[peer.known.endpoint]
+      found.hellos = entry.sent - min(entry.sent, peer.before.sent)
+      found.answers = entry.answered - min(entry.answered, peer.before.answered)
+      found.hasSession = shell.node.channel.hasSession(with: peer.known.host)
+      found.sendError = failures.first { $0.to == peer.known.endpoint && $0.last >= run.startedAt }?.error
+      found.tcp = peer.tcp
+      return found
+    }
+    if let before = run.packetsBefore, let after = PacketCounters() {
+      evidence.droppedAfterArrival = after.dropped(since: before)
+    }
+    // One that only a peer believes in proves nothing about what leaves this machine.
+    evidence.sessions = shell.node.channel.confirmedSessionCount
+    evidence.sessionsFromOutside = shell.addresses.sightings.sessionsFromOutside
+    evidence.connectionsFromOutside = shell.links.counters.accepted
+    evidence.surveys = run.surveys.map(\.evidence)
+    evidence.tooLong = failures.filter { $0.error == UVError(code: -EMSGSIZE) }.map(\.to)
+    evidence.observed = shell.addresses.sightings.ownEndpoints
+    evidence.ownAddresses = HostAddresses.all()
+    evidence.advertised = shell.ownAddress
+    evidence.expectsForwarding = settings.network.advertised != nil
+    evidence.isReachable = shell.node.channel.acceptsConnections
+    evidence.relays = shell.node.channel.relays(now: loop.now).map { name(of: $0) }
+    evidence.hasUFW = access("/usr/sbin/ufw", X_OK) == 0
+    return evidence
+  }
+
+  /// Living hosts with whom a session stands.
+  private func doctorSurveys() -> [DoctorRun.Survey] {
+    let reached = memberViews.filter { view in
+      view.host != self.identity.host && view.status.isLive && shell.node.channel.hasSession(with: view.host)
+    }
+    return reached.prefix(DoctorRun.peerLimit).map {
+      DoctorRun.Survey(host: $0.host, evidence: SurveyEvidence(name: name(of: $0.host), endpoint: $0.endpoint))
+    }
+  }
+
+  /// Asks those that have not answered again. True when no more is to be learned.
+  private func continueSurveys(_ run: DoctorRun, now: Now) -> Bool {
+    var isOver = true
+    for index in run.surveys.indices where run.surveys[index].evidence.ahead == nil {
+      let survey = run.surveys[index]
+      if now.monotonic < survey.lastAsked &+ DoctorRun.questionPause, survey.lastAsked > 0 {
+        isOver = false
+      } else if survey.evidence.questions < DoctorRun.questions {
+        run.surveys[index].evidence.questions += 1
+        run.surveys[index].lastAsked = now.monotonic
+        isOver = false
+        command(.survey(survey.host))
+      } else {
+        let silence = shell.node.membership.member(survey.host)?.silence ?? .max
+        run.surveys[index].evidence.isHeard = silence < now.monotonic &- run.startedAt
+        if !run.surveys[index].evidence.isHeard, now.monotonic < run.startedAt &+ DoctorRun.hearingLimit {
+          isOver = false
+        }
+      }
+    }
+    return isOver
+  }
+}

@@ -1,0 +1,71 @@
+import Configuration
+import Control
+import EventLoop
+import NodeCore
+import RathenaBridge
+import RathenaFirewall
+import SecureChannel
+import Wire
+
+/// Connects the anti-cheat firewall of the bridge to its files and to the control socket.
+final class FirewallService: Service {
+  unowned let shell: Shell
+  /// At a bridge only.
+  private let desk: FirewallDesk?
+
+  init(_ shell: Shell) throws(Fault) {
+    self.shell = shell
+    let isBridge = shell.rathena?.duties.bridge != nil
+    desk = isBridge ? try FirewallDesk(shell.loop, folder: shell.settings.node.dataDirectory) : nil
+  }
+
+  func start() { desk?.begin(self, settings.firewall) }
+
+  func tick(_ count: UInt64) { desk?.tick(settings.firewall) }
+
+  func follow(_ event: NodeEvent) {
+    if case .rathena(.bridge(.firewall(let effect))) = event { desk?.follow(effect) }
+  }
+
+  var warnings: [Warning] { desk?.warnings ?? [] }
+
+  /// `ended` gets the fault, if any.
+  func answer(_ request: FirewallRequest, for connection: ControlConnection, ended: @escaping (Fault?) -> Void)
+    -> ControlAnswer
+  {
+    var (isLate, line): (Bool, [UInt8]?) = (false, nil)
+    func finish(_ result: Result<any Reply, Fault>) {
+      switch result {
+      case .success(let reply):
+        ended(nil)
+        line = reply.line()
+      case .failure(let fault):
+        ended(fault)
+        line = fault.line()
+      }
+      if isLate, let line { connection.send(line) }
+    }
+    if let desk {
+      desk.answer(request, done: finish)
+    } else {
+      let bridge = shell.node.rathena.bridge.map { "; run the command on \(name(of: $0))" } ?? ""
+      finish(.failure(Fault(.firewallRefused, ["reason": "this host is not a bridge" + bridge])))
+    }
+    isLate = true
+    return line.map(ControlAnswer.line) ?? .later
+  }
+}
+
+extension FirewallService: FirewallDeskClient {
+  var firewallSight: (firewall: Firewall, isActive: Bool)? {
+    shell.node.rathena.multiplexer.map { ($0.firewall, shell.node.rathena.isActive) }
+  }
+
+  func tellFirewall(_ input: FirewallInput) { gather(.rathena(.firewall(input))) }
+
+  func trustClass(of host: HostID) -> Int? { identity.roster.certificate(of: host).map { Int($0.trustClass) } }
+
+  func host(named text: String) throws(Fault) -> HostID { try shell.host(named: text) }
+
+  func holdings(of host: HostID) -> (shards: Int, copies: Int) { shell.holdings(of: host) }
+}

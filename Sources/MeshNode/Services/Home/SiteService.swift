@@ -1,0 +1,78 @@
+import Configuration
+import Control
+import EventLoop
+import Logging
+import NodeCore
+import RathenaBridge
+import RathenaDoor
+import RathenaProtocol
+import Wire
+
+/// Tells the rAthena roles about their surroundings: this host's addresses, open door ports, and home's settings.
+final class SiteService: Service {
+  unowned let shell: Shell
+  private let orders: OrderFile
+  private let mapServers: MapServerService
+  private var home: HomeSettingsHost?
+  private var doorPorts: DoorPorts?
+  private var survey: SiteSurvey = SiteSurvey()
+
+  init(_ shell: Shell, orders: OrderFile, mapServers: MapServerService) {
+    self.shell = shell
+    self.orders = orders
+    self.mapServers = mapServers
+  }
+
+  func start() {
+    guard let rathena = shell.rathena else { return }
+    doorPorts = DoorPorts(loop) { [unowned self] endpoint, isOpen in
+      if let address = LinkAddress(endpoint) { gather(.rathena(.probed(address, isOpen: isOpen))) }
+    }
+    home = HomeSettingsHost(
+      loop, settings, own: identity.host, isBridge: rathena.duties.bridge != nil, isHome: rathena.hasOperatorDatabase,
+      changed: { [unowned self] in adopt($0) }, tell: { [unowned self] in tell($0) })
+    adopt(home?.current)
+  }
+
+  func tick(_ count: UInt64) {
+    guard let rathena = shell.rathena, shell.ending.phase != .closing else { return }
+    let now = loop.now
+    if !shell.ending.hasBegun {
+      let linked = shell.node.rathena.isActive ? shell.linkedHosts : []
+      home?.tick(at: now.monotonic, linked: linked) { host, bytes in
+        gather(.rathena(.reply(topic: HomeSettingsHost.topic, to: host, bytes)))
+      }
+      let isServed = shell.node.rathena.isGameServed
+      if let failure = rathena.stockPort?.keep(isServed: isServed, at: now.monotonic, rathena.sockets) {
+        tell(Announcement(name: .doorPort, level: .warning, subject: identity.host, text: failure, code: .portInUse))
+      }
+    }
+    var site = survey.site(shell.settings.network, at: now.monotonic)
+    (site.stockPort, site.home) = (rathena.stockPort?.publicPort, home?.current)
+    if shell.node.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.book.drained }
+    if orders.book.drainsHere { site.drained.insert(identity.host) }
+    gather(.rathena(.site(site)))
+    doorPorts?.tick(at: now.monotonic, shell.doorsToProbe.map(\.endpoint))
+  }
+
+  func follow(_ event: NodeEvent) {
+    if case .rathena(.reply(HomeSettingsHost.topic, let bytes)) = event { home?.received(bytes) }
+  }
+
+  func reloaded() { applyClientRules() }
+
+  func stop() { doorPorts?.close() }
+
+  private func adopt(_ settings: HomeSettings?) {
+    applyClientRules()
+    if let zone = settings?.timeZone { mapServers.use(zone) }
+  }
+
+  private func applyClientRules() {
+    guard let rathena = shell.rathena else { return }
+    var rules = ClientRules(settings.clients)
+    if let current = home?.current { rules.addressRules = current.rules }
+    rathena.sockets.isExempt = rules.exempts
+    gather(.rathena(.clientRules(rules)))
+  }
+}

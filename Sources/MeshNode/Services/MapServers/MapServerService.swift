@@ -1,0 +1,175 @@
+import Configuration
+import Control
+import EventLoop
+import Logging
+import MapShard
+import NodeCore
+import RathenaMapHost
+import RathenaProtocol
+import RathenaTree
+import Wire
+import WorldData
+
+/// Whoever keeps the tree that map-servers start from.
+protocol TreeKeeper: AnyObject {
+  /// False until the tree has the game's files.
+  var isTreeReady: Bool { get }
+  func treeWasRead()
+  func scriptsWereReloaded()
+}
+
+/// Keeps the map-servers running that this host's shards need.
+final class MapServerService: Service {
+  /// In seconds. Reading a stock tree takes a fraction of a second of a pool thread.
+  private static let treePeriod: UInt64 = 60
+
+  unowned let shell: Shell
+  weak var treeKeeper: (any TreeKeeper)?
+  /// `nil` on a host that runs no map-servers.
+  private let supervisor: Supervisor?
+  private let database: PrivateDatabase?
+  /// By their char-links.
+  private var servers: [PlainConnectionID: MapServer] = [:]
+
+  init(_ shell: Shell, supervisor: Supervisor?, database: PrivateDatabase?) {
+    self.shell = shell
+    (self.supervisor, self.database) = (supervisor, database)
+  }
+
+  func start() { supervisor?.client = self }
+
+  func tick(_ count: UInt64) {
+    if count % StewardReporter.period == 0 {
+      if shell.node.worlds.waitsForTree { supervisor?.readTree() }
+      if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
+    }
+    if count % MapServerService.treePeriod == 0, shell.node.worlds.store.active?.world.tree != nil {
+      supervisor?.readTree()
+    }
+    supervisor?.watchLoading()
+    wishMapServers()
+  }
+
+  func follow(_ event: NodeEvent) {
+    switch event {
+    case .directoryChanged, .world(.activated), .shard(.acting), .shard(.held), .shard(.lost),
+      .rathena(.mapHost(.mayInherit)):
+      wishMapServers()
+    case .rathena(.mapHost(.mapServer(let shard, .serving))):
+      // The supervisor stops a map-server that serves another host's shard, so it must hear of the shard first.
+      wishMapServers()
+      for server in servers.values where server.shard == shard { supervisor?.note(.serving, of: server) }
+    case .rathena(.mapHost(.reloaded(let shard, let answer))): supervisor?.note(answer, of: shard)
+    default: break
+    }
+  }
+
+  var warnings: [Warning] { database?.fault.map { [Warning($0, subject: hostName(identity.host))] } ?? [] }
+
+  func reloaded() { supervisor?.lookAtOwnFiles() }
+
+  func use(_ zone: GameTimeZone) {
+    database?.use(zone)
+    supervisor?.use(zone)
+  }
+
+  private func wishMapServers() {
+    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun, canServe, database?.isStarting != true
+    else { return }
+    let standbys = StandbyRoom.allowed(
+      wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
+      loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
+    let seats = shell.mapServerSeats(standbys: standbys)
+    let wishes = world.shards.compactMap { shard in
+      seats[shard.id].map { seat in
+        var wish = MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
+        wish.players = seat.players
+        return wish
+      }
+    }
+    supervisor.wish(wishes, of: world.tree, next: shell.node.worlds.store.newestWhole?.world.tree, maps: world.maps)
+  }
+
+  // MARK: For the shell
+
+  func identify(_ login: UnsafeRawBufferPointer, on connection: PlainConnectionID) -> MapServer? {
+    guard let server = supervisor?.identify(login) else { return nil }
+    servers[connection] = server
+    supervisor?.note(.linked, of: server)
+    return server
+  }
+
+  func note(_ news: MapServerNews, on connection: PlainConnectionID) {
+    if let server = servers[connection] { supervisor?.note(news, of: server) }
+  }
+
+  /// Returns the map-server if the connection was a char-link. Call `unlinked` once the node knows.
+  func forget(_ connection: PlainConnectionID) -> MapServer? { servers.removeValue(forKey: connection) }
+
+  func unlinked(_ server: MapServer) { supervisor?.note(.unlinked, of: server) }
+
+  /// Where the shard's newest map-server listens for players.
+  func port(of shard: ShardID) -> UInt16? {
+    servers.values.filter { $0.shard == shard }.max { $0.process < $1.process }?.port
+  }
+
+  func kill(_ shard: ShardID) {
+    tell(
+      Announcement(
+        name: .drill, level: .notice, subject: identity.host,
+        text: "the map-server of \(name(of: shard)) is killed on purpose: the bridge holds a drill"))
+    supervisor?.kill(shard)
+  }
+
+  func stop(_ shard: ShardID) { supervisor?.stop(shard) }
+  func stopAll(whenDone done: @escaping () -> Void) { supervisor?.stopAll(whenDone: done) }
+  func due(_ timer: Wire.Timer, now: Now) { supervisor?.due(timer, now: now) }
+
+  // MARK: For reports
+
+  var runsAny: Bool { supervisor != nil }
+  var canServe: Bool { runsAny && treeKeeper?.isTreeReady != false }
+  var reports: [MapServerReport] { supervisor?.reports ?? [] }
+  var loadingSeconds: Double { supervisor?.loadingSeconds ?? 0 }
+  var treeDrift: TreeMismatch? { supervisor?.treeDrift }
+  var builtExtension: ExtensionState? { supervisor?.builtExtension }
+  var sandboxFinding: Finding {
+    database?.profileFinding ?? supervisor?.sandboxFinding ?? Finding(.sandbox, .skip, "this host runs no map-servers")
+  }
+
+  /// `nil` if this host runs no map-servers. Running processes count before the program, which may have been rebuilt.
+  var ownExtension: ExtensionState? {
+    guard canServe else { return nil }
+    let running = shell.node.rathena.links.filter { $0.state != .gone }.map(\.extensionState)
+    return running.first { $0 != .active } ?? running.first ?? builtExtension
+  }
+
+  /// What each shard costs this host, for placement.
+  var work: [ShardID: MapServerWork] {
+    guard let supervisor else { return [:] }
+    var work = supervisor.processorTimes.mapValues { MapServerWork(processorTime: $0, players: 0) }
+    for link in shell.node.rathena.links where link.isOwner {
+      work[link.reign.shard]?.players = UInt16(clamping: link.users)
+    }
+    return work
+  }
+}
+
+extension MapServerService: SupervisorClient {
+  func mapServerStarted(_ server: MapServer) {}
+
+  func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool) {
+    gather(.rathena(.mapServerGone(server.shard, hasCrashed: hasCrashed)))
+  }
+
+  func mapServerIsOutdated(_ server: MapServer) { gather(.rathena(.empty(server.shard))) }
+
+  func mapServerShouldReload(_ shard: ShardID, _ request: ReloadRequest) { gather(.rathena(.reload(shard, request))) }
+
+  func supervisorDid(_ event: SupervisorEvent) {
+    tell(Announcement(event, own: identity.host))
+    if case .reloaded(_, true) = event { treeKeeper?.scriptsWereReloaded() }
+  }
+
+  func rathenaTreeRead(_ tree: WorldTree) { treeKeeper?.treeWasRead() }
+}

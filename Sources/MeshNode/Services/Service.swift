@@ -1,0 +1,52 @@
+import Configuration
+import Control
+import EventLoop
+import Gossip
+import NodeCore
+import Wire
+import WorldData
+
+/// One feature of the node. A service keeps its state private, and knows only the services that `Services` hands to it.
+protocol Service: AnyObject {
+  var shell: Shell { get }
+  /// Before the first event.
+  func start()
+  /// Once a second. The first count is 1.
+  func tick(_ count: UInt64)
+  func follow(_ event: NodeEvent)
+  /// `nil` for a request that belongs to another service.
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer?
+  /// For `status`.
+  var warnings: [Warning] { get }
+  /// After `shell.settings` has changed.
+  func reloaded()
+  /// The node is closing.
+  func stop()
+}
+
+extension Service {
+  func start() {}
+  func tick(_ count: UInt64) {}
+  func follow(_ event: NodeEvent) {}
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? { nil }
+  var warnings: [Warning] { [] }
+  func reloaded() {}
+  func stop() {}
+}
+
+/// What almost every service needs from the shell.
+extension Service {
+  var loop: Loop { shell.loop }
+  var identity: NodeIdentity { shell.identity }
+  var settings: Settings { shell.settings }
+  var memberViews: [MemberView] { shell.memberViews }
+
+  func tell(_ announcement: Announcement) { shell.tell(announcement) }
+  func command(_ command: NodeCommand) { shell.command(command) }
+  func gather(_ input: NodeInput) { shell.gather(input) }
+  func name(of host: HostID) -> String { shell.name(of: host) }
+  func name(of shard: ShardID) -> String { shell.name(of: shard) }
+  func hostName(_ host: HostID) -> HostName { shell.hostName(host) }
+  func memberState(of host: HostID) -> MemberState { shell.memberState(of: host) }
+  func activeWorld() -> (world: World, names: ShardNames)? { shell.activeWorld() }
+}

@@ -1,0 +1,96 @@
+import Configuration
+import Control
+import EventLoop
+import MapShard
+import NodeCore
+import SecureChannel
+import Wire
+import WorldData
+
+/// Creates the node's services, hands each the others that it needs, and passes on what the shell has for them.
+final class Services {
+  let control: ControlDesk
+  /// The shell carries out the rAthena roles' effects on map-servers through it.
+  let mapServers: MapServerService
+  private let all: [any Service]
+  private let routes: ControlDesk.Routes
+  private let orders: OrderFile
+  private let reporter: StewardReporter
+  private let machine: MachineService
+  private var ticks: UInt64 = 0
+
+  init(_ shell: Shell, _ parts: ShellParts) throws(Fault) {
+    let supervisor = try Services.supervisor(parts)
+    let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database)
+    let deploy = DeployService(shell, supervisor: supervisor)
+    mapServers.treeKeeper = deploy
+
+    let (orders, waits, machine) = (OrderFile(shell, parts.orders), ControlWaits(shell), MachineService(shell))
+    let reporter = StewardReporter(
+      shell, machine: machine, mapServers: mapServers, orders: orders, isNewHost: parts.isNewHost)
+    deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
+    let placement = PlacementService(shell, orders: orders, controlWaits: waits)
+    let drains = OrderService(shell, orders: orders, placement: placement, reporter: reporter, mapServers: mapServers)
+    let shards = ShardService(shell, placement: placement, orders: drains)
+    let rating = RatingService(shell, attendance: parts.attendance, records: parts.records)
+    let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
+    let (bridge, firewall) = (BridgeService(shell, mapServers: mapServers), try FirewallService(shell))
+    let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
+    let extensions = ExtensionReports(shell, mapServers: mapServers)
+
+    // The order matters twice. An event is announced before its consequences are. And `deploy` reports which
+    // map-servers are outdated, so `mapServers` must have seen a new world before it.
+    all = [
+      AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
+      waits, shards, voters, worlds, bridge, SiteService(shell, orders: orders, mapServers: mapServers), mapServers,
+      extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
+      firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
+      ClientService(shell, bridge: bridge), RenewalService(shell),
+      SummaryService(shell, placement: placement, machines: machine),
+    ]
+    routes = ControlDesk.Routes(
+      status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),
+      members: MembersService(shell, placement: placement, machines: machine, rating: rating), doctor: doctor,
+      shards: shards, worlds: WorldService(shell, voters: voters), voters: voters,
+      takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)
+    control = ControlDesk(shell, routes, services: all)
+    (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
+  }
+
+  private static func supervisor(_ parts: ShellParts) throws(Fault) -> Supervisor? {
+    guard let port = parts.rathena?.charLinkPort else { return nil }
+    let (settings, isOperators) = (parts.settings, parts.identity.certificate.trustClass == 0)
+    return try Supervisor(
+      parts.loop, settings, dataFolder: settings.node.dataDirectory, charLinkPort: port, isOperators: isOperators,
+      entropy: parts.entropy, sandbox: MapServerSandbox(settings, isOperators: isOperators))
+  }
+
+  func start() { for service in all { service.start() } }
+
+  /// The node has begun to take part in the mesh.
+  func nodeStarted() {
+    orders.tellSteward()
+    reporter.reportToSteward()
+  }
+
+  func tick() {
+    ticks &+= 1
+    for service in all { service.tick(ticks) }
+  }
+
+  func follow(_ event: NodeEvent) { for service in all { service.follow(event) } }
+  func reloaded() { for service in all { service.reloaded() } }
+  func stop() { for service in all { service.stop() } }
+
+  var verdict: Verdict { routes.status.statusReply().verdict }
+
+  func replied(_ reply: WorldOutcome, to request: UInt64) { routes.worlds.replied(reply, to: request) }
+  func replied(_ reply: ShardReply, to request: UInt64) { routes.shards.replied(reply, to: request) }
+
+  func fetched(_ content: Result<ShardContent, SnapshotRefusal>, for request: UInt64) {
+    routes.shards.fetched(content, for: request)
+  }
+
+  func measured(_ bytes: UInt64, in span: UInt64) { machine.measured(bytes, in: span) }
+  func doctorIsDue(now: Now) { routes.doctor.doctorIsDue(now: now) }
+}

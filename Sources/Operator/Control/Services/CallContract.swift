@@ -1,0 +1,26 @@
+extension ServiceContract {
+  /// Calls between shards.
+  static let calls: ServiceContract = ServiceContract(
+    requests: [CallsRequest.self],
+    replies: [ReplySchema(CallsReply.self, "bridge calls")],
+    errors: [.callsMissed])
+}
+
+/// Answered by `CallsReply`.
+package struct CallsRequest: ServiceRequest {
+  package static let verb: String = "bridge.calls"
+
+  package init() {}
+}
+
+extension ErrorCode {
+  package static let callsMissed: ErrorCode = ErrorCode(
+    "M152", "calls between shards have missed", "{calls} could not reach another shard",
+    help: "mesh-ctl bridge calls", severity: .notice,
+    """
+    A script or `@` command named a map, NPC or player of another shard and had no effect there. Either the command \
+    needs one shard, or the other shard was away, or the bridge refused the call. `mesh-ctl bridge calls` lists each \
+    command with its NPC and the line of a shard file that keeps the maps together. The count starts again when \
+    another bridge serves.
+    """)
+}
