@@ -4,17 +4,23 @@ import MeshLab
 import Testing
 
 /// Run by `bootstrap/test --stage upgrade`, which provides the released programs.
-@Suite("Upgrade from the last release")
+@Suite("Upgrade from the earlier releases", .serialized)
 struct RollingUpgradeTests {
   private let players = 12
 
-  @Test("three nodes are upgraded one at a time under players and writes", arguments: [false, true])
-  func oneNodeAtATime(bridgeFirst: Bool) async throws {
+  @Test("three nodes are upgraded one at a time under players and writes", arguments: Release.allCases, [false, true])
+  func oneNodeAtATime(from release: Release, bridgeFirst: Bool) async throws {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: Release.programs(), into: bin)
+      try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: release.programs(), into: bin)
       var options = Lab.Options(binaries: bin)
+      if release == .second {
+        // The released fake map-server has no switch for its extension.
+        try install(["mesh-standin"], from: Release.currentPrograms, into: bin)
+        try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
+        options.hasExtension = true
+      }
       options.plays = true
       options.hasFixedDoors = false
       var world = LabWorld.small
@@ -22,6 +28,7 @@ struct RollingUpgradeTests {
       let (lab, _, shards) = try LabRun(nodes: 3, options: options, world: world, say: { _ in }).start()
       defer { lab.stop() }
       let play = try #require(lab.play)
+      if options.hasExtension { try killBosses(3, expecting: 3, in: lab) }
       try play.startPlayers(players, saying: ["@zeny 10"])
       let load = try LabLoad(lab, shards: shards)
 
@@ -39,6 +46,7 @@ struct RollingUpgradeTests {
         }
         try #require(allPlay, "after \(member.name): \(play.report) \(play.unready)")
         #expect(play.report.disconnected <= doorsClosed, "only players at a restarted door may be disconnected")
+        if options.hasExtension { try expectKills(3, in: lab) }
         for command in ["members", "maps", "ring", "players"] {
           try lab.control([command, "--json", "--socket", member.socket])
         }
@@ -51,10 +59,35 @@ struct RollingUpgradeTests {
       #expect(verdict.acknowledged > 0 && verdict.isClean, "\(verdict.findings)")
       print("upgrade: \(report), \(verdict.acknowledged) writes")
 
+      let versions = lab.members(seenBy: lab.members[0])?.members.map(\.version)
+      #expect(versions == lab.members.map { _ in ProductVersion.text })
+      // The count goes on only if the running extension has got the old node's records.
+      if options.hasExtension { try killBosses(2, expecting: 5, in: lab) }
+
       try play.startPlayers(players)
       #expect(try play.killMapServer(of: LabPlay.maps[0]) != nil, "no failover on the old world")
       #expect(play.report.disconnected == 0)
     }
+  }
+
+  private func killBosses(_ count: Int, expecting total: UInt64, in lab: Lab) throws {
+    let play = try #require(lab.play)
+    try play.startPlayers(count, saying: ["@boss"], repeats: false)
+    try expectKills(total, in: lab)
+    _ = try play.stopPlayers()
+  }
+
+  /// The fake map-server records its number of kills as a boss's HP.
+  private func expectKills(_ total: UInt64, in lab: Lab) throws {
+    var kills: [UInt64] = []
+    let isMet = LabClock.wait(upTo: 30, every: 0.2) {
+      let states: [MapStateReply] = lab.members.compactMap {
+        lab.ask($0, .shards(.mapState(map: LabPlay.maps[0])), within: 5)
+      }
+      kills = states.filter { $0.source == .owner }.flatMap(\.bosses).map(\.hp)
+      return kills == [total]
+    }
+    try #require(isMet, "the map state has \(kills) kills instead of \(total)")
   }
 
   private func install(_ programs: [String], from source: String, into bin: String) throws {

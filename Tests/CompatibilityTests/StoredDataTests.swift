@@ -1,27 +1,39 @@
+import Control
 import Foundation
 import MeshLab
 import Testing
 
-/// `Released/data.tar.gz` holds the folder of a one-node test network, its signed world and a toy rAthena tree. The released
-/// programs wrote it in `record`; `Released/data.txt` is what they read back from it.
-@Suite("Data written by the last release")
+@Suite("Data written by the earlier releases")
 struct StoredDataTests {
-  private let archive = Release.fixtures + "/data.tar.gz"
-  private let database = "mesh/data/summaries.sqlite"
-  private let shards = ["prontera", "geffen"]
-
-  @Test("keys, world, log, snapshots, audit log and summaries open whole and stay usable")
-  func opensWhole() async throws {
+  @Test(
+    "keys, world, log, snapshots, audit log, summaries, map state and histories open whole and stay usable",
+    arguments: Release.allCases)
+  func opensWhole(release: Release) async throws {
     try await onOwnThread {
-      if Release.isRecording {
-        try record()
-        try Release.record(open(with: Release.programs()), as: "data.txt")
+      let data = StoredData(release: release)
+      if release.isRecording {
+        try data.record()
+        try release.record(data.open(with: release.programs()), as: "data.txt")
       }
-      try Release.expect(open(with: Release.currentPrograms), include: "data.txt")
+      try release.expect(data.open(with: Release.currentPrograms), include: "data.txt")
     }
   }
+}
 
-  private func open(with programs: String) throws -> Set<String> {
+/// A release's `data.tar.gz` holds the folder of a one-node test network, its signed world and a toy rAthena tree. The
+/// released programs wrote it in `record`; `data.txt` is what they read back from it.
+private struct StoredData {
+  let release: Release
+  private var archive: String { release.fixtures + "/data.tar.gz" }
+  /// The first release had no map state and no histories of characters.
+  private var plays: Bool { release == .second }
+  private let database = "mesh/data/summaries.sqlite"
+  private let shards = ["prontera", "geffen"]
+  private let character = "150000"
+
+  init(release: Release) { self.release = release }
+
+  func open(with programs: String) throws -> Set<String> {
     let space = try Workspace(programs: programs, minutesAfterRecording: 10)
     try space.run("tar --no-same-owner -xpzf", [archive])
     var facts = try summaries(space)
@@ -33,7 +45,7 @@ struct StoredDataTests {
     try ask("world show 1.world --shards")
     try space.run("mesh-ctl world verify 1.world --rathena rathena")
 
-    let node = try startNode(space)
+    let node = try startNode(space, ports: Lab.freePorts(6))
     defer { node.kill() }
     for shard in shards {
       try waitFor("state get \(shard) kept", space, node)
@@ -44,6 +56,10 @@ struct StoredDataTests {
       try ask("state history \(shard)")
     }
     try ask("world show", ignoring: ["at"])
+    if plays {
+      facts += try mapState(space)
+      try ask("char history \(character)", ignoring: ["at"])
+    }
     try restoreSnapshot(space)
 
     // The operator's key still decrypts, and the node accepts a successor of the old world.
@@ -52,6 +68,26 @@ struct StoredDataTests {
     try space.run("mesh-ctl world publish 2.world")
     #expect(try !space.errors(of: node).contains("damaged"))
     return Set(facts)
+  }
+
+  /// A player kills a boss, which leaves map state and a version in the character's history.
+  private func play(_ space: Workspace, _ node: LabProcess, ports: [UInt16]) throws {
+    let charServer = try space.start("mesh-standin char-server --port \(ports[4]) --data characters")
+    defer { charServer.kill() }
+    try waitFor("bridge status", printing: "serving", space, node)
+    let player = try space.start("mesh-standin player --char 127.0.0.1:\(ports[5]) --say @boss")
+    defer { player.kill() }
+    try waitFor("map prontera --json", printing: "ground_item", space, node)
+    _ = player.terminate(within: 10)
+    try waitFor("char history \(character) --json", printing: "zeny", space, node)
+  }
+
+  private func mapState(_ space: Workspace) throws -> [String] {
+    let client = try ControlClient(socket: space.folder + "/mesh/data/control.sock", timeout: .seconds(10))
+    let state: MapStateReply = try client.ask(.shards(.mapState(map: "prontera")))
+    #expect(state.bosses.count == 1)
+    return state.counts.map { "map state: \($0.records) of type \($0.type)" }
+      + state.bosses.map { "map state: the boss of \($0.map) has \($0.hp) HP" }
   }
 
   private func restoreSnapshot(_ space: Workspace) throws {
@@ -79,16 +115,20 @@ struct StoredDataTests {
       return object.filter { !volatile.contains($0.key) }
         .flatMap { flatten($0.value, at: "\(path).\($0.key)", ignoring: volatile) }
     }
-    guard let list = value as? [Any] else { return ["\(path) = \(value)"] }
+    guard let list = value as? [Any] else { return ["\(path) = \(value)".printable()] }
     return list.enumerated().flatMap { flatten($0.element, at: "\(path)[\($0.offset)]", ignoring: volatile) }
   }
 
-  private func startNode(_ space: Workspace) throws -> LabProcess {
-    let ports = try Lab.freePorts(3)
-    let settings = [
-      "network.port_range=\(ports[0])-\(ports[0] + 3)", "bridge.char_server=127.0.0.1:\(ports[1])",
-      "bridge.char_door=127.0.0.1:\(ports[2])",
+  private func startNode(_ space: Workspace, ports: [UInt16]) throws -> LabProcess {
+    var settings = [
+      "network.port_range=\(ports[0])-\(ports[0] + 3)", "bridge.char_server=127.0.0.1:\(ports[4])",
+      "bridge.char_door=127.0.0.1:\(ports[5])",
     ]
+    if plays {
+      // Only the current fake map-server has the extension. Map-servers get no PATH, and the archive has no absolute paths.
+      try space.run("ln -sf \(Release.currentPrograms)/mesh-standin fake")
+      settings += ["supervisor.rathena_dir=\(space.folder)/rathena", "supervisor.sandbox=off"]
+    }
     return try space.start("setpriv --pdeathsig KILL mesh-node", settings.flatMap { ["--set", $0] })
   }
 
@@ -99,8 +139,8 @@ struct StoredDataTests {
     guard ended, node.isRunning else { throw LabError("\(command) never succeeded: \(try space.errors(of: node))") }
   }
 
-  private func record() throws {
-    let space = try Workspace(programs: Release.programs())
+  func record() throws {
+    let space = try Workspace(programs: release.programs())
     try space.write("a passphrase for tests only\n", to: "passphrase")
     try space.run("chmod 600 passphrase")
     try space.run("mesh-ctl network create fixture --name home --address 127.0.0.1:7000 --passphrase-file passphrase")
@@ -116,15 +156,21 @@ struct StoredDataTests {
     for server in ["map-server", "char-server"] {
       try space.write("#!/bin/sh\nexec mesh-standin \(server) \"$@\"\n", to: "rathena/\(server)")
     }
+    if plays {
+      try space.write(
+        "#!/bin/sh\nexec \"${0%/*}/../fake\" map-server --with-extension \"$@\"\n", to: "rathena/map-server")
+    }
     try space.write("prontera,5,5,0\twarp\tgate\t1,1,geffen,5,5\n", to: "rathena/npc/gate.txt")
     try space.write("base_exp_rate: 200\n", to: "rathena/conf/import/battle_conf.txt")
 
-    let node = try startNode(space)
+    let ports = try Lab.freePorts(6)
+    let node = try startNode(space, ports: ports)
     defer { node.kill() }
     try waitFor("members", space, node)
     try space.run("mesh-ctl world build --rathena rathena --shards per-map --output 1.world")
     try space.run("mesh-ctl world sign 1.world --passphrase-file passphrase")
     try space.run("mesh-ctl world publish 1.world")
+    if plays { try play(space, node, ports: ports) }
     for shard in shards {
       for key in ["kept", "changed", "deleted"] { try waitFor("state put \(shard) \(key) first", space, node) }
       try space.run("mesh-ctl state put \(shard) 00ff 80000a --hex")
@@ -138,7 +184,7 @@ struct StoredDataTests {
     node.kill()
     // `place` ties a data folder to its machine; it is removed whenever a folder moves.
     try space.run(
-      "tar --exclude=place --exclude=control.sock --numeric-owner -czf",
+      "tar --exclude=place --exclude=control.sock --exclude=map-servers --numeric-owner -czf",
       [archive, "mesh", "rathena", "1.world", "passphrase"])
   }
 }

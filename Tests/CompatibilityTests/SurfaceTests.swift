@@ -2,23 +2,23 @@ import Foundation
 import MeshLab
 import Testing
 
-@Suite("The interface of the last release")
+@Suite("The interface of the earlier releases")
 struct SurfaceTests {
   private typealias Object = [String: Any]
 
-  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist")
-  func nothingIsRemoved() async throws {
+  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist", arguments: Release.allCases)
+  func nothingIsRemoved(release: Release) async throws {
     try await onOwnThread {
-      if Release.isRecording { try Release.record(surface(of: Release.programs()), as: "surface.txt") }
-      try Release.expect(surface(of: Release.currentPrograms), include: "surface.txt")
+      if release.isRecording { try release.record(surface(of: release.programs()), as: "surface.txt") }
+      try release.expect(surface(of: Release.currentPrograms), include: "surface.txt")
     }
   }
 
-  @Test("the configuration file that it shipped is accepted")
-  func shippedConfiguration() async throws {
+  @Test("the configuration file that it shipped is accepted", arguments: Release.allCases)
+  func shippedConfiguration(release: Release) async throws {
     try await onOwnThread {
       let space = try Workspace(programs: Release.currentPrograms)
-      #expect(throws: Never.self) { try space.run("mesh-ctl config check", [Release.fixtures + "/p2p_athena.conf"]) }
+      #expect(throws: Never.self) { try space.run("mesh-ctl config check", [release.fixtures + "/p2p_athena.conf"]) }
     }
   }
 

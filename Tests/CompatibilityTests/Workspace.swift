@@ -3,29 +3,35 @@ import MeshLab
 import Summary
 import Testing
 
-/// The programs under test, those of the last release (commit 7882977), and the fixtures that the latter wrote.
-enum Release {
-  static let fixtures = URL(filePath: #filePath).deletingLastPathComponent().path + "/Released"
+/// An earlier release, by its commit. Both call themselves 0.1.0.
+enum Release: String, CaseIterable {
+  case first = "7882977"
+  case second = "96750f4d"
+
   static let currentPrograms = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
     .path
-  static let isRecording = ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == "1"
 
-  static func programs() throws -> String {
-    try #require(
-      ProcessInfo.processInfo.environment["MESH_RELEASED_PROGRAMS"],
-      "MESH_RELEASED_PROGRAMS is not set; bootstrap/test --stage upgrade builds the released programs")
+  /// What that release's programs wrote.
+  var fixtures: String { URL(filePath: #filePath).deletingLastPathComponent().path + "/Released/" + rawValue }
+  var isRecording: Bool { ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == rawValue }
+
+  func programs() throws -> String {
+    let variable = self == .first ? "MESH_RELEASED_PROGRAMS" : "MESH_SECOND_RELEASE_PROGRAMS"
+    return try #require(
+      ProcessInfo.processInfo.environment[variable],
+      "\(variable) is not set; bootstrap/test --stage upgrade builds the released programs")
   }
 
-  static func record(_ facts: Set<String>, as name: String) throws {
+  func record(_ facts: Set<String>, as name: String) throws {
     try Data(facts.sorted().map { $0 + "\n" }.joined().utf8).write(to: URL(filePath: "\(fixtures)/\(name)"))
   }
 
   /// Every recorded fact must still hold. New facts are allowed.
-  static func expect(_ facts: Set<String>, include name: String) throws {
+  func expect(_ facts: Set<String>, include name: String) throws {
     let recorded = try String(contentsOfFile: "\(fixtures)/\(name)", encoding: .utf8).split(separator: "\n")
     let missing = recorded.filter { !facts.contains(String($0)) }
     #expect(!recorded.isEmpty)
-    #expect(missing == [], "lines of Released/\(name) that no longer hold")
+    #expect(missing == [], "lines of Released/\(rawValue)/\(name) that no longer hold")
   }
 }
 

@@ -37,6 +37,7 @@ struct Suite {
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
         try DeployTests(game)?.play()
+        ManualExamples(game: game).check()
       },
       Suite("crawl", .quick) { _ in
         CrawlRun.plan
@@ -122,6 +123,9 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [DuplicationRun.content])
       } play: { game in
         try DuplicationRun.play(in: game)
+      },
+      Suite("upgrade", .full, plan: UpgradeTests.plan) { game in
+        try UpgradeTests(game: game).play()
       },
       Suite("shops-alone", .full) { _ in
         ShopSurvival.plan(hosts: [], shards: false)

@@ -1,4 +1,5 @@
 import MeshLab
+import Wire
 
 /// How long variables, forwarded calls and crossings take, as clients see it. The figures mean something only on an
 /// otherwise idle machine.
@@ -24,8 +25,8 @@ enum ShardFigures {
       Figure.note(
         [("median", 0.5), ("95th percentile", 0.95)].map { label, share in
           Figure(
-            what: "\(what), \(label)", measured: quantile(own, share), unit: "ms", reference: name,
-            referenceMeasured: quantile(other, share))
+            what: "\(what), \(label)", measured: own.quantile(share), unit: "ms", reference: name,
+            referenceMeasured: other.quantile(share))
         })
     }
     note("a `$` variable reaches another shard", measured.variable, reference.variable)
@@ -79,9 +80,5 @@ enum ShardFigures {
       for player in [ann, bob, traveller] { player.discardInbox() }
     }
     return times
-  }
-
-  private static func quantile(_ values: [Double], _ share: Double) -> Double {
-    values.sorted()[min(values.count - 1, Int(Double(values.count) * share))]
   }
 }

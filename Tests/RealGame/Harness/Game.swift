@@ -35,10 +35,10 @@ final class Game {
       return try Rathena(tree, on: machine, loop: loop)
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
-    let home = try install(
-      on: network.addMachine("home", forwarding: ports), sources: builds ? .copied : .built(cache), loop: loop)
+    let sources: GameTree.Sources = builds || plan.release != nil ? .copied : .built(cache)
+    let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
-    mesh = try Mesh(home, plan: plan, release: options.release, loop: loop)
+    mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     // The node would measure the same build again in every suite.
     if !builds, let measurements = BuildProbe.userCacheFolder {
       try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
@@ -65,7 +65,7 @@ final class Game {
   func startMesh() throws {
     Report.note("the single map-server runs")
     try mesh.setUp()
-    try cache.store(from: mesh.rathena.tree.root)
+    if plan.release == nil { try cache.store(from: mesh.rathena.tree.root) }
     Report.note("home runs on the mesh")
     for trustClass in plan.hosts {
       try mesh.join(network.addMachine("host\(mesh.hosts.count + 1)"), trustClass: trustClass)

@@ -13,6 +13,8 @@ struct GamePlan {
   var network: GameNetwork.Kind = .local
   /// Home starts as plain rAthena, and the suite calls `Game.startMesh` itself.
   var startsPlain: Bool = false
+  /// The hosts begin with this release instead of the one under test, and home compiles its extension.
+  var release: String?
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 

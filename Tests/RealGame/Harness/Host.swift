@@ -43,7 +43,16 @@ final class Host {
     return result
   }
 
-  /// The same, and throws if the command fails.
+  /// What `mesh-ctl` shows in a wide terminal without colours. The arguments must be plain words.
+  func runAtTerminal(_ arguments: [String]) throws -> String {
+    let line = "stty cols 120 rows 100; bin/mesh-ctl " + arguments.joined(separator: " ")
+    let words = ["NO_COLOR=1", "TERM=xterm", "LANG=C", "script", "--quiet", "--command", line, "/dev/null"]
+    return try Command.run(machine.command(words, in: directory), folder: machine.folder, within: Mesh.loadingLimit) {
+      try loop.run(for: 0)
+    }.output
+  }
+
+  /// Like `run`, and throws if the command fails.
   @discardableResult
   func control(_ arguments: [String]) throws -> String {
     try run(arguments).demand("mesh-ctl \(arguments[0]) at \(name)")
@@ -66,6 +75,14 @@ final class Host {
   func startNode() throws {
     try machine.launch([directory + "/bin/mesh-node"], in: directory, log: nodeLog)
     try loop.wait(for: "the node of \(name)", upTo: 120, every: 0.2) { (try? ask(.status) as StatusReply) != nil }
+  }
+
+  /// The manual's steps for a tarball.
+  func upgrade(to release: String) throws {
+    try Host.stopNodes(of: [self])
+    let script = #"rm -r bin extension && cp -a "$1/bin" "$1/extension" . && cp "$1/conf/p2p_athena.conf" conf/"#
+    try Command.demand(["env", "-C", directory, "sh", "-c", script, "sh", release], folder: machine.folder)
+    try startNode()
   }
 
   /// Stops the nodes at the same time, as a shutdown does.

@@ -3,6 +3,7 @@ import ArgumentParser
 /// What the runner and each suite's process are told.
 struct RunOptions: ParsableArguments {
   @Option(help: "The folder into which the mesh's tarball was unpacked.") var release: String
+  @Option(help: "The same for version 0.1.0 with the extension, for the suite `upgrade`.") var earlierRelease: String?
   @Option(help: "A built rAthena tree. Nothing in it changes.") var tree: String
   @Option(help: "A folder for the tree's build with the extension, which later runs reuse.") var cache: String
   @Flag(name: .customLong("full"), help: "Add the long runs.") var isFull: Bool = false
@@ -31,6 +32,7 @@ struct RunOptions: ParsableArguments {
 
   var arguments: [String] {
     ["--release", release, "--tree", tree, "--cache", cache, "--seed", "\(seed)"] + (isFull ? ["--full"] : [])
-      + (keep ? ["--keep"] : []) + (only.isEmpty ? [] : ["--only"] + only)
+      + (earlierRelease.map { ["--earlier-release", $0] } ?? []) + (keep ? ["--keep"] : [])
+      + (only.isEmpty ? [] : ["--only"] + only)
   }
 }

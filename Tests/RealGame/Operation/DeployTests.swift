@@ -35,6 +35,8 @@ struct DeployTests {
       }
     }
     game.test("deploy.broken") {
+      // A standby that still loads at home would print the error before the node ends it.
+      try mesh.settle()
       try mesh.rathena.tree.append(
         "prontera,1,1,4\tscript\tBroken\t100,{\n\tno_such_command(;\n}\n", to: DeployTests.path)
       let result = try mesh.deploy()

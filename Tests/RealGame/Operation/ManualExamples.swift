@@ -1,0 +1,78 @@
+import MeshLab
+
+/// Checks the output that the manual shows in its `console` blocks against what the commands have printed in this game.
+///
+/// Names, paths and figures differ between games, so only plain words count. The words of each line of an example must
+/// stand, in their order, in one line of the real output.
+struct ManualExamples {
+  private struct Example {
+    let page: String
+    let arguments: [String]
+    var lines: [Substring] = []
+  }
+
+  private static let pages: [String] = ["quickstart", "deploy", "operate"]
+  /// These need files or secrets, so the run of the suite's own tests counts.
+  private static let recorded: Set<String> = ["setup", "invite", "join", "deploy"]
+
+  let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  func check() {
+    game.test("manual") {
+      defer { game.meshed.dismissAll() }
+      try mesh.settle()
+      _ = try game.meshed.newPlayer(.init(place: .prontera))
+      let problems = try ManualExamples.pages.flatMap(examples).flatMap { example in
+        let real = try output(of: example.arguments).split(whereSeparator: \.isNewline).map(words)
+        return example.lines.filter { line in !real.contains { ManualExamples.has($0, inOrder: words(in: line)) } }
+          .map { "\(example.page).md: `mesh-ctl \(example.arguments[0])` does not print `\($0)`" }
+      }
+      guard problems.isEmpty else { throw LabError(problems.joined(separator: "; ")) }
+    }
+  }
+
+  private func examples(on page: String) throws -> [Example] {
+    var (examples, isInBlock) = ([Example](), false)
+    for line in Files.text("\(game.options.release)/docs/manual/\(page).md").split(separator: "\n") {
+      if line.hasPrefix("```") {
+        isInBlock = line == "```console"
+      } else if isInBlock, line.hasPrefix("$ ") {
+        let arguments = line.split(separator: " ").drop { $0 != "mesh-ctl" }.dropFirst()
+        examples.append(Example(page: page, arguments: arguments.map(String.init)))
+      } else if isInBlock, !examples.isEmpty {
+        examples[examples.count - 1].lines.append(line)
+      }
+    }
+    guard examples.contains(where: { !$0.lines.isEmpty }) else { throw LabError("\(page).md shows no output") }
+    return examples
+  }
+
+  private func output(of arguments: [String]) throws -> String {
+    guard ManualExamples.recorded.contains(arguments[0]) else {
+      try mesh.settle()
+      let text = try mesh.home.runAtTerminal(arguments)
+      Report.note("$ mesh-ctl \(arguments.joined(separator: " "))\n\(text)")
+      return text
+    }
+    let runs = mesh.hosts.flatMap { Files.text($0.machine.folder + "/commands.log").split(separator: "$ mesh-ctl ") }
+    return runs.filter { $0.hasPrefix(arguments[0] + " ") }.joined()
+  }
+
+  private func words(in line: Substring) -> [Substring] {
+    // The manual's examples are from a renewal tree, and a short time has another unit than a long one.
+    let names: Set<Substring> = Set(mesh.hosts.map { $0.name[...] } + ["ayothaya", "prontera", "renewal", "s", "ms"])
+    return line.split { $0.isWhitespace || ",;:()".contains($0) }.filter {
+      $0.allSatisfy(\.isLetter) && !names.contains($0)
+    }
+  }
+
+  private static func has(_ words: [Substring], inOrder wanted: [Substring]) -> Bool {
+    var rest = words[...]
+    return wanted.allSatisfy { word in
+      guard let index = rest.firstIndex(of: word) else { return false }
+      rest = rest[(index + 1)...]
+      return true
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import Control
+import MeshLab
+
+/// Upgrades a mesh of version 0.1.0 as the changelog says: the nodes one at a time, then the extension.
+struct UpgradeTests {
+  /// Only the map state keeps these variables.
+  private static let content: SceneContent = SceneContent(verbs: [
+    "count": "$@upgrade_count += 1; return $@upgrade_count;"
+  ])
+
+  static func plan(_ options: RunOptions) -> GamePlan {
+    GamePlan(shards: ShardLayout.single, contents: [content], startsPlain: true, release: options.earlierRelease)
+  }
+
+  let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  func play() throws {
+    guard game.options.earlierRelease != nil else { throw LabError("this suite needs --earlier-release") }
+    do {
+      try game.startMesh()
+    } catch let error where "\(error)".contains("src/custom/mesh") || "\(error)".contains("custom/mesh/") {
+      return game.skip("nodes", because: "the extension of version 0.1.0 does not compile on this tree")
+    }
+    var count = 0
+    /// A new player, because the node under the last one's door may have stopped.
+    func countOn() throws {
+      defer { game.meshed.dismissAll() }
+      try mesh.settle()
+      count += 1
+      let answer = try game.meshed.newPlayer(.init(place: .prontera)).ask("count")
+      guard answer == "\(count)" else { throw LabError("the script counts \(answer) instead of \(count)") }
+    }
+
+    game.test("nodes") {
+      try countOn()
+      for host in mesh.hosts.reversed() {
+        try host.upgrade(to: game.options.release)
+        try countOn()
+      }
+      let versions = (try mesh.home.ask(.members) as MembersReply).members.map(\.version)
+      guard versions.allSatisfy({ $0 == ProductVersion.text }) else { throw LabError("the hosts run \(versions)") }
+    }
+    game.test("extension") {
+      defer { game.meshed.dismissAll() }
+      let (root, shard) = (mesh.rathena.tree.root, try mesh.shard(of: "prontera"))
+      let (player, before) = (try game.meshed.newPlayer(.init(place: .prontera)), try mesh.mapServer(of: shard))
+      try mesh.home.control(["rathena", "write", root, "--extension", "--yes"])
+      _ = try Command.run(["make", "-C", root, "-j2", "map"], folder: mesh.home.machine.folder, within: 3_600) {
+        try game.loop.run(for: 0)
+      }.demand("make")
+      _ = try mesh.deploy().demand("mesh-ctl deploy")
+      try mesh.settle()
+      guard try mesh.mapServer(of: shard) != before else { throw LabError("the old map-server still serves") }
+      _ = try player.insist("zeny")
+      try countOn()
+    }
+  }
+}
