@@ -4,8 +4,11 @@ import json
 import os
 import re
 import sys
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
+
+import baseline
 
 # Skips caused by the kernel or by missing privileges, which bootstrap/test cannot install.
 MACHINE_LIMITS: str = (
@@ -57,6 +60,15 @@ def read_events(path: Path) -> Results:
     return Results(len((ended & functions) - failed.keys()), failures, skipped)
 
 
+def new_warnings(log: str, old_files: Callable[[], set[str]]) -> list[str]:
+    """The compiler's warnings about the project's files, except those of the baseline."""
+    found = set(re.findall(r"^(/.+?):(\d+):\d+: warning: (?!.* to type-check)(.*)", log, re.MULTILINE))
+    rows = [(os.path.relpath(path), line, text) for path, line, text in sorted(found)]
+    old = old_files() if rows else set()
+    own = ("Sources/", "Tests/")
+    return [f"{path}:{line}: warning: {text}" for path, line, text in rows if path.startswith(own) and path not in old]
+
+
 def read_step(logs: Path, step: str, status: int) -> Results:
     results = Results()
     events = logs / f"{step}.events"
@@ -70,12 +82,15 @@ def read_step(logs: Path, step: str, status: int) -> Results:
             results.failed.append(f"{step}: no test ran")
         results.failed += [f"unjustified skip: {skip}" for skip in results.skipped if not may_skip(skip, step)]
         results.skipped = [skip for skip in results.skipped if may_skip(skip, step)]
-    elif step in ("extension", "client", "client-fuzz", "dashboard", "real-game"):
+    elif step in ("extension", "client", "client-fuzz", "dashboard", "package", "real-game"):
         lines = (logs / f"{step}.log").read_text(errors="replace").splitlines()
         results.passed = sum(line.startswith("passed: ") for line in lines)
         results.failed = [line.removeprefix("failed: ") for line in lines if line.startswith("failed: ")]
         # An expected failure is a known difference, and so no pass.
-        results.skipped = [line for line in lines if step == "real-game" and line.startswith(("skipped: ", "expected: "))]
+        if step in ("package", "real-game"):
+            results.skipped = [line for line in lines if line.startswith(("skipped: ", "expected: "))]
+    elif step == "build":
+        results.failed = new_warnings((logs / "build.log").read_text(errors="replace"), baseline.old_files)
     if status != 0 and not results.failed:
         results.failed.append(f"{step} exited with status {status}; see {logs}/{step}.log")
     return results

@@ -7,6 +7,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import baseline
+import report
+
 
 def run(script, arguments, files):
     with tempfile.TemporaryDirectory() as folder:
@@ -18,6 +21,17 @@ def run(script, arguments, files):
         command = [sys.executable, Path(__file__).resolve().with_name(script), *arguments]
         result = subprocess.run(command, cwd=root, capture_output=True, text=True, check=False)
         return result.returncode, (result.stdout + result.stderr).strip().split("\n")[-1]
+
+
+class Baseline(unittest.TestCase):
+    def test_a_moved_file_stays_old(self):
+        renames = ["R100", "a", "b", "R100", "new", "a", "R090", "b", "c"]
+        self.assertEqual(baseline.follow(["a", "kept"], renames), {"c", "kept"})
+
+    def test_only_warnings_in_new_files_count(self):
+        files = ["Sources/New.swift", "Sources/Old.swift", ".build/checkouts/Other.swift"]
+        log = "".join(f"{Path(file).resolve()}:3:5: warning: unused\n" for file in files * 2)
+        self.assertEqual(report.new_warnings(log, lambda: {files[1]}), [f"{files[0]}:3: warning: unused"])
 
 
 class Links(unittest.TestCase):

@@ -3,13 +3,23 @@
 
 release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sandbox mesh-standin)
 
+# Makes Package.swift link the C libraries' archives. A missing one fails now, and not after the compilation.
+link_statically() {
+  local archive
+  export MESH_STATIC=1 MESH_LIBUV_ARCHIVE=libuv.a
+  [ "$(gcc -print-file-name=libuv_a.a)" = libuv_a.a ] || MESH_LIBUV_ARCHIVE=libuv_a.a
+  for archive in $MESH_LIBUV_ARCHIVE libsodium.a liblz4.a libz.a libsqlite3.a; do
+    [ -f "$(gcc -print-file-name="$archive")" ] || { echo "error: this system has no static library $archive" >&2; return 69; }
+  done
+}
+
 # Builds programs that need only the C and C++ libraries, and prints their folder.
 build_release() {
   local build=(-c release --static-swift-stdlib --scratch-path .build-package) program folder others
   . bootstrap/requirements
   # shellcheck disable=SC2086  # a list of names
-  requirements $build_packages
-  export MESH_STATIC=1
+  requirements $build_packages gcc
+  link_statically || return
   for program in "${release_programs[@]}"; do swift_build "${build[@]}" --product "$program" >&2 || return; done
   folder=$(swift build "${build[@]}" --show-bin-path) || return
   for program in "${release_programs[@]}"; do
@@ -17,6 +27,7 @@ build_release() {
       grep -Ev '^(linux-vdso|ld-linux-[a-z0-9_-]+|libc|libm|libgcc_s|libstdc\+\+)\.so' | xargs) || true
     [ -z "$others" ] || { echo "error: $program would need these on every host: $others" >&2; return 1; }
   done
+  note_commit "$folder"
   echo "$folder"
 }
 
@@ -37,6 +48,7 @@ copy_release() {
     # Only a program that loads Swift's runtime needs the path of the toolchain.
     if [[ $(readelf -d "$2/bin/$program") != *libswift* ]]; then chrpath --delete "$2/bin/$program"; fi
   done
+  [ ! -f "$1/.commit" ] || cp "$1/.commit" "$2/bin/"
   cp -r bootstrap/conf/{p2p_athena.conf,import-tmpl} "$2/conf/"
   cp -r bootstrap/{rathena,npc,sql} "$2/bootstrap/"
   if [ -d bootstrap/monitoring ]; then cp -r bootstrap/monitoring "$2/bootstrap/"; fi
@@ -78,5 +90,5 @@ install_release() {
   write_manuals "$1" "$share"
   write_completions "$1" "$share/bash-completion/completions/mesh-ctl" "$share/zsh/$3/_mesh-ctl" \
     "$share/fish/vendor_completions.d/mesh-ctl.fish"
-  cp -r README.md docs "$share/doc/athena-mesh/"
+  cp -r README.md CHANGELOG.md SECURITY.md docs "$share/doc/athena-mesh/"
 }
