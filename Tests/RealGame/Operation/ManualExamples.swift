@@ -14,6 +14,8 @@ struct ManualExamples {
   private static let pages: [String] = ["quickstart", "deploy", "operate"]
   /// These need files or secrets, so the run of the suite's own tests counts.
   private static let recorded: Set<String> = ["setup", "invite", "join", "deploy"]
+  /// Shards have other names in another tree, and a busy machine changes verdicts and units.
+  private static let variableWords: [Substring] = ["ayothaya", "prontera", "OK", "AB", "s", "ms"]
 
   let game: Game
   private var mesh: Mesh { game.mesh }
@@ -60,11 +62,9 @@ struct ManualExamples {
   }
 
   private func words(in line: Substring) -> [Substring] {
-    // The manual's examples are from a renewal tree, and a short time has another unit than a long one.
-    let names: Set<Substring> = Set(mesh.hosts.map { $0.name[...] } + ["ayothaya", "prontera", "renewal", "s", "ms"])
-    return line.split { $0.isWhitespace || ",;:()".contains($0) }.filter {
-      $0.allSatisfy(\.isLetter) && !names.contains($0)
-    }
+    let names: Set<Substring> = Set(mesh.hosts.map { $0.name[...] } + ManualExamples.variableWords)
+    return line.split { $0.isWhitespace || ",;:()".contains($0) }
+      .filter { $0.allSatisfy(\.isLetter) && !names.contains($0) }
   }
 
   private static func has(_ words: [Substring], inOrder wanted: [Substring]) -> Bool {

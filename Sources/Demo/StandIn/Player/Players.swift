@@ -264,6 +264,7 @@ package struct Players: Part {
     for index in players.indices { players[index].quit(now, &effects) }
     let gap = players.map(\.longestGap).max() ?? 0
     let times = answerTimes
+    func quantile(_ share: Double) -> UInt32 { times.isEmpty ? 0 : times[Int(Double(times.count - 1) * share)] }
     effects.steps.append(
       .report(
         FlatObject([
@@ -271,7 +272,7 @@ package struct Players: Part {
           "logins": .number(counts.entered), "disconnects": .number(counts.disconnects),
           "refusals": .number(counts.refusals), "map_changes": .number(counts.mapChanges),
           "longest_gap_ms": .number(gap / 1_000_000), "answers": .number(times.count),
-          "answer_p50_us": .number(times.quantile(0.5)), "answer_p99_us": .number(times.quantile(0.99)),
+          "answer_p50_us": .number(quantile(0.5)), "answer_p99_us": .number(quantile(0.99)),
           "playing": .number(playing),
           "zeny": .number(players.reduce(0) { $0 + UInt64($1.zeny) }),
           "zeny_lost": .number(players.reduce(0) { $0 + $1.zenyLost }),
