@@ -192,7 +192,8 @@ enum BridgeSamples {
       [Fault(.drillRefused, ["reason": "another one is under way"]).line()]
     case is DrillRequest: [DrillReply(drill).line()]
     case is DrillHistoryRequest: [drills.line()]
-    case let schedule as DrillScheduleRequest: [DrillsReply(at: Samples.now, minute: schedule.minute, drills: []).line()]
+    case let schedule as DrillScheduleRequest:
+      [DrillsReply(at: Samples.now, minute: schedule.minute, drills: []).line()]
     default: [Fault(.badRequest, ["reason": "the fake node has no sample for this request"]).line()]
     }
   }

@@ -79,7 +79,8 @@ package struct LabRun {
     reply.detectedS = kill.knownSeconds
     reply.rejoinedS = kill.joinedSeconds
     reply.ownerGapS = kill.gaps.max()
-    say("its shards took no writes for \((kill.gaps.max() ?? 0).shown) s; all replicas are there again; reading back ...")
+    say(
+      "its shards took no writes for \((kill.gaps.max() ?? 0).shown) s; all replicas are there again; reading back ...")
     let verdict = failover.verify()
     reply.acknowledged = verdict.acknowledged
     reply.missing = verdict.missing.count

@@ -66,7 +66,10 @@ extension Shell {
   private func announceStart() {
     let certificate = identity.certificate
     let lines: [(String, Logger.Metadata)] = [
-      ("mesh-node \(ProductVersion.shown(ProductVersion.text, commit: ProductVersion.commit)), settings from \(options.configurationOrigin)", [:]),
+      (
+        "mesh-node \(ProductVersion.shown(ProductVersion.text, commit: ProductVersion.commit)), settings from \(options.configurationOrigin)",
+        [:]
+      ),
       (
         "host \(identity.name) (\(identity.host)) of the network \(identity.network.name), roles "
           + certificate.roles.words.joined(separator: ", "), ["host": "\(identity.host)"]

@@ -164,7 +164,9 @@ final class Shell {
 
 /// Questions that change the node, if only its caches. Services cannot change it directly.
 extension Shell {
-  func mapServerSeats(standbys: Int) -> [ShardID: MapServerSeat] { node.mapServerSeats(standbys: standbys, now: loop.now) }
+  func mapServerSeats(standbys: Int) -> [ShardID: MapServerSeat] {
+    node.mapServerSeats(standbys: standbys, now: loop.now)
+  }
   func clearance(ofDoor host: HostID) -> DoorClearance? { node.clearance(ofDoor: host, now: loop.now) }
   var canSendRequest: Bool { node.canSendRequest(now: loop.now) }
   var linkedHosts: [HostID] { node.linkedHosts(now: loop.now) }

@@ -62,7 +62,8 @@ package enum Startup {
       try parts.loop.close()
     } catch {
       // A mistake of ours, or a name look-up that hangs; either way the process ends here.
-      shell.output.log.error("the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
+      shell.output.log.error(
+        "the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
     }
     if case .failed(let fault) = outcome { tell(fault, parts.settings.node.logFormat, shell.output.log) }
     return outcome.exitCode

@@ -100,7 +100,8 @@ struct Announcer {
         name: .nodeSynchronized, level: .notice, subject: own, text: "member table complete: \(Plural.hosts(members))")
     case .alive(let host, let incarnation):
       Announcement(
-        name: .memberAlive, level: .notice, subject: host, text: "\(names(host)) is alive (process instance \(incarnation))")
+        name: .memberAlive, level: .notice, subject: host,
+        text: "\(names(host)) is alive (process instance \(incarnation))")
     case .suspected(let host, let accuser):
       Announcement(
         name: .memberSuspected, level: .info, health: .degraded, subject: host,

@@ -44,7 +44,9 @@ extension Shell {
     switch event {
     case .membership(.ownEndpoint(let endpoint)): addresses.sightings.observed(endpoint)
     case .channel(.sessionUp(_, let endpoint)):
-      if endpoint.port != 0, !addresses.hellos.hasAsked(endpoint, at: loop.now.monotonic) { addresses.sightings.sessionsFromOutside &+= 1 }
+      if endpoint.port != 0, !addresses.hellos.hasAsked(endpoint, at: loop.now.monotonic) {
+        addresses.sightings.sessionsFromOutside &+= 1
+      }
     case .log(.failed(let file, let code)):
       seen.store = Fault(.storeHasFailed, ["reason": "\(storeDisk.path)/\(file): \(String(cString: strerror(code)))"])
     case .membership(let event): joining.follow(event, own: identity.host)

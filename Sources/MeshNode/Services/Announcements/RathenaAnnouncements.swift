@@ -67,7 +67,8 @@ struct RathenaAnnouncer {
     case .bridge(.drilled): nil
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
-    case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave), .bridge(.request),
+    case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave),
+      .bridge(.request),
       .reply:
       nil
     case .missingRole(let host, let role, let count):

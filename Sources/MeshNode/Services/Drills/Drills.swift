@@ -36,7 +36,8 @@ final class DrillService: Service {
     self.shell = shell
     self.orders = orders
     self.waits = waits
-    book = shell.rathena?.duties.bridge == nil ? nil : try DrillBook(shell.loop, folder: shell.settings.node.dataDirectory)
+    book =
+      shell.rathena?.duties.bridge == nil ? nil : try DrillBook(shell.loop, folder: shell.settings.node.dataDirectory)
   }
 
   func follow(_ event: NodeEvent) {

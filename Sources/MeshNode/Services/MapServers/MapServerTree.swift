@@ -75,7 +75,9 @@ final class MapServerTree: Sendable {
     for file in reading.files.compared.files {
       var status = stat()
       stat("\(root)/\(file.path)", &status)
-      for part in [Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec] {
+      for part in [
+        Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec,
+      ] {
         hasher.combine(part)
       }
     }

@@ -103,7 +103,10 @@ final class OrderService: Service {
   private let mapServers: MapServerService
   private var drains: [DrainProgress] = []
 
-  init(_ shell: Shell, orders: OrderFile, placement: PlacementService, reporter: StewardReporter, mapServers: MapServerService) {
+  init(
+    _ shell: Shell, orders: OrderFile, placement: PlacementService, reporter: StewardReporter,
+    mapServers: MapServerService
+  ) {
     self.shell = shell
     self.orders = orders
     self.placement = placement

@@ -126,7 +126,9 @@ final class PlacementService: Service {
 
   /// Maps that each host owns, as far as is known here; `nil` likewise.
   func mapsOwned() -> [HostID: Int]? {
-    guard let world = shell.node.worlds.store.active?.world, shell.node.stewardship.directory.count > 0 else { return nil }
+    guard let world = shell.node.worlds.store.active?.world, shell.node.stewardship.directory.count > 0 else {
+      return nil
+    }
     var owned: [HostID: Int] = [:]
     for shard in world.shards {
       guard let owner = shell.node.stewardship.directory[shard.id]?.owner else { continue }
@@ -137,7 +139,9 @@ final class PlacementService: Service {
 
   /// Shards that nobody acts for, and why; none before this host has heard of them.
   var unserved: [ShardID: String] {
-    guard shell.node.stewardship.directory.count > 0, let world = shell.node.worlds.store.active?.world else { return [:] }
+    guard shell.node.stewardship.directory.count > 0, let world = shell.node.worlds.store.active?.world else {
+      return [:]
+    }
     var found: [ShardID: String] = [:]
     for shard in world.shards {
       let (_, state, why) = sight(of: shard.id)
@@ -229,7 +233,9 @@ final class PlacementService: Service {
         evidence: obstacles.isEmpty ? nil : obstacles.joined(separator: ", "))
     }
     var waits: [String] = []
-    if let view = shell.node.shards.holds(id) ? shell.node.shards.view(of: id) : nil, view.isOwner, !view.acts(at: loop.now) {
+    if let view = shell.node.shards.holds(id) ? shell.node.shards.view(of: id) : nil, view.isOwner,
+      !view.acts(at: loop.now)
+    {
       waits = view.followers.filter { $0.countsForPromises && $0.promisedUntil <= loop.now.monotonic }
         .map { "the lease of \(name(of: $0.member.host))" }
     } else if report?.state == .unowned {

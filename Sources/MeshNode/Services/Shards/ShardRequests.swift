@@ -49,8 +49,10 @@ extension ShardRequests.Waiting {
       return StateWriteReply(shard: shard, epoch: epoch.rawValue, sequence: sequence).line()
     case (.restored(let restored), .restore(let plan)): return plan.done(restored).line()
     case (.refused(.busy), .restore):
-      return Fault(.shardBusy, ["shard": shard, "why": "it is being moved or restored, or its replicas do not keep up"])
-        .line()
+      return Fault(
+        .shardBusy, ["shard": shard, "why": "it is being moved or restored, or its replicas do not keep up"]
+      )
+      .line()
     case (.refused(.notOwner), _): return Fault(.shardElsewhere, ["shard": shard, "owner": owner()]).line()
     case (.refused(let refusal), .get(let key)), (.refused(let refusal), .write(let key)):
       return refusal.fault(shard: shard, key: key, name: name).line()
@@ -95,7 +97,8 @@ extension HoldReason {
     switch self {
     case .silent(let hosts, let voterAnswers):
       let who =
-        hosts.isEmpty ? "a replica does" : hosts.map(name).joined(separator: ", ") + (hosts.count == 1 ? " does" : " do")
+        hosts.isEmpty
+        ? "a replica does" : hosts.map(name).joined(separator: ", ") + (hosts.count == 1 ? " does" : " do")
       return "\(who) not answer" + (voterAnswers ? "" : ", and no voter does")
     case .moving: return "it is being moved"
     case .released: return "this host has given it up"

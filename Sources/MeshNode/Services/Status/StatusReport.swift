@@ -18,7 +18,10 @@ final class StatusService: Service {
   private let sources: [any Service]
   private let players: PlayStatus
 
-  init(_ shell: Shell, placement: PlacementService, worlds: WorldWarnings, extensions: ExtensionReports, sources: [any Service]) {
+  init(
+    _ shell: Shell, placement: PlacementService, worlds: WorldWarnings, extensions: ExtensionReports,
+    sources: [any Service]
+  ) {
     self.shell = shell
     self.placement = placement
     self.worlds = worlds
@@ -79,13 +82,15 @@ final class StatusService: Service {
       certificateNotBefore: Timestamp(seconds: certificate.notBefore),
       certificateNotAfter: Timestamp(seconds: certificate.notAfter), loopLagSeconds: Double(shell.host.loopLag) / 1e9,
       residentBytes: shell.host.residentBytes, receivedBytes: datagrams.bytesReceived &+ streams.bytesReceived,
-      sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.node.channel.sessionCount, links: shell.links.count)
+      sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.node.channel.sessionCount,
+      links: shell.links.count)
   }
 
   private func viewAgreement() -> ViewAgreement {
     let agreement = shell.node.membership.rootAgreement
     return ViewAgreement(
-      digest: HostID(rawValue: shell.node.membership.root).description, agreeing: agreement.agreeing, heard: agreement.heard,
+      digest: HostID(rawValue: shell.node.membership.root).description, agreeing: agreement.agreeing,
+      heard: agreement.heard,
       differingSeconds: Double(agreement.differingFor) / 1e9)
   }
 
@@ -97,7 +102,9 @@ final class StatusService: Service {
   private func warnings(_ views: [MemberView], _ agreement: ViewAgreement, now: Now) -> [Warning] {
     var warnings: [Warning] = []
     let since = { (view: MemberView) in Timestamp(nanoseconds: now.wall &- min(now.wall, view.age)) }
-    for view in views.filter({ $0.status == .suspect && $0.host != identity.host }).prefix(StatusService.warningsOfAKind) {
+    for view in views.filter({ $0.status == .suspect && $0.host != identity.host }).prefix(
+      StatusService.warningsOfAKind)
+    {
       warnings.append(
         Warning(
           .hostSuspect, ["host": name(of: view.host), "address": "\(view.endpoint)"], subject: hostName(view.host),
@@ -128,14 +135,17 @@ final class StatusService: Service {
     switch shell.joining.state {
     case .joining:
       let peers = shell.addresses.lookup.known.count
-      warnings.append(Warning(.notJoined, ["peers": Plural.of(max(peers, shell.addresses.lookup.listed.count), "peer")], subject: own))
+      warnings.append(
+        Warning(.notJoined, ["peers": Plural.of(max(peers, shell.addresses.lookup.listed.count), "peer")], subject: own)
+      )
     case .alone: warnings.append(Warning(.alone, subject: own))
     case .revoked:
       let reason = identity.roster.revocation(of: identity.host).map { "\($0.reason)" } ?? "no reason"
       warnings.append(Warning(.revokedHere, ["reason": reason], subject: own))
     case .synchronizing, .member, .leaving: break
     }
-    for (name, reason) in shell.addresses.lookup.failures.sorted(by: { $0.key < $1.key }) where shell.joining.state == .joining {
+    for (name, reason) in shell.addresses.lookup.failures.sorted(by: { $0.key < $1.key })
+    where shell.joining.state == .joining {
       warnings.append(Warning(.nameNotResolved, ["name": name, "reason": reason]))
     }
     if shell.isImpaired {

@@ -101,7 +101,8 @@ final class SummaryService: Service {
     if view.host == identity.host {
       return SummaryLine.Sample(
         host: view.host.description, cpuPercent: shell.host.processorRatio.map { $0 * 100 },
-        memoryPercent: shell.host.memoryRatio.map { $0 * 100 }, networkMbps: summaryMemory.megabitsPerSecond, latencyMs: 0,
+        memoryPercent: shell.host.memoryRatio.map { $0 * 100 }, networkMbps: summaryMemory.megabitsPerSecond,
+        latencyMs: 0,
         at: at)
     }
     guard view.status == .alive, view.load != nil || view.roundTrip != nil else { return nil }

@@ -12,7 +12,8 @@ extension ErrorCode {
     """)
 
   package static let foreignNetwork = ErrorCode(
-    "M031", "wrong network", "this line is for the network `{theirs}`, but this host is in `{ours}`", help: "mesh-ctl status",
+    "M031", "wrong network", "this line is for the network `{theirs}`, but this host is in `{ours}`",
+    help: "mesh-ctl status",
     exit: .badInput,
     """
     A node's folder belongs to one network. Use a separate --dir for each network.
@@ -44,7 +45,8 @@ extension ErrorCode {
     """)
 
   package static let configurationBroken = ErrorCode(
-    "M035", "invalid configuration", "the configuration has {errors}", help: "mesh-ctl config check", exit: .configuration,
+    "M035", "invalid configuration", "the configuration has {errors}", help: "mesh-ctl config check",
+    exit: .configuration,
     """
     A configuration with any error is rejected, so that a mistyped security setting cannot go unnoticed. Each error \
     gives its file, line, column and a code for `mesh-ctl explain`.

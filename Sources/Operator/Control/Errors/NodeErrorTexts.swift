@@ -13,7 +13,8 @@ extension ErrorCode {
     """)
 
   package static let socketNotPermitted = ErrorCode(
-    "M002", "control socket not permitted", "permission denied for the control socket {socket}", help: "mesh-ctl status",
+    "M002", "control socket not permitted", "permission denied for the control socket {socket}",
+    help: "mesh-ctl status",
     exit: .notPermitted,
     """
     The control socket is open to root, to the user that the node runs as, and to that user's group (mode 0660), \

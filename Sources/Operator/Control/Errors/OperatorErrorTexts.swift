@@ -3,7 +3,8 @@ extension ErrorCode {
   static let operatorErrors: [ErrorCode] = [.votersRefused, .votersIncomplete, .takeoverRefused]
 
   package static let votersRefused = ErrorCode(
-    "M115", "voters not changed", "the set of voters was not changed: {reason}", help: "mesh-ctl voters", exit: .refused,
+    "M115", "voters not changed", "the set of voters was not changed: {reason}", help: "mesh-ctl voters",
+    exit: .refused,
     """
     A new voter set needs the next number, the operator's signature and a majority of the current voters. If that \
     majority is permanently lost, use `mesh-ctl voters set … --rebuild`, which can lose records that only those \

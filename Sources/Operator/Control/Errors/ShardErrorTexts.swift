@@ -15,7 +15,8 @@ extension ErrorCode {
     """)
 
   package static let shardElsewhere = ErrorCode(
-    "M101", "another host owns the shard", "shard `{shard}` is owned by {owner}, not by this host", help: "mesh-ctl maps",
+    "M101", "another host owns the shard", "shard `{shard}` is owned by {owner}, not by this host",
+    help: "mesh-ctl maps",
     exit: .refused,
     """
     Only a shard's owner serves its state, because replicas may lag. Run the command on the named host, or wait \
@@ -40,7 +41,8 @@ extension ErrorCode {
     """)
 
   package static let belowMinimum = ErrorCode(
-    "M103", "too few replicas", "shard `{shard}` has {copies} of at least {minimum} replicas; critical writes wait for another",
+    "M103", "too few replicas",
+    "shard `{shard}` has {copies} of at least {minimum} replicas; critical writes wait for another",
     help: "mesh-ctl maps", exit: .refused,
     """
     min_replication of the world says how many hosts must hold a critical write before it is acknowledged. Writes \
@@ -64,7 +66,8 @@ extension ErrorCode {
     """)
 
   package static let shardBusy = ErrorCode(
-    "M106", "shard is busy", "shard `{shard}` takes no more writes just now: {why}", help: "mesh-ctl maps", exit: .failed,
+    "M106", "shard is busy", "shard `{shard}` takes no more writes just now: {why}", help: "mesh-ctl maps",
+    exit: .failed,
     """
     The write queue is full because a replica or disk is slow. Try again. A retry with the same --client and \
     --client-sequence is applied only once.
@@ -130,7 +133,8 @@ extension ErrorCode {
     """)
 
   package static let snapshotMissing = ErrorCode(
-    "M120", "no such snapshot", "this host has no snapshot of shard `{shard}` {which}", help: "mesh-ctl state history {shard}",
+    "M120", "no such snapshot", "this host has no snapshot of shard `{shard}` {which}",
+    help: "mesh-ctl state history {shard}",
     exit: .badInput,
     """
     Each host with a replica takes snapshots of its own: the newest two, the last of each hour for a day and the last of \
@@ -138,7 +142,8 @@ extension ErrorCode {
     """)
 
   package static let planChanged = ErrorCode(
-    "M121", "the plan has changed", "nothing was done: the plan has changed to `{plan}`", help: "mesh-ctl maps", exit: .refused,
+    "M121", "the plan has changed", "nothing was done: the plan has changed to `{plan}`", help: "mesh-ctl maps",
+    exit: .refused,
     """
     A destructive command runs only the plan you confirmed. Something has changed since, such as the shard's epoch. \
     Review the new plan with --dry-run.

@@ -33,7 +33,8 @@ extension ErrorCode {
     """)
 
   package static let viewsDiffer = ErrorCode(
-    "M013", "views differ", "{agreeing} of {all} hosts agree with this one about who is a member", help: "mesh-ctl members",
+    "M013", "views differ", "{agreeing} of {all} hosts agree with this one about who is a member",
+    help: "mesh-ctl members",
     """
     Hosts compare a digest of the whole member table with every probe. For some seconds after a change they differ; \
     for longer it means that some hosts cannot reach each other. `mesh-ctl events --since 10m` shows what changed.
@@ -83,7 +84,8 @@ extension ErrorCode {
     """)
 
   package static let untrustedDoor: ErrorCode = ErrorCode(
-    "M029", "door on a less trusted host", "{host} is a door of class {class}: it can read and act for the players it carries",
+    "M029", "door on a less trusted host",
+    "{host} is a door of class {class}: it can read and act for the players it carries",
     help: "mesh-ctl admit LINE --class {class} --roles host", severity: .notice,
     """
     A door sees everything that its players send and receive, and can send packets in their name. GMs are sent to \
@@ -132,7 +134,8 @@ extension ErrorCode {
     """)
 
   package static let memoryNotLocked = ErrorCode(
-    "M022", "memory not locked", "keys may be written to swap: {reason}", help: "mesh-ctl explain M022", severity: .notice,
+    "M022", "memory not locked", "keys may be written to swap: {reason}", help: "mesh-ctl explain M022",
+    severity: .notice,
     """
     The node keeps its keys in memory that is locked, so that it never reaches a swap file. The limit on locked \
     memory (ulimit -l, LimitMEMLOCK= of a unit) was too small, or a container forbids locking (give it \

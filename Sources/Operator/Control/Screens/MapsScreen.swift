@@ -61,7 +61,8 @@ package struct MapsScreen {
     var sentence = "\(terminal.number(counts.mapsOwned)) of \(terminal.number(counts.maps)) maps owned"
     if counts.mapsHeld > 0 { sentence += "; \(terminal.number(counts.mapsHeld)) paused" }
     if counts.shardsShort > 0 {
-      sentence += "; \(terminal.number(counts.shardsShort)) of \(Plural.of(counts.shards, "shard")) with too few replicas"
+      sentence +=
+        "; \(terminal.number(counts.shardsShort)) of \(Plural.of(counts.shards, "shard")) with too few replicas"
     }
     return terminal.verdict(reply.network.name.printable(limit: 31), health, sentence)
   }
