@@ -32,7 +32,8 @@ struct UpgradeTests {
       guard answer == "\(count)" else { throw LabError("the script counts \(answer) instead of \(count)") }
     }
 
-    game.test("nodes") {
+    // The bridge restarts, and a node of 0.1.0 mixes the lines of a map-server's errors with its other output.
+    game.test("nodes", tolerating: ["has disconnected", "[Error]"]) {
       try countOn()
       for host in mesh.hosts.reversed() {
         try host.upgrade(to: game.options.release)

@@ -159,6 +159,7 @@ extension StockMapServer {
     case ("@zeny", 2):
       guard let change = numbers[0] else { break }
       players[account]?.character.zeny = UInt32(clamping: Int64(player.character.zeny).addingSaturated(change))
+      meshExtension?.noteChange(of: [account], now: now)
       return showOwned(account, into: &effects)
     case ("@item", 3):
       guard numbers[0] == Int64(GameCharacter.countedItem), let change = numbers[1] else { break }
