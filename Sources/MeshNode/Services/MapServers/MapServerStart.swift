@@ -45,7 +45,7 @@ struct MapServerStart: Sendable {
         interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
       var (plan, status) = try sandbox.plan(
         root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
-      plan.environment = MapServerStart.announcingExtension(in: plan.environment)
+      plan.environment = announcingExtension(in: plan.environment)
       if let timeZone {
         plan.environment?.removeAll { $0.hasPrefix("TZ=") }
         plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))
@@ -57,11 +57,18 @@ struct MapServerStart: Sendable {
   }
 
   /// Nil stands for the node's own environment.
-  private static func announcingExtension(in environment: [String]?) -> [String] {
+  private func announcingExtension(in environment: [String]?) -> [String] {
     let own = sequence(first: environ) { $0 + 1 }.lazy.prefix { $0.pointee != nil }.compactMap(\.pointee)
-    let prefix = ExtensionState.variable + "="
-    return (environment ?? own.map { String(cString: $0) }).filter { !$0.hasPrefix(prefix) }
-      + [prefix + String(ExtensionState.version)]
+    let (version, otherShards) = (ExtensionState.variable + "=", ExtensionState.otherShardsVariable + "=")
+    return (environment ?? own.map { String(cString: $0) }).filter {
+      !$0.hasPrefix(version) && !$0.hasPrefix(otherShards)
+    }
+      + [version + String(ExtensionState.version)] + (otherMaps.isEmpty ? [] : [otherShards + "1"])
+  }
+
+  private var otherMaps: [String] {
+    let own = Set(wish.maps)
+    return worldMaps.map(\.name.text).filter { !own.contains($0) }
   }
 
   private static func checkProgram(_ path: String) throws(Fault) {
@@ -137,9 +144,8 @@ struct MapServerStart: Sendable {
     try checkDatabase(stock, rathena.root)
     let folder = "\(place.folder)/\(name)"
     try PrivateFile.makeFolder(folder)
-    let own = Set(wish.maps)
     let configuration = MapServerConfiguration(
-      server: server, maps: wish.maps, otherMaps: worldMaps.map(\.name.text).filter { !own.contains($0) },
+      server: server, maps: wish.maps, otherMaps: otherMaps,
       charLinkPort: place.charLinkPort, login: login, folder: folder,
       interConfiguration: rathena.interConfiguration)
     try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)

@@ -10,6 +10,8 @@ package enum ExtensionState: Hashable, Sendable {
   package static let version: UInt8 = 1
   /// The environment variable that tells a map-server the node's version.
   package static let variable: String = "ATHENA_MESH_EXTENSION"
+  /// The environment variable that is set if the world has other shards.
+  package static let otherShardsVariable: String = "ATHENA_MESH_OTHER_SHARDS"
   /// The announcement's place in the login frame (2af8).
   package static let place: Range<Int> = 50..<54
   package static let loginSize: Int = 60

@@ -1,4 +1,5 @@
 import Control
+import Glibc
 import MeshLab
 
 /// Sessions and forwarded calls while a shard moves, fails or is away. The single map-server is never disturbed.
@@ -23,6 +24,17 @@ final class OutageScene: ShardScene {
         dispbottom "timer rang";
         end;
       }
+      -\tscript\tParityEarlyCaller\t-1,{
+      OnInit:
+        sleep 1000;
+        donpcevent "ParityCalled1::OnEarly";
+        donpcevent "ParityCalled2::OnEarly";
+        donpcevent "ParityCalled3::OnEarly";
+        end;
+      }
+      \(called(1, on: "prontera"))
+      \(called(2, on: "geffen"))
+      \(called(3, on: "payon"))
       payon,181,104,4\tscript\tParitySender\t4_F_KAFRA1,{
         end;
       OnStart:
@@ -41,6 +53,9 @@ final class OutageScene: ShardScene {
       "settle": #"@kept = 41; addtimer 600000, "ParityOutage::OnRing";"#,
       "kept": #"addtimercount -600000, "ParityOutage::OnRing"; return @kept;"#,
       "entries": #"return parity_entries + " logins, " + parity_exits + " logouts";"#,
+      "early": #"return $parity_early1 + ", " + $parity_early2 + ", " + $parity_early3;"#,
+      "calltwice": #"donpcevent "ParityCalled2::OnFirst"; donpcevent "ParityCalled2::OnSecond";"#,
+      "called": "return $@parity_called$;",
       "store": "$Parity_Away = -55;",
       "startcalls": #"donpcevent "ParitySender::OnStart";"#,
       "stopcalls": #"set getvariableofnpc(.running, "ParitySender"), 0;"#,
@@ -56,8 +71,27 @@ final class OutageScene: ShardScene {
     ], monsters: [SceneContent.monster(dummy)], files: ["conf/motd.txt": "\n\(welcome)\n"])
   private static let welcome: String = "Welcome before the outage"
 
+  private static func called(_ number: Int, on map: String) -> String {
+    """
+    \(map),1,2,4\tscript\tParityCalled\(number)\t-1,{
+    OnEarly:
+      $parity_early\(number)++;
+      end;
+    OnFirst:
+      $@parity_called$ += "first ";
+      end;
+    OnSecond:
+      $@parity_called$ += "second";
+      end;
+    }
+    """
+  }
+
   var rows: [ShardRow] {
     [
+      ShardRow("early", "calls a second after the first start, when other shards may still be loading") { cast in
+        try cast.ask(cast.player("Ann", at: .prontera), "early")
+      },
       login("move-login", "login events and the welcome message after a move") { try OutageScene.moveGeffen($0) },
       session("move-session", "`@` variables, a timer, `@autoloot` and a channel after a move") {
         try OutageScene.moveGeffen($0)
@@ -69,6 +103,7 @@ final class OutageScene: ShardScene {
         try $0.killMapServer(of: "geffen")
       },
       ShardRow("twice", "numbered calls while the sender and then the receiver are killed", play: OutageScene.stream),
+      ShardRow("held", "calls to a shard that has lost its map-server and its standby", play: OutageScene.held),
       ShardRow("mapreg", "a `$` variable reaches the operator's table while the operator's host serves no shard") {
         cast in
         let bob = try cast.player("Bob", at: .geffen)
@@ -150,6 +185,20 @@ final class OutageScene: ShardScene {
     let doubles = try cast.stage.number(bob, "doubles")
     guard doubles >= 0 else { throw LabError("no monster was spawned") }
     return "\(numbers.count - Set(numbers).count) announcements and \(doubles) monsters twice"
+  }
+
+  private static func held(_ cast: ShardCast) throws -> String {
+    let ann = try cast.player("Ann", at: .prontera)
+    return try cast.change(of: "called", askedBy: ann) {
+      if let mesh = cast.mesh {
+        try mesh.settle()
+        for process in mesh.hosts.compactMap({ $0.mapServer(of: "geffen") }) { kill(process, SIGKILL) }
+        try mesh.wait(for: "the bridge to notice") { mesh.serving("geffen") == nil }
+        try cast.pause()
+      }
+      try cast.ask(ann, "calltwice")
+      try cast.mesh?.settle()
+    }
   }
 
   private static func away(_ cast: ShardCast) throws -> String {

@@ -39,6 +39,12 @@ class RemoteMaps : public Module {
     return {};
   }
 
+  /// Whether a map-server that receives relay messages has described the map as its own.
+  static bool is_served(const std::string& name) {
+    return std::any_of(published_.begin(), published_.end(),
+                       [&](const auto& entry) { return entry.second.maps.count(name) > 0; });
+  }
+
   /// Whether a class 0 host has described the map as its own.
   static bool is_operators(const std::string& name) {
     return std::any_of(published_.begin(), published_.end(), [&](const auto& entry) {

@@ -1,6 +1,8 @@
 // Runs a script command on the shard of its operand, as commands.inc prescribes.
 #pragma once
 
+#include "../../held_calls.hpp"
+#include "../players/remote_maps.hpp"
 #include "call_arguments.hpp"
 #include "../hooks/label_filter.hpp"
 #include "operands.hpp"
@@ -34,7 +36,13 @@ class Forwarding {
       });
     }
     start_up.install([this](const Call& call, const RelayMessage& from) { return execute(call, from).is_found; });
+    // `RemoteMaps` is installed earlier, so it has seen the message.
+    for (const Topic topic : {Topic::map_rules, Topic::ready}) {
+      relay.on(topic, [this](const RelayMessage&) { release_held_calls(); });
+    }
   }
+
+  void release_held_calls() { held_.release(gettick()); }
 
   void route(const char* name, Router router, Acceptor acceptor = nullptr) {
     const auto command = commands_.find(name);
@@ -70,7 +78,7 @@ class Forwarding {
     const Command& command = self_->command_of(*st);
     if (waits.is_waiting(st)) return waits.proceed(st);
     // `progressbar_npc` waits by itself.
-    const bool is_local = st->state == RERUNLINE || (playing() && !other_shards.exist()) || stays_here(*st);
+    const bool is_local = st->state == RERUNLINE || (playing() && !other_shards.are_expected()) || stays_here(*st);
     return is_local ? command.local.function(st) : self_->run(command, st);
   }
 
@@ -100,7 +108,7 @@ class Forwarding {
   }
 
   int32 run_here(const Command& command, script_state* st, const Whereabouts& target) {
-    if (target.kind != Kind::everywhere) return command.local.function(st);
+    if (target.kind != Kind::everywhere || (playing() && !other_shards.exist())) return command.local.function(st);
     send_unawaited(command, st, {Kind::everywhere, Destination::all(), target.name});
     if (command.local.name != "donpcevent") return command.local.function(st);
     LabelFilter::run(argument_at(st, 0)->text.substr(2), LabelFilter::Npcs::all);
@@ -202,10 +210,15 @@ class Forwarding {
     }
     const Call call = call_of(command, st);
     const auto miss = [name = call.command, npc = call.npc, target = target.name] { report_miss(npc, name, target); };
-    const auto check = [miss](const Answers& answers) {
-      if (answers.replies.empty()) miss();
+    const auto send = [miss, topic = topic_of(command, call), to = target.shard, bytes = call.encode().bytes(),
+                       actor = actor_in(*st)] {
+      const auto check = [miss](const Answers& answers) {
+        if (answers.replies.empty()) miss();
+      };
+      if (!relay.ask(topic, to, bytes, actor, check)) miss();
     };
-    if (!relay.ask(topic_of(command, call), target.shard, call.encode().bytes(), actor_in(*st), check)) miss();
+    const auto map = target.shard.route == Route::map ? OtherShards::foreign_map(target.shard.target) : std::nullopt;
+    map ? held_.send_or_hold(*map, gettick(), send) : send();
   }
 
   int32 forward(const Command& command, script_state* st, const Whereabouts& target) {
@@ -304,6 +317,7 @@ class Forwarding {
   std::map<std::string, Command> commands_;
   /// By the id of the command's name.
   std::vector<const Command*> by_id_;
+  HeldCalls held_{[](const std::string& map) { return relay.is_ready() && RemoteMaps::is_served(map); }};
 };
 
 }  // namespace mesh

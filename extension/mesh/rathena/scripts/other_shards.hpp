@@ -19,6 +19,9 @@ class OtherShards {
   /// Stays true while the other shards are away.
   bool exist() const { return exist_; }
 
+  /// Also true before the first of them has started.
+  bool are_expected() const { return exist_ || are_announced_; }
+
   /// Whether OnInit or another start-up event may be running. NPCs without a map run those on every shard.
   bool is_starting() const { return !playing() || is_reloading_; }
 
@@ -110,6 +113,7 @@ class OtherShards {
   std::vector<std::string> files_;
   std::uint64_t checksum_ = 0;
   bool exist_ = false;
+  const bool are_announced_ = getenv("ATHENA_MESH_OTHER_SHARDS") != nullptr;
   bool is_reloading_ = false;
 };
 

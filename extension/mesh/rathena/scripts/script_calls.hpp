@@ -59,9 +59,10 @@ class ScriptCalls : public Module {
   }
 
   void scan(const Budget&) override {
-    if (gettick() < next_completion_ || !relay.is_ready()) return;
+    if (gettick() < next_completion_) return;
     next_completion_ = gettick() + completion_interval;
-    guests.complete();
+    forwarding_.release_held_calls();
+    if (relay.is_ready()) guests.complete();
   }
 
   void before_reload() override { other_shards.begin_reload(); }
