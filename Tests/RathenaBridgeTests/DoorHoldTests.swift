@@ -166,8 +166,19 @@ extension ReEntryTests {
     var rig = Rig.stage(serving: 1)
     rig.handle(.caughtUp(Rig.reign(1)))
     rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(1), state: .atDoor)]))
+    rig.pass(Nanoseconds.seconds(1))
     rig.forget()
     rig.down(Made.kick(player))
     #expect(rig.upstream == [Made.offline(player)] && rig.row(player) == nil)
+  }
+
+  @Test("a kick that a late entry of the last bridge has caused does not end the session")
+  func lateEntry() {
+    var rig = Rig.stage(serving: 1)
+    rig.handle(.caughtUp(Rig.reign(1)))
+    rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(1), state: .crossing)]))
+    rig.forget()
+    rig.down(Made.kick(player))
+    #expect(rig.upstream == [Made.online(player)] && rig.downstream.isEmpty && rig.row(player)?.state == .crossing)
   }
 }

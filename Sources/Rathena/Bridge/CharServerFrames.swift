@@ -172,6 +172,9 @@ struct CharServerFrames {
     switch frame.command {
     case Command.kick:
       guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
+      if let row, reason == KickReason.someoneElseLoggedIn, parts.sessions.mayHaveLateEntry(row, at: step.time) {
+        return parts.backend.upstream.setOnline(row.player, &step)
+      }
       guard stream != nil else {
         if parts.sessions.kickUnserved(account, reason: reason, &parts.backend, &step) { break } else { return }
       }

@@ -44,6 +44,12 @@ struct Sessions {
     changes = underWay
   }
 
+  /// The last bridge's request for an entry can reach the char-server after this bridge has named the player. The
+  /// char-server then sees a second login. A real second login is refused either way, and its next try kicks the player.
+  func mayHaveLateEntry(_ row: PresenceRow, at time: UInt64) -> Bool {
+    hasInherited && (row.state == .crossing || row.state == .atDoor) && time < activeSince &+ Nanoseconds.seconds(1)
+  }
+
   mutating func noteInheritance() { hasInherited = true }
 
   mutating func restore(_ rows: [PresenceRow], shards: inout ShardTable, _ step: inout Step) {
