@@ -7,8 +7,10 @@ struct RaceTests {
   static let content: SceneContent = SceneContent(verbs: [
     // Changes what only a periodic or final save contains.
     "bleed": "heal -1, 0;",
-    "conquer":
-      #"setcastledata "prtg_cas01", CD_GUILD_ID, getcharid(2); return getcastledata("prtg_cas01", CD_GUILD_ID);"#,
+    "conquer": "setcastledata getarg(0), CD_GUILD_ID, getcharid(2);",
+    "owner": "return getcastledata(getarg(0), CD_GUILD_ID);",
+    // More records than a successor reads in two rounds of its loop.
+    "hoard": #"for (.@i = 0; .@i < 3000; .@i++) $@hoard$[.@i] = sprintf("%0240d", .@i);"#,
   ])
   private static let gift: Int = 5_000
   /// The char-server treats the multiples of 256 differently.
@@ -25,13 +27,16 @@ struct RaceTests {
     test("selection.save", saveOnTheWayToSelection) {
       "UPDATE `char` SET char_id = \(RaceTests.roundID) WHERE char_id = \($0)"
     }
-    test("restore.entry", entryDuringRestore) {
-      """
-      INSERT INTO guild SET guild_id = 1, name = 'Keepers', char_id = \($0), guild_lv = 1, max_member = 16;
-      INSERT INTO guild_member SET guild_id = 1, char_id = \($0);
-      UPDATE `char` SET guild_id = 1 WHERE char_id = \($0);
-      """
-    }
+    test("restore.entry", entryDuringRestore) { RaceTests.guild(1, ledBy: $0) }
+    test("restore.castle", restoreWithoutGuild) { RaceTests.guild(2, ledBy: $0) }
+  }
+
+  private static func guild(_ id: Int, ledBy master: Int) -> String {
+    """
+    INSERT INTO guild SET guild_id = \(id), name = 'Keepers \(id)', char_id = \(master), guild_lv = 1, max_member = 16;
+    INSERT INTO guild_member SET guild_id = \(id), char_id = \(master);
+    UPDATE `char` SET guild_id = \(id) WHERE char_id = \(master);
+    """
   }
 
   /// Gives `body` a new player on a settled mesh. `statements` is more SQL, given the character's id.
@@ -84,9 +89,40 @@ struct RaceTests {
 
   /// The successor gets a player's entry and then the node's ping, while it still waits for the guild of a castle.
   private func entryDuringRestore(_ player: GameClient) throws {
-    try player.ask("conquer")
+    try failOver(player, owning: "prtg_cas01") { host, successor, charServer in
+      kill(successor, SIGSTOP)
+      try resume(charServer, until: "2afd", "the entry", at: host)
+      // The node pings every 3 s.
+      try game.loop.run(for: 3.2)
+      let (entries, loads) = (try count("2b26", at: host), player.loads)
+      try resume(successor, until: "388a", "the player's items", at: host)
+      try game.loop.wait(for: "the player's return") { player.loads > loads }
+      // A door brings a frozen player back after a while, by another entry.
+      guard try count("2b26", at: host) == entries else { throw LabError("the player froze, and had to enter again") }
+    }
+  }
+
+  /// The client connects before the successor has read all records, and the guild arrives long after the Emperium.
+  private func restoreWithoutGuild(_ player: GameClient) throws {
+    let castle = "prtg_cas02"
+    try player.ask("hoard")
+    try game.loop.run(for: 2)
+    try player.awaitMap {
+      // The restore waits 2 s for the guild, and the Emperium another 5 s.
+      try failOver(player, owning: castle) { _, _, _ in try game.loop.run(for: 9) }
+    }
+    let owner = try player.insist("owner \(castle)")
+    guard owner == "2" else { throw LabError("\(castle) belongs to guild \(owner) instead of 2") }
+  }
+
+  /// Kills the player's map-server. `body` starts when the successor has asked the stopped char-server for the entry.
+  private func failOver(
+    _ player: GameClient, owning castle: String, _ body: (Host, _ successor: pid_t, _ charServer: pid_t) throws -> Void
+  ) throws {
+    try player.ask("conquer \(castle)")
+    let guild = try game.meshed.number(player, "owner \(castle)")
     try game.loop.wait(for: "the castle's owner", every: 0.2) {
-      try number("SELECT COUNT(*) FROM guild_castle WHERE guild_id = 1") == 1
+      try number("SELECT COUNT(*) FROM guild_castle WHERE guild_id = \(guild)") == 1
     }
     let shard = try mesh.shard(of: player.map)
     guard let charServer = mesh.rathena.process(of: .char), let host = mesh.standby(shard),
@@ -94,31 +130,26 @@ struct RaceTests {
     else { throw LabError("the char-server or the standby of \(shard) is missing") }
 
     defer { for process in [charServer, successor] { kill(process, SIGCONT) } }
-    let loads = player.loads
     kill(successor, SIGSTOP)
     try mesh.killMapServer(of: shard)
-    try game.loop.wait(for: "the player's route", every: 0.1) { try mesh.players().first?.host?.name == host.name }
+    try game.loop.wait(for: "the player's route", every: 0.1) {
+      try mesh.players().contains { $0.account == player.account && $0.host?.name == host.name }
+    }
     try game.loop.run(for: 0.5)
-    func count(_ command: String) throws -> UInt64 {
-      let counts = (try host.ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }
-      return counts.map { $0.fromServers + $0.toServers } ?? 0
-    }
-    func resume(_ process: pid_t, until command: String, _ meaning: String) throws {
-      let before = try count(command)
-      kill(process, SIGCONT)
-      try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try count(command) > before }
-    }
     kill(charServer, SIGSTOP)
-    try resume(successor, until: "2b26", "the request for the entry")
-    kill(successor, SIGSTOP)
-    try resume(charServer, until: "2afd", "the entry")
-    // The node pings every 3 s.
-    try game.loop.run(for: 3.2)
-    let entries = try count("2b26")
-    try resume(successor, until: "388a", "the player's items")
-    try game.loop.wait(for: "the player's return") { player.loads > loads }
-    // A door brings a frozen player back after a while, by another entry.
-    guard try count("2b26") == entries else { throw LabError("the player froze, and had to enter again") }
+    try resume(successor, until: "2b26", "the request for the entry", at: host)
+    try body(host, successor, charServer)
+  }
+
+  private func count(_ command: String, at host: Host) throws -> UInt64 {
+    let counts = (try host.ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }
+    return counts.map { $0.fromServers + $0.toServers } ?? 0
+  }
+
+  private func resume(_ process: pid_t, until command: String, _ meaning: String, at host: Host) throws {
+    let before = try count(command, at: host)
+    kill(process, SIGCONT)
+    try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try count(command, at: host) > before }
   }
 
   private func number(_ query: String) throws -> Int {

@@ -9,11 +9,13 @@
 #include "scripts/scripts.hpp"
 
 // Monsters and ground items
+#include "state/castle_owners.hpp"
 #include "state/monsters.hpp"
 #include "state/wars.hpp"
 
 // Players and shops
 #include "players/character_saves.hpp"
+#include "players/early_clients.hpp"
 #include "players/players.hpp"
 #include "state/shops.hpp"
 
@@ -44,11 +46,13 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   // Monsters and ground items
   modules.push_back(std::make_unique<Monsters>());
   modules.push_back(std::make_unique<Wars>());
+  modules.push_back(std::make_unique<CastleOwners>());
 
   // Players and shops
   modules.push_back(std::make_unique<CharacterSaves>());
   auto& players = static_cast<Players&>(*modules.emplace_back(std::make_unique<Players>()));
   modules.push_back(std::make_unique<Shops>());
+  modules.push_back(std::make_unique<EarlyClients>());
 
   // Guild storage. Its checkpoint must follow that of the characters.
   auto& storages = static_cast<GuildStorages&>(*modules.emplace_back(std::make_unique<GuildStorages>()));
