@@ -120,7 +120,7 @@ let package = Package(
     room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4", deque], level: "-O"),
     room("Gossip", ["Wire"]),
     room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
-    shell("ScriptAnalysis", ["WorldData"]),
+    room("ScriptAnalysis", ["WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),

@@ -6,7 +6,20 @@ struct Consoles {
     let file: String
     let text: String
     /// The text without its numbers, which differ between two servers.
-    var pattern: String { String(decoding: text.utf8.filter { isdigit(Int32($0)) == 0 }, as: UTF8.self) }
+    let pattern: String
+
+    /// Overwrites `bytes`. A start can print 40,000 errors, and Swift's collections are slow in the test build.
+    fileprivate init(file: String, bytes: UnsafeMutablePointer<CChar>) {
+      (self.file, text) = (file, String(cString: bytes))
+      var (read, written) = (0, 0)
+      while bytes[read] != 0 {
+        bytes[written] = bytes[read]
+        if isdigit(Int32(bytes[read])) == 0 { written += 1 }
+        read += 1
+      }
+      bytes[written] = 0
+      pattern = String(cString: bytes)
+    }
   }
 
   /// The char-server loses the bridge. The next bridge repeats unconfirmed saves, and the char-server refuses a second
@@ -41,21 +54,28 @@ struct Consoles {
       fseek(stream, known, SEEK_SET)
       var (buffer, capacity): (UnsafeMutablePointer<CChar>?, Int) = (nil, 0)
       defer { free(buffer) }
+      var offset = known
+      defer { offsets[status.st_ino] = offset }
       // An incomplete line waits for the next call.
       while case let count = getline(&buffer, &capacity, stream), count > 0, let line = buffer, line[count - 1] == 10 {
-        offsets[status.st_ino] = ftell(stream)
+        offset += count
         line[count - 1] = 0
-        if let text = Consoles.complaint(in: line) { lines.append(Line(file: file, text: text)) }
+        if let bytes = Consoles.complaint(in: line) { lines.append(Line(file: file, bytes: bytes)) }
       }
     }
     return lines
   }
 
-  private static func complaint(in line: UnsafeMutablePointer<CChar>) -> String? {
-    if let found = levels.lazy.compactMap({ strstr(line, $0) }).first {
-      return lateAnswers.contains { strstr(line, $0) != nil } ? nil : String(cString: found)
+  private static func complaint(in line: UnsafeMutablePointer<CChar>) -> UnsafeMutablePointer<CChar>? {
+    func find(_ parts: [String]) -> UnsafeMutablePointer<CChar>? {
+      var index = 0
+      while index < parts.count {
+        if let found = strstr(line, parts[index]) { return found }
+        index += 1
+      }
+      return nil
     }
-    guard closedLinks.contains(where: { strstr(line, $0) != nil }) else { return nil }
-    return String(cString: strchr(line, Int32(UInt8(ascii: "["))) ?? line)
+    if let found = find(levels) { return find(lateAnswers) == nil ? found : nil }
+    return find(closedLinks) == nil ? nil : strchr(line, Int32(UInt8(ascii: "["))) ?? line
   }
 }

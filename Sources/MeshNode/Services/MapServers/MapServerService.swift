@@ -30,6 +30,9 @@ final class MapServerService: Service {
   private let database: PrivateDatabase?
   /// By their char-links.
   private var servers: [PlainConnectionID: MapServer] = [:]
+  /// Kept for their lists of maps, which are too costly to make every second.
+  private var lastWishes: [ShardID: MapServerWish] = [:]
+  private var wishedWorld: WorldMark?
 
   init(_ shell: Shell, supervisor: Supervisor?, database: PrivateDatabase?) {
     self.shell = shell
@@ -80,10 +83,12 @@ final class MapServerService: Service {
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
     let seats = shell.mapServerSeats(standbys: standbys)
+    if let mark = shell.node.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
     let wishes = world.shards.compactMap { shard in
       seats[shard.id].map { seat in
-        var wish = MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
-        wish.players = seat.players
+        var wish = lastWishes[shard.id] ?? MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
+        (wish.isOwner, wish.isHeld, wish.players) = (seat.isOwner, seat.isHeld, seat.players)
+        lastWishes[shard.id] = wish
         return wish
       }
     }
