@@ -53,11 +53,12 @@ struct Runner {
   private func start(_ suite: String, builds: Bool) throws -> Job {
     let (folder, log) = (try Lab.scratchFolder(), "\(logs)/\(suite).log")
     unlink(log)
-    // The shell is process 1 and collects the servers that have ended.
+    // The shell is process 1 and collects the servers that have ended. Linux can share CPU time by session, and each
+    // server has one. Without a session of their own, the clients of all suites together would get one server's share.
     let words =
       [
         "XDG_CACHE_HOME=\(options.cache)", "setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork",
-        "--mount-proc", "--kill-child", "bash", "-c", #"mount -t tmpfs none /run && "$@"; exit $?"#, "bash",
+        "--mount-proc", "--kill-child", "bash", "-c", #"mount -t tmpfs none /run && setsid "$@"; exit $?"#, "bash",
         CommandLine.arguments[0], "suite", suite, "--folder", folder,
       ] + (builds ? ["--builds"] : []) + options.arguments
     Report.write("\(suite): starting in \(folder)")
