@@ -10,6 +10,16 @@ struct ForwardingTests {
 
   init() throws { bench = try LogBench() }
 
+  @Test("rows arrive at a server without MD5(), such as MySQL 9.6")
+  func withoutMD5() throws {
+    let budget = FailingConnection.Budget()
+    budget.missingFunction = "MD5"
+    bench.sink = bench.makeSink { FailingConnection($0, budget) }
+    try bench.logZeny([1, 2])
+    try bench.forward()
+    #expect(try bench.amounts() == [1, 2])
+  }
+
   @Test("rows of all three tables arrive unchanged and attributed, and the stock tables keep their columns")
   func content() throws {
     let definition = try bench.text("SHOW COLUMNS FROM home.picklog")

@@ -39,9 +39,10 @@ final class LogBench {
 
   deinit { admin.close() }
 
-  static func connect(_ database: String) throws(DatabaseFailure) -> MariaDBConnection {
-    let server = MariaDBServer(
-      host: "127.0.0.1", port: LogServer.current?.port ?? 1, database: database, user: LabDatabase.user)
+  static func connect(
+    _ database: String, as user: String = LabDatabase.user, port: UInt16 = LogServer.current?.port ?? 1
+  ) throws(DatabaseFailure) -> MariaDBConnection {
+    let server = MariaDBServer(host: "127.0.0.1", port: port, database: database, user: user)
     return try Array(LabDatabase.password.utf8).withUnsafeBytes { password in
       Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: password) }
     }.get()
@@ -129,6 +130,8 @@ final class LogBench {
 final class FailingConnection: DatabaseConnection {
   final class Budget {
     var statements: Int = .max
+    /// A function that the server lacks.
+    var missingFunction: String?
   }
 
   let dialect: Dialect = .mariadb
@@ -137,7 +140,8 @@ final class FailingConnection: DatabaseConnection {
 
   init(_ real: MariaDBConnection, _ budget: Budget) { (self.real, self.budget) = (real, budget) }
 
-  private func spend() throws(DatabaseFailure) {
+  private func spend(on statement: String) throws(DatabaseFailure) {
+    if let name = budget.missingFunction, statement.contains(name + "(") { throw DatabaseFailure("no \(name)") }
     guard budget.statements > 0 else { throw DatabaseFailure("connection lost") }
     budget.statements -= 1
   }
@@ -145,17 +149,17 @@ final class FailingConnection: DatabaseConnection {
   func begin() throws(DatabaseFailure) { try execute("START TRANSACTION") }
 
   func execute(_ statement: String) throws(DatabaseFailure) {
-    try spend()
+    try spend(on: statement)
     try real.execute(statement)
   }
 
   func execute(_ statement: String, _ values: [String?]) throws(DatabaseFailure) {
-    try spend()
+    try spend(on: statement)
     try real.execute(statement, values)
   }
 
   func rows(_ query: String) throws(DatabaseFailure) -> [[String?]] {
-    try spend()
+    try spend(on: query)
     return try real.rows(query)
   }
 

@@ -34,7 +34,7 @@ package final class LogSink {
     // frees the locks of a bridge that has lost power.
     try connection.database.execute("SET SESSION sql_mode = '', autocommit = 1, wait_timeout = 120")
     try LogOrigins(database: connection.database).createTables()
-    try lock(SQL.sessionLock(session), connection)
+    try lock(connection.sessionLock(session), connection)
     open = (connection, session)
     return (connection, session)
   }
@@ -45,14 +45,14 @@ package final class LogSink {
     let origins = LogOrigins(database: connection.database)
     if upload.session == session, !upload.rows.isEmpty {
       // Excludes a second bridge, and a statement that an earlier connection has left running.
-      try lock(SQL.lock("writer"), connection)
+      try lock(connection.lock("writer"), connection)
       try LogAppender(connection: connection).recover()
       let positions = try origins.positions(of: host, dailyLimit: dailyLimit)
       for table in LogTable.allCases {
         let rows = (upload.rows[table] ?? []).prefix(Int(clamping: positions[table]?.allowance ?? 0))
         try store(Array(rows), in: table, host, name, connection)
       }
-      try connection.database.execute("DO RELEASE_LOCK(\(SQL.lock("writer")))")
+      try connection.database.execute("DO RELEASE_LOCK(\(connection.lock("writer")))")
     }
     var receipt = LogReceipt(.collecting)
     receipt.session = session

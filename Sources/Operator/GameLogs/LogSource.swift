@@ -41,7 +41,7 @@ package final class LogSource {
 
   private func read(_ connection: LogConnection, sendsRows: Bool, now: UInt64) throws(DatabaseFailure) -> LogUpload {
     guard let receipt = lastReceipt else { return LogUpload(.forwarding) }
-    if sendsRows { isShared = try isOperators(connection.database, session: receipt.session) }
+    if sendsRows { isShared = try isOperators(connection, session: receipt.session) }
     var upload = LogUpload(isShared ? .shared : .forwarding)
     if sendsRows { upload.session = receipt.session }
     for table in LogTable.allCases where !isShared {
@@ -63,8 +63,9 @@ package final class LogSource {
     return upload
   }
 
-  private func isOperators(_ database: any DatabaseConnection, session: UInt64) throws(DatabaseFailure) -> Bool {
-    if try database.integer("SELECT IS_USED_LOCK(\(SQL.sessionLock(session)))") != 0 { return true }
+  private func isOperators(_ connection: LogConnection, session: UInt64) throws(DatabaseFailure) -> Bool {
+    let database = connection.database
+    if try database.integer("SELECT IS_USED_LOCK(\(connection.sessionLock(session)))") != 0 { return true }
     guard try database.rows("SHOW TABLES LIKE 'p2p\\_log\\_origins'").isEmpty else {
       throw DatabaseFailure(
         "the log database has the table p2p_log_origins, so it is a copy or replica of the operator's and its rows would "

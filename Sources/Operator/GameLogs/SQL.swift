@@ -23,12 +23,6 @@ enum SQL {
     rows.map { "(\($0.joined(separator: ", ")))" }.joined(separator: ", ")
   }
 
-  /// A name for `GET_LOCK`. Locks belong to the server, so the name includes the database.
-  static func lock(_ purpose: String) -> String { "CONCAT('p2p_log_\(purpose)_', MD5(DATABASE()))" }
-
-  /// Held by the collector's connection. A host that sees this lock uses the operator's database itself.
-  static func sessionLock(_ session: UInt64) -> String { lock(String(session, radix: 16)) }
-
   private static let digits: [UInt8] = Array("0123456789ABCDEF".utf8)
 }
 

@@ -10,6 +10,8 @@ package final class Subprocess {
     case standardError
     /// Both streams are appended to a file.
     case log(String)
+    /// Standard output goes to this descriptor.
+    case descriptor(Int32)
   }
 
   package let identifier: Int32
@@ -32,6 +34,9 @@ package final class Subprocess {
     case .standardError:
       log = nil
       launch.output = .descriptor(STDERR_FILENO)
+    case .descriptor(let descriptor):
+      log = nil
+      launch.output = .descriptor(descriptor)
     case .log(let path):
       log = path
       (launch.output, launch.errors) = (.file(path, appends: true), .descriptor(STDOUT_FILENO))

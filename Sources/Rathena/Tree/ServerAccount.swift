@@ -1,5 +1,7 @@
 package import Control
 import Database
+import Glibc
+import KeyStore
 
 /// The row of the login database with which the char-server and map-servers log in.
 package struct ServerAccount {
@@ -25,9 +27,25 @@ package struct ServerAccount {
 
   private var condition: String { "userid = \(Quoting.sqlBytes(user.utf8)) AND sex = 'S'" }
 
-  private func stored(_ password: some Sequence<UInt8>) -> String {
-    let bytes = Quoting.sqlBytes(password.prefix(LinkPassword.limit))
-    return isHashed ? "MD5(\(bytes))" : bytes
+  private func stored(_ password: [UInt8]) throws(Fault) -> String {
+    let bytes = Array(password.prefix(LinkPassword.limit))
+    return isHashed ? "'\(try ServerAccount.md5(of: bytes))'" : Quoting.sqlBytes(bytes)
+  }
+
+  /// In hexadecimal. MySQL 9.6 has no MD5(), and neither has libsodium. Pipes keep the password off the disk.
+  package static func md5(of password: [UInt8]) throws(Fault) -> String {
+    let failure = Fault(.programFailed, ["program": "md5sum", "reason": "has not hashed the server's password"])
+    var (input, output): ([Int32], [Int32]) = ([-1, -1], [-1, -1])
+    defer { for descriptor in input + output where descriptor >= 0 { close(descriptor) } }
+    guard pipe(&input) == 0, pipe(&output) == 0, write(input[1], password, password.count) == password.count else {
+      throw failure
+    }
+    close(input.removeLast())
+    try Subprocess(["md5sum"], input: input[0], output: .descriptor(output[1])).finish(within: .seconds(30))
+    close(output.removeLast())
+    var digits = [UInt8](repeating: 0, count: 32)
+    guard read(output[0], &digits, 32) == 32, digits.allSatisfy({ isxdigit(Int32($0)) != 0 }) else { throw failure }
+    return String(decoding: digits, as: UTF8.self)
   }
 
   /// Fails unless the row can be updated and holds a password of the configuration, or `other`. Overwriting any other
@@ -35,9 +53,9 @@ package struct ServerAccount {
   package func verify(orHolds other: String, command: String) throws(Fault) {
     let known = charServer.all("passwd").map(\.bytes) + [Array("p1".utf8), Array(other.utf8)]
     let name = Quoting.sqlName(table)
+    let list = try known.map(stored).joined(separator: ", ")
     let rows = try connected(command) { connection throws(DatabaseFailure) in
       try connection.execute("UPDATE \(name) SET user_pass = user_pass WHERE 0")
-      let list = known.map(stored).joined(separator: ", ")
       return try connection.rows("SELECT 1 FROM \(name) WHERE \(condition) AND user_pass IN (\(list))")
     }
     guard rows.isEmpty else { return }
@@ -49,7 +67,7 @@ package struct ServerAccount {
 
   /// `nil` if the database cannot be asked.
   var holdsConfiguredPassword: Bool? {
-    let password = stored(charServer["passwd"]?.bytes ?? Array("p1".utf8))
+    guard let password = try? stored(charServer["passwd"]?.bytes ?? Array("p1".utf8)) else { return nil }
     return try? connected("rathena check") { connection throws(DatabaseFailure) in
       try !connection.rows("SELECT 1 FROM \(Quoting.sqlName(table)) WHERE \(condition) AND user_pass = \(password)")
         .isEmpty
@@ -58,7 +76,7 @@ package struct ServerAccount {
 
   /// Gives the row the password that the char-server's configuration has.
   package func applyConfiguredPassword(command: String) throws(Fault) {
-    let password = stored(charServer["passwd"]?.bytes ?? Array("p1".utf8))
+    let password = try stored(charServer["passwd"]?.bytes ?? Array("p1".utf8))
     try connected(command) { connection throws(DatabaseFailure) in
       try connection.execute("UPDATE \(Quoting.sqlName(table)) SET user_pass = \(password) WHERE \(condition)")
     }
