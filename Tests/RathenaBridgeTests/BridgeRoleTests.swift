@@ -45,7 +45,7 @@ struct BridgeRig {
   mutating func handle(_ input: BridgeInput) { bridge.handle(input, in: mesh, into: &effects) }
 
   mutating func charServer(_ input: SocketInput) {
-    bridge.handle(input, on: effects.opened[0], in: mesh, into: &effects)
+    bridge.handle(input, on: effects.opened[effects.opened.count - 1], in: mesh, into: &effects)
   }
 
   mutating func down(_ bytes: [UInt8]) { bytes.withUnsafeBytes { charServer(.received($0)) } }

@@ -56,9 +56,10 @@ struct Suite {
           game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
       Suite("bad-days", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content])
+        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content])
       } play: { game in
         try OperatorTests(game: game).playBadDays()
+        DatabaseOutageTests(game: game).play()
       },
       Suite("races", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])

@@ -66,6 +66,9 @@ package enum RathenaInput {
   case site(DoorSite)
   /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.
   case probed(LinkAddress, isOpen: Bool)
+  /// These two are described in `BridgeInput`.
+  case checkDatabase
+  case database(DatabaseState)
   /// Answers a `fetch` action. Nil: there is no such object.
   case fetched(PlainConnectionID, ClientObject, [UInt8]?)
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,

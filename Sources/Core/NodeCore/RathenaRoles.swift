@@ -138,6 +138,8 @@ package struct RathenaRoles {
     case .probed(let address, let isOpen):
       offers.note(address, isOpen: isOpen)
       tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
+    case .checkDatabase: tellBridge(.checkDatabase, mesh, &effects)
+    case .database(let state): tellBridge(.database(state), mesh, &effects)
     case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)

@@ -45,7 +45,7 @@ final class Services {
       waits, shards, voters, worlds, bridge, SiteService(shell, orders: orders, mapServers: mapServers), mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
-      ClientService(shell, bridge: bridge), RenewalService(shell),
+      ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell),
       SummaryService(shell, placement: placement, machines: machine),
     ]
     routes = ControlDesk.Routes(

@@ -30,12 +30,19 @@ struct MeshLogsCommand: ParsableCommand {
   @Flag(help: "With --variables: this database is the operator's, so its existing values win over other hosts'.")
   var operators: Bool = false
 
+  @Flag(help: "Answer each message with whether the char-server's database accepts writes.")
+  var checkWrites: Bool = false
+
   func validate() throws {
     guard collect ?? 1 > 0 else { throw ValidationError("--collect needs a number above 0") }
   }
 
   func run() throws {
     signal(SIGPIPE, SIG_IGN)
+    if checkWrites {
+      let check = WriteCheck(findTarget: findCharacters)
+      return try serve { _ in check.run().bytes }
+    }
     if variables {
       let store = VariableStore(open: openVariables)
       return try serve { store.answer($0).bytes }
@@ -67,25 +74,29 @@ struct MeshLogsCommand: ParsableCommand {
 
   /// Reads the configuration each time, so a changed password needs no restart.
   private func connect(isCollector: Bool) throws(DatabaseFailure) -> LogConnection? {
-    let database: LogDatabase?
-    do throws(Fault) {
-      database = try LogDatabase(of: rathena, interConfiguration: interConfig)
-    } catch {
-      throw DatabaseFailure(error.sentence)
-    }
+    let database = try configured { () throws(Fault) in try LogDatabase(of: rathena, interConfiguration: interConfig) }
     guard let database, isCollector || database.isUsedByMapServers else { return nil }
     return LogConnection(try database.connect(), tableName: database.tableName)
   }
 
   private func openVariables() throws(DatabaseFailure) -> (database: any DatabaseConnection, table: VariableTable)? {
-    let database: VariableDatabase?
-    do throws(Fault) {
-      database = try VariableDatabase(of: rathena, interConfiguration: interConfig)
-    } catch {
-      throw DatabaseFailure(error.sentence)
+    let database = try configured { () throws(Fault) in
+      try VariableDatabase(of: rathena, interConfiguration: interConfig)
     }
     guard let database else { return nil }
     return (try database.connect(), VariableTable(mapreg: database.tableName, isOperators: operators))
+  }
+
+  private func findCharacters() throws(DatabaseFailure) -> WriteCheck.Target {
+    let database = try configured { () throws(Fault) in try CharacterDatabase(of: rathena) }
+    guard let database else { throw DatabaseFailure("conf/inter_athena.conf has no char_server_ip") }
+    return WriteCheck.Target(address: database.address, characterTable: database.tableName) {
+      () throws(DatabaseFailure) -> any DatabaseConnection in try database.connect()
+    }
+  }
+
+  private func configured<Value>(_ read: () throws(Fault) -> Value) throws(DatabaseFailure) -> Value {
+    do throws(Fault) { return try read() } catch { throw DatabaseFailure(error.sentence) }
   }
 
   /// Returns at the end of the input.

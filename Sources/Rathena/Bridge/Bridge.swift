@@ -29,6 +29,10 @@ package enum BridgeInput {
   case drill(Reign)
   case firewall(FirewallInput)
   case block(BlockOrder)
+  /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
+  case checkDatabase
+  /// Answers `BridgeEvent.databaseCheck`.
+  case database(DatabaseState)
   case deadline(Timer)
 }
 
@@ -46,6 +50,8 @@ package enum BridgeEvent: Sendable {
   /// All players are back, or the time is up.
   case drilled(Drill)
   case firewall(FirewallEffect)
+  /// The shell is to check the char-server's database now. No second one comes before the answer.
+  case databaseCheck
 }
 
 /// A refused save, for the operator's journal.
@@ -170,6 +176,8 @@ package struct Bridge {
       effects.schedule(
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
     case .firewall(let input): run(.firewall(input), mesh, &effects)
+    case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
+    case .database(let state): deliver(charServer.endCheck(with: state, &effects), mesh, &effects)
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -180,13 +188,25 @@ package struct Bridge {
   ) {
     guard id == charServer.connection else { return }
     switch input {
-    case .opened: run(.upstreamOpened, mesh, &effects)
+    case .opened:
+      run(.upstreamOpened, mesh, &effects)
+      if charServer.isGated { run(.databaseMayHaveRestarted, mesh, &effects) }
+    case .received(let bytes) where charServer.isGated: deliver(charServer.hold(bytes), mesh, &effects)
     case .received(let bytes): run(.upstream(bytes), mesh, &effects)
     case .closed:
-      let pause = charServer.closed()
+      let (pause, rest) = charServer.closed()
+      deliver(rest, mesh, &effects)
       run(.upstreamClosed, mesh, &effects)
       effects.schedule(TimerKind.charServer.rawValue, for: .bridge, at: mesh.now.monotonic &+ pause)
     }
+  }
+
+  private mutating func deliver(_ bytes: CharServerLink.Bytes, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch bytes {
+    case .checked(let pieces): for piece in pieces { piece.withUnsafeBytes { run(.upstream($0), mesh, &effects) } }
+    case .unchecked(let rest): rest.withUnsafeBytes { run(.upstreamAbandoned($0), mesh, &effects) }
+    }
+    if charServer.beginCheck(evenIfIdle: false) { events.append(.databaseCheck) }
   }
 
   /// Called when no message between local roles is left.

@@ -3,6 +3,10 @@ import Wire
 
 /// Cuts the char-server's byte stream into frames and routes each to the map-servers that may read it.
 struct CharServerFrames {
+  /// Answers that hand over or return something, and are true whether or not the database has written: a new party,
+  /// guild, pet or homunculus, an attachment, and the result of a mail, an auction, a bid or a reward.
+  private static let handovers: [UInt16] = [0x3820, 0x3830, 0x3880, 0x3890, 0x384a, 0x384d, 0x3851, 0x3855, 0x3864]
+
   private var cutter: FrameCutter = FrameCutter(table: .toMapServer)
 
   mutating func receiveUpstream(
@@ -29,6 +33,27 @@ struct CharServerFrames {
     guard parts.backend.upstream.connection == connection else { return }
     self.cutter = cutter
     if parts.backend.upstream.releaseProven(shards: parts.backend.shards, &step) { parts.flush(&step) }
+  }
+
+  /// Passes on only the handovers, and takes none of them as proof of a save.
+  mutating func abandonUpstream(
+    after bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
+  ) {
+    guard parts.backend.upstream.connection != nil else { return }
+    var cutter = cutter
+    cutter.table = step.dialect.toMapServer
+    try? cutter.cut(bytes) { bytes in
+      guard let frame = try? Frame(bytes, table: step.dialect.toMapServer),
+        CharServerFrames.handovers.contains(frame.command)
+      else { return }
+      guard case .asker(let kind)? = FrameCatalogue.route(of: frame.command) else {
+        return receive(frame, &hosts, &parts, &step)
+      }
+      let asker = parts.backend.upstream.removeRequest(kind)?.stream
+      forward(frame, to: asker, &parts, &step)
+    }
+    step.effects.closesUpstream = true
+    closeUpstream(&parts, &step)
   }
 
   mutating func giveUpUpstream(_ event: MultiplexerEvent, _ parts: inout BridgeParts, _ step: inout Step) {
@@ -137,6 +162,7 @@ struct CharServerFrames {
       parts.backend.servers.replay.keepWelcome(frame)
       guard parts.backend.upstream.mapListAccepted() else { return }
       step.report(.upstreamReady)
+      parts.backend.upstream.renewDatabaseConnections(&step)
       parts.announceUsers(&step)
       parts.askForRosters(&step)
       parts.flush(&step)

@@ -1,8 +1,15 @@
 import RathenaProtocol
 import Wire
 
-/// The bridge's connection to the char-server, reopened with backoff.
+/// The bridge's connection to the char-server, reopened with backoff. It stays closed while the database accepts no writes.
 struct CharServerLink {
+  /// What the char-server has sent.
+  enum Bytes {
+    case checked([[UInt8]])
+    /// The last bytes of a connection that must end.
+    case unchecked([UInt8])
+  }
+
   /// A char-server that has just started refuses links for about a second.
   private static let firstPause: UInt64 = Nanoseconds.milliseconds(500)
   private static let longestPause: UInt64 = Nanoseconds.seconds(5)
@@ -12,19 +19,39 @@ struct CharServerLink {
   private var pause: UInt64 = firstPause
   private var pending: [UInt8] = []
   private var isResetting: Bool = false
+  private var gate: DatabaseGate = DatabaseGate()
+
+  /// Received bytes must go through `hold`.
+  var isGated: Bool { !gate.isOpen }
 
   mutating func open(_ effects: inout RathenaEffects) {
-    guard connection == nil else { return }
+    guard connection == nil, gate.state != .unwritable else { return }
     lastConnection += 1
     connection = PlainConnectionID(lastConnection)
     effects.actions.append(.open(PlainConnectionID(lastConnection), .charServer(from: nil)))
   }
 
-  /// Returns the pause before the next attempt.
-  mutating func closed() -> UInt64 {
+  /// Returns the pause before the next attempt, and the bytes that were held.
+  mutating func closed() -> (pause: UInt64, rest: Bytes) {
     connection = nil
     defer { pause = min(2 * pause, CharServerLink.longestPause) }
-    return pause
+    return (pause, gate.isHolding ? .unchecked(gate.takeUnchecked()) : .checked([]))
+  }
+
+  mutating func hold(_ bytes: UnsafeRawBufferPointer) -> Bytes {
+    gate.hold(bytes)
+    return gate.isFull ? .unchecked(gate.takeUnchecked()) : .checked([])
+  }
+
+  /// True if the caller must now have the database checked.
+  mutating func beginCheck(evenIfIdle: Bool) -> Bool { (evenIfIdle || gate.isHolding) && gate.beginCheck() }
+
+  mutating func endCheck(with result: DatabaseState, _ effects: inout RathenaEffects) -> Bytes {
+    let wasUnwritable = gate.state == .unwritable
+    let pieces = gate.endCheck(with: result)
+    guard result != .unwritable else { return .unchecked(gate.takeUnchecked()) }
+    if wasUnwritable { open(&effects) }
+    return .checked(pieces)
   }
 
   mutating func write(_ bytes: UnsafeRawBufferPointer) { pending.append(contentsOf: bytes) }

@@ -92,6 +92,8 @@ package struct Multiplexer {
       parts.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
     case .upstreamClosed: charServer.closeUpstream(&parts, &step)
+    case .databaseMayHaveRestarted: parts.backend.upstream.doubtDatabaseConnections()
+    case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &parts, &step)
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)

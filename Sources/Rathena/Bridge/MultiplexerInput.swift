@@ -79,6 +79,10 @@ package enum MultiplexerInput {
   /// Bytes of the char-server, as they came.
   case upstream(UnsafeRawBufferPointer)
   case upstreamClosed
+  /// Follows `upstreamOpened`. The char-server may not have noticed that its connection to the database is lost.
+  case databaseMayHaveRestarted
+  /// The link must end. The char-server may have sent these last bytes while its database accepted no writes.
+  case upstreamAbandoned(UnsafeRawBufferPointer)
 
   /// A host begins anew: its streams are closed, and it hands in every save that it was not told as taken.
   case hostBegins(HostID)

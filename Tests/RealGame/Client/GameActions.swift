@@ -67,18 +67,22 @@ extension GameClient {
   }
 
   func sendMail(_ title: String, to receiver: String, zeny: Int, item: Int, amount: Int) throws {
+    send(try writeMail(title, to: receiver, zeny: zeny, item: item, amount: amount))
+    try receive(0x09ed) { $0.u8(at: 2) == 0 }
+    send(GamePacket(0x0a03))
+  }
+
+  /// Returns the packet that sends the mail.
+  func writeMail(_ title: String, to receiver: String, zeny: Int, item: Int, amount: Int) throws -> GamePacket {
     send(GamePacket(0x0a08, .name(receiver)))
     try receive(0x0a12)
     send(GamePacket(0x0b97, .name(receiver), .u8(0)))
     let receiverID = try receive(0x0a51).u32(at: 2)
     send(GamePacket(0x0a04, .u16(try slot(of: item)), .u16(amount)))
     let body = "Regards"
-    send(
-      GamePacket(
-        variable: 0x0a6e, .name(receiver), .name(name), .u64(zeny), .u16(title.utf8.count + 1),
-        .u16(body.utf8.count + 1), .u32(receiverID), .line(title), .line(body)))
-    try receive(0x09ed) { $0.u8(at: 2) == 0 }
-    send(GamePacket(0x0a03))
+    return GamePacket(
+      variable: 0x0a6e, .name(receiver), .name(name), .u64(zeny), .u16(title.utf8.count + 1),
+      .u16(body.utf8.count + 1), .u32(receiverID), .line(title), .line(body))
   }
 
   /// Opens the mailbox, reads a mail and takes its attachments.

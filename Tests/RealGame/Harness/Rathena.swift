@@ -14,6 +14,8 @@ final class Rathena {
   static let password: String = "secret"
   static let (loginPort, charPort, mapPort): (UInt16, UInt16, UInt16) = (6_900, 6_121, 5_121)
   private static let databaseName: String = "ragnarok"
+  /// The servers' account has rights only on that database, as operators set it up.
+  private static let user: String = "game"
   /// The last one is for an operator's own tables.
   private static let schemaFiles: [String] = ["main", "logs", "web", "roulette_default_data", "real-game"]
 
@@ -27,6 +29,7 @@ final class Rathena {
     try Files.makeFolder(machine.folder + "/database")
     database = try machine.visit { try LabDatabase(folder: machine.folder + "/database") }
     try query("CREATE DATABASE \(Rathena.databaseName)", in: "mysql")
+    try query("GRANT ALL ON \(Rathena.databaseName).* TO \(Rathena.user) IDENTIFIED BY '\(LabDatabase.password)'")
     for path in Rathena.schemaFiles.map({ "\(tree.root)/sql-files/\($0).sql" }) where Files.exists(path) {
       try query("source \(path)")
     }
@@ -43,7 +46,7 @@ final class Rathena {
       "inter",
       ["login_server", "ipban_db", "char_server", "map_server", "web_server", "log_db"].flatMap { part in
         [
-          "\(part)_ip: 127.0.0.1", "\(part)_port: \(database.port)", "\(part)_id: \(LabDatabase.user)",
+          "\(part)_ip: 127.0.0.1", "\(part)_port: \(database.port)", "\(part)_id: \(Rathena.user)",
           "\(part)_pw: \(LabDatabase.password)", "\(part)_db: \(Rathena.databaseName)",
         ]
       })
@@ -90,7 +93,12 @@ final class Rathena {
     try loop.wait(for: "the end of the \(server.rawValue)", upTo: 120, every: 0.2) { process(of: server) == nil }
   }
 
-  /// After the machine's power was off.
+  func stopDatabase() throws {
+    try query("SHUTDOWN")
+    try loop.wait(for: "the end of the database", upTo: 120) { database.process?.isRunning != true }
+  }
+
+  /// After `stopDatabase`, or after the machine's power was off.
   func startDatabase() throws { try machine.visit { try database.start() } }
 
   /// Each row is one line, with tabs between its columns. Any thread may call this.

@@ -26,6 +26,7 @@ enum GameLogsFuzz {
     let message = [UInt8](bytes)
     if let bucket = try? VariableBucket(message) { precondition((try? VariableBucket(bucket.encoded.bytes)) == bucket) }
     if let answer = try? VariableAnswer(message) { precondition((try? VariableAnswer(answer.bytes)) == answer) }
+    precondition(WriteCheck.Answer(WriteCheck.Answer(message).bytes) == WriteCheck.Answer(message))
     var framing = HelperMessages()
     for framed in (try? framing.append(bytes)) ?? [] { keep((try? LogDelivery(framed))?.name ?? "") }
     if let receipt = try? LogReceipt(message) { precondition((try? LogReceipt(receipt.bytes)) == receipt) }

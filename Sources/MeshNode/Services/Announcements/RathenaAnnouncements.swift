@@ -68,7 +68,7 @@ struct RathenaAnnouncer {
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
     case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave),
-      .bridge(.request),
+      .bridge(.request), .bridge(.databaseCheck),
       .reply:
       nil
     case .missingRole(let host, let role, let count):

@@ -76,6 +76,12 @@ struct ExpectedAnswers {
     if let found { waiting[found].isWithdrawn = true }
   }
 
+  /// Settles nothing. Only for a link that is about to close.
+  mutating func remove(_ kind: AnswerKind) -> Entry? {
+    guard let found = waiting.firstIndex(where: { $0.kind == kind }) else { return nil }
+    return waiting.remove(at: found)
+  }
+
   mutating func takeAll() -> [Entry] {
     defer { waiting = [] }
     return Array(waiting)

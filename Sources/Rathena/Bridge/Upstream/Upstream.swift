@@ -35,6 +35,7 @@ struct Upstream {
     var announcedUsers: UInt16?
     var leftOut: Int = 0
     var endedServing: UInt64 = 0
+    var doubtsDatabaseConnections: Bool = false
   }
 
   private struct Asker {
@@ -109,6 +110,19 @@ struct Upstream {
     guard link.phase == .listing else { return false }
     link.phase = .ready
     return true
+  }
+
+  mutating func doubtDatabaseConnections() { link.doubtsDatabaseConnections = true }
+
+  /// After the database's restart, the first statement of the char-server and of the login-server can fail, and neither
+  /// repeats it. That statement must not be a save, so both servers first read the variables of account 0.
+  func renewDatabaseConnections(_ step: inout Step) {
+    guard link.doubtsDatabaseConnections else { return }
+    step.sendUp(upTo: 13) {
+      $0.command(Command.askRegistry)
+      $0.zeros(8)
+      for isWanted: UInt8 in [1, 1, 0] { $0.u8(isWanted) }
+    }
   }
 
   /// Handles a keepalive, proof or leftovers timer. False when the char-server has been silent for too long.
@@ -347,6 +361,9 @@ struct Upstream {
     step.counters.unanswered &+= UInt64(givenUp)
     return entry
   }
+
+  /// The oldest request of this kind. Those before it stay open.
+  mutating func removeRequest(_ kind: AnswerKind) -> ExpectedAnswers.Entry? { expected.remove(kind) }
 
   /// Tells the host to forget everything up to the last handled sequence, once the char-server has all of it.
   func acknowledge(_ reign: Reign, shards: ShardTable, _ step: inout Step) {

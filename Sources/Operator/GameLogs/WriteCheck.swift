@@ -1,0 +1,68 @@
+package import Database
+import RathenaTree
+
+/// Finds out whether the char-server's database accepts writes, without changing or locking anything while it does.
+///
+/// All checks use one connection, so a restart between two checks fails the second.
+package final class WriteCheck {
+  package struct Target {
+    fileprivate let address: String
+    fileprivate let characterTable: String
+    fileprivate let connect: () throws(DatabaseFailure) -> any DatabaseConnection
+
+    package init(
+      address: String, characterTable: String, connect: @escaping () throws(DatabaseFailure) -> any DatabaseConnection
+    ) {
+      (self.address, self.characterTable, self.connect) = (address, characterTable, connect)
+    }
+  }
+
+  package struct Answer: Hashable, Sendable {
+    /// Empty if the configuration could not be read.
+    package let address: String
+    /// `nil` if the database accepts writes.
+    package let problem: String?
+
+    package init(address: String, problem: String?) { (self.address, self.problem) = (address, problem) }
+
+    /// The address, and on further lines the problem.
+    package init(_ bytes: [UInt8]) {
+      let end = bytes.firstIndex(of: 0x0a)
+      address = String(decoding: bytes[..<(end ?? bytes.count)], as: UTF8.self)
+      problem = end.map { String(decoding: bytes[($0 + 1)...], as: UTF8.self) }
+    }
+
+    package var bytes: [UInt8] { Array((address + (problem.map { "\n" + $0 } ?? "")).utf8) }
+  }
+
+  private let findTarget: () throws(DatabaseFailure) -> Target
+  private var open: (target: Target, connection: any DatabaseConnection)?
+
+  /// - Parameter findTarget: called before each new connection, so a changed password needs no restart.
+  package init(findTarget: @escaping () throws(DatabaseFailure) -> Target) { self.findTarget = findTarget }
+
+  deinit { open?.connection.close() }
+
+  package func run() -> Answer {
+    var address = open?.target.address ?? ""
+    do throws(DatabaseFailure) {
+      if open == nil {
+        let target = try findTarget()
+        address = target.address
+        open = (target, try target.connect())
+      }
+      if let open { try WriteCheck.check(open.target.characterTable, on: open.connection) }
+      return Answer(address: address, problem: nil)
+    } catch {
+      open.take()?.connection.close()
+      return Answer(address: address, problem: error.description)
+    }
+  }
+
+  private static func check(_ table: String, on connection: any DatabaseConnection) throws(DatabaseFailure) {
+    let switches = try connection.rows("SELECT @@read_only, @@innodb_read_only").joined()
+    if switches.allSatisfy({ $0 == "0" || $0 == "OFF" }) { return }
+    // These switches do not stop every account or engine.
+    try connection.execute("UPDATE \(Quoting.sqlName(table)) SET char_id = char_id WHERE 0")
+  }
+}

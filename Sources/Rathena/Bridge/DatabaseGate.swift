@@ -1,0 +1,64 @@
+import DequeModule
+
+/// The result of a check of the char-server's database.
+package enum DatabaseState: Hashable, Sendable {
+  /// The database accepts writes, and has not restarted since the last check.
+  case writable
+  case unwritable
+  /// This host has never reached the database, so the char-server's answers must count as proof.
+  case unknown
+}
+
+/// Holds the char-server's bytes until a check that began after their arrival has found the database writable.
+///
+/// Without its database, the char-server answers as usual. Those answers would confirm saves that are not written, and would
+/// load characters that are older than their saves.
+struct DatabaseGate {
+  /// What one check releases must fit into the effects of one turn.
+  private static let releaseLimit: Int = 1 << 20
+  private static let heldLimit: Int = 64 << 20
+
+  private(set) var state: DatabaseState = .unknown
+  private var held: Deque<[UInt8]> = []
+  private var heldBytes: Int = 0
+  /// How many pieces the running check covers. Nil while no check runs.
+  private var covered: Int?
+
+  /// Bytes may pass without a check.
+  var isOpen: Bool { state == .unknown && held.isEmpty }
+  var isHolding: Bool { !held.isEmpty }
+  var isFull: Bool { heldBytes > DatabaseGate.heldLimit }
+
+  mutating func hold(_ bytes: UnsafeRawBufferPointer) {
+    held.append([UInt8](bytes))
+    heldBytes += bytes.count
+  }
+
+  /// False if a check is running already.
+  mutating func beginCheck() -> Bool {
+    guard covered == nil else { return false }
+    var (count, size) = (0, 0)
+    while count < held.count, size < DatabaseGate.releaseLimit {
+      size += held[count].count
+      count += 1
+    }
+    covered = count
+    return true
+  }
+
+  /// Returns the pieces that may pass now.
+  mutating func endCheck(with result: DatabaseState) -> [[UInt8]] {
+    state = result
+    guard let count = covered.take(), result != .unwritable else { return [] }
+    let released = Array(held.prefix(count))
+    held.removeFirst(count)
+    for piece in released { heldBytes -= piece.count }
+    return released
+  }
+
+  /// Returns all held bytes, when their connection ends.
+  mutating func takeUnchecked() -> [UInt8] {
+    defer { (held, heldBytes, covered) = ([], 0, covered.map { _ in 0 }) }
+    return held.reduce(into: [], +=)
+  }
+}

@@ -1,0 +1,103 @@
+import Control
+import Glibc
+import MeshLab
+
+/// Players earn things and log out while home's database accepts no writes.
+struct DatabaseOutageTests {
+  static let content: SceneContent = SceneContent(verbs: [
+    "win": "Zeny += 1; getitem \(apple), 1; prizes += 1; #prizes += 1; ##prizes += 1;",
+    "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
+  ])
+  private static let apple: Int = 512
+  /// Plain rAthena reports each failed statement too, and the bridge closes its link on purpose.
+  private static let symptoms: [String] = ["DB error", "Failed to save", "has disconnected"]
+
+  let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  func play() {
+    test("database.stopped") { player in
+      try mesh.rathena.stopDatabase()
+      let end = LabClock.now + (game.options.isFull ? 60 : 0)
+      try winAndLeave(player)
+      try awaitWarning()
+      try game.loop.run(for: end - LabClock.now)
+      // The new node must not hand the saves to the char-server.
+      try Host.stopNodes(of: [mesh.home])
+      try mesh.home.startNode()
+      try awaitWarning()
+      try mesh.rathena.startDatabase()
+    }
+    test("database.read-only") { player in
+      try mesh.rathena.query("SET GLOBAL read_only = 1")
+      try winAndLeave(player)
+      try awaitWarning()
+      game.loop.patience = 5
+      defer { game.loop.patience = GameLoop.patience }
+      guard (try? player.logIn()) == nil else { throw LabError("the player has entered with older data") }
+      player.disconnect()
+      try mesh.rathena.query("SET GLOBAL read_only = 0")
+    }
+    // The char-server and the login-server make no query during this outage, so they do not notice it.
+    test("database.restart") { player in
+      try game.loop.run(for: 2)
+      try mesh.rathena.stopDatabase()
+      try awaitWarning()
+      try winAndLeave(player)
+      try mesh.rathena.startDatabase()
+    }
+    game.test("database.mail", tolerating: DatabaseOutageTests.symptoms, refusedMail)
+  }
+
+  private func test(_ name: String, _ outage: (GameClient) throws -> Void) {
+    game.test(name, tolerating: DatabaseOutageTests.symptoms) {
+      defer { cleanUp() }
+      try mesh.settle()
+      let player = try game.meshed.newPlayer(.init(place: .prontera))
+      try player.ask("win")
+      try outage(player)
+      try mesh.settle()
+      try game.meshed.reconnect()
+      let winnings = try player.insist("winnings")
+      guard winnings == "22222" else { throw LabError("zeny, items and variables count \(winnings) instead of 22222") }
+      guard try !hasWarning() else { throw LabError("`status` still reports the outage") }
+    }
+  }
+
+  /// The char-server's refusal is waiting for the check that finds the outage.
+  private func refusedMail() throws {
+    defer { cleanUp() }
+    let apple = DatabaseOutageTests.apple
+    let players = try game.meshed.newPlayers([.init(place: .prontera, items: [apple: 3]), .init(place: .prontera)])
+    guard let check = mesh.home.machine.processes(named: "mesh-logs", with: "--check-writes").first else {
+      throw LabError("home does not check its database")
+    }
+    defer { kill(check, SIGCONT) }
+    let mail = try players[0].writeMail("Apples", to: players[1].name, zeny: 0, item: apple, amount: 2)
+    kill(check, SIGSTOP)
+    try mesh.rathena.query("SET GLOBAL read_only = 1")
+    players[0].send(mail)
+    try game.loop.wait(for: "the apples to leave", every: 0.2) { try players[0].ask("count \(apple)") == "1" }
+    try game.loop.run(for: 2)
+    kill(check, SIGCONT)
+    try game.loop.wait(for: "the apples to return", every: 0.2) { try players[0].ask("count \(apple)") == "3" }
+  }
+
+  private func winAndLeave(_ player: GameClient) throws {
+    try player.ask("win")
+    try player.logOut()
+  }
+
+  private func hasWarning() throws -> Bool {
+    (try mesh.home.ask(.status) as StatusReply).warnings.contains { $0.code == ErrorCode.databaseUnwritable.rawValue }
+  }
+
+  private func awaitWarning() throws {
+    try game.loop.wait(for: "`status` to report the outage", every: 0.3, until: hasWarning)
+  }
+
+  private func cleanUp() {
+    game.meshed.dismissAll()
+    if (try? mesh.rathena.query("SET GLOBAL read_only = 0")) == nil { try? mesh.rathena.startDatabase() }
+  }
+}
