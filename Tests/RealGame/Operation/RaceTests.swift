@@ -29,6 +29,7 @@ struct RaceTests {
     }
     test("restore.entry", entryDuringRestore) { RaceTests.guild(1, ledBy: $0) }
     test("restore.castle", restoreWithoutGuild) { RaceTests.guild(2, ledBy: $0) }
+    test("deploy.slow-standby", deployWithSlowStandby) { _ in "" }
   }
 
   private static func guild(_ id: Int, ledBy master: Int) -> String {
@@ -139,6 +140,28 @@ struct RaceTests {
     kill(charServer, SIGSTOP)
     try resume(successor, until: "2b26", "the request for the entry", at: host)
     try body(host, successor, charServer)
+  }
+
+  /// The standby takes longer to load the new files than the 30 s after which the serving map-server is due.
+  private func deployWithSlowStandby(_ player: GameClient) throws {
+    let shard = try mesh.shard(of: player.map)
+    func processes() -> Set<pid_t> { Set(mesh.hosts.compactMap { $0.mapServer(of: shard) }) }
+    let (serving, old) = (try mesh.mapServer(of: shard), processes())
+    var (heldUntil, isOver, hasServed): (Double?, Bool, Bool) = (nil, false, false)
+    defer { isOver = true }
+    game.loop.repeating(every: 0.5) {
+      let new = processes().subtracting(old)
+      if heldUntil == nil, !new.isEmpty { heldUntil = LabClock.now + 45 }
+      let holds = !isOver && LabClock.now < heldUntil ?? .infinity
+      for process in new { kill(process, holds ? SIGSTOP : SIGCONT) }
+      if !holds { hasServed = kill(serving, 0) == 0 }
+      return holds
+    }
+    try mesh.rathena.tree.append("prontera\tmapflag\tsakura\n", to: GameTree.scriptPath)
+    _ = try mesh.deploy(["--no-trial"]).demand("mesh-ctl deploy")
+    guard hasServed else { throw LabError("the map-server was stopped before a standby had loaded") }
+    _ = try player.insist("zeny")
+    guard !processes().contains(serving) else { throw LabError("the deploy has not replaced the map-server") }
   }
 
   private func count(_ command: String, at host: Host) throws -> UInt64 {

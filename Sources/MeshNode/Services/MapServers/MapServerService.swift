@@ -7,6 +7,7 @@ import NodeCore
 import RathenaMapHost
 import RathenaProtocol
 import RathenaTree
+import SecureChannel
 import Wire
 import WorldData
 
@@ -33,6 +34,7 @@ final class MapServerService: Service {
   /// Kept for their lists of maps, which are too costly to make every second.
   private var lastWishes: [ShardID: MapServerWish] = [:]
   private var wishedWorld: WorldMark?
+  private var sightings: StandbySightings = StandbySightings()
 
   init(_ shell: Shell, supervisor: Supervisor?, database: PrivateDatabase?) {
     self.shell = shell
@@ -43,6 +45,7 @@ final class MapServerService: Service {
 
   func tick(_ count: UInt64) {
     if count % StewardReporter.period == 0 {
+      if runsAny { lookForStandbys() }
       if shell.node.worlds.waitsForTree { supervisor?.readTree() }
       if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
     }
@@ -51,6 +54,12 @@ final class MapServerService: Service {
     }
     supervisor?.watchLoading()
     wishMapServers()
+  }
+
+  private func lookForStandbys() {
+    let reports = identity.roster.hosts.compactMap { shell.node.stewardship.play.current(of: $0, now: loop.now) }
+    let shards = reports.flatMap { $0.shards.filter { $0.value.server == .standby }.keys }
+    sightings.note(ready: Set(shards), at: loop.now.monotonic)
   }
 
   func follow(_ event: NodeEvent) {
@@ -167,7 +176,11 @@ extension MapServerService: SupervisorClient {
     gather(.rathena(.mapServerGone(server.shard, hasCrashed: hasCrashed)))
   }
 
-  func mapServerIsOutdated(_ server: MapServer) { gather(.rathena(.empty(server.shard))) }
+  /// The supervisor repeats this until the map-server has ended.
+  func mapServerIsOutdated(_ server: MapServer) {
+    lookForStandbys()
+    if !sightings.expectsStandby(of: server.shard) { gather(.rathena(.empty(server.shard))) }
+  }
 
   func mapServerShouldReload(_ shard: ShardID, _ request: ReloadRequest) { gather(.rathena(.reload(shard, request))) }
 
