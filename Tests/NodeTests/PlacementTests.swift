@@ -31,7 +31,8 @@ extension NodeTests {
         var drawn: DrainPlanReply?
         _ = LabClock.wait(upTo: 20) {
           drawn = lab.ask(owner, .shards(.drainPlan(host: nil)), within: 5)
-          return drawn?.forecast?.staying == []
+          // While replicas are still being placed, the forecast counts those copies too.
+          return drawn?.forecast?.staying == [] && drawn?.forecast?.takers.map(\.copies).reduce(0, +) == drawn?.copies
         }
         let plan = try #require(drawn)
         let forecast = try #require(plan.forecast)
