@@ -68,6 +68,19 @@ import Wire
     #expect(second.releasesSaves)
   }
 
+  @Test(arguments: [0, 20])
+  mutating func nothingWaitsForACheckThatIsImpossible(earlierPieces: Int) {
+    let keepaliveAnswer = [UInt8](hex: "242b")
+    let piece = Array(repeatElement(keepaliveAnswer, count: 32_000).joined())
+    rig.handle(.checkDatabase)
+    for _ in 0..<earlierPieces { rig.down(piece) }
+    logOut()
+    rig.handle(.database(.unknown))
+    if earlierPieces > 0 { rig.down(keepaliveAnswer) }
+    let commands = toHost().commands
+    #expect(commands == [0x2b21])
+  }
+
   @Test mutating func anUnwrittenSaveIsRepeatedWhenTheDatabaseIsBack() throws {
     logOut()
     rig.handle(.database(.unwritable))

@@ -39,8 +39,8 @@ struct CharServerLink {
   }
 
   mutating func hold(_ bytes: UnsafeRawBufferPointer) -> Bytes {
-    gate.hold(bytes)
-    return gate.isFull ? .unchecked(gate.takeUnchecked()) : .checked([])
+    let pieces = gate.hold(bytes)
+    return pieces.isEmpty && gate.isFull ? .unchecked(gate.takeUnchecked()) : .checked(pieces)
   }
 
   /// True if the caller must now have the database checked.

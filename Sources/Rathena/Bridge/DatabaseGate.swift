@@ -29,20 +29,17 @@ struct DatabaseGate {
   var isHolding: Bool { !held.isEmpty }
   var isFull: Bool { heldBytes > DatabaseGate.heldLimit }
 
-  mutating func hold(_ bytes: UnsafeRawBufferPointer) {
+  /// Returns the pieces that may pass now: while checks are impossible, new bytes push the held ones out.
+  mutating func hold(_ bytes: UnsafeRawBufferPointer) -> [[UInt8]] {
     held.append([UInt8](bytes))
     heldBytes += bytes.count
+    return state == .unknown ? release(releasableCount) : []
   }
 
   /// False if a check is running already.
   mutating func beginCheck() -> Bool {
     guard covered == nil else { return false }
-    var (count, size) = (0, 0)
-    while count < held.count, size < DatabaseGate.releaseLimit {
-      size += held[count].count
-      count += 1
-    }
-    covered = count
+    covered = releasableCount
     return true
   }
 
@@ -50,8 +47,22 @@ struct DatabaseGate {
   mutating func endCheck(with result: DatabaseState) -> [[UInt8]] {
     state = result
     guard let count = covered.take(), result != .unwritable else { return [] }
+    return release(result == .unknown ? releasableCount : count)
+  }
+
+  private var releasableCount: Int {
+    var (count, size) = (0, 0)
+    while count < held.count, size < DatabaseGate.releaseLimit {
+      size += held[count].count
+      count += 1
+    }
+    return count
+  }
+
+  private mutating func release(_ count: Int) -> [[UInt8]] {
     let released = Array(held.prefix(count))
     held.removeFirst(count)
+    covered = covered.map { max(0, $0 - count) }
     for piece in released { heldBytes -= piece.count }
     return released
   }
