@@ -22,9 +22,9 @@ final class Host {
   var node: pid_t? { machine.processes(named: "mesh-node").first }
 
   /// The output files of all map-servers that have run here.
-  var consoles: [String] {
-    Files.names(in: nodeFolder + "/data/map-servers").map { "\(nodeFolder)/data/map-servers/\($0)/output" }
-  }
+  var consoles: [String] { Files.names(in: nodeFolder + "/data/map-servers").map(console) }
+
+  func console(of shard: String) -> String { "\(nodeFolder)/data/map-servers/\(shard)/output" }
 
   /// A serving map-server or a standby.
   func mapServer(of shard: String) -> pid_t? {

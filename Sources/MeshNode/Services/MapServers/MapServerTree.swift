@@ -1,7 +1,6 @@
 import Configuration
 import Control
 import EventLoop
-import Glibc
 import KeyStore
 import RathenaTree
 import Synchronization
@@ -24,7 +23,7 @@ final class MapServerTree: Sendable {
   private struct State {
     var reading: Reading
     var readAt: UInt64
-    var stamp: Int
+    var stamp: TreeStamp
   }
 
   let root: String
@@ -53,12 +52,13 @@ final class MapServerTree: Sendable {
   func read(afresh: Bool = false) throws(Fault) -> Reading {
     let now = SystemClock.monotonic
     let known = state.withLock { $0 }
-    if let known, !afresh, now &- known.readAt < MapServerTree.freshness, stamp(of: known.reading) == known.stamp {
+    if let known, !afresh, now &- known.readAt < MapServerTree.freshness, known.stamp.isCurrent {
       return known.reading
     }
+    let start = SystemClock.wall
     let files = try readFiles()
     let reading = Reading(files: files, maps: try MapServerTree.maps(root))
-    let stamp = stamp(of: reading)
+    let stamp = TreeStamp(of: files.compared.files.map { "\(root)/\($0.path)" }, readSince: start)
     state.withLock { $0 = State(reading: reading, readAt: now, stamp: stamp) }
     return reading
   }
@@ -66,22 +66,7 @@ final class MapServerTree: Sendable {
   /// The files of the last reading, which is repeated if one of them has been written since.
   func readIfEdited() throws(Fault) -> WorldTree? {
     guard let known = state.withLock({ $0 }) else { return nil }
-    return stamp(of: known.reading) == known.stamp ? known.reading.files : try read(afresh: true).files
-  }
-
-  /// Changes when one of the files is written, replaced or removed. It costs far less than reading them.
-  private func stamp(of reading: Reading) -> Int {
-    var hasher = Hasher()
-    for file in reading.files.compared.files {
-      var status = stat()
-      stat("\(root)/\(file.path)", &status)
-      for part in [
-        Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec,
-      ] {
-        hasher.combine(part)
-      }
-    }
-    return hasher.finalize()
+    return known.stamp.isCurrent ? known.reading.files : try read(afresh: true).files
   }
 
   /// Renewal or not was decided when the map-server was built: maps of both count.
