@@ -14,14 +14,16 @@ struct Tour {
   }
 
   static let content: SceneContent = SceneContent(verbs: [
-    // A walkable cell that triggers no NPC.
+    // A walkable cell, if possible one that triggers no NPC. The odd step reaches each of 512 × 512 cells once.
     "tour_cell": """
+    .@found$ = "0 0";
     do {
-      .@x = rand(1, 511);
-      .@y = rand(1, 511);
-      .@free = checkcell(getarg(0), .@x, .@y, cell_chkpass) && !checkcell(getarg(0), .@x, .@y, cell_chknpc);
-    } while (!.@free && ++.@tries < 100000);
-    return .@free ? .@x + " " + .@y : "0 0";
+      .@cell = (.@cell + 162013) % 262144;
+      if (!checkcell(getarg(0), .@cell % 512, .@cell / 512, cell_chkpass)) continue;
+      .@found$ = (.@cell % 512) + " " + (.@cell / 512);
+      if (!checkcell(getarg(0), .@cell % 512, .@cell / 512, cell_chknpc)) break;
+    } while (.@cell != 0);
+    return .@found$;
     """,
     "tour_where": """
     .@map$ = instance_id(IM_CHAR) > 0 && compare(strcharinfo(3), "#") ? "an instance" : strcharinfo(3);
