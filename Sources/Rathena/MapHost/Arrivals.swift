@@ -23,7 +23,7 @@ struct Arrivals {
   /// Accounts since their 2b26.
   private var loading: Set<UInt32> = []
   /// By account; no more than `LinkUsers` has.
-  private var entries: [UInt32: (player: PlayerKey, step: Step)] = [:]
+  private var entries: [UInt32: (player: PlayerKey, step: Step, vitals: EntryVitals?)] = [:]
   /// Players who were let in and have asked again. The bridge still counts the first entry.
   private var superseded: [UInt32: PlayerKey] = [:]
 
@@ -45,9 +45,11 @@ struct Arrivals {
   /// Until his status changes are loaded, which come last.
   func contains(_ account: UInt32) -> Bool { entries[account] != nil }
 
-  mutating func begin(_ player: PlayerKey, nextPing: UInt64) {
+  func vitals(of account: UInt32) -> EntryVitals? { entries[account]?.vitals }
+
+  mutating func begin(_ player: PlayerKey, vitals: EntryVitals?, nextPing: UInt64) {
     superseded[player.account] = nil
-    entries[player.account] = (player, .asksOn(before: nextPing))
+    entries[player.account] = (player, .asksOn(before: nextPing), vitals)
   }
 
   mutating func hasVariables(_ account: UInt32, nextPing: UInt64) {

@@ -187,7 +187,8 @@ extension HostLink {
         counters.usersNotListed &+= 1
         return
       }
-      if isNew { arrivals.begin(accepted.player, nextPing: pings + 1) }
+      guard isNew else { return }
+      arrivals.begin(accepted.player, vitals: EntryVitals(frame, layout: dialect.character), nextPing: pings + 1)
     case Command.changeServerAnswer:
       guard let answer = try? ChangeServerFrame(frame) else { return }
       transfers.endChange(of: answer.player.account)

@@ -78,13 +78,23 @@ extension HostLink {
       }
       pass(frame, into: &effects)
     case Command.saveCharacter:
-      guard let corrected = placement.corrected(frame, layout: dialect.character) else {
-        return pass(frame, into: &effects)
+      let vitals = (try? frame.u32(at: 4)).flatMap { arrivals.vitals(of: $0) }
+      guard let save = vitals?.corrected(frame, layout: dialect.character) else {
+        return passWithRealSavePoint(frame, into: &effects)
       }
-      if corrected.hasScriptFailed { effects.events.append(.savePointNotRestored) }
-      passAgain(corrected.save, into: &effects)
+      save.withUnsafeBytes {
+        if let frame = try? Frame($0, table: dialect.toCharServer) { passWithRealSavePoint(frame, into: &effects) }
+      }
     default: pass(frame, into: &effects)
     }
+  }
+
+  private mutating func passWithRealSavePoint(_ save: Frame, into effects: inout HostLinkEffects) {
+    guard let corrected = placement.corrected(save, layout: dialect.character) else {
+      return pass(save, into: &effects)
+    }
+    if corrected.hasScriptFailed { effects.events.append(.savePointNotRestored) }
+    passAgain(corrected.save, into: &effects)
   }
 
   mutating func pass(_ frame: Frame, into effects: inout HostLinkEffects) {

@@ -25,7 +25,9 @@ package struct CharStatus {
   package var character: UInt32 { get throws(WireError) { try frame.u32(at: start) } }
   package var account: UInt32 { get throws(WireError) { try frame.u32(at: start + 4) } }
   package var zeny: UInt32 { get throws(WireError) { try frame.u32(at: start + 40) } }
-  package var hitPoints: UInt32 { get throws(WireError) { try frame.u32(at: start + 60) } }
+  package var hitPoints: UInt32 { get throws(WireError) { try frame.u32(at: start + layout.hitPoints) } }
+  /// Where the frame has HP, SP and AP, each followed by its maximum.
+  package var vitalsRange: Range<Int> { start + layout.hitPoints..<start + layout.hitPoints + 24 }
   package var party: UInt32 { get throws(WireError) { try frame.u32(at: start + layout.party) } }
   package var guild: UInt32 { get throws(WireError) { try frame.u32(at: start + layout.guild) } }
   package var baseLevel: UInt32 { get throws(WireError) { try frame.u32(at: start + 196) } }

@@ -42,6 +42,7 @@ package struct CharacterLayout: Sendable {
 
   let isMeasured: Bool
   package let entry: EntryLayout
+  let hitPoints: Int
   package let party: Int
   package let guild: Int
   package let clan: Int
@@ -55,6 +56,7 @@ package struct CharacterLayout: Sendable {
   package init(_ measured: [String: Int]) {
     isMeasured = measured["mmo_charstatus.save_point"] != nil
     entry = EntryLayout(measured)
+    hitPoints = measured["mmo_charstatus.hp"] ?? 60
     party = measured["mmo_charstatus.party_id"] ?? 100
     guild = measured["mmo_charstatus.guild_id"] ?? 104
     clan = measured["mmo_charstatus.clan_id"] ?? 124

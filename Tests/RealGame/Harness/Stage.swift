@@ -25,6 +25,7 @@ final class Stage {
   }
 
   static let startingZeny: Int = 1_000_000
+  static let (startingHP, startingSP): (Int, Int) = (9_000, 300)
 
   let loop: GameLoop
   let rathena: Rathena
@@ -69,7 +70,8 @@ final class Stage {
       sex = 'M', group_id = \(character.group);
       INSERT INTO `char` SET char_id = \(id), account_id = \(account), name = 'Player \(accounts)', sex = 'M',
       zeny = \(Stage.startingZeny), class = 7, base_level = 99, job_level = 50, str = 99, agi = 99, vit = 99, `int` = 99,
-      dex = 99, luk = 99, hp = 9000, max_hp = 9000, sp = 300, max_sp = 300, last_map = '\(place.map)',
+      dex = 99, luk = 99, hp = \(Stage.startingHP), max_hp = hp, sp = \(Stage.startingSP), max_sp = sp,
+      last_map = '\(place.map)',
       last_x = \(place.x), last_y = \(place.y), save_map = 'prontera', save_x = 156, save_y = 191;
       INSERT INTO skill (char_id, id, lv, flag) VALUES \(skills.joined(separator: ", "));
       INSERT INTO inventory (char_id, nameid, amount, identify, equip) VALUES \(items.joined(separator: ", "));

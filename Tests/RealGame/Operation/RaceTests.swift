@@ -29,6 +29,7 @@ struct RaceTests {
     }
     test("restore.entry", entryDuringRestore) { RaceTests.guild(1, ledBy: $0) }
     test("restore.castle", restoreWithoutGuild) { RaceTests.guild(2, ledBy: $0) }
+    test("entry.leave", leaveBeforeTheInventory) { _ in "" }
     test("deploy.slow-standby", deployWithSlowStandby) { _ in "" }
   }
 
@@ -90,7 +91,8 @@ struct RaceTests {
 
   /// The successor gets a player's entry and then the node's ping, while it still waits for the guild of a castle.
   private func entryDuringRestore(_ player: GameClient) throws {
-    try failOver(player, owning: "prtg_cas01") { host, successor, charServer in
+    try conquer("prtg_cas01", by: player)
+    try failOver(player) { host, successor, charServer in
       kill(successor, SIGSTOP)
       try resume(charServer, until: "2afd", "the entry", at: host)
       // The node pings every 3 s.
@@ -106,36 +108,72 @@ struct RaceTests {
   /// The client connects before the successor has read all records, and the guild arrives long after the Emperium.
   private func restoreWithoutGuild(_ player: GameClient) throws {
     let castle = "prtg_cas02"
+    try conquer(castle, by: player)
     try player.ask("hoard")
     try game.loop.run(for: 2)
     try player.awaitMap {
       // The restore waits 2 s for the guild, and the Emperium another 5 s.
-      try failOver(player, owning: castle) { _, _, _ in try game.loop.run(for: 9) }
+      try failOver(player) { _, _, _ in try game.loop.run(for: 9) }
     }
     let owner = try player.insist("owner \(castle)")
     guard owner == "2" else { throw LabError("\(castle) belongs to guild \(owner) instead of 2") }
   }
 
-  /// Kills the player's map-server. `body` starts when the successor has asked the stopped char-server for the entry.
-  private func failOver(
-    _ player: GameClient, owning castle: String, _ body: (Host, _ successor: pid_t, _ charServer: pid_t) throws -> Void
-  ) throws {
+  /// The client disconnects when the map-server has the character's variables, but not the items.
+  private func leaveBeforeTheInventory(_ player: GameClient) throws {
+    try failOver(player) { host, successor, charServer in
+      // The variables come in three frames.
+      for (answer, frames, request) in [("2afd", UInt64(1), "3005"), ("3804", 3, "308a")] {
+        kill(successor, SIGSTOP)
+        try resume(charServer, until: answer, "the answer \(answer)", times: frames, at: host)
+        kill(charServer, SIGSTOP)
+        try resume(successor, until: request, "the request \(request)", at: host)
+      }
+      kill(successor, SIGSTOP)
+      player.disconnect()
+      try resume(successor, until: "2b01", "the final save", at: host)
+    }
+    func stored(_ column: String) throws -> Int {
+      try number("SELECT \(column) FROM `char` WHERE char_id = \(player.character)")
+    }
+    try game.loop.wait(for: "the logout", every: 0.2) { try stored("online") == 0 }
+    let (hp, sp) = (try stored("hp"), try stored("sp"))
+    guard hp >= Stage.startingHP, sp >= Stage.startingSP else {
+      throw LabError("the character was saved with \(hp) HP and \(sp) SP")
+    }
+  }
+
+  private func conquer(_ castle: String, by player: GameClient) throws {
     try player.ask("conquer \(castle)")
     let guild = try game.meshed.number(player, "owner \(castle)")
     try game.loop.wait(for: "the castle's owner", every: 0.2) {
       try number("SELECT COUNT(*) FROM guild_castle WHERE guild_id = \(guild)") == 1
     }
-    let shard = try mesh.shard(of: player.map)
-    guard let charServer = mesh.rathena.process(of: .char), let host = mesh.standby(shard),
-      let successor = host.mapServer(of: shard)
-    else { throw LabError("the char-server or the standby of \(shard) is missing") }
+  }
 
-    defer { for process in [charServer, successor] { kill(process, SIGCONT) } }
-    kill(successor, SIGSTOP)
-    try mesh.killMapServer(of: shard)
-    try game.loop.wait(for: "the player's route", every: 0.1) {
-      try mesh.players().contains { $0.account == player.account && $0.host?.name == host.name }
+  /// Kills the player's map-server. `body` starts when the successor has asked the stopped char-server for the entry.
+  private func failOver(_ player: GameClient, _ body: (Host, _ successor: pid_t, _ charServer: pid_t) throws -> Void)
+    throws
+  {
+    let shard = try mesh.shard(of: player.map)
+    guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
+    // For a while after a failover, a shard has two standbys, and either may take over.
+    let owner = mesh.serving(shard)
+    let standbys = mesh.hosts.filter { $0 !== owner }.compactMap { host in
+      host.mapServer(of: shard).map { (host: host, process: $0) }
     }
+
+    defer { for process in standbys.map(\.process) + [charServer] { kill(process, SIGCONT) } }
+    for standby in standbys { kill(standby.process, SIGSTOP) }
+    try mesh.killMapServer(of: shard)
+    var chosen: [(host: Host, process: pid_t)] = []
+    try game.loop.wait(for: "the player's route to a standby", every: 0.1) {
+      let route = try mesh.players().first { $0.account == player.account }?.host?.name
+      chosen = standbys.filter { $0.host.name == route }
+      return !chosen.isEmpty
+    }
+    let (host, successor) = chosen[0]
+    for standby in standbys where standby.process != successor { kill(standby.process, SIGCONT) }
     try game.loop.run(for: 0.5)
     kill(charServer, SIGSTOP)
     try resume(successor, until: "2b26", "the request for the entry", at: host)
@@ -169,10 +207,12 @@ struct RaceTests {
     return counts.map { $0.fromServers + $0.toServers } ?? 0
   }
 
-  private func resume(_ process: pid_t, until command: String, _ meaning: String, at host: Host) throws {
-    let before = try count(command, at: host)
+  private func resume(_ process: pid_t, until command: String, _ meaning: String, times: UInt64 = 1, at host: Host)
+    throws
+  {
+    let goal = try count(command, at: host) + times
     kill(process, SIGCONT)
-    try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try count(command, at: host) > before }
+    try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try count(command, at: host) >= goal }
   }
 
   private func number(_ query: String) throws -> Int {
