@@ -31,6 +31,8 @@ struct Consoles {
     "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
     "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
     "intif_parse_StorageReceived: No player online",
+    // The char-server refuses the save of an inventory or cart that had not been loaded yet.
+    ", type: 0).",
   ]
   /// A script's syntax error follows an empty error line.
   private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error", "script error on"]

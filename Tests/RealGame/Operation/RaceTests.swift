@@ -141,6 +141,9 @@ struct RaceTests {
     guard hp >= Stage.startingHP, sp >= Stage.startingSP else {
       throw LabError("the character was saved with \(hp) HP and \(sp) SP")
     }
+    guard try number("SELECT COUNT(*) FROM inventory WHERE char_id = \(player.character)") > 0 else {
+      throw LabError("the character was saved without its items")
+    }
   }
 
   private func conquer(_ castle: String, by player: GameClient) throws {

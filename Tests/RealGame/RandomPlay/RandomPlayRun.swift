@@ -14,8 +14,6 @@ final class RandomPlayRun {
   private static let savingTime: Double = 20
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
-  /// As on plain rAthena, a player who leaves at once saves an inventory or cart that had not been loaded yet.
-  private static let earlyReceipt: String = ", type: 0)."
   /// A warp fails while its shard has no successor or the char-server is away. MariaDB repairs its tables
   /// after a power loss.
   private static let crashSymptoms: [String] = [
@@ -108,7 +106,7 @@ final class RandomPlayRun {
     game.record(
       name,
       problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" },
-      tolerating: [RandomPlayRun.earlyReceipt] + (faults.contains(where: \.isCrash) ? RandomPlayRun.crashSymptoms : []))
+      tolerating: faults.contains(where: \.isCrash) ? RandomPlayRun.crashSymptoms : [])
   }
 
   /// The stated exceptions: a crash may lose an attachment that is being collected, and home's crash a mail that is being sent.

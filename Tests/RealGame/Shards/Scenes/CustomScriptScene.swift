@@ -144,6 +144,8 @@ final class CustomScriptScene: ShardScene {
     try cast.stage.warp(master, to: Place("prtg_cas01", 197, 196))
     try cast.stage.kill(try master.see("the Emperium") { $0.unit(kind: CustomScriptScene.emperium) }.id, by: master)
     try master.hear("The emperium has been destroyed")
+    // The castle announces this 7 s later, in the same words as the controller at the end of the war.
+    try master.hear("has been conquered by")
     try cast.pause(1)
     conqueror = master
     return master
