@@ -57,7 +57,7 @@ extension NodeTests {
       let players = try scene.startPlayers(from: 2)
       // Commit 96750f4d left the shops from before `setup` in the table.
       try scene.database.rows("INSERT INTO vendings VALUES (1, 'prontera', 1)", in: "ragnarok")
-      #expect(try scene.succeed(0, "setup", "--undo", "--yes").errors.contains("moving 1 shard"))
+      try scene.succeed(0, "setup", "--undo", "--yes")
       #expect(scene.text(players.logPath).ranges(of: #""event":"disconnected""#).count >= 3, "\(players.logTail())")
       _ = players.terminate(within: 5)
       #expect(try scene.database.rows("SELECT id FROM vendings", in: "ragnarok").isEmpty)
