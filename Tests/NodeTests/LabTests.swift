@@ -82,6 +82,23 @@ extension NodeTests.MeshTests {
     }
   }
 
+  @Test("the demo has a host to kill when the first host gets every shard")
+  func victim() async throws {
+    try await onOwnThread {
+      var options = Lab.Options(binaries: try binaries())
+      options.plays = true
+      let run = LabRun(nodes: 3, options: options, say: { _ in })
+      let (lab, _, shards) = try run.start()
+      defer { lab.stop() }
+      func owners() -> Set<String?> { Set(lab.shards().map(\.owner?.name)) }
+      for shard in shards { try lab.pin(shard.name, to: lab.members[0], within: 60) }
+      try #require(LabClock.wait(upTo: 120, every: 0.2) { owners() == ["n1"] })
+      #expect(try run.provideVictim(in: lab, lab.shards()))
+      #expect(owners() == ["n1", "n2"])
+      #expect(try !run.provideVictim(in: lab, lab.shards()))
+    }
+  }
+
   @Test("a kept network is started again as it was, and not twice at once")
   func kept() async throws {
     try await onOwnThread {

@@ -68,7 +68,7 @@ package struct LabRun {
   /// Starts, kills an owner under load, brings it back, reads everything back, stops. Throws when a write is missing or
   /// was applied twice; `reply` has what was seen until then.
   package func once(_ reply: inout LabReply) throws(LabError) {
-    let (lab, joined, shards) = try start()
+    let (lab, joined, shards) = try start(needsVictim: true)
     defer { lab.stop() }
     reply.convergedS = joined
     reply.maps = shards.reduce(0) { $0 + $1.maps.count }
@@ -114,7 +114,7 @@ package struct LabRun {
 
   /// Starts and stays until a signal ends it (`LabTraces.removeOnSignal`), or somebody has ended all nodes.
   package func stay() throws(LabError) {
-    let (lab, _, shards) = try start()
+    let (lab, _, shards) = try start(needsVictim: true)
     defer { lab.stop() }
     let victim = lab.members.dropFirst().first { member in shards.contains { $0.owner?.name == member.name } }
     let shard = shards.first { $0.owner?.name == victim?.name } ?? shards[0]
@@ -169,8 +169,9 @@ package struct LabRun {
   }
 
   /// A mesh in which every shard has its owner and its copies. `prepare` is given each member before it starts.
+  /// With `needsVictim`, a new mesh has at least one shard on another host than the first.
   package func start(
-    _ prepare: (Int, Lab.Member) -> Void = { _, _ in }
+    needsVictim: Bool = false, _ prepare: (Int, Lab.Member) -> Void = { _, _ in }
   ) throws(LabError) -> (lab: Lab, joined: Double, shards: [MapsReply.Shard]) {
     guard nodes >= 3 else { throw LabError("a mesh whose shards survive a crash has at least 3 nodes") }
     if let keep = options.keep, keep.isRunning { throw LabError("\(keep.folder) runs already; end that first") }
@@ -195,7 +196,10 @@ package struct LabRun {
       if let home = lab.play?.home { world = LabWorld(.rathena(home.root), shards: home.shards, voters: world.voters) }
       try lab.publish(world)
     }
-    let owned = lab.waitForOwners(copies: min(world.copies, nodes), within: 120)
+    var owned = lab.waitForOwners(copies: min(world.copies, nodes), within: 120)
+    if needsVictim, !isKept, owned.missing.isEmpty, try provideVictim(in: lab, owned.shards) {
+      owned = lab.waitForOwners(copies: min(world.copies, nodes), within: 120)
+    }
     guard owned.missing.isEmpty else {
       throw LabError("not everything is owned: \(owned.missing.prefix(5).joined(separator: "; "))")
     }
@@ -203,6 +207,20 @@ package struct LabRun {
     say("every shard has an owner and its replicas after \((LabClock.now - begin).shown) s:")
     say(LabRun.table(owned.shards, lab))
     return (lab, agreed.seconds, owned.shards)
+  }
+
+  /// Placement follows the random host keys, so the first host can get every shard. The demo never kills that host.
+  /// Returns whether a shard had to move.
+  package func provideVictim(in lab: Lab, _ shards: [MapsReply.Shard]) throws(LabError) -> Bool {
+    let (home, victim) = (lab.members[0], lab.members[1])
+    guard shards.allSatisfy({ $0.owner?.name == home.name }), let shard = shards.first(where: { !$0.maps.isEmpty })
+    else { return false }
+    say("\(home.name) owns every shard; pinning \(shard.name) to \(victim.name) ...")
+    try lab.pin(shard.name, to: victim, within: 60)
+    guard LabClock.wait(upTo: 120, every: 0.2, for: { lab.shards().contains { $0.owner?.name == victim.name } }) else {
+      throw LabError("\(shard.name) has not moved to \(victim.name)")
+    }
+    return true
   }
 
   /// All hosts, and who owns what.
