@@ -13,14 +13,18 @@ final class Disturber {
   private func shards() throws -> [String] { try mesh.shards().map(\.name) }
 
   /// Boots hosts that are off. Waits until one host other than home serves all shards, and the mesh has settled.
-  func settle() throws {
+  /// Returns whether a shard had to move.
+  @discardableResult
+  func settle() throws -> Bool {
     for host in mesh.hosts where host.node == nil {
       try mesh.boot(host)
       lastKilled = host
     }
     try mesh.settle()
-    let owner = try shards().compactMap(mesh.serving).first { $0 !== mesh.home }
-    try gather(on: owner ?? mesh.hosts[lastKilled === mesh.hosts[1] ? 2 : 1])
+    let owners = try shards().compactMap(mesh.serving)
+    let target = owners.first { $0 !== mesh.home } ?? mesh.hosts[lastKilled === mesh.hosts[1] ? 2 : 1]
+    try gather(on: target)
+    return owners.contains { $0 !== target }
   }
 
   private func gather(on host: Host) throws {

@@ -20,6 +20,8 @@ final class ParityRun {
 
   /// Seconds until a step or a row without an answer fails.
   private static let patience: Double = 20
+  /// Seconds from a player's map change until the scenes continue.
+  private static let entryTime: Double = 0.5
 
   private let game: Game
   private let mesh: Disturber
@@ -62,7 +64,7 @@ final class ParityRun {
   }
 
   private func play(_ disturbance: Disturbance) throws {
-    try mesh.settle()
+    try settle()
     for stage in stages {
       stage.round += 1
       stage.disturbance = disturbance
@@ -75,10 +77,25 @@ final class ParityRun {
     defer { for index in pairs.indices { pairs[index].failure = failures[index] } }
     step("preparing") { try $0.prepare() }
     // On an overloaded machine, a host may have lost its copy or its standby meanwhile.
-    try mesh.settle()
+    try settle()
     let disturb = try mesh.plan(disturbance, editedScript: editedScript)
     if movesPlayers { try stages[1].awaitAnswers() }
     for observe in try begin(disturbance, disturb) { observe().record(in: game) }
+  }
+
+  /// A move makes the players load their map again, and rAthena drops what they type meanwhile.
+  private func settle() throws {
+    let players = stages[1].players
+    let loads = players.map(\.loads)
+    guard try mesh.settle() else { return }
+    try awaitReturn(of: players, after: loads)
+    try loop.run(for: ParityRun.entryTime)
+  }
+
+  private func awaitReturn(of players: [GameClient], after loads: [Int]) throws {
+    try loop.wait(for: "the players' return", upTo: Mesh.loadingLimit) {
+      zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
+    }
   }
 
   /// Takes the earlier readings, disturbs the mesh and waits for its players. Returns the observations to complete.
@@ -93,9 +110,7 @@ final class ParityRun {
     let (loads, start) = (players.map(\.loads), LabClock.now)
     try disturb()
     if disturbance == .restart { try stages[1].reconnect() }
-    try loop.wait(for: "the players' return", upTo: Mesh.loadingLimit) {
-      zip(players, loads).allSatisfy { $0.loads > $1 || !$0.isConnected }
-    }
+    try awaitReturn(of: players, after: loads)
     for stage in stages { stage.resumedAt = LabClock.now }
     let wait = LabClock.now - start
     Report.note("the players are back after \(wait.shown) s")
@@ -108,7 +123,7 @@ final class ParityRun {
     game.record(
       "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [],
       tolerating: disturbance == .restart ? Consoles.bridgeRestart : [])
-    try loop.run(for: 0.5)
+    try loop.run(for: ParityRun.entryTime)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }
 
