@@ -30,7 +30,9 @@ struct Consoles {
   private static let lateAnswers: [String] = [
     "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
     "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
-    "intif_parse_StorageReceived: No player online",
+    "intif_parse_StorageReceived: No player online", "chrif_skillcooldown_load: Player of AID",
+    // The char-server's timer returns old mail whether or not its receiver is on a map.
+    "intif_parse_Mail_return: char not found",
     // The char-server refuses the save of an inventory or cart that had not been loaded yet.
     ", type: 0).",
   ]
