@@ -37,7 +37,7 @@ struct ResourceLog {
     count += 1
     for host in mesh.hosts {
       guard let node = host.node else { throw LabError("\(host.name) has no node") }
-      add("the node of \(host.name)" + (host === spared.host ? " (never restarted)" : ""), [node])
+      add(nodeSubject(host), [node])
       // `du` also fails for a file that is removed while it counts.
       let output = try Command.run(["du", "-sk", "--exclude=log-0*", host.nodeFolder], folder: host.machine.folder)
         .output
@@ -51,6 +51,10 @@ struct ResourceLog {
     }
     add("the largest map-server", mesh.hosts.flatMap { $0.machine.processes(named: "map-server") })
     add("the map-server of \(spared.shard) (never killed)", [try mesh.mapServer(of: spared.shard)])
+  }
+
+  private func nodeSubject(_ host: Host) -> String {
+    "the node of \(host.name)" + (host === spared.host ? " (never restarted)" : "")
   }
 
   private mutating func add(_ subject: String, _ processes: [pid_t]) {
@@ -71,16 +75,25 @@ struct ResourceLog {
     samples.sorted { ($0.key.subject, $0.key.resource.rawValue) < ($1.key.subject, $1.key.resource.rawValue) }
       .compactMap {
         series, values in
-        func median(ofThird third: Int) -> Double {
-          let part = values[values.count * third / 3..<values.count * (third + 1) / 3].sorted()
-          return part[part.count / 2]
-        }
-        let (middle, last) = (median(ofThird: 1), median(ofThird: 2))
+        let (middle, last) = (median(of: series, third: 1), median(of: series, third: 2))
         let line =
           "\(series.subject): \(Int(middle)) \(series.resource.rawValue) in the middle third, \(Int(last)) in the last"
         Report.write("figure: " + line)
         Report.note("samples: \(values.map { Int($0) })")
-        return last > middle * ResourceLog.tolerance + series.resource.slack ? line : nil
+        return last > level(of: series) * ResourceLog.tolerance + series.resource.slack ? line : nil
       }
+  }
+
+  /// A node's memory rises again after each power loss, so it may reach that of the node that was never restarted.
+  private func level(of series: Series) -> Double {
+    let own = median(of: series, third: 1)
+    guard series.resource == .memory, mesh.hosts.map(nodeSubject).contains(series.subject) else { return own }
+    return max(own, median(of: Series(subject: nodeSubject(spared.host), resource: .memory), third: 1))
+  }
+
+  private func median(of series: Series, third: Int) -> Double {
+    let values = samples[series, default: []]
+    let part = values[values.count * third / 3..<values.count * (third + 1) / 3].sorted()
+    return part[part.count / 2]
   }
 }
