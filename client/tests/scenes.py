@@ -167,9 +167,11 @@ def test_prefetches_neighbours_and_replaces_damaged_cache_files(scene):
     scene.start()
     with scene.enter():
         wait_for(lambda: cached(scene, "prontera", "prt_fild08", "prt_in"))
-        assert not cached(scene, "izlude") and not all(in_session for _, _, in_session in mesh.fetches)
+        assert not cached(scene, "izlude")
+        scene.expect("spare ready")
         mesh.place("prt_fild08")
         wait_for(lambda: cached(scene, "izlude"))
+        assert mesh.fetches[-1] == (mesh.doors[1], MAPS["izlude"][0], False)
     scene.stop()
     address, content = MAPS["izlude"]
     damaged = scene.cache / f"{address.hex()}.map"
@@ -184,13 +186,19 @@ def test_prefetches_neighbours_and_replaces_damaged_cache_files(scene):
 
 
 def test_fetches_a_damaged_download_from_another_door(scene):
-    mesh = scene.serve(doors=2)
-    mesh.doors[1].damaged = {mesh.world.root, MAPS["prt_in"][0]}
+    mesh, world, (address, content) = scene.serve(doors=2), World(8), MAPS["izlude"]
+    mesh.doors[1].damaged = {world.root, address}
     scene.start()
     with scene.enter():
-        scene.expect("sent a damaged world(.|\n)*sent a damaged map prt_in")
-        wait_for(lambda: cached(scene, "prt_in"))
-    assert (scene.cache / f"{MAPS['prt_in'][0].hex()}.map").read_bytes() == MAPS["prt_in"][1]
+        # Until the spare is ready, a download may use the first door.
+        scene.expect("spare ready")
+        mesh.publish(world)
+        scene.expect("sent a damaged world")
+        wait_for((scene.cache / f"{world.root.hex()}.world").exists)
+        mesh.place("prt_fild08")
+        scene.expect("sent a damaged map izlude")
+        wait_for(lambda: cached(scene, "izlude"))
+    assert (scene.cache / f"{address.hex()}.map").read_bytes() == content
 
 
 def test_plays_without_a_cache_or_a_catalogue(scene):
@@ -308,8 +316,9 @@ def run(name, program):
                 globals()[name](scene)
             finally:
                 scene.close()
-        except Exception:  # noqa: BLE001
-            return f"failed: {name}\n{traceback.format_exc()}{''.join(scene.lines)}"
+        except Exception as error:  # noqa: BLE001
+            line = [it.lineno for it in traceback.extract_tb(error.__traceback__) if it.filename == __file__][-1]
+            return f"failed: {name}, line {line}: {error!r}\n{traceback.format_exc()}{''.join(scene.lines)}"
     return f"passed: {name}"
 
 
