@@ -56,6 +56,17 @@ import Wire
     #expect(after.commands == [0x2b21] && after.releasesSaves && checks == 1)
   }
 
+  @Test(arguments: [1, 2] as [UInt8])
+  mutating func onlyAReceiptThatIsAwaitedCausesACheck(table: UInt8) {
+    rig.down([0x8b, 0x38] + written(4) { $0.u32(player.account) } + [1, table, 0])
+    let before = toHost().commands
+    #expect(before.isEmpty && checks == (table == 2 ? 1 : 0))
+    rig.handle(.checkDatabase)
+    rig.handle(.database(.writable))
+    let after = toHost().commands
+    #expect(after == [0x388b] && checks == 1)
+  }
+
   @Test mutating func aCheckThatBeganEarlierProvesNothing() {
     rig.handle(.checkDatabase)
     logOut()

@@ -111,7 +111,9 @@ private struct HostRig {
     effects.takeToBridge().compactMap { bytes in
       bytes.withUnsafeBytes {
         switch try? CharLinkMessage.FromHost($0) {
-        case .frame(_, _, _, let frame), .left(_, _, _, let frame): [UInt8](frame)
+        case .frame(_, _, _, let frame): [UInt8](frame)
+        case .left(_, _, _, let packed):
+          try? PackedFrame(stored: packed, table: .toCharServer).unpacked(table: .toCharServer) { [UInt8]($0.bytes) }
         case .update(_, _, _, let update): try? history.decode(update)
         default: nil
         }
@@ -144,6 +146,22 @@ private struct HostRig {
       return min(save(1, value: 2), save(2, value: 2))
     }
     #expect(bytesAllocated(amongPlayers: 1_000) < 2 * bytesAllocated(amongPlayers: 10))
+  }
+
+  @Test(arguments: [LinkRevision.current, .tunnels])
+  func theOutboxKeepsOnlyTheNewestSaveOfAnExtension(revision: LinkRevision) {
+    var rig = HostRig()
+    rig.start()
+    for value: UInt32 in 100...107 { rig.commit([Made.save(Made.player(1), value: value, size: 8_856)]) }
+    rig.acknowledge()
+    #expect(rig.takeSent().count == 8)
+    #expect(rig.host.links.outbox.count == 1)
+    var successor = HostRig(epoch: 2, inherited: rig.log, revision: revision)
+    #expect(successor.takeSent() == [seller])
+    // An older bridge needs the trailing zeros.
+    successor = HostRig(epoch: 2, inherited: rig.log, revision: revision)
+    let size = successor.effects.takeToBridge().joined().count
+    #expect((size > seller.count) == (revision == .tunnels))
   }
 
   /// rAthena's frames have a 16-bit length, so no value of `MAX_STORAGE` or its relatives makes a larger one.

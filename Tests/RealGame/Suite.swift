@@ -55,6 +55,7 @@ struct Suite {
         try NetworkScenes(game, usesConnect: false).play(
           game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
       },
+      Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
       Suite("bad-days", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content])
       } play: { game in
@@ -162,6 +163,11 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.single)
       } play: { game in
         try ParityFigures.measure(in: game)
+      },
+      Suite("save-figures", .benchmark) { _ in
+        SaveFigures.plan
+      } play: { game in
+        try SaveFigures.measure(in: game)
       },
       Suite("shard-figures", .benchmark) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])

@@ -167,7 +167,9 @@ package struct Bridge {
     case .block(let order):
       guard isActive, clients.obey(order, at: mesh.now.monotonic) else { return }
       clients.distribute(mesh, &effects)
-    case .ending: isEnding = true
+    case .ending:
+      isEnding = true
+      run(.stopMerging, mesh, &effects)
     case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
     case .drill(let reign):
       guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
@@ -267,6 +269,7 @@ package struct Bridge {
 
   private mutating func close(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     (isClosed, moves) = (true, [:])
+    run(.stopMerging, mesh, &effects)
     run(.refuseAllDoors, mesh, &effects)
     for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {
       effects.send(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
@@ -477,12 +480,15 @@ package struct Bridge {
       if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
     case .extended(let number, let isLogged):
       if let id = streams[host, number] {
-        run(.streamExtended(id, isLogged: isLogged, hasRelay: sender.revision >= .relay), mesh, &effects)
+        let (hasRelay, allowsMerging) = (sender.revision >= .relay, sender.revision >= .mergedSaves)
+        run(.streamExtended(id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging), mesh, &effects)
       }
     case .relay(let number, let message): if let id = streams[host, number] { run(.relay(message, id), mesh, &effects) }
     case .left(let earlier, let epoch, let sequence, let bytes):
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
-      run(.leftSave(bytes, earlier, sequence: sequence), mesh, &effects)
+      let packed = try? PackedFrame(stored: bytes, table: .toCharServer)
+      let whole = packed.map { save in written(save.frameSize) { save.write(into: &$0) } } ?? [UInt8](bytes)
+      whole.withUnsafeBytes { run(.leftSave($0, earlier, sequence: sequence), mesh, &effects) }
     case .caughtUp(let shard, let epoch): run(.caughtUp(reign(shard, epoch)), mesh, &effects)
     case .close(let number): if let id = streams.close(host, number) { run(.streamClosed(id), mesh, &effects) }
     case .gone(let shard, let epoch): mapServerEnded(reign(shard, epoch), mesh, &effects)

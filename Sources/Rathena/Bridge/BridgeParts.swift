@@ -13,6 +13,8 @@ struct BridgeParts {
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
+  /// False once this bridge is about to stop.
+  var mergesSaves: Bool = true
 
   init(settings: MultiplexerSettings) {
     self.settings = settings
@@ -47,7 +49,27 @@ struct BridgeParts {
       sessions.noteHolder(of: character, reign, &step)
       backend.cache.learn(save: frame, layout: step.dialect.character)
     }
+    if frame.command == Command.authRequest, let account = try? frame.subject().account {
+      backend.upstream.endRounds(holding: account, &step)
+    }
+    // Without room, frames must meet the backlog's limit.
+    if mergesSaves, isLinked, backend.upstream.hasRoomToSend, let stream,
+      backend.servers.mayDelaySaves(of: stream, in: reign, shards: backend.shards, at: step.time)
+    {
+      let source = SaveMerger.Source(reign: reign, stream: stream, handled: backend.shards[reign.shard].handled)
+      if backend.upstream.delays(frame, from: source, presence: presence, &step) { return nil }
+    } else {
+      backend.upstream.endRound(of: reign, &step)
+    }
     return backend.upstream.submit(frame, stream: stream, reign: reign, shards: backend.shards, &step) ? nil : .noRoom
+  }
+
+  /// Ends the rounds that are due, or whose saves may wait no longer.
+  mutating func reviewRounds(_ step: inout Step) {
+    let (servers, shards, time) = (backend.servers, backend.shards, step.time)
+    backend.upstream.endRounds(&step) { [mergesSaves] in
+      !mergesSaves || !servers.mayDelaySaves(of: $0.stream, in: $0.reign, shards: shards, at: time)
+    }
   }
 
   /// Answers a request while the char-server is away. False when the request has to wait.

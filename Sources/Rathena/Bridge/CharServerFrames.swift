@@ -64,7 +64,7 @@ struct CharServerFrames {
 
   /// Requests without a key are dropped on both sides. Map-servers, players and the backlog are kept.
   mutating func closeUpstream(_ parts: inout BridgeParts, _ step: inout Step) {
-    guard let loss = parts.backend.upstream.close() else { return }
+    guard let loss = parts.backend.upstream.close(&step) else { return }
     cutter = FrameCutter(table: .toMapServer)
     step.counters.unanswered &+= UInt64(loss.requests.count)
     for entry in loss.requests { giveUp(entry, &parts, &step) }

@@ -44,7 +44,7 @@ struct CharServerLink {
   }
 
   /// True if the caller must now have the database checked.
-  mutating func beginCheck(evenIfIdle: Bool) -> Bool { (evenIfIdle || gate.isHolding) && gate.beginCheck() }
+  mutating func beginCheck(evenIfIdle: Bool) -> Bool { (evenIfIdle || gate.wantsCheck) && gate.beginCheck() }
 
   mutating func endCheck(with result: DatabaseState, _ effects: inout RathenaEffects) -> Bytes {
     let wasUnwritable = gate.state == .unwritable

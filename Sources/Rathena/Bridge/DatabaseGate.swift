@@ -1,4 +1,5 @@
 import DequeModule
+import RathenaProtocol
 
 /// The result of a check of the char-server's database.
 package enum DatabaseState: Hashable, Sendable {
@@ -21,19 +22,39 @@ struct DatabaseGate {
   private(set) var state: DatabaseState = .unknown
   private var held: Deque<[UInt8]> = []
   private var heldBytes: Int = 0
+  /// How many pieces there are up to the last one that somebody waits for.
+  private var awaited: Int = 0
   /// How many pieces the running check covers. Nil while no check runs.
   private var covered: Int?
 
   /// Bytes may pass without a check.
   var isOpen: Bool { state == .unknown && held.isEmpty }
   var isHolding: Bool { !held.isEmpty }
+  /// Otherwise the held bytes can wait for the check of each second.
+  var wantsCheck: Bool { awaited > 0 || isHolding && state == .unknown }
   var isFull: Bool { heldBytes > DatabaseGate.heldLimit }
 
   /// Returns the pieces that may pass now: while checks are impossible, new bytes push the held ones out.
   mutating func hold(_ bytes: UnsafeRawBufferPointer) -> [[UInt8]] {
     held.append([UInt8](bytes))
     heldBytes += bytes.count
+    if !DatabaseGate.areIdleReceipts(bytes) { awaited = held.count }
     return state == .unknown ? release(releasableCount) : []
+  }
+
+  /// Whether these are only receipts that a map-server does not act on: for inventories, achievements, pets and homunculi.
+  /// A piece may begin inside a frame, but a wrong guess only delays it.
+  private static func areIdleReceipts(_ bytes: UnsafeRawBufferPointer) -> Bool {
+    var rest = bytes[...]
+    while !rest.isEmpty {
+      switch Command.of(UnsafeRawBufferPointer(rebasing: rest)) {
+      case Command.storageSaved where rest.count >= 9 && rest[rest.startIndex + 7] == SaveUrgency.inventoryTable:
+        rest = rest.dropFirst(9)
+      case 0x3863, 0x3882, 0x3892: rest = rest.dropFirst(7)
+      default: return false
+      }
+    }
+    return true
   }
 
   /// False if a check is running already.
@@ -62,6 +83,7 @@ struct DatabaseGate {
   private mutating func release(_ count: Int) -> [[UInt8]] {
     let released = Array(held.prefix(count))
     held.removeFirst(count)
+    awaited = max(0, awaited - count)
     covered = covered.map { max(0, $0 - count) }
     for piece in released { heldBytes -= piece.count }
     return released
@@ -69,7 +91,7 @@ struct DatabaseGate {
 
   /// Returns all held bytes, when their connection ends.
   mutating func takeUnchecked() -> [UInt8] {
-    defer { (held, heldBytes, covered) = ([], 0, covered.map { _ in 0 }) }
+    defer { (held, heldBytes, awaited, covered) = ([], 0, 0, covered.map { _ in 0 }) }
     return held.reduce(into: [], +=)
   }
 }

@@ -29,6 +29,7 @@ package struct Multiplexer {
     dispatch(input, &step)
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
     if step.wakesMapServers { settleMapServers(&step) }
+    if parts.backend.upstream.needsFlush { parts.flush(&step) }
     parts.guildStorages.advance(&parts.backend, &step)
     parts.sessions.answerDoors(&parts.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
@@ -37,6 +38,9 @@ package struct Multiplexer {
     }
     for index in changedRows..<step.effects.presence.count {
       if case .removed(let account) = step.effects.presence[index] { parts.relay.playerLeft(account: account, &step) }
+    }
+    if parts.backend.upstream.needsFlush, let connection = parts.backend.upstream.connection {
+      step.schedule(.flush, after: 0, token: connection)
     }
     parts.askForRosters(&step)
     parts.gate.observe(since: mark, after: input, parts.sessions, parts.backend, &step)
@@ -97,8 +101,10 @@ package struct Multiplexer {
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)
-    case .streamExtended(let id, let isLogged, let hasRelay):
-      parts.backend.servers.noteExtension(of: id, isLogged: isLogged, hasRelay: hasRelay, shards: &parts.backend.shards)
+    case .streamExtended(let id, let isLogged, let hasRelay, let allowsMerging):
+      parts.backend.servers.noteExtension(
+        of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &parts.backend.shards)
+    case .stopMerging: parts.mergesSaves = false
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
@@ -124,7 +130,7 @@ package struct Multiplexer {
     case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
       parts.sessions.fire(kind, subject: timer.subject, &parts.backend, &step)
     case .parked: hosts.retryParked(&parts, &step)
-    case .absence: step.wakesMapServers = true
+    case .absence, .round: step.wakesMapServers = true
     case _ where timer.token != parts.backend.upstream.connection: break
     case .flush: parts.flush(&step)
     case .keepalive, .proof, .leftovers:
@@ -201,6 +207,7 @@ package struct Multiplexer {
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
     parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
     parts.backend.upstream.announceMaps(of: parts.backend.shards, &step)
+    parts.reviewRounds(&step)
     parts.sessions.releaseHolders(shards: parts.backend.shards, &step)
   }
 }

@@ -90,7 +90,7 @@ package enum MultiplexerInput {
   /// clients of its shard are sent. It follows its host into later reigns.
   case streamOpened(StreamID, Reign, process: ProcessNumber, door: LinkAddress)
   /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state.
-  case streamExtended(StreamID, isLogged: Bool, hasRelay: Bool = false)
+  case streamExtended(StreamID, isLogged: Bool, hasRelay: Bool = false, allowsMerging: Bool = false)
   case relay(RelayMessage, StreamID)
   /// One whole frame, sent in that reign. `sequence` rises within a reign; whatever is not above the last one has been
   /// handled before. 0: not numbered (`Command.isNumbered`).
@@ -105,6 +105,9 @@ package enum MultiplexerInput {
   case handled(Reign, sequence: UInt64)
   /// The link is gone. Its players are still where they were (see `gone` and `owner`).
   case streamClosed(StreamID)
+
+  /// This bridge is about to stop, so no save may wait any more.
+  case stopMerging
 
   case firewall(FirewallInput)
   case deadline(Timer)

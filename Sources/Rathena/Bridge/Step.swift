@@ -103,6 +103,8 @@ enum MultiplexerTimer: UInt8 {
   case parked
   /// A shard has been without a map-server for as long as warps may wait for it.
   case absence
+  /// A shard's delayed saves are due.
+  case round
 }
 
 /// The servers on both sides of the bridge, which sessions act on.

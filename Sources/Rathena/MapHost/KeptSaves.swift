@@ -12,7 +12,7 @@ struct KeptSaves {
   }
 
   private var entries: Deque<Entry> = []
-  /// Unsent ones, by kind.
+  /// Unsent and merged ones, by kind.
   private var replaceable: [SaveKind: UInt64] = [:]
   private(set) var bytes = 0
   private(set) var count = 0
@@ -27,12 +27,14 @@ struct KeptSaves {
   }
 
   /// The sequence that it has replaced. `sequence` is above all that were there.
-  mutating func append(_ frame: PackedFrame, _ kind: SaveKind?, _ sequence: UInt64, isSent: Bool) -> UInt64? {
+  mutating func append(
+    _ frame: PackedFrame, _ kind: SaveKind?, _ sequence: UInt64, isSent: Bool, isMerged: Bool = false
+  ) -> UInt64? {
     entries.append(Entry(sequence: sequence, frame: frame, kind: kind))
     bytes += frame.bytes.count
     count += 1
     if isSent { sentThrough = sequence }
-    guard let kind, !isSent else { return nil }
+    guard let kind, !isSent || isMerged else { return nil }
     return replace(kind, by: sequence).flatMap { empty($0) }
   }
 

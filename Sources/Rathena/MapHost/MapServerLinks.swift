@@ -460,8 +460,9 @@ package struct MapServerLinks {
     let mails = batch != nil && isCurrent && outlet.revision >= .mapState ? said.mails : []
     var kept = SaveOutboxEffects(buffer: effects.buffer)
     for save in mails.isEmpty ? said.saves : (said.saves + mails).sorted(by: { $0.sequence < $1.sequence }) {
+      let frame = effects.bytes(of: save.message)
       outbox.handle(
-        .frame(effects.bytes(of: save.message), reign, sequence: save.sequence, isSent: save.isSent), into: &kept)
+        .frame(frame, reign, sequence: save.sequence, isSent: save.isSent, isMerged: batch != nil), into: &kept)
     }
     if kept.isFull { events.append(.outboxFull) }
     if let batch {

@@ -59,8 +59,8 @@ package struct SaveOutbox {
     case .owner(let reign): own(reign, into: &effects)
     case .lost(let shard): lose(shard)
     // What is under way goes on with `more`, when there is room.
-    case .frame(let bytes, let reign, let sequence, let isSent):
-      return keep(bytes, reign, sequence, isSent: isSent, into: &effects)
+    case .frame(let bytes, let reign, let sequence, let isSent, let isMerged):
+      return keep(bytes, reign, sequence, isSent: isSent, isMerged: isMerged, into: &effects)
     case .taken(let reign, let sequence): return take(reign, through: sequence, into: &effects)
     case .bridgeOpened:
       isBridgeThere = true
@@ -125,7 +125,7 @@ package struct SaveOutbox {
   }
 
   private mutating func keep(
-    _ bytes: UnsafeRawBufferPointer, _ reign: Reign, _ sequence: UInt64, isSent: Bool,
+    _ bytes: UnsafeRawBufferPointer, _ reign: Reign, _ sequence: UInt64, isSent: Bool, isMerged: Bool,
     into effects: inout SaveOutboxEffects
   ) {
     guard let frame = try? Frame(bytes, table: .toCharServer), SaveKind.isRecoverable(frame.command) else { return }
@@ -133,7 +133,7 @@ package struct SaveOutbox {
       counters.outOfPlace &+= 1
       return
     }
-    let replaced = isSent ? nil : kept[reign]?.replaces(frame)
+    let replaced = isSent && !isMerged ? nil : kept[reign]?.replaces(frame)
     let packed = PackedFrame(frame)
     guard self.bytes - (replaced ?? 0) + packed.bytes.count <= bytesLimit,
       replaced != nil || count < SaveOutbox.countLimit
@@ -144,11 +144,13 @@ package struct SaveOutbox {
     }
     counters.kept &+= 1
     let key = SaveKey(reign, sequence)
-    if let old = kept[reign, default: KeptSaves()].append(packed, SaveKind(frame), sequence, isSent: isSent) {
+    // First, so that a replica always has one of the two.
+    effects.log.append((reign.shard, written(SaveKey.size) { key.write(into: &$0) }, packed.bytes))
+    let kind = SaveKind(frame)
+    if let old = kept[reign, default: KeptSaves()].append(packed, kind, sequence, isSent: isSent, isMerged: isMerged) {
       counters.replaced &+= 1
       erase(SaveKey(reign, old), into: &effects)
     }
-    effects.log.append((reign.shard, written(SaveKey.size) { key.write(into: &$0) }, packed.bytes))
   }
 
   private mutating func take(_ reign: Reign, through sequence: UInt64, into effects: inout SaveOutboxEffects) {

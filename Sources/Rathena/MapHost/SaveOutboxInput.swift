@@ -11,7 +11,8 @@ package enum SaveOutboxInput {
   /// It owns it no more. What is kept is for the successor to hand in: forgotten here, not erased.
   case lost(ShardID)
   /// A frame of a local map-server with its sequence in this host's reign. `isSent`: it has gone to the bridge at once.
-  case frame(UnsafeRawBufferPointer, Reign, sequence: UInt64, isSent: Bool)
+  /// `isMerged`: the bridge may delay it, so it replaces its predecessor even if both are sent.
+  case frame(UnsafeRawBufferPointer, Reign, sequence: UInt64, isSent: Bool, isMerged: Bool = false)
   /// The bridge has told how far it got.
   case taken(Reign, sequence: UInt64)
   /// The link to the bridge that serves: there, or broken.
@@ -62,7 +63,7 @@ package struct SaveOutboxEffects {
 /// What an outbox has counted since it began.
 package struct SaveOutboxCounters: Hashable, Sendable {
   package var kept: UInt64 = 0
-  /// By a newer one while the bridge was away.
+  /// By a newer one.
   package var replaced: UInt64 = 0
   package var taken: UInt64 = 0
   package var handedIn: UInt64 = 0

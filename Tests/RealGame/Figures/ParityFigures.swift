@@ -27,7 +27,7 @@ struct ParityFigures {
     Figure.note(try figures.idleTraffic() + figures.failover() + figures.load(players: manyPlayers))
   }
 
-  private func addPlayers(to stage: Stage, upTo count: Int) throws {
+  static func addPlayers(to stage: Stage, upTo count: Int) throws {
     Report.note("logging in \(count) players ...")
     for number in stage.players.count..<count {
       // Cell 0,0 stands for a random one.
@@ -126,7 +126,7 @@ struct ParityFigures {
 
   /// Each player acts once a second: a few steps, an attack on a monster in view, or picking up loot.
   private func measure(_ stage: Stage, players count: Int, process: pid_t) throws -> TickSampler {
-    try addPlayers(to: stage, upTo: count)
+    try ParityFigures.addPlayers(to: stage, upTo: count)
     let players = stage.players
     var (chance, turn, isPlaying) = (Chance(seed: 1), 0, true)
     let start = LabClock.now
@@ -150,7 +150,7 @@ struct ParityFigures {
     return sampler
   }
 
-  private static func act(_ player: GameClient, _ chance: inout Chance) {
+  static func act(_ player: GameClient, _ chance: inout Chance) {
     player.discardInbox()
     let (x, y) = player.view.cell
     func distance(_ otherX: Int, _ otherY: Int) -> Int { max(abs(otherX - x), abs(otherY - y)) }

@@ -189,7 +189,7 @@ struct FuzzBridge {
   /// A message of the host's extension; what all extensions get.
   mutating func relay(_ message: RelayMessage, from reign: Reign) -> [RelayMessage] {
     for host in [FuzzPlayers.home.host, FuzzPlayers.stranger.host] {
-      handle(.streamExtended(StreamID(host.rawValue), isLogged: true, hasRelay: true))
+      handle(.streamExtended(StreamID(host.rawValue), isLogged: true, hasRelay: true, allowsMerging: true))
     }
     multiplexer.handle(.relay(message, StreamID(reign.host.rawValue)), now: now, into: &effects)
     defer { effects.removeAll() }

@@ -224,13 +224,13 @@ extension StockMapServer {
 
   // MARK: Going
 
-  enum SaveReason { case autosave, crossing, final }
+  enum SaveReason { case autosave, checkpoint, crossing, final }
 
   /// As stock does it each time, changed or not.
   func save(_ player: MapPlayer, _ reason: SaveReason, into effects: inout PartEffects) {
     guard link == .online else { return }
     let ids = player.character.player
-    if reason != .autosave {
+    if reason == .crossing || reason == .final {
       effects.send(charServer, 14) {
         $0.command(Command.saveStatusChanges)
         $0.u16(14)
@@ -239,14 +239,18 @@ extension StockMapServer {
         $0.u16(0)
       }
     }
-    effects.send(charServer, 9) {
-      $0.command(Command.saveBonusScripts)
-      $0.u16(9)
-      $0.u32(ids.character)
-      $0.u8(0)
+    // The extension omits an empty list of bonus scripts, and an unchanged cart.
+    if reason != .checkpoint {
+      effects.send(charServer, 9) {
+        $0.command(Command.saveBonusScripts)
+        $0.u16(9)
+        $0.u32(ids.character)
+        $0.u8(0)
+      }
     }
+    let containers: [StorageKind] = reason == .checkpoint ? [.inventory] : [.inventory, .cart]
     // What has not come yet is not known to be empty.
-    for kind in [StorageKind.inventory, .cart] where !player.missingStorage.contains(kind.rawValue) {
+    for kind in containers where !player.missingStorage.contains(kind.rawValue) {
       effects.send(charServer, 13 + StorageKind.size) {
         $0.command(Command.saveStorage)
         $0.u16(UInt16(13 + StorageKind.size))

@@ -113,7 +113,7 @@ package struct StockMapServer: Part {
     where player.state == .playing && player.missingStorage.isEmpty
       && (state.replacesAll || state.changed.contains(account))
     {
-      save(player, .autosave, into: &saves)
+      save(player, .checkpoint, into: &saves)
     }
     var (frames, others): ([UInt8], [PartStep]) = ([], [])
     for step in stock.steps + (isDue || state.replacesAll || stock.sends(to: charServer) ? saves.steps : []) {

@@ -32,6 +32,8 @@ struct Downstream {
   fileprivate(set) var hasExtension: Bool = false
   /// Its host passes relay messages on.
   fileprivate(set) var hasRelay: Bool = false
+  /// Its saves are logged, and its outbox keeps only the newest of each kind.
+  fileprivate var allowsMerging: Bool = false
   /// A newer link has taken its place for good.
   fileprivate(set) var isReplaced: Bool = false
   /// From its 2af8.
@@ -83,13 +85,21 @@ struct MapServers {
 
   mutating func setUsers(_ count: UInt16, of id: StreamID) { streams[id]?.users = count }
 
-  mutating func noteExtension(of id: StreamID, isLogged: Bool, hasRelay: Bool, shards: inout ShardTable) {
+  mutating func noteExtension(
+    of id: StreamID, isLogged: Bool, hasRelay: Bool, allowsMerging: Bool, shards: inout ShardTable
+  ) {
+    streams[id]?.allowsMerging = allowsMerging && isLogged
     streams[id]?.hasExtension = true
     streams[id]?.hasRelay = hasRelay
     guard let stream = streams[id], shards.servingStream(of: stream.reign) == id else { return }
     shards.update(stream.reign.shard) {
       $0.lastServer = ShardTable.LastServer(host: stream.reign.host, hasExtension: true, isLogged: isLogged)
     }
+  }
+
+  func mayDelaySaves(of id: StreamID, in reign: Reign, shards: ShardTable, at time: UInt64) -> Bool {
+    streams[id]?.allowsMerging == true && shards.isCurrent(reign) && shards.servingStream(of: reign) == id
+      && !shards[reign.shard].isEnding(reign, at: time)
   }
 
   /// Those that have stopped serving since the last call.

@@ -543,6 +543,7 @@ struct Sessions {
         if step.time &- request.since < settings.moveWait || isEmptying == true { return }
       }
       // An announcement must follow all waiting saves.
+      backend.upstream.endRounds(holding: player.key.account, &step)
       guard backend.upstream.isReady ? !backend.upstream.hasBacklog : backend.cache.isComplete(player.key) else {
         return
       }

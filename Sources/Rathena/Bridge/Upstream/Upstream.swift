@@ -36,6 +36,9 @@ struct Upstream {
     var leftOut: Int = 0
     var endedServing: UInt64 = 0
     var doubtsDatabaseConnections: Bool = false
+    /// Delayed saves have joined the backlog since the last `flush`.
+    var needsFlush: Bool = false
+    var provesAfterBacklog: Bool = false
   }
 
   private struct Asker {
@@ -50,6 +53,7 @@ struct Upstream {
   private let settings: MultiplexerSettings
   private var link: Link = Link()
   private var expected: ExpectedAnswers = ExpectedAnswers()
+  private var merger: SaveMerger = SaveMerger()
   private var waiting: WaitingFrames = WaitingFrames()
   private var sent: WaitingFrames = WaitingFrames()
   private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
@@ -60,6 +64,7 @@ struct Upstream {
 
   var isReady: Bool { link.phase == .ready }
   var hasBacklog: Bool { !waiting.isEmpty }
+  var needsFlush: Bool { link.needsFlush }
   /// Nil while there is no connection.
   var connection: UInt32? { link.phase == .down ? nil : link.life }
   var lastHeard: UInt64? { link.phase == .down ? nil : link.lastHeard }
@@ -87,8 +92,9 @@ struct Upstream {
   }
 
   /// Nil when there was no connection.
-  mutating func close() -> Loss? {
+  mutating func close(_ step: inout Step) -> Loss? {
     guard link.phase != .down else { return nil }
+    endRounds(&step) { _ in true }
     let loss = Loss(
       requests: expected.takeAll(), questions: entryQuestions.takeAll().map { ($0.bytes, $0.asker.stream) },
       neighbours: neighbours)
@@ -142,6 +148,7 @@ struct Upstream {
   /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
   /// So the connection is reset unless the char-server answers.
   mutating func stopServing(_ step: inout Step) {
+    merger = SaveMerger()
     waiting.removeAll()
     sent.removeAll()
     entryQuestions = EntryQuestions()
@@ -208,12 +215,63 @@ struct Upstream {
   mutating func setOffline(_ player: PlayerKey, of reign: Reign, _ step: inout Step) {
     step.counters.setOffline &+= 1
     let bytes = written(10) { $0.characterFrame(Command.characterOffline, player) }
+    endRounds(holding: player.account, &step)
     if hasBacklog {
       // Behind the player's waiting saves, which could set the player online again.
       _ = bytes.asFrame(.toCharServer) { enqueue($0, stream: nil, reign: reign, &step) }
     } else if isReady {
       step.sendUp(upTo: bytes.count) { $0.append(bytes) }
     }
+  }
+
+  // MARK: Merged saves
+
+  /// True if the frame is a save that now waits for the end of its round. Otherwise the caller must `submit` it.
+  mutating func delays(_ frame: Frame, from source: SaveMerger.Source, presence: Presence, _ step: inout Step) -> Bool {
+    let row = (try? frame.subject()).flatMap { presence.row(of: $0) }
+    let account = row?.state == .playing && row?.reign == source.reign ? row?.player.account : nil
+    let length = SaveMerger.roundLength(players: presence.count)
+    let ceiling = merger.ceiling(of: source.reign)
+    let isDelayed = merger.delays(frame, of: account, from: source, until: step.time &+ length)
+    if isDelayed, merger.ceiling(of: source.reign) != ceiling { step.schedule(.round, after: length) }
+    queueReleased(&step)
+    return isDelayed
+  }
+
+  mutating func endRound(of reign: Reign, _ step: inout Step) {
+    merger.endRound(of: reign)
+    queueReleased(&step)
+  }
+
+  mutating func endRounds(holding account: UInt32, _ step: inout Step) {
+    merger.endRounds(holding: account)
+    queueReleased(&step)
+  }
+
+  /// Also ends those whose time is up. The proof follows at once, so that a successor has few saves to hand in.
+  mutating func endRounds(_ step: inout Step, where isOver: (SaveMerger.Source) -> Bool) {
+    merger.endRounds { [time = step.time] source, end in time >= end || isOver(source) }
+    if queueReleased(&step) { link.provesAfterBacklog = true }
+  }
+
+  /// A round can exceed what one call may send, so it goes through the backlog. False if nothing was released.
+  @discardableResult
+  private mutating func queueReleased(_ step: inout Step) -> Bool {
+    let saves = merger.takeReleased()
+    for save in saves {
+      let isKept = try? save.frame.unpacked(table: step.dialect.toCharServer) {
+        waiting.append($0, stream: save.stream, reigns: [save.reign], at: step.now.wall, limit: .max)
+      }
+      if isKept != true { step.hitLimit(.waitingFrames) }
+      link.needsFlush = true
+    }
+    return !saves.isEmpty
+  }
+
+  /// Every frame up to this sequence has been sent, refused, or replaced by one that has been sent.
+  private func sentThrough(_ reign: Reign, _ shards: ShardTable) -> UInt64? {
+    guard waiting.count(of: reign) == 0, case .through(let sequence) = shards.handled(of: reign) else { return nil }
+    return merger.ceiling(of: reign) ?? sequence
   }
 
   // MARK: Frames
@@ -226,7 +284,7 @@ struct Upstream {
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
-      step.counters.keptAway &+= 1
+      if !needsFlush { step.counters.keptAway &+= 1 }
     } else {
       step.counters.droppedAway &+= 1
     }
@@ -240,10 +298,11 @@ struct Upstream {
   }
 
   /// A stalled char-server is not sent frames without limit.
-  private var hasRoomToSend: Bool { sent.frameBytes < settings.waitingLimit && sent.count < WaitingFrames.countLimit }
+  var hasRoomToSend: Bool { sent.frameBytes < settings.waitingLimit && sent.count < WaitingFrames.countLimit }
 
   /// Sends one slice of the backlog.
   mutating func flush(presence: Presence, servers: MapServers, shards: inout ShardTable, _ step: inout Step) {
+    link.needsFlush = false
     guard isReady else { return }
     var size = 0
     while size < settings.flushSlice, hasRoomToSend, let entry = waiting.popFirst() {
@@ -256,6 +315,8 @@ struct Upstream {
       for reign in entry.reigns { acknowledge(reign, shards: shards, &step) }
     }
     if waiting.isEmpty {
+      if link.provesAfterBacklog { ping(&step) }
+      link.provesAfterBacklog = false
       step.wakesDoors = true
       step.effects.calledAnew += shards.callFullHosts()
     } else if hasRoomToSend {
@@ -287,10 +348,7 @@ struct Upstream {
     send(frame, stream: stream, reign: reigns[0], &step)
     if let stream { entryQuestions.note(frame, of: Asker(stream: stream, request: next)) }
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) else { return }
-    var handled: UInt64 = 0
-    if waiting.count(of: reigns[0]) == 0, case .through(let sequence) = shards.handled(of: reigns[0]) {
-      handled = sequence
-    }
+    let handled = sentThrough(reigns[0], shards) ?? 0
     if sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
     // A final save is a request itself. Other saves are proven by the next request.
     let proof = WaitingFrames.Proof(request: max(expected.asked, next), handled: handled)
@@ -367,9 +425,12 @@ struct Upstream {
 
   /// Tells the host to forget everything up to the last handled sequence, once the char-server has all of it.
   func acknowledge(_ reign: Reign, shards: ShardTable, _ step: inout Step) {
-    guard waiting.count(of: reign) == 0, sent.count(of: reign) == 0,
-      case .through(let sequence) = shards.handled(of: reign)
-    else { return }
+    // During a round, each frame would repeat the same sequence.
+    if merger.ceiling(of: reign) == nil { acknowledgeSent(reign, shards, &step) }
+  }
+
+  private func acknowledgeSent(_ reign: Reign, _ shards: ShardTable, _ step: inout Step) {
+    guard sent.count(of: reign) == 0, let sequence = sentThrough(reign, shards) else { return }
     step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
   }
 
@@ -385,7 +446,7 @@ struct Upstream {
     guard !proven.isEmpty else { return false }
     for (reign, sequence) in proven.sorted(by: { ($0.key.shard, $0.key.epoch) < ($1.key.shard, $1.key.epoch) }) {
       if sent.count(of: reign) == 0 {
-        acknowledge(reign, shards: shards, &step)
+        acknowledgeSent(reign, shards, &step)
       } else if sequence > 0 {
         step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
       }

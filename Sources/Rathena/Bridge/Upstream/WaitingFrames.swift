@@ -61,7 +61,7 @@ struct WaitingFrames {
 
   var first: Entry? { entries.lazy.compactMap(\.self).first }
 
-  /// False when `limit` bytes would be exceeded: the frame is not kept.
+  /// False when `limit` bytes would be exceeded: the frame is not kept. A limit of `.max` lifts `countLimit` too.
   mutating func append(
     _ frame: Frame, stream: StreamID?, reigns: [Reign], at wall: UInt64, limit: Int, proof: Proof? = nil
   ) -> Bool {
@@ -69,7 +69,7 @@ struct WaitingFrames {
     let old = kind.flatMap { newest[$0.replaced] }.flatMap { entries[$0 - popped] }
     let packed = PackedFrame(frame)
     guard bytes - (old?.frame.bytes.count ?? 0) + packed.bytes.count <= limit,
-      old != nil || count < WaitingFrames.countLimit
+      old != nil || limit == .max || count < WaitingFrames.countLimit
     else { return false }
     let ids = SaveKind.isKept(frame.command) ? try? frame.subject() : nil
     append(

@@ -82,6 +82,10 @@ struct BridgeOutlet {
     {
       return
     }
+    if isRemote, revision >= .mergedSaves, case .left(let reign, let epoch, let sequence, let frame) = message {
+      let packed = frame.withoutZerosAtEnd(keeping: Frame.variableHeader)
+      return effects.sendToBridge(.left(reign, by: epoch, sequence: sequence, packed))
+    }
     effects.sendToBridge(message)
   }
 }

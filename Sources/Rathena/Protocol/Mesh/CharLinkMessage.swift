@@ -174,7 +174,11 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let clientChecks: LinkRevision = LinkRevision(rawValue: 7)
   /// Adds what resumes a client's session at another door: spare doors, claims and the takeover of streams.
   package static let tunnels: LinkRevision = LinkRevision(rawValue: 8)
-  package static let current: LinkRevision = tunnels
+  /// The outbox keeps only an extension's newest saves, so the bridge may delay them. `left` may omit trailing zeros.
+  package static let mergedSaves: LinkRevision = LinkRevision(rawValue: 9)
+  /// Map-servers' queries go to the operator's database. Adds query reports.
+  package static let database: LinkRevision = LinkRevision(rawValue: 10)
+  package static let current: LinkRevision = database
 
   package let rawValue: UInt16
 
