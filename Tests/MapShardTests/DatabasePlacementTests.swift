@@ -3,13 +3,14 @@ import Testing
 import Wire
 
 @Suite struct DatabasePlacementTests {
-  /// The first two hosts have the operator's database, and every shard needs it.
+  /// Only the first two hosts are of class 0 and reach the database, and every shard is restricted.
   private func view(_ seed: UInt64) -> PlacementView {
     var sample = PlacementSample(seed: seed)
     var view = sample.view(hosts: 20, shards: 6)
-    for index in 0..<3 { view.hosts[index].roles.insert(.home) }
-    view.hosts[2].trustClass = 1
-    for index in view.shards.indices { view.shards[index].needsOperatorDatabase = true }
+    view.hosts[0].roles.insert(.home)
+    for index in view.hosts.indices { view.hosts[index].trustClass = index < 3 ? 0 : 1 }
+    for index in [0, 2] { view.hosts[index].hasDatabaseProxy = false }
+    for index in view.shards.indices { view.shards[index].databaseNeed = .restricted }
     return view
   }
 
@@ -19,7 +20,7 @@ import Wire
     return placement
   }
 
-  @Test(arguments: UInt64(1)...5) func shardsLeaveDatabaseHostsOnlyWhileNoneIsAlive(seed: UInt64) {
+  @Test(arguments: UInt64(1)...5) func restrictedShardsWaitRatherThanLeaveClassZero(seed: UInt64) {
     var view = view(seed)
     let homes = view.hosts.prefix(2).map(\.id)
     for shard in checked(view).shards {
@@ -31,13 +32,42 @@ import Wire
     #expect(checked(view).shards.allSatisfy { $0.owner == homes[1] })
     view = view.fulfilled(checked(view))
     view.hosts[1].presence = .gone
-    #expect(checked(view).shards.allSatisfy { $0.owner.map(homes.contains) == false })
-    view = view.fulfilled(checked(view))
+    #expect(checked(view).shards.allSatisfy { $0.owner == nil && $0.reason == .nobody })
+    // A volunteer's replica has taken over, and hands the shard to the first host that returns.
+    let keeper = view.hosts[5].id
     view.hosts[0].presence = .returning
-    #expect(checked(view).shards.allSatisfy { $0.reason == .waitsForCopy })
-    view = view.fulfilled(checked(view))
-    view.hosts[0].presence = .alive
+    for index in view.shards.indices {
+      view.shards[index].standing = ShardStanding(owner: keeper, members: [keeper, homes[0]])
+    }
     #expect(checked(view).shards.allSatisfy { $0.owner == homes[0] && $0.reason == .unfit })
+  }
+
+  @Test(arguments: [
+    (DatabaseNeed.restricted, 5, false), (.approved, 5, true), (.approved, 2, false), (.unused, 2, true),
+  ])
+  func pinsDoNotOverrideTheNeed(need: DatabaseNeed, host: Int, isFollowed: Bool) {
+    var view = view(1)
+    view.shards[0].databaseNeed = need
+    view.shards[0].pin = view.hosts[host].id
+    #expect((checked(view).shard(view.shards[0].id)?.owner == view.hosts[host].id) == isFollowed)
+  }
+
+  @Test(arguments: UInt64(1)...5) func onlyAShardThatQueriesOftenMovesToTheDatabase(seed: UInt64) throws {
+    var sample = PlacementSample(seed: seed)
+    var view = sample.view(hosts: 3, shards: 12)
+    let home = view.hosts[0].id
+    view.hosts[0].isNearDatabase = true
+    let withoutSQL = checked(view)
+    for index in view.shards.indices { view.shards[index].databaseNeed = .restricted }
+    #expect(checked(view).shards == withoutSQL.shards)
+    view = view.fulfilled(withoutSQL)
+    let index = try #require(view.shards.firstIndex { $0.standing?.owner != home })
+    view.shards[index].queriesOften = true
+    let moved = checked(view).shards.filter { $0.reason != .incumbent }
+    #expect(
+      moved.map(\.id) == [view.shards[index].id] && moved.first?.owner == home && moved.first?.reason == .placement)
+    view.hosts[0].isDraining = true
+    #expect(checked(view).shard(view.shards[index].id)?.reason == .incumbent)
   }
 
   @Test func explanationNamesTheDatabase() throws {

@@ -71,17 +71,4 @@ import WorldData
     #expect(try walkable.summary() == "instance aa bb dd")
     #expect(try walkable.ties().instanceMaps.map(\.text) == ["1@x"])
   }
-
-  @Test func queriesMarkTheShardsThatRunThem() throws {
-    func marked(_ map: String, _ code: String) throws -> [String] {
-      try ToyTree(npc(map, "A", code)).reviewPerMap().databaseShards.map(\.text).sorted()
-    }
-    #expect(try marked("bb", #"query_sql "SELECT 1 FROM `char`", .@a;"#) == ["bb"])
-    #expect(try marked("bb", "query_sql .@text$;") == ["bb"])
-    #expect(try marked("bb", #"query_sql_async "DELETE FROM t";"#) == ["bb"])
-    #expect(try marked("bb", #"query_sql "SELECT NOW()", .@a$;"#) == [])
-    #expect(try marked("-", #"OnPCLoginEvent: query_sql "SELECT 1 FROM `p2p_maps`";"#) == [])
-    #expect(try marked("-", #"OnPCLoginEvent: query_sql "DELETE FROM t";"#).count == 5)
-    #expect(try marked("-", #"OnClock0000: query_sql "DELETE FROM t";"#).count == 1)
-  }
 }

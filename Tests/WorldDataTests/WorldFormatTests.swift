@@ -34,6 +34,22 @@ import WorldData
       ])
   }
 
+  @Test func callSitesAndApprovalsTravelInTheListing() throws {
+    var world = world
+    #expect(world.isRestricted(world.shards[0]), "older releases list no sites")
+    let template = SQLTemplate([.sql([UInt8](repeating: 0xe9, count: 500)), .number(.accountID)], isLog: true)
+    world.callSites = [CallSite(at: MapList.Place(file: "a.txt", line: 3), .template(template))]
+    world.callSites[0].shards = [world.shards[0].id]
+    #expect(world.flaw == .tree)
+    world.tree?.listing = try #require(TreeListing([]))
+    #expect(world.restrictions.map(\.cause) == ["a.txt:3"])
+    world.approvedTemplates = [template]
+    #expect(world.restrictions.isEmpty)
+    world.callSites.append(CallSite(at: MapList.Place(file: "b.cpp", line: 9), .unapprovable(reason: "C++")))
+    #expect(world.restrictions.map(\.cause) == ["b.cpp:9"])
+    #expect(try SignedWorld(Made.signed(world).bytes).world == world)
+  }
+
   @Test func hasOneEncoding() throws {
     let bytes = try SignedWorld(unsigned: world).bytes
     for bit in 0..<(bytes.count - SignedWorld.trailerSize) * 8 {

@@ -255,6 +255,19 @@ extension Node {
   /// The same for play reports, and sights with door distances.
   func understandsPlayReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .playReports }
 
+  /// The same for query reports, and sights that mention the database.
+  func understandsQueryReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .database }
+
+  mutating func announce(queryRates: [ShardID: Double], now: Now, into effects: inout NodeEffects) {
+    guard let bridge = rathena.bridge, let roundTrip = bridge == membership.host ? 0 : membership.shortRoundTrip(to: bridge)
+    else { return }
+    let report = QueryReport(roundTrip: roundTrip, rates: queryRates)
+    stewardship.note(report, from: membership.host, now: now)
+    for voter in stewardship.voters where understandsQueryReports(voter) {
+      send(.queries(report), to: voter, now: now, into: &effects)
+    }
+  }
+
   mutating func announce(_ report: GameReport, now: Now, into effects: inout NodeEffects) {
     stewardship.games.note(report, from: membership.host, now: now)
     for host in votersAndPartners where understandsGames(host) {

@@ -14,6 +14,7 @@ package struct RathenaRoles {
   /// The serving bridge, as far as this host knows.
   package private(set) var bridge: HostID?
   package private(set) var duties: RathenaDuties = RathenaDuties()
+  package private(set) var databaseAccess: DatabaseAccess = DatabaseAccess()
 
   private var door: Door = Door()
   private var offers: DoorOffers = DoorOffers()
@@ -210,6 +211,11 @@ package struct RathenaRoles {
     var seats = mapHost.seats(standbys: standbys, mayLoad: !isPaused, in: mesh) { shard, host in
       mesh.isAlive(host) && reports.current(of: host, now: mesh.now)?.shards[shard]?.server == .standby
     }
+    // A map-server with players stays until its shard has moved.
+    seats = seats.filter { shard, seat in
+      databaseAccess.mayRun(shard, on: mesh.host(mesh.ownHost), bridge: bridge)
+        || seat.isOwner && links.contains { $0.reign.shard == shard && $0.state == .serving }
+    }
     for shard in seats.keys { seats[shard]?.players = reports.lastKnownPlayers(of: shard, now: mesh.now) }
     return seats
   }
@@ -279,6 +285,7 @@ package struct RathenaRoles {
     tellBridge(.dialect(protocols.link), mesh, &effects)
     let templates = Set((world?.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
     tell(.templates(templates), mesh, &effects)
+    if let world { databaseAccess.adopt(world) }
     guard isActive, ownBridge != nil, let world else { return }
     let served = world.shards.map { shard in
       let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
@@ -306,6 +313,7 @@ package struct RathenaRoles {
   /// This host has gained or lost the right to act for the shard `@bridge`.
   mutating func serve(_ serves: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard ownBridge != nil else { return serves ? returnBridgeShard(mesh, &effects) : () }
+    if !serves { databaseAccess.forgetServers() }
     tellBridge(.serve(serves), mesh, &effects)
     findBridge(mesh, &effects)
   }
@@ -381,11 +389,24 @@ package struct RathenaRoles {
       if CharLinkMessage.isOfBridge(bytes) { return receive(try .init(bytes), from: host, mesh, &effects) }
       switch try CharLinkMessage.FromHost(bytes) {
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
+      case .open(let stream, let shard, let epoch, _) where !admitsServer(shard, host, epoch, mesh):
+        effects.send(.close(stream: stream, isOutdated: false), to: host)
+      case .caughtUp(let shard, let epoch):
+        // A standby becomes the shard's server without a new stream.
+        _ = admitsServer(shard, host, epoch, mesh)
+        tellBridge(.message(bytes, from: host), mesh, &effects)
       default: tellBridge(.message(bytes, from: host), mesh, &effects)
       }
     } catch {
       effects.commands.append(.report(host))
     }
+  }
+
+  private mutating func admitsServer(_ shard: ShardID, _ host: HostID, _ epoch: Epoch, _ mesh: any MeshView) -> Bool {
+    guard isActive, mesh.isAdmitted(host) else { return true }
+    // An owner may learn of its epoch before this bridge does.
+    let isOwner = epoch != .none && multiplexer?.owner(of: shard).map { $0.host == host || $0.epoch < epoch } != false
+    return databaseAccess.admits(shard, on: mesh.host(host), isOwner: isOwner)
   }
 
   private mutating func receive(
@@ -423,6 +444,8 @@ package struct RathenaRoles {
   /// The certificate or the link revision of a host may have changed.
   mutating func hostChanged(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     tellBridge(.hostChanged(host), mesh, &effects)
+    // It opens its streams again, because they may have been accepted before its hello.
+    if databaseAccess.note(mesh.host(host)), isActive { effects.send(.serving, to: host) }
     guard host == bridge else { return }
     let revision = mesh.host(host).revision
     door.handle(.bridgeMovesPlayers(revision >= .doors), in: mesh, into: &effects)

@@ -196,7 +196,7 @@ extension ActiveWorld {
       voters: VoterSetDescription(
         number: 1, voters: world.voters.map { VoterSeat(host: $0.host, store: $0.store) }),
       shards: world.shards.map {
-        ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, needsOperatorDatabase: $0.needsOperatorDatabase)
+        ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, databaseNeed: DatabaseNeed(of: $0, in: world))
       }
         + [ActiveWorld.Shard(id: RathenaRoles.bridgeShard, maps: 0, kind: .bridge)])
   }

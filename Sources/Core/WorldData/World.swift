@@ -126,6 +126,7 @@ package struct World: Hashable, Sendable {
   /// Sorted by name, each name once; every map is in exactly one.
   package var shards: [WorldShard]
   package var catalogue: ClientCatalogue?
+  package var callSites: [CallSite] = []
 
   package init(
     network: NetworkID, version: UInt64, notBefore: UInt64, expiry: UInt64, salt: [UInt8], voters: [WorldVoter],
@@ -220,6 +221,7 @@ extension World {
     if maps.isEmpty { return .noMaps }
     if maps.count > World.mapLimit { return .tooManyMaps(maps.count) }
     if let tree, !tree.isValid { return .tree }
+    if !areCallSitesValid { return .tree }
     for (before, after) in zip(maps, maps.dropFirst()) where !(before.name < after.name) {
       return .mapOrder(after.name)
     }

@@ -40,13 +40,15 @@ extension World {
     world.tree = tree.map { WorldTree(listing: $0.listing, charStatusSize: $0.charStatusSize) }
     world.shards = shards.map { WorldShard(name: $0.name, maps: $0.maps) }
     world.catalogue = nil
+    world.callSites = []
     return world
   }
 
   package var encodedSize: Int {
     var size = 52 + 30 + 1 + voters.count * 16 + 1
     if let tree {
-      size += 4 + tree.listing.encodedSizeBound + 12 + tree.instanceMaps.count * (1 + MapName.limit)
+      size += 4 + (packedCallSites ?? tree.listing).encodedSizeBound + 12
+      size += tree.instanceMaps.count * (1 + MapName.limit)
       size += (tree.rules?.encodedSizeBound ?? 0) + (tree.profile?.encodedSizeBound ?? 0) + tree.facts.encodedSizeBound
     }
     size += shards.count + (catalogue?.encodedSizeBound(mapCount: maps.count) ?? 0)
@@ -73,7 +75,7 @@ extension World {
     writer.u8(tree == nil ? 0 : 1)
     if let tree {
       writer.u32(tree.charStatusSize)
-      tree.listing.write(to: &writer)
+      (packedCallSites ?? tree.listing).write(to: &writer)
     }
     writeMapTable(to: &writer)
     writer.varint(UInt64(shards.count))
@@ -133,6 +135,7 @@ extension World {
     if magic == World.magicOfFormat2 {
       for index in shards.indices { shards[index].needsOperatorDatabase = try reader.strictBool() }
       try tree?.readFormat2Fields(&reader)
+      unpackCallSites()
       if !reader.isAtEnd { catalogue = try ClientCatalogue(&reader, maps: maps) }
       guard format == 2 else { throw .invalid }
     }

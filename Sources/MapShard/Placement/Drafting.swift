@@ -55,7 +55,7 @@ struct Drafting {
       let asked = table.leastWeight(for: shards[row], of: totalLoad)
       var walk = ReplicaWalk(
         table: table, kind: shards[row].kind, leastWeight: leastWeight(shards[row].id, asked), wanted: wanted)
-      walk.prefersDatabase = table.isConfined(shards[row])
+      if table.isConfined(shards[row]) { walk.confined = shards[row] }
       if anybodyIsAway {
         walk.countsGone = true
         lasting[row] = walk.choose(in: &ranking, row: row, indexOfSlot).hosts

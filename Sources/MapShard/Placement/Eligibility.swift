@@ -26,7 +26,7 @@ package struct Unfit: OptionSet, Hashable, Sendable {
 
   /// Back after a death: keeps what it has and takes nothing new.
   package static let returning = Unfit(rawValue: 16_384)
-  /// This shard's scripts need the operator's database, which the host lacks.
+  /// The host does not meet this shard's `DatabaseNeed`.
   package static let database: Unfit = Unfit(rawValue: 32_768)
 
   package static let holdsNothing: Unfit = [.gone, .draining, .impaired, .role, .observer, .withoutWeight]

@@ -74,7 +74,7 @@ extension Drafting {
         score: Score(of: shard.id, for: host.ringSeed, host: host.id, weight: host.weight, salt: salt),
         unfit: table.eligibility.obstacles(of: host, for: shard.kind)
           .union(table.weights[index] < leastWeight ? .load : [])
-          .union(shard.needsOperatorDatabase && !host.hasOperatorDatabase ? .database : [])
+          .union(shard.databaseNeed.admits(host) ? [] : .database)
           .union(table.takesNew(index) ? [] : .returning)
       )
     }
@@ -157,7 +157,9 @@ extension Unfit {
       (.load, "too weak for this shard's load"),
       (
         .database,
-        "lacks the operator's database for this shard's scripts: serves only while no host of class 0 with role home can"
+        host.hasDatabaseProxy
+          ? "this shard has SQL that is not approved for volunteers (mesh-ctl sql)"
+          : "this shard uses SQL, and its node or the bridge's is too old to forward queries"
       ),
     ]
     return all.filter { contains($0.0) }.map(\.1)

@@ -11,8 +11,8 @@ final class HostTable: Sendable {
   let ownsBridge: [Bool]
   let holds: [Bool]
   let holdsBridge: [Bool]
-  /// A host with the operator's database may own shards of maps.
-  private let hasDatabaseOwner: Bool
+  /// The needs that some host does not meet.
+  private let confining: [DatabaseNeed]
   let weights: [UInt64]
   /// Of all hosts that may own shards of maps.
   let totalWeight: UInt64
@@ -35,7 +35,7 @@ final class HostTable: Sendable {
     let toMaps = sorted.map { eligibility.obstacles(of: $0, for: .maps) }
     let toBridge = sorted.map { eligibility.obstacles(of: $0, for: .bridge) }
     owns = toMaps.map { $0.isEmpty }
-    hasDatabaseOwner = zip(sorted, toMaps).contains { $0.hasOperatorDatabase && $1.isEmpty }
+    confining = [DatabaseNeed.approved, .restricted].filter { !sorted.allSatisfy($0.admits) }
     ownsBridge = toBridge.map { $0.isEmpty }
     holds = sorted.indices.map { index in
       eligibility.mayHold(sorted[index], .maps, toMaps: toMaps[index], toBridge: toBridge[index])
@@ -88,12 +88,14 @@ final class HostTable: Sendable {
   func holds(_ index: Int, _ kind: PlacementShard.Kind) -> Bool { kind == .maps ? holds[index] : holdsBridge[index] }
 
   func owns(_ index: Int, _ shard: PlacementShard) -> Bool {
-    owns(index, shard.kind) && (!isConfined(shard) || hosts[index].hasOperatorDatabase)
+    owns(index, shard.kind) && shard.databaseNeed.admits(hosts[index])
   }
 
-  /// Whether only hosts with the operator's database may own the shard. While none of them can, any host may: failing
-  /// queries harm players less than maps that nobody serves.
-  func isConfined(_ shard: PlacementShard) -> Bool { shard.needsOperatorDatabase && hasDatabaseOwner }
+  /// Whether the shard's SQL puts some hosts ahead of their rank.
+  func isConfined(_ shard: PlacementShard) -> Bool { shard.queriesOften || confining.contains(shard.databaseNeed) }
+
+  /// Whether the shard would spend much time waiting for the database there.
+  func isSlow(_ index: Int, for shard: PlacementShard) -> Bool { shard.queriesOften && !hosts[index].isNearDatabase }
 
   /// The weight from which a host is strong enough for a shard: 1.25 times its fair share of `totalLoad` reaches the
   /// shard's load class, or the class is at most a quarter of what the host can carry at all (a unit of weight is a core,

@@ -22,7 +22,15 @@ extension Drafting {
   private func keepsOwner(_ row: Int) -> Bool {
     guard let owner = owners[row] else { return false }
     if shards[row].pin != nil, let pin = pinned(shards[row]) { return pin == owner }
+    if hasNearerCandidate(than: owner, row) { return false }
     return (lists[row].contains(owner) || shards[row].staysForGame) && table.owns(owner, shards[row])
+  }
+
+  private func hasNearerCandidate(than owner: Int, _ row: Int) -> Bool {
+    guard table.isSlow(owner, for: shards[row]), !shards[row].staysForGame else { return false }
+    return candidates(for: row).contains {
+      !table.isSlow($0, for: shards[row]) && table.hosts[$0].presence == .alive && hasRoom($0, for: shards[row], ledger)
+    }
   }
 
   /// Shards that hosts above `max_maps_per_host` should give, those with the fewest players first.
@@ -94,9 +102,13 @@ extension Drafting {
     let fit = lists[row].filter { table.owns($0, shard) }
     let trusted = fit.filter(table.takesNew)
     guard let standing = shard.standing else { return trusted.isEmpty ? fit : trusted }
-    let members = standing.members.compactMap(table.index(of:)).filter { table.hosts[$0].presence != .gone }
+    let members = standing.members.compactMap(table.index(of:)).filter {
+      table.hosts[$0].presence != .gone && shard.databaseNeed.admits(table.hosts[$0])
+    }
     let listed = trusted.filter(members.contains)
-    if !listed.isEmpty || owners[row] != nil { return listed }
+    // An owner without the database only keeps the shard's state, so the players wait as after a death.
+    let isServed = owners[row].map { shard.databaseNeed.admits(table.hosts[$0]) } ?? false
+    if !listed.isEmpty || isServed { return listed }
     let others = members.filter { table.owns($0, shard) }
     let trustedOthers = others.filter(table.takesNew)
     return !trustedOthers.isEmpty ? trustedOthers : others.isEmpty ? members : others
@@ -107,8 +119,8 @@ extension Drafting {
   private func best(of candidates: [Int], for row: Int) -> Int? {
     let shard = shards[row]
     func drawbacks(_ host: Int) -> Int {
-      (table.hosts[host].presence == .suspect ? 4 : 0) + (hasRoom(host, for: shard, ledger) ? 0 : 2)
-        + (isLasting(host, row) ? 0 : 1)
+      (table.hosts[host].presence == .suspect ? 8 : 0) + (hasRoom(host, for: shard, ledger) ? 0 : 4)
+        + (table.isSlow(host, for: shard) ? 2 : 0) + (isLasting(host, row) ? 0 : 1)
     }
     var best: Int?
     var least = Int.max
@@ -131,7 +143,7 @@ extension Drafting {
     if host.isDraining || host.weight <= 0 { return .drain }
     if pinned(shards[row]) != nil { return .pin }
     if !table.owns(incumbent, shards[row]) { return .unfit }
-    return lists[row].contains(incumbent) ? .cap : .placement
+    return lists[row].contains(incumbent) && !hasNearerCandidate(than: incumbent, row) ? .cap : .placement
   }
 
   /// Nobody plays on shards that nobody has created yet: they go from the fullest host to whoever of their list has

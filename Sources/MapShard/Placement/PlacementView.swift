@@ -22,9 +22,9 @@ package struct PlacementHost: Hashable, Sendable {
   package var isImpaired = false
   package var doorDistance: DoorDistance = .none
   package var grade: HostGrade = .good
-
-  /// Only trust class 0 may use the operator's database; with role home the operator states that the host does.
-  var hasOperatorDatabase: Bool { trustClass == 0 && roles.contains(.home) }
+  /// False while its node or the bridge's is too old to forward queries.
+  package var hasDatabaseProxy: Bool = true
+  package var isNearDatabase: Bool = false
 
   /// By gossip's *stable* events.
   package enum Presence: UInt8, Sendable, Comparable {
@@ -87,8 +87,9 @@ package struct PlacementShard: Hashable, Sendable {
   /// Maps in it: what `maximumMapsPerHost` counts.
   package var maps: Int
   package var kind = Kind.maps
-  /// Its scripts query the operator's database.
-  package var needsOperatorDatabase: Bool = false
+  package var databaseNeed: DatabaseNeed = .unused
+  /// It prefers hosts near the operator's database.
+  package var queriesOften: Bool = false
   /// Smoothed; see `ShardLoad`. An idle map counts as 1.
   package var load: UInt64
   /// See `ShardLoad`.
@@ -182,7 +183,7 @@ package struct PlacementView: Sendable {
         | UInt64(host.presence.rawValue) << 24 | (host.isDraining ? 1 << 32 : 0) | (host.hasActiveWorld ? 1 << 33 : 0)
         | (host.isImpaired ? 1 << 34 : 0)
       version = salt(version, host.id.rawValue)
-      version = salt(version, flags)
+      version = salt(version, host.hasDatabaseProxy ? flags : flags | 1 << 35)
       version = salt(version, host.zone ^ UInt64(host.contributor) << 1)
     }
     return version

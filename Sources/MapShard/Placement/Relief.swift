@@ -103,6 +103,8 @@ extension Drafting {
   /// Whether the owner that this draft gives a shard is above the tolerance with it, and fuller than the former one was.
   func overfillsItsTaker(_ row: Int) -> Bool {
     guard let giver = livingOwner(shards[row]), let taker = owners[row], giver != taker else { return false }
+    // A shard that queries often comes to the database, and relief then moves other shards away.
+    if table.isSlow(giver, for: shards[row]), !table.isSlow(taker, for: shards[row]) { return false }
     let before = ledger.loads[giver] + shards[row].weighedLoad
     return isAbove(taker, ReliefRules.tolerance)
       && ledger.loads[taker] * ledger.weights[giver] > before * ledger.weights[taker]
@@ -133,7 +135,7 @@ extension Drafting {
         let peak = ledger.pairMaximum(moving: shard.weighedLoad, from: giver, to: taker)
         let (mine, others) = (peak * leastWeight, least * ledger.weights[taker])
         guard mine <= others, members.contains(table.hosts[taker].id),
-          hasRoom(taker, for: shard, ledger)
+          hasRoom(taker, for: shard, ledger), !table.isSlow(taker, for: shard) || table.isSlow(giver, for: shard)
         else { continue }
         if mine == others {
           guard let best, ledger.isLighter(taker, than: best.taker, with: shard.weighedLoad) else { continue }

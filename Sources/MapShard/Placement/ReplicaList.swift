@@ -31,8 +31,8 @@ struct ReplicaWalk {
   var countsGone = false
   /// Hosts that have just come back take part only here: where they would be if nobody were gone.
   var placesOfReturning = HostList()
-  /// Hosts with the operator's database come first, so that they are the successors and run the standbys.
-  var prefersDatabase: Bool = false
+  /// The hosts that suit this shard's SQL come first, so that they are the successors and run the standbys.
+  var confined: PlacementShard?
 
   struct Choice {
     var hosts = HostList()
@@ -66,11 +66,13 @@ struct ReplicaWalk {
   /// - Returns: `nil` when the answer depends on further ones.
   private func choose(from ranked: Ranked, isWhole: Bool) -> Choice? {
     var choice = Choice()
-    if prefersDatabase {
+    if let shard = confined {
       guard isWhole else { return nil }
-      for host in ranked where host >= 0 && table.hosts[host].hasOperatorDatabase && choice.hosts.count < wanted {
-        if table.owns(host, kind) { choice.hosts.append(host) }
+      let admitted = ranked.filter { $0 >= 0 && shard.databaseNeed.admits(table.hosts[$0]) }
+      for host in admitted where shard.queriesOften && choice.hosts.isEmpty && !table.isSlow(host, for: shard) {
+        consider(host, .strict, &choice)
       }
+      for tier in Tier.allCases { take(tier, from: admitted, into: &choice) }
     }
     for tier in Tier.allCases {
       take(tier, from: ranked, into: &choice)
@@ -81,7 +83,7 @@ struct ReplicaWalk {
     return choice
   }
 
-  private func take(_ tier: Tier, from ranked: Ranked, into choice: inout Choice) {
+  private func take(_ tier: Tier, from ranked: some Collection<Int>, into choice: inout Choice) {
     if tier == .anyLoad, leastWeight > 0 {
       // The strongest first; among equals the better score. Those that are strong enough have had their turn.
       for weight in table.weightsOfOwners where weight < leastWeight {

@@ -21,13 +21,16 @@ final class Services {
 
   init(_ shell: Shell, _ parts: ShellParts) throws(Fault) {
     let supervisor = try Services.supervisor(parts)
-    let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database)
+    let callSites = CallSiteService(shell)
+    let sql = SQLService(shell, callSites: callSites)
+    let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database, sql: sql)
     let deploy = DeployService(shell, supervisor: supervisor)
     mapServers.treeKeeper = deploy
 
     let (orders, waits, machine) = (OrderFile(shell, parts.orders), ControlWaits(shell), MachineService(shell))
     let reporter = StewardReporter(
       shell, machine: machine, mapServers: mapServers, orders: orders, isNewHost: parts.isNewHost)
+    reporter.queryRates = { sql.queryRates }
     deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
     let placement = PlacementService(shell, orders: orders, controlWaits: waits)
     let drains = OrderService(shell, orders: orders, placement: placement, reporter: reporter, mapServers: mapServers)
@@ -45,8 +48,9 @@ final class Services {
       waits, shards, voters, worlds, bridge, SiteService(shell, orders: orders, mapServers: mapServers), mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
-      ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell),
-      SummaryService(shell, placement: placement, machines: machine),
+      ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
+      ShopUploader(shell), ShopPublisher(shell),
+      SummaryService(shell, placement: placement, machines: machine), callSites,
     ]
     routes = ControlDesk.Routes(
       status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),

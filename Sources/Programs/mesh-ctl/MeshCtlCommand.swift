@@ -24,7 +24,7 @@ struct MeshCtlCommand: ParsableCommand {
       EventsCommand.self, DoctorCommand.self, DrainCommand.self, UndrainCommand.self, PinCommand.self,
       UnpinCommand.self, VotersCommand.self, TakeoverCommand.self, StateCommand.self, BridgeCommand.self,
       PlayersCommand.self, WhoCommand.self, PlayerCommand.self, DrillCommand.self, FirewallCommand.self,
-      CharCommand.self, ClientsCommand.self, DashboardCommand.self, RatingsCommand.self,
+      CharCommand.self, ClientsCommand.self, DashboardCommand.self, RatingsCommand.self, SQLCommand.self,
       SetupCommand.self, InviteCommand.self, JoinCommand.self, DeployCommand.self, NetworkCommand.self,
       InitCommand.self, AdmitCommand.self, AcceptCommand.self, RenewCommand.self, RevokeCommand.self, LeaveCommand.self,
       ReloadCommand.self, AuditCommand.self,

@@ -60,6 +60,7 @@ struct WorldBuildCommand: ParsableCommand {
   var regroup = false
 
   @OptionGroup var scriptOptions: ScriptOptions
+  @OptionGroup var approvals: ApprovalOptions
   @OptionGroup var catalogueOptions: CatalogueOptions
 
   @Flag(name: .long, help: "With --previous: a new salt. Nearly every shard moves.")
@@ -120,6 +121,7 @@ struct WorldBuildCommand: ParsableCommand {
         _ = try TreeRecords(of: rathena, console)
       }
       let (world, objects, report) = try recipe.build(after: before, network, keyring, console)
+      console.sayRestrictions(of: world)
       return try finish(world, objects, report, network, console)
     }
   }
@@ -128,7 +130,8 @@ struct WorldBuildCommand: ParsableCommand {
     WorldRecipe(
       rathena: rathena, shards: shards?.rule, mapCache: mapCache, preRenewal: preRenewal, maps: maps, regroup: regroup,
       newSalt: newSalt, number: number, voters: voter.map(\.voter), charStatusSize: charStatusSize,
-      worldFormat: worldFormat, ignoresScriptSQL: scriptOptions.ignoreScriptSql, catalogueOptions: catalogueOptions)
+      worldFormat: worldFormat, ignoresScriptSQL: scriptOptions.ignoreScriptSql, catalogueOptions: catalogueOptions,
+      approvedSQL: approvals.approveSql, revokedSQL: approvals.revokeSql)
   }
 
   private func previousWorld(_ path: String, _ network: Network) throws(Fault) -> World {

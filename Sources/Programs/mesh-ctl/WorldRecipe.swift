@@ -23,6 +23,9 @@ struct WorldRecipe {
   var ignoresScriptSQL: Bool = false
   /// `nil` keeps the previous world's catalogue.
   var catalogueOptions: CatalogueOptions?
+  /// Ids of call sites. Other sites keep the previous world's approval.
+  var approvedSQL: [String] = []
+  var revokedSQL: [String] = []
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
@@ -56,7 +59,10 @@ struct WorldRecipe {
       tree: tree,
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
-    let report = scripts?.complete(&world, marksDatabaseShards: worldFormat > 1 && !ignoresScriptSQL)
+    scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL)
+    world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
+      .subtracting(world.templates(revokedSQL))
+    let report = scripts?.report(on: world)
     world.tree?.profile = profile
     world.catalogue = catalogue
     world.catalogue?.neighbours = scripts?.neighbours ?? [:]

@@ -8,7 +8,7 @@ struct ScriptOptions: ParsableArguments {
   @Flag(name: .long, help: "List every script line that the shards cut or may cut, not only the first few.")
   var scriptReport: Bool = false
 
-  @Flag(name: .long, help: "Let hosts without the operator's database serve shards whose scripts use SQL.")
+  @Flag(name: .long, help: "Let any host serve shards that use SQL. Volunteers' unapproved queries then fail.")
   var ignoreScriptSql: Bool = false
 }
 
@@ -18,6 +18,7 @@ struct WorldScripts {
   let grouper: ScriptGrouper?
   private let ties: ScriptTies
   private let facts: GameFacts
+  private var queries: ScriptQueries
   private let fileCount: Int
   private let notes: [ScriptNote]
 
@@ -43,6 +44,8 @@ struct WorldScripts {
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(scripts, instances: instances, maps: maps, hasExtension: hasExtension)
       facts = try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
+      queries = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
+      try queries.addDatabases(among: files, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes
@@ -50,25 +53,37 @@ struct WorldScripts {
       let file = error.file.printable(limit: 200)
       throw Fault(.worldInput, ["reason": "\(file) cannot be analysed: \(error.reason)"], at: file)
     }
+    for place in try ProgramQueries.places(in: root) {
+      queries.add(at: place, reason: "the map-server's C++ queries a table of its own")
+    }
   }
 
   var neighbours: [MapName: Set<MapName>] { ties.neighbours }
 
-  /// Records the instance maps and the shards that need the operator's database. Returns `nil` without scripts.
-  func complete(_ world: inout World, marksDatabaseShards: Bool) -> ScriptReport? {
+  /// Records the instance maps, the call sites and the shards that have any.
+  func complete(_ world: inout World, listsCallSites: Bool, marksDatabaseShards: Bool) {
     world.tree?.instanceMaps = ties.instanceMaps
     world.tree?.facts = facts
-    guard fileCount > 0 || !notes.isEmpty else { return nil }
-    let groups = world.shards.map { shard in (shard.name, shard.maps.map { world.maps[$0].name }) }
-    let review = LayoutReview(ties, shards: Dictionary(uniqueKeysWithValues: groups))
-    for index in world.shards.indices where marksDatabaseShards {
-      world.shards[index].needsOperatorDatabase = review.databaseShards.contains(world.shards[index].name)
+    guard listsCallSites else { return }
+    world.callSites = queries.sites(in: Self.groups(of: world))
+    for (index, id) in world.shards.map(\.id).enumerated() where marksDatabaseShards {
+      world.shards[index].needsOperatorDatabase = world.callSites.contains { $0.belongs(to: id) }
     }
+  }
+
+  private static func groups(of world: World) -> [ShardName: [MapName]] {
+    Dictionary(uniqueKeysWithValues: world.shards.map { shard in (shard.name, shard.maps.map { world.maps[$0].name }) })
+  }
+
+  /// Returns `nil` without scripts.
+  func report(on world: World) -> ScriptReport? {
+    guard fileCount > 0 || !notes.isEmpty else { return nil }
+    let review = LayoutReview(ties, shards: Self.groups(of: world))
     var report = ScriptReport()
     (report.files, report.portals, report.crossingPortals) = (fileCount, review.portals, review.crossingPortals)
     report.shards = world.shards.map {
       ScriptReport.Shard(
-        name: $0.name.text, loadShare: review.loadShares[$0.name] ?? 0, needsOperatorDatabase: $0.needsOperatorDatabase)
+        name: $0.name.text, loadShare: review.loadShares[$0.name] ?? 0, needsClassZero: world.isRestricted($0))
     }
     report.cut = review.cut.map(Self.finding)
     report.serverWide = review.serverWide.map(Self.finding)

@@ -28,7 +28,7 @@ final class Mesh {
 
   var home: Host { hosts[0] }
   private var passphraseFile: String { home.machine.folder + "/passphrase" }
-  private var passphrase: [String] { ["--passphrase-file", passphraseFile] }
+  var passphrase: [String] { ["--passphrase-file", passphraseFile] }
   private var settings: [String] { plan.settings.flatMap { ["--set", $0] } }
 
   // MARK: The operator's commands
@@ -58,7 +58,7 @@ final class Mesh {
   }
 
   /// Runs a command that only the steward accepts.
-  private func order(_ arguments: [String]) throws {
+  func order(_ arguments: [String]) throws {
     var refusal = ""
     try loop.wait(for: "a host that accepts `\(arguments.joined(separator: " "))`: \(refusal)", upTo: 120, every: 1) {
       try hosts.contains { host in

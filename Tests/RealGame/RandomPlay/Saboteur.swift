@@ -37,11 +37,7 @@ final class Saboteur {
 
   /// Keeps one node and one map-server with players out of all later faults, because a restart would hide a leak.
   func spare() throws -> (host: Host, shard: String) {
-    let needsHome = try mesh.world().shards.filter(\.needsOperatorDatabase).map { "\($0.name)" }
-    guard let index = shards.lastIndex(where: { !needsHome.contains($0) }) else {
-      throw Inapplicable(reason: "the scripts' SQL keeps all towns on home")
-    }
-    let (host, shard) = (hosts.removeLast(), shards.remove(at: index))
+    let (host, shard) = (hosts.removeLast(), shards.removeLast())
     try mesh.pin(shard, to: host)
     try mesh.settle()
     return (host, shard)

@@ -56,8 +56,10 @@ package enum FuzzSeeds {
     case .homeSettings: return HomeSettingsFuzz.seeds
     case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds
+    case .sqlProxy: return SQLProxyFuzz.seeds
     case .gameLogs: return GameLogsFuzz.seeds
     case .scripts: return texts(FuzzScripts.seeds)
+    case .callSites: return CallSiteFuzz.seeds
     case .registerMessage: return FuzzShards.registerMessages
     case .replicaMessage: return FuzzShards.replicaMessages
     case .shardContent: return FuzzShards.content.map { [$0] } ?? []

@@ -39,6 +39,8 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case worldMessage = "world-message"
   case worldText = "world-text"
   case scripts
+  case callSites = "call-sites"
+  case sqlProxy = "sql-proxy"
   case gameLogs = "game-logs"
   case registerMessage = "register-message"
   case replicaMessage = "replica-message"
@@ -93,8 +95,10 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .relay: RelayFuzz.run(bytes)
     case .monitoring: MonitoringFuzz.run(bytes)
     case .mapState: MapStateFuzz.run(bytes)
+    case .sqlProxy: SQLProxyFuzz.run(bytes)
     case .gameLogs: GameLogsFuzz.run(bytes)
     case .scripts: fuzzScripts(bytes)
+    case .callSites: CallSiteFuzz.run(bytes)
     case .registerMessage: fuzzRegisterMessage(bytes)
     case .replicaMessage: fuzzReplicaMessage(bytes)
     case .shardContent: fuzzShardContent(bytes)

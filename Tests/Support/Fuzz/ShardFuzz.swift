@@ -102,6 +102,7 @@ enum FuzzShards {
       .order([UInt8](repeating: 3, count: UncleanOrder.size)),
       .look, .closeDoor, .clearance(.init(moving: 3, staying: 1)),
       .sight(sight),
+      .queries(QueryReport(roundTrip: 40_000_000, rates: [shard: 9])),
       .games(GameReport(extensionState: .mismatch(version: 2), shardsInPlay: [shard])),
       .play(PlayReport(shards: [shard: PlayReport.Shard(server: .serving, users: 3, served: 2, waiting: 1)])),
     ]
@@ -158,6 +159,7 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .look?, .closeDoor?: break
   case .clearance(let clearance)?: keep(clearance.moving + clearance.staying)
   case .quarantined(let hosts)?: keep(hosts.count)
+  case .queries(let report)?: keep(report.busy.count)
   case .games(let report)?: keep(report.shardsInPlay.count)
   case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")
   case .sight(let sight)?: keep(sight.hosts.count + sight.shards.count)

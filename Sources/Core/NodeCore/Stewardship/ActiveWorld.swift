@@ -9,13 +9,13 @@ package struct ActiveWorld: Sendable {
     /// How many maps it has.
     package var maps: Int
     package var kind: PlacementShard.Kind
-    package var needsOperatorDatabase: Bool
+    package var databaseNeed: DatabaseNeed
 
-    package init(id: ShardID, maps: Int, kind: PlacementShard.Kind = .maps, needsOperatorDatabase: Bool = false) {
+    package init(id: ShardID, maps: Int, kind: PlacementShard.Kind = .maps, databaseNeed: DatabaseNeed = .unused) {
       self.id = id
       self.maps = maps
       self.kind = kind
-      self.needsOperatorDatabase = needsOperatorDatabase
+      self.databaseNeed = databaseNeed
     }
   }
 

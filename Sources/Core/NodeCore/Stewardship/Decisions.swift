@@ -81,6 +81,9 @@ extension Node {
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
     placed.grade = stewardship.grades[host] ?? .good
+    placed.hasDatabaseProxy = rathena.databaseAccess.hasProxy(host, bridge: rathena.bridge)
+    // A volunteer could claim any distance.
+    placed.isNearDatabase = certificate.trustClass == 0 && stewardship.queries.isNear(host)
     let isSuspect = membership.status(of: host) == .suspect
     placed.presence =
       isOwn || stewardship.stable.contains(host)
@@ -91,7 +94,8 @@ extension Node {
   private func placementShard(_ shard: ActiveWorld.Shard, now: Now) -> PlacementShard {
     var placed = PlacementShard(id: shard.id, maps: shard.maps)
     placed.kind = shard.kind
-    placed.needsOperatorDatabase = shard.needsOperatorDatabase
+    placed.databaseNeed = shard.databaseNeed
+    placed.queriesOften = stewardship.queries.isFrequent(shard.id, now: now)
     if let load = stewardship.loads[shard.id] {
       placed.load = load.load.value
       placed.classExponent = load.load.classExponent

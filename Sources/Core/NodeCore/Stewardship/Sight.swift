@@ -9,6 +9,7 @@ import Wire
 /// cores 2, memory 8, uplink 8, uptime 2, presence 1, flags 1 (1 drains, 2 has the world, 4 impaired, bits 3 to 5 the door
 /// distance, 6 and 7 the grade), count 2, per shard:
 /// id 8, load 4, class 1, players 2, size 4, pin 8, record 1 (0 none, 2 with a game in progress), owner 8, members (count 1, 8 each), learners (count 1, 8 each)}.
+/// From link revision `database`, presence also has 16 (no database proxy) and 32 (near the database), and record 16 (queries often).
 package struct StewardSight: Sendable {
   /// Version of the world by which it was decided: salt, rules and maps are those of the world.
   package var world: UInt64
@@ -45,7 +46,8 @@ package struct StewardSight: Sendable {
       writer.u16(UInt16(clamping: shard.players))
       writer.u32(UInt32(clamping: shard.stateBytes))
       writer.hostID(shard.pin ?? HostID(rawValue: 0))
-      writer.u8(shard.standing == nil ? 0 : shard.staysForGame ? 2 : 1)
+      let record: UInt8 = shard.standing == nil ? 0 : shard.staysForGame ? 2 : 1
+      writer.u8(record | (shard.queriesOften ? 16 : 0))
       writer.hostID(shard.standing?.owner ?? HostID(rawValue: 0))
       writer.hosts(shard.standing?.members.prefix(Record.membersLimit) ?? [])
       writer.hosts(shard.standing?.learners.prefix(Record.learnersLimit) ?? [])
@@ -62,7 +64,7 @@ package struct StewardSight: Sendable {
     writer.u64(host.zone)
     writer.u8(UInt8(clamping: host.weight))
     host.resources.write(into: &writer)
-    writer.u8(host.presence.rawValue)
+    writer.u8(host.presence.rawValue | (host.hasDatabaseProxy ? 0 : 16) | (host.isNearDatabase ? 32 : 0))
     let flags: UInt8 = (host.isDraining ? 1 : 0) | (host.hasActiveWorld ? 2 : 0) | (host.isImpaired ? 4 : 0)
     writer.u8(flags | UInt8(host.doorDistance.steps << 3) | host.grade.rawValue << 6)
   }
@@ -83,7 +85,9 @@ package struct StewardSight: Sendable {
       shard.players = Int(try reader.u16())
       shard.stateBytes = UInt64(try reader.u32())
       shard.pin = try reader.optionalHost()
-      let hasRecord = try reader.u8()
+      let record = try reader.u8()
+      let hasRecord = record & ~16
+      shard.queriesOften = record & 16 != 0
       guard hasRecord <= 2 else { throw .invalid }
       shard.staysForGame = hasRecord == 2
       let owner = try reader.optionalHost()
@@ -101,7 +105,8 @@ package struct StewardSight: Sendable {
     let (trustClass, contributor, zone) = (try reader.u8(), try reader.u32(), try reader.u64())
     let weight = Int(try reader.u8())
     let resources = try HostResources(&reader)
-    guard weight <= Weight.limit, let presence = PlacementHost.Presence(rawValue: try reader.u8()) else {
+    let state = try reader.u8()
+    guard weight <= Weight.limit, let presence = PlacementHost.Presence(rawValue: state & ~48) else {
       throw .invalid
     }
     let flags = try reader.u8()
@@ -110,6 +115,7 @@ package struct StewardSight: Sendable {
       id: id, ringSeed: seed, roles: roles, trustClass: trustClass, contributor: contributor, zone: zone,
       weight: weight, resources: resources)
     host.presence = presence
+    (host.hasDatabaseProxy, host.isNearDatabase) = (state & 16 == 0, state & 32 != 0)
     host.isDraining = flags & 1 != 0
     host.hasActiveWorld = flags & 2 != 0
     host.isImpaired = flags & 4 != 0
@@ -146,7 +152,7 @@ extension Stewardship {
       var shard = told
       shard.maps = known.maps
       shard.kind = known.kind
-      shard.needsOperatorDatabase = known.needsOperatorDatabase
+      shard.databaseNeed = known.databaseNeed
       return shard
     }
     let seen = PlacementView(salt: world.salt, rules: world.rules, hosts: sight.hosts, shards: shards)
@@ -182,6 +188,13 @@ extension Node {
       for index in sight.hosts.indices {
         sight.hosts[index].doorDistance = .none
         sight.hosts[index].grade = .good
+      }
+    }
+    if !understandsQueryReports(host) {
+      for index in sight.shards.indices { sight.shards[index].queriesOften = false }
+      for index in sight.hosts.indices {
+        sight.hosts[index].hasDatabaseProxy = true
+        sight.hosts[index].isNearDatabase = false
       }
     }
     guard sight.size <= StewardSight.sizeLimit else {

@@ -17,6 +17,7 @@ package enum StewardMessage: Sendable {
     case play = 160
     case closeDoor = 161
     case clearance = 162
+    case queries = 163
   }
 
   case report(HostReport)
@@ -38,6 +39,8 @@ package enum StewardMessage: Sendable {
   case closeDoor
   /// {kind 162, moving 2, staying 2}: the answer.
   case clearance(DoorClearance)
+  /// Only over links of revision `database` or later.
+  case queries(QueryReport)
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -69,6 +72,7 @@ package enum StewardMessage: Sendable {
       self = .quarantined(try (0..<count).map { _ throws(WireError) in try reader.hostID() })
     case .games: self = .games(try GameReport(&reader))
     case .play: self = .play(try PlayReport(&reader))
+    case .queries: self = .queries(try QueryReport(&reader))
     case .closeDoor: self = .closeDoor
     case .clearance: self = try .clearance(DoorClearance(moving: Int(reader.u16()), staying: Int(reader.u16())))
     case nil: throw .invalid
@@ -90,6 +94,7 @@ package enum StewardMessage: Sendable {
       case .quarantined(let hosts): 3 + 8 * hosts.count
       case .games(let report): report.size
       case .play(let report): report.size
+      case .queries(let report): report.size
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
       var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
@@ -104,6 +109,7 @@ package enum StewardMessage: Sendable {
       case .sight(let sight): sight.write(into: &writer)
       case .games(let report): report.write(into: &writer)
       case .play(let report): report.write(into: &writer)
+      case .queries(let report): report.write(into: &writer)
       case .closeDoor: writer.u8(Kind.closeDoor.rawValue)
       case .clearance(let clearance):
         writer.u8(Kind.clearance.rawValue)

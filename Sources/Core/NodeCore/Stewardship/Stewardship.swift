@@ -28,6 +28,7 @@ package struct Stewardship {
   package internal(set) var counters = Counters()
   package internal(set) var games: GameReports = GameReports()
   package internal(set) var play: PlayReports = PlayReports()
+  var queries: QueryReports = QueryReports()
   var doors: DoorDrains = DoorDrains()
   var hasOtherTree: Bool = false
 
@@ -110,6 +111,10 @@ package struct Stewardship {
     quarantined = Set(hosts)
   }
 
+  mutating func note(_ report: QueryReport, from host: HostID, now: Now) {
+    queries.note(report, from: host, now: now) { [directory] in directory[$0]?.owner == host }
+  }
+
   func minimum(told: Int) -> Int {
     guard let world else { return told }
     return Stewardship.minimum(replication: world.rules.minimumReplication, holders: holders, told: told)
@@ -132,6 +137,8 @@ package enum StewardCommand: Sendable {
   case measure(HostReport)
   /// As often, from a host that runs map-servers.
   case games(GameReport)
+  /// As often: statements per second that each shard of this host runs in the operator's database.
+  case queryRates([ShardID: Double])
   /// Whether this host's rAthena tree differs from the world's.
   case otherTree(Bool)
   /// Only the steward's node follows orders about others.
@@ -169,6 +176,7 @@ extension Node {
       }
     case .otherTree(let differs): stewardship.hasOtherTree = differs
     case .games(let report): announce(report, now: now, into: &effects)
+    case .queryRates(let rates): announce(queryRates: rates, now: now, into: &effects)
     case .order(let orders):
       stewardship.orders = orders
       orderDoorsClosed(now: now, into: &effects)
@@ -275,6 +283,7 @@ extension Node {
       stewardship.reports[host] = nil
       stewardship.games.forget(host)
       stewardship.play.forget(host)
+      stewardship.queries.forget(host)
       stewardship.stable.remove(host)
       stewardship.living.remove(host)
       stewardship.impaired.remove(host)
@@ -386,6 +395,7 @@ extension Node {
       stewardship.noteQuarantined(quarantined)
     case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
     case .play(let report): stewardship.play.note(report, from: sender.host, now: now)
+    case .queries(let report): stewardship.note(report, from: sender.host, now: now)
     case .closeDoor: closeDoor(orderedBy: sender.host, now: now, into: &effects)
     case .clearance(let clearance): note(clearance, ofDoor: sender.host)
     case .look: showSight(to: sender.host, now: now, into: &effects)

@@ -12,6 +12,8 @@ final class StewardReporter: Service {
   static let period: UInt64 = 5
 
   unowned let shell: Shell
+  /// Statements per second that each shard of this host runs in the operator's database.
+  var queryRates: () -> [ShardID: Double] = { [:] }
   private let machine: MachineService
   private let mapServers: MapServerService
   private let orders: OrderFile
@@ -26,7 +28,9 @@ final class StewardReporter: Service {
   }
 
   func tick(_ count: UInt64) {
-    if count % StewardReporter.period == 0 { reportToSteward() }
+    guard count % StewardReporter.period == 0 else { return }
+    reportToSteward()
+    if mapServers.runsAny { command(.steward(.queryRates(queryRates()))) }
   }
 
   func follow(_ event: NodeEvent) {

@@ -18,10 +18,13 @@ package struct ScriptReport: Codable, Hashable, Sendable {
     package var name: String
     /// The shard's part of the expected load, from 0 to 1.
     package var loadShare: Double
-    package var needsOperatorDatabase: Bool
+    /// Always false: SQL does not tie a shard to home.
+    package var needsOperatorDatabase: Bool = false
+    /// It has SQL that is not approved for volunteers.
+    package var needsClassZero: Bool
 
-    package init(name: String, loadShare: Double, needsOperatorDatabase: Bool) {
-      (self.name, self.loadShare, self.needsOperatorDatabase) = (name, loadShare, needsOperatorDatabase)
+    package init(name: String, loadShare: Double, needsClassZero: Bool) {
+      (self.name, self.loadShare, self.needsClassZero) = (name, loadShare, needsClassZero)
     }
   }
 

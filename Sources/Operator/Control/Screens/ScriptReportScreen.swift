@@ -22,11 +22,6 @@ package enum ScriptReportScreen {
       lines.append("script lines \(title): \(findings.count)")
       lines += findings.prefix(isComplete ? findings.count : exampleCount).map(line)
     }
-    let confined = report.shards.filter(\.needsOperatorDatabase).map(\.name)
-    if !confined.isEmpty {
-      lines.append("kept on hosts with the operator's database (class 0, role home): \(abridged(confined))")
-      lines.append("`--ignore-script-sql` lets any host serve these shards.")
-    }
     if !isComplete, sections.contains(where: { $0.findings.count > exampleCount }) {
       lines.append("`--script-report` or `--json` lists every line.")
     }

@@ -34,13 +34,8 @@ struct Deploy {
     keyring = try Keyring(console)
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
-    try store.create()
-    guard flock(open(store.folder, O_RDONLY | O_CLOEXEC), LOCK_EX | LOCK_NB) == 0 else {
-      throw Fault(.deployBlocked, ["reason": "another deploy is running"])
-    }
-    let worlds: WorldReply = try console.connect().ask(.world(.show))
-    guard let newest = worlds.versions.first else { throw Fault(.deployBlocked, ["reason": "there is no world"]) }
-    world = try console.storedWorld(newest.version)
+    try store.lock()
+    world = try console.newestWorld()
   }
 
   func run() throws(Fault) -> DeployReply {
@@ -71,6 +66,7 @@ struct Deploy {
     if let report = built.report, !report.cut.isEmpty {
       console.say(ScriptReportScreen.text(report, isComplete: false))
     }
+    console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()
     if trial == nil, changes.hasOtherMaps { trial = try startTrial(records) }
     if let trial, passed == nil {
@@ -119,6 +115,7 @@ struct Deploy {
       reply.notes = try restore(target)
       let publication = try Publication(of: root, after: world, in: network, console)
       let built = try build(catalogue: catalogue)
+      console.sayRestrictions(of: built.world)
       try publish(built, publication, signer, previous: target.previous)
       (reply.applied, reply.version) = (true, built.world.version)
     }
@@ -149,15 +146,14 @@ struct Deploy {
   /// - Parameter catalogue: the one to which the command's options apply.
   private func build(catalogue: ClientCatalogue?) throws(Fault) -> Built {
     let builder = WorldRecipe(
-      rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions)
+      rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions,
+      approvedSQL: command.approvals.approveSql, revokedSQL: command.approvals.revokeSql)
     var before = world
     before.catalogue = catalogue
     return try builder.build(after: before, network, keyring, console)
   }
 
-  private func worldPath(_ version: UInt64) throws(Fault) -> String {
-    "\(try LocalNode.absolute(console.nodeDirectory))/\(network.name)-\(version).world"
-  }
+  private func worldPath(_ version: UInt64) throws(Fault) -> String { try console.worldPath(version, of: network) }
 
   private func startTrial(_ records: TreeRecords) throws(Fault) -> Trial? {
     guard !command.noTrial else { return nil }

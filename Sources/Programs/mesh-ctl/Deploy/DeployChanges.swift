@@ -31,6 +31,7 @@ struct DeployChanges {
     if before.settings != after.settings { others.append("change the world's settings") }
     if before.catalogue == nil, after.catalogue != nil { others.append("add the client catalogue") }
     others += DeployChanges.lines(from: before.catalogue, to: after.catalogue)
+    others += DeployChanges.callSiteLines(from: before, to: after)
     if publication.deployed == nil { others.append("offer all of the game's files to the hosts") }
     if let now, before.term(at: now.seconds) != .valid { others.append("renew the world, which expires") }
     lines = (rules + others).map { $0.printable(limit: 300) }
@@ -44,6 +45,17 @@ struct DeployChanges {
       }
     }
     text = (["Changes since version \(before.version):"] + shown).joined(separator: "\n")
+  }
+
+  private static func callSiteLines(from before: World, to after: World) -> [String] {
+    let (known, approved) = (Set(before.callSites.compactMap(\.template)), before.approvedTemplates)
+    let lines = after.callSites.compactMap { site -> String? in
+      guard let template = site.template, !known.contains(template) || site.isApproved != approved.contains(template)
+      else { return nil }
+      let verb = site.isApproved ? "approve" : known.contains(template) ? "revoke" : "add"
+      return "\(verb) the SQL call site \(template.id) (\(site.location)): \(template.shown)"
+    }
+    return lines.isEmpty && before.callSites != after.callSites ? ["update the list of SQL call sites"] : lines
   }
 
   /// Without the neighbours, which only follow the scripts.

@@ -19,6 +19,7 @@ struct DeployCommand: ParsableCommand {
   @OptionGroup var order: OrderOptions
   @OptionGroup var operatorOptions: OperatorOptions
   @OptionGroup var catalogueOptions: CatalogueOptions
+  @OptionGroup var approvals: ApprovalOptions
 
   @Flag(name: .long, help: "Restore the previous deploy, in home's tree and on all hosts.")
   var rollback: Bool = false
@@ -38,6 +39,9 @@ struct DeployCommand: ParsableCommand {
   func validate() throws {
     guard [rollback, discard, status].count(where: \.self) <= 1 else {
       throw ValidationError("give only one of --rollback, --discard and --status.")
+    }
+    guard (approvals.approveSql + approvals.revokeSql).isEmpty || !(rollback || discard || status) else {
+      throw ValidationError("--rollback, --discard and --status change no approvals.")
     }
     guard !catalogueOptions.isGiven || !(rollback || discard || status) else {
       throw ValidationError("--rollback, --discard and --status take no client files and no support contact.")

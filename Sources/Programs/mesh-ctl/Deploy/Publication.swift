@@ -65,6 +65,17 @@ struct Publication {
 }
 
 extension Console {
+  func newestWorld() throws(Fault) -> World {
+    let worlds: WorldReply = try connect().ask(.world(.show))
+    guard let newest = worlds.versions.first else { throw Fault(.deployBlocked, ["reason": "there is no world"]) }
+    return try storedWorld(newest.version)
+  }
+
+  /// Where `setup` and `deploy` keep the file of a world.
+  func worldPath(_ version: UInt64, of network: Network) throws(Fault) -> String {
+    "\(try LocalNode.absolute(nodeDirectory))/\(network.name)-\(version).world"
+  }
+
   func releaseStore(of network: Network) throws(Fault) -> ReleaseStore {
     let keys = network.operators
     return ReleaseStore(dataFolder: try setup().settings.node.dataDirectory, network: network.id) {
@@ -75,6 +86,14 @@ extension Console {
 }
 
 extension ReleaseStore {
+  /// Until the process ends, no other command makes the next world.
+  func lock() throws(Fault) {
+    try create()
+    guard flock(open(folder, O_RDONLY | O_CLOEXEC), LOCK_EX | LOCK_NB) == 0 else {
+      throw Fault(.deployBlocked, ["reason": "another deploy is running"])
+    }
+  }
+
   func release(of world: World) -> Release? {
     world.tree?.rules.flatMap { release(forWorld: world.version, rules: $0.digest)?.release }
   }

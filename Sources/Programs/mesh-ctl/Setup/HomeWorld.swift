@@ -35,6 +35,7 @@ struct HomeWorld {
       let lines = built.report?.skipped.map { "\($0.file):\($0.line): \($0.subjects.joined(separator: " "))" }
       console.say(lines ?? [], as: "warning", limit: 5)
     }
+    console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()
     let path = "\(node.directory)/\(network.name)-\(built.world.version).world"
     let document = try publication.sign(built.world, objects: built.objects, with: signer(), to: path)

@@ -18,7 +18,6 @@ package struct LayoutReview {
   /// Places that may reach into another shard.
   package let undecided: [Finding]
   package let queries: [Finding]
-  package let databaseShards: Set<ShardName>
   package let portals: Int
   package let crossingPortals: Int
   /// Each shard's part of the expected load, from 0 to 1.
@@ -46,13 +45,6 @@ package struct LayoutReview {
     let total = Double(loads.values.reduce(0, +))
     loadShares = loads.mapValues { Double($0) / total }
     queries = findings(ties.queries)
-    var needy = Set(
-      ties.queries.filter { $0.kind == .query }.flatMap { $0.maps.isEmpty ? Set(shards.keys) : shardsOf($0) })
-    // Every map-server runs the remaining queries, so one shard suffices to bring them to the operator's database.
-    if needy.isEmpty, !queries.isEmpty, let lightest = loads.min(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
-      needy = [lightest.key]
-    }
-    databaseShards = needy
     portals = graph.portals.count
     crossingPortals = graph.portals.count { shardOfMap[graph.maps[$0.one]] != shardOfMap[graph.maps[$0.other]] }
   }

@@ -27,7 +27,7 @@ extension GameFacts {
   static func bonusScripts(in bytes: [UInt8]) -> [[UInt8]] {
     let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
     var found: [[UInt8]] = []
-    for start in starts(ofCommandIn: bytes) {
+    for start in bytes.starts(ofCommand: command) {
       var rest = bytes[(start + command.count)...].drop { " \t(".utf8.contains($0) }
       guard rest.popFirst() == quote else { continue }
       var text: [UInt8] = []
@@ -39,15 +39,17 @@ extension GameFacts {
     }
     return found
   }
+}
 
+extension [UInt8] {
   /// A tree has tens of megabytes, so this compares one byte per position and uses no generic search.
-  private static func starts(ofCommandIn bytes: [UInt8]) -> [Int] {
-    bytes.withUnsafeBufferPointer { buffer in
+  func starts(ofCommand command: [UInt8]) -> [Int] {
+    withUnsafeBufferPointer { buffer in
       guard let base = buffer.baseAddress else { return [] }
       var (starts, index): ([Int], Int) = ([], 0)
-      let last = buffer.count - command.count
+      let (last, first, sixth) = (buffer.count - command.count, command[0], command[5])
       while index <= last {
-        if base[index + 5] == 0x5f, base[index] == 0x62, buffer[index...].starts(with: command) { starts.append(index) }
+        if base[index + 5] == sixth, base[index] == first, buffer[index...].starts(with: command) { starts.append(index) }
         index += 1
       }
       return starts

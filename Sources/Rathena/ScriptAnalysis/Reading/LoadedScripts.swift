@@ -77,7 +77,7 @@ package struct LoadedScripts {
           return note("rAthena stops reading the file here: the script has an unclosed brace or string", at: place)
         }
         body = bodies.count
-        bodies.append(BodyParser(tokens, file: path, functions: functions).body)
+        bodies.append(BodyParser(tokens, in: bytes, file: path, functions: functions).body)
       } else {
         scanner.skipLine()
       }

@@ -1,3 +1,5 @@
+import WorldData
+
 /// The parts of one script or function that matter to sharding. Duplicates of an NPC share its body.
 struct ScriptBody {
   /// What starts a piece of code, judged by the labels above it.
@@ -36,6 +38,7 @@ struct ScriptBody {
   let file: String
   var uses: [Use] = []
   var calls: [Call] = []
+  var callSites: [CallSite] = []
   /// The first line of each kind of access to a global (`$`) or NPC (`.`) variable.
   var accesses: [Access: Int] = [:]
   /// Every value assigned to each string variable, regardless of order and array index.
@@ -51,7 +54,7 @@ struct ScriptBody {
 
 /// Collects a `ScriptBody` in one pass over the tokens.
 struct BodyParser {
-  private static let assigning: Set<String> = ["=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "++", "--"]
+  static let assigning: Set<String> = ["=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "++", "--"]
   private static let automaticLabels: [String] = [
     "oninit", "oninterif", "onagit", "onclock", "onminute", "onhour", "onday", "onsun", "onmon", "ontue", "onwed",
     "onthu", "onfri", "onsat",
@@ -63,11 +66,12 @@ struct BodyParser {
   private var trigger: ScriptBody.Trigger = .other
   private var localFunctions: Set<String> = []
   private var outputs: Set<Int> = []
+  private var queries: [(index: Int, trigger: ScriptBody.Trigger)] = []
   private var returningWarps: [(use: Int, label: String)] = []
   private var labelsCalledBeforeCode: Set<String> = []
 
   /// - Parameter functions: the global functions defined so far, which can be called without `callfunc`.
-  init(_ tokens: [Token], file: String, functions: [String: Int]) {
+  init(_ tokens: [Token], in bytes: [UInt8], file: String, functions: [String: Int]) {
     self.tokens = tokens
     parser = ExpressionParser(tokens: tokens)
     body = ScriptBody(file: file)
@@ -75,6 +79,10 @@ struct BodyParser {
     while index < tokens.count {
       if case .word = tokens[index].kind { word(at: index, functions) }
       index += 1
+    }
+    if !queries.isEmpty {
+      var reader = QueryReader(tokens, in: bytes)
+      body.callSites = queries.compactMap { reader.site(at: $0.index, in: file, hasPlayer: $0.trigger == .anyPlayer) }
     }
     for (index, label) in returningWarps where labelsCalledBeforeCode.contains(label) {
       let use = body.uses[index]
@@ -176,6 +184,7 @@ struct BodyParser {
     // With a fourth argument, `warp` moves another player.
     let outcome = name == "warp" && arguments.count < 4 ? outcome(after: index) : .ends
     for operand in operands where operand.index < arguments.count || operand.role == .server {
+      if operand.role == .query { queries.append((index, trigger)) }
       if outcome == .returns { returningWarps.append((body.uses.count, parser.label)) }
       body.uses.append(
         ScriptBody.Use(

@@ -10,6 +10,8 @@ struct Token {
   var partner: Int = -1
   /// The index of the innermost bracket that is open here, or -1.
   var parent: Int = -1
+  /// Of a string: where its content is in the file.
+  var source: Range<Int> = 0..<0
 
   func isSymbol(_ symbol: String) -> Bool {
     if case .string = kind { false } else { text == symbol }
@@ -119,12 +121,15 @@ struct ScriptScanner {
   private mutating func string() -> Token? {
     var content: ArraySlice<UInt8> = []
     position += 1
+    let start = position
     while true {
       let end = find(0x22, or: 0x5c, from: position)
       content += bytes[position..<end]
       guard bytes[end] == 0x22 || bytes[end] == 0x5c && bytes[end + 1] != 0 else { return nil }
       position = end + 1
-      if bytes[end] == 0x22 { return Token(kind: .string, text: String(scriptBytes: content), line: line) }
+      if bytes[end] == 0x22 {
+        return Token(kind: .string, text: String(scriptBytes: content), line: line, source: start..<end)
+      }
       // After a non-ASCII byte, a backslash is the second half of a character.
       if bytes[end - 1] <= 0x7e { position += 1 }
       content.append(bytes[position - 1])

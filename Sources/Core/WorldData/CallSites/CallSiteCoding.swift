@@ -1,0 +1,82 @@
+import Wire
+
+// Released nodes refuse a world with a new field, but ignore the exact listing of a tree that has rules. So the call
+// sites travel in that listing, as the paths "sql/NUMBER/BASE64URL". Joined, these decode to a sequence of:
+//
+// {file (text), line (varint), flags 1 (1 approved, 2 runs on a standby, 4 has a template), template or reason (text),
+//  shards: count (varint), ids 8 each, ascending}
+
+extension CallSite {
+  /// Of all sites of a world together, in bytes.
+  package static let totalSizeLimit: Int = 384 << 10
+
+  package var encodedSizeBound: Int {
+    let size = 24 + place.file.utf8.count + 8 * shards.count
+    switch form {
+    case .template(let template): return size + template.encodedSizeBound
+    case .unapprovable(let reason): return size + reason.utf8.count
+    }
+  }
+
+  fileprivate func write(to writer: inout Writer) {
+    writer.text(place.file)
+    writer.varint(UInt64(place.line))
+    writer.u8((isApproved ? 1 : 0) | (runsOnStandby ? 2 : 0) | (template == nil ? 0 : 4))
+    switch form {
+    case .template(let template): template.write(to: &writer)
+    case .unapprovable(let reason): writer.text(reason)
+    }
+    writer.varint(UInt64(shards.count))
+    for shard in shards.sorted() { writer.shardID(shard) }
+  }
+
+  package static func decode(_ bytes: UnsafeRawBufferPointer) throws -> [CallSite] {
+    var (reader, sites) = (Reader(bytes), [CallSite]())
+    while !reader.isAtEnd {
+      let place = try MapList.Place(file: reader.text(atMost: totalSizeLimit), line: reader.count(atMost: 1 << 30))
+      let flags = try reader.u8()
+      let form: Form =
+        try flags & 4 != 0
+        ? .template(SQLTemplate(&reader)) : .unapprovable(reason: reader.text(atMost: totalSizeLimit))
+      var site = CallSite(at: place, form, isApproved: flags & 1 != 0)
+      site.runsOnStandby = flags & 2 != 0
+      for _ in 0..<(try reader.count(atMost: World.mapLimit)) { site.shards.insert(try reader.shardID()) }
+      sites.append(site)
+    }
+    return sites
+  }
+
+  package static func encode(_ sites: [CallSite]) -> [UInt8] {
+    written(sites.reduce(0) { $0 + $1.encodedSizeBound }) { for site in sites { site.write(to: &$0) } }
+  }
+}
+
+extension World {
+  private static let bytesPerPath: Int = 180
+  private static let firstPathNumber: Int = 10_000
+
+  var areCallSitesValid: Bool {
+    callSites.isEmpty
+      || tree?.rules != nil && tree?.listing.files.isEmpty == true
+        && callSites.reduce(0) { $0 + $1.encodedSizeBound } <= CallSite.totalSizeLimit
+  }
+
+  /// What is encoded in place of the exact listing; `nil` without call sites.
+  var packedCallSites: TreeListing? {
+    guard !callSites.isEmpty else { return nil }
+    let bytes = CallSite.encode(callSites)
+    return TreeListing(
+      stride(from: 0, to: bytes.count, by: World.bytesPerPath).enumerated().map { index, start in
+        let text = Base64URL.text(of: Array(bytes[start...].prefix(World.bytesPerPath)))
+        return TreeListing.File(path: "sql/\(World.firstPathNumber + index)/\(text)", check: 0)
+      })
+  }
+
+  /// A listing with any other content stays a listing, and all marked shards are then restricted.
+  mutating func unpackCallSites() {
+    guard let listing = tree?.listing, tree?.rules != nil, let empty = TreeListing([]) else { return }
+    let text = listing.files.flatMap { $0.path.utf8.dropFirst("sql/\(World.firstPathNumber)/".utf8.count) }
+    callSites = (try? Base64URL.bytes(of: text)?.withUnsafeBytes(CallSite.decode)) ?? []
+    if packedCallSites == listing { tree?.listing = empty } else { callSites = [] }
+  }
+}

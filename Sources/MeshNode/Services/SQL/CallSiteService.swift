@@ -1,0 +1,90 @@
+import Control
+import EventLoop
+import GameSQL
+import MapShard
+import NodeCore
+import RathenaBridge
+import RathenaFirewall
+import RathenaProtocol
+import SecureChannel
+import Wire
+import WorldData
+
+/// Builds volunteers' statements from the world's approved call sites, and tells how SQL restricts placement.
+final class CallSiteService: Service {
+  unowned let shell: Shell
+
+  init(_ shell: Shell) { self.shell = shell }
+
+  /// At the serving bridge. Of `text`, only the values reach the result.
+  func statement(for text: [UInt8], isLog: Bool, from host: HostID, shard: ShardID) -> Result<SQLStatement, SQLRefusal>
+  {
+    guard let (world, _) = activeWorld(), let bridge = shell.node.rathena.multiplexer, bridge.isActive else {
+      return .failure(SQLRefusal("home is not the serving bridge"))
+    }
+    guard let certificate = identity.roster.certificate(of: host),
+      certificate.trustClass <= world.settings.ownersTrustClass,
+      bridge.firewall.quarantined[host] == nil
+    else { return .failure(SQLRefusal("the host is quarantined, or its class may own no shards")) }
+    let isOwner = bridge.owner(of: shard)?.host == host
+    let entry = shell.node.stewardship.directory[shard]
+    let isReplica = entry.map { ($0.members + $0.replicas).contains(host) } == true
+    guard shard != .bridge, isOwner || isReplica && obstacle(of: host, to: shard) == nil else {
+      return .failure(SQLRefusal("the host is neither the owner nor a standby of the shard"))
+    }
+    let now = loop.now
+    let match = CallSiteGate(world.callSites, shard: shard, isOwner: isOwner).match(text, isLog: isLog) { player in
+      switch player {
+      case .character(let id): bridge.isVisitor(PlayerIDs(character: id), of: shard, now: now)
+      case .account(let id): bridge.isVisitor(PlayerIDs(account: id), of: shard, now: now)
+      case .name(let name): bridge.isVisitor(named: name, of: shard, now: now)
+      }
+    }
+    return match.map { SQLStatement(pieces: $0.pieces.map(SQLStatement.Piece.init)) }.mapError { SQLRefusal($0.reason) }
+  }
+
+  var warnings: [Warning] {
+    guard let (world, _) = activeWorld() else { return [] }
+    var (waiting, notices) = ([Warning](), [Warning]())
+    for shard in world.shards where shard.needsOperatorDatabase {
+      guard let entry = shell.node.stewardship.directory[shard.id] else { continue }
+      if let owner = entry.owner, let reason = obstacle(of: owner, to: entry.shard) {
+        let values = ["shard": shard.name.text, "host": name(of: owner), "reason": reason]
+        waiting.append(Warning(.shardLacksDatabase, values, subject: hostName(owner)))
+      } else if let pin = entry.pin, let reason = obstacle(of: pin, to: entry.shard) {
+        notices.append(notice([shard.name.text], "off \(name(of: pin)) despite the pin: \(reason)"))
+      }
+    }
+    let outdated = identity.roster.hosts.filter { !shell.node.rathena.databaseAccess.hasProxy($0, bridge: nil) }
+    let shards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
+    if !outdated.isEmpty, !shards.isEmpty {
+      notices.append(notice(shards, "on fewer hosts until you upgrade \(Plural.named(outdated) { name(of: $0) })"))
+    }
+    notices += world.restrictions.map { notice($0.shards, "on class 0 hosts: \($0.cause.printable(limit: 300))") }
+    return [waiting, notices].flatMap { $0.prefix(StatusService.warningsOfAKind) }
+  }
+
+  private func notice(_ shards: [String], _ restriction: String) -> Warning {
+    Warning(.shardsRestricted, ["shards": Plural.named(shards) { $0 }, "restriction": restriction])
+  }
+
+  /// Why the host may not run the shard's map-server.
+  private func obstacle(of host: HostID, to shard: ShardID) -> String? {
+    guard let certificate = identity.roster.certificate(of: host) else { return nil }
+    let (access, bridge) = (shell.node.rathena.databaseAccess, shell.node.rathena.bridge)
+    let described = MeshHost(id: host, roles: certificate.roles, trustClass: certificate.trustClass, revision: .current)
+    guard !access.mayRun(shard, on: described, bridge: bridge) else { return nil }
+    guard access.hasProxy(host, bridge: bridge) else { return "its node or the bridge's is too old to forward queries" }
+    let site = activeWorld()?.world.unapprovedSites(of: shard).first
+    return "\(site?.location.printable(limit: 300) ?? "the shard's SQL") is not approved for volunteers"
+  }
+}
+
+extension SQLStatement.Piece {
+  fileprivate init(_ piece: SQLMatch.Piece) {
+    switch piece {
+    case .sql(let bytes): self = .sql(bytes)
+    case .text(let bytes): self = .text(bytes)
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package import WorldData
+
+/// The call sites of a tree, each with the maps whose map-server can run it.
+package struct ScriptQueries {
+  private static let commandPrefix: [UInt8] = Array("query_".utf8)
+
+  /// `nil` stands for all maps.
+  private var entries: [(site: CallSite, maps: Set<MapName>?)] = []
+
+  /// - Parameter instanceMaps: those that every map-server loads.
+  package init(_ scripts: LoadedScripts, instanceMaps: [MapName]) {
+    let (functions, npcs) = (Set(scripts.functions.values), Dictionary(grouping: scripts.npcs, by: \.body))
+    for (index, body) in scripts.bodies.enumerated() where !body.callSites.isEmpty {
+      let places = npcs[index]?.map(\.map) ?? []
+      let maps = Set(places.compactMap(\.self))
+      // Items and computed names can call any function. A floating NPC without events runs only as its duplicates.
+      let hasEvents = body.eventLabels.contains { !$0.hasPrefix("ontouch") }
+      let isEverywhere =
+        functions.contains(index) || places.contains(nil) && (hasEvents || maps.isEmpty)
+        || maps.contains { $0.isTemplate || instanceMaps.contains($0) }
+      guard isEverywhere || !maps.isEmpty else { continue }
+      for var site in body.callSites {
+        if !hasEvents, !functions.contains(index) { site.runsOnStandby = false }
+        entries.append((site, isEverywhere ? nil : maps))
+      }
+    }
+  }
+
+  /// Adds the queries in the scripts of items and other YAML databases.
+  package mutating func addDatabases(among files: [String], read: TreeReader) throws(ScriptFailure) {
+    var source = ScriptSource()
+    for file in files where file.hasSuffix(".yml") {
+      guard let bytes = try source.bytes(of: file, read), !bytes.starts(ofCommand: Self.commandPrefix).isEmpty else {
+        continue
+      }
+      for (index, line) in bytes.textLines.enumerated() where !["#", "//"].contains(where: line.trimmed.hasPrefix) {
+        guard line.cut(at: "query_sql") != nil || line.cut(at: "query_logsql") != nil else { continue }
+        add(at: Place(file: file, line: index + 1), reason: "it is in a YAML database; move it into a script function")
+      }
+    }
+  }
+
+  /// Adds SQL that any map-server can run, and that has no template.
+  package mutating func add(at place: Place, reason: String) {
+    entries.append((CallSite(at: place, .unapprovable(reason: reason)), nil))
+  }
+
+  package func sites(in shards: [ShardName: [MapName]]) -> [CallSite] {
+    let shardOfMap = Dictionary(uniqueKeysWithValues: shards.flatMap { name, maps in maps.map { ($0, name) } })
+    // The rest is room for the last entry.
+    var (sites, room) = ([CallSite](), CallSite.totalSizeLimit - 8_192)
+    for (var site, maps) in entries {
+      site.shards = Set((maps ?? []).compactMap { shardOfMap[$0] }.map { .init(named: $0) })
+      room -= site.encodedSizeBound
+      guard room >= 0 else {
+        let reason = "the call sites from here on exceed \(CallSite.totalSizeLimit >> 10) KiB"
+        return sites + [CallSite(at: site.place, .unapprovable(reason: reason))]
+      }
+      sites.append(site)
+    }
+    return sites
+  }
+}
