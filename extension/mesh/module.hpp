@@ -125,6 +125,12 @@ class Module {
   virtual void before_timers(std::int64_t /*now*/) {}
   virtual void after_timers() {}
 
+  /// In every round at any stage, before its batch ends. Returns whether the next round must follow at once.
+  virtual bool before_commit() { return false; }
+
+  /// Asked again and again before a planned exit, for a limited time in which no timer runs and no client is read.
+  virtual bool delays_exit() { return false; }
+
   /// Around `@reloadscript`, which frees all NPCs and monsters and runs OnInit again. No scan runs in between.
   virtual void before_reload() {}
   virtual void after_reload() {}

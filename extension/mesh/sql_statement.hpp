@@ -7,6 +7,9 @@
 
 namespace mesh {
 
+/// The node's own statements are for this host's database.
+inline bool is_nodes_sql(std::string_view statement) { return statement.rfind("/*mesh-local*/", 0) == 0; }
+
 /// True for queries, session settings and `CREATE TABLE IF NOT EXISTS`.
 inline bool is_harmless_sql(std::string_view statement) {
   std::string start;

@@ -47,6 +47,7 @@ MESH_TOPIC(start_up_calls, 67)
 MESH_TOPIC(export_npc, 68)
 MESH_TOPIC(castle, 69)
 MESH_TOPIC(sale_stock, 70)
+MESH_TOPIC(replicated, 71)
 
 // What players' features need from a shard as a whole
 MESH_TOPIC(map_rules, 120)

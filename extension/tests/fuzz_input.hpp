@@ -17,6 +17,8 @@
 #include "../mesh/relay_message.hpp"
 #include "../mesh/reload_request.hpp"
 #include "../mesh/renames.hpp"
+#include "../mesh/script_outlook.hpp"
+#include "../mesh/sql_channel.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/storage_loans.hpp"
 #include "../mesh/war.hpp"
@@ -66,6 +68,11 @@ inline void parse_script_state(std::string_view bytes) {
   }
   const auto call = mesh::call_ending_at(code, static_cast<std::int32_t>(code.size()));
   expect(!call || call->command.kind == mesh::Instruction::Kind::name);
+  const mesh::Steps steps = mesh::steps_of(code, [](const mesh::Instruction& word) {
+    constexpr const char* words[] = {"goto", "callfunc", "jump_zero", "getelementofarray", "setr", "query_sql", ".a"};
+    return words[word.next % std::size(words)];
+  });
+  mesh::Outlook().scan(steps, 0, [&](const std::string&) { return &steps; });
 
   mesh::Store store;
   store.load({mesh::RecordType::map, "", ""}, bytes);
@@ -109,7 +116,24 @@ inline void parse_relay(std::string_view bytes) {
   }
 }
 
+inline void parse_sql(std::string_view bytes) {
+  if (const auto proxy = mesh::SqlProxy::parse(bytes)) expect(proxy->port != 0);
+  mesh::SqlChannel channel;
+  channel.open({});
+  std::uint32_t turn = 0;
+  const std::uint32_t id = channel.ask(turn, {});
+  try {
+    channel.receive(bytes);
+  } catch (const mesh::BadMessage&) {
+  }
+  const mesh::SqlAnswer answer = channel.take(id);
+  std::string_view cells = answer.text;
+  for (std::uint32_t left = answer.rows * answer.columns; left > 0; --left) mesh::SqlAnswer::take_cell(cells);
+  expect(answer.kind != mesh::SqlAnswer::Kind::rows || cells.empty());
+}
+
 inline void parse(std::string_view bytes) {
+  parse_sql(bytes);
   parse_relay(bytes);
   parse_war(bytes);
   std::istringstream request{std::string(bytes)};

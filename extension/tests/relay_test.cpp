@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "../mesh/replication_marks.hpp"
 #include "check.hpp"
 
 using namespace mesh;
@@ -144,4 +145,22 @@ TEST(fuzz_relay_messages) {
     shard.relay.expire(round * Relay::timeout);
   }
   CHECK(accepted > 5000 && shard.results.size() >= 19999);
+}
+
+TEST(a_mark_is_reached_when_its_own_message_returns) {
+  Shard shard;
+  ReplicationMarks marks(shard.relay);
+  const auto send = [&](std::int64_t now) { return marks.send(now), shard.sent(); };
+  const std::uint64_t first = marks.mark();
+  CHECK(send(0).empty());
+  for (const Topic topic : {Topic::hello, Topic::ready}) shard.deliver(message(topic, Route::all, 0, ""));
+  RelayMessage echo = send(0).at(0);
+  CHECK(echo.target_id() == 7 && send(999).empty() && send(1000).size() == 1);
+  const std::uint64_t second = marks.mark();
+  for (const std::uint32_t source : {8, 7}) {
+    echo.source = source;
+    shard.deliver(echo);
+    CHECK(marks.has_reached(first) == (source == 7) && !marks.has_reached(second));
+  }
+  CHECK(send(1001).size() == 1);
 }

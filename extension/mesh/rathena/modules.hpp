@@ -3,6 +3,7 @@
 
 #include "scripts/clock_events.hpp"
 #include "scripts/standby_sql.hpp"
+#include "sql/script_sql.hpp"
 
 // Scripts and the world
 #include "scripts/promotion_events.hpp"
@@ -42,6 +43,9 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   // Scripts and the world
   modules.push_back(std::make_unique<PromotionEvents>());
   auto& scripts = static_cast<Scripts&>(*modules.emplace_back(std::make_unique<Scripts>()));
+  auto& broken_runs = static_cast<BrokenRuns&>(*modules.emplace_back(std::make_unique<BrokenRuns>(scripts)));
+  // Its wrappers take the place of rAthena's functions, so they must be the innermost.
+  if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(broken_runs));
 
   // Monsters and ground items
   modules.push_back(std::make_unique<Monsters>());

@@ -49,11 +49,12 @@ class Runtime : private Link::Listener {
       t_tick pause = playing() ? run_timers() : stand_by();
       if (Link::has_new_connection()) attach();
       serve_relay();
+      const bool has_more = before_commit();
       send_to_clients();
       commit();
       link_.flush();
       if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
-      serve_sockets(link_.outbox().waiting().empty() ? pause : 1);
+      serve_sockets(link_.outbox().waiting().empty() && !has_more ? pause : 1);
     }
     stop();
   }
@@ -64,7 +65,8 @@ class Runtime : private Link::Listener {
   /// The char-server answers within milliseconds. If it is down, the game must go on without the castles.
   static constexpr t_tick longest_start_up = 2000;
   static constexpr std::chrono::microseconds slice{250};
-  /// A part of `longest_exit`.
+  /// Parts of `longest_exit`.
+  static constexpr std::chrono::seconds longest_wait_for_modules{3};
   static constexpr std::chrono::milliseconds longest_wait_for_answers{1500};
   /// The node kills a map-server that takes 10 s to stop.
   static constexpr std::chrono::seconds longest_exit{8};
@@ -282,7 +284,13 @@ class Runtime : private Link::Listener {
     if (!link_.is_open()) relay.close();
     if (can_checkpoint()) relay.dispatch();
     relay.expire(gettick_nocache());
-    needs_checkpoint_ |= relay.needs_checkpoint();
+  }
+
+  bool before_commit() {
+    bool has_more = false;
+    for (auto& module : modules_) has_more |= module->before_commit();
+    needs_checkpoint_ |= std::exchange(is_checkpoint_wanted, false) || relay.needs_checkpoint();
+    return has_more;
   }
 
   /// Ends the batch, with a checkpoint if one is due or a frame needs it. Only the main loop writes to the socket, so
@@ -350,6 +358,7 @@ class Runtime : private Link::Listener {
   [[noreturn]] void stop() {
     if (playing()) {
       const Budget budget(longest_exit);
+      await_modules();
       await_paid_answers();
       if (can_checkpoint()) seal();
       if (!can_checkpoint() || !link_.drain(budget)) ShowError("athena-mesh: the node did not get the final state.\n");
@@ -360,6 +369,18 @@ class Runtime : private Link::Listener {
     ShowStatus("athena-mesh: stopped without logging players out.\n");
     fflush(nullptr);
     _exit(EXIT_SUCCESS);
+  }
+
+  void await_modules() {
+    const Budget budget(longest_wait_for_modules);
+    const auto delays = [](auto& module) { return module->delays_exit(); };
+    while (can_checkpoint() && std::any_of(modules_.begin(), modules_.end(), delays) && !budget.spent()) {
+      serve_relay();
+      before_commit();
+      commit();
+      link_.flush();
+      link_.receive();
+    }
   }
 
   /// An answer that arrived after the final saves would be lost. Clients are not read, so they make no new requests.

@@ -21,4 +21,6 @@ const char* script_command_signature(const ScriptCommand* slot) {
   return command->arg;
 }
 
+void show_source(script_state* st) { script_reportsrc(st); }
+
 }  // namespace mesh

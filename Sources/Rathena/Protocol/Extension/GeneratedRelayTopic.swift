@@ -32,6 +32,7 @@ package enum RelayTopic: UInt8, Sendable {
   case exportNpc = 68
   case castle = 69
   case saleStock = 70
+  case replicated = 71
   case mapRules = 120
   case channelList = 121
   case partyLeader = 122

@@ -13,6 +13,8 @@ using ScriptCommand = int32 (*)(script_state*);
 ScriptCommand* script_command_slot(const char* name);
 /// The kinds of arguments of the command in `slot`.
 const char* script_command_signature(const ScriptCommand* slot);
+/// Prints where a script comes from.
+void show_source(script_state* st);
 AtCommandFunc* at_command_slot(const char* name);
 /// The command that an alias stands for, or else `alias` itself.
 const char* at_command_name(const char* alias);

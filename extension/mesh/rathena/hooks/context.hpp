@@ -24,6 +24,8 @@ inline Stage stage = Stage::loading;
 inline Store records;
 inline Reports reports;
 inline Relay relay(reports);
+/// Set to end the current batch with a checkpoint.
+inline bool is_checkpoint_wanted = false;
 
 inline bool playing() { return stage == Stage::playing; }
 

@@ -5,6 +5,7 @@
 
 #include "remote_maps.hpp"
 #include "../scripts/script_waits.hpp"
+#include "../sql/suspended_runs.hpp"
 
 namespace mesh {
 
@@ -129,7 +130,7 @@ class Crossings : public Module {
     map_session_data* sd = map_id2sd(account);
     const bool is_superseded = sd == nullptr || sd->status.char_id != warp.character || block(*sd).m != warp.origin ||
                                (sd->state.warping && !warp.was_warping);
-    if (!is_superseded && waits_for_script(warp, account)) {
+    if (!is_superseded && (waits_for_script(warp, account) || suspended_runs.holds(account))) {
       add_timer(gettick() + poll_interval, &on_timer, account, 0);
       return 0;
     }

@@ -36,7 +36,7 @@ class DoorChanges : public Module {
 
   static bool can_cross(const map_session_data& sd) {
     return relay.is_ready() && sd.state.pc_loaded && !sd.state.autotrade && session_isActive(sd.fd) &&
-           !Crossings::is_pending(sd);
+           !Crossings::is_pending(sd) && !suspended_runs.holds(block(sd).id);
   }
 
   /// Whether a loading screen would interrupt something that soon ends by itself.

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "../../reload_request.hpp"
+#include "../sql/suspended_runs.hpp"
 #include "script_calls.hpp"
 #include "scripts.hpp"
 
@@ -17,6 +18,7 @@ class DeployedScripts : public Module {
     relay.on(Topic::reload, [this](const RelayMessage& message) {
       std::istringstream body(message.body);
       request_ = ReloadRequest::parse(body);
+      deadline_ = gettick() + longest_wait_for_sql;
       require(request_.has_value(), "the request to reload is malformed");
     });
   }
@@ -27,11 +29,15 @@ class DeployedScripts : public Module {
   }
 
   void after_timers() override {
+    if (request_ && suspended_runs.has_unfinished() && gettick() < deadline_) return;
     const std::optional<ReloadRequest> request = std::exchange(request_, std::nullopt);
     if (request) relay.send(Topic::reload, Destination::server(0), request->answer(reload(request->paths)));
   }
 
  private:
+  /// A reload ends the scripts of its files.
+  static constexpr t_tick longest_wait_for_sql = 2000;
+
   bool reload(const std::vector<std::string>& paths) {
     // A script that no list names is not part of the game. The others load in their original order.
     const std::vector<std::string> order = npc_src_files;
@@ -75,6 +81,7 @@ class DeployedScripts : public Module {
   ScriptCalls& calls_;
   AtCommandFunc reload_file_ = nullptr;
   std::optional<ReloadRequest> request_;
+  t_tick deadline_ = 0;
 };
 
 }  // namespace mesh

@@ -64,15 +64,18 @@ class MaplessNpcs {
 
   void ended(uint32 id) { start_up_scripts_.erase(id); }
 
+  /// Whether this shard keeps what start-up begins on all shards. Valid once the relay is ready.
+  static bool is_home() {
+    return find_map(shared_values.get(home_key)) != nullptr || (relay.is_leader() && !other_shards.exist());
+  }
+
   /// Stops what start-up has begun here, unless this is the home shard.
   void settle() {
     if (!relay.is_ready()) return;
     if (relay.is_leader() && !has_home()) shared_values.write(home_key, OtherShards::own_map());
-    const bool is_home =
-        find_map(shared_values.get(home_key)) != nullptr || (relay.is_leader() && !other_shards.exist());
     for (const uint32 id : std::exchange(start_up_scripts_, {})) {
       auto* st = static_cast<script_state*>(idb_get(st_db, id));
-      if (!is_home && st != nullptr && st->sleep.timer != INVALID_TIMER) cancel_sleep(*st);
+      if (!is_home() && st != nullptr && st->sleep.timer != INVALID_TIMER) cancel_sleep(*st);
     }
     each_npc(&yield_timer);
   }

@@ -151,6 +151,11 @@ class Scripts : public Module {
     if (playing()) write_manifest();
   }
 
+  NpcDirectory& directory() { return directory_; }
+  WaitingScripts& waiting() { return waiting_; }
+  /// Call before changing an NPC outside a script.
+  void touch(npc_data& npc) { npcs_.touch(&npc); }
+
   /// A script starts. Item scripts do so very often, and belong to no NPC.
   static void observe(DBMap*, DBKey, DBData data, DBData*) {
     const auto& st = *static_cast<script_state*>(db_data2ptr(&data));

@@ -3,17 +3,20 @@
 
 #include "../../sql_statement.hpp"
 #include "../hooks/wrap.hpp"
+#include "../sql/sql_link.hpp"
+#include "../sql/sql_results.hpp"
+#include "mapless_npcs.hpp"
 
 namespace mesh {
 
 class StandbySql : public Module {
  public:
   void install() override {
-    wrap_query("query_sql", qsmysql_handle);
-    wrap_query("query_logsql", logmysql_handle);
+    wrap_query("query_sql", false);
+    wrap_query("query_logsql", true);
     // Pandas has these.
-    wrap_query("query_sql_async", qsmysql_handle);
-    wrap_query("query_logsql_async", logmysql_handle);
+    wrap_query("query_sql_async", false);
+    wrap_query("query_logsql_async", true);
     // Assigning to a `$` variable inserts or deletes its row at once.
     for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray", "swap",
                              "explode", "sscanf", "getmapxy", "getfreecell"}) {
@@ -27,26 +30,69 @@ class StandbySql : public Module {
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::early) return;
     is_promoted_ = true;
-    for (const auto& [handle, statement] : std::exchange(deferred_, {})) {
-      if (restoration.has_earlier_state() || handle == nullptr) continue;
-      if (Sql_QueryStr(handle, statement.c_str()) == SQL_ERROR) Sql_ShowDebug(handle);
-      Sql_FreeResult(handle);
-    }
+    has_earlier_state_ = restoration.has_earlier_state();
+    run(std::exchange(deferred_, {}));
+  }
+
+  bool before_commit() override {
+    if (common_.empty() || !relay.is_ready()) return false;
+    const std::vector<SqlQuery> queries = std::exchange(common_, {});
+    if (MaplessNpcs::is_home()) run(queries);
+    return false;
   }
 
  private:
   static constexpr std::size_t most_deferred_bytes = 16 << 20;
   static constexpr int silence_debug_messages = 32;
 
-  void wrap_query(const char* name, Sql*& handle) {
-    wrap_script_command(name, [this, &handle](ScriptCommand original, script_state* st) -> int32 {
-      if (is_promoted_) return original(st);
+  /// Whether every shard runs the same start-up event against the same database.
+  static bool is_common(const script_state& st) {
+    const npc_data* npc = map_id2nd(st.oid);
+    return SqlLink::is_offered() && other_shards.are_expected() && npc != nullptr &&
+           (is_mapless(*npc) || OtherShards::is_template(block(*npc).m));
+  }
+
+  /// After the promotion: whether an earlier map-server or another shard makes the writes of this start-up event.
+  bool is_repetition(const script_state& st) const {
+    if (!SqlLink::is_offered()) return false;
+    return playing() ? is_common(st) && !MaplessNpcs::is_home() : has_earlier_state_;
+  }
+
+  void run(const std::vector<SqlQuery>& queries) const {
+    if (has_earlier_state_) return;
+    std::uint32_t turn = 0;
+    std::set<std::string> ended;
+    for (const SqlQuery& query : queries) {
+      Sql* const handle = query.is_for_logs ? logmysql_handle : qsmysql_handle;
+      if (handle == nullptr || ended.count(query.npc) > 0) continue;
+      if (!SqlLink::is_offered()) {
+        if (Sql_QueryStr(handle, query.statement.c_str()) == SQL_ERROR) Sql_ShowDebug(handle);
+        Sql_FreeResult(handle);
+        continue;
+      }
+      const SqlAnswer answer = sql_link.take(sql_link.ask(turn, query));
+      if (answer.kind == SqlAnswer::Kind::error) SqlResults::show_error(answer, query.statement.c_str());
+      if (!answer.is_failure()) continue;
+      report("Skipped the rest of the start-up SQL of '" + query.npc + "': " + answer.text);
+      ended.insert(query.npc);
+      sql_link.release(std::exchange(turn, 0));
+    }
+    sql_link.release(turn);
+  }
+
+  void wrap_query(const char* name, bool is_for_logs) {
+    wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) -> int32 {
+      if (is_promoted_ && (!other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
       const char* statement = script_getstr(st, 2);
-      if (is_harmless_sql(statement)) return without_variable_table(original, st);
+      if (is_nodes_sql(statement) || is_harmless_sql(statement)) {
+        return is_promoted_ ? original(st) : without_variable_table(original, st);
+      }
+      if (is_promoted_ && is_repetition(*st)) return push_result(st, 0), SCRIPT_CMD_SUCCESS;
+      if (is_promoted_ && (playing() || !is_common(*st))) return original(st);
       deferred_bytes_ += strlen(statement);
       const bool fits = deferred_bytes_ <= most_deferred_bytes;
       if (fits) {
-        deferred_.emplace_back(handle, statement);
+        (is_common(*st) ? common_ : deferred_).push_back({caller_of(*st), statement, is_for_logs, true});
       } else {
         report("Skipped an SQL statement: start-up scripts may write at most 16 MiB of SQL");
       }
@@ -66,7 +112,10 @@ class StandbySql : public Module {
   }
 
   bool is_promoted_ = false;
-  std::vector<std::pair<Sql*, std::string>> deferred_;
+  bool has_earlier_state_ = false;
+  std::vector<SqlQuery> deferred_;
+  /// These wait until the shard knows whether they are its job.
+  std::vector<SqlQuery> common_;
   std::size_t deferred_bytes_ = 0;
 };
 

@@ -83,9 +83,31 @@ class WaitingScripts {
       if (world == World::same || resumed.count(st->oid) > 0 ||
           earlier_checksums.count(scripts_.of(*npc->u.scr.script).checksum()) > 0) {
         cancel_sleep(*st);
+      } else {
+        edited_.insert(st->oid);
       }
     }
   }
+
+  /// Whether the restore has left a script of this process's start-up waiting, because the NPC is new or edited.
+  bool has_startup_sleeper(const npc_data& npc) const { return edited_.count(block(npc).id) > 0; }
+
+  /// The record of a script whose `sleep` or `sleep2` has yet to begin, if a record can describe it.
+  std::optional<Writer> encode_sleeper(const script_state& st, const npc_data& npc) {
+    try {
+      Writer value = StackWriter(st, *npc.u.scr.script, scripts_).encode();
+      value.number(2, st.sleep.tick).flag(4, st.freeloop);
+      return st.rid != 0 ? value.number(5, st.rid).number(6, st.sleep.charid) : value;
+    } catch (const BadRecord&) {
+      return std::nullopt;
+    }
+  }
+
+  /// Starts the script that `encode_sleeper` has described. Throws `BadRecord`.
+  void add_sleeper(npc_data& npc, const Reader& value) { resume(free_key(directory_.name_of(npc)), &npc, value); }
+
+  /// Whether a script that is being created comes from a record.
+  static bool is_building() { return is_building_; }
 
  private:
   static constexpr std::size_t most_scripts = 20000;
@@ -169,7 +191,9 @@ class WaitingScripts {
     const auto character = has_player ? value.number<int32>(6, 1) : 0;
     const char* command = value.flag(7) ? "sleep3" : has_player ? "sleep2" : "sleep";
     const StackPlan plan(value, *npc->u.scr.script, scripts_, {command, "progressbar_npc"});
+    is_building_ = true;
     script_state* st = plan.build(block(*npc).id);
+    is_building_ = false;
     plan.each_function(scripts_, [&](const std::string& name, const script_code& code) {
       variables_.watch_function(name, code);
     });
@@ -205,6 +229,8 @@ class WaitingScripts {
     }
   }
 
+  static inline bool is_building_ = false;
+
   NpcDirectory& directory_;
   ScopedVariables& variables_;
   CompiledScripts scripts_;
@@ -212,6 +238,7 @@ class WaitingScripts {
   std::unordered_map<uint32, Entry> entries_;
   std::set<uint32> touched_;
   std::set<uint32> held_;
+  std::set<int32> edited_;
   std::vector<Key> ended_;
   std::set<std::uint64_t> startup_checksums_;
   std::set<std::string> warnings_;

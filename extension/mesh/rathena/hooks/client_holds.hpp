@@ -1,0 +1,77 @@
+// Postpones a client's packets and its logout.
+#pragma once
+
+#include <unistd.h>
+
+#include "client_packets.hpp"
+
+extern ParseFunc default_func_parse;
+
+namespace mesh {
+
+class ClientHolds {
+ public:
+  /// Call from `Module::baseline`. A client waits for as long as `is_held` says so.
+  static void install(std::function<bool(const map_session_data&)> is_held) {
+    is_held_ = std::move(is_held);
+    stock_parse_ = std::exchange(default_func_parse, &parse);
+  }
+
+  /// Call when a hold begins. rAthena handles up to three packets in a row, so this hides those after the current one.
+  static void interrupt() {
+    if (!session_isActive(parsing_) || hidden_ > 0 || RFIFOREST(parsing_) < 2 || !is_held(parsing_)) return;
+    hidden_ = RFIFOREST(parsing_) - received_packet(parsing_).size();
+    session[parsing_]->rdata_size -= hidden_;
+  }
+
+  /// Whether a client that has been released has something waiting.
+  static bool has_backlog() {
+    return std::any_of(behind_.begin(), behind_.end(), [](int32 fd) { return session_isValid(fd) && !is_held(fd); });
+  }
+
+ private:
+  /// rAthena disconnects a client that fills its buffer.
+  static constexpr std::size_t most_held_bytes = 64 << 10;
+
+  static bool is_held(int32 fd) {
+    const auto* sd = static_cast<const map_session_data*>(session[fd]->session_data);
+    return sd != nullptr && is_held_(*sd);
+  }
+
+  static int32 parse(int32 fd) {
+    if (is_held(fd)) return hold(fd);
+    const std::size_t before = RFIFOREST(fd);
+    parsing_ = fd;
+    const int32 result = stock_parse_(fd);
+    parsing_ = 0;
+    const std::size_t hidden = std::exchange(hidden_, 0);
+    if (session[fd] != nullptr) session[fd]->rdata_size += hidden;
+    if (session[fd] == nullptr || RFIFOREST(fd) == before) behind_.erase(fd);
+    return result;
+  }
+
+  static int32 hold(int32 fd) {
+    socket_data& socket = *session[fd];
+    if (socket.rdata_size == 0 && !socket.flag.eof) return 0;
+    behind_.insert(fd);
+    if (socket.max_rdata < most_held_bytes) realloc_fifo(fd, most_held_bytes, socket.max_wdata);
+    if (socket.flag.eof) silence(fd);
+    return 0;
+  }
+
+  /// A closed connection is always readable, which would make the main loop spin. An empty pipe takes its place.
+  static void silence(int32 fd) {
+    static int ends[2];
+    static const bool has_pipe = pipe(ends) == 0;
+    flush_fifo(fd);
+    if (has_pipe) dup2(ends[0], fd);
+  }
+
+  static inline std::function<bool(const map_session_data&)> is_held_;
+  static inline ParseFunc stock_parse_ = nullptr;
+  static inline std::set<int32> behind_;
+  static inline int32 parsing_ = 0;
+  static inline std::size_t hidden_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,107 @@
+// Follows the runs of scripts, ends their turns, and decides which of them can wait.
+#pragma once
+
+#include "sql_link.hpp"
+#include "suspended_runs.hpp"
+
+namespace mesh {
+
+class ScriptRuns {
+ public:
+  /// Valid until the run is over.
+  ScriptRun& of(script_state& st) { return runs_.try_emplace(st.id, ScriptRun{&st}).first->second; }
+
+  void end(uint32 id) {
+    const auto entry = runs_.find(id);
+    if (entry == runs_.end()) return;
+    const ScriptRun& run = entry->second;
+    if (suspended_runs.contains(*run.st) && (run.has_queried || !run.players.empty())) {
+      report("A script of '" + caller_of(*run.st) + "' lost its player or NPC while it waited for SQL, and has ended" +
+             (run.has_written ? ". Its write may have run" : ""));
+    }
+    suspended_runs.remove(*run.st);
+    if (run.query != 0) sql_link.take(run.query);
+    if (run.turn != 0) sql_link.release(run.turn);
+    // What the script has given for its write must not be lost in a crash.
+    is_checkpoint_wanted |= run.has_written;
+    runs_.erase(entry);
+  }
+
+  /// Ends the runs of scripts that sleep, or wait for input or another shard.
+  void end_stopped() {
+    for (auto entry = runs_.begin(); entry != runs_.end();) {
+      const script_state& st = *(entry++)->second.st;
+      if (st.state != RUN && !suspended_runs.contains(st)) end(st.id);
+    }
+  }
+
+  /// The player's scripts cannot wait from now until `forget_leavers`.
+  void note_leaver(int32 account) { leavers_.insert(account); }
+  void forget_leavers() { leavers_.clear(); }
+
+  /// The scripts that are running now do not count as callers of those that `action` runs.
+  template <typename Action>
+  void apart(Action action) {
+    const std::set<const script_state*> outer = bystanders_;
+    for (const script_state* st : callers_of(nullptr)) bystanders_.insert(st);
+    action();
+    bystanders_ = outer;
+  }
+
+  /// The run whose turn a blocking query uses: its own, unless it is nested in another.
+  ScriptRun& owner_of_turn(ScriptRun& run) {
+    ScriptRun* owner = &run;
+    for (script_state* caller : callers_of(run.st)) {
+      if (owner->turn == 0) owner = &of(*caller);
+    }
+    return *owner;
+  }
+
+  bool can_wait(const ScriptRun& run) {
+    const script_state& st = *run.st;
+    if (other_shards.is_starting() || st.oid == 0) return false;
+    // rAthena frees or uses the script of an item or an achievement when its first run returns.
+    if ((run.start && run.npc() == nullptr) || run.began_at(EventKind::immediate)) return false;
+    const unsigned traits = outlooks.traits_of(st);
+    if ((traits & Outlook::reads_results) != 0 || (st.rid != 0 && !can_hold_player(run, traits))) return false;
+    const std::vector<script_state*> callers = callers_of(&st);
+    return std::all_of(callers.begin(), callers.end(), [this](script_state* caller) { return lets_wait(of(*caller)); });
+  }
+
+ private:
+  /// The other scripts that are executing, the newest first.
+  std::vector<script_state*> callers_of(const script_state* st) const {
+    std::vector<script_state*> callers;
+    each_entry(st_db, [&](DBKey, DBData* data) {
+      auto* other = static_cast<script_state*>(db_data2ptr(data));
+      if (other != st && other->state == RUN && bystanders_.count(other) == 0) callers.push_back(other);
+    });
+    std::sort(callers.begin(), callers.end(), [](auto* one, auto* other) { return one->id > other->id; });
+    return callers;
+  }
+
+  bool can_hold_player(const ScriptRun& run, unsigned traits) const {
+    const map_session_data* sd = map_id2sd(run.st->rid);
+    if (sd == nullptr || leavers_.count(run.st->rid) > 0) return false;
+    // Another player's packet could take items or zeny.
+    if (sd->state.trading || sd->state.vending || sd->state.buyingstore) return false;
+    // rAthena frees a summoned monster after its event.
+    const mob_data* killed = run.start && (traits & Outlook::reads_unit) != 0 ? map_id2md(sd->killedgid) : nullptr;
+    return killed == nullptr || killed->status.hp > 0 || killed->spawn != nullptr;
+  }
+
+  /// Whether nothing depends on the nested script having finished. The copies that `addrid` makes are independent.
+  bool lets_wait(const ScriptRun& caller) const {
+    const script_state& st = *caller.st;
+    if (caller.npc() == nullptr || caller.began_at(EventKind::immediate) || leavers_.count(st.rid) > 0) return false;
+    if (stands_at(st, "addrid")) return true;
+    return caller.turn == 0 && stands_at(st, "donpcevent") && outlooks.ends_after_command(st);
+  }
+
+  /// By the id of the script.
+  std::unordered_map<uint32, ScriptRun> runs_;
+  std::set<int32> leavers_;
+  std::set<const script_state*> bystanders_;
+};
+
+}  // namespace mesh

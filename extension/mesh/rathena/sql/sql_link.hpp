@@ -1,0 +1,157 @@
+// The socket to the node's SQL proxy. It is one of rAthena's sessions, so an answer wakes the main loop.
+#pragma once
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+
+#include "../../sql_channel.hpp"
+#include "../scripts/other_shards.hpp"
+
+namespace mesh {
+
+class SqlLink {
+ public:
+  /// False under an older node, and in a deploy's trial.
+  static bool is_offered() {
+    static const bool is_set = getenv("MESH_SQL") != nullptr;
+    return is_set;
+  }
+
+  /// Returns the query's id. A blocking query is then answered, and another one if the database is near and free.
+  std::uint32_t ask(std::uint32_t& turn, const SqlQuery& query) {
+    if (query.blocks && stage != Stage::loading) {
+      if (gettick_nocache() < silent_until_) return channel_.refuse(silence);
+      const t_tick limit = other_shards.is_starting() ? longest_start_up_round : longest_round;
+      if (blocked_ >= limit) return channel_.refuse("SQL has stopped the game for " + std::to_string(limit / 1000) + " s");
+    }
+    receive();
+    if (fd_ < 0) connect();
+    const std::uint32_t id = channel_.ask(turn, query);
+    flush();
+    query.blocks ? block_for(id) : linger_for(id);
+    return id;
+  }
+
+  bool is_answered(std::uint32_t id) const { return channel_.is_answered(id); }
+  SqlAnswer take(std::uint32_t id) { return channel_.take(id); }
+
+  void release(std::uint32_t turn) {
+    channel_.release(turn);
+    flush();
+  }
+
+  /// Waits for the proxy without serving any other socket.
+  void serve(int longest) {
+    const t_tick start = gettick_nocache();
+    pollfd descriptor{fd_, static_cast<short>(has_unsent() ? POLLIN | POLLOUT : POLLIN), 0};
+    poll(&descriptor, 1, longest);
+    flush();
+    receive();
+    const t_tick before = std::exchange(blocked_, blocked_ + gettick_nocache() - start);
+    if (before / note_interval == blocked_ / note_interval) return;
+    // The node takes a map-server for hung only if it prints nothing. `console_silent` must not hide this line.
+    puts("[Status]: athena-mesh: waiting for the database.");
+    fflush(stdout);
+  }
+
+  void begin_round() {
+    blocked_ = 0;
+    flush();
+  }
+
+  bool has_unsent() const { return !channel_.unsent().empty(); }
+  /// Whether this round of the main loop has waited long enough for players to notice.
+  bool has_delayed_round() const { return blocked_ >= longest_linger; }
+  bool has_exhausted_round() const { return blocked_ >= most_lingering; }
+
+ private:
+  static constexpr t_tick longest_linger = 100;
+  static constexpr t_tick most_lingering = 1000;
+  /// The proxy answers a blocking query within 5 s.
+  static constexpr t_tick longest_block = 7000;
+  static constexpr t_tick pause_after_silence = 30000;
+  /// Clients give up after 30 s, and the node after 90 s.
+  static constexpr t_tick longest_round = 20000;
+  static constexpr t_tick longest_start_up_round = 60000;
+  static constexpr t_tick note_interval = 2000;
+  static constexpr const char* silence = "the node's SQL proxy does not answer";
+
+  void block_for(std::uint32_t id) {
+    const t_tick deadline = gettick_nocache() + longest_block;
+    while (!is_answered(id) && (stage == Stage::loading || gettick_nocache() < deadline)) serve(100);
+    if (is_answered(id)) return;
+    silent_until_ = deadline + pause_after_silence;
+    close(silence);
+  }
+
+  void linger_for(std::uint32_t id) {
+    const t_tick deadline = gettick_nocache() + longest_linger;
+    while (!is_answered(id) && !channel_.is_slow(id) && !has_exhausted_round() && gettick_nocache() < deadline) serve(10);
+  }
+
+  /// OnInit waits for a proxy that is starting.
+  void connect() {
+    const std::optional<SqlProxy> proxy = SqlProxy::parse(getenv("MESH_SQL"));
+    if (!proxy) return;
+    while ((fd_ = make_connection(INADDR_LOOPBACK, proxy->port, true, 1)) < 0) {
+      if (stage != Stage::loading) return;
+      serve(200);
+    }
+    self_ = this;
+    socket_data& socket = *session[fd_];
+    socket.flag.server = 1;
+    socket.rdata_tick = 0;
+    socket.func_recv = [](int32) -> int32 { return self_->receive(), 0; };
+    socket.func_parse = &on_parse;
+    channel_.open(proxy->token);
+  }
+
+  static int32 on_parse(int32 fd) {
+    if (!session[fd]->flag.eof) return 0;
+    if (fd == self_->fd_) self_->close();
+    do_close(fd);
+    return 0;
+  }
+
+  void receive() {
+    char bytes[65536];
+    while (fd_ >= 0) {
+      const ssize_t count = recv(fd_, bytes, sizeof bytes, MSG_DONTWAIT);
+      if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
+      if (count <= 0) return close();
+      silent_until_ = 0;
+      try {
+        channel_.receive({bytes, static_cast<std::size_t>(count)});
+      } catch (const BadMessage& error) {
+        close(error.what());
+      }
+    }
+  }
+
+  void flush() {
+    if (!has_unsent()) return;
+    const ssize_t count = send(fd_, channel_.unsent().data(), channel_.unsent().size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (count > 0) return channel_.mark_sent(count);
+    if (errno != EAGAIN && errno != EINTR) close();
+  }
+
+  void close(const std::string& reason = "the node's SQL proxy has closed the connection") {
+    channel_.close(reason);
+    shutdown(fd_, SHUT_RDWR);
+    set_eof(std::exchange(fd_, -1));
+  }
+
+  static inline SqlLink* self_ = nullptr;
+
+  SqlChannel channel_;
+  int32 fd_ = -1;
+  /// In this round of the main loop.
+  t_tick blocked_ = 0;
+  t_tick silent_until_ = 0;
+};
+
+inline SqlLink sql_link;
+
+}  // namespace mesh
