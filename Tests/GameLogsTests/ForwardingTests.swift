@@ -209,6 +209,6 @@ struct LogMessageTests {
       try LogUpload(LogMessageTests.upload(ids: [1], map: String(repeating: "a", count: 49)))
     }
     #expect(throws: WireError.invalid) { try LogUpload(LogMessageTests.upload(ids: [2, 2])) }
-    #expect(throws: WireError.invalid) { try LogUpload([2] + LogMessageTests.upload(ids: [1]).dropFirst()) }
+    #expect(throws: WireError.invalid) { try LogUpload([3] + LogMessageTests.upload(ids: [1]).dropFirst()) }
   }
 }

@@ -68,6 +68,19 @@ final class LogBench {
       """)
   }
 
+  /// With all stock columns, but not their exact types.
+  func create(_ table: LogTable, in databases: String..., characters: String = "utf8mb4") throws {
+    let columns = table.columns.map {
+      "\($0.name) \($0.defaultValue.isEmpty ? "VARCHAR(150) NOT NULL DEFAULT ''" : "INT DEFAULT 0")"
+    }
+    for database in databases {
+      try run(
+        "CREATE TABLE \(database).\(table.rawValue) (\(table.idColumn) INT AUTO_INCREMENT PRIMARY KEY, \(table.timeColumn) "
+          + "DATETIME DEFAULT '2026-03-04', \(columns.joined(separator: ", "))) ENGINE=MyISAM CHARACTER SET \(characters)"
+      )
+    }
+  }
+
   func run(_ statements: String...) throws { for statement in statements { try admin.execute(statement) } }
 
   func text(_ query: String) throws -> [String] {
@@ -87,11 +100,14 @@ final class LogBench {
     return try text("SELECT amount FROM home.zenylog z \(origin ?? "") ORDER BY z.id").compactMap { Int($0) }
   }
 
-  func makeSource(_ database: String = "volunteer", timeZone: String = "SYSTEM") -> LogSource {
-    LogSource { () throws(DatabaseFailure) in
+  func makeSource(
+    _ database: String = "volunteer", timeZone: String = "SYSTEM", codePage: CodePage = .utf8mb4,
+    isPrivate: Bool = false
+  ) -> LogSource {
+    LogSource(isPrivate: isPrivate) { () throws(DatabaseFailure) in
       let connection = try LogBench.connect(database)
       try connection.execute("SET time_zone = '\(timeZone)'")
-      return LogConnection(connection) { _ in nil }
+      return LogConnection(connection, codePage: codePage) { _ in nil }
     }
   }
 
@@ -109,7 +125,7 @@ final class LogBench {
   }
 
   func store(_ upload: LogUpload, from host: HostID = LogBench.host) throws {
-    receipt = try LogReceipt(sink.store(upload, from: host, named: "it's me").bytes)
+    receipt = try LogReceipt(sink.store(upload, from: host, named: "it's me", now: now).bytes)
   }
 
   /// Exchanges messages until no more rows are sent, and returns the last upload.

@@ -95,6 +95,24 @@ extension ForwardingTests {
     #expect(try hosts.round("home", owns: false).first?.contains("mapreg") == true)
   }
 
+  @Test("a courier repeats a bucket until the bridge has merged its latest version")
+  func courier() throws {
+    var (courier, answer) = (VariableCourier(), VariableAnswer(.current))
+    let late: UInt64 = 15_000_000_000
+    answer.buckets[3] = [1]
+    courier.note(answer)
+    let first = answer.bytes
+    #expect([0, 1, late].map { courier.parcel(now: $0) } == [first, nil, first])
+    answer.buckets[3] = [2]
+    courier.note(answer)
+    var parcels: [[UInt8]?] = []
+    for (round, merged) in [first, first, answer.bytes].enumerated() {
+      courier.received(VariableCourier.receipt(for: merged))
+      parcels.append(courier.parcel(now: UInt64(round + 1) * late))
+    }
+    #expect(parcels == [answer.bytes, answer.bytes, nil])
+  }
+
   @Test("a shard's bucket is not overwritten before it is merged")
   func unmergedVariablesStay() {
     var (exchange, answer) = (VariableExchange(), VariableAnswer(.current))

@@ -67,7 +67,7 @@ struct ImportPlanTests {
     #expect(removed.contains("user_pass = 'p1' WHERE userid = 's1'"), "\(removed)")
     try tree.write("conf/import/login_conf.txt", "use_md5_passwords: yes\n")
     let hashed = try self.plan { $0.password = ("another one", "/keys/char-link") }
-    #expect(hashed.steps.joined().contains("MD5('$(cat /keys/char-link)')"))
+    #expect(hashed.steps.joined().contains("'$(tr -d '\\n' < /keys/char-link | md5sum | cut -c1-32)'"))
   }
 
   @Test("a map host gets a database and nothing about the char-server")

@@ -228,11 +228,11 @@ extension Schema {
       "A file that holds the password of `database_user` and nothing else, with mode 0600. Not needed for sqlite."),
     Setting(
       "bridge.log_config", \.bridge.logConfiguration, pathOrNone, .restart,
-      "File with rAthena's `log_db_` settings for the database that receives other hosts' picklog, zenylog and atcommandlog rows. Empty: conf/inter_athena.conf in `supervisor.rathena_dir`."
+      "File with rAthena's `log_db_` and `map_server_` settings for the databases that receive other hosts' log rows and shops. Empty: conf/inter_athena.conf in `supervisor.rathena_dir`."
     ),
     Setting(
       "bridge.log_rows_per_day", \.bridge.logRowsPerDay, .number(.count, 0...100_000_000), .restart,
-      "Rows that one host may add to picklog, and to zenylog, per UTC day; a hundredth of this for atcommandlog. Further rows wait on the host. 0: collect no logs."
+      "Rows that one host may add to each log table per UTC day; a tenth of this for npclog, and a hundredth for atcommandlog, branchlog and mvplog. Further rows wait on the host. 0: collect no logs."
     ),
 
     // MARK: Supervisor

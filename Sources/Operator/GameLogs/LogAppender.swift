@@ -10,16 +10,30 @@ struct LogAppender {
   struct Row {
     var entry: LogOrigins.Entry
     var values: [String]
+    /// For the layout's stock columns, then for its extras.
     var literals: [String]
+
+    /// `nil` if a value does not fit its column.
+    init?(_ row: LogRow, _ entry: LogOrigins.Entry, of table: LogTable, _ layout: LogLayout, _ codePage: CodePage) {
+      func exact(_ name: String) -> String? { row.exact[name].map { SQL.text($0, in: codePage) } }
+      let columns = table.columns
+      (self.entry, values, literals) = (entry, row.values, [])
+      for index in layout.stock {
+        guard let literal = columns[index].literal(row.values[index]) else { return nil }
+        literals.append(columns[index].isInteger ? literal : exact(columns[index].name) ?? literal)
+      }
+      literals += layout.extras.map { name in
+        exact(name) ?? columns.firstIndex { $0.name == name }.map { SQL.text(row.values[$0]) } ?? "DEFAULT"
+      }
+    }
   }
 
   let connection: LogConnection
 
   private var database: any DatabaseConnection { connection.database }
 
-  func append(_ rows: [Row], to table: LogTable, from host: HostID) throws(DatabaseFailure) {
-    let presence = try connection.presence(in: table)
-    let present = presence.indices.filter { presence[$0] }
+  func append(_ rows: [Row], to table: LogTable, _ layout: LogLayout, from host: HostID) throws(DatabaseFailure) {
+    let holder = connection.holder(of: table).database
     let (compared, highest) = try (comparedColumns(of: table), connection.highestID(in: table))
     let announced = rows.enumerated().map { (index: Int, row: Row) -> [String] in
       [
@@ -31,11 +45,11 @@ struct LogAppender {
     try database.execute(
       "INSERT INTO p2p_log_pending (seq, log_table, host_id, source_id, digest, logged_at, fingerprint, after_id) VALUES "
         + SQL.tuples(announced))
-    try database.execute(
-      "INSERT INTO \(connection.name(of: table)) (\(names(present, of: table))) VALUES "
-        + SQL.tuples(rows.map { row in [row.entry.time] + present.map { row.literals[$0] } }))
+    try holder.execute(
+      "INSERT INTO \(connection.name(of: table)) (\(names(layout.stock, of: table, and: layout.extras))) VALUES "
+        + SQL.tuples(rows.map { [$0.entry.time] + $0.literals }))
     // One statement with a known number of rows gets consecutive ids, in every storage engine.
-    let result = try database.integers("SELECT LAST_INSERT_ID(), @@auto_increment_increment, @@warning_count", count: 3)
+    let result = try holder.integers("SELECT LAST_INSERT_ID(), @@auto_increment_increment, @@warning_count", count: 3)
     let stored = rows.enumerated().map { (logID: result[0] + UInt64($0) * result[1], entry: $1.entry) }
     try LogOrigins(database: database).record(stored, in: table, from: host, altered: result[2])
   }
@@ -52,10 +66,11 @@ struct LogAppender {
     guard let table = LogTable(rawValue: first[0]), let host = HostID(first[1]), let after = UInt64(first[2]) else {
       throw DatabaseFailure("the table p2p_log_pending is damaged")
     }
-    let candidates = try database.rows(
+    let times = Set(pending.map { SQL.text($0[5]) }).joined(separator: ", ")
+    let candidates = try connection.holder(of: table).database.rows(
       """
       SELECT `\(table.idColumn)`, \(names(try comparedColumns(of: table), of: table)) FROM \(connection.name(of: table))
-      WHERE `\(table.idColumn)` > \(after) AND `\(table.timeColumn)` IN (SELECT logged_at FROM p2p_log_pending)
+      WHERE `\(table.idColumn)` > \(after) AND `\(table.timeColumn)` IN (\(times))
       ORDER BY `\(table.idColumn)` DESC
       """
     ).map { $0.map { $0 ?? "" } }
@@ -74,12 +89,11 @@ struct LogAppender {
 
   /// Integers only: a character set or an enumeration may change text on its way into the table.
   private func comparedColumns(of table: LogTable) throws(DatabaseFailure) -> [Int] {
-    let presence = try connection.presence(in: table)
-    return presence.indices.filter { presence[$0] && table.columns[$0].isInteger }
+    try connection.layout(of: table)?.stock.filter { table.columns[$0].isInteger } ?? []
   }
 
   /// The time column, then the given ones.
-  private func names(_ indices: [Int], of table: LogTable) -> String {
-    ([table.timeColumn] + indices.map { table.columns[$0].name }).map { "`\($0)`" }.joined(separator: ", ")
+  private func names(_ indices: [Int], of table: LogTable, and extras: [String] = []) -> String {
+    SQL.names([table.timeColumn] + indices.map { table.columns[$0].name } + extras)
   }
 }

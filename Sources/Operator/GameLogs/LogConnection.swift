@@ -4,19 +4,26 @@ import RathenaTree
 /// An open log database, with the names and columns that its stock tables have.
 package final class LogConnection {
   package typealias Open = () throws(DatabaseFailure) -> LogConnection
-  /// Returns `nil` if the tree does not log to SQL.
+  /// Returns `nil` if the tree names no database.
   package typealias OpenIfUsed = () throws(DatabaseFailure) -> LogConnection?
 
   let database: any DatabaseConnection
+  let tables: [LogTable]
+  let codePage: CodePage
+  /// Where the guild storage log is, unless that is `database`.
+  let game: LogConnection?
   private let tableName: (_ setting: String) -> String?
-  private var columnNames: [LogTable: Set<String>] = [:]
+  private var layouts: [LogTable: LogLayout?] = [:]
   /// MySQL 9.6 has no MD5(). Other servers must use it, because hosts of version 0.1.0 look for the same locks.
   private lazy var nameDigest: String =
     (try? database.execute("DO MD5('')")) != nil ? "MD5(DATABASE())" : "LEFT(SHA2(DATABASE(), 256), 32)"
 
-  /// - Parameter tableName: the value of a key of log_athena.conf, if it is set.
-  package init(_ database: any DatabaseConnection, tableName: @escaping (_ setting: String) -> String?) {
-    self.database = database
+  /// - Parameter tableName: the value of a `LogTable.setting`, if it is set.
+  package init(
+    _ database: any DatabaseConnection, tables: [LogTable] = LogTable.allCases, codePage: CodePage = .utf8mb4,
+    game: LogConnection? = nil, tableName: @escaping (_ setting: String) -> String?
+  ) {
+    (self.database, self.tables, self.codePage, self.game) = (database, tables, codePage, game)
     self.tableName = tableName
   }
 
@@ -28,18 +35,44 @@ package final class LogConnection {
   /// Held by the collector's connection. A host that sees this lock uses the operator's database itself.
   func sessionLock(_ session: UInt64) -> String { lock(String(session, radix: 16)) }
 
+  /// The same for the database of the guild storage log.
+  func gameLock(_ session: UInt64) -> String { lock("g" + String(session, radix: 16)) }
+
+  func holder(of table: LogTable) -> LogConnection { table == .guildStorage ? game ?? self : self }
+
   /// Quoted for SQL.
   func name(of table: LogTable) -> String { Quoting.sqlName(tableName(table.setting) ?? table.rawValue) }
 
-  /// For each of `table.columns`, whether this database has it. rAthena has added columns over the years.
-  func presence(in table: LogTable) throws(DatabaseFailure) -> [Bool] {
-    if columnNames[table] == nil {
-      columnNames[table] = Set(try database.rows("SHOW COLUMNS FROM \(name(of: table))").compactMap { $0.first ?? nil })
+  /// `nil` if this database lacks a table that is not required.
+  func layout(of table: LogTable) throws(DatabaseFailure) -> LogLayout? {
+    guard tables.contains(table) else { return nil }
+    if let known = layouts[table] { return known }
+    let (name, database) = (tableName(table.setting) ?? table.rawValue, holder(of: table).database)
+    let exists = table.isRequired ? true : try database.hasTable(name)
+    let layout = exists ? LogLayout(table, columns: try database.columns(of: name)) : nil
+    layouts[table] = .some(layout)
+    return layout
+  }
+
+  func forgetLayouts() { layouts = [:] }
+
+  /// Gives a private database's table the name and the columns that the operator's has, which the map-server relies on.
+  func adapt(_ table: LogTable, toHave extras: [String]) throws(DatabaseFailure) {
+    if layouts[table] == nil, name(of: table) != Quoting.sqlName(table.rawValue), try database.hasTable(table.rawValue)
+    {
+      try database.execute("CREATE TABLE IF NOT EXISTS \(name(of: table)) LIKE \(table.rawValue)")
     }
-    return table.columns.map { columnNames[table]?.contains($0.name) ?? false }
+    guard let layout = try layout(of: table), layout.extras.count < LogLayout.extraLimit else { return }
+    let changes = extras.filter { !layout.extras.contains($0) }.map { name in
+      (layout.stock.contains { table.columns[$0].name == name } ? "MODIFY " : "ADD ")
+        + "\(Quoting.sqlName(name)) VARCHAR(255) CHARACTER SET \((codePage == .binary ? .latin1 : codePage).rawValue)"
+    }
+    guard !changes.isEmpty else { return }
+    try database.execute("ALTER TABLE \(name(of: table)) \(changes.joined(separator: ", "))")
+    layouts[table] = nil
   }
 
   func highestID(in table: LogTable) throws(DatabaseFailure) -> UInt64 {
-    try database.integer("SELECT GREATEST(MAX(`\(table.idColumn)`), 0) FROM \(name(of: table))")
+    try holder(of: table).database.integer("SELECT GREATEST(MAX(`\(table.idColumn)`), 0) FROM \(name(of: table))")
   }
 }

@@ -1,5 +1,15 @@
+package import Database
 import Hashing
 package import Wire
+
+/// A host sends the format of the last receipt, and begins with the one that every bridge reads.
+package enum LogFormat: UInt8, Sendable {
+  case threeTables = 1
+  /// Also has `LogRow.exact`.
+  case allTables
+
+  package var tables: [LogTable] { self == .allTables ? LogTable.allCases : [.picklog, .zenylog, .atcommandlog] }
+}
 
 /// One row of a host's log table.
 package struct LogRow: Hashable, Sendable {
@@ -12,6 +22,8 @@ package struct LogRow: Hashable, Sendable {
   package var unixTime: UInt32
   /// One for each of `LogTable.columns`, not validated yet.
   package var values: [String]
+  /// By column, in the upload's code page: a fork's values, and text beyond ASCII, which Unicode may not preserve.
+  package var exact: [String: [UInt8]] = [:]
 
   package init(id: UInt64, localTime: String, unixTime: UInt32, values: [String]) {
     (self.id, self.localTime, self.unixTime, self.values) = (id, localTime, unixTime, values)
@@ -21,7 +33,10 @@ package struct LogRow: Hashable, Sendable {
   var digest: String { LogRow.digest(of: [localTime] + values) }
 
   /// At least the encoded size.
-  var size: Int { values.reduce(16 + localTime.utf8.count) { $0 + 2 + $1.utf8.count } }
+  var size: Int {
+    let stock: Int = values.reduce(17 + localTime.utf8.count) { $0 + 2 + $1.utf8.count }
+    return exact.reduce(stock) { $0 + 4 + $1.key.utf8.count + $1.value.count }
+  }
 
   /// In hexadecimal.
   static func digest(of values: [String]) -> String {
@@ -39,16 +54,19 @@ package struct LogUpload: Hashable, Sendable {
   package static let sizeLimit: Int = 128 << 10
   /// Of each table.
   package static let rowLimit: Int = 500
+  /// As a reason, this asks for the newer format. Older bridges ignore it.
+  static let formatOffer: String = "all tables"
 
   package enum State: UInt8, Sendable {
     case forwarding
     /// The host's map-servers write into the operator's database.
     case shared
-    /// The host's tree does not log to SQL.
+    /// The host's tree names no database.
     case off
     case failed
   }
 
+  package var format: LogFormat = .threeTables
   package var state: State
   /// Why the state is `off` or `failed`.
   package var reason: String
@@ -57,6 +75,7 @@ package struct LogUpload: Hashable, Sendable {
   /// Rows that the bridge has not acknowledged, including those in this message, and the age of the oldest.
   package var waitingRows: UInt64 = 0
   package var lagSeconds: UInt64 = 0
+  package var codePage: CodePage = .utf8mb4
   /// In ascending order of id.
   package var rows: [LogTable: [LogRow]] = [:]
 
@@ -65,17 +84,22 @@ package struct LogUpload: Hashable, Sendable {
   /// - Parameter readsRows: false leaves the rows unread and unchecked.
   package init(_ bytes: [UInt8], readsRows: Bool = true) throws(WireError) {
     guard bytes.count <= LogUpload.sizeLimit else { throw .tooLarge }
-    self = try decode(bytes) { reader throws(WireError) in
+    self = try decode(bytes) { format, reader throws(WireError) in
       guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
       var upload = LogUpload(state, reason: try reader.text(atMost: reasonLimit))
       (upload.session, upload.waitingRows, upload.lagSeconds) = try (reader.u64(), reader.varint(), reader.varint())
+      upload.format = format
+      if format == .allTables { upload.codePage = try reader.codePage() }
       if !readsRows { _ = try reader.take(reader.remaining) }
-      for table in LogTable.allCases where readsRows {
+      for table in format.tables where readsRows {
         for _ in 0..<(try reader.count(atMost: LogUpload.rowLimit)) {
           var row = try LogRow(
             id: reader.varint(), localTime: reader.text(atMost: 32), unixTime: reader.u32(), values: [])
           guard row.id > upload.rows[table]?.last?.id ?? 0 else { throw .invalid }
           for column in table.columns { row.values.append(try reader.text(atMost: 4 * column.readLimit)) }
+          for name in format == .allTables ? try reader.columnNames(atMost: 2 * LogLayout.extraLimit) : [] {
+            row.exact[name] = try reader.sizedBytes(atMost: Cell.sizeLimit)
+          }
           upload.rows[table, default: []].append(row)
         }
       }
@@ -84,20 +108,24 @@ package struct LogUpload: Hashable, Sendable {
   }
 
   package var bytes: [UInt8] {
-    written(rows.values.joined().reduce(reasonLimit + 64) { $0 + $1.size }) { writer in
-      writer.u8(formatVersion)
+    written(rows.values.joined().reduce(reasonLimit + 128) { $0 + $1.size }) { writer in
+      writer.u8(format.rawValue)
       writer.u8(state.rawValue)
       writer.reason(reason)
       writer.u64(session)
       writer.varint(waitingRows)
       writer.varint(lagSeconds)
-      for table in LogTable.allCases {
+      if format == .allTables { writer.text(codePage.rawValue) }
+      for table in format.tables {
         writer.varint(UInt64(rows[table]?.count ?? 0))
         for row in rows[table] ?? [] {
           writer.varint(row.id)
           writer.text(row.localTime)
           writer.u32(row.unixTime)
           for value in row.values { writer.text(value) }
+          guard format == .allTables else { continue }
+          writer.columnNames(Array(row.exact.keys))
+          for value in row.exact.values { writer.sizedBytes(value) }
         }
       }
     }
@@ -124,11 +152,15 @@ package struct LogReceipt: Hashable, Sendable {
     package var altered: UInt64 = 0
     /// How many more rows the host may store today.
     package var allowance: UInt64 = 0
+    /// The columns that a fork has added to the operator's table.
+    package var extras: [String] = []
 
     package init() {}
   }
 
+  package var format: LogFormat = .threeTables
   package var state: State
+  /// While collecting: why one table's rows were not stored.
   package var reason: String
   /// Identifies the collector's connection to the operator's database.
   package var session: UInt64 = 0
@@ -137,15 +169,16 @@ package struct LogReceipt: Hashable, Sendable {
   package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try decode(bytes) { reader throws(WireError) in
+    self = try decode(bytes) { format, reader throws(WireError) in
       guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
       var receipt = LogReceipt(state, reason: try reader.text(atMost: reasonLimit))
-      receipt.session = try reader.u64()
-      for table in LogTable.allCases where state == .collecting {
+      (receipt.format, receipt.session) = (format, try reader.u64())
+      for table in format.tables where state == .collecting {
         var position = Position()
         (position.id, position.digest) = try (reader.varint(), reader.text(atMost: 2 * LogRow.digestSize))
         (position.stored, position.rejected) = try (reader.varint(), reader.varint())
         (position.altered, position.allowance) = try (reader.varint(), reader.varint())
+        if format == .allTables { position.extras = try reader.columnNames(atMost: LogLayout.extraLimit) }
         receipt.positions[table] = position
       }
       return receipt
@@ -153,31 +186,31 @@ package struct LogReceipt: Hashable, Sendable {
   }
 
   package var bytes: [UInt8] {
-    written(reasonLimit + 512) { writer in
-      writer.u8(formatVersion)
+    written(positions.values.flatMap(\.extras).reduce(reasonLimit + 1_024) { $0 + 2 + $1.utf8.count }) { writer in
+      writer.u8(format.rawValue)
       writer.u8(state.rawValue)
       writer.reason(reason)
       writer.u64(session)
-      for table in LogTable.allCases where state == .collecting {
+      for table in format.tables where state == .collecting {
         let position = positions[table] ?? Position()
         writer.varint(position.id)
         writer.text(position.digest)
         for count in [position.stored, position.rejected, position.altered, position.allowance] { writer.varint(count) }
+        if format == .allTables { writer.columnNames(position.extras) }
       }
     }
   }
 }
 
-private let formatVersion: UInt8 = 1
 /// In bytes.
 private let reasonLimit: Int = 1_200
 
 private func decode<Message>(
-  _ bytes: [UInt8], _ body: (inout Reader) throws(WireError) -> Message
+  _ bytes: [UInt8], _ body: (LogFormat, inout Reader) throws(WireError) -> Message
 ) throws(WireError) -> Message {
   try readAll(bytes) { reader throws(WireError) in
-    guard try reader.u8() == formatVersion else { throw .invalid }
-    return try body(&reader)
+    guard let format = LogFormat(rawValue: try reader.u8()) else { throw .invalid }
+    return try body(format, &reader)
   }
 }
 

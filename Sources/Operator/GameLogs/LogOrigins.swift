@@ -11,7 +11,8 @@ struct LogOrigins {
     var time: String
   }
 
-  private static let table: String = "log_table ENUM('picklog', 'zenylog', 'atcommandlog') NOT NULL"
+  private static let table: String =
+    "log_table ENUM(\(LogTable.allCases.map { "'\($0.rawValue)'" }.joined(separator: ", "))) NOT NULL"
   private static let source: String = """
     host_id CHAR(16) NOT NULL, source_id BIGINT UNSIGNED NOT NULL, digest BINARY(16) NOT NULL,
     logged_at DATETIME NOT NULL
@@ -39,6 +40,14 @@ struct LogOrigins {
   func createTables() throws(DatabaseFailure) {
     for definition in LogOrigins.definitions {
       try database.execute("CREATE TABLE IF NOT EXISTS \(definition) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4")
+    }
+  }
+
+  /// Tables of version 0.1.0 name only three logs. Adding names copies no rows.
+  func admitAllTables() throws(DatabaseFailure) {
+    for name in ["p2p_log_origins", "p2p_log_hosts", "p2p_log_pending"]
+    where try !database.columns(of: name).contains(where: { $0.type.contains(LogTable.guildStorage.rawValue) }) {
+      try database.execute("ALTER TABLE \(name) MODIFY \(LogOrigins.table)")
     }
   }
 

@@ -1,12 +1,13 @@
 import Database
 
-/// Reads a host's log tables for upload. It writes nothing and keeps nothing on disk: the bridge's receipt says where to
-/// continue.
+/// Reads a host's log tables for upload. It keeps nothing on disk: the bridge's receipt says where to continue.
 package final class LogSource {
   /// Leaves room for the rest of an upload.
-  private static let bytesPerTable: Int = LogUpload.sizeLimit / 3 - 1_024
+  private static let rowBytes: Int = LogUpload.sizeLimit - 2_048
   /// InnoDB may commit rows out of id order, so a row is sent only this long after its id was first seen.
   private static let settleNanoseconds: UInt64 = 500_000_000
+  /// A new connection notices changed settings and tables.
+  private static let connectionNanoseconds: UInt64 = 60_000_000_000
 
   private struct Horizon {
     var settled: UInt64 = 0
@@ -19,48 +20,76 @@ package final class LogSource {
   private var lastReceipt: LogReceipt?
   private var isShared: Bool = false
   private var horizons: [LogTable: Horizon] = [:]
+  private let isPrivate: Bool
+  private var connectedAt: UInt64 = 0
 
-  package init(connect: @escaping LogConnection.OpenIfUsed) { self.connect = connect }
+  /// - Parameter isPrivate: the node runs this database, so it may add the columns that the operator's tables have.
+  package init(isPrivate: Bool = false, connect: @escaping LogConnection.OpenIfUsed) {
+    (self.isPrivate, self.connect) = (isPrivate, connect)
+  }
 
   /// - Parameter receipt: the answer to the previous upload. Without one, the upload has the backlog but no rows.
   package func upload(after receipt: LogReceipt?, now: UInt64) -> LogUpload {
     let fresh = receipt?.state == .collecting ? receipt : nil
     lastReceipt = fresh ?? lastReceipt
+    if !isShared, now &- connectedAt >= LogSource.connectionNanoseconds { connection = nil }
     // The server may have closed an idle connection.
     if let connection, let upload = try? read(connection, sendsRows: fresh != nil, now: now) { return upload }
     connection = nil
     do throws(DatabaseFailure) {
-      guard let opened = try connect() else { return LogUpload(.off, reason: "this rAthena tree does not log to SQL") }
+      guard let opened = try connect() else { return LogUpload(.off, reason: "this rAthena tree names no database") }
       let upload = try read(opened, sendsRows: fresh != nil, now: now)
-      connection = opened
+      (connection, connectedAt) = (opened, now)
       return upload
     } catch {
+      // The answer has the older format, in which no rows should follow.
+      horizons = [:]
       return LogUpload(.failed, reason: error.description)
     }
   }
 
   private func read(_ connection: LogConnection, sendsRows: Bool, now: UInt64) throws(DatabaseFailure) -> LogUpload {
-    guard let receipt = lastReceipt else { return LogUpload(.forwarding) }
-    if sendsRows { isShared = try isOperators(connection, session: receipt.session) }
-    var upload = LogUpload(isShared ? .shared : .forwarding)
-    if sendsRows { upload.session = receipt.session }
-    for table in LogTable.allCases where !isShared {
-      let position = receipt.positions[table] ?? LogReceipt.Position()
+    var upload = LogUpload(.forwarding, reason: LogUpload.formatOffer)
+    guard let receipt = lastReceipt else { return upload }
+    if sendsRows {
+      isShared = try isOperators(connection, session: receipt.session)
+      (upload.session, upload.format, upload.codePage) = (receipt.session, receipt.format, connection.codePage)
+    }
+    if isShared { upload.state = .shared }
+    var ready: [(table: LogTable, rows: [LogRow])] = []
+    for table in receipt.format.tables where !isShared && connection.tables.contains(table) {
+      let (position, holder) = (receipt.positions[table] ?? LogReceipt.Position(), connection.holder(of: table))
+      if table == .guildStorage,
+        try holder.database.integer("SELECT IS_USED_LOCK(\(holder.gameLock(receipt.session)))") != 0
+      {
+        continue
+      }
+      if isPrivate { try connection.adapt(table, toHave: position.extras) }
+      guard try connection.layout(of: table) != nil else { continue }
       let highest = try connection.highestID(in: table)
       let settled = settledID(of: table, highest: highest, now: now)
-      let waiting = try rows(after: position, in: table, connection)
+      let waiting = highest == 0 ? [] : try rows(after: position, in: table, connection)
       guard let first = waiting.first else { continue }
       upload.waitingRows &+= max(highest, first.row.id) - first.row.id + 1
       upload.lagSeconds = max(upload.lagSeconds, first.age)
-      guard sendsRows else { continue }
-      var room = LogSource.bytesPerTable
-      for (row, _) in waiting.prefix(Int(min(UInt64(LogUpload.rowLimit), position.allowance))) {
-        room -= row.size
-        guard row.id <= settled, room >= 0 else { break }
-        upload.rows[table, default: []].append(row)
+      let allowed = waiting.prefix(Int(min(UInt64(LogUpload.rowLimit), position.allowance)))
+      ready.append((table, allowed.map(\.row).prefix { $0.id <= settled }))
+    }
+    if sendsRows { upload.rows = LogSource.fitting(ready) }
+    return upload
+  }
+
+  /// The tables take turns, so that one's backlog does not delay the others.
+  private static func fitting(_ ready: [(table: LogTable, rows: [LogRow])]) -> [LogTable: [LogRow]] {
+    var (chosen, room) = ([LogTable: [LogRow]](), rowBytes)
+    for index in 0..<LogUpload.rowLimit {
+      for (table, rows) in ready where index < rows.count {
+        room -= rows[index].size
+        guard room >= 0 else { return chosen }
+        chosen[table, default: []].append(rows[index])
       }
     }
-    return upload
+    return chosen
   }
 
   private func isOperators(_ connection: LogConnection, session: UInt64) throws(DatabaseFailure) -> Bool {
@@ -101,10 +130,12 @@ package final class LogSource {
     from id: UInt64, in table: LogTable, _ connection: LogConnection
   ) throws(DatabaseFailure) -> [(row: LogRow, age: UInt64)] {
     let (key, time) = ("`\(table.idColumn)`", "`\(table.timeColumn)`")
-    let columns = zip(table.columns, try connection.presence(in: table)).map { column, isPresent in
-      isPresent ? "LEFT(`\(column.name)`, \(column.readLimit))" : "NULL"
-    }
-    let found = try connection.database.rows(
+    guard let layout = try connection.layout(of: table) else { return [] }
+    let exact = layout.extras + layout.stock.map { table.columns[$0] }.filter { !$0.isInteger }.map(\.name)
+    let columns =
+      zip(table.columns, layout.presence).map { $1 ? "LEFT(`\($0.name)`, \($0.readLimit))" : "NULL" }
+      + exact.map { SQL.gameBytes(of: $0, in: connection.codePage) }
+    let found = try connection.holder(of: table).database.rows(
       """
       SELECT \(key), LEFT(\(time), 19), FLOOR(UNIX_TIMESTAMP(\(time))), TIMESTAMPDIFF(SECOND, \(time), NOW()),
       \(columns.joined(separator: ", ")) FROM \(connection.name(of: table))
@@ -115,8 +146,12 @@ package final class LogSource {
         throw DatabaseFailure("\(table.rawValue) has a row without a numeric id")
       }
       let values = zip(table.columns, cells.dropFirst(4)).map { $1 ?? $0.defaultValue }
-      let row = LogRow(
+      var row = LogRow(
         id: id, localTime: cells[1] ?? "", unixTime: cells[2].flatMap { UInt32($0) } ?? 0, values: values)
+      for case (let name, let cell?) in zip(exact, cells.suffix(exact.count)) {
+        let bytes = SQL.bytes(hexadecimal: cell)
+        if layout.extras.contains(name) || bytes.contains(where: { $0 > 0x7f }) { row.exact[name] = bytes }
+      }
       return (row, cells[3].flatMap { UInt64($0) } ?? 0)
     }
   }

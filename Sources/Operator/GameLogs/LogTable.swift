@@ -1,18 +1,30 @@
 /// The stock log tables that are forwarded, in the order in which messages list them.
 package enum LogTable: String, CaseIterable, Sendable {
-  case picklog, zenylog, atcommandlog
+  case picklog, zenylog, atcommandlog, branchlog, cashlog, chatlog, feedinglog, mvplog, npclog
+  /// The only one in the game's database.
+  case guildStorage = "guild_storage_log"
 
-  /// The key of log_athena.conf that can rename the table.
-  var setting: String {
+  /// A database may lack the others.
+  var isRequired: Bool { LogFormat.threeTables.tables.contains(self) }
+
+  /// The key of rAthena's configuration that can rename the table.
+  package var setting: String {
     switch self {
     case .picklog: "log_pick_db"
     case .zenylog: "log_zeny_db"
     case .atcommandlog: "log_gm_db"
+    case .branchlog: "log_branch_db"
+    case .cashlog: "log_cash_db"
+    case .chatlog: "log_chat_db"
+    case .feedinglog: "log_feeding_db"
+    case .mvplog: "log_mvpdrop_db"
+    case .npclog: "log_npc_db"
+    case .guildStorage: "guild_storage_log"
     }
   }
 
-  var idColumn: String { self == .atcommandlog ? "atcommand_id" : "id" }
-  var timeColumn: String { self == .atcommandlog ? "atcommand_date" : "time" }
+  package var idColumn: String { hasShortIDs ? rawValue.dropLast(3) + "_id" : "id" }
+  package var timeColumn: String { hasShortIDs ? rawValue.dropLast(3) + "_date" : "time" }
 
   /// All but the id and the time. Messages depend on this order.
   package var columns: [LogColumn] {
@@ -20,11 +32,30 @@ package enum LogTable: String, CaseIterable, Sendable {
     case .picklog: LogTable.pickColumns
     case .zenylog: LogTable.zenyColumns
     case .atcommandlog: LogTable.commandColumns
+    default: LogTable.otherColumns[self] ?? []
     }
   }
 
-  /// Commands are rare, and the ids of their table end at 16.7 million.
-  func dailyLimit(_ setting: Int) -> Int { self == .atcommandlog ? max(1, setting / 100) : setting }
+  func dailyLimit(_ setting: Int) -> Int { hasShortIDs ? max(1, setting / (self == .npclog ? 10 : 100)) : setting }
+
+  /// They end at 16.7 million.
+  private var hasShortIDs: Bool { [.atcommandlog, .branchlog, .mvplog, .npclog].contains(self) }
+
+  private static let otherColumns: [LogTable: [LogColumn]] = [
+    .branchlog: wide("account_id char_id", texts: "char_name map"),
+    .cashlog: wide("char_id amount", texts: "type cash_type map"),
+    .chatlog: wide("type_id src_charid src_accountid src_map_x src_map_y", texts: "type src_map dst_charname message"),
+    .feedinglog: wide("char_id target_id target_class intimacy item_id x y", texts: "type map"),
+    .mvplog: wide("kill_char_id monster_id prize mvpexp", texts: "map"),
+    .npclog: wide("account_id char_id", texts: "char_name map mes"),
+    .guildStorage: wide("guild_id identify attribute expire_time", texts: "name") + pickColumns.filter(\.isInteger),
+  ]
+
+  /// Wider than the stock types, which operators often enlarge.
+  private static func wide(_ integers: String, texts: String) -> [LogColumn] {
+    integers.split(separator: " ").map { LogColumn(name: String($0), kind: .integer(lowest: .min, highest: .max)) }
+      + texts.split(separator: " ").map { LogColumn(name: String($0), kind: .text(characters: 256)) }
+  }
 
   private static let map: LogColumn = LogColumn(name: "map", kind: .text(characters: 11))
   private static let type: LogColumn = LogColumn(name: "type", kind: .text(characters: 1))

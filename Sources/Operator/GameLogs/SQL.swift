@@ -1,4 +1,5 @@
 import Database
+import RathenaTree
 
 /// Literals for multi-row statements. Values are written in hexadecimal, so no content, character set or SQL mode can end
 /// a literal early. Bound parameters would need one prepared statement for every number of rows.
@@ -11,12 +12,27 @@ enum SQL {
     String(decoding: value.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 0xf)]] }, as: UTF8.self)
   }
 
-  /// The text in a result of `HEX()`.
-  static func text(hexadecimal: String) -> String {
-    let nibbles = hexadecimal.utf8.map { $0 > UInt8(ascii: "9") ? ($0 & 0xf) &+ 9 : $0 & 0xf }
-    let bytes = stride(from: 1, to: nibbles.count, by: 2).map { nibbles[$0 - 1] << 4 | nibbles[$0] }
-    return String(decoding: bytes, as: UTF8.self)
+  /// What a map-server's own literal would store. MySQL converts invalid text to NULL.
+  static func text(_ value: [UInt8], in codePage: CodePage) -> String {
+    value.allSatisfy { $0 &- UInt8(ascii: "0") < 10 }
+      ? "'\(String(decoding: value, as: UTF8.self))'"
+      : "IFNULL(CONVERT(\(bytes(value)) USING \(codePage.rawValue)), '?')"
   }
+
+  /// Selects the bytes that a map-server would read, in hexadecimal.
+  static func gameBytes(of column: String, in codePage: CodePage) -> String {
+    "HEX(CONVERT(LEFT(\(Quoting.sqlName(column)), \(Cell.sizeLimit / 4)) USING \(codePage.rawValue)))"
+  }
+
+  /// The text in a result of `HEX()`.
+  static func text(hexadecimal: String) -> String { String(decoding: bytes(hexadecimal: hexadecimal), as: UTF8.self) }
+
+  static func bytes(hexadecimal: String) -> [UInt8] {
+    let nibbles = hexadecimal.utf8.map { $0 > UInt8(ascii: "9") ? ($0 & 0xf) &+ 9 : $0 & 0xf }
+    return stride(from: 1, to: nibbles.count, by: 2).map { nibbles[$0 - 1] << 4 | nibbles[$0] }
+  }
+
+  static func names(_ names: [String]) -> String { names.map(Quoting.sqlName).joined(separator: ", ") }
 
   /// `(a, b), (c, d)`
   static func tuples(_ rows: [[String]]) -> String {
@@ -27,6 +43,14 @@ enum SQL {
 }
 
 extension DatabaseConnection {
+  /// Those that can be written, with their names in lower case.
+  func columns(of table: String) throws(DatabaseFailure) -> [(name: String, type: String)] {
+    try rows("SHOW COLUMNS FROM \(Quoting.sqlName(table))").map { $0.map { $0?.lowercased() ?? "" } }
+      .filter { $0.count > 5 && !$0[5].contains(" generated") }.map { ($0[0], $0[1]) }
+  }
+
+  func hasTable(_ name: String) throws(DatabaseFailure) -> Bool { try rows("SHOW TABLES").contains([name]) }
+
   /// The first row of a query whose columns are unsigned integers. NULL counts as 0.
   func integers(_ query: String, count: Int) throws(DatabaseFailure) -> [UInt64] {
     let values = try rows(query).first?.compactMap { UInt64($0 ?? "0") } ?? []

@@ -9,7 +9,7 @@ import Wire
 @main
 struct MeshLogsCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "mesh-logs", abstract: "Reads or stores rAthena log rows and script variables for mesh-node.",
+    commandName: "mesh-logs", abstract: "Reads or stores rAthena log rows, shops and script variables for mesh-node.",
     discussion: """
       mesh-node starts this program, so that the node itself never waits for a database. Each binary message on standard \
       input gets one answer on standard output. `mesh-ctl bridge logs` shows the state of log forwarding.
@@ -33,6 +33,18 @@ struct MeshLogsCommand: ParsableCommand {
   @Flag(help: "Answer each message with whether the char-server's database accepts writes.")
   var checkWrites: Bool = false
 
+  @Flag(help: "Add the columns that the operator's log tables have to this database.")
+  var adapt: Bool = false
+
+  @Flag(help: "Report the shops in the tables of this host's shards.")
+  var readShops: Bool = false
+
+  @Flag(help: "Write all shards' shops to the operator's tables.")
+  var writeShops: Bool = false
+
+  @Flag(help: "Write the shared `$` variables to the operator's table.")
+  var writeMapreg: Bool = false
+
   func validate() throws {
     guard collect ?? 1 > 0 else { throw ValidationError("--collect needs a number above 0") }
   }
@@ -47,14 +59,31 @@ struct MeshLogsCommand: ParsableCommand {
       let store = VariableStore(open: openVariables)
       return try serve { store.answer($0).bytes }
     }
+    if writeMapreg {
+      let writer = MapregWriter { () throws(DatabaseFailure) in try openGame().map { ($0, $1.tableName, $1.codePage) } }
+      return try serve { writer.store(try MapregChanges($0)).bytes }
+    }
+    if readShops {
+      let source = ShopSource { () throws(DatabaseFailure) in try openGame().map { ($0, $1.codePage ?? .utf8mb4) } }
+      return try serve { source.report(try ShopReceipt($0)).bytes }
+    }
+    if writeShops {
+      let sink = ShopSink { () throws(DatabaseFailure) in try openGame().map { ($0, $1.shopTables) } }
+      return try serve { sink.store(try ShopChanges($0)).bytes }
+    }
+    try forwardLogs()
+  }
+
+  private var now: UInt64 {
+    var time = timespec()
+    clock_gettime(CLOCK_MONOTONIC, &time)
+    return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
+  }
+
+  private func forwardLogs() throws {
     guard let collect else {
-      let source = LogSource { () throws(DatabaseFailure) in try connect(isCollector: false) }
-      return try serve { message in
-        var now = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &now)
-        let nanoseconds = UInt64(now.tv_sec) * 1_000_000_000 + UInt64(now.tv_nsec)
-        return source.upload(after: message.isEmpty ? nil : try LogReceipt(message), now: nanoseconds).bytes
-      }
+      let source = LogSource(isPrivate: adapt) { () throws(DatabaseFailure) in try connect(isCollector: false) }
+      return try serve { source.upload(after: $0.isEmpty ? nil : try LogReceipt($0), now: now).bytes }
     }
     let sink = LogSink(dailyLimit: collect) { () throws(DatabaseFailure) in
       guard let connection = try connect(isCollector: true) else {
@@ -65,7 +94,7 @@ struct MeshLogsCommand: ParsableCommand {
     try serve { message in
       let delivery = try LogDelivery(message)
       do throws(WireError) {
-        return sink.store(try LogUpload(delivery.upload), from: delivery.host, named: delivery.name).bytes
+        return sink.store(try LogUpload(delivery.upload), from: delivery.host, named: delivery.name, now: now).bytes
       } catch {
         return LogReceipt(.failed, reason: "malformed upload (\(error))").bytes
       }
@@ -74,17 +103,35 @@ struct MeshLogsCommand: ParsableCommand {
 
   /// Reads the configuration each time, so a changed password needs no restart.
   private func connect(isCollector: Bool) throws(DatabaseFailure) -> LogConnection? {
-    let database = try configured { () throws(Fault) in try LogDatabase(of: rathena, interConfiguration: interConfig) }
-    guard let database, isCollector || database.isUsedByMapServers else { return nil }
-    return LogConnection(try database.connect(), tableName: database.tableName)
+    let logs = try configured { () throws(Fault) in try LogDatabase(of: rathena, interConfiguration: interConfig) }
+    let game = try findGame()
+    func wrap(_ database: MariaDBConnection, _ tables: [LogTable], game second: LogConnection? = nil) -> LogConnection {
+      LogConnection(database, tables: tables, codePage: game?.codePage ?? .utf8mb4, game: second) {
+        $0 == LogTable.guildStorage.setting ? game?.guildLogName : logs?.tableName($0)
+      }
+    }
+    guard let logs, isCollector ? !logs.isSwitchedOff || game == nil : logs.isUsedByMapServers else {
+      // The guild storage log does not depend on `sql_logs`.
+      guard let game, logs?.isSwitchedOff == true else { return nil }
+      return wrap(try game.connect(), [.guildStorage])
+    }
+    guard let game, game.server != logs.server else { return wrap(try logs.connect(), LogTable.allCases) }
+    // `bridge.log_config` may be right only about the log database. The sink reports that when it gets such rows.
+    let second = (isCollector ? try? game.connect() : try game.connect()).map { wrap($0, [.guildStorage]) }
+    return wrap(try logs.connect(), LogTable.allCases.filter { $0 != .guildStorage || second != nil }, game: second)
+  }
+
+  private func findGame() throws(DatabaseFailure) -> VariableDatabase? {
+    try configured { () throws(Fault) in try VariableDatabase(of: rathena, interConfiguration: interConfig) }
+  }
+
+  private func openGame() throws(DatabaseFailure) -> (any DatabaseConnection, VariableDatabase)? {
+    guard let game = try findGame() else { return nil }
+    return (try game.connect(), game)
   }
 
   private func openVariables() throws(DatabaseFailure) -> (database: any DatabaseConnection, table: VariableTable)? {
-    let database = try configured { () throws(Fault) in
-      try VariableDatabase(of: rathena, interConfiguration: interConfig)
-    }
-    guard let database else { return nil }
-    return (try database.connect(), VariableTable(mapreg: database.tableName, isOperators: operators))
+    try openGame().map { ($0, VariableTable(mapreg: $1.tableName, isOperators: operators)) }
   }
 
   private func findCharacters() throws(DatabaseFailure) -> WriteCheck.Target {

@@ -61,7 +61,8 @@ package struct ImportPlan: Sendable {
         let lines = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char).all("passwd")
         let own = lines.last { $0.value != password && $0.value != "p1" }
         steps.append("Restore the previous password in the login database\(own.map { " (\($0.place))" } ?? ""):")
-        try tellLoginServer(own == nil ? "'p1'" : "'PASSWORD'")
+        let previous = own == nil ? "'p1'" : "'PASSWORD'"
+        try tellLoginServer((previous, "printf %s \(previous)"))
       }
       charFile.clear()
       packetFile.clear()
@@ -121,21 +122,25 @@ package struct ImportPlan: Sendable {
       "Add the file to the mesh configuration on the bridge\(place):  bridge.passwd_file: \(password.file)")
   }
 
-  /// An SQL expression, for double quotes of the shell, that yields the password without showing it.
-  private func passwordExpression(_ password: (text: String, file: String)) -> String {
+  /// An SQL expression, for double quotes of the shell, that yields the password without showing it, and a
+  /// command that prints it.
+  private func passwordExpression(_ password: (text: String, file: String)) -> (sql: String, command: String) {
     let saved = (try? TreePath.content(password.file, in: ".")) ?? Array(password.text.utf8)
     if saved.split(separator: 0x0a) == [ArraySlice(password.text.utf8)], Quoting.isPlain(password.text, or: " _-.+/=") {
-      return "'$(cat \(Quoting.shell(password.file)))'"
+      let file = Quoting.shell(password.file)
+      return ("'$(cat \(file))'", "tr -d '\\n' < \(file)")
     }
     let written = Quoting.shell(root + "/conf/import/char_conf.txt")
-    return "UNHEX('$(sed -n 's/^passwd: //p' \(written) | tail -n 1 | tr -d '\\r\\n' | od -An -v -tx1 | tr -d ' \\n')')"
+    let command = "sed -n 's/^passwd: //p' \(written) | tail -n 1 | tr -d '\\r\\n'"
+    return ("UNHEX('$(\(command) | od -An -v -tx1 | tr -d ' \\n')')", command)
   }
 
-  private mutating func tellLoginServer(_ value: String) throws(Fault) {
+  /// MySQL 9.6 has no MD5(), so the shell computes the hash.
+  private mutating func tellLoginServer(_ value: (sql: String, command: String)) throws(Fault) {
     let account = try ServerAccount(of: root)
     steps.append(
       "  \(account.server.clientCommand) -e \"UPDATE \(Quoting.printedName(account.table))"
-        + " SET user_pass = \(account.isHashed ? "MD5(\(value))" : value)"
+        + " SET user_pass = \(account.isHashed ? "'$(\(value.command) | md5sum | cut -c1-32)'" : value.sql)"
         + " WHERE userid = \(Quoting.printedString(account.user)) AND sex = 'S'\"")
   }
 

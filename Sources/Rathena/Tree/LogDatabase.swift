@@ -20,6 +20,11 @@ package struct LogDatabase {
   /// Otherwise map-servers log to text files.
   package var isUsedByMapServers: Bool { log?.isOn("sql_logs", byDefault: false) ?? false }
 
+  /// Without log_athena.conf, neither this nor `isUsedByMapServers` holds.
+  package var isSwitchedOff: Bool { log != nil && !isUsedByMapServers }
+
+  package var server: MariaDBServer { MariaDBServer(inter, prefix: "log_db") }
+
   /// The value of a key of log_athena.conf, such as `log_pick_db`.
   package func tableName(_ setting: String) -> String? { isUsedByMapServers ? log?[setting]?.value : nil }
 

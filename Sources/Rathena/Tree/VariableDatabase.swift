@@ -1,7 +1,7 @@
 package import Control
 package import Database
 
-/// Where a tree's map-servers keep their `$` variables.
+/// Where a tree's map-servers keep their `$` variables, shops and guild storage log.
 package struct VariableDatabase {
   private let inter: ServerConfiguration
 
@@ -17,6 +17,11 @@ package struct VariableDatabase {
   }
 
   package var tableName: String { inter["mapreg_table"]?.value ?? "mapreg" }
+  package var guildLogName: String { inter["guild_storage_log"]?.value ?? "guild_storage_log" }
+  package var shopTables: ShopTables { ShopTables(inter) }
+  package var server: MariaDBServer { MariaDBServer(inter) }
+  /// `nil` if the map-server keeps the default of its client library.
+  package var codePage: CodePage? { inter["default_codepage"].flatMap { CodePage(setting: $0.value) } }
 
   package func connect() throws(DatabaseFailure) -> MariaDBConnection { try MariaDBConnection(inter) }
 }

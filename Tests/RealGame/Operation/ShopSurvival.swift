@@ -104,6 +104,7 @@ final class ShopSurvival {
     do {
       try body()
       try visitTowns()
+      try readWebsite()
     } catch {
       throw LabError("\(name): \(error)")
     }
@@ -223,6 +224,19 @@ final class ShopSurvival {
       try buyFromNPCs(customer, town)
     }
     visits += 1
+  }
+
+  /// The operator's own tables show exactly the open shops.
+  private func readWebsite() throws {
+    let wanted = shops.filter(\.isOpen).map { "\($0.keeper.account) \(ShopSurvival.item) \($0.amount)" }.sorted()
+    let query = """
+      SELECT CONCAT_WS(' ', account_id, nameid, i.amount) FROM vendings v LEFT JOIN vending_items i ON vending_id = v.id
+      LEFT JOIN cart_inventory c ON c.id = cartinventory_id AND c.char_id = v.char_id;
+      SELECT CONCAT_WS(' ', account_id, item_id, amount) FROM buyingstores LEFT JOIN buyingstore_items ON buyingstore_id = id
+      """
+    try game.loop.wait(for: "\(wanted) in the operator's tables", every: 0.3) {
+      try stage.rathena.query(query).map { String($0) }.sorted() == wanted
+    }
   }
 
   private func deal(at index: Int, _ customer: GameClient, _ town: Stage.Place) throws {

@@ -1,7 +1,7 @@
 import GameLogs
 import Wire
 
-/// The messages of log forwarding and of `$` variables, and the SQL literals made from their values.
+/// The messages of log forwarding, shops and `$` variables, and the SQL literals made from their values.
 enum GameLogsFuzz {
   static var seeds: [[UInt8]] {
     var upload = LogUpload(.forwarding, reason: "é")
@@ -16,7 +16,17 @@ enum GameLogsFuzz {
     }
     var answer = VariableAnswer(.more, problem: "é")
     answer.buckets[5] = bucket.encoded.bytes
+    var (newer, receipt, report, changes) = (upload, LogReceipt(.collecting), ShopReport(), ShopChanges(step: 1))
+    (newer.format, receipt.format) = (.allTables, .allTables)
+    newer.rows[.chatlog]?[0].exact["message"] = [0xb0, 0xa1]
+    receipt.positions[.cashlog, default: LogReceipt.Position()].extras = ["itemid"]
+    let shop: [UInt8] = [3, 0x67, 0x62, 0x6b, 1, 1, 0x78, 1, 2, 0x31, 1, 1, 0x79, 2, 0, 1]
+    changes.shops[Shop.Key(.buying, account: 1, character: 2)] = shop
+    report.shards[ShardID(rawValue: 1)] = changes
+    let rows = [MapregChanges.Row(name: [0x24, 0xb0], index: 1, value: [0x27])].compactMap { $0 }
     return [
+      newer.bytes, receipt.bytes, shop, report.bytes, ShopReceipt(continues: [ShardID(rawValue: 1): true]).bytes,
+      MapregChanges(rows, onlyUpdates: true).bytes,
       upload.bytes, LogReceipt(.collecting).bytes, HelperMessages.framed(delivery.bytes), bucket.encoded.bytes,
       answer.bytes,
     ]
@@ -26,6 +36,10 @@ enum GameLogsFuzz {
     let message = [UInt8](bytes)
     if let bucket = try? VariableBucket(message) { precondition((try? VariableBucket(bucket.encoded.bytes)) == bucket) }
     if let answer = try? VariableAnswer(message) { precondition((try? VariableAnswer(answer.bytes)) == answer) }
+    if let rows = try? MapregChanges(message) { precondition((try? MapregChanges(rows.bytes)) == rows) }
+    if let shop = try? Shop(message), let again = shop.bytes { precondition((try? Shop(again)) == shop) }
+    if let report = try? ShopReport(message) { precondition((try? ShopReport(report.bytes)) == report) }
+    if let receipt = try? ShopReceipt(message) { precondition((try? ShopReceipt(receipt.bytes)) == receipt) }
     precondition(WriteCheck.Answer(WriteCheck.Answer(message).bytes) == WriteCheck.Answer(message))
     var framing = HelperMessages()
     for framed in (try? framing.append(bytes)) ?? [] { keep((try? LogDelivery(framed))?.name ?? "") }

@@ -70,8 +70,10 @@ final class LogCollector {
   private func answer(_ host: HostID, _ receipt: LogReceipt) {
     progress[host]?.note(receipt)
     // A database error names the operator's server and user.
-    let isPrivate = receipt.state == .failed && host != own
-    reply(
-      host, (isPrivate ? LogReceipt(.failed, reason: "the bridge cannot store log rows at present") : receipt).bytes)
+    var shown = receipt
+    if host != own, receipt.state != .off, !receipt.reason.isEmpty {
+      shown.reason = "the bridge cannot store log rows at present"
+    }
+    reply(host, shown.bytes)
   }
 }

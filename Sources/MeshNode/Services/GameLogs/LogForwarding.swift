@@ -2,7 +2,6 @@ import Configuration
 import Control
 import EventLoop
 import GameLogs
-import KeyStore
 import Logging
 import Wire
 
@@ -32,13 +31,14 @@ final class LogForwarding {
   ) {
     (self.node, self.own) = (node, own)
     let (tree, bridge) = (settings.supervisor.rathenaDirectory, settings.bridge)
-    func helper(_ inter: String, _ options: [String] = []) -> LogHelper {
-      let files = ["--rathena=\(tree.isEmpty ? "." : tree)"] + (inter.isEmpty ? [] : ["--inter-config=\(inter)"])
-      return LogHelper(loop, program: ProgramFolder.path + "/mesh-logs", arguments: files + options)
+    func helper(_ inter: String, _ options: [String]) -> LogHelper {
+      LogHelper(loop, tree: tree, inter: inter, options)
     }
+    let source = helper(
+      settings.supervisor.interConfiguration, settings.supervisor.databasePort == 0 ? [] : ["--adapt"])
     uploader =
       runsMapServers
-      ? LogUploader(loop, helper(settings.supervisor.interConfiguration)) { [unowned node] in node.sendLogUpload($0) }
+      ? LogUploader(loop, source) { [unowned node] in node.sendLogUpload($0) }
       : nil
     let collects = bridge.logRowsPerDay > 0 && !(tree.isEmpty && bridge.logConfiguration.isEmpty)
     let refusal =

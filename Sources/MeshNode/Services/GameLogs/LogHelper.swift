@@ -1,6 +1,7 @@
 import EventLoop
 import GameLogs
 import Glibc
+import KeyStore
 import Wire
 
 /// A `mesh-logs` process, started on demand, that answers one message at a time.
@@ -23,6 +24,12 @@ final class LogHelper: StreamClient {
     plan = ChildPlan(program, arguments)
     plan.input = .piped
     plan.output = .piped
+  }
+
+  /// - Parameter inter: a file to read instead of the tree's inter_athena.conf, or empty.
+  convenience init(_ loop: Loop, tree: String, inter: String, _ options: [String]) {
+    let files = ["--rathena=\(tree.isEmpty ? "." : tree)"] + (inter.isEmpty ? [] : ["--inter-config=\(inter)"])
+    self.init(loop, program: ProgramFolder.path + "/mesh-logs", arguments: files + options)
   }
 
   var isBusy: Bool { waiting != nil }

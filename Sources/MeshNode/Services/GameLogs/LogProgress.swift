@@ -20,9 +20,11 @@ struct LogProgress {
 
   mutating func note(_ receipt: LogReceipt) {
     // A database that accepts connections but no rows alternates between both kinds of receipt.
-    let isStuck = self.receipt?.state == .failed && upload?.waitingRows ?? 0 > 0 && receipt.positions == positions
+    let isStuck =
+      self.receipt?.state == .failed && upload?.waitingRows ?? 0 > 0
+      && receipt.positions.allSatisfy { positions[$0] == $1 }
     if !isStuck || receipt.state != .collecting { self.receipt = receipt }
-    if receipt.state == .collecting { positions = receipt.positions }
+    if receipt.state == .collecting { positions.merge(receipt.positions) { $1 } }
   }
 
   func report(of host: HostName, at wall: UInt64) -> GameLogsReply.Host {
@@ -48,7 +50,7 @@ struct LogProgress {
     if let full = LogTable.allCases.first(where: { positions[$0]?.allowance == 0 }) {
       return (.limited, "\(full.rawValue) has reached its limit for today (bridge.log_rows_per_day)")
     }
-    if let receipt, receipt.state == .failed { return (.failed, receipt.reason) }
+    if let receipt, receipt.state == .failed || !receipt.reason.isEmpty { return (.failed, receipt.reason) }
     return (upload.lagSeconds > LogProgress.lagLimit ? .behind : .current, nil)
   }
 }

@@ -2,7 +2,6 @@ import Configuration
 import Control
 import EventLoop
 import GameLogs
-import KeyStore
 import Logging
 import Wire
 
@@ -17,13 +16,10 @@ final class MapregTable {
   private var pausedUntil: UInt64 = 0
   private var warnedAt: UInt64?
 
-  init(_ loop: Loop, _ settings: Settings, own: HostID, isOperators: Bool, node: any VariableSyncNode) {
+  init(_ loop: Loop, _ settings: Settings, own: HostID, options: [String], node: any VariableSyncNode) {
     (self.loop, self.own, self.node) = (loop, own, node)
-    let inter = settings.supervisor.interConfiguration
-    helper = LogHelper(
-      loop, program: ProgramFolder.path + "/mesh-logs",
-      arguments: ["--rathena=\(settings.supervisor.rathenaDirectory)", "--variables"]
-        + (inter.isEmpty ? [] : ["--inter-config=\(inter)"]) + (isOperators ? ["--operators"] : []))
+    let supervisor = settings.supervisor
+    helper = LogHelper(loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration, options)
   }
 
   /// No answer is outstanding, and nothing has failed recently.
@@ -59,6 +55,6 @@ final class MapregTable {
     node.tell(
       Announcement(
         name: EventName(rawValue: "variables.failed"), level: .warning, subject: own,
-        text: "`$` variables may be outdated after a failover: \(problem.printable(limit: 300))"))
+        text: "`$` variables may be outdated in mapreg or after a failover: \(problem.printable(limit: 300))"))
   }
 }

@@ -4,7 +4,8 @@ import RathenaTree
 /// The script that keeps `$` variables current in a map-server without the extension (docs/reference/rathena.md).
 ///
 /// An owner records each change in `p2p_variables` and `mapreg`. A standby applies the recorded changes, and undoes the
-/// changes of its own scripts. Names and values reach the script only as query results.
+/// changes of its own scripts. Names and values reach the script only as query results. The comment in front of each
+/// query keeps it in this host's database.
 struct VariableScript {
   /// Rows handled without a pause in the game loop.
   private static let sliceRows: Int = 100
@@ -50,9 +51,9 @@ struct VariableScript {
       \tend;
       L_Prepare:
       \tif (.since) return 1;
-      \tif (query_sql("\(VariableTable.creation)") < 0) return 0;
-      \tif (query_sql("SELECT UNIX_TIMESTAMP()", .@now) < 1) return 0;
-      \t.@count = query_sql("SELECT id, CONCAT(varname, '[', `index`, ']') FROM \(own)", .@id, .@variable$);
+      \tif (query_sql("/*mesh-local*/\(VariableTable.creation)") < 0) return 0;
+      \tif (query_sql("/*mesh-local*/SELECT UNIX_TIMESTAMP()", .@now) < 1) return 0;
+      \t.@count = query_sql("/*mesh-local*/SELECT id, CONCAT(varname, '[', `index`, ']') FROM \(own)", .@id, .@variable$);
       \tif (.@count < 0) return 0;
       \tfor (.@i = 0; .@i < .@count; .@i++) .seen$[.@id[.@i]] = callsub(L_Read, .@variable$[.@i]);
       \tif (!.started) .serving = 1;
@@ -65,7 +66,7 @@ struct VariableScript {
       \tif (compare(getarg(0), "$[")) return getd(getarg(0));
       \treturn getd(getarg(0)) ? "" + getd(getarg(0)) : "";
       L_Compare:
-      \t.@count = query_sql("SELECT id, varname, `index`, value, value, changed, arrived FROM \(own) WHERE " + getarg(0), .@id, .@name$, .@index, .@value$, .@number, .@changed, .@arrived);
+      \t.@count = query_sql("/*mesh-local*/SELECT id, varname, `index`, value, value, changed, arrived FROM \(own) WHERE " + getarg(0), .@id, .@name$, .@index, .@value$, .@number, .@changed, .@arrived);
       \tif (.@count <= 0) return .@count;
       \tfor (.@i = 0; .@i < .@count; .@i++) {
       \t\t.@variable$ = .@name$[.@i] + "[" + .@index[.@i] + "]";
@@ -78,7 +79,7 @@ struct VariableScript {
       \t\tif (.serving) {
       \t\t\tif (!.@isChanged && .@arrived[.@i] >= .since) continue;
       \t\t\t.@row$ = " WHERE varname = '" + escape_sql(.@name$[.@i]) + "' AND `index` = " + .@index[.@i];
-      \t\t\tif (!.@isChanged && .@memory$ == "" && query_sql("SELECT 1 FROM \(mapreg)" + .@row$, .@one)) continue;
+      \t\t\tif (!.@isChanged && .@memory$ == "" && query_sql("/*mesh-local*/SELECT 1 FROM \(mapreg)" + .@row$, .@one)) continue;
       \t\t\tcallsub L_Record, .@id[.@i], .@memory$, .@row$;
       \t\t} else if (.@changed[.@i] && (.@arrived[.@i] >= .since || (.@isChanged && .undoes))) {
       \t\t\tif (.@isText) {
@@ -93,9 +94,9 @@ struct VariableScript {
       \t}
       \treturn .@id[.@count - 1];
       L_Record:
-      \tquery_sql "UPDATE \(own) SET value = LEFT('" + escape_sql(getarg(1)) + "', 255), changed = GREATEST(changed + 1, UNIX_TIMESTAMP()), arrived = UNIX_TIMESTAMP() WHERE id = " + getarg(0);
-      \tif (getarg(1) != "") query_sql "REPLACE INTO \(mapreg) (varname, `index`, value) SELECT varname, `index`, value FROM \(own) WHERE id = " + getarg(0);
-      \telse query_sql "DELETE FROM \(mapreg)" + getarg(2);
+      \tquery_sql "/*mesh-local*/UPDATE \(own) SET value = LEFT('" + escape_sql(getarg(1)) + "', 255), changed = GREATEST(changed + 1, UNIX_TIMESTAMP()), arrived = UNIX_TIMESTAMP() WHERE id = " + getarg(0);
+      \tif (getarg(1) != "") query_sql "/*mesh-local*/REPLACE INTO \(mapreg) (varname, `index`, value) SELECT varname, `index`, value FROM \(own) WHERE id = " + getarg(0);
+      \telse query_sql "/*mesh-local*/DELETE FROM \(mapreg)" + getarg(2);
       \treturn;
       }
 

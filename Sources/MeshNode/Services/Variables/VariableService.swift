@@ -10,6 +10,8 @@ import WorldData
 
 /// Keeps the `$` variables in this host's database current.
 final class VariableService: Service {
+  private static let topic: UInt8 = 18
+
   unowned let shell: Shell
   private let mapServers: MapServerService
   /// On a host that runs map-servers.
@@ -30,6 +32,18 @@ final class VariableService: Service {
     sync?.tick(isNeeded: state != .active && mapServers.builtExtension != nil)
   }
 
+  func follow(_ event: NodeEvent) {
+    switch event {
+    case .rathena(.bridge(.request(VariableService.topic, let host, let bytes))):
+      let servers = shell.node.rathena.multiplexer?.mapServers ?? []
+      if servers.contains(where: { $0.reign.host == host && $0.state == .serving }) {
+        sync?.receivedParcel(bytes, from: host)
+      }
+    case .rathena(.reply(VariableService.topic, let bytes)): sync?.receivedReceipt(bytes)
+    default: break
+    }
+  }
+
   func stop() { sync?.stop() }
 }
 
@@ -43,10 +57,22 @@ extension VariableService: VariableSyncNode {
   }
 
   func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
-    guard shell.rathena?.hasOperatorDatabase == true, !shell.node.rathena.links.contains(where: \.isOwner) else {
-      return []
-    }
-    return shell.node.rathena.sharedVariables(after: version)
+    shell.rathena?.hasOperatorDatabase == true ? shell.node.rathena.sharedVariables(after: version) : []
+  }
+
+  var servesWithExtension: Bool { shell.node.rathena.links.contains { $0.isOwner && $0.extensionState == .active } }
+
+  var needsCourier: Bool {
+    let owned = shell.node.rathena.links.filter(\.isOwner).map(\.reign.shard)
+    guard !owned.isEmpty, let bridge = shell.node.rathena.bridge, bridge != identity.host else { return false }
+    return shell.canSendRequest
+      && !owned.contains { shell.node.stewardship.directory[$0]?.members.contains(bridge) == true }
+  }
+
+  func sendParcel(_ bytes: [UInt8]) { gather(.rathena(.request(topic: VariableService.topic, bytes))) }
+
+  func sendReceipt(_ bytes: [UInt8], to host: HostID) {
+    gather(.rathena(.reply(topic: VariableService.topic, to: host, bytes)))
   }
 
   func write(_ value: [UInt8], at place: VariableExchange.Place) {

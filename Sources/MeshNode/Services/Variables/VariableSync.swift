@@ -11,8 +11,14 @@ import WorldData
 protocol VariableSyncNode: AnyObject {
   /// The state of each shard of which this host has a copy.
   var heldStates: [(shard: ShardID, state: MapShard.ShardState, isOwned: Bool)] { get }
-  /// Empty unless this host is the bridge and has the operator's database, and none of its map-servers serves.
+  /// Empty unless this host is the bridge and has the operator's database.
   func unwrittenVariables(after version: UInt32) -> [SharedVariable]
+  /// One of this host's map-servers writes the other shards' changes to its table.
+  var servesWithExtension: Bool { get }
+  /// This host owns a shard, and can reach a bridge that has a replica of none of them.
+  var needsCourier: Bool { get }
+  func sendParcel(_ bytes: [UInt8])
+  func sendReceipt(_ bytes: [UInt8], to host: HostID)
   /// A refused write is repeated in the next round.
   func write(_ value: [UInt8], at place: VariableExchange.Place)
   func tell(_ announcement: Announcement)
@@ -28,12 +34,16 @@ final class VariableSync {
   private let table: MapregTable
   private let mirror: MapregMirror
   private var exchange: VariableExchange = VariableExchange()
+  private var courier: VariableCourier = VariableCourier()
+  /// At the bridge: each owner's latest, not decoded yet.
+  private var parcels: [HostID: [UInt8]] = [:]
   private var nextAt: UInt64 = 0
 
   init(_ loop: Loop, _ settings: Settings, own: HostID, isOperators: Bool, node: any VariableSyncNode) {
     (self.loop, self.node) = (loop, node)
-    table = MapregTable(loop, settings, own: own, isOperators: isOperators, node: node)
-    mirror = MapregMirror(MapregTable(loop, settings, own: own, isOperators: isOperators, node: node), node: node)
+    let options = ["--variables"] + (isOperators ? ["--operators"] : [])
+    table = MapregTable(loop, settings, own: own, options: options, node: node)
+    mirror = MapregMirror(MapregTable(loop, settings, own: own, options: ["--write-mapreg"], node: node), node: node)
   }
 
   /// Once a second.
@@ -47,8 +57,15 @@ final class VariableSync {
     guard table.isReady, loop.now.monotonic >= nextAt else { return }
     nextAt = loop.now.monotonic &+ VariableSync.period
     let stored = storedBuckets()
-    merge(exchange.unmerged(of: stored) + [[]], stored)
+    let brought = parcels.values.compactMap { try? VariableAnswer($0) }.flatMap(\.buckets.values)
+    let receipts = parcels.mapValues(VariableCourier.receipt)
+    parcels = [:]
+    merge(exchange.unmerged(of: stored) + Set(brought) + [[]], stored, receipts)
   }
+
+  func receivedParcel(_ bytes: [UInt8], from owner: HostID) { parcels[owner] = bytes }
+
+  func receivedReceipt(_ bytes: [UInt8]) { courier.received(bytes) }
 
   func stop() {
     stopExchange()
@@ -57,7 +74,7 @@ final class VariableSync {
 
   private func stopExchange() {
     table.stop()
-    exchange = VariableExchange()
+    (exchange, courier, parcels) = (VariableExchange(), VariableCourier(), [:])
   }
 
   private func storedBuckets() -> [VariableExchange.Place: [UInt8]] {
@@ -73,15 +90,19 @@ final class VariableSync {
   }
 
   /// Sends the messages from last to first, and then writes the database's changes to the owned shards.
-  private func merge(_ messages: [[UInt8]], _ stored: [VariableExchange.Place: [UInt8]]) {
+  private func merge(_ messages: [[UInt8]], _ stored: [VariableExchange.Place: [UInt8]], _ receipts: [HostID: [UInt8]])
+  {
     table.ask(messages.last ?? []) { [weak self] answer in
       guard let self else { return }
       guard let answer else { return stopExchange() }
       exchange.note(answer)
-      guard messages.count <= 1, answer.state == .current else { return merge(messages.dropLast(), stored) }
+      courier.note(answer)
+      guard messages.count <= 1, answer.state == .current else { return merge(messages.dropLast(), stored, receipts) }
       exchange.noteMerged(stored)
       let owned = node.heldStates.filter(\.isOwned).map(\.shard)
       for (place, bytes) in exchange.writes(to: owned, stored: storedBuckets()) { node.write(bytes, at: place) }
+      for (host, receipt) in receipts { node.sendReceipt(receipt, to: host) }
+      if node.needsCourier, let parcel = courier.parcel(now: loop.now.monotonic) { node.sendParcel(parcel) }
     }
   }
 }

@@ -7,7 +7,7 @@ struct BridgeLogsCommand: ParsableCommand {
     discussion: """
         mesh-ctl bridge logs
 
-      Hosts with a local database forward picklog, zenylog and atcommandlog. The bridge lists every host; another host \
+      Hosts with a local database forward the rows of all of rAthena's logs. The bridge lists every host; another host \
       shows itself. Exits with 3 if rows are delayed.
       """)
 

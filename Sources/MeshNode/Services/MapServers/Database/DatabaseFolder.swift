@@ -56,6 +56,8 @@ struct DatabaseFolder {
       launcher + DatabaseFolder.options + [
         "--datadir=./data", "--tmpdir=../tmp", "--socket=./socket", "--pid-file=server.pid", "--bind-address=127.0.0.1",
         "--port=\(port)", "--local-infile=0", "--myisam-recover-options=FORCE", "--max-connections=500",
+        // The operator's database may accept text that is too long or invalid, so this one must not drop such rows.
+        "--sql-mode=NO_ENGINE_SUBSTITUTION",
       ]
     return try Subprocess(words, in: path, output: .log(log), isDetached: true)
   }
@@ -66,7 +68,7 @@ struct DatabaseFolder {
   }
 
   /// Loads what is missing. The map-servers' account comes last, so that none of them sees a partial database.
-  func provision(_ tables: PrivateTables, password: String) throws(Fault) {
+  func provision(_ tables: PrivateTables, _ text: PrivateText, password: String) throws(Fault) {
     let account = "'\(PrivateTables.user)'@'127.0.0.1'"
     if !hasSchema {
       try administer("DROP USER IF EXISTS \(account); CREATE OR REPLACE DATABASE \(PrivateTables.database);")
@@ -81,6 +83,7 @@ struct DatabaseFolder {
         try PrivateFile.replace(path + "/dump", with: hash)
       }
     }
+    try administer(text.conversion)
     try administer(
       """
       EXECUTE IMMEDIATE CONCAT("CREATE OR REPLACE USER \(account) IDENTIFIED BY PASSWORD '",

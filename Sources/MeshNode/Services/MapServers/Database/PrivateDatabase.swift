@@ -130,7 +130,8 @@ final class PrivateDatabase: Sendable {
       throw server.failure("does not answer")
     }
     if !isOver() {
-      try folder.provision(tables, password: password)
+      let text = try PrivateText(of: supervisor.rathenaDirectory, interConfiguration: supervisor.interConfiguration)
+      try folder.provision(tables, text, password: password)
       log.notice("the private database is ready on 127.0.0.1:\(folder.port)", metadata: ["event": "database.ready"])
       state.withLock { ($0.hasTried, $0.fault, $0.isStarting) = (true, nil, $0.needsRestart) }
     }

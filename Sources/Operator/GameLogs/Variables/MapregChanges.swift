@@ -1,0 +1,51 @@
+package import Wire
+
+/// Changed `$` variables for the operator's `mapreg` table, in the game's own bytes.
+package struct MapregChanges: Equatable, Sendable {
+  package struct Row: Equatable, Sendable {
+    let name: [UInt8]
+    let index: UInt32
+    /// Empty for a deleted variable.
+    let value: [UInt8]
+
+    /// `nil` for a name that the table cannot hold. Cuts the value as rAthena does.
+    package init?(name: [UInt8], index: UInt32, value: [UInt8]) {
+      let ascii = String(decoding: name.map { min($0, 0x7f) }, as: UTF8.self)
+      guard VariableKey(name: ascii, index: index) != nil else { return nil }
+      (self.name, self.index, self.value) = (name, index, Array(value.prefix(255)))
+    }
+  }
+
+  package static let rowLimit: Int = 200
+
+  /// A map-server with this database inserts and deletes the rows, and would fail on a row that it does not expect.
+  let onlyUpdates: Bool
+  let rows: [Row]
+
+  package init(_ rows: [Row], onlyUpdates: Bool) { (self.rows, self.onlyUpdates) = (rows, onlyUpdates) }
+
+  package init(_ bytes: [UInt8]) throws(WireError) {
+    self = try readAll(bytes) { reader throws(WireError) in
+      let onlyUpdates = try reader.count(atMost: 1) == 1
+      var rows: [Row] = []
+      while !reader.isAtEnd {
+        let row = try Row(
+          name: reader.sizedBytes(atMost: 32), index: reader.u32(), value: reader.sizedBytes(atMost: 255))
+        guard let row else { throw .invalid }
+        rows.append(row)
+      }
+      return MapregChanges(rows, onlyUpdates: onlyUpdates)
+    }
+  }
+
+  package var bytes: [UInt8] {
+    written(1 + 300 * rows.count) { writer in
+      writer.varint(onlyUpdates ? 1 : 0)
+      for row in rows {
+        writer.sizedBytes(row.name)
+        writer.u32(row.index)
+        writer.sizedBytes(row.value)
+      }
+    }
+  }
+}
