@@ -45,11 +45,13 @@ let folders: [String: [String]] = [
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
     "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring", "Dashboard",
-    "Summary",
+    "Summary", "GameSQL",
   ],
   "Sources/System": ["EventLoop", "Database"] + systemLibraries.map(\.module),
   "Sources/Demo": ["StandIn", "StandInLoop", "MeshLab"],
-  "Sources/Programs": ["mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-standin", "mesh-summary"],
+  "Sources/Programs": [
+    "mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-sql", "mesh-standin", "mesh-summary",
+  ],
   "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier"],
   "Tests/Benchmarks": ["mesh-bench", "CFlood"],
 ]
@@ -97,6 +99,7 @@ let package = Package(
     .executable(name: "mesh-node", targets: ["mesh-node"]),
     .executable(name: "mesh-sandbox", targets: ["mesh-sandbox"]),
     .executable(name: "mesh-logs", targets: ["mesh-logs"]),
+    .executable(name: "mesh-sql", targets: ["mesh-sql"]),
     .executable(name: "mesh-ctl", targets: ["mesh-ctl"]),
     .executable(name: "mesh-sim", targets: ["mesh-sim"]),
     .executable(name: "mesh-summary", targets: ["mesh-summary"]),
@@ -146,11 +149,12 @@ let package = Package(
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
+    room("GameSQL", ["Wire"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",
       [
-        "GameLogs", "GameFiles", "ProcessLaunch",
+        "GameLogs", "GameSQL", "GameFiles", "ProcessLaunch",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
@@ -194,12 +198,13 @@ let package = Package(
         "Enrolment", "HostSetup", "EventLoop", "GameFiles",
       ]),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
+    program("mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire"]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "Wire"]),
     shell(
       "Fuzz",
       [
-        "GameLogs", "GameFiles",
+        "GameLogs", "GameSQL", "GameFiles",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "Control", "RathenaTree", "Monitoring", "Enrolment",
@@ -257,7 +262,8 @@ let package = Package(
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
     tests("GameFilesTests", ["GameFiles", "RathenaTree", "WorldData", "Control", "MeshLab", "Hashing", "Wire"]),
-    tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "Wire"]),
+    tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "RathenaTree", "Wire"]),
+    tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
     tests("MonitoringTests", ["Monitoring", "Control", "Wire"]),
     tests("EnrolmentTests", ["Enrolment", "SecureChannel", "KeyStore", "Configuration", "Control", "MeshLab", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),
@@ -292,7 +298,7 @@ let chosenTests = Context.environment["MESH_TESTS"]?.split(separator: " ").map(S
 if let chosen = isSanitized ? ["WireTests", "EventLoopTests", "SecureChannelTests", "GossipTests"] : chosenTests {
   var wanted = Set(chosen)
   // The node starts these programs.
-  if wanted.contains("mesh-node") { wanted.formUnion(["mesh-sandbox", "mesh-logs"]) }
+  if wanted.contains("mesh-node") { wanted.formUnion(["mesh-sandbox", "mesh-logs", "mesh-sql"]) }
   var count = 0
   while wanted.count > count {
     count = wanted.count

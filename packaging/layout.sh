@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The files of a release. Sourced, in the source folder, by bootstrap/package and bootstrap/install.
 
-release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sandbox mesh-standin)
+release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-sandbox mesh-standin)
 
 # Makes Package.swift link the C libraries' archives. A missing one fails now, and not after the compilation.
 link_statically() {

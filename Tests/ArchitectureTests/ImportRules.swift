@@ -37,9 +37,13 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
+  "GameSQL": ["Wire"],
+  "mesh-sql": [
+    "ArgumentParser", "GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", "Glibc", "Synchronization",
+  ],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
-    "GameLogs", "GameFiles", "ProcessLaunch",
+    "GameLogs", "GameSQL", "GameFiles", "ProcessLaunch",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
@@ -66,7 +70,7 @@ private let allowedImports: [String: Set<String>] = [
     "Enrolment", "HostSetup", "EventLoop", "GameFiles",
   ],
   "Fuzz": [
-    "GameLogs", "GameFiles",
+    "GameLogs", "GameSQL", "GameFiles",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "RathenaTree", "Glibc", "Monitoring", "Enrolment",
@@ -84,7 +88,7 @@ private let allowedImports: [String: Set<String>] = [
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
 private let cores = [
   "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "ScriptAnalysis", "Monitoring",
-  "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge",
+  "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge", "GameSQL",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",

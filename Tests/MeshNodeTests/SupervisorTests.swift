@@ -85,7 +85,7 @@ extension ShellTests {
         #expect(inter.contains("import: conf/inter_athena.conf\nvending_db: vendings_0000000000000001\n"))
         #expect(
           bench.text("map-servers/shard-1/start.txt").contains(
-            "query_sql \"CREATE TABLE IF NOT EXISTS `buying_items_0000000000000001` LIKE `buyingstore_items`\";"))
+            "\"/*mesh-local*/CREATE TABLE IF NOT EXISTS `buying_items_0000000000000001` LIKE `buyingstore_items`\";"))
         #expect(bench.text("map-servers/shard-1/start.txt").contains("OnAgitInit2:\n\tif (!.war2) end;\n"))
         // A map-server reads 31 bytes of a table's name.
         for line in inter.split(separator: "\n").dropFirst(2) {

@@ -23,17 +23,11 @@ struct ExpectedFailure {
     ExpectedFailure(
       test: "shards/calls.monster-id", symptoms: ["the mesh `no id`"],
       cause: "a script learns a new monster's id only on the shard of the monster's map"),
-    ExpectedFailure(
-      test: "*/play.agency", symptoms: ["packet ae7"],
-      cause: "the map-server looks for the party's advertisement in the host's private database"),
     ExpectedFailure(test: "volunteers/play.staff-recall", symptoms: ["waiting for a map"], cause: menuOfGM),
     ExpectedFailure(test: "volunteers/play.staff-kick-all", symptoms: ["to be disconnected"], cause: menuOfGM),
     ExpectedFailure(
       test: "volunteers/play.failed-captcha", symptoms: ["SELECT state FROM login", "refused 2b0e"],
       cause: "a volunteer may ban an account only if a GM has typed the command"),
-    ExpectedFailure(
-      test: "bad-days/sql.failover", symptoms: ["the script read", "real_game_votes"],
-      cause: "after a failover, scripts query the host's private database"),
     ExpectedFailure(
       test: "bad-days/status.char-server", symptoms: ["`status` says OK"],
       cause: "`status` ignores the char-server"),

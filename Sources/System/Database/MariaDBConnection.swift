@@ -31,14 +31,16 @@ package final class MariaDBConnection: DatabaseConnection {
 
   /// - Parameter password: without an end mark.
   /// - Parameter allowsSocket: the host `localhost` means the Unix socket, as it does to rAthena.
+  /// - Parameter collation: chooses the character set. It is utf8mb4 for `nil` and for MySQL 8's default, 255.
   package init(
-    _ server: MariaDBServer, password: UnsafeRawBufferPointer, allowsSocket: Bool = false
+    _ server: MariaDBServer, password: UnsafeRawBufferPointer, allowsSocket: Bool = false, collation: UInt8? = nil,
+    answerSeconds: UInt32? = nil
   ) throws(DatabaseFailure) {
     self.server = server
     library = try MariaDBLibrary()
     guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
     self.session = session
-    setOptions(allowsSocket: allowsSocket)
+    setOptions(allowsSocket: allowsSocket, collation: collation, answerSeconds: answerSeconds)
     // With its end mark, wiped afterwards.
     let secret = UnsafeMutablePointer<CChar>.allocate(capacity: password.count + 1)
     defer {
@@ -56,19 +58,21 @@ package final class MariaDBConnection: DatabaseConnection {
     }
   }
 
-  private func setOptions(allowsSocket: Bool) {
+  private func setOptions(allowsSocket: Bool, collation: UInt8?, answerSeconds: UInt32?) {
     func set(_ option: mysql_option, _ number: UInt32) {
       withUnsafePointer(to: number) { _ = library.setOption(session, option, $0) }
     }
     set(MYSQL_OPT_CONNECT_TIMEOUT, MariaDBConnection.patience.connect)
-    set(MYSQL_OPT_READ_TIMEOUT, MariaDBConnection.patience.answer)
+    set(MYSQL_OPT_READ_TIMEOUT, answerSeconds ?? MariaDBConnection.patience.answer)
     set(MYSQL_OPT_WRITE_TIMEOUT, MariaDBConnection.patience.answer)
     // `localhost` would mean a socket file, whatever the port says.
     if !allowsSocket { set(MYSQL_OPT_PROTOCOL, MYSQL_PROTOCOL_TCP.rawValue) }
     // A server may otherwise ask for files of this machine.
     set(MYSQL_OPT_LOCAL_INFILE, 0)
     _ = library.setOption(session, MARIADB_OPT_RESTRICTED_AUTH, MariaDBConnection.logins)
-    _ = library.setOption(session, MYSQL_SET_CHARSET_NAME, "utf8mb4")
+    let chosen = collation.flatMap { library.characterSet(UInt32($0)) }.map { String(cString: $0.pointee.csname) }
+    let characterSet: String = chosen ?? "utf8mb4"
+    _ = library.setOption(session, MYSQL_SET_CHARSET_NAME, characterSet)
     // Connector/C 3.4 refuses servers without a verifiable certificate, which rAthena and older connectors accept. These
     // options use TLS whenever the server offers it. Old connectors report a server version, 100000 or more.
     if (30_400..<100_000).contains(library.version()) {
@@ -82,6 +86,9 @@ package final class MariaDBConnection: DatabaseConnection {
   }
 
   private var failure: DatabaseFailure { failure(library.error(session)) }
+
+  /// Valid until `close`.
+  package var raw: RawSession { RawSession(library: library, session: session) }
 
   package func begin() throws(DatabaseFailure) { try execute("START TRANSACTION") }
 

@@ -25,6 +25,15 @@ struct MariaDBLibrary {
   let fieldCount: @convention(c) (Result) -> UInt32
   let fetchRow: @convention(c) (Result) -> UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
   let freeResult: @convention(c) (Result) -> Void
+  let errorCode: @convention(c) (Session) -> UInt32
+  let socket: @convention(c) (Session) -> Int32
+  let useResult: @convention(c) (Session) -> Result?
+  let nextResult: @convention(c) (Session) -> Int32
+  let affectedRows: @convention(c) (Session) -> UInt64
+  let insertID: @convention(c) (Session) -> UInt64
+  let field: @convention(c) (Result, UInt32) -> UnsafeMutablePointer<MYSQL_FIELD>
+  let fetchLengths: @convention(c) (Result) -> UnsafeMutablePointer<UInt>
+  let characterSet: @convention(c) (UInt32) -> UnsafePointer<MARIADB_CHARSET_INFO>?
   let newStatement: @convention(c) (Session) -> Prepared?
   let prepare: @convention(c) (Prepared, UnsafePointer<CChar>, UInt) -> Int32
   let bind: @convention(c) (Prepared, UnsafeMutablePointer<MYSQL_BIND>?) -> my_bool
@@ -56,6 +65,15 @@ struct MariaDBLibrary {
     fieldCount = try find("mysql_num_fields")
     fetchRow = try find("mysql_fetch_row")
     freeResult = try find("mysql_free_result")
+    errorCode = try find("mysql_errno")
+    socket = try find("mysql_get_socket")
+    useResult = try find("mysql_use_result")
+    nextResult = try find("mysql_next_result")
+    affectedRows = try find("mysql_affected_rows")
+    insertID = try find("mysql_insert_id")
+    field = try find("mysql_fetch_field_direct")
+    fetchLengths = try find("mysql_fetch_lengths")
+    characterSet = try find("mariadb_get_charset_by_nr")
     newStatement = try find("mysql_stmt_init")
     prepare = try find("mysql_stmt_prepare")
     bind = try find("mysql_stmt_bind_param")

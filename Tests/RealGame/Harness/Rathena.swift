@@ -104,11 +104,27 @@ final class Rathena {
   /// Each row is one line, with tabs between its columns. Any thread may call this.
   @discardableResult
   func query(_ statements: String, in name: String = Rathena.databaseName) throws -> [Substring] {
-    let words = [
+    try Command.run(client(statements, in: name), folder: machine.folder).demand(String(statements.prefix(200)))
+      .split(separator: "\n")
+  }
+
+  /// Locks tables as a backup does, until the result is called.
+  func lock(_ tables: String) throws -> () -> Void {
+    let words = client("LOCK TABLES \(tables); DO SLEEP(600)", in: Rathena.databaseName)
+    try machine.launch(words, in: machine.folder, log: machine.folder + "/lock.log")
+    var holder = ""
+    try loop.wait(for: "the lock on \(tables)", every: 0.2) {
+      holder = try query("SELECT id FROM information_schema.processlist WHERE info = 'DO SLEEP(600)'").joined()
+      return !holder.isEmpty
+    }
+    return { [self] in _ = try? query("KILL \(holder)") }
+  }
+
+  private func client(_ statements: String, in name: String) -> [String] {
+    [
       "mariadb", "--no-defaults", "--batch", "--skip-column-names", "--socket=\(database.folder)/socket",
       "--user=\(LabDatabase.user)", "--password=\(LabDatabase.password)", "--database=\(name)",
       "--execute=\(statements)",
     ]
-    return try Command.run(words, folder: machine.folder).demand(String(statements.prefix(200))).split(separator: "\n")
   }
 }

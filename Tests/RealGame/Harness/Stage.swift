@@ -32,6 +32,8 @@ final class Stage {
   /// `nil` on the single map-server.
   let mesh: Mesh?
   let sentPackets: SentPackets = SentPackets()
+  /// For characters that name none. 0 lets the system choose.
+  var sourceAddress: UInt32?
   /// Counts the disturbances from 1.
   var round: Int = 0
   var disturbance: Disturbance = .move
@@ -83,7 +85,7 @@ final class Stage {
   /// Logs in a character that no scene has used.
   func newPlayer(_ character: Character) throws -> GameClient {
     let client = loop.addClient(user: try newAccount(character), server: server)
-    if let address = character.sourceAddress { client.sourceAddress = { address } }
+    if let address = character.sourceAddress ?? sourceAddress { client.sourceAddress = { address } }
     players.append(client)
     try client.logIn()
     return client

@@ -3,7 +3,7 @@ import MeshLab
 
 /// What an operator sees after the quickstart, and on a bad day.
 struct OperatorTests {
-  /// For `playBadDays`. The query ties shards to home.
+  /// For `playBadDays`.
   static let content: SceneContent = SceneContent(verbs: [
     "votes": #"query_sql "SELECT points FROM real_game_votes", .@points; return .@points;"#
   ])

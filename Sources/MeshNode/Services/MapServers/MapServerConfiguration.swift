@@ -1,3 +1,4 @@
+import GameSQL
 import RathenaMapHost
 import RathenaProtocol
 import RathenaTree
@@ -10,7 +11,7 @@ import Wire
 ///   process-number                 of the youngest process
 ///   prontera/
 ///     map.conf                     for --map-config: maps, addresses, saves
-///     inter.conf                   for --inter-config: tables of shops
+///     inter.conf                   for --inter-config: tables of shops, the SQL proxy
 ///     start.txt                    a script that makes these tables, and sets castles right
 ///     tree/                        the working folder: links to the rAthena tree (`TreeView`)
 ///     output  output.1             what the process has printed
@@ -89,7 +90,8 @@ struct MapServerConfiguration {
   func startText(like stock: ShopTables) -> String {
     let pairs = zip(ShopTables(shard: server.shard.description).all, stock.all)
     return MapServerConfiguration.head + "-\tscript\tMeshShops\t-1,{\nOnInit:\n"
-      + pairs.map { "\tquery_sql \"CREATE TABLE IF NOT EXISTS `\($0)` LIKE `\($1)`\";\n" }.joined() + "\tend;\n}\n"
+      + pairs.map { "\tquery_sql \"\(StatementOutline.localMark)CREATE TABLE IF NOT EXISTS `\($0)` LIKE `\($1)`\";\n" }
+      .joined() + "\tend;\n}\n"
       + MapServerConfiguration.castles + EntryScript.npc
   }
 

@@ -29,6 +29,7 @@ final class MapServerService: Service {
   /// `nil` on a host that runs no map-servers.
   private let supervisor: Supervisor?
   private let database: PrivateDatabase?
+  private let sql: SQLService
   /// By their char-links.
   private var servers: [PlainConnectionID: MapServer] = [:]
   /// Kept for their lists of maps, which are too costly to make every second.
@@ -36,12 +37,17 @@ final class MapServerService: Service {
   private var wishedWorld: WorldMark?
   private var sightings: StandbySightings = StandbySightings()
 
-  init(_ shell: Shell, supervisor: Supervisor?, database: PrivateDatabase?) {
+  init(_ shell: Shell, supervisor: Supervisor?, database: PrivateDatabase?, sql: SQLService) {
     self.shell = shell
-    (self.supervisor, self.database) = (supervisor, database)
+    (self.supervisor, self.database, self.sql) = (supervisor, database, sql)
   }
 
-  func start() { supervisor?.client = self }
+  func start() {
+    supervisor?.client = self
+    supervisor?.sql = sql
+    sql.becameReady = { [unowned self] in wishMapServers() }
+    sql.sawWaiting = { [weak supervisor] in supervisor?.note(.heard, of: $0) }
+  }
 
   func tick(_ count: UInt64) {
     if count % StewardReporter.period == 0 {
@@ -86,7 +92,8 @@ final class MapServerService: Service {
   }
 
   private func wishMapServers() {
-    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun, canServe, database?.isStarting != true
+    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun, canServe,
+      database?.isStarting != true, sql.ports != nil
     else { return }
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,

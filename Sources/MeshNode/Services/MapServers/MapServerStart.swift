@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import GameSQL
 import Glibc
 import KeyStore
 import RathenaMapHost
@@ -30,6 +31,8 @@ struct MapServerStart: Sendable {
   let isOperators: Bool
   /// Nil: the node's own.
   let timeZone: GameTimeZone?
+  /// Nil: the map-server connects to the tree's database itself.
+  let proxy: Result<ProxyPorts, Fault>?
 
   func prepare() -> Outcome {
     do throws(Fault) {
@@ -39,13 +42,14 @@ struct MapServerStart: Sendable {
       guard MapServerStart.isFree(server.port) else { return .portTaken }
       // First: whatever happens to the rest, no later process has this number.
       try place.keep(server.process)
-      let configuration = try write(rathena)
+      let access = try proxy.map { ports throws(Fault) in ProxyAccess(ports: try ports.get(), token: login.password) }
+      let configuration = try write(rathena, access)
       let view = try TreeView.make(
         of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
         interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
       var (plan, status) = try sandbox.plan(
         root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
-      plan.environment = announcingExtension(in: plan.environment)
+      plan.environment = announcingExtension(in: plan.environment) + (access?.environment ?? [])
       if let timeZone {
         plan.environment?.removeAll { $0.hasPrefix("TZ=") }
         plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))
@@ -136,7 +140,9 @@ struct MapServerStart: Sendable {
     return isBound && listen(descriptor, 1) == 0
   }
 
-  private func write(_ rathena: MapServerPlace.Installation) throws(Fault) -> MapServerConfiguration {
+  private func write(
+    _ rathena: MapServerPlace.Installation, _ access: ProxyAccess?
+  ) throws(Fault) -> MapServerConfiguration {
     guard let name = ShardName(wish.name) else {
       throw Fault(.mapServerRefused, ["reason": "`\(wish.name.printable(limit: 40))` is no name of a shard"])
     }
@@ -149,7 +155,7 @@ struct MapServerStart: Sendable {
       charLinkPort: place.charLinkPort, login: login, folder: folder,
       interConfiguration: rathena.interConfiguration)
     try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)
-    try MapServerPlace.write(configuration.interText, to: configuration.interFile)
+    try MapServerPlace.write(configuration.interText + (access?.interText ?? ""), to: configuration.interFile)
     let scripts = configuration.startText(like: ShopTables(stock)) + (try variableScript(stock))
     try MapServerPlace.write(scripts, to: configuration.startFile)
     return configuration

@@ -47,6 +47,7 @@ package final class Supervisor {
   }
 
   package weak var client: (any SupervisorClient)?
+  weak var sql: SQLService?
   private let loop: Loop
   private let place: MapServerPlace
   private let tree: MapServerTree
@@ -136,6 +137,7 @@ package final class Supervisor {
   ///   - maps: of the active world.
   package func wish(_ wishes: [MapServerWish], of tree: WorldTree?, next: WorldTree? = nil, maps: [WorldMap] = []) {
     worldMaps = maps
+    sql?.own(Set(wishes.filter(\.isOwner).map(\.shard)))
     if tree != wantedTree {
       edition &+= 1
       reloadScripts(for: tree)
@@ -190,6 +192,7 @@ package final class Supervisor {
   package func note(_ news: MapServerNews, of server: MapServer) {
     if case .linked = news, running[server.shard]?.server == server, running[server.shard]?.isLoading == true {
       running[server.shard]?.isLoading = false
+      sql?.loaded(server)
       endIfTreeDiffers([server], on: preparing)
     }
     handle(.news(news, of: server))
@@ -268,6 +271,7 @@ package final class Supervisor {
     case .exited(let server, let exit, let stop, let restart):
       let lines = running.removeValue(forKey: server.shard)?.output.lastLines ?? []
       logins[server] = nil
+      sql?.dismiss(server)
       reloads.processEnded(of: server.shard)
       let event = SupervisorEvent.exited(
         shard: name(server.shard), server, exit, stop: stop, restart: restart, lastLines: lines)
@@ -291,7 +295,7 @@ package final class Supervisor {
     let login = MapServerLogin(entropy)
     let start = MapServerStart(
       server: server, wish: wish, login: login, place: place, tree: tree, sandbox: sandbox, wantedTree: wantedTree,
-      nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone)
+      nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone, proxy: sql?.ports)
     let hasBegun = preparing.run({ start.prepare() }) { [weak self] outcome in
       self?.prepared(server, login, outcome, edition: wish.edition)
     }
@@ -346,7 +350,9 @@ package final class Supervisor {
     var plan = plan
     plan.output = .piped
     plan.errors = .piped
+    sql?.admit(server, token: login.password)
     let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
+    sql?.started(server, as: child.processID)
     output.follow(child)
     output.printed = { [weak self] in
       self?.note(.printed, of: server)

@@ -1,6 +1,7 @@
 extension ServiceContract {
-  /// Checks of the char-server's database.
-  static let database: ServiceContract = ServiceContract(replies: [], errors: [.databaseUnwritable])
+  /// Checks of the char-server's database, and the SQL of map-servers.
+  static let database: ServiceContract = ServiceContract(
+    replies: [], errors: [.databaseUnwritable, .sqlFailed, .sqlProxyDown])
 }
 
 extension ErrorCode {
@@ -12,5 +13,25 @@ extension ErrorCode {
     continues meanwhile, and the bridge writes the saves when the database is back. The bridge uses the `char_server_` \
     settings of `conf/inter_athena.conf`. If those settings work only for the char-server, delete the file \
     `checked-database` in the node's data folder and restart the node. The bridge then trusts the char-server's answers.
+    """)
+
+  package static let sqlFailed: ErrorCode = ErrorCode(
+    "M158", "SQL without an answer", "SQL of shard {shard}: {reason}", help: "mesh-ctl explain M158",
+    severity: .degraded,
+    """
+    A map-server's statement was refused, or your database did not answer in time. With the extension, the script has \
+    ended. Without it, `query_sql` has returned -1. The mesh never repeats a write, so look into the table if the message \
+    says that the statement may have run. The statement is in `map-servers/SHARD/output` in this host's data folder. \
+    Check that home and its database run, and that no backup locks the table. The warning ends after a minute without failures.
+    """)
+
+  package static let sqlProxyDown: ErrorCode = ErrorCode(
+    "M159", "SQL proxy down", "this host's map-servers cannot reach a database: {reason}",
+    help: "mesh-ctl explain M159",
+    severity: .degraded,
+    """
+    Map-servers reach their databases through the program `mesh-sql`, which must be in the same folder as `mesh-node`. \
+    The node tries to start it every second, and starts no map-server meanwhile. If the program is missing, install the \
+    package again.
     """)
 }

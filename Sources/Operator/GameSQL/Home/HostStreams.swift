@@ -1,0 +1,122 @@
+import Wire
+
+/// Home's end of the streams from other hosts. A volunteer's statement reaches the scheduler only as the node rebuilds it.
+final class HostStreams {
+  private final class Peer {
+    /// Outlives the stream, so that a volunteer cannot reset its limits.
+    let host: TurnHost
+    var stream: ReliableStream
+    var heardAt: UInt64 = 0
+    /// Requests whose verdict is due, by the number of the check.
+    var unchecked: [UInt64: HomeRequest] = [:]
+
+    init(_ host: TurnHost, _ stream: ReliableStream) { (self.host, self.stream) = (host, stream) }
+  }
+
+  static let volunteerSizeLimit: Int = 64 << 10
+  private static let uncheckedLimit: Int = 512
+  private static let backlogLimit: Int = 2 * SQLResult.sizeLimit
+  /// They need no approval, because they reveal only what the volunteer's last statement has done.
+  private static let sessionQueries: [[UInt8]] = ["LAST_INSERT_ID", "ROW_COUNT", "FOUND_ROWS"].map {
+    Array("SELECT \($0)()".utf8)
+  }
+
+  private unowned let machine: any SQLMachine
+  private let scheduler: TurnScheduler
+  private var peers: [HostID: Peer] = [:]
+  private var lastCheck: UInt64 = 0
+
+  init(_ machine: any SQLMachine, _ scheduler: TurnScheduler) { (self.machine, self.scheduler) = (machine, scheduler) }
+
+  func received(_ bytes: [UInt8], from id: HostID, isTrusted: Bool) {
+    guard let packet = try? StreamPacket(bytes), packet.sender != 0 else { return }
+    let peer = peer(id, sender: packet.sender, isTrusted: isTrusted)
+    (peer.heardAt, peer.host.isSuspect) = (machine.now, false)
+    let isCurrent = packet.receiver == peer.stream.own
+    do throws(WireError) {
+      for message in isCurrent ? try peer.stream.receive(packet) : [] { handle(try ToHome(message), of: peer, id) }
+    } catch {
+      return reset(peer)
+    }
+    flush(peer, to: id)
+    if packet.stamp != 0 || !isCurrent { machine.tell(.toHost(id, peer.stream.heartbeat(stamp: packet.stamp).bytes)) }
+  }
+
+  func judged(_ check: UInt64, _ verdict: Result<SQLStatement, SQLRefusal>) {
+    guard let peer = peers.values.first(where: { $0.unchecked[check] != nil }),
+      let request = peer.unchecked.removeValue(forKey: check)
+    else { return }
+    submit(request, as: verdict, of: peer)
+  }
+
+  func tick() {
+    for peer in peers.values where peer.stream.peer != 0 {
+      if machine.now - peer.heardAt >= ReliableStream.silenceLimit || peer.stream.backlog > HostStreams.backlogLimit {
+        reset(peer)
+      }
+    }
+  }
+
+  private func peer(_ id: HostID, sender: UInt64, isTrusted: Bool) -> Peer {
+    let known = peers[id].flatMap { $0.host.isTrusted == isTrusted ? $0 : nil }
+    if let known, known.stream.peer == sender { return known }
+    if let old = peers[id] { reset(old) }
+    let limit = 2 * (isTrusted ? SQLStatement.sizeLimit : HostStreams.volunteerSizeLimit)
+    let peer = Peer(
+      known?.host ?? TurnHost(machine, isTrusted: isTrusted),
+      ReliableStream(own: machine.randomNumber(), peer: sender, messageLimit: limit))
+    peer.host.reply = { [unowned self, weak peer] answer in
+      guard let peer, peer.stream.peer != 0 else { return }
+      peer.stream.send((isTrusted ? answer : HostStreams.withoutAddress(answer)).bytes)
+      flush(peer, to: id)
+    }
+    peers[id] = peer
+    return peer
+  }
+
+  /// A connection error names the operator's server and user.
+  private static func withoutAddress(_ answer: FromHome) -> FromHome {
+    guard case .unreachable = answer.outcome else { return answer }
+    return FromHome(id: answer.id, .unreachable("the operator's database is not available"))
+  }
+
+  /// The host notices the new stream at its next packet.
+  private func reset(_ peer: Peer) {
+    (peer.stream, peer.unchecked) = (ReliableStream(own: 0, peer: 0, messageLimit: 0), [:])
+    scheduler.forget(peer.host)
+  }
+
+  private func flush(_ peer: Peer, to id: HostID) {
+    for packet in peer.stream.takePackets() { machine.tell(.toHost(id, packet.bytes)) }
+  }
+
+  private func handle(_ message: ToHome, of peer: Peer, _ id: HostID) {
+    if case .release(let turn) = message { peer.unchecked = peer.unchecked.filter { $0.value.turn != turn } }
+    guard case .run(let request) = message, !peer.host.isTrusted else {
+      return scheduler.handle(message, from: peer.host)
+    }
+    let text = request.statement.bytes(characterSet: "binary")
+    let tokens = SQLLexer(text).prefix(6).filter { $0 != .mark(";") }
+    if let query = HostStreams.sessionQueries.first(where: { SQLLexer($0).elementsEqual(tokens) }) {
+      return submit(request, as: .success(SQLStatement(query)), of: peer)
+    }
+    guard peer.unchecked.count < HostStreams.uncheckedLimit else {
+      return submit(request, as: .failure(SQLRefusal("too many statements are waiting")), of: peer)
+    }
+    lastCheck += 1
+    peer.unchecked[lastCheck] = request
+    machine.tell(.check(id: lastCheck, id, request.shard, isLog: request.isLog, text: text))
+  }
+
+  private func submit(_ request: HomeRequest, as verdict: Result<SQLStatement, SQLRefusal>, of peer: Peer) {
+    switch verdict {
+    case .success(let statement):
+      var checked = request
+      (checked.statement, checked.settings) = (statement, request.settings.ofVolunteer)
+      scheduler.handle(.run(checked), from: peer.host)
+    case .failure(let refusal):
+      scheduler.handle(.release(turn: request.turn), from: peer.host)
+      peer.host.reply(FromHome(id: request.id, .failed(refusal.reason, mayHaveRun: false)))
+    }
+  }
+}

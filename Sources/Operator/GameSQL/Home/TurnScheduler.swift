@@ -1,0 +1,182 @@
+/// Runs the scripts of all shards one at a time, as a single map-server does.
+///
+/// A turn has the whole database for its first second. After that it keeps only the tables that it has named, so a locked
+/// table or a dead host holds up only the scripts that need the same tables.
+final class TurnScheduler {
+  // In milliseconds.
+  static let waitLimit: UInt64 = 28_000
+  private static let exclusiveTime: UInt64 = 1_000
+  private static let idleLimit: UInt64 = 3_000
+  private static let uncontestedLimit: UInt64 = 60_000
+  private static let retryPause: UInt64 = 500
+
+  private unowned let machine: any SQLMachine
+  /// In the order of their start.
+  private var active: [Turn] = []
+  /// In the order of arrival.
+  private var queue: [Turn] = []
+  /// The share of the host that was served last. A host that has been idle continues from here.
+  private var currentShare: UInt64 = 0
+  private var outage: (reason: String, retryAt: UInt64)?
+
+  init(_ machine: any SQLMachine) { self.machine = machine }
+
+  var isIdle: Bool { active.isEmpty && queue.isEmpty }
+
+  func handle(_ message: ToHome, from host: TurnHost) {
+    switch message {
+    case .run(let request): return accept(request, from: host)
+    case .release(let number): if let turn = host.turns[number] { end(turn) }
+    case .close(let connection): host.sessions.close(connection: connection)
+    }
+    advance()
+  }
+
+  func forget(_ host: TurnHost) {
+    host.sessions.close(connection: nil)
+    for turn in host.turns.values { end(turn) }
+    advance()
+  }
+
+  func tick() {
+    let now = machine.now
+    for turn in active + queue {
+      switch turn.state {
+      case .waiting(let pending) where now - pending.arrivedAt >= TurnScheduler.waitLimit:
+        refuse(turn, .unreachable(outage?.reason ?? "a table is locked, or other scripts keep the database busy"))
+      case .idle(let since):
+        // A volunteer cannot keep its turn by sending more statements.
+        let time = now - (turn.host.isTrusted ? since : turn.startedAt ?? since)
+        guard time >= TurnScheduler.uncontestedLimit || time >= TurnScheduler.idleLimit && isContested(turn) else {
+          break
+        }
+        turn.host.isSuspect = true
+        end(turn, closesSessions: true)
+      default: break
+      }
+    }
+    advance()
+  }
+
+  private func accept(_ request: HomeRequest, from host: TurnHost) {
+    func reject(_ reason: String) { host.reply(FromHome(id: request.id, .failed(reason, mayHaveRun: false))) }
+    let turn = host.turns[request.turn] ?? Turn(request, of: host)
+    if turn.isOpen {
+      guard case .idle = turn.state else { return reject("the script's last statement is not finished") }
+    } else {
+      guard !request.continues else { return reject("the script has lost its turn, so its results may be outdated") }
+      guard host.turns.count < (host.isTrusted ? 8_192 : 512) else { return reject("too many statements are waiting") }
+      host.turns[turn.number] = turn
+      host.share = max(host.share, currentShare)
+      queue.append(turn)
+    }
+    let tables = StatementOutline(request.statement).tables
+    turn.state = .waiting(Turn.Pending(request: request, tables: tables, arrivedAt: machine.now))
+    advance()
+    guard turn.isOpen, turn.pending != nil, !request.blocks, !request.isDistant else { return }
+    if outage != nil || active.contains(where: { $0.isDistant || !isExclusive($0) }) {
+      host.reply(FromHome(id: request.id, nil))
+    }
+  }
+
+  private func advance() {
+    for turn in active.reversed() where turn.pending != nil && isDeadlocked(turn) {
+      refuse(turn, .failed("this script and a slow one need each other's tables", mayHaveRun: false))
+    }
+    for turn in active where mayRun(turn) { run(turn) }
+    func rank(_ turn: Turn) -> UInt64 {
+      turn.host.isTrusted && turn.pending?.request.blocks == true ? 0 : turn.host.share + 1
+    }
+    while let turn = queue.filter({ !$0.host.isSuspect && mayRun($0) }).min(by: { rank($0) < rank($1) }) {
+      queue.removeAll { $0 === turn }
+      // A turn that is let in beside another does not prolong that one's second.
+      turn.startedAt = active.first(where: isExclusive)?.startedAt ?? machine.now
+      currentShare = max(currentShare, turn.host.share)
+      active.append(turn)
+      run(turn)
+    }
+  }
+
+  private func isExclusive(_ turn: Turn) -> Bool { machine.now - (turn.startedAt ?? 0) < TurnScheduler.exclusiveTime }
+
+  private func mustWait(_ turn: Turn, for other: Turn) -> Bool {
+    guard let pending = turn.pending, turn !== other else { return false }
+    // A blocked game loop cannot continue its other scripts.
+    if pending.request.blocks, turn.sharesServer(with: other), turn.host.isTrusted || isExclusive(other) {
+      guard case .running = other.state else { return false }
+    }
+    return turn.startedAt == nil && isExclusive(other) || pending.tables.contains(where: other.tables.contains)
+  }
+
+  private func mayRun(_ turn: Turn) -> Bool {
+    guard let request = turn.pending?.request, !active.contains(where: { mustWait(turn, for: $0) }) else {
+      return false
+    }
+    if request.outlastsOutage, machine.now < outage?.retryAt ?? 0 { return false }
+    return turn.sessions.contains { $0.serves(request) } || turn.host.sessions.hasRoom
+  }
+
+  private func isContested(_ turn: Turn) -> Bool { (active + queue).contains { mustWait($0, for: turn) } }
+
+  private func isDeadlocked(_ turn: Turn) -> Bool {
+    var (unseen, open) = (active, [turn])
+    while let waiter = open.popLast() {
+      if mustWait(waiter, for: turn) { return true }
+      open += unseen.filter { mustWait(waiter, for: $0) }
+      unseen.removeAll { mustWait(waiter, for: $0) }
+    }
+    return false
+  }
+
+  private func run(_ turn: Turn) {
+    guard let pending = turn.pending else { preconditionFailure("only a waiting turn can run") }
+    let request = pending.request
+    let known = turn.sessions.first { $0.serves(request) }
+    let entry = known ?? turn.host.sessions.take(for: request)
+    if known == nil { turn.sessions.append(entry) }
+    turn.state = .running
+    turn.tables.formUnion(pending.tables)
+    entry.session.run(SQLJob(request.statement, settings: request.settings, continues: known != nil)) { [self] in
+      finish(pending, of: turn, $0)
+      advance()
+    }
+  }
+
+  private func finish(_ pending: Turn.Pending, of turn: Turn, _ outcome: SQLOutcome) {
+    let request = pending.request
+    turn.state = .idle(since: machine.now)
+    switch outcome {
+    case .done, .error:
+      outage = nil
+      if request.isLast || !turn.isOpen { end(turn) }
+    case .failed: end(turn, closesSessions: true)
+    case .unreachable(let reason):
+      outage = (reason, machine.now + TurnScheduler.retryPause)
+      let triesAgain = turn.isOpen && request.outlastsOutage && !request.continues
+      end(turn)
+      guard triesAgain else { break }
+      let again = Turn(request, of: turn.host)
+      again.state = .waiting(pending)
+      turn.host.turns[again.number] = again
+      queue.insert(again, at: 0)
+      return turn.host.reply(FromHome(id: request.id, nil))
+    }
+    turn.host.reply(FromHome(id: request.id, outcome))
+  }
+
+  private func refuse(_ turn: Turn, _ outcome: SQLOutcome) {
+    guard let request = turn.pending?.request else { preconditionFailure("only a waiting turn can be refused") }
+    end(turn, closesSessions: true)
+    turn.host.reply(FromHome(id: request.id, outcome))
+  }
+
+  /// A running statement keeps its tables until it has finished.
+  private func end(_ turn: Turn, closesSessions: Bool = false) {
+    if turn.isOpen { turn.host.turns[turn.number] = nil }
+    if case .running = turn.state { return }
+    guard let start = turn.startedAt else { return queue.removeAll { $0 === turn } }
+    active.removeAll { $0 === turn }
+    turn.host.share += 1 + min(machine.now - start, TurnScheduler.idleLimit)
+    for entry in turn.sessions { turn.host.sessions.giveBack(entry, closes: closesSessions) }
+  }
+}

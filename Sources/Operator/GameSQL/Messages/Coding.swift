@@ -1,0 +1,79 @@
+package import Wire
+
+extension [UInt8] {
+  /// Little-endian.
+  mutating func put<Value: FixedWidthInteger>(_ values: Value...) {
+    for value in values { Swift.withUnsafeBytes(of: value.littleEndian) { self += $0 } }
+  }
+
+  mutating func put(sized bytes: some Collection<UInt8>) {
+    put(UInt32(bytes.count))
+    self += bytes
+  }
+
+  /// The first flag is the lowest bit.
+  mutating func put(flags: Bool...) { append(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) }) }
+
+  mutating func put(_ statement: SQLStatement) {
+    for piece in statement.pieces {
+      switch piece {
+      case .sql(let bytes): self += [0] + SizedFrames.framed(bytes)
+      case .text(let bytes): self += [1] + SizedFrames.framed(bytes)
+      }
+    }
+  }
+
+  func decoded<Value>(_ read: (inout Reader) throws(WireError) -> Value) throws(WireError) -> Value {
+    try withUnsafeBytes { bytes in
+      var reader = Reader(bytes)
+      return Result { () throws(WireError) in try read(&reader) }
+    }.get()
+  }
+}
+
+extension Reader {
+  mutating func sized() throws(WireError) -> [UInt8] { Array(try take(Int(try u32()))) }
+  mutating func rest() throws(WireError) -> [UInt8] { Array(try take(remaining)) }
+  mutating func restAsText() throws(WireError) -> String { String(decoding: try take(remaining), as: UTF8.self) }
+
+  mutating func flags() throws(WireError) -> [Bool] {
+    let byte = try u8()
+    return (0..<8).map { byte >> $0 & 1 == 1 }
+  }
+
+  /// Reads to the end.
+  mutating func statement() throws(WireError) -> SQLStatement {
+    var pieces: [SQLStatement.Piece] = []
+    while !isAtEnd { pieces.append(try u8() == 0 ? .sql(try sized()) : .text(try sized())) }
+    return SQLStatement(pieces: pieces)
+  }
+}
+
+/// Cuts a stream into messages that each follow a 32-bit length.
+package struct SizedFrames {
+  private let limit: Int
+  private var buffer: [UInt8] = []
+
+  package init(limit: Int) { self.limit = limit }
+
+  package static func framed(_ message: [UInt8]) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.put(sized: message)
+    return bytes
+  }
+
+  /// Returns the messages that are now complete.
+  package mutating func append(_ bytes: some Sequence<UInt8>) throws(WireError) -> [[UInt8]] {
+    buffer += bytes
+    var (messages, start) = ([[UInt8]](), 0)
+    while buffer.count - start >= 4 {
+      let size = buffer[start..<start + 4].reversed().reduce(0) { $0 << 8 | Int($1) }
+      guard size <= limit else { throw .tooLarge }
+      guard buffer.count - start >= 4 + size else { break }
+      messages.append(Array(buffer[start + 4..<start + 4 + size]))
+      start += 4 + size
+    }
+    if start > 0 { buffer = Array(buffer[start...]) }
+    return messages
+  }
+}

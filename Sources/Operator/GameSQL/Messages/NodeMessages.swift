@@ -1,0 +1,150 @@
+package import Wire
+
+/// A map-server that may use the proxy.
+package struct ProxyUser: Equatable {
+  package let number: UInt64
+  package let shard: ShardID
+  /// Other programs of the machine can reach the ports too.
+  package let token: String
+  /// 0 until the process has started.
+  package var process: Int32 = 0
+  package var isLoading: Bool = true
+  /// Otherwise it has only been a standby.
+  package var hasOwnedShard: Bool = false
+
+  package init(number: UInt64, shard: ShardID, token: String) {
+    (self.number, self.shard, self.token) = (number, shard, token)
+  }
+
+  /// The MySQL user name. It holds the token, so the password is not checked.
+  package static func name(token: String, isLog: Bool) -> String { (isLog ? "log-" : "map-") + token }
+}
+
+/// From the node to its `mesh-sql`.
+package enum ProxyOrder: Equatable {
+  /// Of an order or a report.
+  package static let sizeLimit: Int = 4 << 20
+
+  /// A new map-server, or a change of a known one.
+  case user(ProxyUser)
+  case userEnded(UInt64)
+  case fromBridge([UInt8])
+  case fromHost(HostID, isTrusted: Bool, [UInt8])
+  /// Answers `ProxyReport.check`.
+  case verdict(id: UInt64, Result<SQLStatement, SQLRefusal>)
+
+  package init(_ bytes: [UInt8]) throws(WireError) {
+    self = try bytes.decoded { reader throws(WireError) in
+      switch try reader.u8() {
+      case 1:
+        let (process, flags) = try (reader.u32(), reader.flags())
+        var user = try ProxyUser(number: reader.u64(), shard: reader.shardID(), token: reader.restAsText())
+        (user.process, user.isLoading, user.hasOwnedShard) = (Int32(bitPattern: process), flags[0], flags[1])
+        return .user(user)
+      case 2: return .userEnded(try reader.u64())
+      case 3: return .fromBridge(try reader.rest())
+      case 4: return try .fromHost(reader.hostID(), isTrusted: reader.u8() == 1, reader.rest())
+      case 5: return try .verdict(id: reader.u64(), .success(reader.statement()))
+      case 6: return try .verdict(id: reader.u64(), .failure(SQLRefusal(reader.restAsText())))
+      default: throw .invalid
+      }
+    }
+  }
+
+  package var bytes: [UInt8] {
+    var bytes: [UInt8]
+    switch self {
+    case .user(let user):
+      bytes = [1]
+      bytes.put(user.process)
+      bytes.put(flags: user.isLoading, user.hasOwnedShard)
+      bytes.put(user.number, user.shard.rawValue)
+      bytes += user.token.utf8
+    case .userEnded(let number):
+      bytes = [2]
+      bytes.put(number)
+    case .fromBridge(let packet): bytes = [3] + packet
+    case .fromHost(let host, let isTrusted, let packet):
+      bytes = [4]
+      bytes.put(host.rawValue)
+      bytes.put(flags: isTrusted)
+      bytes += packet
+    case .verdict(let id, .success(let statement)):
+      bytes = [5]
+      bytes.put(id)
+      bytes.put(statement)
+    case .verdict(let id, .failure(let refusal)):
+      bytes = [6]
+      bytes.put(id)
+      bytes += refusal.reason.utf8
+    }
+    return bytes
+  }
+}
+
+/// Where the proxy listens, on 127.0.0.1.
+package struct ProxyPorts: Equatable, Sendable {
+  package let mysql: UInt16
+  /// For the extension.
+  package let scripts: UInt16
+
+  package init(mysql: UInt16, scripts: UInt16) { (self.mysql, self.scripts) = (mysql, scripts) }
+}
+
+/// From `mesh-sql` to its node.
+package enum ProxyReport: Equatable {
+  case listening(ProxyPorts)
+  case toBridge([UInt8])
+  case toHost(HostID, [UInt8])
+  /// A volunteer's statement, for comparison with the approved call sites.
+  case check(id: UInt64, HostID, ShardID, isLog: Bool, text: [UInt8])
+  /// One second of a map-server that has used the operator's database, or whose game loop has waited for a database.
+  case activity(server: UInt64, statements: UInt32, hasBlocked: Bool)
+  /// A statement was refused, is lost, or holds up a map-server's start.
+  case problem(ShardID, String)
+
+  package init(_ bytes: [UInt8]) throws(WireError) {
+    self = try bytes.decoded { reader throws(WireError) in
+      switch try reader.u8() {
+      case 1: return try .listening(ProxyPorts(mysql: reader.u16(), scripts: reader.u16()))
+      case 2: return .toBridge(try reader.rest())
+      case 3: return try .toHost(reader.hostID(), reader.rest())
+      case 4:
+        return try .check(
+          id: reader.u64(), reader.hostID(), reader.shardID(), isLog: reader.u8() == 1, text: reader.rest())
+      case 5: return try .activity(server: reader.u64(), statements: reader.u32(), hasBlocked: reader.u8() == 1)
+      case 6: return try .problem(reader.shardID(), reader.restAsText())
+      default: throw .invalid
+      }
+    }
+  }
+
+  package var bytes: [UInt8] {
+    var bytes: [UInt8]
+    switch self {
+    case .listening(let ports):
+      bytes = [1]
+      bytes.put(ports.mysql, ports.scripts)
+    case .toBridge(let packet): bytes = [2] + packet
+    case .toHost(let host, let packet):
+      bytes = [3]
+      bytes.put(host.rawValue)
+      bytes += packet
+    case .check(let id, let host, let shard, let isLog, let text):
+      bytes = [4]
+      bytes.put(id, host.rawValue, shard.rawValue)
+      bytes.put(flags: isLog)
+      bytes += text
+    case .activity(let server, let statements, let hasBlocked):
+      bytes = [5]
+      bytes.put(server)
+      bytes.put(statements)
+      bytes.put(flags: hasBlocked)
+    case .problem(let shard, let text):
+      bytes = [6]
+      bytes.put(shard.rawValue)
+      bytes += text.utf8
+    }
+    return bytes
+  }
+}

@@ -1,0 +1,58 @@
+import Wire
+
+/// A host's end of its stream to the serving bridge.
+final class BridgeStream {
+  // In milliseconds.
+  private static let quietLimit: UInt64 = 3_000
+  private static let nearRoundTrip: UInt64 = 2
+
+  var answered: (FromHome) -> Void = { _ in }
+  /// Nothing that was sent before will be answered.
+  var broke: () -> Void = {}
+  private unowned let machine: any SQLMachine
+  private var stream: ReliableStream
+  private var heardAt: UInt64 = 0
+  private var roundTrips: [UInt64] = []
+
+  init(_ machine: any SQLMachine) { (self.machine, stream) = (machine, BridgeStream.newStream(machine)) }
+
+  private static func newStream(_ machine: any SQLMachine) -> ReliableStream {
+    ReliableStream(own: machine.randomNumber(), peer: 0, messageLimit: SQLResult.sizeLimit + (1 << 20))
+  }
+
+  /// Never true with a bridge that is older, or that has no access to the operator's database.
+  var isUp: Bool { stream.peer != 0 && machine.now - heardAt < BridgeStream.quietLimit }
+  var isDistant: Bool { roundTrips.min() ?? .max > BridgeStream.nearRoundTrip }
+
+  func send(_ message: ToHome) {
+    guard stream.peer != 0 else { return }
+    stream.send(message.bytes)
+    flush()
+  }
+
+  /// Once a second.
+  func beat() {
+    if stream.peer != 0, machine.now - heardAt >= ReliableStream.silenceLimit { return reset() }
+    machine.tell(.toBridge(stream.heartbeat(stamp: machine.now).bytes))
+  }
+
+  func received(_ bytes: [UInt8]) {
+    guard let packet = try? StreamPacket(bytes), packet.receiver == stream.own else { return }
+    if stream.peer == 0 { stream.peer = packet.sender }
+    guard packet.sender == stream.peer, let answers = try? stream.receive(packet).map({ try FromHome($0) }) else {
+      return reset()
+    }
+    heardAt = machine.now
+    if packet.stamp != 0 { roundTrips = roundTrips.suffix(29) + [heardAt &- packet.stamp] }
+    answers.forEach(answered)
+    flush()
+  }
+
+  private func flush() { for packet in stream.takePackets() { machine.tell(.toBridge(packet.bytes)) } }
+
+  private func reset() {
+    (stream, roundTrips) = (BridgeStream.newStream(machine), [])
+    broke()
+    beat()
+  }
+}

@@ -1,0 +1,173 @@
+/// The SQL of one map-server: where each statement goes, how long it may take, and what the node is told.
+final class ProxiedServer {
+  /// One of the map-server's connections.
+  final class Channel {
+    var origin: Routing.Origin
+    fileprivate(set) var settings: SessionSettings
+    let isLog: Bool
+    let local: LocalSession
+    fileprivate let number: UInt64
+    /// The extension can end a script. Without it, a failure is only the result -1.
+    fileprivate let isOfExtension: Bool
+
+    fileprivate init(
+      _ origin: Routing.Origin, isLog: Bool, _ settings: SessionSettings, _ local: LocalSession, number: UInt64
+    ) {
+      (self.origin, self.isLog, self.settings, self.local, self.number) = (origin, isLog, settings, local, number)
+      isOfExtension = origin == .script
+    }
+  }
+
+  struct Query {
+    let statement: SQLStatement
+    /// `nil` gives the statement a turn of its own.
+    var turn: UInt64?
+    var blocks: Bool = true
+    var isLast: Bool = false
+    /// For messages.
+    var npc: String?
+  }
+
+  // In milliseconds.
+  private static let longPatience: UInt64 = 30_000
+  private static let blockingPatience: UInt64 = 5_000
+  /// For blocking statements after one has timed out, so that an outage does not freeze the game again and again.
+  private static let outagePatience: UInt64 = 300
+  private static let outageMemory: UInt64 = 10_000
+
+  var user: ProxyUser
+  private unowned let machine: any SQLMachine
+  private let home: HomeClient
+  private let routing: Routing
+  private var channels: [Channel] = []
+  /// Turns that home has begun.
+  private var openTurns: Set<UInt64> = []
+  private var blockedSince: UInt64?
+  private var hasBlocked: Bool = false
+  private var statements: UInt32 = 0
+  private var timedOutAt: UInt64?
+
+  init(_ user: ProxyUser, _ machine: any SQLMachine, _ home: HomeClient, _ routing: Routing) {
+    (self.user, self.machine, self.home, self.routing) = (user, machine, home, routing)
+  }
+
+  var isBlocked: Bool { blockedSince != nil }
+
+  func open(_ origin: Routing.Origin, isLog: Bool, settings: SessionSettings) -> Channel {
+    let local = LocalSession(machine, isLog: isLog) { [unowned machine, shard = user.shard] in
+      machine.tell(.problem(shard, $0))
+    }
+    let channel = Channel(origin, isLog: isLog, settings, local, number: home.newNumber())
+    channels.append(channel)
+    return channel
+  }
+
+  /// Of rAthena's own connection, which has its code page. `nil` if there is none.
+  func stockSettings(isLog: Bool) -> SessionSettings? {
+    channels.first { !$0.isOfExtension && $0.isLog == isLog }?.settings
+  }
+
+  func close(_ channel: Channel) {
+    channels.removeAll { $0 === channel }
+    channel.local.close()
+    home.close(connection: channel.number)
+  }
+
+  func newTurn() -> UInt64 { home.newNumber() }
+  func isOpen(turn: UInt64) -> Bool { openTurns.contains(turn) }
+
+  func release(turn: UInt64) {
+    openTurns.remove(turn)
+    home.release(turn: turn)
+  }
+
+  /// - Parameter hear: as for `HomeClient.run`.
+  func run(_ query: Query, on channel: Channel, hear: @escaping (SQLOutcome?) -> Void) {
+    let (outline, start) = (StatementOutline(query.statement), machine.now)
+    if query.blocks { blockedSince = start }
+    let patience = patience(for: query, on: channel)
+    let finish: (SQLOutcome?) -> Void = { [self] outcome in
+      guard let outcome else { return hear(nil) }
+      if query.blocks { blockedSince = nil }
+      switch outcome {
+      case .done: if outline.isSetting { channel.settings.remember(query.statement.bytes(characterSet: "binary")) }
+      case .error: break
+      case .unreachable, .failed:
+        if query.blocks, machine.now - start >= patience.unsent ?? .max { timedOutAt = machine.now }
+        report(outcome, of: outline, by: query.npc)
+      }
+      hear(outcome)
+    }
+    if routing.target(of: outline, from: channel.origin, isHomeReachable: home.isReachable) == .host {
+      if query.isLast, let turn = query.turn { release(turn: turn) }
+      let job = SQLJob(query.statement, settings: channel.settings)
+      channel.local.run(job, outline, patience: patience.total, done: finish)
+    } else if !user.hasOwnedShard, !channel.isOfExtension, !outline.isHarmless {
+      // The shard's owner runs the same script. The extension keeps a standby's writes back by itself.
+      finish(.done(SQLResult()))
+    } else if routing.isVolunteer, query.statement.size > HostStreams.volunteerSizeLimit {
+      finish(.failed("a volunteer's statement may have at most 64 KiB", mayHaveRun: false))
+    } else {
+      sendHome(query, on: channel, patience, isRepeatable: outline.isHarmless, finish)
+    }
+  }
+
+  private func sendHome(
+    _ query: Query, on channel: Channel, _ patience: HomeClient.Patience, isRepeatable: Bool,
+    _ finish: @escaping (SQLOutcome?) -> Void
+  ) {
+    var request = HomeRequest(query.statement)
+    (request.server, request.shard, request.connection) = (user.number, user.shard, channel.number)
+    (request.isLog, request.settings, request.blocks) = (channel.isLog, channel.settings, query.blocks)
+    request.turn = query.turn ?? newTurn()
+    // The start-up scripts of a standby must not hold up the game.
+    request.isLast = query.isLast || query.turn == nil || user.isLoading
+    request.continues = openTurns.remove(request.turn) != nil
+    request.outlastsOutage = !query.blocks || user.isLoading
+    statements &+= 1
+    hasBlocked = hasBlocked || query.blocks
+    home.run(request, patience: patience) { [self] outcome in
+      switch outcome {
+      case .done, .error: if !request.isLast { openTurns.insert(request.turn) }
+      // A map-server must not finish loading without its data.
+      case .unreachable where user.isLoading, .failed(_, mayHaveRun: true) where user.isLoading && isRepeatable:
+        if channels.contains(where: { $0 === channel }) {
+          return sendHome(query, on: channel, patience, isRepeatable: isRepeatable, finish)
+        }
+      default: break
+      }
+      finish(outcome)
+    }
+  }
+
+  private func patience(for query: Query, on channel: Channel) -> HomeClient.Patience {
+    let (long, short) = (ProxiedServer.longPatience, ProxiedServer.blockingPatience)
+    if user.isLoading { return HomeClient.Patience() }
+    guard query.blocks else { return HomeClient.Patience(unsent: long, total: long) }
+    if let timedOutAt, machine.now - timedOutAt < ProxiedServer.outageMemory {
+      return HomeClient.Patience(unsent: 0, total: ProxiedServer.outagePatience)
+    }
+    return HomeClient.Patience(unsent: short, total: channel.isOfExtension ? short : long)
+  }
+
+  private func report(_ outcome: SQLOutcome, of outline: StatementOutline, by npc: String?) {
+    let fate = if case .failed(_, mayHaveRun: true) = outcome { "may or may not have run" } else { "did not run" }
+    let author = npc.map { " by the script \($0)" } ?? ""
+    machine.tell(.problem(user.shard, "\(outline.summary)\(author) \(fate): \(outcome.problem ?? "")"))
+  }
+
+  func tick() { for channel in channels { channel.local.tick() } }
+
+  /// Once a second.
+  func reportActivity() {
+    let wait = blockedSince.map { machine.now - $0 } ?? 0
+    if statements > 0 || wait > 0 {
+      machine.tell(.activity(server: user.number, statements: statements, hasBlocked: hasBlocked || wait > 0))
+    }
+    (statements, hasBlocked) = (0, false)
+    if user.isLoading, wait / 1_000 % 60 == 30 {
+      let reason = home.isReachable ? "the database is down, or a table is locked" : HomeClient.noRoute
+      machine.tell(.problem(user.shard, "a start-up query is waiting: \(reason)"))
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import Wire
+
+/// Serves the extension, which sends the queries of many scripts at once and says when each turn ends.
+final class ScriptConnection: SQLSocketHandler {
+  private static let frameLimit: Int = (1 << 20) + 512
+  private static let turnLimit: Int = 8_192
+
+  private let socket: any SQLSocket
+  private let accounts: ProxyAccounts
+  private var frames: SizedFrames = SizedFrames(limit: frameLimit)
+  private var account: ProxyAccounts.Account?
+  /// By whether they lead to the log database.
+  private var channels: [Bool: ProxiedServer.Channel] = [:]
+  /// The host's number for each of the extension's.
+  private var turns: [UInt32: UInt64] = [:]
+  private var hasEnded: Bool = false
+
+  init(_ socket: any SQLSocket, _ accounts: ProxyAccounts) { (self.socket, self.accounts) = (socket, accounts) }
+
+  func received(_ bytes: UnsafeRawBufferPointer) {
+    guard !hasEnded else { return }
+    do throws(WireError) {
+      for frame in try frames.append(bytes) { try frame.decoded(obey) }
+    } catch {
+      closed()
+      socket.hangUp()
+    }
+  }
+
+  func closed() {
+    hasEnded = true
+    guard let server = account.take()?.server else { return }
+    for channel in channels.values { server.close(channel) }
+    // From the newest, so that no release lets another of these turns begin.
+    for turn in turns.values.sorted(by: >) { server.release(turn: turn) }
+  }
+
+  private func obey(_ reader: inout Reader) throws(WireError) {
+    switch (try reader.u8(), account) {
+    case (1, nil):
+      account = accounts.account(token: try reader.rest())
+      if account == nil { throw .invalid }
+    case (2, let account?):
+      if account.turn.isLingering { account.turn.end() }
+      try query(&reader, account.server)
+    case (3, let account?):
+      if let turn = turns.removeValue(forKey: try reader.u32()) { account.server.release(turn: turn) }
+    default: throw .invalid
+    }
+  }
+
+  private func query(_ reader: inout Reader, _ server: ProxiedServer) throws(WireError) {
+    let (id, number, flags) = try (reader.u32(), reader.u32(), reader.flags())
+    let (isLog, blocks, isLast) = (flags[0], flags[1], flags[2])
+    let npc = String(decoding: try reader.take(Int(try reader.u8())), as: UTF8.self)
+    guard turns.count < ScriptConnection.turnLimit else { throw .tooLarge }
+    guard let channel = channel(isLog: isLog, of: server) else {
+      return send(.failed("the map-server is not connected to that database", mayHaveRun: false), for: id)
+    }
+    // An earlier script of this map-server has to finish first, which needs the game loop.
+    var hasWarned = turns[number] == nil && !turns.isEmpty && !blocks
+    if hasWarned { send(nil, for: id) }
+    let turn = turns[number] ?? server.newTurn()
+    turns[number] = turn
+    let query = ProxiedServer.Query(
+      statement: SQLStatement(try reader.rest()), turn: turn, blocks: blocks, isLast: isLast, npc: npc)
+    server.run(query, on: channel) { [self] outcome in
+      if outcome != nil, isLast { turns[number] = nil }
+      if outcome != nil || !hasWarned && !blocks { send(outcome, for: id) }
+      hasWarned = true
+    }
+  }
+
+  private func channel(isLog: Bool, of server: ProxiedServer) -> ProxiedServer.Channel? {
+    if channels[isLog] == nil, let settings = server.stockSettings(isLog: isLog) {
+      channels[isLog] = server.open(.script, isLog: isLog, settings: settings)
+    }
+    return channels[isLog]
+  }
+
+  private func send(_ outcome: SQLOutcome?, for id: UInt32) {
+    guard !hasEnded else { return }
+    var frame: [UInt8] = [0]
+    frame.put(id)
+    switch outcome {
+    case .done(let result):
+      frame[0] = 1
+      frame.put(UInt32(result.columns.count), UInt32(result.rowCount))
+      frame += result.cells
+    case .error(let code, let message):
+      frame[0] = 2
+      frame.put(code)
+      frame += message
+    case .unreachable(let reason): return send(.failed(reason, mayHaveRun: false), for: id)
+    case .failed(let reason, let mayHaveRun):
+      frame[0] = 3
+      frame.put(flags: mayHaveRun)
+      frame += reason.utf8
+    case nil: frame[0] = 4
+    }
+    socket.send(SizedFrames.framed(frame))
+  }
+}

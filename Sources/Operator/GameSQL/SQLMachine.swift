@@ -1,0 +1,42 @@
+/// Everything that this module needs from outside. `mesh-sql` implements it with sockets and threads, and tests with fakes.
+package protocol SQLMachine: AnyObject {
+  /// Monotonic milliseconds.
+  var now: UInt64 { get }
+  /// Never 0.
+  func randomNumber() -> UInt64
+  /// A session with the database that this host's tree names. It connects at its first job.
+  func openSession(isLog: Bool) -> any SQLSession
+  /// Whether the process waits for input, or is gone.
+  func isAsleep(_ process: Int32) -> Bool
+  func tell(_ report: ProxyReport)
+}
+
+package protocol SQLSession: AnyObject {
+  /// Jobs run in order. `done` is called once, after this method has returned.
+  func run(_ job: SQLJob, done: @escaping (SQLOutcome) -> Void)
+  /// Takes effect after the last job.
+  func close()
+}
+
+package struct SQLJob: Equatable, Sendable {
+  package var statement: SQLStatement
+  package var settings: SessionSettings
+  /// The job depends on the one before, so it must not run on a new connection.
+  package var continues: Bool
+
+  package init(_ statement: SQLStatement, settings: SessionSettings, continues: Bool = false) {
+    (self.statement, self.settings, self.continues) = (statement, settings, continues)
+  }
+}
+
+/// A connection from a map-server.
+package protocol SQLSocket: AnyObject {
+  func send(_ bytes: [UInt8])
+  func hangUp()
+}
+
+/// Serves one `SQLSocket`.
+package protocol SQLSocketHandler: AnyObject {
+  func received(_ bytes: UnsafeRawBufferPointer)
+  func closed()
+}

@@ -1,0 +1,57 @@
+/// A statement whose values may be separate from its SQL. All text is bytes in the session's character set.
+package struct SQLStatement: Equatable, Sendable {
+  package enum Piece: Equatable, Sendable {
+    case sql([UInt8])
+    /// The unescaped content of one whole string literal.
+    case text([UInt8])
+  }
+
+  package static let sizeLimit: Int = 16 << 20
+
+  package let pieces: [Piece]
+
+  package init(pieces: [Piece]) { self.pieces = pieces }
+  package init(_ sql: some Sequence<UInt8>) { pieces = [.sql(Array(sql))] }
+
+  var size: Int {
+    pieces.reduce(0) { sum, piece in
+      switch piece {
+      case .sql(let bytes), .text(let bytes): sum + bytes.count
+      }
+    }
+  }
+
+  /// A backslash can be half of a character, so a value with a backslash is written in hexadecimal. A quote cannot.
+  package func bytes(characterSet: String) -> [UInt8] {
+    let quote = UInt8(ascii: "'")
+    var result: [UInt8] = []
+    for piece in pieces {
+      switch piece {
+      case .sql(let bytes): result += bytes
+      case .text(let bytes) where bytes.contains(UInt8(ascii: "\\")) || bytes.contains(0):
+        result += " _\(characterSet)".utf8
+        result += SQLStatement.hexadecimal(bytes)
+      case .text(let bytes):
+        result.append(quote)
+        for byte in bytes {
+          if byte == quote { result.append(quote) }
+          result.append(byte)
+        }
+        result.append(quote)
+      }
+    }
+    return result
+  }
+
+  static func hexadecimal(_ bytes: [UInt8]) -> [UInt8] {
+    let digits = Array("0123456789abcdef".utf8)
+    return Array(" X'".utf8) + bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] } + Array("' ".utf8)
+  }
+}
+
+/// Why home does not run a volunteer's statement.
+package struct SQLRefusal: Error, Equatable {
+  package let reason: String
+
+  package init(_ reason: String) { self.reason = reason }
+}

@@ -1,0 +1,86 @@
+import Control
+import Database
+import GameSQL
+import RathenaTree
+
+struct HostTree: Sendable {
+  let root: String
+  let interConfiguration: String
+
+  /// Reads the configuration each time, so a changed password needs no restart.
+  func databases() throws(Fault) -> MapServerDatabases {
+    try MapServerDatabases(of: root, interConfiguration: interConfiguration)
+  }
+}
+
+/// A connection that is opened when a job needs it, with that job's settings. It never sends a statement twice.
+final class BlockingSession {
+  private let tree: HostTree
+  private let isLog: Bool
+  private var connection: MariaDBConnection?
+  private var applied: SessionSettings = SessionSettings()
+  private var characterSet: String = "binary"
+
+  init(_ tree: HostTree, isLog: Bool) { (self.tree, self.isLog) = (tree, isLog) }
+
+  func close() { connection.take()?.close() }
+
+  func run(_ job: SQLJob) -> SQLOutcome {
+    if connection?.raw.isClosedByServer == true || job.settings.collation != applied.collation { close() }
+    guard connection != nil || !job.continues else {
+      return .failed("the database has closed the script's session", mayHaveRun: false)
+    }
+    do throws(DatabaseFailure) {
+      return execute(job.statement, in: try prepare(job.settings))
+    } catch {
+      close()
+      return .unreachable(error.description)
+    }
+  }
+
+  private func prepare(_ settings: SessionSettings) throws(DatabaseFailure) -> RawSession {
+    let isNew = connection == nil
+    let open = if let connection { connection } else { try connect(collation: settings.collation) }
+    connection = open
+    if isNew || settings != applied {
+      for statement in settings.statements {
+        guard case .done = open.raw.run(statement, take: { _ in }) else {
+          throw DatabaseFailure("the database refuses a SET statement of the map-server")
+        }
+      }
+      guard let name = try open.rows("SELECT @@character_set_client").first?.first ?? nil else {
+        throw DatabaseFailure("the database names no character set")
+      }
+      (applied, characterSet) = (settings, name)
+    }
+    // Behind the proxy, `escape_sql` always uses backslashes.
+    if open.raw.ignoresBackslashes {
+      try open.execute("SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '')")
+    }
+    return open.raw
+  }
+
+  private func connect(collation: UInt8) throws(DatabaseFailure) -> MariaDBConnection {
+    let databases: MapServerDatabases
+    do throws(Fault) { databases = try tree.databases() } catch { throw DatabaseFailure(error.sentence) }
+    return try databases.connect(isLog: isLog, collation: collation)
+  }
+
+  private func execute(_ statement: SQLStatement, in session: RawSession) -> SQLOutcome {
+    var (result, size) = (SQLResult(), 0)
+    let ending = session.run(statement.bytes(characterSet: characterSet)) { cell in
+      size += 4 + (cell?.count ?? 0)
+      if size <= SQLResult.sizeLimit { result.append(cell) }
+    }
+    switch ending {
+    case .done(let columns, let affectedRows, let insertID):
+      guard size <= SQLResult.sizeLimit else { return .failed("a result may have at most 63 MiB", mayHaveRun: false) }
+      (result.columns, result.affectedRows, result.insertID) = (columns, affectedRows, insertID)
+      return .done(result)
+    case .refused(let code, let message): return .error(code: code, message: message)
+    case .connectionLost(let reason):
+      close()
+      return .failed(reason, mayHaveRun: true)
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import Database
+import Foundation
+import GameSQL
+import MeshLab
+import ProcessLaunch
+import Testing
+import Wire
+
+@Suite("mesh-sql between MariaDB and its client library", .enabled(if: LabDatabase.isInstalled))
+final class ProgramTests {
+  private let folder: String
+  private let database: LabDatabase
+  private var node: [Int32] = [-1, -1]
+  private var process: Int32 = 0
+  private var port: UInt16 = 0
+
+  init() throws {
+    folder = try Lab.scratchFolder()
+    database = try LabDatabase(folder: folder, statements: "CREATE DATABASE IF NOT EXISTS ragnarok;\n")
+    try LabFiles.write(
+      "map_server_port: \(database.port)\nmap_server_id: \(LabDatabase.user)\nmap_server_pw: \(LabDatabase.password)\n",
+      to: folder + "/inter.conf")
+    try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &node) == 0)
+    var user = ProxyUser(number: 1, shard: ShardID(rawValue: 1), token: "secret")
+    (user.isLoading, user.hasOwnedShard) = (false, true)
+    let order = SizedFrames.framed(ProxyOrder.user(user).bytes)
+    try #require(write(node[0], order, order.count) == order.count)
+    let programs = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent().path
+    var launch = Launch([
+      programs + "/mesh-sql", "--home", "--rathena=\(folder)", "--inter-config=\(folder)/inter.conf",
+    ])
+    launch.input = .descriptor(node[1])
+    process = try launch.start()
+    close(node[1])
+    var first = [UInt8](repeating: 0, count: 9)
+    try #require(recv(node[0], &first, 9, Int32(MSG_WAITALL)) == 9)
+    if case .listening(let ports) = try ProxyReport(Array(first[4...])) { port = ports.mysql }
+  }
+
+  deinit {
+    shutdown(node[0], Int32(SHUT_RDWR))
+    close(node[0])
+    if process > 0 { waitpid(process, nil, 0) }
+    database.stop()
+    Lab.removeScratch(folder)
+  }
+
+  private func connect(as user: String = "map-secret") throws -> MariaDBConnection {
+    try Array("unused".utf8).withUnsafeBytes {
+      try MariaDBConnection(
+        MariaDBServer(host: "127.0.0.1", port: port, database: "ragnarok", user: user), password: $0)
+    }
+  }
+
+  private func failure(_ body: () throws -> Void) -> String {
+    do { try body() } catch { return "\(error)" }
+    return ""
+  }
+
+  @Test("results, errors, values and settings pass, also after a restart of the database")
+  func conversation() throws {
+    let client = try connect()
+    defer { client.close() }
+    try client.execute("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a TEXT) CHARSET utf8mb4")
+    let values = ["it's 勇", "\\'); DROP TABLE t; -- ?", "", nil, String(repeating: "x", count: 300)]
+    for value in values { try client.execute("INSERT INTO t (a) /* ? */ VALUES (?)", [value]) }
+    #expect(try client.rows("SELECT LAST_INSERT_ID()") == [["5"]])
+    #expect(try client.rows("SELECT a FROM t ORDER BY id") == values.map { [$0] })
+    #expect(failure { try client.execute("DELETE FROM absent") }.hasSuffix("Table 'ragnarok.absent' doesn't exist"))
+    try client.execute("CREATE PROCEDURE p() SELECT 7")
+    #expect(try client.rows("CALL p()") == [["7"]])
+    try client.execute("SET NAMES gbk")
+    #expect(failure { _ = try connect(as: "map-guessed") }.contains("only for the node's map-servers"))
+
+    database.stop()
+    #expect(failure { try client.execute("DELETE FROM t") }.contains("athena-mesh"))
+    #expect(failure { _ = try connect() }.contains("Can't connect"))
+    try database.start()
+    #expect(try client.rows("SELECT COUNT(*), @@character_set_client FROM t") == [["5", "gbk"]])
+  }
+}

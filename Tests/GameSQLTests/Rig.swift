@@ -1,0 +1,211 @@
+import GameSQL
+import Wire
+
+/// Proxies of several hosts in virtual time, 40 ms apart. Host 0 is home.
+final class Rig {
+  struct Executed {
+    let host: Int
+    let session: Int
+    let text: String
+    let settings: [String]
+  }
+
+  private(set) var now: UInt64 = 1_000
+  private(set) var hosts: [RigHost] = []
+  var chance: Chance
+  var executed: [Executed] = []
+  /// Statements that contain it wait.
+  var locked: String?
+  var isDatabaseDown = false
+  var loss = 0.0
+  var counter = 0
+  var sessions = 0
+  private var events = DeadlineQueue<() -> Void>()
+
+  /// Host 3 is a volunteer.
+  init(seed: UInt64 = 1) {
+    chance = Chance(seed: seed)
+    hosts = (0..<4).map { RigHost(self, number: $0) }
+    for host in hosts { host.start() }
+    run(100)
+    executed = []
+  }
+
+  func after(_ span: UInt64, _ event: @escaping () -> Void) { events.insert(event, at: now + span) }
+
+  func run(_ span: UInt64) {
+    let end = now + span
+    for host in hosts { host.settle() }
+    while let (at, event) = events.popFirst(dueBy: end) {
+      now = at
+      event()
+      for host in hosts { host.settle() }
+    }
+    now = end
+  }
+
+  func count(_ text: String) -> Int { executed.count { $0.text == text } }
+}
+
+final class RigSocket: SQLSocket {
+  var heard: ([UInt8]) -> Void = { _ in }
+  var isClosed = false
+
+  func send(_ bytes: [UInt8]) { heard(bytes) }
+  func hangUp() { isClosed = true }
+}
+
+/// Answers every statement with the counter, which `UPDATE counter N` sets.
+private final class RigSession: SQLSession {
+  private unowned let rig: Rig
+  private let host: Int
+  private let number: Int
+  private var jobs: [(job: SQLJob, done: (SQLOutcome) -> Void)] = []
+
+  init(_ rig: Rig, host: Int) {
+    rig.sessions += 1
+    (self.rig, self.host, number) = (rig, host, rig.sessions)
+  }
+
+  func run(_ job: SQLJob, done: @escaping (SQLOutcome) -> Void) {
+    jobs.append((job, done))
+    rig.after(1, work)
+  }
+
+  private func work() {
+    let text = String(decoding: jobs[0].job.statement.bytes(characterSet: "latin1"), as: UTF8.self)
+    if let locked = rig.locked, text.contains(locked) { return rig.after(100, work) }
+    let (job, done) = jobs.removeFirst()
+    if rig.isDatabaseDown, host == 0 { return done(.unreachable("db.internal refuses")) }
+    let settings = job.settings.statements.map { String(decoding: $0, as: UTF8.self) }
+    rig.executed.append(Rig.Executed(host: host, session: number, text: text, settings: settings))
+    if text.hasPrefix("UPDATE counter "), let value = Int(text.dropFirst(15)) { rig.counter = value }
+    var result = SQLResult()
+    result.columns = [[110]]
+    Array("\(rig.counter)".utf8).withUnsafeBytes { result.append($0) }
+    done(.done(result))
+  }
+
+  func close() {}
+}
+
+/// A proxy with one map-server, which has a MySQL connection and the extension.
+final class RigHost: SQLMachine {
+  final class Call {
+    /// The value, or a text that starts with `failed` or `unknown`.
+    var answer: String?
+    var wasSlow = false
+    fileprivate var then: (String) -> Void = { _ in }
+  }
+
+  var user = ProxyUser(number: 1, shard: ShardID(rawValue: 1), token: "secret") { didSet { proxy?.obey(.user(user)) } }
+  var isCut = false
+  var isProcessAsleep = true
+  private(set) var proxy: SQLProxy?
+  private(set) var problems: [String] = []
+  private(set) var blockedSeconds = 0
+  private(set) var mysqlReplies: [[UInt8]] = []
+  private unowned let rig: Rig
+  private let number: Int
+  /// Earlier proxies too, because their sessions still answer.
+  private var proxies: [SQLProxy] = []
+  private var handlers: [any SQLSocketHandler] = []
+  private var calls: [Call] = []
+  private var tickAt = UInt64.max
+
+  init(_ rig: Rig, number: Int) {
+    (self.rig, self.number) = (rig, number)
+    (user.isLoading, user.hasOwnedShard) = (false, true)
+  }
+
+  func start() {
+    let routing = Routing(ownTables: ["mapreg"], logTables: [], isVolunteer: number == 3)
+    let proxy = SQLProxy(self, isHome: number == 0) { _ in (routing, false) }
+    self.proxy = proxy
+    proxies.append(proxy)
+    proxy.obey(.user(user))
+    let (mysql, scripts) = (RigSocket(), RigSocket())
+    mysql.heard = { [unowned self] in mysqlReplies.append($0) }
+    scripts.heard = { [unowned self] frame in rig.after(0) { self.hear(frame) } }
+    handlers = [proxy.acceptMySQL(mysql), proxy.acceptExtension(scripts)]
+    send([UInt8](repeating: 0, count: 32) + "map-secret".utf8, to: 0)
+    send([1] + "secret".utf8, to: 1)
+  }
+
+  func settle() {
+    guard let wanted = proxy?.settle(), wanted < tickAt else { return }
+    tickAt = wanted
+    rig.after(max(wanted, now) - now) { [unowned self] in
+      guard tickAt == wanted else { return }
+      tickAt = .max
+      proxy?.tick()
+    }
+  }
+
+  func mysql(_ text: String) {
+    mysqlReplies = []
+    send([3] + text.utf8, to: 0)
+  }
+
+  @discardableResult
+  func query(
+    _ text: String, turn: UInt32, blocks: Bool = false, isLast: Bool = false,
+    then: @escaping (String) -> Void = { _ in }
+  ) -> Call {
+    let (call, flags): (Call, UInt8) = (Call(), (blocks ? 2 : 0) | (isLast ? 4 : 0))
+    call.then = then
+    let head = written(11) {
+      $0.u8(2)
+      $0.u32(UInt32(calls.count))
+      $0.u32(turn)
+      $0.append([flags, 3])
+    }
+    calls.append(call)
+    send(head + ("Npc" + text).utf8, to: 1)
+    return call
+  }
+
+  func release(_ turn: UInt32) { send([3] + written(4) { $0.u32(turn) }, to: 1) }
+  func crashMapServer() { for handler in handlers { handler.closed() } }
+
+  private func send(_ body: [UInt8], to index: Int) {
+    SizedFrames.framed(body).withUnsafeBytes(handlers[index].received)
+  }
+
+  private func hear(_ frame: [UInt8]) {
+    let call = calls[Int(frame[5]) | Int(frame[6]) << 8]
+    guard frame[4] != 4 else { return call.wasSlow = true }
+    let answer =
+      frame[4] == 1
+      ? String(decoding: frame[21...], as: UTF8.self)
+      : (frame[9] == 1 ? "unknown: " : "failed: ") + String(decoding: frame[10...], as: UTF8.self)
+    precondition(call.answer == nil)
+    call.answer = answer
+    call.then(answer)
+  }
+
+  var now: UInt64 { rig.now }
+  func randomNumber() -> UInt64 { rig.chance.next() | 1 }
+  func openSession(isLog: Bool) -> any SQLSession { RigSession(rig, host: number) }
+  func isAsleep(_ process: Int32) -> Bool { isProcessAsleep }
+
+  func tell(_ report: ProxyReport) {
+    switch report {
+    case .toBridge(let packet) where number != 0:
+      carry(.fromHost(HostID(rawValue: UInt64(number)), isTrusted: number != 3, packet), to: rig.hosts[0])
+    case .toHost(let host, let packet): carry(.fromBridge(packet), to: rig.hosts[Int(host.rawValue)])
+    case .check(let id, _, _, _, let text):
+      let verdict: Result<SQLStatement, SQLRefusal> =
+        text.starts(with: "SELECT".utf8)
+        ? .success(SQLStatement("SELECT rebuilt FROM counter".utf8)) : .failure(SQLRefusal("not approved"))
+      rig.after(0) { self.proxy?.obey(.verdict(id: id, verdict)) }
+    case .problem(_, let text): problems.append(text)
+    case .activity(_, _, hasBlocked: true): blockedSeconds += 1
+    default: break
+    }
+  }
+
+  private func carry(_ order: ProxyOrder, to host: RigHost) {
+    if !isCut, !host.isCut, rig.chance.unit() >= rig.loss { rig.after(20) { host.proxy?.obey(order) } }
+  }
+}

@@ -1,0 +1,240 @@
+import GameSQL
+import Testing
+import Wire
+
+@Suite("Turns in the operator's database")
+struct TurnTests {
+  private let rig = Rig()
+  private let read = "SELECT n FROM counter"
+  private var home: RigHost { rig.hosts[0] }
+  private var far: RigHost { rig.hosts[1] }
+  private var volunteer: RigHost { rig.hosts[3] }
+
+  @Test("read-then-write from three hosts loses and repeats nothing, also when packets are lost", arguments: 1...8)
+  func counting(seed: Int) {
+    let rig = Rig(seed: UInt64(seed))
+    rig.loss = seed > 2 ? 0.1 : 0
+    var (confirmed, ended) = ([Int](), 0)
+    for turn in 1...UInt32(30) {
+      let host = rig.hosts[rig.chance.below(3)]
+      host.query(read, turn: turn) { answer in
+        guard let value = Int(answer) else { return ended += 1 }
+        host.query("UPDATE counter \(value + 1)", turn: turn) {
+          if let value = Int($0) { confirmed.append(value) } else { ended += 1 }
+          host.release(turn)
+        }
+      }
+      rig.run(UInt64(rig.chance.below(100)))
+    }
+    rig.run(65_000)
+    #expect(confirmed.count + ended == 30)
+    #expect(confirmed.count >= (rig.loss == 0 ? 30 : 10))
+    #expect(rig.executed.map(\.text).filter { $0 != read } == (0..<rig.counter).map { "UPDATE counter \($0 + 1)" })
+    #expect(Set(confirmed).count == confirmed.count)
+    #expect(rig.executed.allSatisfy { $0.host == 0 })
+  }
+
+  @Test("scripts with one statement share a round trip, and only a distant one is told to wait")
+  func overlap() {
+    let near = home.query(read, turn: 1, isLast: true)
+    let calls = (1...50).map { far.query(read, turn: $0, isLast: true) }
+    rig.run(100)
+    #expect(calls.allSatisfy { $0.answer == "0" && $0.wasSlow })
+    #expect(near.answer == "0")
+    #expect(!near.wasSlow)
+  }
+
+  @Test("a locked table holds up only the scripts that need it")
+  func lockedTable() {
+    rig.locked = "votes"
+    let stuck = [far, home].map { $0.query("DELETE FROM votes", turn: 1, isLast: true) }
+    let others = [far, home].map { $0.query(read, turn: 2, isLast: true) }
+    rig.run(1_200)
+    #expect((stuck + others).map(\.answer) == [nil, nil, "0", "0"])
+    rig.locked = nil
+    rig.run(200)
+    #expect(stuck.map(\.answer) == ["0", "0"])
+  }
+
+  @Test("a blocking statement passes its own map-server's turn, in another session")
+  func blocking() {
+    far.query(read, turn: 1)
+    rig.run(50)
+    let logout = far.query(read, turn: 2, blocks: true, isLast: true)
+    rig.run(50)
+    #expect(logout.answer == "0")
+    far.query("SELECT LAST_INSERT_ID()", turn: 1)
+    rig.run(50)
+    #expect(rig.executed.map { $0.session == rig.executed[0].session } == [true, false, true])
+  }
+
+  @Test("a silent host loses its turn, and its late write is refused")
+  func expiry() {
+    far.query(read, turn: 1)
+    rig.run(50)
+    far.isCut = true
+    let (late, next) = (far.query("UPDATE counter 5", turn: 1), home.query(read, turn: 1, isLast: true))
+    rig.run(3_100)
+    #expect(next.answer == "0")
+    far.isCut = false
+    rig.run(3_000)
+    #expect(late.answer?.hasPrefix("failed: the script has lost its turn") == true)
+    #expect(rig.counter == 0)
+  }
+
+  @Test("a crashed map-server's turn ends at once, and its waiting statements do not run")
+  func crash() {
+    far.query(read, turn: 1)
+    far.query("UPDATE counter 5", turn: 2)
+    rig.run(50)
+    far.crashMapServer()
+    let next = home.query(read, turn: 1)
+    rig.run(30)
+    #expect(next.answer == "0")
+  }
+
+  @Test("of two slow scripts that need each other's tables, the younger ends")
+  func deadlock() {
+    far.query("SELECT 1 FROM a", turn: 1)
+    rig.run(1_100)
+    home.query("SELECT 1 FROM b", turn: 1)
+    rig.run(10)
+    let (older, younger) = (far.query("DELETE FROM b", turn: 1), home.query("DELETE FROM a", turn: 1))
+    rig.run(100)
+    #expect(older.answer == "0")
+    #expect(younger.answer?.hasPrefix("failed") == true)
+  }
+
+  @Test("a write whose answer is lost with home's restart is reported and not repeated")
+  func restart() {
+    let call = far.query("DELETE FROM votes WHERE secret = 1", turn: 1)
+    home.isCut = true
+    rig.run(100)
+    home.isCut = false
+    home.start()
+    rig.run(3_000)
+    #expect(call.answer?.hasPrefix("unknown") == true)
+    #expect(rig.count("DELETE FROM votes WHERE secret = 1") == 1)
+    #expect(
+      far.problems == ["DELETE on votes by the script Npc may or may not have run: the connection to home was lost"])
+  }
+
+  @Test("a script waits for a restarting database, and a blocking one ends at once")
+  func outage() {
+    rig.isDatabaseDown = true
+    let (waiting, blocked) = (far.query("UPDATE counter 5", turn: 1), far.query(read, turn: 2, blocks: true))
+    let hidden = volunteer.query(read, turn: 1, blocks: true)
+    rig.run(100)
+    #expect(blocked.answer == "failed: db.internal refuses")
+    #expect(hidden.answer == "failed: the operator's database is not available")
+    rig.run(10_000)
+    rig.isDatabaseDown = false
+    rig.run(1_000)
+    #expect(waiting.answer == "5")
+  }
+
+  @Test("without home, the game loop waits once, and nothing runs in the host's database")
+  func withoutHome() {
+    far.isCut = true
+    rig.run(4_000)
+    let first = far.query(read, turn: 1, blocks: true)
+    rig.run(5_050)
+    let second = far.query(read, turn: 2, blocks: true)
+    rig.run(50)
+    #expect([first, second].allSatisfy { $0.answer?.hasPrefix("failed: no bridge") == true })
+    #expect(far.blockedSeconds >= 4)
+    #expect(rig.executed.isEmpty)
+  }
+
+  @Test("a starting map-server waits for home without limit")
+  func loading() {
+    (far.user.isLoading, far.isCut) = (true, true)
+    let call = far.query(read, turn: 1, blocks: true)
+    rig.run(40_000)
+    #expect(far.problems.map { $0.hasPrefix("a start-up query is waiting") } == [true])
+    far.isCut = false
+    rig.run(2_000)
+    #expect(call.answer == "0")
+  }
+
+  @Test("a statement larger than the window arrives once over a lossy link")
+  func large() {
+    let text = "SELECT '\(String(repeating: "x", count: 600_000))' FROM t"
+    let call = far.query(text, turn: 1)
+    far.isCut = true
+    rig.run(1_500)
+    far.isCut = false
+    rig.run(5_000)
+    #expect(call.answer == "0")
+    #expect(rig.count(text) == 1)
+  }
+
+  @Test("home runs only what it has built itself for a volunteer")
+  func volunteers() {
+    for text in ["SET NAMES gbk, @x = evil()", "SET sql_mode = 'ANSI'", read, "select last_insert_id();"] {
+      volunteer.query(text, turn: 1)
+      rig.run(50)
+    }
+    let refused = volunteer.query("DELETE FROM login", turn: 1)
+    rig.run(50)
+    let atHome = rig.executed.filter { $0.host == 0 }
+    #expect(atHome.map(\.text) == ["SELECT rebuilt FROM counter", "SELECT LAST_INSERT_ID()"])
+    #expect(atHome.allSatisfy { $0.settings == ["SET NAMES gbk"] })
+    #expect(refused.answer == "failed: not approved")
+  }
+
+  @Test("a volunteer cannot keep the database to itself", arguments: [false, true])
+  func greed(blocks: Bool) {
+    func ask(_ turn: UInt32) { volunteer.query(read, turn: turn, blocks: blocks) { if $0 == "0" { ask(turn) } } }
+    for turn in 1...UInt32(20) { ask(turn) }
+    rig.run(100)
+    let calls = (1...20).map { home.query(read, turn: $0, isLast: true) }
+    rig.run(3_200)
+    #expect(calls.allSatisfy { $0.answer == "0" })
+  }
+
+  @Test("without the extension, a turn lasts until the map-server sleeps")
+  func implicitTurn() {
+    far.isProcessAsleep = false
+    far.mysql(read)
+    rig.run(30)
+    let other = home.query(read, turn: 1)
+    rig.run(150)
+    far.mysql("UPDATE counter 1")
+    far.isProcessAsleep = true
+    rig.run(70)
+    #expect(other.answer == "1")
+  }
+
+  @Test("a standby without the extension reads, but does not write")
+  func standby() {
+    far.user.hasOwnedShard = false
+    for text in ["UPDATE counter 1", read] {
+      far.mysql(text)
+      rig.run(50)
+      #expect(far.mysqlReplies.count == 1)
+    }
+    #expect(rig.executed.map(\.text) == [read])
+  }
+
+  @Test("rAthena's own writes wait in order for a locked table, while the game goes on")
+  func delayedWrites() {
+    rig.locked = "mapreg"
+    let writes = (1...3).map { "UPDATE mapreg SET value = \($0)" }
+    for text in writes {
+      home.mysql(text)
+      rig.run(text == writes[0] ? 550 : 0)
+      #expect(home.mysqlReplies.map { $0[4] } == [0])
+    }
+    rig.locked = nil
+    rig.run(200)
+    #expect(rig.executed.map(\.text) == writes)
+  }
+
+  @Test("a program without the token is turned away")
+  func stranger() throws {
+    let (proxy, socket) = (try #require(home.proxy), RigSocket())
+    SizedFrames.framed([1] + "secreT".utf8).withUnsafeBytes(proxy.acceptExtension(socket).received)
+    #expect(socket.isClosed)
+  }
+}
