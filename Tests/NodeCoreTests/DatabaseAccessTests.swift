@@ -31,15 +31,6 @@ import Wire
     #expect(allowed() == [true, true, false, true])
   }
 
-  @Test func theBridgeLetsAnEarlierServerFinishButNoOtherBegin() {
-    var access = DatabaseAccess()
-    access.adopt([shard: .restricted])
-    let volunteer = host(4, class: 1)
-    let steps = [(volunteer, false), (volunteer, true), (volunteer, true), (host(1), true), (volunteer, true)]
-    let admitted = steps.map { access.admits(shard, on: $0, isOwner: $1) }
-    #expect(admitted == [false, true, true, true, false])
-  }
-
   @Test func onlyLastingQueriesOfTheOwnerCount() {
     func at(_ seconds: UInt64) -> Now { Now(monotonic: Nanoseconds.seconds(seconds), wall: 0) }
     var reports = QueryReports()

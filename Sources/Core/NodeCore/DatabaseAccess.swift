@@ -10,14 +10,13 @@ package struct DatabaseAccess {
   private var needs: [ShardID: DatabaseNeed] = [:]
   /// By their last `hello`, so that a lost link changes nothing.
   private var outdated: Set<HostID> = []
-  /// At the serving bridge: the host that last served each shard.
-  private var servers: [ShardID: HostID] = [:]
 
   package init() {}
 
-  package mutating func adopt(_ needs: [ShardID: DatabaseNeed]) {
-    self.needs = needs
-    servers = servers.filter { needs[$0.key] != nil }
+  package mutating func adopt(_ needs: [ShardID: DatabaseNeed]) { self.needs = needs }
+
+  mutating func adopt(_ world: World) {
+    adopt(Dictionary(uniqueKeysWithValues: world.shards.map { ($0.id, DatabaseNeed(of: $0, in: world)) }))
   }
 
   /// Returns whether the host has just turned out to be too old for some shard.
@@ -36,26 +35,10 @@ package struct DatabaseAccess {
     (needs[shard] ?? .unused).admits(
       trustClass: host.trustClass, roles: host.roles, hasProxy: hasProxy(host.id, bridge: bridge))
   }
-
-  /// Whether the serving bridge accepts a map-server. One that may have players from before this bridge or this world
-  /// stays until its shard has moved, so that they are saved.
-  package mutating func admits(_ shard: ShardID, on host: MeshHost, isOwner: Bool) -> Bool {
-    guard mayRun(shard, on: host, bridge: nil) || isOwner && servers[shard] ?? host.id == host.id else { return false }
-    if isOwner, needs[shard] != nil { servers[shard] = host.id }
-    return true
-  }
-
-  mutating func forgetServers() { servers = [:] }
 }
 
 extension DatabaseNeed {
   init(of shard: WorldShard, in world: World) {
     self = world.isRestricted(shard) ? .restricted : shard.needsOperatorDatabase ? .approved : .unused
-  }
-}
-
-extension DatabaseAccess {
-  mutating func adopt(_ world: World) {
-    adopt(Dictionary(uniqueKeysWithValues: world.shards.map { ($0.id, DatabaseNeed(of: $0, in: world)) }))
   }
 }

@@ -258,6 +258,8 @@ extension Node {
   /// The same for query reports, and sights that mention the database.
   func understandsQueryReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .database }
 
+  func hasDatabaseProxy(_ host: HostID) -> Bool { rathena.databaseAccess.hasProxy(host, bridge: rathena.bridge) }
+
   mutating func announce(queryRates: [ShardID: Double], now: Now, into effects: inout NodeEffects) {
     guard let bridge = rathena.bridge, let roundTrip = bridge == membership.host ? 0 : membership.shortRoundTrip(to: bridge)
     else { return }

@@ -313,7 +313,6 @@ package struct RathenaRoles {
   /// This host has gained or lost the right to act for the shard `@bridge`.
   mutating func serve(_ serves: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard ownBridge != nil else { return serves ? returnBridgeShard(mesh, &effects) : () }
-    if !serves { databaseAccess.forgetServers() }
     tellBridge(.serve(serves), mesh, &effects)
     findBridge(mesh, &effects)
   }
@@ -391,10 +390,6 @@ package struct RathenaRoles {
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
       case .open(let stream, let shard, let epoch, _) where !admitsServer(shard, host, epoch, mesh):
         effects.send(.close(stream: stream, isOutdated: false), to: host)
-      case .caughtUp(let shard, let epoch):
-        // A standby becomes the shard's server without a new stream.
-        _ = admitsServer(shard, host, epoch, mesh)
-        tellBridge(.message(bytes, from: host), mesh, &effects)
       default: tellBridge(.message(bytes, from: host), mesh, &effects)
       }
     } catch {
@@ -402,11 +397,10 @@ package struct RathenaRoles {
     }
   }
 
-  private mutating func admitsServer(_ shard: ShardID, _ host: HostID, _ epoch: Epoch, _ mesh: any MeshView) -> Bool {
-    guard isActive, mesh.isAdmitted(host) else { return true }
-    // An owner may learn of its epoch before this bridge does.
-    let isOwner = epoch != .none && multiplexer?.owner(of: shard).map { $0.host == host || $0.epoch < epoch } != false
-    return databaseAccess.admits(shard, on: mesh.host(host), isOwner: isOwner)
+  /// A map-server that has players from before this bridge or this world stays until its shard moves, so that they are saved.
+  private func admitsServer(_ shard: ShardID, _ host: HostID, _ epoch: Epoch, _ mesh: any MeshView) -> Bool {
+    !isActive || !mesh.isAdmitted(host) || databaseAccess.mayRun(shard, on: mesh.host(host), bridge: nil)
+      || epoch != .none && multiplexer?.presence.sorted.contains { $0.reign.shard == shard && $0.reign.host == host } == true
   }
 
   private mutating func receive(

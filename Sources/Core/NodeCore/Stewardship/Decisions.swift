@@ -81,7 +81,7 @@ extension Node {
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
     placed.grade = stewardship.grades[host] ?? .good
-    placed.hasDatabaseProxy = rathena.databaseAccess.hasProxy(host, bridge: rathena.bridge)
+    placed.hasDatabaseProxy = hasDatabaseProxy(host)
     // A volunteer could claim any distance.
     placed.isNearDatabase = certificate.trustClass == 0 && stewardship.queries.isNear(host)
     let isSuspect = membership.status(of: host) == .suspect

@@ -12,9 +12,26 @@ import WorldData
 
 /// Builds volunteers' statements from the world's approved call sites, and tells how SQL restricts placement.
 final class CallSiteService: Service {
+  private static let deployGrace: UInt64 = Nanoseconds.seconds(300)
+
   unowned let shell: Shell
+  private var sites: [CallSite] = []
+  /// The approved sites that the last deploy removed. The owners of that moment still run the old scripts.
+  private var retired: (sites: [CallSite], owners: [Reign], until: UInt64) = ([], [], 0)
 
   init(_ shell: Shell) { self.shell = shell }
+
+  func start() { sites = activeWorld()?.world.callSites ?? [] }
+
+  func follow(_ event: NodeEvent) {
+    guard case .world(.activated) = event, let (world, _) = activeWorld() else { return }
+    let forms = Set(world.callSites.map(\.form))
+    let owners = world.shards.compactMap { shell.node.rathena.multiplexer?.owner(of: $0.id) }
+    retired = (
+      sites.filter { $0.isApproved && !forms.contains($0.form) }, owners, loop.now.monotonic &+ Self.deployGrace
+    )
+    sites = world.callSites
+  }
 
   /// At the serving bridge. Of `text`, only the values reach the result.
   func statement(for text: [UInt8], isLog: Bool, from host: HostID, shard: ShardID) -> Result<SQLStatement, SQLRefusal>
@@ -33,7 +50,11 @@ final class CallSiteService: Service {
       return .failure(SQLRefusal("the host is neither the owner nor a standby of the shard"))
     }
     let now = loop.now
-    let match = CallSiteGate(world.callSites, shard: shard, isOwner: isOwner).match(text, isLog: isLog) { player in
+    let isInGrace =
+      isOwner && now.monotonic < retired.until && bridge.owner(of: shard).map(retired.owners.contains) == true
+    let gate = CallSiteGate(
+      isInGrace ? world.callSites + retired.sites : world.callSites, shard: shard, isOwner: isOwner)
+    let match = gate.match(text, isLog: isLog) { player in
       switch player {
       case .character(let id): bridge.isVisitor(PlayerIDs(character: id), of: shard, now: now)
       case .account(let id): bridge.isVisitor(PlayerIDs(account: id), of: shard, now: now)
@@ -49,7 +70,7 @@ final class CallSiteService: Service {
     for shard in world.shards where shard.needsOperatorDatabase {
       guard let entry = shell.node.stewardship.directory[shard.id] else { continue }
       if let owner = entry.owner, let reason = obstacle(of: owner, to: entry.shard) {
-        let values = ["shard": shard.name.text, "host": name(of: owner), "reason": reason]
+        let values: KeyValuePairs = ["shard": shard.name.text, "host": name(of: owner), "reason": reason]
         waiting.append(Warning(.shardLacksDatabase, values, subject: hostName(owner)))
       } else if let pin = entry.pin, let reason = obstacle(of: pin, to: entry.shard) {
         notices.append(notice([shard.name.text], "off \(name(of: pin)) despite the pin: \(reason)"))
