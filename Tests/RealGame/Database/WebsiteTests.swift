@@ -25,6 +25,7 @@ struct WebsiteTests {
     ], monsters: [SceneContent.boss(boss, drops: [])],
     files: [
       "conf/import/log_conf.txt": "\nlog_branch: yes\nlog_zeny: 1\nlog_mvpdrop: yes\nlog_chat: 63\n",
+      "conf/import/battle_conf.txt": "\nmin_npc_vendchat_distance: 0\n",
       "sql-files/real-game.sql": ["vendings", "buyingstores", "mapreg", "chatlog", "npclog"].map {
         "\nALTER TABLE \($0) CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;\n"
       }.joined(),
