@@ -128,7 +128,8 @@ final class RigHost: SQLMachine {
     mysql.heard = { [unowned self] in mysqlReplies.append($0) }
     scripts.heard = { [unowned self] frame in rig.after(0) { self.hear(frame) } }
     handlers = [proxy.acceptMySQL(mysql), proxy.acceptExtension(scripts)]
-    send([UInt8](repeating: 0, count: 32) + "map-secret".utf8, to: 0)
+    // rAthena connects again only when it needs to.
+    if proxies.count == 1 { send([UInt8](repeating: 0, count: 32) + "map-secret".utf8, to: 0) }
     send([1] + "secret".utf8, to: 1)
   }
 
@@ -199,6 +200,7 @@ final class RigHost: SQLMachine {
         text.starts(with: "SELECT".utf8)
         ? .success(SQLStatement("SELECT rebuilt FROM counter".utf8)) : .failure(SQLRefusal("not approved"))
       rig.after(0) { self.proxy?.obey(.verdict(id: id, verdict)) }
+    case .settings(_, let settings): user.settings = settings
     case .problem(_, let text): problems.append(text)
     case .activity(_, _, hasBlocked: true): blockedSeconds += 1
     default: break

@@ -19,6 +19,13 @@ struct RoutingTests {
     #expect(StatementOutline(SQLStatement(text.utf8)).tables.joined(separator: " ") == names)
   }
 
+  @Test("a value is written in hexadecimal only where a backslash is ambiguous")
+  func quoting() {
+    let statement = SQLStatement(pieces: [.text([0xe9, 0x5c, 0x27])])
+    #expect(statement.bytes(characterSet: "utf8mb4") == [0x27, 0xe9, 0x5c, 0x5c, 0x27, 0x27, 0x27])
+    #expect(statement.bytes(characterSet: "gbk") == Array(" _gbk X'e95c27' ".utf8))
+  }
+
   private func staysOnHost(_ text: String, _ origin: Routing.Origin, isHomeReachable: Bool = true) -> Bool {
     Routing(ownTables: ["MapReg"], logTables: ["picklog"], isVolunteer: false)
       .target(of: StatementOutline(SQLStatement(text.utf8)), from: origin, isHomeReachable: isHomeReachable) == .host

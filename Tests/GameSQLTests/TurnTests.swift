@@ -119,6 +119,17 @@ struct TurnTests {
       far.problems == ["DELETE on votes by the script Npc may or may not have run: the connection to home was lost"])
   }
 
+  @Test("scripts keep the map-server's code page after a restart of the proxy")
+  func codePage() {
+    far.mysql("SET NAMES gbk")
+    rig.run(1_100)
+    far.start()
+    let call = far.query(read, turn: 1)
+    rig.run(100)
+    #expect(call.answer == "0")
+    #expect(rig.executed.last?.settings == ["SET NAMES gbk"])
+  }
+
   @Test("a script waits for a restarting database, and a blocking one ends at once")
   func outage() {
     rig.isDatabaseDown = true

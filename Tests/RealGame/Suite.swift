@@ -126,6 +126,11 @@ struct Suite {
       } play: { game in
         try DuplicationRun.play(in: game)
       },
+      Suite("database-spread", .full) { _ in
+        GamePlan(contents: [QueryTests.content], network: .internet(roundTrip: DatabaseSuite.roundTrip))
+      } play: { game in
+        QueryTests(game: game).checkSpread()
+      },
       Suite("upgrade", .full, plan: UpgradeTests.plan) { game in
         try UpgradeTests(game: game).play()
       },

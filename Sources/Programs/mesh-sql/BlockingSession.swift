@@ -15,6 +15,9 @@ struct HostTree: Sendable {
 
 /// A connection that is opened when a job needs it, with that job's settings. It never sends a statement twice.
 final class BlockingSession {
+  /// Of latin1, utf8mb3 and utf8mb4.
+  private static let defaultCollations: [UInt8] = [8, 33, 45]
+
   private let tree: HostTree
   private let isLog: Bool
   private var connection: MariaDBConnection?
@@ -42,6 +45,7 @@ final class BlockingSession {
     let isNew = connection == nil
     let open = if let connection { connection } else { try connect(collation: settings.collation) }
     connection = open
+    if isNew { try choose(collation: settings.collation, in: open) }
     if isNew || settings != applied {
       for statement in settings.statements {
         guard case .done = open.raw.run(statement, take: { _ in }) else {
@@ -64,6 +68,16 @@ final class BlockingSession {
     let databases: MapServerDatabases
     do throws(Fault) { databases = try tree.databases() } catch { throw DatabaseFailure(error.sentence) }
     return try databases.connect(isLog: isLog, collation: collation)
+  }
+
+  /// The handshake has set only the character set. MySQL's client library also asks for a collation that is not its default.
+  private func choose(collation: UInt8, in connection: MariaDBConnection) throws(DatabaseFailure) {
+    guard !BlockingSession.defaultCollations.contains(collation) else { return }
+    try connection.execute(
+      """
+      SET collation_connection = COALESCE((SELECT collation_name FROM information_schema.collations
+      WHERE id = \(collation) AND character_set_name = @@character_set_connection), @@collation_connection)
+      """)
   }
 
   private func execute(_ statement: SQLStatement, in session: RawSession) -> SQLOutcome {

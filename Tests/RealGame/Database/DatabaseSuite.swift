@@ -20,7 +20,6 @@ enum DatabaseSuite {
   static func play(_ game: Game) throws {
     for stage in game.stages { stage.sourceAddress = 0 }
     try game.network.addMachine("players").visit {
-      QueryTests(game: game).checkSpread()
       try pinTowns(game)
       QueryTests(game: game).play()
       ScriptWaitTests(game: game).play()

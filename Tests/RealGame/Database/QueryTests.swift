@@ -83,11 +83,13 @@ struct QueryTests {
   let game: Game
   private var mesh: Mesh { game.mesh }
 
-  /// Before any shard is pinned. Hashing decides how many hosts get one, so each is also offered a shard.
+  /// New hosts take ten minutes to reach their full weight.
   func checkSpread() {
     game.test("query.spread") {
-      Report.note("the shards are on \(try mesh.shards().compactMap { $0.owner?.name })")
-      try DatabaseSuite.pinTowns(game)
+      func owners() throws -> [String] { try mesh.shards().compactMap { mesh.serving($0.name)?.name } }
+      try game.loop.wait(for: "shards on three hosts (\((try? owners()) ?? []))", upTo: 1_200, every: 5) {
+        try Set(owners()).count == 3
+      }
     }
   }
 

@@ -17,7 +17,7 @@ enum CallSiteFuzz {
   static func run(_ bytes: UnsafeRawBufferPointer) {
     let text = [UInt8](bytes)
     for case .sql(let sql) in SQLMatch(text, to: template)?.pieces ?? [] {
-      precondition(template.pieces.contains(.sql(sql)) || sql.allSatisfy((0x30...0x39).contains), "values stay values")
+      precondition(template.pieces.contains(.sql(sql)) || sql.allSatisfy { $0 &- 0x30 < 10 }, "values stay values")
     }
     keep((try? CallSite.decode(bytes))?.count ?? 0)
     keep(ProgramQueries.lines(in: text).count)

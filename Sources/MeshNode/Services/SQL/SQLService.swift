@@ -132,6 +132,8 @@ final class SQLService: Service {
       guard let (server, user) = users.first(where: { $0.value.number == number }) else { return }
       if !user.isLoading { queryRates[server.shard, default: 0] += Double(statements) / 60 }
       if hasBlocked { sawWaiting(server) }
+    case .settings(let number, let settings):
+      for server in users.keys where server.process.rawValue == number { change(server) { $0.settings = settings } }
     case .problem(let shard, let text): note(text, of: shard)
     }
   }

@@ -23,6 +23,11 @@ extension [UInt8] {
     }
   }
 
+  mutating func put(_ settings: SessionSettings) {
+    self += [settings.collation, UInt8(settings.statements.count)]
+    for statement in settings.statements { put(sized: statement) }
+  }
+
   func decoded<Value>(_ read: (inout Reader) throws(WireError) -> Value) throws(WireError) -> Value {
     try withUnsafeBytes { bytes in
       var reader = Reader(bytes)
@@ -39,6 +44,13 @@ extension Reader {
   mutating func flags() throws(WireError) -> [Bool] {
     let byte = try u8()
     return (0..<8).map { byte >> $0 & 1 == 1 }
+  }
+
+  mutating func settings() throws(WireError) -> SessionSettings {
+    var settings = SessionSettings()
+    settings.collation = try u8()
+    for _ in 0..<(try u8()) { settings.remember(try sized()) }
+    return settings
   }
 
   /// Reads to the end.

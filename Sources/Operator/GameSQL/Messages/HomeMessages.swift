@@ -51,9 +51,7 @@ package enum ToHome: Equatable {
     let flags = try reader.flags()
     (request.isLog, request.blocks, request.isLast) = (flags[0], flags[1], flags[2])
     (request.continues, request.outlastsOutage, request.isDistant) = (flags[3], flags[4], flags[5])
-    request.settings.collation = try reader.u8()
-    for _ in 0..<(try reader.u8()) { request.settings.remember(try reader.sized()) }
-    request.statement = try reader.statement()
+    (request.settings, request.statement) = try (reader.settings(), reader.statement())
     return request
   }
 
@@ -66,8 +64,7 @@ package enum ToHome: Equatable {
       bytes.put(
         flags: request.isLog, request.blocks, request.isLast, request.continues, request.outlastsOutage,
         request.isDistant)
-      bytes += [request.settings.collation, UInt8(request.settings.statements.count)]
-      for setting in request.settings.statements { bytes.put(sized: setting) }
+      bytes.put(request.settings)
       bytes.put(request.statement)
     case .release(let turn):
       bytes = [2]

@@ -11,6 +11,8 @@ package struct ProxyUser: Equatable {
   package var isLoading: Bool = true
   /// Otherwise it has only been a standby.
   package var hasOwnedShard: Bool = false
+  /// Of rAthena's first connection, with its code page. The node keeps them for the next `mesh-sql`.
+  package var settings: SessionSettings = SessionSettings()
 
   package init(number: UInt64, shard: ShardID, token: String) {
     (self.number, self.shard, self.token) = (number, shard, token)
@@ -37,9 +39,10 @@ package enum ProxyOrder: Equatable {
     self = try bytes.decoded { reader throws(WireError) in
       switch try reader.u8() {
       case 1:
-        let (process, flags) = try (reader.u32(), reader.flags())
+        let (process, flags, settings) = try (reader.u32(), reader.flags(), reader.settings())
         var user = try ProxyUser(number: reader.u64(), shard: reader.shardID(), token: reader.restAsText())
         (user.process, user.isLoading, user.hasOwnedShard) = (Int32(bitPattern: process), flags[0], flags[1])
+        user.settings = settings
         return .user(user)
       case 2: return .userEnded(try reader.u64())
       case 3: return .fromBridge(try reader.rest())
@@ -58,6 +61,7 @@ package enum ProxyOrder: Equatable {
       bytes = [1]
       bytes.put(user.process)
       bytes.put(flags: user.isLoading, user.hasOwnedShard)
+      bytes.put(user.settings)
       bytes.put(user.number, user.shard.rawValue)
       bytes += user.token.utf8
     case .userEnded(let number):
@@ -102,6 +106,7 @@ package enum ProxyReport: Equatable {
   case activity(server: UInt64, statements: UInt32, hasBlocked: Bool)
   /// A statement was refused, is lost, or holds up a map-server's start.
   case problem(ShardID, String)
+  case settings(server: UInt64, SessionSettings)
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try bytes.decoded { reader throws(WireError) in
@@ -114,6 +119,7 @@ package enum ProxyReport: Equatable {
           id: reader.u64(), reader.hostID(), reader.shardID(), isLog: reader.u8() == 1, text: reader.rest())
       case 5: return try .activity(server: reader.u64(), statements: reader.u32(), hasBlocked: reader.u8() == 1)
       case 6: return try .problem(reader.shardID(), reader.restAsText())
+      case 7: return try .settings(server: reader.u64(), reader.settings())
       default: throw .invalid
       }
     }
@@ -144,6 +150,10 @@ package enum ProxyReport: Equatable {
       bytes = [6]
       bytes.put(shard.rawValue)
       bytes += text.utf8
+    case .settings(let server, let settings):
+      bytes = [7]
+      bytes.put(server)
+      bytes.put(settings)
     }
     return bytes
   }

@@ -62,10 +62,8 @@ final class ProxiedServer {
     return channel
   }
 
-  /// Of rAthena's own connection, which has its code page. `nil` if there is none.
-  func stockSettings(isLog: Bool) -> SessionSettings? {
-    channels.first { !$0.isOfExtension && $0.isLog == isLog }?.settings
-  }
+  /// rAthena gives all its connections the same code page.
+  var stockSettings: SessionSettings { channels.first { $0.origin == .code }?.settings ?? user.settings }
 
   func close(_ channel: Channel) {
     channels.removeAll { $0 === channel }
@@ -165,6 +163,7 @@ final class ProxiedServer {
       machine.tell(.activity(server: user.number, statements: statements, hasBlocked: hasBlocked || wait > 0))
     }
     (statements, hasBlocked) = (0, false)
+    if stockSettings != user.settings { machine.tell(.settings(server: user.number, stockSettings)) }
     if user.isLoading, wait / 1_000 % 60 == 30 {
       let reason = home.isReachable ? "the database is down, or a table is locked" : HomeClient.noRoute
       machine.tell(.problem(user.shard, "a start-up query is waiting: \(reason)"))

@@ -54,9 +54,8 @@ final class ScriptConnection: SQLSocketHandler {
     let (isLog, blocks, isLast) = (flags[0], flags[1], flags[2])
     let npc = String(decoding: try reader.take(Int(try reader.u8())), as: UTF8.self)
     guard turns.count < ScriptConnection.turnLimit else { throw .tooLarge }
-    guard let channel = channel(isLog: isLog, of: server) else {
-      return send(.failed("the map-server is not connected to that database", mayHaveRun: false), for: id)
-    }
+    let channel = channels[isLog] ?? server.open(.script, isLog: isLog, settings: server.stockSettings)
+    channels[isLog] = channel
     // An earlier script of this map-server has to finish first, which needs the game loop.
     var hasWarned = turns[number] == nil && !turns.isEmpty && !blocks
     if hasWarned { send(nil, for: id) }
@@ -69,13 +68,6 @@ final class ScriptConnection: SQLSocketHandler {
       if outcome != nil || !hasWarned && !blocks { send(outcome, for: id) }
       hasWarned = true
     }
-  }
-
-  private func channel(isLog: Bool, of server: ProxiedServer) -> ProxiedServer.Channel? {
-    if channels[isLog] == nil, let settings = server.stockSettings(isLog: isLog) {
-      channels[isLog] = server.open(.script, isLog: isLog, settings: settings)
-    }
-    return channels[isLog]
   }
 
   private func send(_ outcome: SQLOutcome?, for id: UInt32) {

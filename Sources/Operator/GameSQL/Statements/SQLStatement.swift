@@ -7,6 +7,8 @@ package struct SQLStatement: Equatable, Sendable {
   }
 
   package static let sizeLimit: Int = 16 << 20
+  /// In these, the byte of a backslash can be half of a character. The byte of a quote never is.
+  private static let ambiguousSets: Set<String> = ["big5", "cp932", "gb18030", "gbk", "sjis"]
 
   package let pieces: [Piece]
 
@@ -21,20 +23,20 @@ package struct SQLStatement: Equatable, Sendable {
     }
   }
 
-  /// A backslash can be half of a character, so a value with a backslash is written in hexadecimal. A quote cannot.
+  /// For a session that uses backslash escapes.
   package func bytes(characterSet: String) -> [UInt8] {
-    let quote = UInt8(ascii: "'")
+    let (quote, backslash) = (UInt8(ascii: "'"), UInt8(ascii: "\\"))
     var result: [UInt8] = []
     for piece in pieces {
       switch piece {
       case .sql(let bytes): result += bytes
-      case .text(let bytes) where bytes.contains(UInt8(ascii: "\\")) || bytes.contains(0):
+      case .text(let bytes) where bytes.contains(backslash) && SQLStatement.ambiguousSets.contains(characterSet):
         result += " _\(characterSet)".utf8
         result += SQLStatement.hexadecimal(bytes)
       case .text(let bytes):
         result.append(quote)
         for byte in bytes {
-          if byte == quote { result.append(quote) }
+          if byte == quote || byte == backslash { result.append(byte) }
           result.append(byte)
         }
         result.append(quote)

@@ -83,25 +83,35 @@ class GuildStorageLog : public Module {
     return SCRIPT_CMD_SUCCESS;
   }
 
+  /// Shards may share a database, and the operator's has every host's entries under other ids.
+  static void add_missing(const Reader& reply, Log& log) {
+    const auto content = [](guild_log_entry entry) {
+      return std::make_tuple(std::string(entry.time), std::string(entry.name), +entry.item.nameid, entry.amount);
+    };
+    std::map<decltype(content({})), int> known;
+    for (const guild_log_entry& entry : log) ++known[content(entry)];
+    for (const Reader& value : reply.messages(1, most_entries)) {
+      const guild_log_entry entry = decode(value);
+      if (--known[content(entry)] < 0) log.push_back(entry);
+    }
+  }
+
   static e_guild_storage_log show(map_session_data* sd, const Answers& answers) {
     if (sd == nullptr) return GUILDSTORAGE_LOG_FAILED;
     Log log;
     e_guild_storage_log result = storage_guild_log_read_sub(sd, log, most_entries);
     for (const RelayMessage& reply : answers.replies) {
       try {
-        for (const Reader& entry : Reader(reply.body).messages(1, most_entries)) log.push_back(decode(entry));
+        add_missing(Reader(reply.body), log);
       } catch (const BadRecord& error) {
         report(std::string("Dropped a part of another shard's guild storage log: ") + error.what());
       }
     }
-    // Shards on one host share a database, and so send the same entries.
     const auto order = [](const guild_log_entry& entry) {
       return std::make_tuple(std::string_view(entry.time), entry.id, std::string_view(entry.name), +entry.item.nameid,
                              entry.amount);
     };
     std::sort(log.begin(), log.end(), [&](const auto& left, const auto& right) { return order(left) > order(right); });
-    const auto is_same = [&](const auto& left, const auto& right) { return order(left) == order(right); };
-    log.erase(std::unique(log.begin(), log.end(), is_same), log.end());
     if (log.size() > most_entries) log.resize(most_entries);
     if (result == GUILDSTORAGE_LOG_EMPTY && !log.empty()) result = GUILDSTORAGE_LOG_FINAL_SUCCESS;
     clif_guild_storage_log(either(*sd), log, result);
