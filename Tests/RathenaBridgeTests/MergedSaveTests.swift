@@ -144,6 +144,8 @@ private let cid: PlayerKey = Made.player(3)
       inventory[2...3] = [0, 0xc0]
       up([inventory])
     }
+    rig.pass(6 * round)
+    rig.down([0x24, 0x2b])
     rig.pass(6 * round - 1)
     #expect(saves.isEmpty)
     rig.pass(1)

@@ -30,6 +30,8 @@ struct ParityFigures {
   static func addPlayers(to stage: Stage, upTo count: Int) throws {
     Report.note("logging in \(count) players ...")
     for number in stage.players.count..<count {
+      // A door takes 200 players of one subnet, so every other address stays unused.
+      _ = GameNetwork.nextPlayerAddress()
       // Cell 0,0 stands for a random one.
       let field = ParityFigures.fields[number % ParityFigures.fields.count]
       _ = try stage.newPlayer(.init(place: .init(field, 0, 0), items: [ParityFigures.jellopy: 200]))

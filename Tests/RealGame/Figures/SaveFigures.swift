@@ -12,8 +12,10 @@ struct SaveFigures {
 
   static func measure(in game: Game) throws {
     try game.mesh.settle()
+    // Stock autosave begins 300 s after the start, at a pace that suits the players who are in by then.
+    for stage in [game.single, game.meshed] { try ParityFigures.addPlayers(to: stage, upTo: players) }
     let meshed = try SaveFigures(stage: game.meshed).hunt()
-    try Host.stopNodes(of: game.mesh.hosts)
+    try SaveFigures(stage: game.single).awaitAutosave()
     let single = try SaveFigures(stage: game.single).hunt()
     Figure.note(
       zip(meshed, single).map {
@@ -21,8 +23,12 @@ struct SaveFigures {
       })
   }
 
+  private func awaitAutosave() throws {
+    let updates = try counts().last
+    try stage.loop.wait(for: "an autosave", upTo: 320, every: 2) { try counts().last != updates }
+  }
+
   private func hunt() throws -> [(what: String, rate: Double)] {
-    try ParityFigures.addPlayers(to: stage, upTo: SaveFigures.players)
     var (chance, turn) = (Chance(seed: 1), 0)
     let start = LabClock.now
     stage.loop.repeating(every: 0.02) { [stage] in
@@ -34,7 +40,7 @@ struct SaveFigures {
     }
     defer { stage.dismissAll() }
     // The first round of saves has what the logins have changed.
-    try stage.loop.run(for: 35)
+    try stage.loop.run(for: 60)
     let steady = try rates("nobody leaves") { try stage.loop.run(for: 60) }
     return try steady
       + rates("a logout every 10 s") {

@@ -51,7 +51,7 @@ struct SaveMerger {
 
   /// Rounds grow with the game, which keeps the database's load level over a wide range.
   static func roundLength(players: Int) -> UInt64 {
-    min(max(Nanoseconds.seconds(5), UInt64(players) * Nanoseconds.milliseconds(60)), Nanoseconds.seconds(30))
+    min(max(Nanoseconds.seconds(5), UInt64(players) * Nanoseconds.milliseconds(120)), Nanoseconds.seconds(60))
   }
 
   /// The highest sequence that may be acknowledged. Nil without a round.
