@@ -116,6 +116,7 @@ struct QueryTests {
           return Figure(what: "median query in \(player.map)", measured: times[20], unit: "ms")
         })
     }
+    test("query.ping") { try measurePing(beside: $0[1]) }
     test("query.locked", lockedTable)
     test("query.silent", tolerating: QueryTests.endedScript + Consoles.bridgeRestart, silentDatabase)
     test("query.proxy-restart", tolerating: QueryTests.endedScript) { players in
@@ -134,6 +135,24 @@ struct QueryTests {
       try mesh.settle()
       try expect("the map-servers", wanted: before, processes())
     }
+  }
+
+  private func measurePing(beside asker: GameClient) throws {
+    let other = try game.meshed.newPlayer(.init(place: .geffen))
+    func median() throws -> Double {
+      try (0..<11).map { _ in
+        let start = LabClock.now
+        try expect("the zeny", wanted: "\(Stage.startingZeny)", other.ask("zeny"))
+        return (LabClock.now - start) * 1_000
+      }.sorted()[5]
+    }
+    let idle = try median()
+    asker.say("@parity timed sql_time")
+    let busy = try median()
+    _ = try asker.hear("timed=")
+    Figure.note([
+      Figure(what: "ping beside queries", measured: busy, unit: "ms", reference: "without", referenceMeasured: idle)
+    ])
   }
 
   /// The lock lasts longer than a map-server may be silent.
