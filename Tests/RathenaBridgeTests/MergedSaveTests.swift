@@ -86,6 +86,20 @@ private let cid: PlayerKey = Made.player(3)
     #expect(saves == [frame, frame])
   }
 
+  @Test mutating func theScratchVariableOfAchievementsIsDeletedOnce() {
+    func change(_ name: String, _ operation: [UInt8]) -> [UInt8] {
+      var frame = Made.numbers(Command.saveRegistry, ann.account, ann.character)
+      for part in [[1, 0], Made.name(name), [0, 0, 0, 0], operation] { frame += part }
+      frame[2] = UInt8(frame.count)
+      return frame
+    }
+    let (delete, set, other) = (change("ARG0", [1]), change("ARG0", [0] + Made.number(7)), change("GIFT", [1]))
+    up([other, other, delete, delete, set, delete, delete])
+    #expect(saves == [other, other, delete, set, delete] && acknowledged == 0)
+    rig.prove()
+    #expect(acknowledged == sequence)
+  }
+
   @Test(arguments: [Made.askStorage(ann, table: 1), Made.askList(Command.askQuests, ann), Made.askRegistry(ann)])
   mutating func aLoadFollowsItsPlayersSaves(load: [UInt8]) {
     up(checkpoint(ann, 1) + checkpoint(bob, 1) + [load])

@@ -54,6 +54,7 @@ struct Upstream {
   private var link: Link = Link()
   private var expected: ExpectedAnswers = ExpectedAnswers()
   private var merger: SaveMerger = SaveMerger()
+  private var scratch: ScratchVariable = ScratchVariable()
   private var waiting: WaitingFrames = WaitingFrames()
   private var sent: WaitingFrames = WaitingFrames()
   private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
@@ -148,7 +149,7 @@ struct Upstream {
   /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
   /// So the connection is reset unless the char-server answers.
   mutating func stopServing(_ step: inout Step) {
-    merger = SaveMerger()
+    (merger, scratch) = (SaveMerger(), ScratchVariable())
     waiting.removeAll()
     sent.removeAll()
     entryQuestions = EntryQuestions()
@@ -280,7 +281,9 @@ struct Upstream {
   /// there is no room to keep it. `stream` is nil for a save that was left of an earlier reign.
   mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, shards: ShardTable, _ step: inout Step) -> Bool
   {
-    if isReady, waiting.isEmpty, hasRoomToSend {
+    if scratch.isRepeatedDeletion(frame) {
+      step.counters.droppedUnneeded &+= 1
+    } else if isReady, waiting.isEmpty, hasRoomToSend {
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
@@ -288,6 +291,7 @@ struct Upstream {
     } else {
       step.counters.droppedAway &+= 1
     }
+    scratch.note(frame)
     return true
   }
 
