@@ -9,6 +9,7 @@
 #include "../progress_notes.hpp"
 #include "../start_up.hpp"
 #include "players/addresses.hpp"
+#include "hooks/client_holds.hpp"
 #include "hooks/link.hpp"
 #include "modules.hpp"
 #include "hooks/wrap.hpp"
@@ -54,7 +55,7 @@ class Runtime : private Link::Listener {
       commit();
       link_.flush();
       if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
-      serve_sockets(link_.outbox().waiting().empty() && !has_more ? pause : 1);
+      ClientHolds::serve(link_.outbox().waiting().empty() && !has_more ? pause : 1);
     }
     stop();
   }

@@ -9,12 +9,22 @@ extern ParseFunc default_func_parse;
 
 namespace mesh {
 
+/// rAthena kicks a client only if the session's parser is its own. An open session therefore has another parser only at
+/// the moment when the main loop is about to call it.
 class ClientHolds {
  public:
-  /// Call from `Module::baseline`. A client waits for as long as `is_held` says so.
+  /// Call from the first module's `baseline`. A client waits for as long as `is_held` says so.
   static void install(std::function<bool(const map_session_data&)> is_held) {
     is_held_ = std::move(is_held);
-    stock_parse_ = std::exchange(default_func_parse, &parse);
+    stock_parse_ = default_func_parse;
+  }
+
+  /// `serve_sockets`, with the holds in force.
+  static void serve(t_tick longest_wait) {
+    if (!is_held_) return serve_sockets(longest_wait);
+    intercept_after(0);
+    serve_sockets(longest_wait);
+    if (session_isValid(next_) && session[next_]->func_parse == &intercept) session[next_]->func_parse = next_parse_;
   }
 
   /// Call when a hold begins. rAthena handles up to three packets in a row, so this hides those after the current one.
@@ -36,6 +46,37 @@ class ClientHolds {
   static bool is_held(int32 fd) {
     const auto* sd = static_cast<const map_session_data*>(session[fd]->session_data);
     return sd != nullptr && is_held_(*sd);
+  }
+
+  /// rAthena parses the sessions in the order of their numbers.
+  static void intercept_after(int32 fd) {
+    for (next_ = fd + 1; next_ < fd_max; ++next_) {
+      if (session[next_] == nullptr) continue;
+      next_parse_ = std::exchange(session[next_]->func_parse, &intercept);
+      return;
+    }
+  }
+
+  static int32 intercept(int32 fd) {
+    socket_data& socket = *session[fd];
+    socket.func_parse = next_parse_;
+    const bool is_client = next_parse_ == stock_parse_;
+    if (is_client && socket.func_recv != &receive) stock_receive_ = std::exchange(socket.func_recv, &receive);
+    guard_logout(socket);
+    const int32 result = is_client ? parse(fd) : next_parse_(fd);
+    intercept_after(fd);
+    return result;
+  }
+
+  static int32 receive(int32 fd) {
+    const int32 result = stock_receive_(fd);
+    guard_logout(*session[fd]);
+    return result;
+  }
+
+  /// rAthena parses a closed session out of turn.
+  static void guard_logout(socket_data& socket) {
+    if (socket.flag.eof && socket.func_parse == stock_parse_) socket.func_parse = &parse;
   }
 
   static int32 parse(int32 fd) {
@@ -69,6 +110,10 @@ class ClientHolds {
 
   static inline std::function<bool(const map_session_data&)> is_held_;
   static inline ParseFunc stock_parse_ = nullptr;
+  static inline RecvFunc stock_receive_ = nullptr;
+  /// The session that has `intercept`, and its own parser.
+  static inline int32 next_ = 0;
+  static inline ParseFunc next_parse_ = nullptr;
   static inline std::set<int32> behind_;
   static inline int32 parsing_ = 0;
   static inline std::size_t hidden_ = 0;
