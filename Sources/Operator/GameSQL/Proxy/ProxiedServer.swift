@@ -96,13 +96,15 @@ final class ProxiedServer {
       }
       hear(outcome)
     }
-    if routing.target(of: outline, from: channel.origin, isHomeReachable: home.isReachable) == .host {
+    let target = routing.target(of: outline, from: channel.origin, isHomeReachable: home.isReachable)
+    let reachesOperator = target == .operators || channel.isLog && outline.isPlainWrite
+    if reachesOperator, !user.hasOwnedShard, !channel.isOfExtension, !outline.isHarmless {
+      // The shard's owner runs the same script. The extension keeps a standby's writes back by itself.
+      finish(.done(SQLResult()))
+    } else if target == .host {
       if query.isLast, let turn = query.turn { release(turn: turn) }
       let job = SQLJob(query.statement, settings: channel.settings)
       channel.local.run(job, outline, patience: patience.total, done: finish)
-    } else if !user.hasOwnedShard, !channel.isOfExtension, !outline.isHarmless {
-      // The shard's owner runs the same script. The extension keeps a standby's writes back by itself.
-      finish(.done(SQLResult()))
     } else if routing.isVolunteer, query.statement.size > HostStreams.volunteerSizeLimit {
       finish(.failed("a volunteer's statement may have at most 64 KiB", mayHaveRun: false))
     } else {
