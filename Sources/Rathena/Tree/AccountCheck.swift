@@ -10,11 +10,6 @@ struct AccountCheck {
     "barter_table": "barter", "mapreg_table": "mapreg", "market_table": "market", "sales_table": "sales",
     "partybookings_table": "party_bookings", "guild_storage_log": "guild_storage_log",
   ]
-  private static let logTables: [String: String] = [
-    "log_gm_db": "atcommandlog", "log_branch_db": "branchlog", "log_chat_db": "chatlog", "log_mvpdrop_db": "mvplog",
-    "log_npc_db": "npclog", "log_pick_db": "picklog", "log_zeny_db": "zenylog", "log_cash_db": "cashlog",
-    "log_feeding_db": "feedinglog",
-  ]
 
   let check: TreeCheck
   let inter: ServerConfiguration
@@ -33,7 +28,7 @@ struct AccountCheck {
         return shopAccess(tables, database, grantee(MariaDBServer(inter).user, host))
       }
       let user = grantee(AccountCheck.narrowUser, host)
-      let logNames = Set(AccountCheck.logTables.map { logs?.tableName($0) ?? $1 })
+      let logNames = Set(MapServerDatabases.logTables.map { logs?.tableName($0) ?? $1 })
       let logTables = usesLogs ? try existingTables(of: "log_db").filter(logNames.contains) : []
       let writable = Set(
         AccountCheck.mapTables.map { inter[$0]?.value ?? $1 } + ShopTables(inter).all)

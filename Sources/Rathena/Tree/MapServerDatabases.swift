@@ -9,7 +9,7 @@ package struct MapServerDatabases {
   ]
   /// A temporary table of the extension.
   private static let marketCopy: String = "mesh_market_copy"
-  private static let logTables: KeyValuePairs<String, String> = [
+  static let logTables: KeyValuePairs<String, String> = [
     "log_gm_db": "atcommandlog", "log_branch_db": "branchlog", "log_chat_db": "chatlog", "log_mvpdrop_db": "mvplog",
     "log_npc_db": "npclog", "log_pick_db": "picklog", "log_zeny_db": "zenylog", "log_cash_db": "cashlog",
     "log_feeding_db": "feedinglog",
