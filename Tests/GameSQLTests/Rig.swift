@@ -119,7 +119,7 @@ final class RigHost: SQLMachine {
   }
 
   func start() {
-    let routing = Routing(ownTables: ["mapreg"], logTables: [], isVolunteer: number == 3)
+    let routing = Routing(ownTables: ["mapreg"], logTables: ["picklog"], isVolunteer: number == 3)
     let proxy = SQLProxy(self, isHome: number == 0) { _ in (routing, false) }
     self.proxy = proxy
     proxies.append(proxy)
@@ -141,6 +141,15 @@ final class RigHost: SQLMachine {
       tickAt = .max
       proxy?.tick()
     }
+  }
+
+  /// `mysql` then uses the log database.
+  func connectToLogs() {
+    guard let proxy else { return }
+    let socket = RigSocket()
+    socket.heard = { [unowned self] in mysqlReplies.append($0) }
+    handlers[0] = proxy.acceptMySQL(socket)
+    send([UInt8](repeating: 0, count: 32) + "log-secret".utf8, to: 0)
   }
 
   func mysql(_ text: String) {

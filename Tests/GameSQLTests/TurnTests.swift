@@ -228,6 +228,18 @@ struct TurnTests {
     #expect(rig.executed.map(\.text) == [read])
   }
 
+  @Test("only a map-server that has owned its shard writes log rows", arguments: [false, true])
+  func logRows(hasOwnedShard: Bool) {
+    let insert = "INSERT INTO picklog VALUES (1)"
+    far.user.hasOwnedShard = hasOwnedShard
+    far.connectToLogs()
+    rig.run(50)
+    far.mysql(insert)
+    rig.run(50)
+    #expect(far.mysqlReplies.map { $0[4] } == [0])
+    #expect(rig.executed.map(\.text).contains(insert) == hasOwnedShard)
+  }
+
   @Test("rAthena's own writes wait in order for a locked table, while the game goes on")
   func delayedWrites() {
     rig.locked = "mapreg"
