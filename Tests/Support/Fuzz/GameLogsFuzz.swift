@@ -27,7 +27,7 @@ enum GameLogsFuzz {
     return [
       newer.bytes, receipt.bytes, shop, report.bytes, ShopReceipt(continues: [ShardID(rawValue: 1): true]).bytes,
       MapregChanges(rows, onlyUpdates: true).bytes,
-      upload.bytes, LogReceipt(.collecting).bytes, HelperMessages.framed(delivery.bytes), bucket.encoded.bytes,
+      upload.bytes, LogReceipt(.collecting).bytes, SizedFrames.framed(delivery.bytes), bucket.encoded.bytes,
       answer.bytes,
     ]
   }
@@ -41,7 +41,7 @@ enum GameLogsFuzz {
     if let report = try? ShopReport(message) { precondition((try? ShopReport(report.bytes)) == report) }
     if let receipt = try? ShopReceipt(message) { precondition((try? ShopReceipt(receipt.bytes)) == receipt) }
     precondition(WriteCheck.Answer(WriteCheck.Answer(message).bytes) == WriteCheck.Answer(message))
-    var framing = HelperMessages()
+    var framing = SizedFrames(limit: LogDelivery.sizeLimit)
     for framed in (try? framing.append(bytes)) ?? [] { keep((try? LogDelivery(framed))?.name ?? "") }
     if let receipt = try? LogReceipt(message) { precondition((try? LogReceipt(receipt.bytes)) == receipt) }
     keep((try? LogUpload(message, readsRows: false))?.reason ?? "")

@@ -16,7 +16,7 @@ final class LogHelper: StreamClient {
   private let loop: Loop
   private var plan: ChildPlan
   private var child: Child?
-  private var messages: HelperMessages = HelperMessages()
+  private var messages: SizedFrames = SizedFrames(limit: LogDelivery.sizeLimit)
   private var waiting: (since: UInt64, done: (Result<[UInt8], Failure>) -> Void)?
 
   init(_ loop: Loop, program: String, arguments: [String]) {
@@ -43,7 +43,7 @@ final class LogHelper: StreamClient {
           if child === self?.child { self?.fail("mesh-logs has ended (\(exit))") }
         }
       }
-      if child?.input?.write(HelperMessages.framed(message)) ?? .refused == .refused { fail("mesh-logs does not read") }
+      if child?.input?.write(SizedFrames.framed(message)) ?? .refused == .refused { fail("mesh-logs does not read") }
     } catch {
       fail("cannot start \(plan.executable): \(error.message)")
     }
@@ -59,7 +59,7 @@ final class LogHelper: StreamClient {
     try? child?.kill(signal: SIGKILL)
     child?.input?.close()
     child?.output?.close()
-    (child, messages, waiting) = (nil, HelperMessages(), nil)
+    (child, messages, waiting) = (nil, SizedFrames(limit: LogDelivery.sizeLimit), nil)
   }
 
   private func fail(_ reason: String) {

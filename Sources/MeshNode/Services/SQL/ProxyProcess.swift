@@ -2,6 +2,7 @@ import EventLoop
 import GameSQL
 import Glibc
 import KeyStore
+import Wire
 
 /// The node's `mesh-sql`. A new process listens on the same ports, so running map-servers connect again.
 final class ProxyProcess: StreamClient {

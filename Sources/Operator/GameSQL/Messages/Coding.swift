@@ -1,4 +1,4 @@
-package import Wire
+import Wire
 
 extension [UInt8] {
   /// Little-endian.
@@ -58,34 +58,5 @@ extension Reader {
     var pieces: [SQLStatement.Piece] = []
     while !isAtEnd { pieces.append(try u8() == 0 ? .sql(try sized()) : .text(try sized())) }
     return SQLStatement(pieces: pieces)
-  }
-}
-
-/// Cuts a stream into messages that each follow a 32-bit length.
-package struct SizedFrames {
-  private let limit: Int
-  private var buffer: [UInt8] = []
-
-  package init(limit: Int) { self.limit = limit }
-
-  package static func framed(_ message: [UInt8]) -> [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.put(sized: message)
-    return bytes
-  }
-
-  /// Returns the messages that are now complete.
-  package mutating func append(_ bytes: some Sequence<UInt8>) throws(WireError) -> [[UInt8]] {
-    buffer += bytes
-    var (messages, start) = ([[UInt8]](), 0)
-    while buffer.count - start >= 4 {
-      let size = buffer[start..<start + 4].reversed().reduce(0) { $0 << 8 | Int($1) }
-      guard size <= limit else { throw .tooLarge }
-      guard buffer.count - start >= 4 + size else { break }
-      messages.append(Array(buffer[start + 4..<start + 4 + size]))
-      start += 4 + size
-    }
-    if start > 0 { buffer = Array(buffer[start...]) }
-    return messages
   }
 }

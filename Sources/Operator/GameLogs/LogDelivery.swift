@@ -1,32 +1,10 @@
 package import Wire
 
-/// The framing between a node and its `mesh-logs`: a 32-bit length, then the message.
-package struct HelperMessages {
-  private static let sizeLimit: Int = LogUpload.sizeLimit + 1_024
-
-  private var buffer: [UInt8] = []
-
-  package init() {}
-
-  package static func framed(_ message: [UInt8]) -> [UInt8] { written(4) { $0.u32(UInt32(message.count)) } + message }
-
-  /// Returns the messages that are now complete.
-  package mutating func append(_ bytes: some Sequence<UInt8>) throws(WireError) -> [[UInt8]] {
-    buffer += bytes
-    var messages: [[UInt8]] = []
-    while buffer.count >= 4 {
-      let size = buffer.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
-      guard size <= HelperMessages.sizeLimit else { throw .tooLarge }
-      guard buffer.count >= 4 + size else { break }
-      messages.append(Array(buffer[4..<4 + size]))
-      buffer.removeFirst(4 + size)
-    }
-    return messages
-  }
-}
-
 /// An upload with the sender that the bridge's node has authenticated.
 package struct LogDelivery {
+  /// No message between a node and its `mesh-logs` is larger.
+  package static let sizeLimit: Int = LogUpload.sizeLimit + 1_024
+
   package let host: HostID
   package let name: String
   /// An encoded `LogUpload`, not checked yet.
