@@ -34,7 +34,8 @@ struct RollingUpgradeTests {
 
       // The game servers and mesh-ctl stay old, as an operator's rAthena and scripts do.
       try install(
-        ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"], from: Release.currentPrograms, into: bin)
+        ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"], from: Release.currentPrograms, into: bin
+      )
       var doorsClosed = 0
       for member in bridgeFirst ? lab.members : lab.members.reversed() {
         doorsClosed += play.playerCount(atDoorOf: member)

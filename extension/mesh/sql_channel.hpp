@@ -89,7 +89,7 @@ struct SqlAnswer {
   }
 
   void check(std::string_view cells) const {
-    for (std::uint64_t left = std::uint64_t{columns} * rows; left > 0; --left) take_cell(cells);
+    for (auto left = static_cast<std::uint64_t>(columns) * rows; left > 0; --left) take_cell(cells);
     if (!cells.empty() || (columns == 0 && rows != 0)) throw BadMessage("an answer has the wrong number of cells");
   }
 };

@@ -261,7 +261,8 @@ extension Node {
   func hasDatabaseProxy(_ host: HostID) -> Bool { rathena.databaseAccess.hasProxy(host, bridge: rathena.bridge) }
 
   mutating func announce(queryRates: [ShardID: Double], now: Now, into effects: inout NodeEffects) {
-    guard let bridge = rathena.bridge, let roundTrip = bridge == membership.host ? 0 : membership.shortRoundTrip(to: bridge)
+    guard let bridge = rathena.bridge,
+      let roundTrip = bridge == membership.host ? 0 : membership.shortRoundTrip(to: bridge)
     else { return }
     let report = QueryReport(roundTrip: roundTrip, rates: queryRates)
     stewardship.note(report, from: membership.host, now: now)

@@ -400,7 +400,8 @@ package struct RathenaRoles {
   /// A map-server that has players from before this bridge or this world stays until its shard moves, so that they are saved.
   private func admitsServer(_ shard: ShardID, _ host: HostID, _ epoch: Epoch, _ mesh: any MeshView) -> Bool {
     !isActive || !mesh.isAdmitted(host) || databaseAccess.mayRun(shard, on: mesh.host(host), bridge: nil)
-      || epoch != .none && multiplexer?.presence.sorted.contains { $0.reign.shard == shard && $0.reign.host == host } == true
+      || epoch != .none
+        && multiplexer?.presence.sorted.contains { $0.reign.shard == shard && $0.reign.host == host } == true
   }
 
   private mutating func receive(

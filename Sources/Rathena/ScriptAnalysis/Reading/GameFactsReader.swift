@@ -49,7 +49,9 @@ extension [UInt8] {
       var (starts, index): ([Int], Int) = ([], 0)
       let (last, first, sixth) = (buffer.count - command.count, command[0], command[5])
       while index <= last {
-        if base[index + 5] == sixth, base[index] == first, buffer[index...].starts(with: command) { starts.append(index) }
+        if base[index + 5] == sixth, base[index] == first, buffer[index...].starts(with: command) {
+          starts.append(index)
+        }
         index += 1
       }
       return starts
