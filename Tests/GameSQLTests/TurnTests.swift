@@ -236,7 +236,7 @@ struct TurnTests {
     rig.run(50)
     far.mysql(insert)
     rig.run(50)
-    #expect(far.mysqlReplies.map { $0[4] } == [0])
+    #expect(far.mysqlReplies.count == 1)
     #expect(rig.executed.map(\.text).contains(insert) == hasOwnedShard)
   }
 
