@@ -4,7 +4,7 @@ import Testing
 
 struct ErrorCodesTests {
   @Test func everyCodeIsExplainedAndHelps() {
-    let programs = ["mesh-ctl ", "mesh-node", "ls ", "{fix}"]
+    let programs = ["mesh-ctl ", "mesh-node", "ls ", "systemctl ", "apt ", "{fix}"]
     for code in ErrorCode.allCases {
       let text = code.text
       #expect(code.rawValue.count == 4 && code.rawValue.first == "M" && UInt16(code.rawValue.dropFirst()) != nil)

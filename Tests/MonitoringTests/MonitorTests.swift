@@ -86,11 +86,12 @@ struct AlertTests {
     #expect(monitor.see(ill, at: 61).isEmpty)
   }
 
-  @Test func theBridgesVerdictCounts() {
+  @Test func theVerdictIsThatOfStatus() {
     var monitor = Monitor()
-    monitor.see(Scene(serving: nil), at: 0)
-    #expect(monitor.verdict.health == .degraded)
-    #expect(monitor.warnings.map(\.command) == ["mesh-ctl bridge status"])
+    monitor.see(Scene(warnings: [Warning(.loginServerDown)]), at: 0)
+    #expect(monitor.verdict.health == .unhealthy)
+    #expect(monitor.warnings.map(\.code) == ["M402"])
+    #expect(PublicStatus(monitor, at: monday).state == .partial)
   }
 
   @Test func thePublicStatusNamesNoHostOrAddress() {

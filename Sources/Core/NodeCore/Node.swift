@@ -20,6 +20,7 @@ package struct Node<Channel: PeerChannel> {
   let renewal: (any CertificateRenewal)?
   let hosts: (any CertifiedHosts)?
   var linkQueues: LinkQueues = LinkQueues()
+  var health: HealthExchange = HealthExchange()
   var waitingWrites: WaitingWrites = WaitingWrites()
   var linkNeeds = LinkNeeds()
   var transfers = TransferLedger()

@@ -58,6 +58,63 @@ extension Node {
   /// After `RathenaInput.closeDoor`: the players who would be disconnected by a stop now, but not by a later one.
   package mutating func playersToMove(now: Now) -> Int { withRoles(now) { $0.playersToMove($1) } }
 
+  // MARK: The game's health
+
+  /// Nil without a game, and while the bridge is of an earlier release.
+  package func gameHealth(now: Now) -> GameHealth? {
+    guard let world = worlds.store.active?.world else { return health.recentReport(now: now) }
+    guard var evidence = rathena.healthEvidence else {
+      return health.recentReport(now: now) ?? (expectsHealthReports ? GameHealth(troubles: [.noBridge]) : nil)
+    }
+    evidence.shards = world.shards.filter { !$0.maps.isEmpty }.map(\.id)
+    evidence.doors = (hosts?.admitted ?? []).filter { host in
+      let status = membership.status(of: host)
+      return hosts?.certified(host)?.roles.contains(.door) == true
+        && (host == membership.host || status == .alive || status == .suspect || status == .dead)
+    }
+    evidence.pulses = health.recentPulses(now: now)
+    evidence.older = Set(linkQueues.hosts.filter { !understandsHealth($0) })
+    for host in evidence.older { evidence.pulses[host] = stewardship.play.current(of: host, now: now).map(HostPulse.init) }
+    evidence.pulses[membership.host] = pulse(now: now)
+    return evidence.health
+  }
+
+  /// Doors exist in meshes without a game too. A host without a duty keeps links only to the voters.
+  private var expectsHealthReports: Bool {
+    if let bridge = rathena.bridge, linkQueues.revision(of: bridge) ?? .health < .health { return false }
+    let keepsLink = rathena.duties.isDoor || rathena.bridge.map(stewardship.voters.contains) ?? true
+    return rathena.duties.runsMapServers || rathena.duties.bridge != nil || health.hasHeardBridge && keepsLink
+  }
+
+  private func understandsHealth(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .health }
+
+  private func pulse(now: Now) -> HostPulse {
+    var pulse = health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) { shards.acts(for: $0, at: now) }
+    pulse.warning = health.ownWarning
+    return pulse
+  }
+
+  private mutating func exchangeHealth(warning: UInt16, now: Now, into effects: inout NodeEffects) {
+    health.ownWarning = warning
+    health.forgetOldPulses(now: now)
+    let peers = linkQueues.hosts.filter(understandsHealth)
+    let owners = health.meter.tick(guests: rathena.unsortedGuests, links: rathena.links, echoes: peers.contains)
+    for owner in owners { send(.echo(isAnswer: false), to: owner, now: now, into: &effects) }
+    if rathena.isActive, let report = gameHealth(now: now) {
+      for host in peers { send(.health(report), to: host, now: now, into: &effects) }
+    } else if let bridge = rathena.bridge, understandsHealth(bridge), expectsHealthReports {
+      send(.pulse(pulse(now: now)), to: bridge, now: now, into: &effects)
+    }
+  }
+
+  mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) {
+    if rathena.duties.bridge != nil { health.note(pulse, from: host, now: now) }
+  }
+
+  mutating func note(_ report: GameHealth, from host: HostID, now: Now) {
+    if host == rathena.bridge, hosts?.certified(host)?.roles.contains(.bridge) == true { health.note(report, now: now) }
+  }
+
   // MARK: Drains of other doors
 
   /// Whether the steward cannot tell yet how many players are left at the door of a host that it drains.
@@ -105,6 +162,7 @@ extension Node {
       input = .site(site)
     }
     run(now, &effects) { $0.handle(input, $1, &$2) }
+    if case .checkHealth(let warning) = input { exchangeHealth(warning: warning, now: now, into: &effects) }
     if case .begin = input { worldChanged(isActivated: true, now: now, into: &effects) }
   }
 

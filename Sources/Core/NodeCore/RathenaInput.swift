@@ -66,6 +66,8 @@ package enum RathenaInput {
   case site(DoorSite)
   /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.
   case probed(LinkAddress, isOpen: Bool)
+  /// Once a second. See `GameHealth`, and `HostPulse` for the warning.
+  case checkHealth(warning: UInt16)
   /// These two are described in `BridgeInput`.
   case checkDatabase
   case database(DatabaseState)

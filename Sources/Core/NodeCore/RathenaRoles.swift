@@ -21,6 +21,7 @@ package struct RathenaRoles {
   private var site: DoorSite = DoorSite()
   private var clientRules: ClientRules = ClientRules()
   private var isClientTableMeasured: Bool = false
+  private var hasOpenDoor: Bool = true
   private var isStopping: Bool = false
   private var closure: GameClosure = GameClosure()
   private var mapHost: MapHost
@@ -64,6 +65,20 @@ package struct RathenaRoles {
     (sight.saves, sight.savesCounted) = (mapHost.links.outbox.byReign, mapHost.links.outbox.counters)
     sight.roleRefusals = roleRefusals
     return sight
+  }
+
+  /// The bridge's own part. Nil unless it serves.
+  var healthEvidence: HealthEvidence? {
+    guard let ownBridge, isActive else { return nil }
+    var evidence = HealthEvidence()
+    let leftOut = ownBridge.multiplexer.mapCounts.leftOut
+    if let outage = ownBridge.outage { evidence.troubles.append(.home(outage)) }
+    if !hasOpenDoor { evidence.troubles.append(.noDoor) }
+    if leftOut > 0 { evidence.troubles.append(.mapsLeftOut(UInt16(clamping: leftOut))) }
+    for server in ownBridge.multiplexer.mapServers where server.state == .serving {
+      evidence.servers[server.reign.shard] = server.reign.host
+    }
+    return evidence
   }
 
   /// Nil unless this host owns the shard.
@@ -139,6 +154,10 @@ package struct RathenaRoles {
     case .probed(let address, let isOpen):
       offers.note(address, isOpen: isOpen)
       tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
+    case .checkHealth:
+      tell(.probe, mesh, &effects)
+      tellBridge(.probeServers, mesh, &effects)
+      hasOpenDoor = ownBridge?.hasOpenDoor(in: mesh) ?? true
     case .checkDatabase: tellBridge(.checkDatabase, mesh, &effects)
     case .database(let state): tellBridge(.database(state), mesh, &effects)
     case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)

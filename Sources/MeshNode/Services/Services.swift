@@ -49,7 +49,7 @@ final class Services {
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
-      ShopUploader(shell), ShopPublisher(shell),
+      ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall]),
       SummaryService(shell, placement: placement, machines: machine), callSites,
     ]
     routes = ControlDesk.Routes(
@@ -57,6 +57,7 @@ final class Services {
       members: MembersService(shell, placement: placement, machines: machine, rating: rating), doctor: doctor,
       shards: shards, worlds: WorldService(shell, voters: voters), voters: voters,
       takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)
+    doctor.status = routes.status
     control = ControlDesk(shell, routes, services: all)
     (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
   }

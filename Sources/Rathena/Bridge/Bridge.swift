@@ -33,6 +33,7 @@ package enum BridgeInput {
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.
   case database(DatabaseState)
+  case probeServers
   case deadline(Timer)
 }
 
@@ -124,6 +125,8 @@ package struct Bridge {
 
   package var isStartingFresh: Bool { freshStart != nil }
   package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
+  package var outage: HomeServerOutage? { charServer.isDatabaseDown ? .database : multiplexer.outage }
+  package func hasOpenDoor(in mesh: any MeshView) -> Bool { doors.hasOpenDoor(mesh) }
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
@@ -178,6 +181,7 @@ package struct Bridge {
       effects.schedule(
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
     case .firewall(let input): run(.firewall(input), mesh, &effects)
+    case .probeServers: run(.probeServers, mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
     case .database(let state): deliver(charServer.endCheck(with: state, &effects), mesh, &effects)
     case .deadline(let timer): fire(timer, mesh, &effects)

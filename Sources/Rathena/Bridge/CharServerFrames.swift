@@ -8,6 +8,15 @@ struct CharServerFrames {
   private static let handovers: [UInt16] = [0x3820, 0x3830, 0x3880, 0x3890, 0x384a, 0x384d, 0x3851, 0x3855, 0x3864]
 
   private var cutter: FrameCutter = FrameCutter(table: .toMapServer)
+  private var probe: ServerProbe = ServerProbe()
+  /// The char-server has refused the last link.
+  private var wasRefused: Bool = false
+
+  func outage(isLinked: Bool) -> HomeServerOutage? {
+    isLinked ? probe.outage : wasRefused ? .charServerRefuses : .charServerAway
+  }
+
+  mutating func probeServers(_ step: inout Step) { probe.ask(&step) }
 
   mutating func receiveUpstream(
     _ bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
@@ -60,12 +69,14 @@ struct CharServerFrames {
     step.report(event)
     step.effects.closesUpstream = true
     closeUpstream(&parts, &step)
+    if case .upstreamRefused = event { wasRefused = true }
   }
 
   /// Requests without a key are dropped on both sides. Map-servers, players and the backlog are kept.
   mutating func closeUpstream(_ parts: inout BridgeParts, _ step: inout Step) {
     guard let loss = parts.backend.upstream.close(&step) else { return }
     cutter = FrameCutter(table: .toMapServer)
+    (probe, wasRefused) = (ServerProbe(), false)
     step.counters.unanswered &+= UInt64(loss.requests.count)
     for entry in loss.requests { giveUp(entry, &parts, &step) }
     for (question, id) in loss.questions {
@@ -100,6 +111,7 @@ struct CharServerFrames {
   private mutating func receive(
     _ frame: Frame, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
+    if probe.takes(frame) { return }
     if parts.gate.takes(answer: frame, &parts.sessions, &parts.backend, &step) { return }
     // A frame that the operator's build has added names no known receiver.
     let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)

@@ -20,9 +20,12 @@ struct CharServerLink {
   private var pending: [UInt8] = []
   private var isResetting: Bool = false
   private var gate: DatabaseGate = DatabaseGate()
+  /// How many of the checks of each second have found the same earlier check still running.
+  private var skippedChecks: Int = 0
 
   /// Received bytes must go through `hold`.
   var isGated: Bool { !gate.isOpen }
+  var isDatabaseDown: Bool { gate.state == .unwritable || gate.state == .writable && skippedChecks >= 2 }
 
   mutating func open(_ effects: inout RathenaEffects) {
     guard connection == nil, gate.state != .unwritable else { return }
@@ -44,9 +47,14 @@ struct CharServerLink {
   }
 
   /// True if the caller must now have the database checked.
-  mutating func beginCheck(evenIfIdle: Bool) -> Bool { (evenIfIdle || gate.wantsCheck) && gate.beginCheck() }
+  mutating func beginCheck(evenIfIdle: Bool) -> Bool {
+    let begins = (evenIfIdle || gate.wantsCheck) && gate.beginCheck()
+    if evenIfIdle, !begins { skippedChecks += 1 }
+    return begins
+  }
 
   mutating func endCheck(with result: DatabaseState, _ effects: inout RathenaEffects) -> Bytes {
+    skippedChecks = 0
     let wasUnwritable = gate.state == .unwritable
     let pieces = gate.endCheck(with: result)
     guard result != .unwritable else { return .unchecked(gate.takeUnchecked()) }

@@ -19,6 +19,7 @@ package struct Multiplexer {
   package var refusals: LastRefusals { hosts.lastRefusals }
   package var relay: RelaySight { parts.relay.sight(parts.backend.servers) }
   package var firewall: Firewall { parts.gate.firewall }
+  var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
 
@@ -50,7 +51,7 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .vacate, .nextDoor: break
+    case .vacate, .nextDoor, .probeServers: break
     case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable: break
     default: step.wakesMapServers = true
     }
@@ -96,6 +97,7 @@ package struct Multiplexer {
       parts.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
     case .upstreamClosed: charServer.closeUpstream(&parts, &step)
+    case .probeServers: if isLinked, isActive { charServer.probeServers(&step) }
     case .databaseMayHaveRestarted: parts.backend.upstream.doubtDatabaseConnections()
     case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &parts, &step)
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)

@@ -81,6 +81,8 @@ package enum MultiplexerInput {
   case upstreamClosed
   /// Follows `upstreamOpened`. The char-server may not have noticed that its connection to the database is lost.
   case databaseMayHaveRestarted
+  /// Once a second. See `ServerProbe`.
+  case probeServers
   /// The link must end. The char-server may have sent these last bytes while its database accepted no writes.
   case upstreamAbandoned(UnsafeRawBufferPointer)
 

@@ -102,6 +102,7 @@ package struct HostLink {
     case .bridge(let bytes): receiveOfBridge(bytes, into: &effects)
     case .comeAlong(let save): keep(save, into: &effects)
     case .resent: resume(into: &effects)
+    case .probe: ping(into: &effects)
     case .ping:
       arrivals.makeRoom()
       answerFinalSaves(into: &effects)

@@ -19,6 +19,8 @@ package enum HostLinkInput {
   case resent
   /// It is time for a sign of life, from its main loop.
   case ping
+  /// The same request, without the periodic work of `ping`.
+  case probe
   /// How far the bridge has got in this reign.
   case taken(UInt64)
 }

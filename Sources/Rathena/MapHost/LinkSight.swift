@@ -9,10 +9,11 @@ package struct LinkSight: Hashable, Sendable {
   package var users: Int
   package var counters: HostLinkCounters
   package var extensionState: ExtensionState
+  package var answeredPings: UInt64
 
   package init(
     reign: Reign, state: HostLink.State, isOwner: Bool, users: Int, counters: HostLinkCounters,
-    extensionState: ExtensionState = .absent
+    extensionState: ExtensionState = .absent, answeredPings: UInt64 = 0
   ) {
     self.reign = reign
     self.state = state
@@ -20,5 +21,6 @@ package struct LinkSight: Hashable, Sendable {
     self.users = users
     self.counters = counters
     self.extensionState = extensionState
+    self.answeredPings = answeredPings
   }
 }

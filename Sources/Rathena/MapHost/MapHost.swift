@@ -8,6 +8,8 @@ package enum MapHostInput {
   case privateDatabase
   /// While true, each shard starts from this host's database: plain rAthena has run since its state was written.
   case freshStart(Bool)
+  /// Asks the serving map-servers for a sign of life.
+  case probe
   case dialect(LinkDialect)
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
@@ -109,6 +111,7 @@ package struct MapHost {
     case .begin:
       isRunning = true
       ping(mesh, &effects)
+    case .probe: links.ping(mesh, &effects, as: .probe)
     case .privateDatabase: links.hasPrivateDatabase = true
     case .freshStart(let isFresh): links.erased = isFresh ? [] : nil
     case .dialect(let dialect): links.use(dialect)

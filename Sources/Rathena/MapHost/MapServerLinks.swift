@@ -63,7 +63,8 @@ package struct MapServerLinks {
       LinkSight(
         reign: $0.link.reign, state: $0.link.state, isOwner: seats[$0.link.reign.shard] != nil,
         users: $0.link.userCount,
-        counters: $0.link.counters, extensionState: $0.extensionLink.state ?? .absent)
+        counters: $0.link.counters, extensionState: $0.extensionLink.state ?? .absent,
+        answeredPings: $0.link.answeredPings)
     }
   }
 
@@ -298,8 +299,8 @@ package struct MapServerLinks {
   }
 
   /// Those that serve are asked for a sign of life. A frozen one is not: it would have a heap to answer.
-  mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for id in entries.keys.sorted() where mayPass(id) { handle(.ping, id, mesh, &effects) }
+  mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects, as input: HostLinkInput = .ping) {
+    for id in entries.keys.sorted() where mayPass(id) { handle(input, id, mesh, &effects) }
     for shard in seats.keys.sorted() where seats[shard]?.mayAct == true { states[shard]?.tick(now: mesh.now, &effects) }
   }
 

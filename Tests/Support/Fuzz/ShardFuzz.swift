@@ -102,6 +102,8 @@ enum FuzzShards {
       .order([UInt8](repeating: 3, count: UncleanOrder.size)),
       .look, .closeDoor, .clearance(.init(moving: 3, staying: 1)),
       .sight(sight),
+      .echo(isAnswer: true), .pulse(HostPulse(play: PlayReport(shards: [shard: PlayReport.Shard(served: 2)]))),
+      .health(GameHealth(troubles: [.noDoor, .shard(shard), .warning(158, at: follower.host)])),
       .queries(QueryReport(roundTrip: 40_000_000, rates: [shard: 9])),
       .games(GameReport(extensionState: .mismatch(version: 2), shardsInPlay: [shard])),
       .play(PlayReport(shards: [shard: PlayReport.Shard(server: .serving, users: 3, served: 2, waiting: 1)])),
@@ -159,6 +161,9 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .look?, .closeDoor?: break
   case .clearance(let clearance)?: keep(clearance.moving + clearance.staying)
   case .quarantined(let hosts)?: keep(hosts.count)
+  case .echo?: break
+  case .pulse(let pulse)?: precondition(StewardMessage.pulse(pulse).encoded()?.count == bytes.count, "one size")
+  case .health(let report)?: precondition(StewardMessage.health(report).encoded() != nil, "it fits its limit")
   case .queries(let report)?: keep(report.busy.count)
   case .games(let report)?: keep(report.shardsInPlay.count)
   case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")

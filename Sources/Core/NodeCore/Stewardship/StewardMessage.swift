@@ -18,6 +18,9 @@ package enum StewardMessage: Sendable {
     case closeDoor = 161
     case clearance = 162
     case queries = 163
+    case pulse = 170
+    case health = 171
+    case echo = 172
   }
 
   case report(HostReport)
@@ -41,6 +44,11 @@ package enum StewardMessage: Sendable {
   case clearance(DoorClearance)
   /// Only over links of revision `database` or later.
   case queries(QueryReport)
+  /// These three only over links of revision `health` or later.
+  case pulse(HostPulse)
+  case health(GameHealth)
+  /// {kind 172, is answer 1}: a door tests its link to a host that serves some of its players.
+  case echo(isAnswer: Bool)
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -73,6 +81,9 @@ package enum StewardMessage: Sendable {
     case .games: self = .games(try GameReport(&reader))
     case .play: self = .play(try PlayReport(&reader))
     case .queries: self = .queries(try QueryReport(&reader))
+    case .pulse: self = .pulse(try HostPulse(&reader))
+    case .health: self = .health(try GameHealth(&reader))
+    case .echo: self = .echo(isAnswer: try reader.u8() != 0)
     case .closeDoor: self = .closeDoor
     case .clearance: self = try .clearance(DoorClearance(moving: Int(reader.u16()), staying: Int(reader.u16())))
     case nil: throw .invalid
@@ -95,6 +106,9 @@ package enum StewardMessage: Sendable {
       case .games(let report): report.size
       case .play(let report): report.size
       case .queries(let report): report.size
+      case .pulse(let pulse): pulse.size
+      case .health(let report): report.size
+      case .echo: 2
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
       var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
@@ -110,6 +124,9 @@ package enum StewardMessage: Sendable {
       case .games(let report): report.write(into: &writer)
       case .play(let report): report.write(into: &writer)
       case .queries(let report): report.write(into: &writer)
+      case .pulse(let pulse): pulse.write(into: &writer)
+      case .health(let report): report.write(into: &writer)
+      case .echo(let isAnswer): writer.append([Kind.echo.rawValue, isAnswer ? 1 : 0])
       case .closeDoor: writer.u8(Kind.closeDoor.rawValue)
       case .clearance(let clearance):
         writer.u8(Kind.clearance.rawValue)

@@ -39,6 +39,13 @@ final class BridgeService: Service {
     }
   }
 
+  /// The serving bridge's troubles are part of `GameHealth`.
+  var warnings: [Warning] {
+    let roles = shell.node.rathena
+    guard !roles.isActive, roles.bridge != nil, roles.multiplexer?.isLinked == false else { return [] }
+    return [Warning(.bridgeTroubled, ["verdict": bridgeReporter.status.verdict.sentence])]
+  }
+
   func answer(_ request: BridgeRequest, for connection: ControlConnection) -> ControlAnswer {
     do throws(Fault) {
       switch request {

@@ -26,6 +26,7 @@ final class DatabaseService: Service {
   /// Nil before the first check.
   private var state: DatabaseState?
   private var outage: (fault: Fault, since: Timestamp)?
+  private var unchecked: Fault?
 
   init(_ shell: Shell) throws(Fault) {
     self.shell = shell
@@ -60,7 +61,8 @@ final class DatabaseService: Service {
   }
 
   var warnings: [Warning] {
-    outage.map { [Warning($0.fault, subject: hostName(identity.host), since: $0.since)] } ?? []
+    outage.map { [Warning($0.fault, subject: hostName(identity.host), since: $0.since)] }
+      ?? unchecked.map { [Warning($0)] } ?? []
   }
 
   func stop() { helper.take()?.stop() }
@@ -75,6 +77,7 @@ final class DatabaseService: Service {
       if state != .unknown {
         announce("unchecked", .warning, "the bridge cannot check that the char-server writes its saves: \(problem)")
       }
+      unchecked = Fault(.databaseUnchecked, ["reason": problem, "folder": settings.supervisor.rathenaDirectory])
       return report(.unknown)
     }
     let fault = Fault(.databaseUnwritable, ["reason": problem])
@@ -86,6 +89,7 @@ final class DatabaseService: Service {
   private func report(_ result: DatabaseState) {
     state = result
     if result != .unwritable { outage = nil }
+    if result != .unknown { unchecked = nil }
     gather(.rathena(.database(result)))
   }
 

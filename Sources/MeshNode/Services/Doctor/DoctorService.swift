@@ -13,6 +13,7 @@ final class DoctorService: Service {
   private static let doctorLimit: Int = 2
 
   unowned let shell: Shell
+  weak var status: StatusService?
   private let machine: HostFindings
   private var doctors: [DoctorRun] = []
 
@@ -95,7 +96,8 @@ final class DoctorService: Service {
   }
 
   private func findings(of run: DoctorRun) -> [Finding] {
-    evidence(of: run).findings(Set(run.wanted)) + machine.hostFindings(run)
+    let verdict = run.wanted == DoctorCheck.allCases ? status.map { [Finding($0.statusReply())] } : nil
+    return evidence(of: run).findings(Set(run.wanted)) + machine.hostFindings(run) + (verdict ?? [])
   }
 
   private func evidence(of run: DoctorRun) -> NetworkEvidence {

@@ -102,11 +102,12 @@ final class DrillService: Service {
 
   private func noteDrill(_ drill: Drill) {
     let times = drill.times.sorted().map { Double($0) / 1e9 }
-    let report = DrillReport(
+    var report = DrillReport(
       at: at, shard: name(of: drill.reign.shard), host: hostName(drill.reign.host), next: drill.next.map(hostName),
       players: drill.players, returned: times.count, lost: drill.lost,
       medianSeconds: times.isEmpty ? nil : times[times.count / 2], longestSeconds: times.last,
       oldestSaveSeconds: Double(drill.oldestSave) / 1e9)
+    report.savesEveryChange = drill.savesEveryChange
     book?.append(report)
     tell(
       Announcement(

@@ -24,7 +24,7 @@ final class PlayStatus: Service {
     return reports
   }
 
-  func playTally(_ reports: [HostID: PlayReport]) -> PlayTally? {
+  func playTally(_ reports: [HostID: PlayReport], _ health: GameHealth?) -> PlayTally? {
     guard let (world, _) = activeWorld() else { return nil }
     let live = Set(liveHosts)
     let shards = world.shards.map { shard in
@@ -35,7 +35,8 @@ final class PlayStatus: Service {
     }
     let doors = live.filter { identity.roster.certificate(of: $0)?.roles.contains(.door) == true }
     return PlayTally(
-      reports: reports, shards: shards, doors: Dictionary(uniqueKeysWithValues: doors.map { ($0, hostName($0)) }))
+      reports: reports, shards: shards, doors: Dictionary(uniqueKeysWithValues: doors.map { ($0, hostName($0)) }),
+      health: health)
   }
 
   private var liveHosts: [HostID] {

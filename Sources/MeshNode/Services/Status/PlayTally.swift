@@ -31,17 +31,17 @@ package struct PlayTally {
   /// - Parameters:
   ///   - reports: of live hosts.
   ///   - doors: all live hosts with the door role.
-  package init?(reports: [HostID: PlayReport], shards: [Shard], doors: [HostID: HostName]) {
-    guard reports.values.contains(where: { !$0.shards.isEmpty || $0.entering > 0 }) else { return nil }
-    for (host, name) in doors {
-      guard let report = reports[host] else {
-        counts.doorsUnreported += 1
-        continue
+  ///   - health: the bridge's counts are newer and cover all doors, so they replace those of the reports.
+  package init?(reports: [HostID: PlayReport], shards: [Shard], doors: [HostID: HostName], health: GameHealth? = nil) {
+    if let health, !health.troubles.contains(.noBridge) {
+      (counts.online, counts.waiting, counts.frozen) = (health.online, health.waiting, health.frozen)
+      counts.doorsUnreported = health.unreportedDoors
+      counts.doors = health.doors.compactMap { host, players in
+        doors[host].map { PlayCounts.Door(host: $0, players: players) }
       }
-      let before = counts.online
-      add(waiting: Int(report.entering), isStalled: report.lacksBridge)
-      for shard in shards { addPlayers(of: shard, at: report, reports) }
-      counts.doors.append(PlayCounts.Door(host: name, players: counts.online - before))
+    } else {
+      guard reports.values.contains(where: { !$0.shards.isEmpty || $0.entering > 0 }) else { return nil }
+      for (host, name) in doors { add(door: name, reports[host], shards, reports) }
     }
     counts.doors.sort { $0.host.shown < $1.host.shown }
     for shard in shards { addStandby(of: shard, reports) }
@@ -56,6 +56,14 @@ package struct PlayTally {
       warnings.append(Warning(.standbyMissing, ["shards": Plural.named(withoutStandby) { $0 }]))
     }
     return warnings
+  }
+
+  private mutating func add(door: HostName, _ report: PlayReport?, _ shards: [Shard], _ reports: [HostID: PlayReport]) {
+    guard let report else { return counts.doorsUnreported += 1 }
+    let before = counts.online
+    add(waiting: Int(report.entering), isStalled: report.lacksBridge)
+    for shard in shards { addPlayers(of: shard, at: report, reports) }
+    counts.doors.append(PlayCounts.Door(host: door, players: counts.online - before))
   }
 
   private mutating func addPlayers(of shard: Shard, at door: PlayReport, _ reports: [HostID: PlayReport]) {

@@ -46,12 +46,14 @@ final class StatusService: Service {
     let agreement = viewAgreement()
     let shards = placement.shardCounts()
     let reports = players.playReports(now: now)
-    let play = players.playTally(reports)
+    let health = shell.node.gameHealth(now: now)
+    let play = players.playTally(reports, health)
     let risks: [Warning] = (play?.warnings ?? []) + worlds.worldWarnings(views, reports, now: now)
+    let known = warnings(views, agreement, now: now) + (shards?.warnings ?? []) + sources.flatMap(\.warnings) + risks
     var reply = StatusReply(
       at: Timestamp(nanoseconds: now.wall), network: shell.networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards,
-      warnings: warnings(views, agreement, now: now) + (shards?.warnings ?? []) + sources.flatMap(\.warnings) + risks)
+      warnings: known + (health?.warnings(besides: known, hosts: hostName, shards: name(of:)) ?? []))
     reply.play = play?.counts
     reply.extensions = extensions.entries
     reply.own.commit = ProductVersion.commit

@@ -66,7 +66,7 @@ extension ErrorCode {
   package static let bridgeTroubled: ErrorCode = ErrorCode(
     "M208", "bridge problem", "bridge: {verdict}", help: "mesh-ctl bridge status",
     """
-    The dashboard repeats the verdict of `mesh-ctl bridge status` when it is not OK, for example while the char-server \
-    is away or a shard has no map-server.
+    This standby bridge has no link to the char-server, so it could not take over. `mesh-ctl bridge status` shows \
+    the address that it tries.
     """)
 }

@@ -2,8 +2,14 @@
 extension ErrorCode {
   static let doctorErrors: [ErrorCode] = [
     .checkConfig, .checkClock, .checkUDPOut, .checkUDPIn, .checkTCPIn, .checkMTU, .checkNAT, .checkHardware, .checkDisk,
-    .checkKeys, .checkSandbox,
+    .checkKeys, .checkSandbox, .checkStatus,
   ]
+
+  package static let checkStatus: ErrorCode = ErrorCode(
+    "M091", "check: status", "players can log in, play and be saved", help: "mesh-ctl status", exit: .unhealthy,
+    """
+    Repeats the verdict of `mesh-ctl status`. The check warns if that is degraded, and fails if it is unhealthy.
+    """)
 
   package static let checkConfig = ErrorCode(
     "M080", "check: config", "the configuration loads", help: "mesh-ctl doctor config", exit: .unhealthy,

@@ -9,6 +9,7 @@ package struct ErrorCode: Hashable, CaseIterable, Sendable {
     ([
       nodeErrors, warningErrors, joiningErrors, keyErrors, worldErrors, shardErrors, operatorErrors, rathenaErrors,
       extensionErrors, playerErrors, playWarningErrors, dashboardErrors, setupErrors, catalogueErrors, doctorErrors,
+      gameWarningErrors,
     ] + ServiceContract.all.map(\.errors)).joined().sorted { $0.rawValue < $1.rawValue }
 
   init(

@@ -9,7 +9,7 @@ extension ErrorCode {
     """
     Frozen players are on a map-server that is paused because its shard is paused or its host is down. Waiting players \
     are at a door without a map-server, and need one to start or the bridge to return. `mesh-ctl maps` shows why a \
-    shard is paused. The counts come from reports that hosts send every five seconds.
+    shard is paused. Players also count if their map-server or its host has not answered for two seconds.
     """)
 
   package static let singleVoter: ErrorCode = ErrorCode(

@@ -25,7 +25,7 @@ extension ErrorCode {
     """)
 
   package static let hostDead = ErrorCode(
-    "M012", "host dead", "{host} does not answer on {address}", help: "mesh-ctl members --state dead",
+    "M012", "host dead", "{host} does not answer on {address}", help: "systemctl restart mesh-node  # on {host}",
     """
     At least two hosts (one in a mesh of three) agree that this host does not answer. It comes back by itself when \
     it is reachable again. If the machine is gone for good and you want its keys refused for ever, revoke it: \
@@ -50,7 +50,7 @@ extension ErrorCode {
 
   package static let identityConflict = ErrorCode(
     "M015", "identity used twice", "another process is using this host's identity ({host})",
-    help: "mesh-ctl explain M015", exit: .refused, severity: .unhealthy,
+    help: "mesh-ctl init --name NAME  # in an empty folder on the clone", exit: .refused, severity: .unhealthy,
     """
     Two processes use the same keys, and the newer one exits. If you cloned a disk or container, run `mesh-ctl init \
     --name NAME` in an empty folder on the clone. Otherwise assume the keys were stolen and revoke the host.
@@ -112,7 +112,7 @@ extension ErrorCode {
     """)
 
   package static let alone = ErrorCode(
-    "M019", "alone", "this host knows no other host yet", help: "mesh-ctl admit --help", severity: .notice,
+    "M019", "alone", "this host knows no other host yet", help: "mesh-ctl invite", severity: .notice,
     """
     A network of one host works; it waits to be found. Admit a second host: `mesh-ctl init --name NAME` there, \
     `mesh-ctl admit LINE` here, `mesh-ctl accept LINE` there.
@@ -134,8 +134,8 @@ extension ErrorCode {
     """)
 
   package static let memoryNotLocked = ErrorCode(
-    "M022", "memory not locked", "keys may be written to swap: {reason}", help: "mesh-ctl explain M022",
-    severity: .notice,
+    "M022", "memory not locked", "keys may be written to swap: {reason}",
+    help: "systemctl edit mesh-node  # raise LimitMEMLOCK", severity: .notice,
     """
     The node keeps its keys in memory that is locked, so that it never reaches a swap file. The limit on locked \
     memory (ulimit -l, LimitMEMLOCK= of a unit) was too small, or a container forbids locking (give it \

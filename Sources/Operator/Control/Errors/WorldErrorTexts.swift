@@ -85,7 +85,7 @@ extension ErrorCode {
 
   package static let worldEnding = ErrorCode(
     "M078", "world expires soon", "the active world (version {version}) ends on {time}",
-    help: "mesh-ctl world sign --help",
+    help: "mesh-ctl setup  # at home",
     severity: .degraded,
     """
     An expired world stays active and play continues, but no further host can activate it. Repeat `mesh-ctl setup` at \

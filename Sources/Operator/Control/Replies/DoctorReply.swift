@@ -73,6 +73,14 @@ package struct Finding: Codable, Hashable, Sendable {
       recheck: "mesh-ctl doctor \(check.rawValue)")
   }
 
+  /// The verdict of `status` as a check.
+  package init(_ reply: StatusReply) {
+    let (health, warnings) = (reply.verdict.health, reply.warnings.filter { $0.health > .ok })
+    self.init(
+      .checkStatus, name: "status", health == .ok ? .ok : health == .degraded ? .warn : .fail, reply.verdict.sentence,
+      evidence: warnings.dropFirst().map(\.sentence), fix: warnings.first?.command, recheck: "mesh-ctl status")
+  }
+
   /// Of another command than `doctor`.
   package init(
     _ code: ErrorCode, name: String, _ status: Status, _ sentence: String, evidence: [String], fix: String?,

@@ -17,6 +17,8 @@ package struct DrillReport: Codable, Hashable, Sendable {
   package var longestSeconds: Double?
   /// How old the newest save of a player was at most: what he may have lost.
   package var oldestSaveSeconds: Double
+  /// True with the extension. An old save then only means that its player was idle.
+  package var savesEveryChange: Bool?
 
   package init(
     at: Timestamp, shard: String, host: HostName, next: HostName?, players: Int, returned: Int, lost: Int,

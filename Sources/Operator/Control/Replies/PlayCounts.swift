@@ -1,4 +1,4 @@
-/// What players experience, according to the hosts that report to this one. Voters hear from all hosts.
+/// What players experience, according to the serving bridge. Without one, according to the hosts that report to this one.
 package struct PlayCounts: Codable, Hashable, Sendable {
   /// Connected to a door, including the waiting and the frozen.
   package var online: Int = 0

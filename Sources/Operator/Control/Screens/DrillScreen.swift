@@ -19,7 +19,8 @@ package struct DrillScreen {
       text += terminal.field("gap", ["median \(Figures.short(median))", "longest \(Figures.short(longest))"])
     }
     if drill.players > 0 {
-      text += terminal.field("saves", ["the oldest was made \(Figures.short(drill.oldestSaveSeconds)) before"])
+      let periodic = "everyone was saved in the last \(Figures.short(drill.oldestSaveSeconds))"
+      text += terminal.field("saves", [drill.savesEveryChange == true ? "made at every change" : periodic])
     }
     return text
   }
@@ -58,7 +59,8 @@ package struct DrillScreen {
         .init(drill.host.shown), .init(drill.next?.shown, drill.next == nil ? .red : nil), .init("\(drill.players)"),
         .init("\(drill.returned)", drill.returned < drill.players ? .yellow : nil), .init("\(drill.lost)"),
         .init(drill.medianSeconds.map(Figures.short)), .init(drill.longestSeconds.map(Figures.short)),
-        .init(drill.players > 0 ? Figures.short(drill.oldestSaveSeconds) : nil),
+        .init(drill.players > 0 && !(terminal.isTerminal && drill.savesEveryChange == true)
+          ? Figures.short(drill.oldestSaveSeconds) : nil),
       ]
     }
     return table

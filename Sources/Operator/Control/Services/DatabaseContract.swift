@@ -7,7 +7,7 @@ extension ServiceContract {
 extension ErrorCode {
   package static let databaseUnwritable: ErrorCode = ErrorCode(
     "M153", "database not writable", "saves and logins wait for the char-server's database: {reason}",
-    help: "mesh-ctl explain M153", severity: .unhealthy,
+    help: "systemctl restart mariadb  # or mysql", severity: .unhealthy,
     """
     The database is stopped, read-only or silent. Start it, or end read-only mode with `SET GLOBAL read_only = 0`. Play \
     continues meanwhile, and the bridge writes the saves when the database is back. The bridge uses the `char_server_` \
@@ -16,8 +16,8 @@ extension ErrorCode {
     """)
 
   package static let sqlFailed: ErrorCode = ErrorCode(
-    "M158", "SQL without an answer", "SQL of shard {shard}: {reason}", help: "mesh-ctl explain M158",
-    severity: .degraded,
+    "M158", "SQL without an answer", "SQL of shard {shard}: {reason}",
+    help: "mesh-ctl console --shard {shard} --errors", severity: .degraded,
     """
     A map-server's statement was refused, or your database did not answer in time. With the extension, the script has \
     ended. Without it, `query_sql` has returned -1. The mesh never repeats a write, so look into the table if the message \
@@ -27,7 +27,7 @@ extension ErrorCode {
 
   package static let sqlProxyDown: ErrorCode = ErrorCode(
     "M159", "SQL proxy down", "this host's map-servers cannot reach a database: {reason}",
-    help: "mesh-ctl explain M159",
+    help: "apt reinstall ./athena-mesh*.deb  # or unpack the tarball again",
     severity: .degraded,
     """
     Map-servers reach their databases through the program `mesh-sql`, which must be in the same folder as `mesh-node`. \

@@ -39,7 +39,7 @@ extension ErrorCode {
 
   package static let firewallBlind: ErrorCode = ErrorCode(
     "M173", "saves not checked", "the firewall could not read {saves}: the struct layout is unknown",
-    help: "mesh-ctl world build --help",
+    help: "mesh-ctl setup  # with a compiler installed",
     """
     This rAthena's characters or items differ from upstream's, and the world's build profile lacks their offsets. \
     Such saves pass unchecked. Build and publish the world again with `--rathena`, on a machine with a compiler.

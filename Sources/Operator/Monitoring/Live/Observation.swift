@@ -14,18 +14,8 @@ package struct Observation: Sendable {
     self.maps = maps
   }
 
-  /// The node's verdict, unless the bridge's is worse.
-  package var verdict: Verdict {
-    guard let bridge = bridge?.verdict, bridge.health > status.verdict.health else { return status.verdict }
-    return bridge
-  }
-
-  package var warnings: [Warning] {
-    guard let bridge = bridge?.verdict, bridge.health > .ok else { return status.warnings }
-    var warning = Warning(.bridgeTroubled, ["verdict": bridge.sentence])
-    warning.health = bridge.health
-    return status.warnings + [warning]
-  }
+  package var verdict: Verdict { status.verdict }
+  package var warnings: [Warning] { status.warnings }
 }
 
 /// Replies that can take the node a while, and that change slowly.

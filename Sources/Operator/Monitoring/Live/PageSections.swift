@@ -84,6 +84,10 @@ package struct PublicStatus: Encodable, Sendable {
     let players: Int?
   }
 
+  private static let outages: [ErrorCode] = [
+    .bridgeSilent, .charServerDown, .loginServerDown, .databaseUnwritable, .shardDown, .doorsClosed,
+  ]
+
   let schema: String = "mesh.public-status/1"
   let at: Timestamp
   let network: String?
@@ -99,7 +103,9 @@ package struct PublicStatus: Encodable, Sendable {
     shards = monitor.shards.map { Shard(name: $0.name, up: $0.isServed, players: $0.players) }
     lastInterruptionAt = monitor.failovers.all.first { $0.kind != .move }?.startedAt
     let served = shards.count(where: \.up)
-    let isBridgeWell = (monitor.observation?.bridge?.verdict.health ?? .ok) == .ok
+    let isBridgeWell =
+      (monitor.observation?.bridge?.verdict.health ?? .ok) == .ok
+      && !monitor.warnings.contains { warning in PublicStatus.outages.contains { $0.rawValue == warning.code } }
     state =
       monitor.observation == nil
       ? .unknown : served == 0 ? .down : served == shards.count && isBridgeWell ? .up : .partial

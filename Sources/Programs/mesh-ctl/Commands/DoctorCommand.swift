@@ -11,6 +11,7 @@ struct DoctorCommand: ParsableCommand {
         mesh-ctl doctor udp-in
         mesh-ctl doctor --fix
 
+      The last line repeats the verdict of `mesh-ctl status`.
       Exits with 4 if a check fails; warnings do not count. Checks that need a node are skipped if none is running.
       """)
 

@@ -15,7 +15,9 @@ struct RathenaCommand: ParsableCommand {
         mesh-ctl rathena check /srv/rathena
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4
       """,
-    subcommands: [RathenaCheckCommand.self, RathenaWriteCommand.self, RathenaCopyRulesCommand.self])
+    subcommands: [
+      RathenaCheckCommand.self, RathenaWriteCommand.self, RathenaCopyRulesCommand.self, RathenaStartCommand.self,
+    ])
 }
 
 /// Which machine it is about.

@@ -189,6 +189,7 @@ struct HomeSetup: SetupPlan {
       }
       guard !command.noRestart else { return nil }
       try waitForMaps()
+      waitForLogins()
       defer { shards.restorePins(pinned) }
       return shards.waitForShops(shops ?? 0)
     } catch {
@@ -219,6 +220,18 @@ struct HomeSetup: SetupPlan {
       }
       let waiting = reply.servers.first { $0.state == .missing || $0.state == .starting }
       return reply.verdict.sentence + (waiting?.why.map { ": " + $0 } ?? "")
+    }
+  }
+
+  /// The char-server calls the login-server every ten seconds. That server may be on another machine, so this only warns.
+  private func waitForLogins() {
+    let codes = [ErrorCode.charServerDown, .loginServerDown, .shardDown].map(\.rawValue)
+    do throws(Fault) {
+      try node.wait(for: "the login-server", upTo: .seconds(15), .status) { (reply: StatusReply) in
+        reply.warnings.first { codes.contains($0.code) }?.sentence
+      }
+    } catch {
+      console.say("warning: " + error.evidence.joined())
     }
   }
 

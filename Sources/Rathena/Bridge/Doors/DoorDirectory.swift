@@ -67,6 +67,14 @@ struct DoorDirectory {
     return offered != .stopping && site.drained.contains(host) ? .draining : offered
   }
 
+  /// Whether a living door has room and has not been found closed. Probes do not cover rAthena's map port or a proxy.
+  func hasOpenDoor(_ mesh: any MeshView) -> Bool {
+    mesh.hosts(withRole: .door).contains { host in
+      let hasOtherRoute = site.home?.proxy != nil || host.id == mesh.ownHost && site.stockPort != nil
+      return mesh.isAlive(host.id) && state(of: host.id) != .full && (hasOtherRoute || !closed.contains(host.id))
+    }
+  }
+
   /// In milliseconds. Nil until the door has reported it.
   func roundTrip(from door: HostID, to owner: HostID) -> Int? {
     door == owner ? 0 : offers[door]?.roundTrips[owner].map(Int.init)

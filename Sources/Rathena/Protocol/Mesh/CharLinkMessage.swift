@@ -178,7 +178,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let mergedSaves: LinkRevision = LinkRevision(rawValue: 9)
   /// Map-servers' queries go to the operator's database. Adds query reports.
   package static let database: LinkRevision = LinkRevision(rawValue: 10)
-  package static let current: LinkRevision = database
+  /// Adds hosts' pulses, their echoes and the bridge's report on the game's health.
+  package static let health: LinkRevision = LinkRevision(rawValue: 11)
+  package static let current: LinkRevision = health
 
   package let rawValue: UInt16
 

@@ -1,0 +1,26 @@
+import Wire
+
+/// The latest pulses at a bridge, and the bridge's latest report at other hosts.
+struct HealthExchange {
+  /// Two messages may be late.
+  private static let life: UInt64 = Nanoseconds.seconds(3)
+
+  var meter: PulseMeter = PulseMeter()
+  /// For `HostPulse.warning`.
+  var ownWarning: UInt16 = 0
+  private var pulses: [HostID: (pulse: HostPulse, at: UInt64)] = [:]
+  private var report: (health: GameHealth, at: UInt64)?
+
+  var hasHeardBridge: Bool { report != nil }
+
+  mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) { pulses[host] = (pulse, now.monotonic) }
+  mutating func note(_ health: GameHealth, now: Now) { report = (health, now.monotonic) }
+  mutating func forgetOldPulses(now: Now) { pulses = pulses.filter { isRecent($0.value.at, now) } }
+
+  func recentPulses(now: Now) -> [HostID: HostPulse] {
+    pulses.compactMapValues { isRecent($0.at, now) ? $0.pulse : nil }
+  }
+  func recentReport(now: Now) -> GameHealth? { report.flatMap { isRecent($0.at, now) ? $0.health : nil } }
+
+  private func isRecent(_ time: UInt64, _ now: Now) -> Bool { now.monotonic < time &+ HealthExchange.life }
+}

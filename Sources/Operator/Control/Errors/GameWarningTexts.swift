@@ -1,0 +1,83 @@
+/// Why players cannot log in, play or be saved.
+extension ErrorCode {
+  static let gameWarningErrors: [ErrorCode] = [
+    .bridgeSilent, .charServerDown, .loginServerDown, .nothingServed, .shardDown, .doorsClosed, .doorSilent,
+    .hostWarns, .mapsLeftOut, .databaseUnchecked,
+  ]
+
+  package static let bridgeSilent: ErrorCode = ErrorCode(
+    "M400", "no bridge", "no bridge answers this host, so logins, changes of shard and saves wait",
+    help: "systemctl restart mesh-node  # at home", severity: .unhealthy,
+    """
+    The serving bridge reports every second, and this host has heard nothing for three. Start home's node. If it runs, \
+    `mesh-ctl doctor` here finds a blocked link, and `mesh-ctl voters` shows whether the bridge has a majority.
+    """)
+
+  package static let charServerDown: ErrorCode = ErrorCode(
+    "M401", "char-server down", "nobody can log in, and saves wait: the char-server {reason}", help: "{fix}",
+    severity: .unhealthy,
+    """
+    Play continues, and the bridge writes the saves when the char-server is back. Start it with `mesh-ctl rathena \
+    start` or your own service. One that is linked but silent hangs, or waits for a table that a backup has locked. \
+    One that refuses the bridge has another password, or two other map-servers.
+    """)
+
+  package static let loginServerDown: ErrorCode = ErrorCode(
+    "M402", "login-server down", "nobody can log in: the login-server does not answer the char-server",
+    help: "mesh-ctl rathena start  # at home", severity: .unhealthy,
+    """
+    The login-server has ended, hangs, or refuses the char-server's account. The char-server connects to a new \
+    login-server within ten seconds. Until then, rAthena cannot save `##` variables.
+    """)
+
+  package static let nothingServed: ErrorCode = ErrorCode(
+    "M403", "no map-server", "nobody can play: no map-server answers", help: "mesh-ctl bridge status",
+    severity: .unhealthy,
+    """
+    This is normal while the map-servers load after a start. Otherwise `mesh-ctl bridge status` says what each shard \
+    waits for. If a deploy has caused it, roll that back.
+    """)
+
+  package static let shardDown: ErrorCode = ErrorCode(
+    "M404", "shard not served", "no map-server answers for {shards}", help: "mesh-ctl console --shard {shard} --errors",
+    """
+    The shard's map-server is loading, paused or missing, or has not answered for two seconds. The mesh replaces it by \
+    itself. If the warning stays, its console or `mesh-ctl bridge status` on its host says why it cannot start.
+    """)
+
+  package static let doorsClosed: ErrorCode = ErrorCode(
+    "M405", "no open door", "every door is full, down or behind a closed port", help: "mesh-ctl invite --class 0",
+    """
+    Players cannot get from the character list into the game. Open the second port of `network.port_range` for TCP, \
+    raise `network.max_connections`, or add a host of your own.
+    """)
+
+  package static let doorSilent: ErrorCode = ErrorCode(
+    "M406", "door silent", "the bridge does not hear the door on {host}, whose players are not counted",
+    help: "systemctl restart mesh-node  # on {host}",
+    """
+    Players at that door cannot enter or change shards. This is normal for a moment after a node has started. If the \
+    node runs, `mesh-ctl doctor` there finds a blocked link.
+    """)
+
+  package static let hostWarns: ErrorCode = ErrorCode(
+    "M407", "problem on another host", "{host} reports {problem}", help: "mesh-ctl status  # on {host}",
+    """
+    That host has a problem with its map-servers, their SQL or the firewall. Its own status has the details and the cure.
+    """)
+
+  package static let mapsLeftOut: ErrorCode = ErrorCode(
+    "M408", "too many maps", "players cannot enter {maps}: the char-server's list is full",
+    help: "mesh-ctl deploy  # after removing unused maps",
+    """
+    The char-server accepts 2,040 maps from the bridge. Remove maps that nobody uses from `conf/maps_athena.conf`.
+    """)
+
+  package static let databaseUnchecked: ErrorCode = ErrorCode(
+    "M409", "database not checked", "an outage of the char-server's database would go unnoticed: {reason}",
+    help: "mesh-ctl rathena check {folder}", severity: .notice,
+    """
+    The bridge has never reached the database with the `char_server_` settings of `conf/inter_athena.conf`, for example \
+    because they name a container. Make them work on this machine too. The bridge tries again every 30 seconds.
+    """)
+}

@@ -1,0 +1,54 @@
+import ArgumentParser
+import Configuration
+import Control
+import HostSetup
+import KeyStore
+
+struct RathenaStartCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "start", abstract: "Starts home's login-server and char-server, unless they are running.",
+    discussion: """
+        mesh-ctl rathena start
+
+      They run as the owner of the tree, and write to its folder `log`. If a service or a container runs them, use that instead.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+
+  @Flag(name: .long, help: "Stop both first. Players in the game stay there.")
+  var restart: Bool = false
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let settings = try console.setup().settings
+      let folder = settings.supervisor.rathenaDirectory
+      guard settings.bridge.isEnabled, !folder.isEmpty else { throw refusal("works only at home, after `setup`") }
+      let root = try Account.root.run { () throws(Fault) in try PrivateFile.whole(folder) }
+      let started = try start(GameServers(root: root)).map(\.rawValue)
+      let reply = SetupReply(
+        applied: !started.isEmpty, plan: started.map { "start the \($0)" },
+        result: started.isEmpty
+          ? "nothing had to be started; add --restart if a server hangs"
+          : "started " + started.joined(separator: " and "),
+        notes: ["`mesh-ctl status` shows when players can log in."])
+      console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
+      return .ok
+    }
+  }
+
+  private func start(_ servers: GameServers) throws(Fault) -> [GameServers.Server] {
+    let wanted = [GameServers.Server.login, .char].filter(servers.installed.contains)
+    guard !wanted.isEmpty else { throw refusal("finds no login-server or char-server in supervisor.rathena_dir") }
+    if let unit = try servers.services().first {
+      throw refusal("would compete with systemd, which runs \(unit.printable()); use `systemctl restart`")
+    }
+    for server in wanted.reversed() where restart { try servers.stop(server) }
+    let missing = wanted.filter { restart || !servers.initiallyRunning.contains($0) }
+    for server in missing { try servers.start(server) }
+    return missing
+  }
+
+  private func refusal(_ reason: String) -> Fault {
+    Fault(.badOption, ["option": "rathena start", "reason": reason, "command": "rathena start"])
+  }
+}
