@@ -7,6 +7,13 @@ struct WholeLinesTests {
     String(decoding: Array(text.utf8).withUnsafeBytes { lines.add($0) }, as: UTF8.self)
   }
 
+  @Test func theRemarkAboutTheEntryMapIsDropped() {
+    func remark(_ map: String) -> String { "[Debug]: Map \"\(map)\" not found in index list!\n" }
+    var lines = WholeLines()
+    let printed = remark("mesh_entry") + remark("pronter") + remark("mesh_entry")
+    #expect(Array(printed.utf8).withUnsafeBytes { lines.add($0) } == Array(remark("pronter").utf8))
+  }
+
   @Test("an error that is written word by word stays in one line beside other output")
   func twoStreams() {
     var (output, errors) = (WholeLines(), WholeLines())

@@ -81,6 +81,33 @@ extension NodeTests {
       }
     }
 
+    @Test("every host counts a hundred players, and misses the char-server")
+    func oneVerdict() async throws {
+      try await onOwnThread {
+        var options = Lab.Options(binaries: try binaries())
+        options.plays = true
+        var world = LabWorld.small
+        world.voters = 3
+        let (lab, _, _) = try LabRun(nodes: 5, options: options, world: world, say: { _ in }).start()
+        defer { lab.stop() }
+        let play = try #require(lab.play)
+        func expectAll(_ health: Health) {
+          var replies: [StatusReply?] = []
+          let agree = LabClock.wait(upTo: 60, every: 0.2) {
+            replies = lab.members.map { lab.ask($0, .status, within: 5) }
+            return replies.allSatisfy { $0?.verdict.health == health && $0?.play?.online == 100 }
+          }
+          #expect(agree, "\(replies.map { ($0?.verdict, $0?.play) })")
+        }
+        try play.startPlayers(100, saying: ["@zeny 10"])
+        expectAll(.ok)
+        play.killCharServer()
+        expectAll(.unhealthy)
+        try play.startCharServer()
+        expectAll(.ok)
+      }
+    }
+
     @Test("the bridge's host dies: the standby serves its players, and who comes through the other one's door")
     func standbyBridge() async throws {
       try await onOwnThread {

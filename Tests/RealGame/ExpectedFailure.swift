@@ -28,9 +28,6 @@ struct ExpectedFailure {
     ExpectedFailure(
       test: "volunteers/play.failed-captcha", symptoms: ["SELECT state FROM login", "refused 2b0e"],
       cause: "a volunteer may ban an account only if a GM has typed the command"),
-    ExpectedFailure(
-      test: "bad-days/status.char-server", symptoms: ["`status` says OK"],
-      cause: "`status` ignores the char-server"),
   ]
 
   func explains(_ problem: String) -> Bool { symptoms.contains { problem.contains($0) } }

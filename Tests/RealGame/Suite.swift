@@ -53,12 +53,13 @@ struct Suite {
         NetworkScenes.plan
       } play: { game in
         try NetworkScenes(game, usesConnect: false).play(
-          game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
+          game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
       },
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
       Suite("bad-days", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content])
       } play: { game in
+        try VerdictTests(game: game).play()
         try OperatorTests(game: game).playBadDays()
         DatabaseOutageTests(game: game).play()
       },
@@ -150,6 +151,13 @@ struct Suite {
       } play: { game in
         // The death of an ordinary monster is recorded within about 3 s.
         try ParityRun.play([MonsterScene.self], through: Disturbance.ofShards, in: game, quietTime: 4)
+      },
+      Suite("fixed-doors", .full) { _ in
+        var plan = NetworkScenes.plan
+        plan.settings = ["bridge.door_choice=fixed"]
+        return plan
+      } play: { game in
+        try NetworkScenes(game, usesConnect: false).play([.killOwner])
       },
       Suite("mesh-connect", .full) { _ in
         var plan = NetworkScenes.plan

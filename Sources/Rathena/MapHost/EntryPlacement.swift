@@ -11,6 +11,7 @@ import Wire
 /// Source: `pc_authok` and `pc_lastpoint_special` of rAthena.
 package struct EntryPlacement {
   private static let unknownMap: String = "mesh_entry"
+  private static let noise: [UInt8] = Array("Map \"\(unknownMap)\" not found in index list!".utf8)
   /// Marks a borrowed save point. The mark lies behind the end of the map name, and `savepoint` clears it.
   private static let markOffset: Int = LinkMapName.size - 1
   private static let mark: UInt8 = 0xa5
@@ -27,6 +28,9 @@ package struct EntryPlacement {
   private var entries: NewestEntries<UInt32, Borrowed?> = NewestEntries(atLeast: LinkLimits.players)
 
   init() {}
+
+  /// Whether this console line, without its line end, is rAthena's remark about the unknown map.
+  package static func isEntryNoise(_ line: ArraySlice<UInt8>) -> Bool { line.suffix(noise.count) == noise[...] }
 
   /// The 2afd for the map-server, or nil when the char-server's frame is right as it is.
   ///

@@ -15,6 +15,7 @@ final class Game {
   /// Players on the single map-server, which is never disturbed.
   let single: Stage
   let coverage: CoverageRecorder
+  let verdicts: VerdictWatch
   private let plan: GamePlan
   private let report: Report
   private let cache: BuildCache
@@ -39,6 +40,7 @@ final class Game {
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
+    verdicts = VerdictWatch(mesh)
     // The node would measure the same build again in every suite.
     if !builds, let measurements = BuildProbe.userCacheFolder {
       try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
@@ -72,6 +74,12 @@ final class Game {
     }
     Report.note("\(plan.hosts.count) hosts have joined")
     try mesh.settle()
+    // The verdict of an earlier release ignores home's servers.
+    guard plan.release == nil else { return }
+    loop.repeating(every: 0.5) { [verdicts] in
+      verdicts.look()
+      return true
+    }
   }
 
   /// After the suite's last test.
@@ -102,7 +110,7 @@ final class Game {
   /// The test also fails for each error that the mesh's servers have printed since the last test, and the single server never.
   /// - Parameter tolerated: parts of lines that plain rAthena prints too when it gets the test's own disturbance.
   func record(_ name: String, problems: [String], tolerating tolerated: [String] = []) {
-    var problems = problems
+    var problems = problems + verdicts.takeProblems()
     do { try coverage.harvest() } catch { problems.append("coverage was not recorded: \(error)") }
     let errors = newErrors().filter { line in !tolerated.contains { line.text.contains($0) } }
     let places = errors.prefix(8).map {

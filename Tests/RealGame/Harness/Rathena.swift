@@ -93,6 +93,8 @@ final class Rathena {
     try loop.wait(for: "the end of the \(server.rawValue)", upTo: 120, every: 0.2) { process(of: server) == nil }
   }
 
+  var databaseProcess: pid_t? { machine.processes(with: "--datadir=\(database.folder)/").first }
+
   func stopDatabase() throws {
     try query("SHUTDOWN")
     try loop.wait(for: "the end of the database", upTo: 120) { database.process?.isRunning != true }

@@ -87,6 +87,9 @@ final class NetworkPlayers {
       return Experience(door: report?.door?.name, host: report?.host?.name, disconnects: -guest.disconnects)
     }
     func observe() {
+      // A client whose door has lost power waits for its own timeout, although the host is back after 20 s.
+      let waiting = guests.filter { (1...20).contains($0.waited) }
+      game.verdicts.look(seen: waiting.map { "account \($0.account) gets no answer" })
       for (index, guest) in guests.enumerated() {
         experiences[index].longestWait = max(experiences[index].longestWait, guest.waited)
       }

@@ -7,6 +7,8 @@ enum NetworkScene: String, CaseIterable {
   case cutHome = "cut-home"
   case killHome = "kill-home"
   case killHosts = "kill-hosts"
+  /// Only with fixed doors.
+  case killOwner = "kill-owner"
   case lan, nat, address
 
   /// The others wait for minutes.
@@ -57,6 +59,7 @@ final class NetworkScenes {
     case .cutHome: try cutHome()
     case .killHome: try powerOff(mesh.home, for: 45)
     case .killHosts: try mesh.hosts[1...2].flatMap { try powerOff($0, for: 20) }
+    case .killOwner: try powerOffOwner()
     case .lan: try addNeighbour()
     case .nat: try addVolunteers()
     case .address: try changeAddress()
@@ -181,6 +184,18 @@ final class NetworkScenes {
       ),
       (stopped == 0, "\(stopped) serving map-servers were stopped"), (verdict?.health != .ok, "`status` says OK"),
     ]
+  }
+
+  /// A fixed door is never on the host that owned the player's map at login.
+  private func powerOffOwner() throws -> [Demand] {
+    let host = mesh.hosts[1]
+    try players.logOut(of: game.meshed)
+    try mesh.move("prontera", to: host)
+    try mesh.settle()
+    try players.logIn(on: game.meshed)
+    let seen = try players.watch(host.machine.powerOff).filter { $0.host == host.name }
+    note("an owner loses power: its \(seen.count) players waited \(seen.longestWait)")
+    return [(!seen.isEmpty, "nobody played there"), (seen.disconnected == 0, "its players were disconnected")]
   }
 
   /// A machine of the operator in home's LAN, without a forwarded port, owns a town.

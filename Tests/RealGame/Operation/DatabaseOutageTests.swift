@@ -38,7 +38,7 @@ struct DatabaseOutageTests {
       player.disconnect()
       try mesh.rathena.query("SET GLOBAL read_only = 0")
     }
-    // The char-server and the login-server make no query during this outage, so they do not notice it.
+    // The char-server makes no query during this outage, so it does not notice it.
     test("database.restart") { player in
       try game.loop.run(for: 2)
       try mesh.rathena.stopDatabase()

@@ -98,6 +98,7 @@ final class ShopSurvival {
     try step("plain-again") { try closeShop(3) }
     try step("setup-again") { try hasExtension ? mesh.setUp() : setUpStock() }
     try step("hosts-again", spread)
+    if mesh.hosts.count > 1 { try step("drill", drill) }
   }
 
   private func step(_ name: String, _ body: () throws -> Void) throws {
@@ -137,6 +138,22 @@ final class ShopSurvival {
     try game.loop.run(for: 20)
     try mesh.boot(mesh.home)
     try mesh.settle()
+  }
+
+  /// Shops are not players, and the operator reads nothing alarming.
+  private func drill() throws {
+    defer { stage.dismissAll() }
+    _ = try stage.newPlayer(.init(place: ShopSurvival.towns[0]))
+    try mesh.wait(for: "one player") { (try mesh.home.ask(.status) as StatusReply).play?.online == 1 }
+    // A crash may lose the last fraction of a second.
+    try game.loop.run(for: 2)
+    let screen = try mesh.home.runAtTerminal(["drill", "run", "--shard", "prontera"])
+    guard screen.contains("the only player played on"), screen.contains("made at every change") else {
+      throw LabError(screen)
+    }
+    try stage.awaitAnswers()
+    let noisy = mesh.hosts.flatMap(\.consoles).filter { strstr(Files.text($0), "\"mesh_entry\" not found") != nil }
+    try expect(noisy, [], "consoles that mention the entry map")
   }
 
   private func undo() throws {

@@ -35,7 +35,7 @@ package struct PlayTally {
   package init?(reports: [HostID: PlayReport], shards: [Shard], doors: [HostID: HostName], health: GameHealth? = nil) {
     if let health, !health.troubles.contains(.noBridge) {
       (counts.online, counts.waiting, counts.frozen) = (health.online, health.waiting, health.frozen)
-      counts.doorsUnreported = health.unreportedDoors
+      counts.doorsUnreported = min(health.unreportedDoors, doors.keys.count { health.doors[$0] == nil })
       counts.doors = health.doors.compactMap { host, players in
         doors[host].map { PlayCounts.Door(host: $0, players: players) }
       }

@@ -57,6 +57,7 @@ final class Game {
   /// By then all map-servers have them: of each host one after the other.
   var replacementEnd: UInt64 = 0
   var ledger: GameLedger
+  var verdicts: VerdictLedger = VerdictLedger()
   var economy: Economy = Economy()
 
   init(_ settings: GameSettings) {

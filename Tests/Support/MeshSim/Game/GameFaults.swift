@@ -79,6 +79,7 @@ extension GameFault: CustomStringConvertible {
 extension Simulation {
   func apply(_ fault: GameFault, _ game: Game) {
     trace.note(fault: "\(fault)", host: 0, at: time)
+    game.verdicts.lastFault = time
     switch fault {
     case .killMapServer(let shard):
       guard let part = mapServer(playing: shard) else { return }

@@ -105,6 +105,8 @@ enum GameRule: Int {
   case protocolKept = 50
   case nothingDuplicated = 51
   case batchesWhole = 52
+  case verdictTrue = 60
+  case playersCounted = 61
 
   var name: String {
     switch self {
@@ -119,6 +121,8 @@ enum GameRule: Int {
     case .honestPlayPasses: "the bridge refuses honest hosts only because of a fault"
     case .protocolKept: "clients and servers receive only what stock rAthena would send"
     case .nothingDuplicated: "no item or zeny is duplicated"
+    case .verdictTrue: "the verdict is OK only while players can play"
+    case .playersCounted: "every host counts all players"
     case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }

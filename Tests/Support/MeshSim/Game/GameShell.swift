@@ -38,6 +38,7 @@ extension Simulation {
     case .fault(let fault): apply(fault, game)
     case .check:
       checkGame(game)
+      checkVerdicts(game)
       for machine in running { queueInput(.second, on: machine) }
       queue.insert(.whole(.game(.check)), at: time + Nanoseconds.seconds(1))
     }
@@ -189,6 +190,7 @@ extension Simulation {
       var site = DoorSite()
       if whole?.draining.contains(machine) == true { site.drained = [directory.identities[machine].host] }
       handle(.rathena(.site(site)), on: machine, process)
+      handle(.rathena(.checkHealth(warning: 0)), on: machine, process)
       for address in process.node.doorsToProbe(now: clock(of: machine)) {
         let door = machineAt[Endpoint(ipv4: address.ipv4, port: address.port &- 1)]
         let isOpen = door.map { machines[$0].process != nil && !network.isCutOff($0) } ?? false
