@@ -20,8 +20,8 @@ struct VerdictLedger {
 extension Simulation {
   private var verdictDelay: UInt64 { Nanoseconds.seconds(5) }
   private var recoveryDelay: UInt64 { Nanoseconds.seconds(30) }
-  /// The slowest players take a step every 2 s.
-  private var stepLimit: UInt64 { Nanoseconds.milliseconds(2_500) }
+  /// Players talk and walk in turn, those of a crowd every 2 s.
+  private var stepLimit: UInt64 { Nanoseconds.milliseconds(whole?.game?.settings.kind == .crowd ? 4_500 : 2_500) }
 
   func checkVerdicts(_ game: Game) {
     let before = game.verdicts
