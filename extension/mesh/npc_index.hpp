@@ -32,6 +32,20 @@ struct NpcDefinition {
   std::size_t digest = 0;
 };
 
+struct FunctionDefinition {
+  std::string name;
+  std::uint32_t file = 0;
+  std::size_t digest = 0;
+};
+
+/// A `bindatcmd` statement with a literal name.
+struct CommandBinding {
+  std::string command;
+  std::uint32_t file = 0;
+  /// Only one shard runs the statement, and tells the others.
+  bool is_on_map = false;
+};
+
 class NpcIndex {
  public:
   static constexpr std::size_t longest_name = 50;
@@ -57,6 +71,11 @@ class NpcIndex {
     const auto found = numbers_.find(name);
     return found != numbers_.end() ? &definitions_[found->second] : nullptr;
   }
+
+  /// In loading order. The last definition of a name counts.
+  const std::vector<FunctionDefinition>& functions() const { return functions_; }
+  const std::vector<CommandBinding>& bindings() const { return bindings_; }
+  bool has_spawn_lines(std::uint32_t file) const { return spawn_files_.count(file) > 0; }
 
   /// Shards that load the same files number the NPCs alike.
   std::size_t number_of(const NpcDefinition& definition) const { return &definition - definitions_.data(); }
@@ -164,9 +183,26 @@ class NpcIndex {
     return false;
   }
 
+  void add_bindings(std::string_view text, std::uint32_t file, bool is_on_map) {
+    constexpr std::string_view word = "bindatcmd";
+    if (text.find(word) == std::string_view::npos) return;
+    for (std::size_t at = 1; at < text.size(); at = std::max(skip_comment(text, at), at + 1)) {
+      if (text.substr(at, word.size()) != word || text[at - 1] == 'n') continue;
+      const std::size_t quote = text.find_first_not_of(" \t(", at + word.size());
+      if (quote == std::string_view::npos || text[quote] != '"') continue;
+      std::string_view name = text.substr(quote + 1, longest_name);
+      name = name.substr(0, name.find('"'));
+      if (!name.empty() && (name.front() == '@' || name.front() == '#')) name.remove_prefix(1);
+      bindings_.push_back({std::string(name), file, is_on_map});
+    }
+  }
+
   void add(const std::array<std::string_view, 4>& fields, std::uint32_t file, std::size_t start,
            std::string_view text) {
     const std::string_view type = fields[1];
+    add_bindings(text, file, fields[0] != "-");
+    if (begins(type, "monster") || begins(type, "boss")) spawn_files_.insert(file);
+    if (lower_case(fields[0]) == "function") functions_.push_back({std::string(fields[2]), file, digest_of(text)});
     if (fields[0] != "-" && fields[0].find(',') == std::string_view::npos) return;
     if (begins(type, "monster") || begins(type, "boss") || begins(type, "mapflag")) return;
     const std::size_t separator = fields[2].find("::");
@@ -186,6 +222,9 @@ class NpcIndex {
   }
 
   std::unordered_set<std::string> timer_labels_;
+  std::vector<FunctionDefinition> functions_;
+  std::vector<CommandBinding> bindings_;
+  std::unordered_set<std::uint32_t> spawn_files_;
   std::vector<NpcDefinition> definitions_;
   std::unordered_map<std::string, std::size_t> numbers_;
 };

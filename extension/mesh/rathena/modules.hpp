@@ -1,6 +1,7 @@
 // The list of modules. Within a phase or a checkpoint they run in this order.
 #pragma once
 
+#include "crashes/containment.hpp"
 #include "scripts/clock_events.hpp"
 #include "scripts/standby_sql.hpp"
 #include "sql/script_sql.hpp"
@@ -30,6 +31,7 @@
 
 // Scripts across shards
 #include "scripts/deployed_scripts.hpp"
+#include "scripts/reload_commands.hpp"
 #include "scripts/script_calls.hpp"
 #include "state/shared_sales.hpp"
 
@@ -37,6 +39,8 @@ namespace mesh {
 
 inline std::vector<std::unique_ptr<Module>> make_modules() {
   std::vector<std::unique_ptr<Module>> modules;
+  modules.push_back(std::make_unique<Suspects>());
+  modules.push_back(std::make_unique<Containment>());
   modules.push_back(std::make_unique<StandbySql>());
   modules.push_back(std::make_unique<ClockEvents>());
 
@@ -48,7 +52,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(broken_runs));
 
   // Monsters and ground items
-  modules.push_back(std::make_unique<Monsters>());
+  auto& monsters = static_cast<Monsters&>(*modules.emplace_back(std::make_unique<Monsters>()));
   modules.push_back(std::make_unique<Wars>());
   modules.push_back(std::make_unique<CastleOwners>());
 
@@ -71,7 +75,8 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<SharedSales>());
   auto& calls = static_cast<ScriptCalls&>(*modules.emplace_back(std::make_unique<ScriptCalls>()));
   modules.push_back(std::make_unique<SharedVariables>());
-  modules.push_back(std::make_unique<DeployedScripts>(scripts, calls));
+  modules.push_back(std::make_unique<DeployedScripts>(scripts, calls, monsters));
+  modules.push_back(std::make_unique<ReloadCommands>());
 
   return modules;
 }

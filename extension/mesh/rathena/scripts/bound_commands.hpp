@@ -52,6 +52,16 @@ class BoundCommands {
     });
   }
 
+  static void unbind(const std::string& command) {
+    for (int32 index = 0; index < atcmd_binding_count; ++index) {
+      if (command != atcmd_binding[index]->command) continue;
+      aFree(atcmd_binding[index]);
+      atcmd_binding[index] = atcmd_binding[--atcmd_binding_count];
+      if (atcmd_binding_count == 0) aFree(atcmd_binding);
+      return;
+    }
+  }
+
  private:
   /// rAthena searches the list for every `@` command.
   static constexpr int32 most_commands = 2000;
@@ -61,16 +71,6 @@ class BoundCommands {
     RECREATE(atcmd_binding, atcmd_binding_data*, atcmd_binding_count + 1);
     CREATE(atcmd_binding[atcmd_binding_count], atcmd_binding_data, 1);
     *atcmd_binding[atcmd_binding_count++] = binding;
-  }
-
-  static void unbind(const std::string& command) {
-    for (int32 index = 0; index < atcmd_binding_count; ++index) {
-      if (command != atcmd_binding[index]->command) continue;
-      aFree(atcmd_binding[index]);
-      atcmd_binding[index] = atcmd_binding[--atcmd_binding_count];
-      if (atcmd_binding_count == 0) aFree(atcmd_binding);
-      return;
-    }
   }
 
   Ledger ledger_{records, RecordType::world, "command\t"};

@@ -3,8 +3,11 @@
 
 #include <sstream>
 
+#include "../../progress_notes.hpp"
 #include "../../reload_request.hpp"
 #include "../sql/suspended_runs.hpp"
+#include "../state/monsters.hpp"
+#include "file_reload.hpp"
 #include "script_calls.hpp"
 #include "scripts.hpp"
 
@@ -12,7 +15,8 @@ namespace mesh {
 
 class DeployedScripts : public Module {
  public:
-  DeployedScripts(Scripts& scripts, ScriptCalls& calls) : scripts_(scripts), calls_(calls) {}
+  DeployedScripts(Scripts& scripts, ScriptCalls& calls, Monsters& monsters)
+      : scripts_(scripts), calls_(calls), monsters_(monsters) {}
 
   void install() override {
     relay.on(Topic::reload, [this](const RelayMessage& message) {
@@ -23,9 +27,10 @@ class DeployedScripts : public Module {
     });
   }
 
-  /// The wrappers are not in place yet. One of them would forward the command, although every shard gets a request.
   void baseline() override {
-    if (const AtCommandFunc* slot = at_command_slot("reloadnpcfile")) reload_file_ = *slot;
+    each_npc([this](npc_data& npc) {
+      if (npc.src_id != 0 && npc.is_invisible) disabled_at_start_.insert(npc.exname);
+    });
   }
 
   void after_timers() override {
@@ -40,46 +45,38 @@ class DeployedScripts : public Module {
 
   bool reload(const std::vector<std::string>& paths) {
     // A script that no list names is not part of the game. The others load in their original order.
-    const std::vector<std::string> order = npc_src_files;
-    std::vector<std::string> files;
-    std::copy_if(order.begin(), order.end(), std::back_inserter(files),
-                 [&](const std::string& file) { return ReloadRequest::names(paths, file); });
-    if (files.empty()) return true;
-    if (reload_file_ == nullptr || has_dependants(paths)) return false;
-    each_local_player([&](map_session_data& sd) {
-      if (is_from(paths, map_id2nd(sd.npc_id)) || is_from(paths, map_id2nd(sd.npc_shopid))) pc_close_npc(&sd, 2);
-    });
-    bool is_done = true;
+    std::set<std::uint32_t> numbers;
+    for (std::uint32_t number = 0; number < npc_src_files.size(); ++number) {
+      if (ReloadRequest::names(paths, npc_src_files[number])) numbers.insert(number);
+    }
+    if (numbers.empty()) return true;
+    const ProgressNotes notes;
+    std::optional<FileReload> files;
+    try {
+      files.emplace(numbers);
+    } catch (const BadRecord& error) {
+      report(std::string("The deployed scripts cannot be reloaded in place: ") + error.what());
+      return false;
+    }
+    bool is_done = false;
     calls_.around_file_reload([&] {
       scripts_.before_reload();
-      for (const std::string& file : files) is_done &= reload_file_(0, nullptr, "@reloadnpcfile", file.c_str()) == 0;
-      npc_src_files = order;
+      // Monsters of the last moment must not count as those of OnInit.
+      monsters_.checkpoint();
+      is_done = files->exchange();
+      files->initialise(disabled_at_start_);
+      files->load_guests();
       scripts_.after_reload();
+      monsters_.after_reload();
     });
     guests.load_for_player_events();
     return is_done;
   }
 
-  static bool is_from(const std::vector<std::string>& paths, const npc_data* npc) {
-    return npc != nullptr && npc->path != nullptr && ReloadRequest::names(paths, npc->path);
-  }
-
-  /// A reload would lose duplicates in other files and in instances, and would leave copies for other shards outdated.
-  static bool has_dependants(const std::vector<std::string>& paths) {
-    bool found = false;
-    each_npc([&](npc_data& npc) {
-      const npc_data* source = npc.src_id != 0 ? map_id2nd(npc.src_id) : nullptr;
-      found |= is_from(paths, source) && (!is_from(paths, &npc) || block(npc).m >= instance_start ||
-                                         other_shards.npcs().find(npc.exname) == nullptr);
-      const NpcDefinition* definition = is_guest(npc) ? other_shards.npcs().find(npc.exname) : nullptr;
-      found |= definition != nullptr && ReloadRequest::names(paths, other_shards.file_of(*definition));
-    });
-    return found;
-  }
-
   Scripts& scripts_;
   ScriptCalls& calls_;
-  AtCommandFunc reload_file_ = nullptr;
+  Monsters& monsters_;
+  std::set<std::string> disabled_at_start_;
   std::optional<ReloadRequest> request_;
   t_tick deadline_ = 0;
 };

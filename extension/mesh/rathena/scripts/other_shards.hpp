@@ -68,6 +68,14 @@ class OtherShards {
     return definition != nullptr && foreign_map(definition->map) ? definition : nullptr;
   }
 
+  /// Whether a script file differs from the text that was loaded.
+  bool are_files_edited() {
+    npcs();
+    std::uint64_t sum = 0;
+    for (const std::string& file : files_) sum += Fingerprint().add_text(read_script_file(file)).value();
+    return sum != checksum_;
+  }
+
   const std::string& file_of(const NpcDefinition& definition) const { return files_.at(definition.file); }
 
   /// The definition from its second field on. Throws `BadRecord`.
