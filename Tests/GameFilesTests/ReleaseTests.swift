@@ -145,11 +145,16 @@ struct ReleaseTests {
 
   @Test(arguments: [
     ("prontera,1,1,4\tscript\tA\t100,{\n mes \"A monster!\";\n}", true), ("prontera\tmapflag\tpvp", false),
-    ("prt_fild08,0,0\tboss_monster\tB\t1039,1", false), ("function\tscript\tF\t{}", false),
-    ("ONINIT: areamonster \"x\";", false), ("OnInit: .price = 5;", true),
+    ("prt_fild08,0,0\tboss_monster\tB\t1039,1", true), ("function\tscript\tF\t{}", true),
+    ("-\tscript\tA\t-1,{\nOnInit: bindatcmd \"a\", \"A::OnA\"; monster \"payon\"; }", true),
+    ("geffen,1,1,4\tscript\tA\t1,{\nOnInit: monster(\"geffen\", 1); }", true),
+    ("geffen,1,1,4\tscript\tA\t1,{\nONINIT: areamonster \"payon\"; }", false),
+    ("-\tscript\tA\t-1,{\nOnInit: mes \"\\\" setcell\"; /* setwall */ } // mapflag\n-\tduplicate(A)\tB\t-1", true),
+    ("-\tscript\tA\t-1,{\nOnInit: setcell \"payon\"; }", false), ("-\tscript\tA\t-1,{ setcell \"payon\"; }", true),
+    ("-\tscript\tA\t-1,{\nOnAgitInit2: end; }", false), ("-\tscript\tA\t-1,{ mes \"{\"; }\npayon\tmapflag\tpvp", false),
   ])
   func onlyScriptsWithoutLastingEffectsAreReloaded(_ script: String, _ isSafe: Bool) {
-    #expect(ScriptReload.isSafe(Array(script.utf8)) == isSafe)
+    #expect((ScriptReload.obstacle(in: Array(script.utf8)) == nil) == isSafe)
   }
 
   @Test func errorsOfAMapServerHaveFileAndLine() {

@@ -248,6 +248,20 @@ struct MapServerKeeperTests {
     #expect(rig.running.map(\.wish.edition) == [2, 2, 2])
   }
 
+  @Test("one with a loaded successor is replaced without waiting for other starts")
+  func successor() throws {
+    var rig = Rig()
+    rig.handle(.wishes([Rig.wish(1), Rig.wish(2)]))
+    let first = try (1...2).map { try #require(rig.server($0)) }
+    for server in first { rig.say(.linked, .serving, of: server) }
+    var wishes = [Rig.wish(1, edition: 7), Rig.wish(2, edition: 7), Rig.wish(3, edition: 7, isOwner: false)]
+    wishes[1].hasSuccessor = true
+    rig.handle(.wishes(wishes))
+    #expect(rig.emptied.isEmpty, "the successor may not have heard of the new files")
+    rig.pass(MapServerKeeper.noticeTime + 1)
+    #expect(rig.emptied == [first[1]])
+  }
+
   @Test("one whose shard moves ends as it should, so that shops are kept, and begins anew")
   func moving() throws {
     var rig = Rig()

@@ -32,11 +32,12 @@ struct Suite {
   private static var quick: [Suite] {
     [
       Suite("quickstart", .quick) { _ in
-        GamePlan(contents: [Tour.content, DeployTests.content])
+        GamePlan(contents: [Tour.content, DeployTests.content, WorkspaceTests.content])
       } play: { game in
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
         try DeployTests(game)?.play()
+        try WorkspaceTests(game)?.playQuick()
         ManualExamples(game: game).check()
       },
       Suite("crawl", .quick) { _ in
@@ -57,11 +58,12 @@ struct Suite {
       },
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
       Suite("bad-days", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content])
+        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
       } play: { game in
         try VerdictTests(game: game).play()
         try OperatorTests(game: game).playBadDays()
         DatabaseOutageTests(game: game).play()
+        CrashTests(game: game).play()
       },
       Suite("races", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
@@ -81,11 +83,16 @@ struct Suite {
       } play: { game in
         try pinTowns(game)
         try ShardRun(game).play(ShardRun.townScenes)
+        PermitScene.expectNoRefusal(in: game)
       },
       Suite("volunteers", .quick) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [PlayScript.content, ActionScript.content])
+        GamePlan(
+          hosts: volunteers, shards: ShardLayout.towns,
+          contents: [PlayScript.content, ActionScript.content, PermitScene.content])
       } play: { game in
         try PlayRun(game: game).play()
+        PermitScene.expectNoRefusal(in: game)
+        PermitScene(game: game).play()
         // Last, because it leaves a host in quarantine.
         game.test("mint") {
           try PlayRun(game: game).placeTowns()
@@ -122,6 +129,11 @@ struct Suite {
 
   private static var long: [Suite] {
     [
+      Suite("deploys", .full) { _ in
+        WorkspaceTests.plan
+      } play: { game in
+        try WorkspaceTests(game)?.playLong()
+      },
       Suite("duplication", .full) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [DuplicationRun.content])
       } play: { game in
@@ -176,6 +188,11 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.single)
       } play: { game in
         try ParityFigures.measure(in: game)
+      },
+      Suite("deploy-figures", .benchmark) { _ in
+        WorkspaceTests.plan
+      } play: { game in
+        try WorkspaceTests(game)?.measure()
       },
       Suite("save-figures", .benchmark) { _ in
         SaveFigures.plan

@@ -29,6 +29,9 @@ extension Node {
     report.lacksBridge = !rathena.isActive && rathena.bridge.flatMap { linkQueues.revision(of: $0) } == nil
     report.hasOtherTree = stewardship.hasOtherTree
     report.doorDistance = doorDistance
+    for (shard, entry) in report.shards where entry.server == .standby {
+      if stewardship.currentStandbys?.contains(shard) == false { report.shards[shard]?.server = .absent }
+    }
     return report
   }
 

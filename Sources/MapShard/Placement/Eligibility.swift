@@ -77,7 +77,7 @@ struct Eligibility {
       if !host.hasActiveWorld { unfit.insert(.world) }
       if isAtHome, !host.roles.contains(.home) { unfit.insert(.notHome) }
       let needs = rules.requirements
-      if host.resources.cores < needs.cores { unfit.insert(.cores) }
+      if host.resources.cores < max(1, needs.cores) { unfit.insert(.cores) }
       if host.resources.memoryBytes < needs.memoryBytes { unfit.insert(.memory) }
       if let uplink = host.resources.uplinkBitsPerSecond, uplink < needs.bandwidthBitsPerSecond {
         unfit.insert(.bandwidth)

@@ -139,7 +139,11 @@ extension Unfit {
         .trustClass,
         "trust class \(host.trustClass), owners have at most \(rules.ownersTrustClass) (owners_trust_class)"
       ),
-      (.cores, "\(host.resources.cores) cores, wants \(needs.cores) (min_cpu_cores)"),
+      (
+        .cores,
+        host.resources.cores == 0
+          ? "cannot start a map-server" : "\(host.resources.cores) cores, wants \(needs.cores) (min_cpu_cores)"
+      ),
       (
         .memory,
         "\(Unfit.gigabytes(host.resources.memoryBytes)) GB, wants \(Unfit.gigabytes(needs.memoryBytes)) (min_memory_gb)"

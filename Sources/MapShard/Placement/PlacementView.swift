@@ -95,7 +95,7 @@ package struct PlacementShard: Hashable, Sendable {
   /// See `ShardLoad`.
   package var classExponent: Int
   package var players = 0
-  /// A move would reset a game in progress, so the shard is not moved for balance.
+  /// A move would reset a game in progress or follow a failover, so the shard is not moved for balance.
   package var staysForGame: Bool = false
   /// What a copy of its state weighs; for forecasts only.
   package var stateBytes: UInt64 = 0

@@ -26,11 +26,15 @@ final class Services {
     let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database, sql: sql)
     let deploy = DeployService(shell, supervisor: supervisor)
     mapServers.treeKeeper = deploy
+    let witness = MapServerWitness(parts.loop, dataFolder: parts.settings.node.dataDirectory, entropy: parts.entropy)
+    let crashes = CrashService(shell, witness: witness)
+    supervisor?.witness = witness
 
     let (orders, waits, machine) = (OrderFile(shell, parts.orders), ControlWaits(shell), MachineService(shell))
     let reporter = StewardReporter(
       shell, machine: machine, mapServers: mapServers, orders: orders, isNewHost: parts.isNewHost)
     reporter.queryRates = { sql.queryRates }
+    mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
     let placement = PlacementService(shell, orders: orders, controlWaits: waits)
     let drains = OrderService(shell, orders: orders, placement: placement, reporter: reporter, mapServers: mapServers)
@@ -49,8 +53,9 @@ final class Services {
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
-      ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall]),
-      SummaryService(shell, placement: placement, machines: machine), callSites,
+      ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall, crashes]),
+      SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
+      ConsoleService(shell, witness: witness, crashes: crashes),
     ]
     routes = ControlDesk.Routes(
       status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),

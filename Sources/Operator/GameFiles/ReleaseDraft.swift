@@ -73,19 +73,29 @@ package struct ReleaseDraft {
     }
     guard let deployed else { return release }
     release.previous = deployed.version
-    if changes.count <= Release.reloadLimit, programChanges(since: deployed).isEmpty,
-      changes.allSatisfy({ isReloadable($0, since: deployed, store) })
-    {
+    if programChanges(since: deployed).isEmpty, reloadObstacle(changes.map(\.path), since: deployed, store) == nil {
       (release.base, release.reloads) = (deployed.rules, changes.map(\.path))
     }
     return release
   }
 
-  private func isReloadable(_ change: TreeListing.Difference, since deployed: Release, _ store: ReleaseStore) -> Bool {
-    guard case .changed(let path) = change, ReleasePath.isScript(path) || ownScripts.contains(path),
-      let new = contents[path], let file = deployed[path], let old = try? store.content(of: file)
-    else { return false }
-    return ScriptReload.isSafe(old) && ScriptReload.isSafe(new)
+  /// Why running map-servers cannot reload these files.
+  ///
+  /// - Parameter target: has the new files, instead of this draft.
+  package func reloadObstacle(
+    _ paths: [String], since deployed: Release, to target: Release? = nil, _ store: ReleaseStore
+  ) -> String? {
+    guard paths.count <= Release.reloadLimit else { return "more than \(Release.reloadLimit) files change" }
+    for path in paths {
+      guard ReleasePath.isScript(path) || ownScripts.contains(path) else { return "\(path) is not a script" }
+      func content(in release: Release) -> [UInt8]? { release[path].flatMap { try? store.content(of: $0) } }
+      guard let old = content(in: deployed), let new = target == nil ? contents[path] : target.flatMap(content) else {
+        return "\(path) is added, removed or not stored"
+      }
+      if let reason = ScriptReload.obstacle(in: new) { return "\(path) \(reason)" }
+      if let reason = ScriptReload.obstacle(in: old) { return "the deployed \(path) \(reason)" }
+    }
+    return nil
   }
 
   /// The lines that differ in a text file, as `diff` shows them, between the first and the last difference.

@@ -71,8 +71,10 @@ package struct ReleaseInstaller: Sendable {
     return release.reloads.compactMap { release[$0] }
   }
 
-  private func copyRules(of release: Release) throws(Fault) -> String? {
-    let staging = store.folder + "/staging"
+  /// - Parameter isCopy: the tree is a `DeployedTree`, so files outside it are the operator's and must not change.
+  func copyRules(of release: Release, isCopy: Bool = false) throws(Fault) -> String? {
+    // The node may fill its copy while `mesh-ctl` restores the workspace.
+    let staging = store.folder + (isCopy ? "/staging-copy" : "/staging")
     try FolderRemoval.remove(staging)
     defer { try? FolderRemoval.remove(staging) }
     var folders: Set<String> = []
@@ -85,7 +87,8 @@ package struct ReleaseInstaller: Sendable {
     }
     let copy = try RuleCopy(from: staging, to: root, interConfiguration: interConfiguration)
     // An absolute path is a file that this host's own configuration imports.
-    if let change = copy.changes.first(where: { !$0.path.hasPrefix("/") && ReleasePath.kind(of: $0.path) != .rule }) {
+    let foreign = copy.changes.first { $0.path.hasPrefix("/") ? isCopy : ReleasePath.kind(of: $0.path) != .rule }
+    if let change = foreign {
       throw Fault(.releaseRefused, ["reason": "they would change \(change.path), which is not among the game's rules"])
     }
     return copy.changes.isEmpty ? nil : try copy.write()

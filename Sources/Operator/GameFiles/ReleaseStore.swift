@@ -15,6 +15,7 @@ import WorldData
 ///   installed            the version in this host's tree
 ///   program-stamp        at home, the inode, size, time and address of the tree's program
 ///   staging/             the rules of one release, as links to objects
+///   live/ live-version   at home, the `DeployedTree` and its release
 /// ```
 package struct ReleaseStore: Sendable {
   package static let releasesKept: Int = 10

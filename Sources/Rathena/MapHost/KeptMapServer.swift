@@ -78,6 +78,12 @@ struct KeptMapServer {
   /// It may have players, who are not to be sent away all at once.
   var isToBeReplaced: Bool { phase == .running && hasServed && !isFrozen && wish?.isOwner == true && isOutdated }
 
+  /// Its players need not wait for any start. A request is repeated at most twice a second.
+  func canHandOver(at now: UInt64) -> Bool {
+    guard let (due, hasBegun) = replacement, wish?.hasSuccessor == true else { return false }
+    return now >= (hasBegun ? due &- MapServerKeeper.replacementPause &+ Nanoseconds.milliseconds(500) : due)
+  }
+
   /// Before it serves nobody plays there, and it may go on loading.
   var isToBeFrozen: Bool { hasServed && wish?.isHeld == true }
 

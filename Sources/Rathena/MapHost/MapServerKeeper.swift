@@ -38,8 +38,9 @@ package struct MapServerKeeper {
   package static let goodLife = Nanoseconds.seconds(300)
   /// Until it is looked whether somebody has mended what a start was refused for.
   package static let refusalPause = Nanoseconds.seconds(30)
-  /// Before one that plays is replaced because there are other files: those that stand by, here and on other hosts, load
-  /// them first.
+  /// Before one that plays is replaced because there are other files: other hosts hear of them, and withdraw their standbys.
+  package static let noticeTime: UInt64 = Nanoseconds.seconds(3)
+  /// For a successor that has been asked to load, and has not reported.
   package static let replacementPause = Nanoseconds.seconds(30)
   /// A deadline that comes later than this says that this host stood still, and so could not hear anybody.
   private static let lateness = Nanoseconds.seconds(1)
@@ -153,6 +154,11 @@ package struct MapServerKeeper {
         kept[wish.shard] = KeptMapServer(wish, from: now.monotonic)
       } else {
         kept[wish.shard]?.wish = wish
+        // The pause after a failed start was about other files.
+        if let entry = kept[wish.shard], !entry.hasProcess, !entry.isLoaded, entry.edition != wish.edition {
+          kept[wish.shard]?.phase = .none(from: now.monotonic)
+          kept[wish.shard]?.edition = wish.edition
+        }
       }
     }
   }
@@ -321,16 +327,18 @@ package struct MapServerKeeper {
   private mutating func replace(_ shards: [ShardID], _ now: Now, into effects: inout MapServerKeeperEffects) {
     for shard in shards {
       guard let entry = kept[shard] else { continue }
-      let planned = entry.replacement ?? (at: now.monotonic &+ MapServerKeeper.replacementPause, hasBegun: false)
+      let planned = entry.replacement ?? (at: now.monotonic &+ MapServerKeeper.noticeTime, hasBegun: false)
       kept[shard]?.replacement = entry.isToBeReplaced ? planned : nil
     }
     let isBusy = kept.values.contains { entry in
       !entry.isLoaded || entry.phase != .running
         || entry.replacement.map { $0.hasBegun && now.monotonic < $0.at } ?? false
     }
-    guard !isBusy, let shard = shards.first(where: { kept[$0]?.replacement.map { $0.at <= now.monotonic } ?? false }),
-      let server = kept[shard]?.server
-    else { return }
+    let isSaving = kept.values.contains { $0.hasServed && $0.hasProcess && $0.phase != .running }
+    let first = shards.first { kept[$0]?.replacement != nil && kept[$0]?.wish?.hasSuccessor == true }
+    let ready = first.flatMap { !isSaving && kept[$0]?.canHandOver(at: now.monotonic) == true ? $0 : nil }
+    let due = isBusy ? nil : shards.first { kept[$0]?.replacement.map { $0.at <= now.monotonic } ?? false }
+    guard let shard = ready ?? due, let server = kept[shard]?.server else { return }
     kept[shard]?.replacement = (now.monotonic &+ MapServerKeeper.replacementPause, true)
     effects.actions.append(.empty(server))
   }

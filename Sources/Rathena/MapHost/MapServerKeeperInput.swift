@@ -16,6 +16,8 @@ package struct MapServerWish: Hashable, Sendable {
   package var isHeld: Bool
   /// Map-servers with more players are started first.
   package var players: Int = 0
+  /// Another host has loaded a standby with the newest files.
+  package var hasSuccessor: Bool = false
 
   package init(shard: ShardID, name: String, maps: [String], edition: UInt32 = 0, isOwner: Bool, isHeld: Bool) {
     self.shard = shard

@@ -9,6 +9,8 @@ package struct MapServerSeat: Hashable, Sendable {
   package var isHeld: Bool
   /// Players on the shard or waiting for it, as last reported.
   package var players: Int = 0
+
+  package static let standby: MapServerSeat = MapServerSeat(isOwner: false, isHeld: false)
 }
 
 /// The shards of other hosts for which this host keeps a map-server loaded.
@@ -48,7 +50,7 @@ struct Standbys {
     beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool,
     _ mesh: any MeshView
   ) -> [ShardID: MapServerSeat] {
-    let (now, standby) = (mesh.now.monotonic, MapServerSeat(isOwner: false, isHeld: false))
+    let (now, standby) = (mesh.now.monotonic, MapServerSeat.standby)
     var seats = owned
     // The move has happened. If the shard leaves again, this host has no reason to load it once more.
     for shard in owned.keys { prepared[shard] = nil }

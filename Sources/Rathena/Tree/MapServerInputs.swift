@@ -20,9 +20,7 @@ package struct MapServerInputs: Sendable {
     usesDatabaseSocket = ["map_server_ip", "log_db_ip"].contains {
       rules.inter.configuration?[$0]?.value == "localhost"
     }
-    for name in try FolderWalk.names(in: root) where !name.hasPrefix(".") {
-      if MapServerInputs.kind(of: "\(root)/\(name)") != S_IFLNK { readable.insert("\(root)/\(name)") }
-    }
+    readable = Set(try MapServerInputs.entries(of: root))
     let dataFolder = rules.map.configuration?["db_path"]?.value ?? "db"
     for path in ["map-server", "conf", "db", "npc", dataFolder] { try follow(TreePath.resolved(path, in: root)) }
     let packetFiles = (try? ServerConfiguration("conf/packet_athena.conf", of: root, dialect: .plain))?.files ?? []
@@ -35,6 +33,12 @@ package struct MapServerInputs: Sendable {
       guard let file = try? PrivateFile.whole(place), file != place || !TreePath.isInside(path) else { continue }
       if MapServerInputs.kind(of: file) == S_IFREG { readable.insert(file) }
     }
+  }
+
+  /// Without hidden entries and links.
+  package static func entries(of root: String) throws(Fault) -> [String] {
+    try FolderWalk.names(in: root).filter { !$0.hasPrefix(".") }.map { "\(root)/\($0)" }
+      .filter { kind(of: $0) != S_IFLNK }
   }
 
   /// Adds the target of `path`, and the targets of all links below it.

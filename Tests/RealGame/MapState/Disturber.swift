@@ -47,7 +47,7 @@ final class Disturber {
     case .newWorld:
       return {
         try mesh.rathena.tree.replaceAddedScript(with: editedScript)
-        _ = try mesh.deploy().demand("mesh-ctl deploy")
+        _ = try mesh.deploy(["--replace"]).demand("mesh-ctl deploy")
       }
     case .restart:
       return {

@@ -5,7 +5,6 @@ import MeshLab
 /// Edits, refusals and rollbacks of `mesh-ctl deploy`, with a player in each of three towns.
 struct DeployTests {
   private static let path: String = "npc/criers.txt"
-  private static let syntaxError: String = "script error on \(path)"
   static let content: SceneContent = SceneContent(files: [
     path: script(0), "conf/import/map_conf.txt": "\nnpc: \(path)\n",
   ])
@@ -36,8 +35,7 @@ struct DeployTests {
         live = edition
       }
     }
-    // A standby that is loading at home prints the error before the node ends it.
-    game.test("deploy.broken", tolerating: [DeployTests.syntaxError]) {
+    game.test("deploy.broken") {
       try mesh.rathena.tree.append(
         "prontera,1,1,4\tscript\tBroken\t100,{\n\tno_such_command(;\n}\n", to: DeployTests.path)
       let result = try mesh.deploy()
@@ -48,24 +46,12 @@ struct DeployTests {
       guard mesh.rathena.tree.text(of: DeployTests.path) == DeployTests.script(live) else {
         throw LabError("`deploy --discard` has not restored the script")
       }
-      try mesh.settle()
-      for shard in try mesh.shards() where try hasLoadedBrokenScript(shard.name) {
-        throw LabError("home's map-server of \(shard.name) runs with the broken script")
-      }
     }
     game.test("deploy.rollback") {
       try mesh.rathena.tree.replace(DeployTests.path, with: DeployTests.script(3))
       try expectReload(of: 3, by: ["--no-trial"])
       try expectReload(of: live, by: ["--rollback"])
     }
-  }
-
-  private func hasLoadedBrokenScript(_ shard: String) throws -> Bool {
-    guard mesh.home.mapServer(of: shard) != nil else { return false }
-    // All processes of a shard write to one file.
-    let lastEvent = #"cat "$1.1" "$1" | grep -aoF -e "$2" -e "athena-mesh-extension/1 is active" | tail -n 1"#
-    let words = ["sh", "-c", lastEvent, "sh", mesh.home.console(of: shard), DeployTests.syntaxError]
-    return try Command.demand(words, folder: mesh.home.machine.folder).hasPrefix(DeployTests.syntaxError)
   }
 
   /// Every player must hear the edition, from the map-server that was serving before.

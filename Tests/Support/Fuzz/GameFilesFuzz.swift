@@ -2,7 +2,7 @@ import GameFiles
 import Hashing
 import Wire
 
-/// Releases, the messages that fetch them, and a map-server's output.
+/// Releases, the messages that fetch them, scripts to reload, and a map-server's output.
 enum GameFilesFuzz {
   static var seeds: [[UInt8]] {
     let address = Digest(ofFile: [])
@@ -16,7 +16,8 @@ enum GameFilesFuzz {
       .pieces(number: 4, [1, 2]), .missing(number: 5),
     ]
     let output = "[Error]: \nscript error on npc/a.txt line 3\n  x\n[Error]: Occurred in file 'db/a.yml' on line 2.\n"
-    return [release.body, Array(output.utf8)] + messages.map(\.bytes)
+    let script = "/* a */ geffen,1,1,4\tscript\tA\t1,{ // b\nOnInit: monster \"payon\\\"\"; }\n"
+    return [release.body, Array(output.utf8), Array(script.utf8)] + messages.map(\.bytes)
   }
 
   static func run(_ bytes: UnsafeRawBufferPointer) {
@@ -29,6 +30,7 @@ enum GameFilesFuzz {
       }
     }
     if let message = FileMessage(input) { precondition(FileMessage(message.bytes) == message) }
+    keep(ScriptReload.obstacle(in: input) ?? "")
     var unloaded = UnloadedFiles()
     keep(unloaded.paths(in: bytes).count + unloaded.paths(in: bytes).count)
     for error in LoadError.all(in: input) { keep(error.place ?? error.lines.joined()) }

@@ -44,7 +44,9 @@ extension Node {
       hosts.append(placementHost(host, certificate, received, now: now))
     }
     countOnThoseWhoJustCameBack(&hosts, for: world.rules.replicationFactor)
-    let placed = world.shards.map { placementShard($0, now: now) }
+    var placed = world.shards.map { placementShard($0, now: now) }
+    let cores = Dictionary(hosts.map { ($0.id, $0.resources.cores) }) { first, _ in first }
+    FailoverRest.apply(to: &placed, cores: cores) { stewardship.reigns[$0]?.followsFailover == true }
     var view = StewardView(
       placement: PlacementView(salt: world.salt, rules: world.rules, hosts: hosts, shards: placed),
       admittedHolders: holders)
@@ -150,9 +152,13 @@ extension Node {
 
   private mutating func noteReign(_ record: Record?, now: Now) {
     guard let record else { return }
-    if stewardship.reigns[record.shard]?.owner != record.owner {
+    let before = stewardship.reigns[record.shard]
+    if before?.owner != record.owner {
+      let isFailover =
+        before?.owner.host == record.owner.host
+        ? before?.followsFailover == true : FailoverRest.isFailover(record.reason, hadOwner: before != nil)
       stewardship.reigns[record.shard] = Stewardship.Reign(
-        owner: record.owner, since: now.monotonic, wall: now.wallSeconds)
+        owner: record.owner, since: now.monotonic, wall: now.wallSeconds, followsFailover: isFailover)
     }
   }
 

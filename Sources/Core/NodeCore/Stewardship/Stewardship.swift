@@ -31,6 +31,8 @@ package struct Stewardship {
   var queries: QueryReports = QueryReports()
   var doors: DoorDrains = DoorDrains()
   var hasOtherTree: Bool = false
+  /// `nil`: all of this host's standbys.
+  var currentStandbys: Set<ShardID>?
 
   /// What the last decision was made of. At other hosts than the steward's: what it has told of that, and when
   /// (`Sight.swift`).
@@ -88,6 +90,7 @@ package struct Stewardship {
     var owner: MapShard.Member
     var since: UInt64
     var wall: UInt64
+    var followsFailover: Bool
   }
 
   package init() {}
@@ -141,6 +144,8 @@ package enum StewardCommand: Sendable {
   case queryRates([ShardID: Double])
   /// Whether this host's rAthena tree differs from the world's.
   case otherTree(Bool)
+  /// The standbys that have the newest files. Only these are reported, because a deploy hands players to them.
+  case currentStandbys(Set<ShardID>)
   /// Only the steward's node follows orders about others.
   case order(StewardOrders)
   /// How long a shard stays before the load may move it again, in nanoseconds.
@@ -170,11 +175,15 @@ extension Node {
     case .measure(let report):
       let isFirst = stewardship.own == nil
       let wasDraining = stewardship.own?.isDraining
+      let hasOtherCores = stewardship.own?.resources.cores != report.resources.cores
       stewardship.own = report
-      if isFirst || wasDraining != report.isDraining || stewardship.world == nil {
+      if isFirst || hasOtherCores || wasDraining != report.isDraining || stewardship.world == nil {
         sendReports(now: now, into: &effects)
       }
     case .otherTree(let differs): stewardship.hasOtherTree = differs
+    case .currentStandbys(let shards):
+      stewardship.currentStandbys = shards
+      if stewardship.world != nil { announcePlay(now: now, into: &effects) }
     case .games(let report): announce(report, now: now, into: &effects)
     case .queryRates(let rates): announce(queryRates: rates, now: now, into: &effects)
     case .order(let orders):

@@ -22,9 +22,13 @@ final class DeployService: Service {
   private let sender: ReleaseSender
   /// Unless `supervisor.receive` is `nothing`.
   private var receiver: ReleaseReceiver?
+  /// Otherwise.
+  private var copy: DeployedTreeKeeper?
   private var machine: DeployMachine = DeployMachine(receivesFiles: false, isComplete: true)
   /// The release that `mesh-ctl deploy` announced last.
   private var loadedVersion: UInt64?
+  /// The last release that has changed only scripts.
+  private var scriptRelease: UInt64?
 
   init(_ shell: Shell, supervisor: Supervisor?) {
     self.shell = shell
@@ -34,7 +38,17 @@ final class DeployService: Service {
       keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
     }
     sender = ReleaseSender(shell.loop, store)
-    guard supervisor != nil, settings.supervisor.receives != .nothing else { return }
+    guard let supervisor else { return }
+    guard settings.supervisor.receives != .nothing else {
+      let own = settings.supervisor
+      let tree = DeployedTree(store, workspace: own.rathenaDirectory, interConfiguration: own.interConfiguration)
+      copy = DeployedTreeKeeper(tree, supervisor: supervisor)
+      copy?.finished = { [unowned self] world in
+        if supervisor.usesDeployedTree { handle(.installed(release: world, onlyScripts: world == scriptRelease)) }
+        advance()
+      }
+      return
+    }
     receiver = ReleaseReceiver(loop, settings.supervisor, store: store, node: self)
     machine = DeployMachine(receivesFiles: true, isComplete: receiver?.installed ?? 0 > 0 && hasAllFiles)
   }
@@ -62,6 +76,7 @@ final class DeployService: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     switch request {
     case is GameFilesRequest: return .line(reply.line())
+    case is DeployCostRequest: return .line(cost.line())
     case let request as LoadFilesRequest: return try load(request.version, for: connection)
     default: return nil
     }
@@ -76,11 +91,14 @@ final class DeployService: Service {
         return Warning(.rollOutFailed, ["version": "\(version)", "reason": reason], subject: entry.host)
       }
     }
-    return Array(warnings.prefix(StatusService.warningsOfAKind))
+    let own = copy?.problem.map { Warning(.copyFailed, ["reason": $0.sentence], subject: hostName(identity.host)) }
+    return (own.map { [$0] } ?? []) + warnings.prefix(StatusService.warningsOfAKind)
   }
 
   /// Whether the tree will match that world without the operator's help.
-  func expectsFiles(ofWorld version: UInt64) -> Bool { receiver != nil || loadedVersion == version }
+  func expectsFiles(ofWorld version: UInt64) -> Bool {
+    receiver != nil || loadedVersion == version || store.versions().first == version
+  }
 
   private var hasAllFiles: Bool {
     (settings.supervisor.receives == .rules || receiver?.installed ?? 0 > 0)
@@ -89,7 +107,8 @@ final class DeployService: Service {
 
   private func advance() {
     guard let supervisor, !shell.ending.hasBegun else { return }
-    if let world = shell.node.worlds.store.newestWhole?.world, world.tree?.rules != nil {
+    prepareTree(rereadsSettings: false)
+    if let world = shell.node.worlds.store.newestWhole?.world, world.tree?.rules != nil, copy?.isBusy != true {
       let mismatch = supervisor.mismatch(with: world)
       let difference: DeployMachine.Tree? = mismatch.map { $0.isOfBuild ? .otherBuild : .otherFiles }
       let tree = supervisor.toldTree == nil ? .unread : difference ?? .matching
@@ -135,6 +154,14 @@ final class DeployService: Service {
     GameFilesReply(isSource: shell.node.rathena.isActive, hosts: fileEntries { _ in true })
   }
 
+  private var cost: DeployCostReply {
+    let states = shell.node.stewardship.games.extensionStates(now: loop.now)
+    let isAtWar = shell.node.rathena.sharedVariables(after: 0).contains(where: \.isRunningWar)
+    return DeployCostReply(
+      isAtWar: states.values.contains(.active) ? isAtWar : nil,
+      hostsWithoutExtension: states.filter { $0.value != .active }.keys.sorted().map { hostName($0) })
+  }
+
   private var fileProgress: FileProgress {
     let worlds = shell.node.worlds.store
     var progress = FileProgress(receives: receiver != nil)
@@ -168,6 +195,19 @@ final class DeployService: Service {
 extension DeployService: TreeKeeper {
   var isTreeReady: Bool { machine.isTreeReady }
 
+  var awaitsFiles: Bool {
+    let worlds = shell.node.worlds
+    let newest = max(worlds.newestOffered ?? 0, worlds.store.newestWhole?.mark.version ?? 0)
+    return newest > worlds.store.state.active?.version ?? 0 || isInstalling || supervisor?.isCheckingProgram == true
+  }
+
+  var isInstalling: Bool { copy?.isBusy == true || receiver.map { !$0.isSettled && $0.problem == nil } == true }
+
+  func prepareTree(rereadsSettings: Bool) {
+    guard let world = shell.node.worlds.store.newestWhole?.world else { return }
+    copy?.follow(world, rereadsSettings: rereadsSettings, now: loop.now.monotonic)
+  }
+
   /// A host that receives files needs an active world to find the bridge, so its first world ignores the tree.
   func treeWasRead() {
     guard let tree = supervisor?.toldTree, receiver == nil || shell.node.worlds.store.active != nil else { return }
@@ -185,6 +225,7 @@ extension DeployService: ReleaseReceiverNode {
   }
 
   func releaseIsStored(_ release: Release) {
+    if !release.reloads.isEmpty { scriptRelease = release.version }
     supervisor?.reloadPlan = ReloadPlan(from: release.base, to: release.rules, scripts: release.reloads)
   }
 

@@ -6,17 +6,14 @@ import Synchronization
 
 /// Whether this host's map-server program contains the extension. The program is read again only after it has changed.
 final class BuiltExtension: Sendable {
-  private let root: String
   private let known: Mutex<(stamp: [Int], state: ExtensionState?)?> = Mutex(nil)
-
-  init(root: String) { self.root = root }
 
   /// `nil` before the first reading, and for a wrapper script.
   var latest: ExtensionState? { known.withLock { $0?.state } }
 
   /// Runs on the pool.
   @discardableResult
-  func read() throws(Fault) -> ExtensionState? {
+  func read(in root: String) throws(Fault) -> ExtensionState? {
     var status = stat()
     let stamp =
       stat(root + "/map-server", &status) == 0 ? [status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec] : []

@@ -36,8 +36,8 @@ struct MapServerPlace: Sendable {
 
   /// Looked at for each start: a host without a tree is still a voter, a door and a holder of copies, and takes up
   /// map-servers when somebody has brought one.
-  func installation() throws(Fault) -> Installation {
-    let root = settings.rathenaDirectory
+  func installation(deployed: String?) throws(Fault) -> Installation {
+    let root = deployed ?? settings.rathenaDirectory
     guard PrivateFile.exists(root) else {
       throw Fault(
         .mapServerRefused, ["reason": "there is no folder \(root)"], at: root,

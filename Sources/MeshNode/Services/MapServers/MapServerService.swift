@@ -15,6 +15,11 @@ import WorldData
 protocol TreeKeeper: AnyObject {
   /// False until the tree has the game's files.
   var isTreeReady: Bool { get }
+  /// A newer world or program is on its way, so this host's standbys may be about to restart.
+  var awaitsFiles: Bool { get }
+  var isInstalling: Bool { get }
+  /// Call before map-servers start.
+  func prepareTree(rereadsSettings: Bool)
   func treeWasRead()
   func scriptsWereReloaded()
 }
@@ -26,6 +31,8 @@ final class MapServerService: Service {
 
   unowned let shell: Shell
   weak var treeKeeper: (any TreeKeeper)?
+  /// Called when `canStart` has changed.
+  var abilityChanged: () -> Void = {}
   /// `nil` on a host that runs no map-servers.
   private let supervisor: Supervisor?
   private let database: PrivateDatabase?
@@ -36,6 +43,9 @@ final class MapServerService: Service {
   private var lastWishes: [ShardID: MapServerWish] = [:]
   private var wishedWorld: WorldMark?
   private var sightings: StandbySightings = StandbySightings()
+  private var ability: StartAbility = StartAbility()
+  private var awaitsFilesSince: UInt64?
+  private var currentStandbys: Set<ShardID>?
 
   init(_ shell: Shell, supervisor: Supervisor?, database: PrivateDatabase?, sql: SQLService) {
     self.shell = shell
@@ -52,14 +62,35 @@ final class MapServerService: Service {
   func tick(_ count: UInt64) {
     if count % StewardReporter.period == 0 {
       if runsAny { lookForStandbys() }
-      if shell.node.worlds.waitsForTree { supervisor?.readTree() }
+      if shell.node.worlds.waitsForTree || treeDrift != nil { supervisor?.readTree() }
       if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
     }
     if count % MapServerService.treePeriod == 0, shell.node.worlds.store.active?.world.tree != nil {
       supervisor?.readTree()
     }
     supervisor?.watchLoading()
+    if supervisor?.outdatedCount ?? 0 > 0 { lookForStandbys() }
     wishMapServers()
+    if runsAny, !shell.ending.hasBegun { tellSteward() }
+  }
+
+  private func tellSteward() {
+    let reports = reports
+    // Another tree counts for as long as it differs.
+    for report in reports {
+      if let fault = report.refusal, fault.code != ErrorCode.worldTree.rawValue, report.server == nil {
+        ability.refused(report.shard, because: fault.sentence)
+      }
+    }
+    let treeDiffers = treeDrift != nil && treeKeeper?.isInstalling != true
+    if ability.update(treeDiffers: treeDiffers, now: loop.now.monotonic) { abilityChanged() }
+    // The newer world may be only another host's claim.
+    awaitsFilesSince = treeKeeper?.awaitsFiles == true ? awaitsFilesSince ?? loop.now.monotonic : nil
+    let isBehind = awaitsFilesSince.map { loop.now.monotonic &- $0 < StandbySightings.patience } ?? false
+    let standbys = Set(isBehind ? [] : reports.filter { $0.state == .standby }.map(\.shard))
+    guard standbys != currentStandbys else { return }
+    currentStandbys = standbys
+    command(.steward(.currentStandbys(standbys)))
   }
 
   private func lookForStandbys() {
@@ -82,9 +113,17 @@ final class MapServerService: Service {
     }
   }
 
-  var warnings: [Warning] { database?.fault.map { [Warning($0, subject: hostName(identity.host))] } ?? [] }
+  var warnings: [Warning] {
+    let failure = (ability.canStart ? nil : ability.failure).map {
+      Fault(.cannotStart, ["host": name(of: identity.host), "shard": name(of: $0.shard), "reason": $0.reason])
+    }
+    return (database?.fault ?? failure).map { [Warning($0, subject: hostName(identity.host))] } ?? []
+  }
 
-  func reloaded() { supervisor?.lookAtOwnFiles() }
+  func reloaded() {
+    treeKeeper?.prepareTree(rereadsSettings: true)
+    supervisor?.lookAtOwnFiles()
+  }
 
   func use(_ zone: GameTimeZone) {
     database?.use(zone)
@@ -98,12 +137,18 @@ final class MapServerService: Service {
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
-    let seats = shell.mapServerSeats(standbys: standbys)
+    var seats = shell.mapServerSeats(standbys: standbys)
+    if let shard = ability.failure?.shard, seats[shard] == nil {
+      seats[shard] = .standby
+      if !world.shards.contains(where: { $0.id == shard }) { ability.clear(shard) }
+    }
+    treeKeeper?.prepareTree(rereadsSettings: false)
     if let mark = shell.node.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
     let wishes = world.shards.compactMap { shard in
       seats[shard.id].map { seat in
         var wish = lastWishes[shard.id] ?? MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
         (wish.isOwner, wish.isHeld, wish.players) = (seat.isOwner, seat.isHeld, seat.players)
+        wish.hasSuccessor = sightings.hasStandby(of: shard.id)
         lastWishes[shard.id] = wish
         return wish
       }
@@ -116,6 +161,7 @@ final class MapServerService: Service {
   func identify(_ login: UnsafeRawBufferPointer, on connection: PlainConnectionID) -> MapServer? {
     guard let server = supervisor?.identify(login) else { return nil }
     servers[connection] = server
+    ability.clear(server.shard)
     supervisor?.note(.linked, of: server)
     return server
   }
@@ -150,6 +196,7 @@ final class MapServerService: Service {
 
   var runsAny: Bool { supervisor != nil }
   var canServe: Bool { runsAny && treeKeeper?.isTreeReady != false }
+  var canStart: Bool { ability.canStart }
   var reports: [MapServerReport] { supervisor?.reports ?? [] }
   var loadingSeconds: Double { supervisor?.loadingSeconds ?? 0 }
   var treeDrift: TreeMismatch? { supervisor?.treeDrift }
@@ -192,6 +239,12 @@ extension MapServerService: SupervisorClient {
   func mapServerShouldReload(_ shard: ShardID, _ request: ReloadRequest) { gather(.rathena(.reload(shard, request))) }
 
   func supervisorDid(_ event: SupervisorEvent) {
+    switch event {
+    case .started(_, let server): ability.started(server.shard)
+    case .exited(_, let server, _, let stop, _, _):
+      ability.ended(server.shard, isFailure: stop == nil || stop == .notLinked)
+    default: break
+    }
     tell(Announcement(event, own: identity.host))
     if case .reloaded(_, true) = event { treeKeeper?.scriptsWereReloaded() }
   }

@@ -36,7 +36,7 @@ struct MapServerStart: Sendable {
 
   func prepare() -> Outcome {
     do throws(Fault) {
-      let rathena = try place.installation()
+      let rathena = try place.installation(deployed: tree.deployedRoot)
       try MapServerStart.checkProgram(rathena.programPath)
       try checkTree(rathena.root)
       guard MapServerStart.isFree(server.port) else { return .portTaken }
@@ -50,6 +50,7 @@ struct MapServerStart: Sendable {
       var (plan, status) = try sandbox.plan(
         root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
       plan.environment = announcingExtension(in: plan.environment) + (access?.environment ?? [])
+      if let root = tree.deployedRoot { plan.environment?.append("ATHENA_MESH_DEPLOYED=" + root) }
       if let timeZone {
         plan.environment?.removeAll { $0.hasPrefix("TZ=") }
         plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))
@@ -92,7 +93,7 @@ struct MapServerStart: Sendable {
   private func checkTree(_ root: String) throws(Fault) {
     let reading = try tree.read()
     var own = reading.files
-    own.profile = tree.build.profileForStart()
+    if tree.deployedRoot == nil { own.profile = tree.build.profileForStart() }
     if let difference = own.mismatch(withActive: wantedTree, next: nextTree) {
       throw Fault(.worldTree, ["reason": difference.sentence], at: "\(root)/\(difference.path)")
     }
@@ -163,7 +164,7 @@ struct MapServerStart: Sendable {
 
   /// Empty if the program may have the extension, which keeps the variables itself.
   private func variableScript(_ inter: ServerConfiguration) throws(Fault) -> String {
-    guard let database = VariableDatabase(inter), let built = try tree.builtExtension.read(), built != .active else {
+    guard let database = VariableDatabase(inter), let built = try tree.builtExtension.read(in: tree.root), built != .active else {
       return ""
     }
     return VariableScript(mapreg: database.tableName, startTime: SystemClock.wall / 1_000_000_000).text

@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import GameFiles
 import KeyStore
 import RathenaTree
 import Synchronization
@@ -26,23 +27,34 @@ final class MapServerTree: Sendable {
     var stamp: TreeStamp
   }
 
-  let root: String
+  /// `supervisor.rathena_dir`
+  private let workspace: String
+  private let deployed: Mutex<String?>
   private let interConfiguration: String
   let build: HostBuild
-  let builtExtension: BuiltExtension
+  let builtExtension: BuiltExtension = BuiltExtension()
   private let state = Mutex<State?>(nil)
 
   init(root: String, interConfiguration: String, dataFolder: String, hasOwnBuild: Bool) {
     self.interConfiguration = interConfiguration
-    self.root = root
-    builtExtension = BuiltExtension(root: root)
+    workspace = root
+    deployed = Mutex(DeployedTree.root(in: dataFolder, workspace: root))
     build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache", hasSources: hasOwnBuild)
   }
+
+  /// Of home's `DeployedTree`, while map-servers start from it.
+  var deployedRoot: String? {
+    get { deployed.withLock { $0 } }
+    set { deployed.withLock { $0 = newValue } }
+  }
+
+  var root: String { deployedRoot ?? workspace }
 
   /// As it was read last.
   var latest: WorldTree? {
     var tree = state.withLock { $0?.reading.files }
-    tree?.profile = build.latest
+    // The deploy has measured its program, and the workspace may have another one.
+    if deployedRoot == nil { tree?.profile = build.latest }
     return tree
   }
 

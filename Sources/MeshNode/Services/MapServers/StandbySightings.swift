@@ -18,5 +18,7 @@ package struct StandbySightings {
     for shard in shards { lastSeen[shard] = time }
   }
 
+  package func hasStandby(of shard: ShardID) -> Bool { ready.contains(shard) }
+
   package func expectsStandby(of shard: ShardID) -> Bool { lastSeen[shard] != nil && !ready.contains(shard) }
 }

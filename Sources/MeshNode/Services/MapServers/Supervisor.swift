@@ -1,6 +1,7 @@
 package import Configuration
 package import Control
 package import EventLoop
+import GameFiles
 import Glibc
 import Hashing
 package import RathenaMapHost
@@ -34,6 +35,7 @@ package final class Supervisor {
   /// Of the keeper's timers it is 0.
   private static let outputTimer: UInt8 = 1
   private static let readTimer: UInt8 = 2
+  private static let hangTimer: UInt8 = 3
 
   private struct Running {
     let server: MapServer
@@ -48,6 +50,7 @@ package final class Supervisor {
 
   package weak var client: (any SupervisorClient)?
   weak var sql: SQLService?
+  weak var witness: MapServerWitness?
   private let loop: Loop
   private let place: MapServerPlace
   private let tree: MapServerTree
@@ -195,6 +198,7 @@ package final class Supervisor {
       sql?.loaded(server)
       endIfTreeDiffers([server], on: preparing)
     }
+    if case .serving = news, running[server.shard]?.server == server { witness?.serves(server.shard) }
     handle(.news(news, of: server))
   }
 
@@ -223,6 +227,9 @@ package final class Supervisor {
       if let running = running[shard], running.exit != nil, timer.token == Supervisor.token(running.server) {
         running.output.cut()
       }
+    } else if timer.kind == Supervisor.hangTimer {
+      let shard = ShardID(rawValue: timer.subject)
+      if running[shard].map({ Supervisor.token($0.server) }) == timer.token { kill(shard) }
     } else if timer.kind == Supervisor.readTimer {
       running[ShardID(rawValue: timer.subject)]?.output.resume()
     } else {
@@ -253,6 +260,10 @@ package final class Supervisor {
     for action in wanted.actions {
       switch action {
       case .start(let server, let wish): prepare(server, wish)
+      // The extension answers by naming what it hangs in, and ends the process itself.
+      case .signal(let server, .kill) where builtExtension == .active && wanted.findsHanging(server):
+        try? running[server.shard]?.child.kill(signal: SIGURG)
+        schedule(Supervisor.hangTimer, of: server, after: Nanoseconds.milliseconds(1_500))
       // It may have ended just now; that is told next.
       case .signal(let server, let signal): try? running[server.shard]?.child.kill(signal: signal.number)
       case .empty(let server): client?.mapServerIsOutdated(server)
@@ -277,7 +288,8 @@ package final class Supervisor {
         shard: name(server.shard), server, exit, stop: stop, restart: restart, lastLines: lines)
       ends[server.shard] = event.sentence
       client?.supervisorDid(event)
-      client?.mapServerExited(server, restarts: restart != nil, hasCrashed: exit.isCrash(after: stop))
+      let hasSuspect = witness?.ended(server, exit, after: stop) ?? false
+      client?.mapServerExited(server, restarts: restart != nil, hasCrashed: exit.isCrash(after: stop) && !hasSuspect)
     case .tooMany(let count): client?.supervisorDid(.tooMany(count))
     case .noPort(let shard): client?.supervisorDid(.noPort(shard: name(shard)))
     case .allStopped:
@@ -350,6 +362,7 @@ package final class Supervisor {
     var plan = plan
     plan.output = .piped
     plan.errors = .piped
+    witness?.watch(server.shard, named: name(server.shard), folder: folder, &plan, output)
     sql?.admit(server, token: login.password)
     let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
     sql?.started(server, as: child.processID)
@@ -410,6 +423,7 @@ package final class Supervisor {
 
   /// As a crash would.
   package func kill(_ shard: ShardID) {
+    witness?.killsOnPurpose(shard)
     if let server = running[shard], server.exit == nil { try? server.child.kill(signal: SIGKILL) }
   }
 
@@ -430,6 +444,29 @@ package final class Supervisor {
     }
     if !hasBegun { done() }
   }
+
+  /// Changes home's deployed tree between two starts.
+  func changeTree(_ change: @escaping @Sendable () -> DeployedTree.Outcome, then done: @escaping (Fault?) -> Void) {
+    let work: @Sendable () -> (problem: Fault?, movedFiles: UInt64?) = { [tree] in
+      let (before, outcome) = (tree.deployedRoot, change())
+      tree.deployedRoot = outcome.root
+      if before != nil || outcome.root != nil { _ = try? tree.read(afresh: true) }
+      return (outcome.problem, before == outcome.root ? nil : try? TreeFiles.ownCheck(of: tree.root))
+    }
+    let hasBegun = preparing.run(work) { [weak self] result in
+      guard let self, let result else { return }
+      if let files = result.movedFiles {
+        ownFiles = files
+        if !running.isEmpty { edition &+= 1 }
+      }
+      tellTree()
+      done(result.problem)
+    }
+    if !hasBegun { done(Fault(.releaseRefused, ["reason": "the node is busy"])) }
+  }
+
+  var usesDeployedTree: Bool { tree.deployedRoot != nil }
+  var isCheckingProgram: Bool { looks > 0 }
 
   /// The first difference between the tree, as it was read last, and a world.
   func mismatch(with world: World) -> TreeMismatch? {
@@ -455,7 +492,7 @@ package final class Supervisor {
 
   /// An unreadable program is reported when a map-server is started.
   func readBuiltExtension() {
-    inspecting.run({ [tree] in _ = try? tree.builtExtension.read() }) { _ in }
+    inspecting.run({ [tree] in _ = try? tree.builtExtension.read(in: tree.root) }) { _ in }
   }
 
   private func measureBuild() {
@@ -532,34 +569,6 @@ package final class Supervisor {
         shard: shard, name: name(shard), isOwner: report.wish?.isOwner ?? false, server: report.server,
         state: report.state, failures: report.failures, lastEnd: ends[shard], refusal: refusals[shard])
     }.sorted { $0.name < $1.name }
-  }
-}
-
-/// One of this host's map-servers, for screens.
-package struct MapServerReport: Hashable, Sendable {
-  package var shard: ShardID
-  package var name: String
-  package var isOwner: Bool
-  /// `nil`: no process now.
-  package var server: MapServer?
-  package var state: MapServerKeeper.Report.State
-  /// Ends in a row that nobody had asked for.
-  package var failures: Int
-  /// How the one before has ended.
-  package var lastEnd: String?
-  /// Why it is not started.
-  package var refusal: Fault?
-}
-
-extension MapServerWish {
-  /// Of a shard of the active world. An instance is made from maps of the map-server on which its entrance is, and nobody
-  /// knows which that is: so each has those of all.
-  package init(_ shard: WorldShard, of world: World, isOwner: Bool, isHeld: Bool) {
-    let own = shard.maps.map { world.maps[$0].name }
-    let known = Set(own)
-    let others = world.instanceTemplates.filter { !known.contains($0) }
-    self.init(
-      shard: shard.id, name: shard.name.text, maps: (own + others).map(\.text), isOwner: isOwner, isHeld: isHeld)
   }
 }
 

@@ -49,7 +49,7 @@ final class StewardReporter: Service {
     if isNewHost, let liveAt = shell.life.liveAt {
       measured = Weight.ramped(measured, ageSeconds: (now &- liveAt) / 1_000_000_000)
     }
-    if !canServeMaps { resources.cores = 0 }
+    if !canServeMaps || !mapServers.canStart { resources.cores = 0 }
     // With a failed store it can hold nothing, and others must not wait for its copies.
     let holdsNothing = shell.joining.state == .leaving || shell.seen.store != nil
     _ = publishedWeight.update(measured: measured, holdsNothing: holdsNothing, monotonic: now)
@@ -63,7 +63,7 @@ final class StewardReporter: Service {
             loads: ownedLoads.measure(shell.node.shards.ownedWork, mapServers: mapServers.work, monotonic: now)))))
   }
 
-  /// A host without a tree offers no cores to a world of rAthena maps, so `min_cpu_cores` keeps it from owning shards that
+  /// A host without a tree offers no cores to a world of rAthena maps, which keeps it from owning shards that
   /// it could not serve.
   private var canServeMaps: Bool {
     mapServers.canServe || activeWorld().map { $0.world.tree?.rules == nil } ?? false

@@ -19,7 +19,7 @@ extension ErrorCode {
     """
     The map-server was built with the extension of another release. It runs as a stock map-server, so a failover or \
     move resets its map state. On that host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
-    `mesh-ctl reload`.
+    `mesh-ctl reload` (at home, `mesh-ctl deploy`).
     """)
 
   package static let extensionMissing: ErrorCode = ErrorCode(
@@ -28,7 +28,8 @@ extension ErrorCode {
     """
     The owner runs these shards with the extension. If the named host takes over, bosses, ground items, instances and \
     script state are reset. On that host, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
-    `mesh-ctl reload`. The warning is expected while you install the extension one host at a time.
+    `mesh-ctl reload` (at home, `mesh-ctl deploy`). \
+    The warning is expected while you install the extension one host at a time.
     """)
 
   package static let mapStateLost: ErrorCode = ErrorCode(

@@ -31,10 +31,10 @@ extension ErrorCode {
 
   package static let treeDrifted: ErrorCode = ErrorCode(
     "M193", "rAthena tree has changed", "the rAthena tree of {host} differs from the world: {reason}",
-    help: "mesh-ctl world verify --help",
+    help: "mesh-ctl deploy",
     """
-    Running map-servers continue, but this host cannot start another one, so it cannot recover from a crash or take \
-    over a shard. Undo the change, or publish a world that includes it. Each host checks its tree once a minute.
+    This host cannot start a map-server, so its shards move to hosts that can. At home, deploy the change or undo \
+    it. On another host, undo it or run `mesh-ctl rathena copy-rules`. Each host checks its tree once a minute.
     """)
 
   package static let worldMissing: ErrorCode = ErrorCode(

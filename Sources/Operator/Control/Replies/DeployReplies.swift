@@ -28,6 +28,48 @@ package struct GameFilesReply: Reply, Hashable {
   package init(isSource: Bool, hosts: [Host]) { (self.isSource, self.hosts) = (isSource, hosts) }
 }
 
+/// What only the serving bridge knows about the cost of a deploy.
+package struct DeployCostReply: Reply, Hashable {
+  package static let schemaName: String = "mesh.deploy-cost/1"
+  package var schema: String = DeployCostReply.schemaName
+  /// Unknown without the extension.
+  package var isAtWar: Bool?
+  package var hostsWithoutExtension: [HostName]
+
+  package init(isAtWar: Bool?, hostsWithoutExtension: [HostName]) {
+    (self.isAtWar, self.hostsWithoutExtension) = (isAtWar, hostsWithoutExtension)
+  }
+}
+
+/// What a deploy does to the running game.
+package struct DeployCost: Codable, Hashable, Sendable {
+  package enum Method: String, Codable, Hashable, Sendable, CaseIterable { case keep, reload, replace }
+
+  package var method: Method
+  package var reason: String
+  package var mapServers: Int
+  package var players: Int
+  /// Absent if unknown.
+  package var isAtWar: Bool?
+
+  package init(_ method: Method, reason: String, mapServers: Int, players: Int, isAtWar: Bool?) {
+    (self.method, self.reason, self.mapServers) = (method, reason, mapServers)
+    (self.players, self.isAtWar) = (players, isAtWar)
+  }
+
+  package var text: String {
+    let servers = Plural.of(mapServers, "map-server")
+    let (action, effect): (String, String) =
+      switch method {
+      case .keep: ("keep \(servers) running", "they notice nothing")
+      case .reload: ("reload in place on \(servers)", "dialogues with the reloaded NPCs end")
+      case .replace: ("replace \(servers)", "each sees a loading screen")
+      }
+    let war = isAtWar.map { $0 ? "A WAR OF EMPERIUM IS RUNNING" : "none is running" } ?? "unknown"
+    return "Plan:    \(action), because \(reason)\nPlayers: \(players) online; \(effect)\nWar:     \(war)\n"
+  }
+}
+
 /// `mesh-ctl deploy`
 package struct DeployReply: Reply, Hashable {
   package static let schemaName: String = "mesh.deploy/1"
@@ -37,6 +79,8 @@ package struct DeployReply: Reply, Hashable {
   package var version: UInt64
   /// One line for each file or setting.
   package var changes: [String] = []
+  /// Absent without changes, and with `--discard`.
+  package var cost: DeployCost?
   package var result: String = ""
   package var notes: [String] = []
 

@@ -1,14 +1,25 @@
 extension ServiceContract {
   /// Deploys, and the distribution of the game's files.
   static let deploy: ServiceContract = ServiceContract(
-    requests: [GameFilesRequest.self, LoadFilesRequest.self],
-    replies: [ReplySchema(DeployReply.self, "deploy"), ReplySchema(GameFilesReply.self)],
-    errors: [.deployBlocked, .trialFailed, .deployInterrupted, .rollOutFailed, .releaseRefused])
+    requests: [GameFilesRequest.self, LoadFilesRequest.self, DeployCostRequest.self],
+    replies: [
+      ReplySchema(DeployReply.self, "deploy"), ReplySchema(GameFilesReply.self), ReplySchema(DeployCostReply.self),
+    ],
+    errors: [
+      .deployBlocked, .trialFailed, .deployInterrupted, .rollOutFailed, .releaseRefused, .copyFailed, .cannotStart,
+    ])
 }
 
 /// Answered by `GameFilesReply`.
 package struct GameFilesRequest: ServiceRequest {
   package static let verb: String = "world-files"
+
+  package init() {}
+}
+
+/// Answered by `DeployCostReply`.
+package struct DeployCostRequest: ServiceRequest {
+  package static let verb: String = "deploy-cost"
 
   package init() {}
 }
@@ -34,8 +45,8 @@ extension ErrorCode {
   package static let trialFailed: ErrorCode = ErrorCode(
     "M251", "trial failed", "nothing was deployed: {reason}", help: "mesh-ctl deploy --help", exit: .badInput,
     """
-    A standby map-server has loaded the new files and reported a new error. Running map-servers keep the deployed \
-    files, but home starts no others while its tree differs. Correct the file and repeat the command, or restore \
+    A standby map-server has loaded the new files and reported a new error. The game keeps the deployed \
+    files. Correct the file and repeat the command, or restore \
     the deployed files with `mesh-ctl deploy --discard`. `--no-trial` deploys despite the error.
     """)
 
@@ -61,5 +72,22 @@ extension ErrorCode {
     A host installs only files that the operator has signed, within the limits of their number, size and place. It \
     installs the map-server program only if the processor fits and all shared libraries are present. Install what \
     the message names, or build rAthena on that host and repeat `mesh-ctl join` with `--rathena`.
+    """)
+
+  package static let copyFailed: ErrorCode = ErrorCode(
+    "M255", "deployed copy not updated", "home cannot update its copy of the deployed files: {reason}",
+    help: "mesh-ctl reload",
+    """
+    Home's map-servers start from a copy in the node's data folder. If that has the deployed release, they keep using \
+    it with the earlier passwords and addresses. Otherwise they start from your tree, and an edit there stops that. \
+    Remove the cause. The node tries again every minute, and at `mesh-ctl reload`.
+    """)
+
+  package static let cannotStart: ErrorCode = ErrorCode(
+    "M256", "host cannot start map-servers", "{host} cannot start the map-server of {shard}: {reason}",
+    help: "mesh-ctl console --errors",
+    """
+    The host's shards move to hosts that can, and it gets no others. Remove the cause on that host. It tries again at \
+    least once a minute, and takes shards again once that map-server has loaded.
     """)
 }

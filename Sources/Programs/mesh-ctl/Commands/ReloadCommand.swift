@@ -9,7 +9,7 @@ struct ReloadCommand: ParsableCommand {
 
       An invalid configuration changes nothing (exit code 78). The reply lists which changes apply now, after a \
       restart, or with the next world. If rAthena's local settings or map-server program changed, local map-servers are \
-      replaced one at a time without disconnecting players.
+      replaced one at a time without disconnecting players. At home, a rebuilt program needs `mesh-ctl deploy`.
       """)
 
   @OptionGroup var global: GlobalOptions

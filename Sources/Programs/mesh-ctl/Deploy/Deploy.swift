@@ -19,6 +19,7 @@ struct Deploy {
   private let inter: String
   /// The newest one.
   private let world: World
+  private let earlyUnlock: EarlyUnlock?
 
   init(_ command: DeployCommand, _ console: Console) throws(Fault) {
     (self.command, self.console) = (command, console)
@@ -35,6 +36,7 @@ struct Deploy {
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock()
+    earlyUnlock = try EarlyUnlock(command, of: network, console)
     world = try console.newestWorld()
   }
 
@@ -74,7 +76,10 @@ struct Deploy {
       try trial.finish(changed: Set(publication.ruleChanges.map(\.path)))
       if try records.add(opened: trial.opened) { return try deploy(&records, isKept: &isKept, after: trial) }
     }
-    let result = trial == nil ? "" : "The standby has loaded without new errors. "
+    let cost = try DeployForecast(publication, from: world, to: built.world)
+      .cost(forcesReplacement: command.replace, console)
+    reply.cost = cost
+    let result = cost.text + (trial == nil ? "" : "The standby has loaded without new errors. ")
     guard try command.order.confirm("\(result)This deploys version \(built.world.version).", command: "deploy", console)
     else {
       reply.result = "nothing was changed"
@@ -82,7 +87,7 @@ struct Deploy {
     }
     let signer = try unlock()
     isKept = true
-    try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, previous: nil) }
+    try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, cost, previous: nil) }
     (reply.applied, reply.version) = (true, built.world.version)
     if let count = try trial?.acceptErrors(), count > 0, let log = trial?.log {
       reply.notes.append("note: the map-server reports \(Plural.of(count, "older error")); see \(log)")
@@ -98,14 +103,21 @@ struct Deploy {
     }
     var reply = DeployReply(version: world.version)
     let (before, after) = (Set(deployed.files), Set(target.files))
-    reply.changes = Set(before.symmetricDifference(after).map { "restore " + $0.path.printable(limit: 255) }).sorted()
+    let paths = Set(before.symmetricDifference(after).map(\.path)).sorted()
+    reply.changes = paths.map { "restore " + $0.printable(limit: 255) }
     // The node keeps fewer worlds than releases, so the catalogue comes from the file of that deploy.
     let hasFile = PrivateFile.exists(try worldPath(target.version))
     let catalogue = hasFile ? try WorldFile(worldPath(target.version)).world.catalogue : world.catalogue
     if !hasFile { console.say("note: the client files and the support contact stay as they are") }
     reply.changes += DeployChanges.lines(from: world.catalogue, to: catalogue)
+    let draft = try Publication(of: root, after: world, in: network, console).draft
+    let obstacle = draft.reloadObstacle(paths, since: deployed, to: target, store)
+    let cost = try DeployForecast(changesGame: !paths.isEmpty, obstacle: obstacle)
+      .cost(forcesReplacement: command.replace, console)
+    reply.cost = cost
     let plan =
-      DeployChanges.shortened(reply.changes) + ["This restores version \(target.version), in \(root) and on all hosts."]
+      DeployChanges.shortened(reply.changes)
+      + ["\(cost.text)This restores version \(target.version), in \(root) and on all hosts."]
     guard try command.order.confirm(plan.joined(separator: "\n"), command: "deploy", console) else {
       reply.result = "nothing was changed"
       return reply
@@ -116,7 +128,7 @@ struct Deploy {
       let publication = try Publication(of: root, after: world, in: network, console)
       let built = try build(catalogue: catalogue)
       console.sayRestrictions(of: built.world)
-      try publish(built, publication, signer, previous: target.previous)
+      try publish(built, publication, signer, cost, previous: target.previous)
       (reply.applied, reply.version) = (true, built.world.version)
     }
     Trial.forgetErrors(in: store)
@@ -163,6 +175,7 @@ struct Deploy {
 
   private func unlock() throws(Fault) -> OperatorSigner {
     Interruption.stopReporting()
+    if let earlyUnlock { return try earlyUnlock.signer() }
     return try keyring.withOperator(command.operatorOptions, of: network, command: "deploy", console) { $0 }
   }
 
@@ -171,12 +184,13 @@ struct Deploy {
     return try installer.restore(release).map { ["The replaced files are kept in \($0)."] } ?? []
   }
 
-  private func publish(_ built: Built, _ publication: Publication, _ signer: OperatorSigner, previous: UInt64?)
-    throws(Fault)
-  {
+  private func publish(
+    _ built: Built, _ publication: Publication, _ signer: OperatorSigner, _ cost: DeployCost, previous: UInt64?
+  ) throws(Fault) {
     let version = built.world.version
     let path = try worldPath(version)
-    let document = try publication.sign(built.world, objects: built.objects, with: signer, previous: previous, to: path)
+    let document = try publication.sign(
+      built.world, objects: built.objects, with: signer, previous: previous, mayReload: cost.method == .reload, to: path)
     let _: GameFilesReply = try console.connect().ask(.service(LoadFilesRequest(version: version)))
     _ = try WorldPublishCommand.publish(path, with: document, console)
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)

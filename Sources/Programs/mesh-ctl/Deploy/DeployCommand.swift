@@ -10,7 +10,8 @@ struct DeployCommand: ParsableCommand {
         mesh-ctl deploy --client-files /srv/client --support-contact https://ro.example.org/help
         mesh-ctl deploy --rollback
 
-      Shows the difference, loads the tree in a standby map-server, asks once, publishes a new world and waits for the \
+      Shows the difference, loads the tree in a standby map-server, says what the deploy will cost the players, asks \
+      once, publishes a new world and waits for the \
       hosts. A new error in the trial stops the command before any host changes. With the extension, edited scripts \
       are reloaded in place; otherwise map-servers are replaced one at a time. Players stay connected.
       """)
@@ -33,6 +34,9 @@ struct DeployCommand: ParsableCommand {
   @Flag(name: .long, help: "Skip the trial on a standby.")
   var noTrial: Bool = false
 
+  @Flag(name: .long, help: "Replace the map-servers even if they could reload. Edited NPCs then keep their state.")
+  var replace: Bool = false
+
   @Flag(name: .long, help: "End once the world is published.")
   var noWait: Bool = false
 
@@ -43,6 +47,7 @@ struct DeployCommand: ParsableCommand {
     guard (approvals.approveSql + approvals.revokeSql).isEmpty || !(rollback || discard || status) else {
       throw ValidationError("--rollback, --discard and --status change no approvals.")
     }
+    guard !replace || !(discard || status) else { throw ValidationError("--discard and --status replace nothing.") }
     guard !catalogueOptions.isGiven || !(rollback || discard || status) else {
       throw ValidationError("--rollback, --discard and --status take no client files and no support contact.")
     }

@@ -41,7 +41,8 @@ struct Publication {
   ///
   /// - Parameter previous: the release that a later rollback restores, if it is not the deployed one.
   func sign(
-    _ world: World, objects: [MapObject], with signer: OperatorSigner, previous: UInt64? = nil, to path: String
+    _ world: World, objects: [MapObject], with signer: OperatorSigner, previous: UInt64? = nil,
+    mayReload: Bool = false, to path: String
   ) throws(Fault) -> SignedWorld {
     guard world.tree?.rules == draft.rules else {
       throw Fault(.deployBlocked, ["reason": "the tree was edited while it was read; repeat the command"])
@@ -57,6 +58,7 @@ struct Publication {
     }
     var release = try draft.store(
       in: store, network: world.network, version: world.version, after: deployed, changes: ruleChanges)
+    if !mayReload { (release.base, release.reloads) = (release.rules, []) }
     release.previous = previous ?? release.previous
     try store.add(SignedRelease(release, keyID: signer.key.id) { signer.sign(domain: SignedRelease.domain, $0) })
     try WorldFile.write(bundle.bytes, to: path)

@@ -5,7 +5,7 @@ import Glibc
 struct RollOut {
   /// A report may still be about the previous world.
   private static let problemPatience: Duration = .seconds(5)
-  /// Without any progress. A map-server is replaced every 30 s and may load for minutes.
+  /// Without any progress. A map-server may load for minutes.
   private static let stallPatience: Duration = .seconds(600)
 
   let world: UInt64

@@ -106,7 +106,7 @@ package struct ExtensionPlan: Sendable {
   private mutating func addRebuildSteps() {
     guard !changes.isEmpty else { return }
     steps.append("Rebuild the map-server:  \(RebuildCommand.text(for: root))")
-    steps.append("If the mesh runs map-servers here, restart them one at a time with:  mesh-ctl reload")
+    steps.append("If the mesh is running, run mesh-ctl deploy at home, or on another host:  mesh-ctl reload")
   }
 
   private mutating func planFiles(

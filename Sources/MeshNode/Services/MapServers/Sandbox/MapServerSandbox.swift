@@ -1,6 +1,7 @@
 package import Configuration
 package import Control
 package import EventLoop
+import GameFiles
 import Glibc
 import KeyStore
 import RathenaTree
@@ -26,6 +27,7 @@ package struct MapServerSandbox: Sendable {
   private let settings: Settings.Supervisor
   private let isOperators: Bool
   private let launcher: String
+  private let deployedFolder: String
   private let secrets: [String]
   private let homes: [String]
   private let environment: [String]
@@ -43,6 +45,7 @@ package struct MapServerSandbox: Sendable {
     self.isOperators = isOperators
     self.launcher = launcher ?? ProgramFolder.path + "/mesh-sandbox"
     let (node, bridge) = (settings.node, settings.bridge)
+    deployedFolder = DeployedTree.folder(in: node.dataDirectory)
     secrets = [
       node.keysDirectory, node.dataDirectory, node.controlSocketPath, bridge.passwordFile, bridge.databasePasswordFile,
     ]
@@ -113,8 +116,15 @@ package struct MapServerSandbox: Sendable {
     let program = ProgramFiles.of("\(root)/\(MapServerPlace.program)", environment: environment)
     // This one file may lie among the keys, since the host's own settings name it.
     let inter = (try? PrivateFile.whole(settings.interConfiguration)).map { ["--read", $0] } ?? []
+    // Home's copy lies among the node's data, and links to the rest of the workspace.
+    var deployed: [String] = []
+    if let folder = try? PrivateFile.whole(deployedFolder), root.hasPrefix(folder + "/") {
+      let entries = (try? MapServerInputs.entries(of: String(root.dropFirst(folder.count)))) ?? []
+      deployed = ["--read", folder] + options("--read", entries)
+    }
     // The launcher resolves /proc/self, to its own process.
-    return ["--read", "/proc/self"] + inter
+    let fixed: [String] = ["--read", "/proc/self"] + deployed + inter
+    return fixed
       + options("--read", MapServerSandbox.systemPaths + program + Array(inputs.readable) + settings.sandboxReadable)
       + options("--write", ["/dev/null"] + [inputs.logFolder].compactMap(\.self) + settings.sandboxWritable)
       + options("--socket", sockets(for: inputs))

@@ -1,0 +1,53 @@
+import Control
+import GameFiles
+import Wire
+import WorldData
+
+/// Works out what a deploy will cost, from its changes and the running game.
+struct DeployForecast {
+  /// Whether anything changes that a map-server reads.
+  var changesGame: Bool
+  /// Why the changes cannot be reloaded.
+  var obstacle: String?
+
+  func cost(forcesReplacement: Bool, _ console: Console) throws(Fault) -> DeployCost {
+    let bridge: BridgeReply = try console.connect().ask(.bridge(.status))
+    let members: MembersReply = try console.connect().ask(.members)
+    // A node of version 0.1.0 does not know this request, and its extension reloads fewer kinds of scripts safely.
+    let game: DeployCostReply? = try? console.connect().ask(.service(DeployCostRequest()))
+    let serving = bridge.servers.filter { $0.state == .serving }
+    let hosts = Set(bridge.servers.map(\.host.id))
+    let isMixed = members.members.contains { hosts.contains($0.id) && $0.version != ProductVersion.text }
+    let reasons: [String?] = [
+      obstacle, forcesReplacement ? "--replace is given" : nil,
+      game?.hostsWithoutExtension.first { host in serving.contains { $0.host.id == host.id } }
+        .map { "\($0.shown) lacks the extension" },
+      game == nil || isMixed ? "the hosts run different versions of athena-mesh" : nil,
+    ]
+    var (method, reason): (DeployCost.Method, String) = (.reload, "only scripts change")
+    if let first = reasons.compactMap(\.self).first { (method, reason) = (.replace, first.printable(limit: 400)) }
+    if !changesGame { (method, reason) = (.keep, "their files stay the same") }
+    return DeployCost(
+      method, reason: reason, mapServers: serving.count, players: bridge.players, isAtWar: game?.isAtWar)
+  }
+}
+
+extension DeployForecast {
+  init(_ publication: Publication, from before: World, to after: World) {
+    func layout(_ world: World) -> Set<[MapName]> {
+      Set(world.shards.map { $0.maps.map { world.maps[$0].name } + world.instanceTemplates })
+    }
+    let paths = publication.ruleChanges.map(\.path) + publication.programChanges
+    changesGame = true
+    if publication.programChanges.contains(ReleasePath.program) || before.tree?.profile != after.tree?.profile {
+      obstacle = "the map-server program changes"
+    } else if layout(before) != layout(after) {
+      obstacle = "the maps of shards change"
+    } else if let deployed = publication.deployed {
+      changesGame = !publication.ruleChanges.isEmpty
+      obstacle = publication.draft.reloadObstacle(paths, since: deployed, publication.store)
+    } else {
+      obstacle = "version \(before.version) was published without its files"
+    }
+  }
+}

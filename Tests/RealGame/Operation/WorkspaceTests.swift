@@ -1,0 +1,203 @@
+import Control
+import Glibc
+import MeshLab
+
+/// Undeployed edits, reloads of every kind of definition, and replacing deploys, with a GM in each of three towns.
+struct WorkspaceTests {
+  private static let path: String = "npc/editions.txt"
+  private static let towns: [String] = ["prontera", "geffen", "payon"]
+  static let content: SceneContent = SceneContent(files: [
+    path: script(0),
+    "npc/edition_copies.txt": towns.map { "\($0),151,100,4\tduplicate(Source)\tCopy#\($0)\t100\n" }.joined(),
+    "npc/scripts_custom.conf": "\nnpc: \(path)\nnpc: npc/edition_copies.txt\n",
+  ])
+  /// Three towns and the rest make four shards.
+  static var plan: GamePlan { GamePlan(shards: ShardLayout.towns, contents: [content]) }
+
+  private let game: Game
+  private let players: [GameClient]
+  private var mesh: Mesh { game.mesh }
+  private var tree: GameTree { mesh.rathena.tree }
+
+  init?(_ game: Game) throws {
+    guard game.wants("workspace.") else { return nil }
+    self.game = game
+    players = try game.meshed.newPlayers(
+      [.prontera, .geffen, .payon].map { .init(place: $0, group: ShardCast.administrator) })
+  }
+
+  /// Red mushrooms come from a constant line, black ones from an edited line, and blue plants from OnInit.
+  private static func script(_ edition: Int) -> String {
+    let lines = towns.map { "\($0),0,0\tmonster\tKept\t1085,1\n\($0),0,0\tmonster\tEdited\t1084,\(edition + 1)\n" }
+    return lines.joined() + """
+      function\tscript\tF_Edition\t{ return \(edition); }
+      -\tscript\tSource\t-1,{
+        end;
+      OnInit:
+        .edition = \(edition);
+        end;
+      }
+      prontera,152,100,4\tscript\tClerk#editions\t100,{
+        end;
+      OnInit:
+        bindatcmd "clerk", "Clerk#editions::OnCommand";
+        end;
+      OnCommand:
+        dispbottom "clerk says \(edition)";
+        end;
+      }
+      -\tscript\tEditions\t-1,{
+      OnInit:
+        bindatcmd "edition", "Editions::OnCommand";
+        bindatcmd "only\(edition)", "Editions::OnCommand";
+        \(towns.map { "monster \"\($0)\", 0, 0, \"Spawned\", 1079, 2;" }.joined(separator: " "))
+        end;
+      OnCommand:
+        for (.@i = getmapunits(BL_MOB, strcharinfo(3), .@id) - 1; .@i >= 0; .@i--) {
+          getunitdata .@id[.@i], .@unit;
+          .@count[.@unit[UMOB_CLASS]]++;
+          if (.@unit[UMOB_CLASS] == 1085) .@kept = .@id[.@i];
+        }
+        dispbottom "kept is " + .@kept;
+        dispbottom "state is " + F_Edition() + " " + getvariableofnpc(.edition, "Copy#" + strcharinfo(3)) + " "
+          + .@count[1085] + " " + .@count[1084] + " " + .@count[1079];
+        end;
+      }
+
+      """
+  }
+
+  func playQuick() {
+    defer { game.meshed.dismissAll() }
+    game.test("workspace.reload-kinds") {
+      let kept = try expect(edition: 0)
+      try tree.replace(WorkspaceTests.path, with: WorkspaceTests.script(1))
+      try deploy(expecting: .reload)
+      guard try expect(edition: 1) == kept else { throw LabError("an unchanged spawn line has new monsters") }
+      for player in players {
+        player.say("@only0")
+        try player.hear("Unknown Command")
+      }
+    }
+    game.test("workspace.undeployed-edit") {
+      let shard = try mesh.shard(of: "prontera")
+      try mesh.settle()
+      try mesh.move(shard, to: mesh.home)
+      try mesh.settle()
+      try withUndeployedEdit { live in
+        // As in the middle of a rebuild.
+        let (program, loads) = (tree.root + "/map-server", players[0].loads)
+        guard rename(program, program + ".away") == 0 else { throw LabError("cannot rename \(program)") }
+        defer { rename(program + ".away", program) }
+        for process in mesh.hosts.reversed().compactMap({ $0.mapServer(of: shard) }) { kill(process, SIGKILL) }
+        try mesh.wait(for: "the player's return") { players[0].loads > loads }
+        try mesh.move(shard, to: mesh.home)
+        try mesh.settle()
+        try expect(edition: live)
+        players[0].say("@reloadmotd")
+        try players[0].hear("mesh-ctl deploy")
+      }
+    }
+  }
+
+  func playLong() {
+    defer { game.meshed.dismissAll() }
+    game.test("workspace.war") {
+      players[0].say("@agitstart")
+      defer { players[0].say("@agitend") }
+      try withUndeployedEdit { _ in
+        try game.loop.wait(for: "the plan to name the war", upTo: 60, every: 1) {
+          (try mesh.home.control(json: ["deploy", "--dry-run", "--no-trial"]) as DeployReply).cost?.isAtWar == true
+        }
+      }
+    }
+    game.test("workspace.replace") { try replace(round: 1) }
+    game.test("workspace.cannot-start") {
+      let (host, shard) = (mesh.hosts[1], try mesh.shard(of: "geffen"))
+      try mesh.move(shard, to: host)
+      try mesh.settle()
+      let program = host.nodeFolder + "/rathena/map-server"
+      chmod(program, 0o600)
+      defer { chmod(program, 0o755) }
+      for process in mesh.hosts.compactMap({ $0.mapServer(of: shard) }) { kill(process, SIGKILL) }
+      let shards = try mesh.shards().map(\.name)
+      try mesh.wait(for: "all shards to leave \(host.name)") {
+        shards.allSatisfy { mesh.serving($0).map { $0 !== host } == true }
+      }
+      chmod(program, 0o755)
+      try mesh.move(shard, to: host)
+    }
+    // Last, because rAthena forgets the scripts of map_conf.txt.
+    game.test("workspace.reloadscript") {
+      try mesh.move(mesh.shard(of: "prontera"), to: mesh.home)
+      try mesh.settle()
+      for player in players { _ = try player.insist("zeny") }
+      game.loop.patience = 120
+      try withUndeployedEdit { live in
+        players[0].say("@reloadscript")
+        try players[0].hear("mesh-ctl deploy")
+        try players[0].hear("reloaded")
+        for player in players {
+          player.discardInbox()
+          player.say("@edition")
+          let state = try player.hear("state is ")
+          guard state.hasPrefix("\(live) \(live) ") else { throw LabError("\(player.map) has \(state)") }
+        }
+      }
+    }
+  }
+
+  func measure() throws {
+    for round in 1...3 {
+      try mesh.settle()
+      try tree.replace(WorkspaceTests.path, with: WorkspaceTests.script(round))
+      try deploy(expecting: .reload)
+      try expect(edition: round)
+      try replace(round: round)
+    }
+  }
+
+  private func replace(round: Int) throws {
+    try mesh.settle()
+    try tree.append("\nbase_exp_rate: \(100 + round)\n", to: "conf/import/battle_conf.txt")
+    try deploy(expecting: .replace)
+  }
+
+  /// A reload costs no loading screen, and a replacement one.
+  private func deploy(expecting method: DeployCost.Method) throws {
+    let (loads, start) = (players.map(\.loads), LabClock.now)
+    let reply: DeployReply = try mesh.home.control(json: ["deploy", "--yes", "--no-trial"] + mesh.passphrase)
+    for player in players { _ = try player.insist("zeny") }
+    guard let cost = reply.cost, cost.method == method else { throw LabError("the plan is \(reply.cost?.text ?? "")") }
+    let what = "`deploy --no-trial`, to \(method) \(cost.mapServers) map-servers"
+    Figure.note([Figure(what: what, measured: LabClock.now - start, unit: "s")])
+    try mesh.settle()
+    let screens = zip(players, loads).map { $0.loads - $1 }
+    guard screens.allSatisfy({ $0 == (method == .replace ? 1 : 0) }) else {
+      throw LabError("the players have seen \(screens) loading screens")
+    }
+  }
+
+  /// `body` gets the deployed edition.
+  private func withUndeployedEdit(_ body: (Int) throws -> Void) throws {
+    let deployed = tree.text(of: WorkspaceTests.path)
+    try tree.replace(WorkspaceTests.path, with: WorkspaceTests.script(9))
+    defer { try? tree.replace(WorkspaceTests.path, with: deployed) }
+    try body(deployed == WorkspaceTests.script(0) ? 0 : 1)
+  }
+
+  /// Returns the ids of the monsters from the constant lines.
+  @discardableResult
+  private func expect(edition: Int) throws -> [String] {
+    try players.map { player in
+      _ = try player.insist("zeny")
+      player.discardInbox()
+      player.say("@edition")
+      let state = try player.hear("state is ")
+      guard state == "\(edition) \(edition) 1 \(edition + 1) 2" else { throw LabError("\(player.map) has \(state)") }
+      player.say("@clerk")
+      try player.hear("clerk says \(edition)")
+      return try player.hear("kept is ")
+    }
+  }
+}
