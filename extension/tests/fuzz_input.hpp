@@ -11,12 +11,14 @@
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
 #include "../mesh/ledger.hpp"
+#include "../mesh/measures.hpp"
 #include "../mesh/message.hpp"
 #include "../mesh/module.hpp"
 #include "../mesh/npc_index.hpp"
 #include "../mesh/relay_message.hpp"
 #include "../mesh/reload_request.hpp"
 #include "../mesh/renames.hpp"
+#include "../mesh/script_lines.hpp"
 #include "../mesh/script_outlook.hpp"
 #include "../mesh/sql_channel.hpp"
 #include "../mesh/sql_statement.hpp"
@@ -140,6 +142,8 @@ inline void parse(std::string_view bytes) {
   if (const auto reload = mesh::ReloadRequest::parse(request)) mesh::ReloadRequest::names(reload->paths, request.str());
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
+  mesh::Measures::parse(std::string(bytes));
+  mesh::line_of_label(bytes, mesh::ScriptKey(bytes.substr(0, bytes.find('\t'))).text, "OnInit");
   mesh::Store store;
   store.load({mesh::RecordType::boss, "", "whole input"}, bytes);
   try {

@@ -19,6 +19,14 @@ class ClientHolds {
     stock_parse_ = default_func_parse;
   }
 
+  /// Makes `current` work even if nothing holds clients.
+  static void follow() {
+    if (!is_held_) install([](const map_session_data&) { return false; });
+  }
+
+  /// The session whose packet or logout rAthena is handling, or 0.
+  static int32 current() { return parsing_; }
+
   /// `serve_sockets`, with the holds in force.
   static void serve(t_tick longest_wait) {
     if (!is_held_) return serve_sockets(longest_wait);
