@@ -41,10 +41,11 @@ let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
 
 /// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
 let folders: [String: [String]] = [
-  "Sources/Core": ["Wire", "Hashing", "SecureChannel", "WorldData", "NodeCore"],
+  "Sources/Core": ["Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore"],
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
     "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring", "Dashboard",
+    "HostReports",
     "Summary", "GameSQL",
   ],
   "Sources/System": ["EventLoop", "Database"] + systemLibraries.map(\.module),
@@ -52,7 +53,7 @@ let folders: [String: [String]] = [
   "Sources/Programs": [
     "mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-sql", "mesh-standin", "mesh-summary",
   ],
-  "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier"],
+  "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames"],
   "Tests/Benchmarks": ["mesh-bench", "CFlood"],
 ]
 
@@ -90,7 +91,9 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
 }
 
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
-let rathenaModules: [Target.Dependency] = ["Wire", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge"]
+let rathenaModules: [Target.Dependency] = [
+  "Wire", "ScriptPermits", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+]
 let roleDependencies: [Target.Dependency] = ["Wire", "RathenaProtocol", deque]
 
 let package = Package(
@@ -122,14 +125,15 @@ let package = Package(
     room("Hashing", ["CSodium"]),
     room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4", deque], level: "-O"),
     room("Gossip", ["Wire"]),
-    room("WorldData", ["Wire", "Hashing", "CSodium", "CZlib"]),
-    room("ScriptAnalysis", ["WorldData"]),
+    room("ScriptPermits", ["Wire"]),
+    room("WorldData", ["Wire", "ScriptPermits", "Hashing", "CSodium", "CZlib"]),
+    room("ScriptAnalysis", ["Wire", "ScriptPermits", "WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),
     room("RathenaDoor", roleDependencies + ["Hashing"], path: "Sources/Rathena/Door"),
-    room("RathenaMapHost", roleDependencies, path: "Sources/Rathena/MapHost"),
-    room("RathenaBridge", roleDependencies + ["RathenaFirewall"], path: "Sources/Rathena/Bridge"),
+    room("RathenaMapHost", roleDependencies + ["ScriptPermits"], path: "Sources/Rathena/MapHost"),
+    room("RathenaBridge", roleDependencies + ["RathenaFirewall", "ScriptPermits"], path: "Sources/Rathena/Bridge"),
     room("ShardSim", ["Wire", "Hashing", "MapShard"]),
     room(
       "NodeCore",
@@ -150,11 +154,12 @@ let package = Package(
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
     room("GameSQL", ["Wire"]),
+    shell("HostReports", ["Control"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",
       [
-        "GameLogs", "GameSQL", "GameFiles", "ProcessLaunch",
+        "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
@@ -169,7 +174,8 @@ let package = Package(
         .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
       ], exclude: ["Page/types.d.ts"],
       resources: [
-        "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "clients.js", "dom.js", "format.js", "hosts.js",
+        "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "clients.js", "crashes.js",
+        "dom.js", "format.js", "hosts.js",
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
     shell("MeshLab", ["Control", "WorldData", "ProcessLaunch"]),
@@ -194,7 +200,7 @@ let package = Package(
       "mesh-ctl",
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
-        "RathenaTree", "MeshLab", "ScriptAnalysis", "Monitoring", "Dashboard",
+        "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "Dashboard",
         "Enrolment", "HostSetup", "EventLoop", "GameFiles",
       ]),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
@@ -204,11 +210,12 @@ let package = Package(
     shell(
       "Fuzz",
       [
-        "GameLogs", "GameSQL", "GameFiles",
+        "GameLogs", "GameSQL", "GameFiles", "HostReports",
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
-        "Configuration", "ScriptAnalysis", "Control", "RathenaTree", "Monitoring", "Enrolment",
+        "Configuration", "ScriptAnalysis", "ScriptPermits", "Control", "RathenaTree", "Monitoring", "Enrolment",
       ]),
+    room("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     .target(name: "CFlood"),
     program(
       "mesh-bench",
@@ -216,11 +223,12 @@ let package = Package(
         "MeshLab", "MeshNode", "MapShard", "ShardSim", "CFlood", "AllocationCounter", "Wire", "EventLoop",
         "SecureChannel", "Gossip", "NodeCore", "Control",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "StandIn", "StandInLoop",
+        "GeneratedFrames",
       ]),
     // The stage of bootstrap/test that plays on a real rAthena.
     program(
       "mesh-real-game",
-      ["MeshLab", "Control", "RathenaProtocol", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData"],
+      ["MeshLab", "Control", "RathenaProtocol", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData", "GeneratedFrames"],
       path: "Tests/RealGame"),
 
     .target(name: "TestTier", swiftSettings: strict),
@@ -233,8 +241,8 @@ let package = Package(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
       exclude: ["second_implementation.py"]),
     tests("GossipTests", ["Gossip", "Wire"]),
-    tests("ScriptAnalysisTests", ["ScriptAnalysis", "WorldData"]),
-    tests("WorldDataTests", ["WorldData", "Hashing", "Wire"]),
+    tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Wire", "WorldData"]),
+    tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     // Rigs and frames that the suites of the roles share, through `@testable import`.
     .target(
@@ -243,7 +251,7 @@ let package = Package(
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
     tests("RathenaMapHostTests", rathenaModules + ["MapShard", "RathenaTestSupport", "AllocationCounter"]),
-    tests("RathenaBridgeTests", rathenaModules + ["RathenaFirewall", "RathenaTestSupport"]),
+    tests("RathenaBridgeTests", rathenaModules + ["ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests(
       "StandInTests",
@@ -262,6 +270,7 @@ let package = Package(
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
     tests("GameFilesTests", ["GameFiles", "RathenaTree", "WorldData", "Control", "MeshLab", "Hashing", "Wire"]),
+    tests("HostReportsTests", ["HostReports", "Control"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "RathenaTree", "Wire"]),
     tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
     tests("MonitoringTests", ["Monitoring", "Control", "Wire"]),

@@ -8,14 +8,15 @@ private let allowedImports: [String: Set<String>] = [
   "Hashing": ["CSodium"],
   "SecureChannel": ["Wire", "Hashing", "CSodium", "CLZ4", "DequeModule"],
   "Gossip": ["Wire"],
-  "WorldData": ["Wire", "Hashing", "CSodium", "CZlib"],
-  "ScriptAnalysis": ["WorldData"],
+  "ScriptPermits": ["Wire"],
+  "WorldData": ["ScriptPermits", "Wire", "Hashing", "CSodium", "CZlib"],
+  "ScriptAnalysis": ["Wire", "ScriptPermits", "WorldData"],
   "MapShard": ["Wire", "Hashing", "CLZ4"],
   "Rathena/Protocol": ["Wire", "Hashing", "DequeModule"],
   "Rathena/Firewall": ["Wire", "Hashing", "CLZ4", "RathenaProtocol"],
   "Rathena/Door": ["Wire", "Hashing", "RathenaProtocol", "DequeModule"],
-  "Rathena/MapHost": ["Wire", "RathenaProtocol", "DequeModule"],
-  "Rathena/Bridge": ["Wire", "RathenaProtocol", "RathenaFirewall", "DequeModule"],
+  "Rathena/MapHost": ["ScriptPermits", "Wire", "RathenaProtocol", "DequeModule"],
+  "Rathena/Bridge": ["ScriptPermits", "Wire", "RathenaProtocol", "RathenaFirewall", "DequeModule"],
   "ShardSim": ["Wire", "Hashing", "MapShard"],
   "NodeCore": [
     "Wire", "DequeModule", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol",
@@ -36,6 +37,7 @@ private let allowedImports: [String: Set<String>] = [
     "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "Glibc", "Synchronization",
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
+  "HostReports": ["Control"],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "GameSQL": ["Wire"],
   "mesh-sql": [
@@ -43,7 +45,7 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
-    "GameLogs", "GameSQL", "GameFiles", "ProcessLaunch",
+    "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
@@ -65,18 +67,20 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-node": ["ArgumentParser", "MeshNode", "Configuration", "Control", "KeyStore", "Glibc", "FoundationEssentials"],
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
-    "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "Glibc", "FoundationEssentials",
+    "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
     "Monitoring", "Dashboard",
     "Enrolment", "HostSetup", "EventLoop", "GameFiles",
   ],
   "Fuzz": [
-    "GameLogs", "GameSQL", "GameFiles",
+    "GameLogs", "GameSQL", "GameFiles", "HostReports",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
-    "Control", "ScriptAnalysis", "RathenaTree", "Glibc", "Monitoring", "Enrolment",
+    "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "Glibc", "Synchronization"],
+  "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],
   "mesh-bench": [
+    "GeneratedFrames",
     "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
     "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
     "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "StandIn", "StandInLoop",
@@ -88,7 +92,7 @@ private let allowedImports: [String: Set<String>] = [
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.
 private let cores = [
   "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "ScriptAnalysis", "Monitoring",
-  "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge", "GameSQL",
+  "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge", "GameSQL", "ScriptPermits",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",

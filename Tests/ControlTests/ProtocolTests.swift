@@ -24,6 +24,7 @@ struct RequestsTests {
     .shards(.restore(StateRestore(shard: "prt", snapshot: .max, plan: "412-41", reason: "items doubled"))),
     .service(CallsRequest()), .service(ClientsRequest(name: nil)), .service(ClientsRequest(name: "192.0.2.7")),
     .service(BlockRequest(name: "2000001", seconds: 600)), .service(UnblockRequest(name: "2000001")),
+    .service(CrashesRequest(id: 3)), .service(LiftRequest(id: 3)), .service(ConsoleRequest(shard: "prt", after: 7)),
     .bridge(.status), .bridge(.frames), .bridge(.queue), .bridge(.players(on: nil, after: 0)),
     .bridge(.players(on: "prontera", after: .max)), .bridge(.player("Ayla")),
     .service(DrillRequest(name: nil)), .service(DrillRequest(name: "prt")), .service(DrillHistoryRequest()),
@@ -91,8 +92,8 @@ struct RequestsTests {
       RequestsTests.all.filter(\.changesSomething).map(\.verb)
         == [
           "leave", "revoke", "reload", "renew", "world-publish", "world-activate", "state.put", "state.delete",
-          "drain", "undrain", "pin", "unpin", "state.restore", "clients.block", "clients.unblock", "drill.run",
-          "drill.run", "drill.schedule", "drill.schedule", "bridge.close", "firewall.release", "firewall.release",
+          "drain", "undrain", "pin", "unpin", "state.restore", "clients.block", "clients.unblock", "crashes.lift",
+          "drill.run", "drill.run", "drill.schedule", "drill.schedule", "bridge.close", "firewall.release", "firewall.release",
           "char.restore",
         ])
   }

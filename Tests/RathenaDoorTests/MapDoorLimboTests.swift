@@ -117,6 +117,18 @@ struct MapDoorLimboTests {
     #expect(rig.toClient.isEmpty && rig.end == .refused)
   }
 
+  @Test func aCharacterThatIsKeptOutIsNotEnteredAgain() {
+    var rig = MapDoorRig.playing()
+    rig.handle(.serverClosed)
+    rig.handle(.verdict(.route(Rig.next, map: Made.map("prontera"))))
+    rig.handle(.serverOpened)
+    rig.forget()
+    rig.server("8100 0f 8100 00")
+    #expect(rig.toClient == [0x81, 0, 0x0f])
+    #expect(rig.end == .refused)
+    #expect(rig.reports == [.closed])
+  }
+
   @Test("the dead are told as such, until they stand up or come to another map")
   func dead() {
     let dies = "8000 80841e00 01"

@@ -11,8 +11,10 @@ struct Keyring {
   let entropy: SodiumEntropy
 
   init(_ console: Console) throws(Fault) {
-    // A crash must not write keys to a core file.
+    // A crash must not write keys to a core file. The hard limit stays, for the map-servers of a node that we start.
     var none = rlimit(rlim_cur: 0, rlim_max: 0)
+    getrlimit(__rlimit_resource_t(RLIMIT_CORE.rawValue), &none)
+    none.rlim_cur = 0
     setrlimit(__rlimit_resource_t(RLIMIT_CORE.rawValue), &none)
     guard let entropy = SodiumEntropy(), let arena = SecretArena() else {
       throw Fault(.cannotRead, ["file": "/dev/urandom", "reason": "no random numbers or no memory for secrets"])

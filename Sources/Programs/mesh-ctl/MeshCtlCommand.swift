@@ -21,7 +21,8 @@ struct MeshCtlCommand: ParsableCommand {
     version: "mesh-ctl \(ProductVersion.text)",
     subcommands: [
       StatusCommand.self, MembersCommand.self, RingCommand.self, MapsCommand.self, MapCommand.self,
-      EventsCommand.self, DoctorCommand.self, DrainCommand.self, UndrainCommand.self, PinCommand.self,
+      EventsCommand.self, ConsoleCommand.self, CrashesCommand.self,
+      DoctorCommand.self, DrainCommand.self, UndrainCommand.self, PinCommand.self,
       UnpinCommand.self, VotersCommand.self, TakeoverCommand.self, StateCommand.self, BridgeCommand.self,
       PlayersCommand.self, WhoCommand.self, PlayerCommand.self, DrillCommand.self, FirewallCommand.self,
       CharCommand.self, ClientsCommand.self, DashboardCommand.self, RatingsCommand.self, SQLCommand.self,

@@ -619,6 +619,10 @@ package struct MapDoor {
     case ClientPacket.accepted where isArriving:
       writer.append(limbo?.held ?? [])
       if pass(packet, now: now, into: &effects) { writer.append(packet.bytes) }
+    case ClientPacket.dismissal where (try? packet.u8(at: 2)) == ClientPacket.dismissedByStaff:
+      // The extension keeps this character out.
+      writer.append(packet.bytes)
+      end(.refused, into: &effects)
     case ClientPacket.dismissal:
       // The one before it has not let go of him, or the login is used up: the bridge makes another.
       effects.closesServer = true

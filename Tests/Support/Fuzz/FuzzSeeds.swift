@@ -54,11 +54,13 @@ package enum FuzzSeeds {
     case .worldText: return texts([FuzzMaps.shardFile, FuzzMaps.mapList])
     case .relay: return RelayFuzz.seeds
     case .homeSettings: return HomeSettingsFuzz.seeds
+    case .hostReports: return HostReportsFuzz.seeds
     case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds
     case .sqlProxy: return SQLProxyFuzz.seeds
     case .gameLogs: return GameLogsFuzz.seeds
     case .scripts: return texts(FuzzScripts.seeds)
+    case .permits: return PermitFuzz.seeds
     case .callSites: return CallSiteFuzz.seeds
     case .registerMessage: return FuzzShards.registerMessages
     case .replicaMessage: return FuzzShards.replicaMessages
@@ -67,6 +69,7 @@ package enum FuzzSeeds {
     case .linkMessage: return FuzzPlayers.linkMessages
     case .mapServerFrames: return [0, 1].map { [$0] + led(FuzzPlayers.frames) }
     case .routeTable: return [Array("eth0\t00000000\t0101A8C0\t0003\n".utf8)]
+    case .frameFields: return FrameFieldsFuzz.seeds
     case .authorisation: return AuthorisationFuzz.seeds
     case .mapDoor: return [0, 1, 2].map { [$0] + FuzzPlayers.connection }
     case .keyFiles: return [world.own.withFile { [UInt8]($0) }, world.network.withFile { [UInt8]($0) }]

@@ -12,6 +12,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case enrolment
   case gameFiles = "game-files"
   case homeSettings = "home-settings"
+  case hostReports = "host-reports"
   case datagram
   case handshake
   case frames
@@ -40,6 +41,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case worldText = "world-text"
   case scripts
   case callSites = "call-sites"
+  case permits
   case sqlProxy = "sql-proxy"
   case gameLogs = "game-logs"
   case registerMessage = "register-message"
@@ -49,6 +51,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case linkMessage = "link-message"
   case mapServerFrames = "map-server-frames"
   case authorisation
+  case frameFields
   case mapDoor = "map-door"
   case routeTable = "route-table"
   case mapState = "map-state"
@@ -66,6 +69,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .enrolment: EnrolmentFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
     case .homeSettings: HomeSettingsFuzz.run(bytes)
+    case .hostReports: HostReportsFuzz.run(bytes)
     case .datagram: fuzzDatagram(bytes)
     case .handshake: fuzzHandshake(bytes)
     case .frames: fuzzFrames(bytes)
@@ -98,6 +102,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .sqlProxy: SQLProxyFuzz.run(bytes)
     case .gameLogs: GameLogsFuzz.run(bytes)
     case .scripts: fuzzScripts(bytes)
+    case .permits: PermitFuzz.run(bytes)
     case .callSites: CallSiteFuzz.run(bytes)
     case .registerMessage: fuzzRegisterMessage(bytes)
     case .replicaMessage: fuzzReplicaMessage(bytes)
@@ -105,6 +110,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .stewardMessage: fuzzStewardMessage(bytes)
     case .linkMessage: fuzzLinkMessage(bytes)
     case .mapServerFrames: fuzzMapServerFrames(bytes)
+    case .frameFields: fuzzFrameFields(bytes)
     case .authorisation: fuzzAuthorisation(bytes)
     case .mapDoor: fuzzMapDoor(bytes)
     case .routeTable: fuzzRouteTable(bytes)

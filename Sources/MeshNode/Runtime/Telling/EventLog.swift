@@ -24,8 +24,14 @@ package final class EventLog {
     _ name: EventName, health: Health = .ok, subject: HostName? = nil, text: String, code: ErrorCode? = nil,
     at: Timestamp
   ) -> EventReport {
-    let event = EventReport(
-      sequence: nextSequence, at: at, name: name, health: health, subject: subject, text: text, code: code)
+    append(EventReport(sequence: 0, at: at, name: name, health: health, subject: subject, text: text, code: code))
+  }
+
+  /// Gives the event the next number.
+  @discardableResult
+  package func append(_ report: EventReport) -> EventReport {
+    var event = report
+    event.sequence = nextSequence
     if ring.count < capacity {
       ring.append(event)
     } else {

@@ -18,6 +18,8 @@ final class MapServerOutput: StreamClient {
   var closed: (() -> Void)?
   /// Hears of each file that the map-server cannot open. Returns whether to go on looking.
   var missed: ((String) -> Bool)?
+  /// Gets whole lines, and the number of their stream.
+  var heard: (([UInt8], Int) -> Void)?
   private var unloaded: [ObjectIdentifier: UnloadedFiles] = [:]
   private(set) var openPipes = 2
   private let writer: GrowingFileWriter
@@ -36,6 +38,7 @@ final class MapServerOutput: StreamClient {
   var lastLines: [String] {
     tail.split(whereSeparator: { $0 == 0x0a || $0 == 0x0d })
       .map { String(decoding: $0, as: UTF8.self) }.filter { $0.contains { !$0.isWhitespace } }
+      .filter { !$0.hasPrefix("[Crash ") }
       .suffix(MapServerOutput.shownLines).map { $0.printable(limit: 200) }
   }
 
@@ -49,7 +52,7 @@ final class MapServerOutput: StreamClient {
   func received(_ bytes: UnsafeRawBufferPointer, on stream: Stream) {
     tail += bytes.suffix(MapServerOutput.tailLimit)
     if tail.count > MapServerOutput.tailLimit { tail.removeFirst(tail.count - MapServerOutput.tailLimit) }
-    write(lines[ObjectIdentifier(stream), default: WholeLines()].add(bytes))
+    write(lines[ObjectIdentifier(stream), default: WholeLines()].add(bytes), of: stream)
     if let missed, !unloaded[ObjectIdentifier(stream), default: UnloadedFiles()].paths(in: bytes).allSatisfy(missed) {
       self.missed = nil
     }
@@ -57,12 +60,16 @@ final class MapServerOutput: StreamClient {
     printed?()
   }
 
-  private func write(_ bytes: [UInt8]) { if !bytes.isEmpty { bytes.withUnsafeBytes { writer.append($0) } } }
+  private func write(_ bytes: [UInt8], of stream: Stream) {
+    guard !bytes.isEmpty else { return }
+    bytes.withUnsafeBytes { writer.append($0) }
+    heard?(bytes, stream === streams.first ? 0 : 1)
+  }
 
   func ended(_ stream: Stream) { stream.close() }
 
   func closed(_ stream: Stream, _ error: UVError?) {
-    write(lines[ObjectIdentifier(stream)]?.finish() ?? [])
+    write(lines[ObjectIdentifier(stream)]?.finish() ?? [], of: stream)
     openPipes -= 1
     guard openPipes == 0 else { return }
     streams = []

@@ -24,6 +24,8 @@ package struct EventReport: Codable, Hashable, Sendable {
   /// One sentence for people.
   package var text: String
   package var code: String?
+  /// The host that has reported it, if that is another one. A volunteer may lie.
+  package var origin: HostName?
 
   package init(
     sequence: UInt64, at: Timestamp, name: EventName, health: Health = .ok, subject: HostName? = nil, text: String,

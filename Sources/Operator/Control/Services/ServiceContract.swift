@@ -1,6 +1,8 @@
 /// What one service of the node adds to the control socket: its requests, replies, errors and warnings.
 package struct ServiceContract: Sendable {
-  package static let all: [ServiceContract] = [.deploy, .callSites, .gameLogs, .drills, .calls, .clients, .firewall, .database]
+  package static let all: [ServiceContract] = [
+    .deploy, .callSites, .gameLogs, .drills, .calls, .clients, .firewall, .database, .crashes,
+  ]
 
   package var requests: [any ServiceRequest.Type] = []
   var replies: [ReplySchema]

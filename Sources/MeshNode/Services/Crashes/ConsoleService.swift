@@ -1,0 +1,87 @@
+import Control
+import EventLoop
+import HostReports
+import NodeCore
+import RathenaBridge
+import SecureChannel
+import Wire
+import WorldData
+
+/// Brings each host's console lines, events and crashes to the serving bridge, and answers `mesh-ctl console`.
+final class ConsoleService: Service {
+  private static let topic: UInt8 = 24
+
+  unowned let shell: Shell
+  private let witness: MapServerWitness
+  private let crashes: CrashService
+  private var book: ConsoleBook = ConsoleBook(at: Timestamp(nanoseconds: SystemClock.wall))
+  private var queue: UploadQueue = UploadQueue(at: Timestamp(nanoseconds: SystemClock.wall))
+  private var gates: [HostID: UploadGate] = [:]
+  private var nextEvent: UInt64 = 1
+
+  init(_ shell: Shell, witness: MapServerWitness, crashes: CrashService) {
+    self.shell = shell
+    (self.witness, self.crashes) = (witness, crashes)
+    witness.crashed = { [unowned self] in report($0) }
+  }
+
+  private var now: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
+  private var isBridge: Bool { shell.node.rathena.isActive }
+  /// The bridge takes requests only from a host with this role.
+  private var uploads: Bool { identity.certificate.roles.contains(.host) && !isBridge }
+  private var canSend: Bool {
+    uploads && shell.ending.phase != .closing && shell.node.rathena.bridge != identity.host && shell.canSendRequest
+  }
+
+  func tick(_ count: UInt64) {
+    guard shell.rathena != nil else { return }
+    let (lines, log) = (witness.takeLines(), shell.output.events)
+    book.add(lines, of: hostName(identity.host))
+    if uploads {
+      queue.add(lines)
+      queue.add(log.events(from: nextEvent, limit: EventLog.capacity).events)
+    } else {
+      queue = UploadQueue(at: now)
+    }
+    nextEvent = log.nextSequence
+    if canSend { queue.tick().forEach(send) }
+    for host in Array(gates.keys) { gates[host]?.tick(count) }
+  }
+
+  /// The report leaves before the news that the map-server is gone, which starts the failover.
+  private func report(_ crash: CrashReport) {
+    crashes.take(crash, of: identity.host)
+    if uploads { queue.add(crash) }
+    if canSend { queue.nextCrash().map(send) }
+  }
+
+  private func send(_ upload: Upload) { gather(.rathena(.request(topic: Self.topic, upload.bytes))) }
+
+  func follow(_ event: NodeEvent) {
+    switch event {
+    case .rathena(.reply(Self.topic, let receipt)):
+      queue.acknowledge(receipt)
+      if canSend { queue.nextCrash().map(send) }
+    case .rathena(.bridge(.request(Self.topic, let host, let bytes))): receive(bytes, from: host)
+    default: break
+    }
+  }
+
+  private func receive(_ bytes: [UInt8], from host: HostID) {
+    let (name, trusted, time) = (hostName(host), identity.roster.certificate(of: host)?.trustClass == 0, now)
+    guard let upload = gates[host, default: UploadGate()].admit(bytes, from: name, trusted: trusted, at: time) else {
+      return
+    }
+    book.add(upload.lines, of: name)
+    for event in upload.events { shell.output.events.append(event) }
+    if !upload.events.isEmpty { shell.output.control?.eventHappened() }
+    if let crash = upload.crash { crashes.take(crash, of: host) }
+    gather(.rathena(.reply(topic: Self.topic, to: host, upload.receipt)))
+  }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard var request = request as? ConsoleRequest else { return nil }
+    if let name = request.shard, let names = activeWorld()?.names { request.shard = try names.find(name).name }
+    return .line(ConsoleReply(at: now, coversAllHosts: isBridge, lines: book.lines(for: request)).line())
+  }
+}

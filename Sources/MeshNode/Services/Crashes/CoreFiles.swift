@@ -1,0 +1,52 @@
+import EventLoop
+import Glibc
+import KeyStore
+
+/// Collects the core dumps of map-servers in one folder, and keeps the newest.
+package struct CoreFiles: Sendable {
+  package static let limit: Int = 2
+
+  private let folder: String
+
+  package init(dataFolder: String) { folder = dataFolder + "/cores" }
+
+  /// Returns the core's new path, or why there is none. It moves no data, so it may run on the loop.
+  ///
+  /// - Parameters:
+  ///   - directory: the map-server's working folder.
+  ///   - process: its number, which rises with every start.
+  ///   - pattern: the kernel's `core_pattern`.
+  package func collect(from directory: String, process: UInt64, pattern: String) -> (path: String?, note: String?) {
+    if pattern.hasPrefix("|") || pattern.hasPrefix("@") {
+      let program = pattern.dropFirst().prefix { $0 != " " }
+      return (nil, program.hasSuffix("systemd-coredump") ? "see coredumpctl on the host" : "handed to \(program)")
+    }
+    guard !pattern.contains("/") else { return (nil, "the host's kernel writes cores to \(pattern)") }
+    let names = ((try? Files.list(directory)) ?? []).filter { $0.hasPrefix(pattern.prefix { $0 != "%" }) }
+    guard let found = names.map({ "\(directory)/\($0)" }).first(where: CoreFiles.isFreshCore) else {
+      return (nil, "none was written; check the disk, and the node's hard limit (ulimit -Hc, LimitCORE)")
+    }
+    try? PrivateFile.makeFolder(folder)
+    let path = "\((try? PrivateFile.whole(folder)) ?? folder)/\(process)"
+    return (rename(found, path) == 0 ? path : found, nil)
+  }
+
+  /// The folder may be the operator's own tree, and its links lead to the operator's files.
+  private static func isFreshCore(_ path: String) -> Bool {
+    let file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+    guard file >= 0 else { return false }
+    defer { close(file) }
+    var (status, header) = (stat(), [UInt8](repeating: 0, count: 18))
+    guard fstat(file, &status) == 0, status.st_mtim.tv_sec > time(nil) - 600, pread(file, &header, 18, 0) == 18 else {
+      return false
+    }
+    let coreType: UInt8 = 4
+    return header.starts(with: "\u{7f}ELF".utf8) && header[16] == coreType
+  }
+
+  /// On the pool.
+  package func prune() {
+    let numbers = ((try? Files.list(folder)) ?? []).compactMap { UInt64($0) }
+    for number in numbers.sorted().dropLast(CoreFiles.limit) { try? Files.remove("\(folder)/\(number)") }
+  }
+}

@@ -1,0 +1,39 @@
+import Control
+import HostReports
+
+/// A map-server's output, a host's upload and the bridge's measures.
+enum HostReportsFuzz {
+  private static let now: Timestamp = Timestamp(seconds: 1_800_000_000)
+  private static let output: [UInt8] = Array(
+    "\u{1b}[1m[Error]: a\r\n\tb\n[Crash m]: player 2000001 150001 A b\n[Crash m]: script Bug\n[Crash m]: frame f\n".utf8
+  )
+
+  static var seeds: [[UInt8]] {
+    [output, upload(of: output).bytes, JSONLine.encode(MeasureList([CrashMeasure(id: 1, shard: "s", since: now)]))]
+  }
+
+  private static func upload(of output: [UInt8]) -> Upload {
+    var (tap, upload) = (ConsoleTap(shard: "s", mark: "m"), Upload(number: 1))
+    tap.isServing = true
+    tap.read(output, stream: 0, at: now)
+    (upload.lines, upload.crash) = (tap.takeLines(at: now), tap.crash(at: now))
+    upload.events = [EventReport(sequence: 1, at: now, name: .nodeStalled, text: "late")]
+    return upload
+  }
+
+  static func run(_ input: UnsafeRawBufferPointer) {
+    let (bytes, host) = (Array(input), HostName(id: "1", name: "h"))
+    keep(JSONLine.decode(MeasureList.self, from: bytes)?.file(of: "s").isEmpty == true ? 1 : 0)
+    var (gate, console, crashes) = (UploadGate(), ConsoleBook(at: now), CrashBook())
+    let upload = gate.admit(bytes, from: host, trusted: false, at: now) ?? upload(of: bytes)
+    for _ in 0..<2 {
+      console.add(upload.lines, of: host)
+      guard let crash = upload.crash.map({ crashes.add($0, of: host, trusted: false) }) else { continue }
+      _ = crashes.judge(crash, CrashBook.Evidence(isOwner: true, hasPlayer: true), at: now)
+    }
+    var texts: [String] = console.lines(for: ConsoleRequest()).map(\.text)
+    texts += upload.events.map(\.text) + crashes.measures.map(\.sentence)
+    precondition(texts.allSatisfy { $0 == $0.printable() })
+    precondition(JSONLine.decode(CrashBook.self, from: JSONLine.encode(crashes))?.measures == crashes.measures)
+  }
+}
