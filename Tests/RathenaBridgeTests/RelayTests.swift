@@ -8,7 +8,7 @@ import Wire
 
 extension Rig {
   /// Shard 1 is of class 0; shards 2 and 3 are volunteers'.
-  fileprivate static func relayStage() -> Rig {
+  static func relayStage() -> Rig {
     var rig = Rig.trustStage()
     for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true, hasRelay: true)) }
     rig.forget()
@@ -17,7 +17,7 @@ extension Rig {
 
   /// Returns the shards that get the message.
   @discardableResult
-  fileprivate mutating func relay(_ message: RelayMessage, from shard: UInt64 = 2) -> [UInt64] {
+  mutating func relay(_ message: RelayMessage, from shard: UInt64 = 2) -> [UInt64] {
     relays = [:]
     handle(.relay(message, StreamID(shard)))
     return relays.filter { $0.value.contains { $0.topic == message.topic } }.keys.map(\.rawValue).sorted()
@@ -30,12 +30,12 @@ extension Rig {
     return relays[StreamID(9)] ?? []
   }
 
-  fileprivate var refusals: [RelayRefusal] { multiplexer.relay.refusals.keys.map(\.reason) }
+  var relayRefusals: [RelayRefusal] { multiplexer.relay.refusals.keys.map(\.reason) }
 }
 
 private func message(
   _ topic: UInt8, _ route: RelayMessage.Route = .all, to target: [UInt8] = [], by actor: Person? = nil,
-  request: UInt32 = 0, body: [UInt8] = [1]
+  request: UInt32 = 0, body: [UInt8] = [8, 1]
 ) -> RelayMessage {
   var message = RelayMessage(topic: topic, route, target: target, body: body)
   (message.actor, message.request) = (actor?.character ?? 0, request)
@@ -94,7 +94,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     var rig = Rig.relayStage()
     rig.login(other, at: 3, group: 99)
     #expect(rig.relay(message(topic, route, by: other)).isEmpty)
-    #expect(rig.refusals == [reason])
+    #expect(rig.relayRefusals == [reason])
   }
 
   @Test func aQuarantinedOrReplacedHostIsRefused() {
@@ -130,7 +130,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
   @Test func aVolunteersRateIsLimited() {
     var rig = Rig.relayStage()
     let passed = (0..<9_000).count { _ in !rig.relay(message(66)).isEmpty }
-    #expect(passed == 8_192 && rig.refusals == [.tooFrequent])
+    #expect(passed == 8_192 && rig.relayRefusals == [.tooFrequent])
   }
 
   @Test func aGMsCommandPassesOnceAndOnlyAsTyped() {
@@ -144,7 +144,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(rig.relays[StreamID(1)]?.map(\.group) == [99], "the command waits for the door's report")
     #expect(rig.relay(command("@kick Otto")).isEmpty && rig.relay(command("@kickall")).isEmpty)
     rig.pass(Nanoseconds.seconds(3))
-    #expect(rig.relays.isEmpty && rig.refusals == [.noGMCommand])
+    #expect(rig.relays.isEmpty && rig.relayRefusals == [.noGMCommand])
   }
 
   @Test(
@@ -248,7 +248,15 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     var rig = Rig.relayStage()
     let value = [UInt8](repeating: 1, count: 50_000)
     let kept = (UInt32(0)..<50).count { !rig.relay(message(64, .variable, to: id($0), body: value), from: 1).isEmpty }
-    #expect(kept == 41 && rig.refusals == [.noRoom])
+    #expect(kept == 41 && rig.relayRefusals == [.noRoom])
+  }
+
+  @Test func volunteersLeaveRoomForTheVariablesOfClassZero() {
+    var rig = Rig.relayStage()
+    let value = [UInt8](repeating: 1, count: 50_000)
+    #expect((UInt32(0)..<50).count { !rig.relay(message(64, .variable, to: id($0), body: value)).isEmpty } == 37)
+    #expect(rig.relay(message(64, .variable, to: key, body: value), from: 1) == [1, 2, 3])
+    #expect(rig.multiplexer.relay.lacksPermits)
   }
 
   @Test func aClassZeroShardLeadsWhileOneServes() {

@@ -2,6 +2,7 @@ import AllocationCounter
 import MapShard
 import RathenaMapHost
 import RathenaProtocol
+import ScriptPermits
 import Testing
 import Wire
 
@@ -53,15 +54,20 @@ private struct HostRig {
 
   /// Starts a map-server, and returns the records that it is given.
   @discardableResult
-  mutating func start(announcing announcement: [UInt8] = ExtensionState.announcement, distrusted: Bool = false)
-    -> [MapRecordChange]
-  {
+  mutating func start(
+    announcing announcement: [UInt8] = ExtensionState.announcement, distrusted: Bool = false, author: UInt8? = nil
+  ) -> [MapRecordChange] {
     process += 1
     effects.actions = []
     handle(.mapServer(link, HostRig.shard, ProcessNumber(process)))
     var login = Made.login(.virtual)
     login.replaceSubrange(ExtensionState.place, with: announcement)
     for half in [login[..<52], login[52...]] { say(Array(half)) }
+    if let author {
+      var message = RelayMessage(.stateAuthor)
+      message.trustClass = author
+      handle(.bridge(.relay(stream: UInt32(process), message)))
+    }
     if distrusted { handle(.bridge(.distrust(stream: UInt32(process)))) }
     for frame in [[UInt8](hex: "f92a 00"), Made.welcome] {
       frame.withUnsafeBytes { handle(.bridge(.frame(stream: UInt32(process), $0))) }
@@ -376,6 +382,17 @@ private struct HostRig {
     #expect([MapServerExit.signal(11), .signal(6), .code(1)].allSatisfy { $0.isCrash(after: nil) })
     #expect(![MapServerExit.signal(9), .signal(15), .code(0)].contains { $0.isCrash(after: nil) })
     #expect(MapServerExit.signal(9).isCrash(after: .silent) && !MapServerExit.code(1).isCrash(after: .moving))
+  }
+
+  @Test(arguments: [(0, 1, true), (1, 0, false), (nil, 0, true), (nil, 1, false)] as [(UInt8?, UInt8, Bool)])
+  func classZeroChecksWhatAVolunteerMayHaveWritten(author: UInt8?, otherHost: UInt8, isKept: Bool) {
+    let record = MapRecordChange(MapRecordKey(.variable, name: Array("$prize".utf8)), [16, 1])
+    var rig = HostRig()
+    rig.start()
+    rig.commit([], [record])
+    var successor = HostRig(epoch: 2, inherited: rig.log, first: [.permits(PermitTable([:]))])
+    successor.mesh.admit(3, .host, class: otherHost)
+    #expect(successor.start(author: author) == (isKept ? [record] : []))
   }
 
   @Test func distrustedStateIsReduced() {

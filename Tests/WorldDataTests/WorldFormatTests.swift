@@ -1,3 +1,4 @@
+import ScriptPermits
 import Testing
 import Wire
 import WorldData
@@ -47,6 +48,8 @@ import WorldData
     #expect(world.restrictions.isEmpty)
     world.callSites.append(CallSite(at: MapList.Place(file: "b.cpp", line: 9), .unapprovable(reason: "C++")))
     #expect(world.restrictions.map(\.cause) == ["b.cpp:9"])
+    world.permits = WorldPermits(PermitTable([Permit(.write, .anything): .all]))
+    #expect(world.permits != nil)
     #expect(try SignedWorld(Made.signed(world).bytes).world == world)
   }
 

@@ -66,6 +66,8 @@ class Restoration {
     const std::string value = *stored;
     try {
       require((key.map + key.name).find('\0') == std::string::npos, "the key contains a NUL");
+      // The node's mark for a record that it has refused.
+      require(value != std::string(1, '\0'), "a class 0 host does not take it over from a volunteer");
       apply(key, Reader(value));
     } catch (const BadRecord& error) {
       drop(key, error.what());

@@ -18,6 +18,10 @@ MESH_TOPIC(carried_again, 6)
 MESH_TOPIC(guild_storage, 7)
 /// Between an extension and its own node. The body is a `ReloadRequest` or a `ReloadAnswer`.
 MESH_TOPIC(reload, 8)
+/// From the bridge to a node, before it restores map state. `Class` is that of the shard's last map-server.
+MESH_TOPIC(state_author, 9)
+/// From a class 0 extension to the bridge: a restored ground item was picked up. The body is the item.
+MESH_TOPIC(restored_pickup, 15)
 
 // Actions and state of a player
 MESH_TOPIC_RANGE(player, 16)

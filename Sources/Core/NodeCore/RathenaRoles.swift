@@ -304,6 +304,7 @@ package struct RathenaRoles {
     tellBridge(.dialect(protocols.link), mesh, &effects)
     let templates = Set((world?.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
     tell(.templates(templates), mesh, &effects)
+    tell(.permits(world?.permits?.table), mesh, &effects)
     if let world { databaseAccess.adopt(world) }
     guard isActive, ownBridge != nil, let world else { return }
     let served = world.shards.map { shard in
@@ -311,10 +312,11 @@ package struct RathenaRoles {
       return ServedShard(shard: shard.id, maps: maps, templates: maps.filter(templates.contains))
     }
     let facts = world.tree?.facts ?? GameFacts()
-    let rules = WorldRules(
+    var rules = WorldRules(
       ownersTrustClass: world.settings.ownersTrustClass,
       castles: facts.castles.compactMapValues { LinkMapName($0.text) },
       bonusScripts: facts.bonusScripts)
+    rules.permits = world.permits?.table
     tellBridge(.world(served, rules), mesh, &effects)
   }
 

@@ -127,6 +127,8 @@ package struct World: Hashable, Sendable {
   package var shards: [WorldShard]
   package var catalogue: ClientCatalogue?
   package var callSites: [CallSite] = []
+  /// Nil in a world of an earlier release, or without scripts.
+  package var permits: WorldPermits?
 
   package init(
     network: NetworkID, version: UInt64, notBefore: UInt64, expiry: UInt64, salt: [UInt8], voters: [WorldVoter],
@@ -221,7 +223,7 @@ extension World {
     if maps.isEmpty { return .noMaps }
     if maps.count > World.mapLimit { return .tooManyMaps(maps.count) }
     if let tree, !tree.isValid { return .tree }
-    if !areCallSitesValid { return .tree }
+    if !areSectionsValid { return .tree }
     for (before, after) in zip(maps, maps.dropFirst()) where !(before.name < after.name) {
       return .mapOrder(after.name)
     }

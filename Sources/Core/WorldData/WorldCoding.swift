@@ -41,13 +41,14 @@ extension World {
     world.shards = shards.map { WorldShard(name: $0.name, maps: $0.maps) }
     world.catalogue = nil
     world.callSites = []
+    world.permits = nil
     return world
   }
 
   package var encodedSize: Int {
     var size = 52 + 30 + 1 + voters.count * 16 + 1
     if let tree {
-      size += 4 + (packedCallSites ?? tree.listing).encodedSizeBound + 12
+      size += 4 + (packedSections ?? tree.listing).encodedSizeBound + 12
       size += tree.instanceMaps.count * (1 + MapName.limit)
       size += (tree.rules?.encodedSizeBound ?? 0) + (tree.profile?.encodedSizeBound ?? 0) + tree.facts.encodedSizeBound
     }
@@ -75,7 +76,7 @@ extension World {
     writer.u8(tree == nil ? 0 : 1)
     if let tree {
       writer.u32(tree.charStatusSize)
-      (packedCallSites ?? tree.listing).write(to: &writer)
+      (packedSections ?? tree.listing).write(to: &writer)
     }
     writeMapTable(to: &writer)
     writer.varint(UInt64(shards.count))
@@ -135,7 +136,7 @@ extension World {
     if magic == World.magicOfFormat2 {
       for index in shards.indices { shards[index].needsOperatorDatabase = try reader.strictBool() }
       try tree?.readFormat2Fields(&reader)
-      unpackCallSites()
+      unpackSections()
       if !reader.isAtEnd { catalogue = try ClientCatalogue(&reader, maps: maps) }
       guard format == 2 else { throw .invalid }
     }

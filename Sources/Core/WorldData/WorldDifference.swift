@@ -89,6 +89,7 @@ package struct WorldDifference: Hashable, Sendable {
     compare("game_facts") { $0.tree.flatMap { $0.facts == GameFacts() ? nil : $0.facts.summary } }
     compare("operator_database") { $0.shards.filter(\.needsOperatorDatabase).map(\.name.text).joined(separator: " ") }
     compare("approved_sql") { $0.approvedTemplates.map(\.id).sorted().joined(separator: " ") }
+    compare("permits") { $0.permits == nil ? nil : "present" }
     compare("build") { $0.tree?.profile?.summary }
     if let old = before.tree?.profile, let new = after.tree?.profile { changes += old.changes(to: new) }
     compare("client_catalogue") { $0.catalogue == nil ? nil : "present" }

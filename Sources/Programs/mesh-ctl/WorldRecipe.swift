@@ -59,7 +59,7 @@ struct WorldRecipe {
       tree: tree,
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
-    scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL)
+    try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
       .subtracting(world.templates(revokedSQL))
     let report = scripts?.report(on: world)

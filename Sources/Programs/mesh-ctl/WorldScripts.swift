@@ -2,6 +2,7 @@ import ArgumentParser
 import Control
 import RathenaTree
 import ScriptAnalysis
+import ScriptPermits
 import WorldData
 
 struct ScriptOptions: ParsableArguments {
@@ -16,6 +17,8 @@ struct ScriptOptions: ParsableArguments {
 struct WorldScripts {
   /// `nil` for a tree without NPCs, whose maps are grouped by name.
   let grouper: ScriptGrouper?
+  private let scripts: LoadedScripts
+  private let databases: DatabaseScripts
   private let ties: ScriptTies
   private let facts: GameFacts
   private var queries: ScriptQueries
@@ -40,10 +43,11 @@ struct WorldScripts {
     // The installed extension includes this table only if it can forward calls.
     let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
     do throws(ScriptFailure) {
-      let scripts = try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, read: read)
+      scripts = try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, read: read)
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(scripts, instances: instances, maps: maps, hasExtension: hasExtension)
       facts = try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
+      databases = try DatabaseScripts(among: files, beside: scripts, read: read)
       queries = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
       try queries.addDatabases(among: files, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
@@ -60,11 +64,19 @@ struct WorldScripts {
 
   var neighbours: [MapName: Set<MapName>] { ties.neighbours }
 
-  /// Records the instance maps, the call sites and the shards that have any.
-  func complete(_ world: inout World, listsCallSites: Bool, marksDatabaseShards: Bool) {
+  /// Records the instance maps, the permits, the call sites and the shards that have any.
+  func complete(_ world: inout World, listsCallSites: Bool, marksDatabaseShards: Bool) throws(Fault) {
     world.tree?.instanceMaps = ties.instanceMaps
     world.tree?.facts = facts
     guard listsCallSites else { return }
+    if fileCount > 0, world.tree?.rules != nil {
+      let table = PermitTable(scripts, databases, shards: Self.groups(of: world), instanceMaps: ties.instanceMaps)
+      guard let permits = WorldPermits(table) else {
+        let reason = "the permits of the scripts exceed \(WorldPermits.packedSizeLimit >> 10) KiB; use fewer shards"
+        throw Fault(.worldInput, ["reason": reason])
+      }
+      world.permits = permits
+    }
     world.callSites = queries.sites(in: Self.groups(of: world))
     for (index, id) in world.shards.map(\.id).enumerated() where marksDatabaseShards {
       world.shards[index].needsOperatorDatabase = world.callSites.contains { $0.belongs(to: id) }

@@ -92,8 +92,12 @@ struct BridgeParts {
     return true
   }
 
-  func refund(_ frame: Frame, to stream: StreamID, _ step: inout Step) {
-    if let failure = Refund.answer(to: frame) { step.answer(stream, upTo: failure.count) { $0.append(failure) } }
+  /// Answers a request as failed that the firewall has not let pass.
+  mutating func refund(_ frame: Frame, to stream: StreamID, _ step: inout Step) {
+    guard let failure = Refund.answer(to: frame) else { return }
+    let first = step.effects.downstream.count
+    step.answer(stream, upTo: failure.count) { $0.append(failure) }
+    gate.noteUnbooked(first..<step.effects.downstream.count)
   }
 
   mutating func refuseCrossing(
@@ -125,6 +129,9 @@ struct BridgeParts {
 
   mutating func receive(_ message: RelayMessage, from id: StreamID, until deadline: UInt64, _ step: inout Step) {
     guard let stream = backend.servers[id] else { return }
+    if message.topic == RelayTopic.restoredPickup.rawValue {
+      return gate.charge(pickup: message, at: stream.reign, policy, backend.shards, now: step.now)
+    }
     let forBridge = relay.receive(
       message, from: stream, until: deadline, &policy, sessions, backend, quarantined: gate.firewall.quarantined, &step)
     guard let forBridge, let request = StorageMessage(forBridge) else { return }
@@ -138,7 +145,7 @@ struct BridgeParts {
 
   mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
     let accepted = try? AuthAcceptedFrame(entry, step.dialect.character.entry)
-    if let accepted { relay.playerEnters(accepted, at: stream.id, &step) }
+    if let accepted { relay.playerEnters(accepted, at: stream, &step) }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, to: stream, in: scene, &step)
     }

@@ -58,7 +58,9 @@ package struct Multiplexer {
     switch input {
     case .active(let isActive): setActive(isActive, &step)
     case .dialect(let dialect): self.dialect = dialect
-    case .worldRules(let rules): parts.policy.adopt(rules, shards: parts.backend.shards)
+    case .worldRules(let rules):
+      parts.relay.adopt(rules, at: step.time)
+      parts.policy.adopt(rules, shards: parts.backend.shards)
     case .world(let world): parts.backend.shards.adopt(world)
     case .host(let host, let trust): parts.policy.describe(host, as: trust)
     case .owner(let shard, let reign): setOwner(of: shard, to: reign, &step)
@@ -205,6 +207,7 @@ package struct Multiplexer {
       shards: &parts.backend.shards, upstream: parts.backend.upstream, quarantined: firewall.quarantined, &step
     ) { stream, step in
       parts.guildStorages.askHost(of: stream, &step)
+      parts.relay.admit(stream, trustClass: parts.policy.trust(in: stream.reign.host).trustClass, &step)
     }
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
     parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)

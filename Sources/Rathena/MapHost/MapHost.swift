@@ -1,4 +1,5 @@
 package import RathenaProtocol
+package import ScriptPermits
 package import Wire
 
 package enum MapHostInput {
@@ -13,6 +14,7 @@ package enum MapHostInput {
   case dialect(LinkDialect)
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
+  case permits(PermitTable?)
   /// A map-server that the shell has started has opened its char-link.
   case mapServer(PlainConnectionID, ShardID, ProcessNumber)
   /// The shard's map-server has ended, and this host is not starting another one.
@@ -115,6 +117,7 @@ package struct MapHost {
     case .privateDatabase: links.hasPrivateDatabase = true
     case .freshStart(let isFresh): links.erased = isFresh ? [] : nil
     case .dialect(let dialect): links.use(dialect)
+    case .permits(let permits): links.permits = permits
     case .templates(let templates): links.use(templates: templates)
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
     case .mapServerGone(let shard, let hasCrashed): links.mapServerEnded(shard, hasCrashed: hasCrashed, mesh, &effects)

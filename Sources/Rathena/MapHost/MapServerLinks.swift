@@ -1,4 +1,5 @@
 package import RathenaProtocol
+import ScriptPermits
 package import Wire
 
 /// The char-links of this host's map-servers, and the saves that wait for the char-server. Each map-server speaks with a
@@ -19,6 +20,8 @@ package struct MapServerLinks {
     var waiting: [[UInt8]] = []
     /// The bridge has said that the shard's map state cannot be relied on.
     var isDistrusted: Bool = false
+    /// Of the shard's last map-server, if the bridge knows it.
+    var authorClass: UInt8?
 
     var hasExtension: Bool { extensionLink.state == .active }
   }
@@ -49,6 +52,7 @@ package struct MapServerLinks {
   /// Of map-servers that have lost their link, and may make a new one.
   private var unlinked: [ShardID: (process: ProcessNumber, open: OpenGuildStorages, placement: EntryPlacement)] = [:]
   private var dialect: LinkDialect = .stock
+  var permits: PermitTable?
   private var templates: Set<LinkMapName> = []
   private var lastNumber: UInt32 = 0
   /// The outbox has more to send than fits into one turn.
@@ -372,6 +376,8 @@ package struct MapServerLinks {
     case .close(let stream, let isOutdated):
       guard let id = connection(stream) else { return }
       effects.actions.append(isOutdated ? .outdated(id) : .close(id))
+    case .relay(let stream, let message) where message.topic == RelayTopic.stateAuthor.rawValue:
+      if let id = connection(stream) { entries[id]?.authorClass = message.trustClass }
     case .relay(let stream, let message):
       guard let id = connection(stream), entries[id]?.hasExtension == true, entries[id]?.link.state == .serving else {
         return
@@ -439,8 +445,9 @@ package struct MapServerLinks {
     let areTablesCurrent = ShopTableMark.claim(shard, isPrivate: hasPrivateDatabase, mesh, &effects)
     var hasShopRecords = false
     if entry.hasExtension {
+      let screen = StateScreen(permits, shard: shard, authorClass: entry.authorClass, mesh)
       let messages = states[shard]?.restore(
-        into: entry.process, isDistrusted: entry.isDistrusted, now: mesh.now, &effects)
+        into: entry.process, isDistrusted: entry.isDistrusted, screen: screen, now: mesh.now, &effects)
       for message in messages ?? [] { effects.write(message, to: id) }
       if case .restore(hasState: true, isReduced: false)? = messages?.last { hasShopRecords = true }
     } else {

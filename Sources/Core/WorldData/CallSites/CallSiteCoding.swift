@@ -1,7 +1,6 @@
 import Wire
 
-// Released nodes refuse a world with a new field, but ignore the exact listing of a tree that has rules. So the call
-// sites travel in that listing, as the paths "sql/NUMBER/BASE64URL". Joined, these decode to a sequence of:
+// A world's section of call sites is a sequence of:
 //
 // {file (text), line (varint), flags 1 (1 approved, 2 runs on a standby, 4 has a template), template or reason (text),
 //  shards: count (varint), ids 8 each, ascending}
@@ -48,35 +47,5 @@ extension CallSite {
 
   package static func encode(_ sites: [CallSite]) -> [UInt8] {
     written(sites.reduce(0) { $0 + $1.encodedSizeBound }) { for site in sites { site.write(to: &$0) } }
-  }
-}
-
-extension World {
-  private static let bytesPerPath: Int = 180
-  private static let firstPathNumber: Int = 10_000
-
-  var areCallSitesValid: Bool {
-    callSites.isEmpty
-      || tree?.rules != nil && tree?.listing.files.isEmpty == true
-        && callSites.reduce(0) { $0 + $1.encodedSizeBound } <= CallSite.totalSizeLimit
-  }
-
-  /// What is encoded in place of the exact listing; `nil` without call sites.
-  var packedCallSites: TreeListing? {
-    guard !callSites.isEmpty else { return nil }
-    let bytes = CallSite.encode(callSites)
-    return TreeListing(
-      stride(from: 0, to: bytes.count, by: World.bytesPerPath).enumerated().map { index, start in
-        let text = Base64URL.text(of: Array(bytes[start...].prefix(World.bytesPerPath)))
-        return TreeListing.File(path: "sql/\(World.firstPathNumber + index)/\(text)", check: 0)
-      })
-  }
-
-  /// A listing with any other content stays a listing, and all marked shards are then restricted.
-  mutating func unpackCallSites() {
-    guard let listing = tree?.listing, tree?.rules != nil, let empty = TreeListing([]) else { return }
-    let text = listing.files.flatMap { $0.path.utf8.dropFirst("sql/\(World.firstPathNumber)/".utf8.count) }
-    callSites = (try? Base64URL.bytes(of: text)?.withUnsafeBytes(CallSite.decode)) ?? []
-    if packedCallSites == listing { tree?.listing = empty } else { callSites = [] }
   }
 }

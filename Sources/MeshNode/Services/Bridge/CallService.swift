@@ -45,7 +45,9 @@ final class CallService: Service {
 
   var warnings: [Warning] {
     let missed = shell.node.rathena.relay.map { $0.misses.values.reduce($0.otherMisses, &+) } ?? 0
-    return missed == 0 ? [] : [Warning(.callsMissed, ["calls": Plural.of(Int(clamping: missed), "call")])]
+    let unchecked = shell.node.rathena.relay?.lacksPermits == true ? [Warning(.permitsMissing, [:])] : []
+    return missed == 0
+      ? unchecked : unchecked + [Warning(.callsMissed, ["calls": Plural.of(Int(clamping: missed), "call")])]
   }
 }
 
@@ -61,6 +63,8 @@ extension RelayRefusal {
     case .unrequestedReply: .unrequestedReply
     case .malformed: .malformed
     case .noRoom: .noRoom
+    case .notInScripts: .notInScripts
+    case .overBudget: .overBudget
     }
   }
 }

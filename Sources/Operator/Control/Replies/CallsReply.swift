@@ -59,6 +59,8 @@ package struct CallsReply: Reply, Hashable {
       case unrequestedReply = "unrequested_reply"
       case malformed
       case noRoom = "no_room"
+      case notInScripts = "not_in_scripts"
+      case overBudget = "over_budget"
     }
 
     package var host: HostName

@@ -82,6 +82,8 @@ package struct CallsScreen {
     case .tooFrequent: "over the rate limit"
     case .unrequestedReply: "a reply without a request"
     case .malformed: "malformed"
+    case .notInScripts: "no deployed script of the shard does this"
+    case .overBudget: "too many monsters or walls on other shards"
     case .noRoom: "kept messages or variables are at their limit"
     }
   }

@@ -3,7 +3,7 @@ extension ServiceContract {
   static let calls: ServiceContract = ServiceContract(
     requests: [CallsRequest.self],
     replies: [ReplySchema(CallsReply.self, "bridge calls")],
-    errors: [.callsMissed])
+    errors: [.callsMissed, .permitsMissing])
 }
 
 /// Answered by `CallsReply`.
@@ -14,6 +14,15 @@ package struct CallsRequest: ServiceRequest {
 }
 
 extension ErrorCode {
+  package static let permitsMissing: ErrorCode = ErrorCode(
+    "M420", "volunteers are not held to the scripts", "the world does not list what volunteers' scripts may do",
+    help: "mesh-ctl deploy", severity: .notice,
+    """
+    The active world is from an earlier release, or was built without scripts. A volunteer can therefore set any shared \
+    variable and start any NPC event on your own maps. `mesh-ctl deploy` signs a world that lists what the scripts of \
+    each shard can do, and the bridge then refuses everything else.
+    """)
+
   package static let callsMissed: ErrorCode = ErrorCode(
     "M152", "calls between shards have missed", "{calls} could not reach another shard",
     help: "mesh-ctl bridge calls", severity: .notice,

@@ -32,6 +32,7 @@ struct DeployChanges {
     if before.catalogue == nil, after.catalogue != nil { others.append("add the client catalogue") }
     others += DeployChanges.lines(from: before.catalogue, to: after.catalogue)
     others += DeployChanges.callSiteLines(from: before, to: after)
+    if before.permits == nil, after.permits != nil { others.append("list what volunteers' scripts may do") }
     if publication.deployed == nil { others.append("offer all of the game's files to the hosts") }
     if let now, before.term(at: now.seconds) != .valid { others.append("renew the world, which expires") }
     lines = (rules + others).map { $0.printable(limit: 300) }

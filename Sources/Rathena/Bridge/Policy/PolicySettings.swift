@@ -1,4 +1,5 @@
 package import RathenaProtocol
+package import ScriptPermits
 
 /// What the operator's configuration says about the rights of hosts.
 package struct PolicySettings: Sendable {
@@ -19,6 +20,7 @@ package struct WorldRules: Sendable {
   package var castles: [UInt16: LinkMapName]
   /// Texts that the game's own items and scripts give to `bonus_script`.
   package var bonusScripts: Set<[UInt8]>
+  package var permits: PermitTable?
 
   /// - Parameter castles: empty for upstream's, in a world that does not list them.
   package init(ownersTrustClass: UInt8 = 1, castles: [UInt16: LinkMapName] = [:], bonusScripts: Set<[UInt8]> = []) {
@@ -47,6 +49,10 @@ package enum Denial: String, CaseIterable, Hashable, Sendable {
   case notMember = "no visitor has the required role in this party or guild"
   case notOwner = "no visitor owns this companion or mail"
   case badValue = "a field has a value that is not allowed"
+  case badText = "a text does not end inside its field"
+  case badMapName = "a map name is too long or contains quotes or unprintable bytes"
+  case badVariable = "a variable has a name or value that is not allowed; the variable was removed"
+  case negativeValue = "zeny or an amount of items is negative"
   case noGMCommand = "no class 0 door saw a GM type this command"
   case notRequested = "the player's door saw no such request"
   case tooFrequent = "the host has sent too many announcements"

@@ -26,6 +26,9 @@ struct Relay {
   private var members: [StreamID] = []
   private var leader: StreamID?
   private var policy: RelayPolicy = RelayPolicy()
+  private var gate: ScriptGate = ScriptGate()
+  /// The class of the host whose map-server was last admitted for each shard.
+  private var classes: [ShardID: UInt8] = [:]
   private var kept: KeptMessages = KeptMessages()
   private var variables: SharedVariables = SharedVariables()
   /// Whether each delivered request may still be answered.
@@ -53,7 +56,21 @@ struct Relay {
 
   mutating func restore(_ variable: SharedVariable) { variables.restore(variable) }
 
+  mutating func adopt(_ rules: WorldRules, at time: UInt64) {
+    gate.adopt(rules.permits, at: time)
+    if gate.hasPermits { counted.lacksPermits = false }
+  }
+
   // MARK: Members
+
+  /// Tells the host who has written the state that it is about to restore.
+  mutating func admit(_ stream: Downstream, trustClass: UInt8, _ step: inout Step) {
+    guard let last = classes.updateValue(trustClass, forKey: stream.reign.shard), stream.hasRelay, gate.hasPermits
+    else { return }
+    var author = RelayMessage(.stateAuthor)
+    author.trustClass = last
+    step.relay(author, to: [stream.id])
+  }
 
   /// Greets the map-servers that have begun to serve, and withdraws what the others had published.
   mutating func follow(_ servers: MapServers, _ trust: Policy, quarantined: [HostID: UInt64], _ step: inout Step) {
@@ -73,7 +90,10 @@ struct Relay {
     for id in new {
       var hello = RelayMessage(.hello)
       (hello.source, hello.trustClass) = (id.relayNumber, rank(id).0)
-      for message in [hello] + kept.all + variables.written(after: 0).map(\.message) { step.relay(message, to: [id]) }
+      let values = variables.written(after: 0).map {
+        hello.trustClass == 0 ? $0.message(checkedBy: gate, at: step.time) : $0.message
+      }
+      for message in [hello] + kept.all + values { step.relay(message, to: [id]) }
       tellRole(id, &step)
       step.relay(RelayMessage(.ready), to: [id])
     }
@@ -85,15 +105,19 @@ struct Relay {
   }
 
   mutating func playerLeft(account: UInt32, _ step: inout Step) {
+    gate.playerLeft(account: account)
     if let withdrawal = kept.remove(account: account) { step.relay(withdrawal, to: members) }
   }
 
   /// Comes before the player's entry frame.
-  mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: StreamID, _ step: inout Step) {
-    guard let carried = kept.deliverCarried(by: entry.player.account), entry.isChangingServers,
-      carried.actor == entry.player.character, members.contains(stream)
+  mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: Downstream, _ step: inout Step) {
+    guard var carried = kept.deliverCarried(by: entry.player.account), entry.isChangingServers,
+      carried.actor == entry.player.character, members.contains(stream.id)
     else { return kept.forgetCarried(by: entry.player.account) }
-    step.relay(carried, to: [stream])
+    if carried.trustClass > 0, classes[stream.reign.shard] == 0 {
+      for call in gate.removeScripts(from: &carried) { count(call, of: stream.reign.shard) }
+    }
+    step.relay(carried, to: [stream.id])
   }
 
   /// A map-server's records of a player are in the same batch as its first save, and replace what the player carried.
@@ -120,7 +144,9 @@ struct Relay {
     case .pass(let stamped) where StorageMessage(stamped) != nil:
       if let receipt = message.receipt(receivers: 1) { step.relay(receipt, to: [sender.id]) }
       return stamped
-    case .pass(let stamped): refusal = route(stamped, from: sender, trust, sessions, backend, &step)
+    case .pass(let stamped):
+      guard let permitted = screen(stamped, from: sender, &step) else { return nil }
+      refusal = route(permitted, from: sender, trust, sessions, backend, &step)
     case .wait where step.time < deadline && parked.count < Relay.parkedLimit:
       parked.append((message, sender.id, deadline))
       if deadline == step.time &+ ParkedFrames.patience { step.schedule(.parked, after: ParkedFrames.patience) }
@@ -136,6 +162,43 @@ struct Relay {
   mutating func takeParked() -> [(message: RelayMessage, stream: StreamID, deadline: UInt64)] {
     defer { parked = [] }
     return parked
+  }
+
+  private mutating func screen(_ message: RelayMessage, from sender: Downstream, _ step: inout Step) -> RelayMessage? {
+    if message.trustClass > 0, !gate.hasPermits { counted.lacksPermits = true }
+    var objections: [ScriptGate.Objection] = []
+    let permitted = gate.screen(message, from: sender.reign, at: step.time, &objections)
+    let receipt = permitted == nil ? message.receipt(receivers: 0) : nil
+    if let receipt { step.relay(receipt, to: [sender.id]) }
+    for objection in objections {
+      counted.refusals[RelaySight.Refusal(host: sender.reign.host, reason: objection.reason), default: 0] += 1
+      // After a receipt for a call, the extension reports the miss itself.
+      guard let call = objection.call, receipt == nil || message.topic != RelayTopic.call.rawValue else { continue }
+      count(call, of: sender.reign.shard)
+    }
+    return permitted
+  }
+
+  /// Answers a write that other shards do not get. Its writer would repeat it until it has seen an echo.
+  private mutating func withhold(
+    _ message: RelayMessage, _ verdict: VariableRights.Verdict, from sender: Downstream, _ step: inout Step
+  ) -> RelayRefusal? {
+    let (shard, stored) = (sender.reign.shard, variables[message.target])
+    if verdict == .keepLocal, let earlier = stored?.initialScripts,
+      earlier != SharedVariable(message, version: 0, writer: shard).initialScripts
+    {
+      // The value of earlier scripts must not replace what later map-servers compute.
+      let erasure = RelayMessage(topic: message.topic, .variable, target: message.target)
+      if let erased = variables.write(erasure, from: shard) { step.effects.variables.append(erased) }
+    }
+    let isPending = message.topic == RelayTopic.variable.rawValue
+    var echo = message
+    echo.request = variables[message.target]?.version ?? 0
+    if isPending || verdict == .keepLocal && message.request != 0 { step.relay(echo, to: [sender.id]) }
+    if isPending, verdict != .keepLocal, let stored { step.relay(stored.message, to: [sender.id]) }
+    guard verdict == .refuse else { return nil }
+    count(MissedCall("set".utf8, target: message.target), of: shard)
+    return .notInScripts
   }
 
   private mutating func route(
@@ -176,6 +239,16 @@ struct Relay {
       receivers = []
     case .variable:
       guard variables.isWanted(message) else { return nil }
+      if message.trustClass > 0 {
+        let rights = VariableRights(
+          gate: gate, shard: sender.reign.shard, isLeader: sender.id == leader, time: step.time)
+        let verdict = rights.verdict(on: message, stored: variables[message.target]) {
+          sessions.presence.all.contains {
+            $0.reign == sender.reign && sessions.logins[$0.player.account].map(trust.hasPowers) == true
+          }
+        }
+        guard verdict == .share else { return withhold(message, verdict, from: sender, &step) }
+      }
       guard let variable = variables.write(message, from: sender.reign.shard) else { return .noRoom }
       step.effects.variables.append(variable)
       (outgoing.request, receivers) = (variable.version, members)
@@ -206,13 +279,17 @@ struct Relay {
       return try? MissedCall(from: &reader)
     }
     guard message.topic == RelayTopic.miss.rawValue, let call else { return .malformed }
+    count(call, of: shard)
+    return nil
+  }
+
+  private mutating func count(_ call: MissedCall, of shard: ShardID) {
     let miss = RelaySight.Miss(shard: shard, call: call)
     if counted.misses[miss] != nil || counted.misses.count < RelaySight.missLimit {
       counted.misses[miss, default: 0] += 1
     } else {
       counted.otherMisses &+= 1
     }
-    return nil
   }
 }
 

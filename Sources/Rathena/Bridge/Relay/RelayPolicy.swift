@@ -5,6 +5,7 @@ package enum RelayRefusal: Hashable, Sendable, CaseIterable {
   case notServing, quarantined, operatorOnly, notVisitor, noGMCommand, tooFrequent, unrequestedReply, malformed
   /// Kept messages or variables have reached their limit.
   case noRoom
+  case notInScripts, overBudget
 }
 
 /// Decides which relay messages a host may send, and fills in what the bridge vouches for.

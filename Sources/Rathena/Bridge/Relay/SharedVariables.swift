@@ -68,6 +68,8 @@ struct SharedVariables {
 
   var count: Int { variables.count }
 
+  subscript(key: [UInt8]) -> SharedVariable? { variables[key] }
+
   /// In the order of their writes.
   func written(after version: UInt32) -> [SharedVariable] {
     guard version != lastVersion else { return [] }
@@ -78,7 +80,8 @@ struct SharedVariables {
 
   /// False for a conditional write whose version is outdated. Starting map-servers offer their initial values that way.
   func isWanted(_ message: RelayMessage) -> Bool {
-    message.topic != SharedVariables.conditionalTopic || message.request == variables[message.target]?.version ?? 0
+    message.topic != SharedVariables.conditionalTopic
+      || variables[message.target].map { $0.version == message.request } ?? !message.body.isEmpty
   }
 
   /// Nil when there is no room.
@@ -86,6 +89,10 @@ struct SharedVariables {
     let (old, new) = (
       variables[message.target], SharedVariable(message, version: max(lastVersion &+ 1, 1), writer: shard)
     )
+    // The last tenth is for class 0.
+    let isCrowded =
+      old == nil && count >= Self.countLimit / 10 * 9 || bytes + new.size - (old?.size ?? 0) > Self.bytesLimit / 10 * 9
+    if new.trustClass > 0, new.size > old?.size ?? 0, isCrowded { return nil }
     guard store(new) else { return nil }
     lastVersion = new.version
     if let old, old.writer != shard, old.version != message.request, old.value != new.value,

@@ -84,9 +84,9 @@ struct MapState {
   // MARK: Map-servers
 
   /// The messages that precede the admission of a map-server with the extension.
-  mutating func restore(into process: ProcessNumber, isDistrusted: Bool, now: Now, _ effects: inout RathenaEffects)
-    -> [ExtensionMessage]
-  {
+  mutating func restore(
+    into process: ProcessNumber, isDistrusted: Bool, screen: StateScreen?, now: Now, _ effects: inout RathenaEffects
+  ) -> [ExtensionMessage] {
     // A map-server that has only reconnected has the newest state itself.
     guard restoredInto?.process != process else { return [.restore(hasState: true, isReduced: false)] }
     restoredInto = (process, now.monotonic)
@@ -100,6 +100,10 @@ struct MapState {
       _ = journal.apply(journal.all { $0.type?.isEssential == true }, replacesAll: true)
       events.append(.reduced(reduction, dropped: before - journal.count))
       commit(nil, now: now, &effects)
+    }
+    if let corrections = screen?.corrections(of: journal.all()), !corrections.isEmpty {
+      let changes = journal.apply(corrections, replacesAll: false).changes
+      commit(changes, now: now, &effects)
     }
     return journal.all().map { .change($0) } + [.restore(hasState: journal.hasState, isReduced: reduction != nil)]
   }

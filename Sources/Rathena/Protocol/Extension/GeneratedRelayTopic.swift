@@ -10,6 +10,8 @@ package enum RelayTopic: UInt8, Sendable {
   case carriedAgain = 6
   case guildStorage = 7
   case reload = 8
+  case stateAuthor = 9
+  case restoredPickup = 15
   case presence = 16
   case session = 17
   case partyInvitation = 20

@@ -1,6 +1,6 @@
 package import Wire
 
-/// A message between the extensions of different shards (`docs/internals/relay.md`). The mesh does not read its body.
+/// A message between the extensions of different shards (`docs/internals/relay.md`).
 package struct RelayMessage: Hashable, Sendable {
   package enum Route: UInt8, Sendable {
     case all, map, name, character, account, server, reply, player, shard, carry, variable
@@ -78,6 +78,14 @@ package struct MissedCall: Hashable, Sendable {
   /// Of the calling NPC or player.
   package let map: [UInt8]
   package let target: [UInt8]
+
+  /// A call that the bridge has refused.
+  package init(_ command: some Sequence<UInt8>, npc: [UInt8] = [], target: [UInt8]) {
+    let limit = Int(UInt8.max)
+    (self.command, self.npc, map) = (Array(command.prefix(limit)), Array(npc.prefix(limit)), [])
+    // A tab would announce a map.
+    self.target = target.prefix(limit).map { $0 == UInt8(ascii: "\t") ? UInt8(ascii: " ") : $0 }
+  }
 
   package init(from reader: inout Reader) throws(WireError) {
     (command, npc, map, target) = try (

@@ -9,6 +9,10 @@ package enum CommandTable {
     case map, npc, event, name, character, account, player, unit, party, guild, castle, world, none
   }
 
+  enum Method: String, Sendable {
+    case call, trusted, guarded, guest, custom, none
+  }
+
   package struct Row: Equatable, Sendable {
     /// In lower case.
     package let name: String
@@ -16,8 +20,10 @@ package enum CommandTable {
     package let operand: Operand
     /// The operand's position, from 0.
     package let argument: Int
+    let method: Method
+
     /// A volunteer's host may not make the call, or only with some arguments.
-    package let needsClassZero: Bool
+    package var needsClassZero: Bool { method == .trusted || method == .guarded }
 
     var worksFromAnyHost: Bool { reach != .oneShard && !needsClassZero }
   }
@@ -25,10 +31,8 @@ package enum CommandTable {
   package static let scriptRows: [Row] = generatedRows.split(separator: "\n").map { line in
     let fields = line.split(separator: " ").map(String.init)
     guard fields.count == 5, let reach = Reach(rawValue: fields[1]), let operand = Operand(rawValue: fields[2]),
-      let argument = Int(fields[3])
+      let argument = Int(fields[3]), let method = Method(rawValue: fields[4])
     else { preconditionFailure("the generated command table has the row \(line)") }
-    return Row(
-      name: fields[0], reach: reach, operand: operand, argument: argument,
-      needsClassZero: ["trusted", "guarded"].contains(fields[4]))
+    return Row(name: fields[0], reach: reach, operand: operand, argument: argument, method: method)
   }
 }

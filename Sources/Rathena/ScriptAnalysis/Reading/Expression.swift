@@ -5,11 +5,15 @@ indirect enum Expression {
   case unknown
   /// A map or NPC that is on the running map-server by construction, such as the player's map.
   case local
+  /// The map of a named player or NPC, which the extension also finds on another shard.
+  case mapOfOther
   case variable(String)
   /// `strnpcinfo`.
   case npcInfo(Int)
   /// `getarg` below a label.
   case argument(Int, label: String)
+  /// The result of `callsub`, or of a command or local function with this name.
+  case result(of: String)
   case joined([Expression])
   case oneOf([Expression])
   /// A string function that the evaluator computes.
@@ -112,6 +116,7 @@ struct ExpressionParser {
   private func call(_ name: String, _ arguments: [Expression]) -> Expression {
     let number: Int? = if case .text(let text) = arguments.first { Int(text) } else { nil }
     switch (name, number) {
+    case ("strcharinfo", 3) where arguments.count > 1: return .mapOfOther
     case ("instance_mapname", _), ("instance_npcname", _), ("strcharinfo", 3): return .local
     case ("strnpcinfo", let part?) where arguments.count == 1: return .npcInfo(part)
     case ("getarg", let index?): return .oneOf([.argument(index, label: label)] + arguments.dropFirst())
@@ -119,7 +124,7 @@ struct ExpressionParser {
       return .number
     case ("replacestr", _), ("substr", _), ("charat", _), ("strtolower", _), ("strtoupper", _):
       return .function(name, arguments)
-    default: return .unknown
+    default: return .result(of: name)
     }
   }
 }

@@ -38,6 +38,7 @@ struct ScriptBody {
   let file: String
   var uses: [Use] = []
   var calls: [Call] = []
+  var flow: ScriptFlow = ScriptFlow()
   var callSites: [CallSite] = []
   /// The first line of each kind of access to a global (`$`) or NPC (`.`) variable.
   var accesses: [Access: Int] = [:]
@@ -75,6 +76,7 @@ struct BodyParser {
     self.tokens = tokens
     parser = ExpressionParser(tokens: tokens)
     body = ScriptBody(file: file)
+    body.flow = FlowReader(tokens, functions: functions).flow
     var index = 1
     while index < tokens.count {
       if case .word = tokens[index].kind { word(at: index, functions) }
@@ -171,7 +173,7 @@ struct BodyParser {
         switch command {
         case "setarray": arguments.dropFirst().map { parser.expression($0) }
         case "set", "cleararray", "copyarray": arguments.dropFirst().prefix(1).map { parser.expression($0) }
-        case "getmapxy": [.local]
+        case "getmapxy": [arguments.count > 4 ? .mapOfOther : .local]
         case "deletearray": []
         default: [.unknown]
         }

@@ -13,11 +13,27 @@ struct Evaluator {
   private let arguments: [[String]]?
   /// Assignments to variables that outlive a script: global, player and instance variables.
   private let shared: [String: [Expression]]
+  /// Also gives unlikely values. A missing value would make the bridge refuse an honest call.
+  private let isComplete: Bool
   private var cache: [String: [String]] = [:]
   private var depth: Int = 0
 
-  init(_ body: ScriptBody, npc: NPC?, arguments: [[String]]?, shared: [String: [Expression]]) {
+  init(_ body: ScriptBody, npc: NPC?, arguments: [[String]]?, shared: [String: [Expression]], isComplete: Bool = false)
+  {
+    self.isComplete = isComplete
     (self.body, self.npc, self.arguments, self.shared) = (body, npc, arguments, shared)
+  }
+
+  /// The values that any script gives to variables that other scripts can read.
+  static func sharedAssignments(_ bodies: [ScriptBody], isComplete: Bool = false) -> [String: [Expression]] {
+    var texts: [String: Set<String>] = [:]
+    for body in bodies {
+      for name in body.assignments.keys where !name.hasPrefix(".") {
+        var evaluator = Evaluator(body, npc: nil, arguments: nil, shared: [:], isComplete: isComplete)
+        texts[name, default: []].formUnion(evaluator.values(of: .variable(name)))
+      }
+    }
+    return texts.mapValues { $0.sorted().map(Expression.text) }
   }
 
   /// Sorted and distinct.
@@ -30,17 +46,40 @@ struct Evaluator {
     case .number: return [NamePattern.number]
     case .unknown: return Self.unknown
     case .local: return [NamePattern.local]
+    case .result: return results(of: expression).map { remembered(" result", $0) } ?? Self.unknown
+    case .mapOfOther: return isComplete ? Self.unknown : [NamePattern.local]
     case .npcInfo(let part): return [npcInfo(part)]
     case .oneOf(let choices): return Self.bounded(choices.flatMap { values(of: $0) })
+    case .variable(let name) where isComplete:
+      let assigned = (body.assignments[name] ?? []) + (shared[name] ?? [])
+      // A subroutine may return a variable with the same name.
+      let choices = assigned.flatMap { results(of: $0) ?? [$0] }.filter {
+        if case .variable(name) = $0 { false } else { true }
+      }
+      let values = remembered(name, assigned.isEmpty ? [.unknown] : choices + [.text("")])
+      // Another shard may have stored one of its own maps.
+      return name.hasPrefix("$") && values.contains(NamePattern.local) ? Self.unknown : values
     case .variable(let name): return remembered(name, body.assignments[name] ?? shared[name] ?? [.unknown])
     case .argument(let index, let label):
       if let calls = body.subroutineArguments[label] {
         return remembered("\(label) \(index)", calls.compactMap { $0.indices.contains(index) ? $0[index] : nil })
       }
-      return arguments.map { $0.indices.contains(index) ? $0[index] : [] } ?? Self.unknown
-    case .joined(let parts): return combined(parts, Self.join)
+      let given = arguments.map { $0.indices.contains(index) ? $0[index] : [] } ?? Self.unknown
+      guard isComplete, !label.isEmpty else { return given }
+      // The label may be inside a subroutine.
+      let calls = body.subroutineArguments.sorted { $0.key < $1.key }.flatMap(\.value)
+      return Self.bounded(given + remembered(" \(index)", calls.compactMap { $0.dropFirst(index).first }))
+    case .joined(let parts): return combined(parts, isComplete ? Self.joinAfterSum : Self.join)
     case .function(let name, let parts): return combined(parts) { Self.apply(name, $0) ?? NamePattern.anything }
     }
+  }
+
+  /// What a call of one of the body's own subroutines can return.
+  private func results(of expression: Expression) -> [Expression]? {
+    guard isComplete, case .result(let name) = expression, name == "callsub" || body.flow.spans[name] != nil else {
+      return nil
+    }
+    return body.flow.results + [.number]
   }
 
   private mutating func remembered(_ key: String, _ choices: [Expression]) -> [String] {
@@ -71,6 +110,14 @@ struct Evaluator {
   /// `+` adds numbers and joins everything else.
   private static func join(_ parts: [String]) -> String {
     parts.allSatisfy { $0 == NamePattern.number || Int($0) != nil } ? NamePattern.number : parts.joined()
+  }
+
+  /// Leading terms that may be numbers may have been added.
+  private static func joinAfterSum(_ parts: [String]) -> String {
+    let terms = parts.prefix { $0 == NamePattern.number || $0 == NamePattern.anything || Int($0) != nil }
+    guard terms.count > 1 else { return parts.joined() }
+    return (terms.contains(NamePattern.anything) ? NamePattern.anything : NamePattern.number)
+      + parts[terms.count...].joined()
   }
 
   private static func apply(_ function: String, _ arguments: [String]) -> String? {

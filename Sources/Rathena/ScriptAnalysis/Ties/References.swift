@@ -46,7 +46,7 @@ struct References {
         npcsByLabel[label, default: []].append(index)
       }
     }
-    let shared = Self.sharedAssignments(scripts)
+    let shared = Evaluator.sharedAssignments(scripts.bodies)
     var reached: Set<Int> = []
     for (index, npc) in scripts.npcs.enumerated() {
       guard let body = npc.body else { continue }
@@ -57,18 +57,6 @@ struct References {
     for body in scripts.functions.values.sorted() where !reached.contains(body) {
       add(ScriptEffects(body: body, npc: nil, in: scripts, shared: shared), of: nil)
     }
-  }
-
-  /// The values that any script gives to variables that other scripts can read.
-  private static func sharedAssignments(_ scripts: LoadedScripts) -> [String: [Expression]] {
-    var texts: [String: Set<String>] = [:]
-    for body in scripts.bodies {
-      for name in body.assignments.keys where !name.hasPrefix(".") {
-        var evaluator = Evaluator(body, npc: nil, arguments: nil, shared: [:])
-        texts[name, default: []].formUnion(evaluator.values(of: .variable(name)))
-      }
-    }
-    return texts.mapValues { $0.sorted().map(Expression.text) }
   }
 
   private mutating func add(_ effects: ScriptEffects, of npc: Int?) {

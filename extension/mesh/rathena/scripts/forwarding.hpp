@@ -287,6 +287,10 @@ class Forwarding {
       report_miss(call.npc, call.command, names_map ? call.arguments[0].text : OtherShards::own_map());
       return {};
     }
+    if (!is_trusted && spawns_on_crowded_map(call)) {
+      report_miss(call.npc, call.command, call.arguments[0].text);
+      return {};
+    }
     for (const CommandRow* row : command.rows) {
       if (row->method != Method::guest || row->argument >= call.arguments.size()) continue;
       const std::string& event = call.arguments[row->argument].text;
@@ -298,6 +302,15 @@ class Forwarding {
       return {true};
     }
     return command.local.run(call, block(caller != nullptr ? *caller : *fake_nd).id);
+  }
+
+  /// The bridge limits how fast a volunteer spawns monsters. This limits how many can pile up.
+  static bool spawns_on_crowded_map(const Call& call) {
+    constexpr int32 most_monsters = 3000;
+    if (call.command != "monster" && call.command != "areamonster" && call.command != "guardian") return false;
+    const map_data* map = map_named(call.arguments[0].text.c_str());
+    const auto count = [](block_list*, va_list) -> int32 { return 1; };
+    return map != nullptr && map_foreachinmap(count, map->m, BL_MOB) >= most_monsters;
   }
 
   static bool has_operand(const Command& command, const Call& call, const npc_data* caller) {

@@ -82,7 +82,7 @@ class Scripts : public Module {
       waiting_.note_startup();
       collect_differences(Origin::startup);
       instances_.restore(restoration);
-      globals_.restore(restoration, world_, has_manifest_ || restoration.is_partial());
+      globals_.restore(restoration, world_, (has_manifest_ && !is_screened_) || restoration.is_partial());
     } else if (phase == Phase::maps) {
       flags_.restore(restoration, world_);
       cells_.restore(restoration, world_);
@@ -186,9 +186,10 @@ class Scripts : public Module {
       for (const Reader& entry : value.messages(2, most_startup_scripts)) {
         earlier_startup_checksums_.insert(entry.number(1));
       }
+      is_screened_ = value.flag(3);
       if (value.number(1) == world_checksum_) world_ = World::same;
     });
-    if (has_manifest_ && world_ == World::different) {
+    if (has_manifest_ && !is_screened_ && world_ == World::different) {
       ShowStatus("athena-mesh: the scripts or maps have changed, so OnInit's new values replace its old ones.\n");
     }
   }
@@ -245,6 +246,8 @@ class Scripts : public Module {
                         [this](const std::string& place) { forget_place(place); }}};
   std::uint64_t world_checksum_ = 0;
   World world_ = World::different;
+  /// The node has removed some of a volunteer's records, so a missing one does not mean a deleted variable.
+  bool is_screened_ = false;
   bool has_manifest_ = false;
   std::set<std::uint64_t> earlier_startup_checksums_;
 };

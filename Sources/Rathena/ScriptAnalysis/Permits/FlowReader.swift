@@ -1,0 +1,141 @@
+/// Collects the `ScriptFlow` of one body.
+struct FlowReader {
+  private static let exitWords: Set<String> = ["end", "close", "close3", "return", "goto", "break", "continue"]
+  private static let depthLimit: Int = 8
+
+  private(set) var flow: ScriptFlow = ScriptFlow()
+  private let tokens: [Token]
+  private var parser: ExpressionParser
+  /// The positions of the `exitWords`.
+  private var exits: [Int] = []
+  private var labels: Set<Int> = []
+  private var outputs: Set<Int> = []
+
+  init(_ tokens: [Token], functions: [String: Int]) {
+    self.tokens = tokens
+    parser = ExpressionParser(tokens: tokens)
+    var words: [Int] = []
+    for index in 1..<tokens.count {
+      guard case .word = tokens[index].kind, tokens[index].text != "mes", tokens[index].text != "next" else { continue }
+      if Self.exitWords.contains(tokens[index].text) { exits.append(index) }
+      words.append(index)
+      if isLabel(index) { labels.insert(index) }
+    }
+    flow.spans[""] = span(from: 1)
+    for index in labels.sorted() {
+      var start = index + 2
+      while labels.contains(start) { start += 2 }
+      flow.spans[tokens[index].text] = span(from: min(start, tokens.count - 1))
+    }
+    for index in words { word(at: index, functions) }
+  }
+
+  private func isLabel(_ index: Int) -> Bool {
+    if case .colon = tokens[index + 1].kind { return tokens[index].text != "default" && followsStatement(index) }
+    return tokens[index + 1].isSymbol("{") && tokens[index - 1].isSymbol("function")
+  }
+
+  /// False for the branch of an `if` without braces.
+  private func followsStatement(_ index: Int) -> Bool {
+    [";", "{", "}", ":"].contains(where: tokens[index - 1].isSymbol)
+  }
+
+  /// From the outermost loop around `start` to the first exit that cannot be avoided.
+  private func span(from start: Int) -> Range<Int> {
+    var (first, inner) = (start, start)
+    while inner > 0 {
+      var head = inner
+      while head > 1, !followsStatement(head) || tokens[head].isSymbol("else") {
+        head = tokens[head - 1].kind == .close ? tokens[head - 1].partner : head - 1
+        if ["for", "while", "do"].contains(where: tokens[head].isSymbol) { first = min(first, head) }
+      }
+      inner = tokens[inner].parent
+    }
+    var leavesBlock = false
+    for exit in exits[exits.firstIndex(atLeast: start, by: \.self)...] {
+      if tokens[exit].text == "break" || tokens[exit].text == "continue" {
+        leavesBlock = true
+      } else if followsStatement(exit), tokens[exit].parent < (leavesBlock ? 1 : first) {
+        return first..<(tokens[exit...].firstIndex { $0.kind == .semicolon } ?? tokens.count)
+      }
+    }
+    return first..<tokens.count
+  }
+
+  private mutating func word(at index: Int, _ functions: [String: Int]) {
+    let name = tokens[index].text
+    if labels.contains(index) { return parser.label = name }
+    if tokens[index - 1].isSymbol("function") { return }
+    if name == "return" { flow.results += parser.list(from: index + 1).map { parser.expression($0) } }
+    if isAssigned(index) { assign(at: index) }
+    if let positions = ScriptCommands.outputs[name] {
+      for (position, range) in parser.arguments(at: index).enumerated() where positions.contains(position) {
+        outputs.insert(range.lowerBound)
+      }
+    }
+    if flow.spans[name] != nil {
+      let caller = [index - 1, index - 2].first { $0 > 0 && tokens[$0].isSymbol("callsub") } ?? index
+      let references = parser.arguments(at: caller).compactMap { target(at: $0.lowerBound) }
+      add(.jump(name, references: references), at: index, returns: !tokens[index - 1].isSymbol("goto"))
+    } else if name == "callfunc" || functions[name] != nil {
+      let ranges = parser.arguments(at: index)
+      var arguments = ranges.map { parser.expression($0) }[...]
+      let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
+      let references = ranges.compactMap { target(at: $0.lowerBound) }
+      add(.call(function, Array(arguments), references: references), at: index, returns: true)
+    } else if PermitCommands.all.contains(name) {
+      let ranges = parser.arguments(at: index)
+      guard PermitCommands.matters(name, argumentCount: ranges.count) else { return }
+      let arguments = ranges.map { parser.expression($0) }
+      if name == "setd", let variable = arguments.first { add(.write(ScriptFlow.Target(name: variable)), at: index) }
+      add(.command(name, arguments), at: index, returns: Pause.allCases.contains { $0.commands.contains(name) })
+    }
+  }
+
+  private mutating func add(_ action: ScriptFlow.Action, at index: Int, returns: Bool = false) {
+    var step = ScriptFlow.Step(position: index, action: action)
+    if returns {
+      // A call inside an expression returns into its statement.
+      var start = index
+      while start > 1, !followsStatement(start), !tokens[start - 1].isSymbol(")") { start -= 1 }
+      let rest = span(from: index)
+      step.rest =
+        (rest.lowerBound == index && start == index ? index + 1 : min(start, rest.lowerBound))..<rest.upperBound
+    }
+    flow.steps.append(step)
+  }
+
+  private func isAssigned(_ index: Int) -> Bool {
+    if outputs.contains(index) || tokens[index - 1].isSymbol("++") || tokens[index - 1].isSymbol("--") { return true }
+    let next = tokens[index + 1].kind == .open ? parser.after(index + 1) : index + 1
+    guard next + 1 < tokens.count, tokens[next].kind == .other else { return false }
+    // `<<=` and `>>=` are two tokens.
+    return BodyParser.assigning.contains(tokens[next].text) || tokens[next + 1].isSymbol("=")
+  }
+
+  private mutating func assign(at index: Int) {
+    let name = tokens[index].text
+    if let target = target(at: index) {
+      add(.write(target), at: index)
+    } else if name == "getarg" || name == "getelementofarray" {
+      flow.writesArguments = true
+    } else if PermitCommands.valuableVariables.contains(name) {
+      add(.command(name, []), at: index)
+    }
+  }
+
+  private func target(at index: Int, depth: Int = 0) -> ScriptFlow.Target? {
+    guard case .word = tokens[index].kind, depth < Self.depthLimit else { return nil }
+    let name = tokens[index].text
+    if name.hasPrefix("$") || name.hasPrefix(".") && !name.hasPrefix(".@") {
+      return ScriptFlow.Target(name: .text(name))
+    }
+    guard ["getd", "getelementofarray", "getvariableofnpc"].contains(name) else { return nil }
+    let arguments = parser.arguments(at: index)
+    guard let first = arguments.first else { return nil }
+    if name == "getd" { return ScriptFlow.Target(name: parser.expression(first)) }
+    var inner = target(at: first.lowerBound, depth: depth + 1)
+    if name == "getvariableofnpc", arguments.count > 1 { inner?.npc = parser.expression(arguments[1]) }
+    return inner
+  }
+}

@@ -1,0 +1,45 @@
+import ScriptPermits
+import Wire
+import WorldData
+
+/// Finds the maps and NPCs that a name can mean, and the shards that load them.
+struct ShardAtlas {
+  private let scripts: LoadedScripts
+  private var scopes: [String: PermitScope] = [:]
+  private var mapIndex: NameIndex
+  private var npcIndex: NameIndex
+
+  init(_ scripts: LoadedScripts, shards: [ShardName: [MapName]], instanceMaps: Set<MapName>) {
+    self.scripts = scripts
+    for (name, maps) in shards {
+      let own = PermitScope.shards([ShardID(named: name)])
+      for map in maps { scopes[map.text] = map.isTemplate || instanceMaps.contains(map) ? .all : own }
+    }
+    (mapIndex, npcIndex) = (NameIndex(scopes.keys), NameIndex(scripts.npcByName.keys))
+  }
+
+  func home(ofMap name: String) -> PermitScope? { scopes[name] ?? scopes[name.before(".gat")] }
+
+  func home(of npc: Int) -> PermitScope { scripts.npcs[npc].map.flatMap { scopes[$0.text] } ?? .all }
+
+  /// The NPC, its source and so on. The last one owns the code and the variables.
+  func lineage(of npc: Int) -> [Int] { Array(sequence(first: npc) { scripts.npcs[$0].original }) }
+
+  /// Nil if the pattern could be nearly any name.
+  mutating func maps(like pattern: String) -> [String]? {
+    if pattern == NamePattern.local || pattern == "this" || pattern.isEmpty { return [] }
+    return NamePattern.isExact(pattern) ? [pattern] : mapIndex.names(like: pattern)
+  }
+
+  /// Nil if the pattern could be nearly any name.
+  mutating func npcs(like pattern: String) -> [Int]? {
+    if pattern == NamePattern.local || pattern == NamePattern.number { return [] }
+    return (NamePattern.isExact(pattern) ? [pattern] : npcIndex.names(like: pattern))?.compactMap {
+      scripts.npcByName[$0]
+    }
+  }
+}
+
+extension TextPattern {
+  init(name: String) { self.init(name.utf8.map { $0 == NamePattern.local.utf8.first ? TextPattern.anyMark : $0 }) }
+}
