@@ -30,6 +30,7 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
         # Their shards belong to the first host.
         self.dead: set[int] = set()
         self.is_frozen = False
+        self.error_count = 41
         self._random = random.Random(1)
         self._network = {"name": f"izlude{suffix}", "id": "0" * 16}
         node = self
@@ -53,7 +54,7 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
             "status": ("status", self._status), "members": ("members", self._members), "maps": ("maps", self._maps),
             "bridge.status": ("bridge", self._bridge), "events": ("events", self._events), "ring": ("ring", self._ring),
             "firewall.status": ("firewall", self._firewall), "firewall.list": ("incidents", self._incidents),
-            "clients": ("clients", self._clients),
+            "clients": ("clients", self._clients), "crashes": ("crashes", self._crashes), "console": ("console", self._console),
         }[verb]
         return {"schema": f"mesh.{schema}/1", "at": now(), "network": self._network, **build()}
 
@@ -129,6 +130,22 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
             "findings": [{"id": 1, "at": now(), "door": door, "trusted": True, "check": "length", "response": "disconnect",
                           "account": 2000001, "evidence": f"sent a short packet{self.suffix}", "packets": []}],
             "blocks": [{"subject": "192.0.2.77", "until": now(), "cause": "length", "door": door}]}
+
+    def _crashes(self) -> dict[str, Any]:
+        player, shard = {"account": 2000007, "character": 150007, "name": f"Player{self.suffix}"}, f"shard1{self.suffix}"
+        crash = {"at": now(), "shard": shard, "was_serving": True, "input": "client packet 0x00f3", "player": player,
+                 "script": "Bug", "label": "OnBoom", "source": f"npc/bug{self.suffix}.txt:12",
+                 "backtrace": ["op_2num(script_state*, int, long, long) (map-server+0x2a41f0)", f"main{self.suffix}"],
+                 "last_lines": [f"[Info]: last words{self.suffix}"]}
+        return {"covers_all_hosts": True, "measures": [{"id": 2, "shard": shard, "player": player, "since": now()}], "crashes": [
+            {**crash, "id": 2, "host": self.hosts[1], "trusted": False, "hung": True, "signal": 9},
+            {**crash, "id": 1, "host": self.hosts[0], "trusted": True, "hung": False, "signal": 8, "core": "/srv/mesh/data/cores/7"}]}
+
+    def _console(self) -> dict[str, Any]:
+        lines = [("[Info]: 'Ayla' logged in. " + "x" * 300, 1), (f"[Error]: division by zero{self.suffix}", self.error_count)]
+        return {"covers_all_hosts": True, "lines": [
+            {"sequence": number, "host": self.hosts[number], "shard": f"shard{number}", "at": now(), "first_at": now(),
+             "count": count, "is_error": count > 1, "was_serving": True, "text": text} for number, (text, count) in enumerate(lines)]}
 
     def _incidents(self) -> dict[str, Any]:
         return {"more": False, "incidents": [

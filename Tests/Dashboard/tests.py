@@ -81,7 +81,7 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     assert documented == exported, f"the reference lists other metrics, or another order: {set(documented) ^ set(exported)}"
     for command in ("status", "members", "events", "ring", "maps", "voters", "players", "bridge status", "bridge frames",
                     "bridge queue", "bridge logs", "bridge calls", "drill history", "firewall status", "firewall list",
-                    "clients"):
+                    "clients", "crashes", "console"):
         expected = json.loads(run(ctl, *command.split(), "--json", "-q", "--dir", demo.node).stdout)
         assert get_json(f"{demo.url}api/v1/{command.replace(' ', '/')}")["schema"] == expected["schema"], command
 
@@ -143,6 +143,29 @@ def test_markup_in_names_stays_text(folder, stack, browser):
     assert not re.search(r"192\.0\.2|Player|host\d", request(public + "status.json").read().decode())
     for path in "metrics", "api/v1/players", "api/v1/stream", "page/stream", "app.js":
         assert request(public + path).status == 404, path
+
+
+def test_crashes_and_console(folder, stack, browser):
+    node = stack.enter_context(FakeNode(folder, hosts=3, suffix=MARKUP))
+    dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path))
+    browser.open(dashboard.url)
+    for words in "mesh-ctl crashes lift 2", "SIGFPE", "hang", "unproven", f"Player{MARKUP} (character 150007) in Bug::OnBoom":
+        browser.expect("#crashes", words)
+    browser.click("[data-crash='1']")
+    browser.expect("#console", "41 times")
+    node.error_count += 1
+    browser.expect("#console", "42 times")
+    for words in "op_2num", "cores/7", "last words" + MARKUP:
+        assert words in browser.text("#crashes .report"), "an update must leave the report open"
+    assert "zero" + MARKUP in browser.text("#console") and browser.run("document.images.length") == 1
+    check_page(browser, dashboard.url, "crashes")
+
+    browser.type("#console-filter", "shard0@")
+    assert "logged in" in browser.text("#console") and "zero" not in browser.text("#console")
+    browser.click("#console-errors")
+    wait_for("a request for errors", lambda: browser.text("#console") == "None." and browser.requests[-1].endswith("console/errors"))
+    node.is_frozen = True
+    browser.expect("#crashes", "Not available")
 
 
 def test_many_hosts_are_paged_and_filtered(folder, stack, browser):

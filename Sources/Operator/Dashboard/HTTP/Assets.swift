@@ -10,6 +10,7 @@ enum Assets {
     "/": PackageResources.index_html, "/app.js": PackageResources.app_js, "/charts.js": PackageResources.charts_js,
     "/hosts.js": PackageResources.hosts_js, "/panels.js": PackageResources.panels_js,
     "/stream.js": PackageResources.stream_js, "/clients.js": PackageResources.clients_js,
+    "/crashes.js": PackageResources.crashes_js,
   ]) { $1 }
   static let ofPublic: [String: [UInt8]] = shared.merging([
     "/": PackageResources.public_html, "/public.js": PackageResources.public_js,

@@ -9,7 +9,7 @@ final class NodeProxy: Sendable {
     let request: ControlRequest
     let reply: any Reply.Type
 
-    /// The path follows the words of the `mesh-ctl` command. `after` selects a page of players or incidents.
+    /// The path follows the words of the `mesh-ctl` command. `after` selects a page of players, incidents or lines.
     init?(path: Substring, after: UInt64) {
       switch path {
       case "status": (request, reply) = (.status, StatusReply.self)
@@ -25,6 +25,10 @@ final class NodeProxy: Sendable {
       case "bridge/logs": (request, reply) = (.service(GameLogsRequest()), GameLogsReply.self)
       case "bridge/calls": (request, reply) = (.service(CallsRequest()), CallsReply.self)
       case "clients": (request, reply) = (.service(ClientsRequest(name: nil)), ClientsReply.self)
+      case "crashes": (request, reply) = (.service(CrashesRequest()), CrashesReply.self)
+      case "console", "console/errors":
+        let console = ConsoleRequest(errors: path != "console", after: after == 0 ? nil : after)
+        (request, reply) = (.service(console), ConsoleReply.self)
       case "drill/history": (request, reply) = (.service(DrillHistoryRequest()), DrillsReply.self)
       case "firewall/status": (request, reply) = (.firewall(.status), FirewallReply.self)
       case "firewall/list":

@@ -1,6 +1,7 @@
 // Connects the stream's sections to the panels.
 
 import { showClients } from "./clients.js";
+import { followMapServers } from "./crashes.js";
 import { byId, show } from "./dom.js";
 import * as format from "./format.js";
 import { showHosts, showSparklines } from "./hosts.js";
@@ -79,3 +80,4 @@ if (location.hash.startsWith("#token=")) {
 }
 
 follow({ section: (name, data) => sections[name](data), lost: showLoss, login });
+followMapServers();

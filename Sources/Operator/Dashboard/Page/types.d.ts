@@ -45,6 +45,18 @@ interface Failover {
   started_at: string; ended_at?: string; outage_seconds?: number; reason?: string;
 }
 
+interface CrashPlayer { character: number; name: string }
+interface Crash {
+  id: number; at: string; shard: string; host: HostName; trusted: boolean; was_serving: boolean; hung: boolean;
+  signal?: number; exit_code?: number; input?: string; player?: CrashPlayer; place?: string; script?: string; label?: string;
+  source?: string; function?: string; command?: string; backtrace: string[]; last_lines: string[]; core?: string; core_note?: string;
+}
+interface CrashMeasure { id: number; shard: string; player?: CrashPlayer; script?: string; since: string; until?: string }
+interface CrashesReply { covers_all_hosts: boolean; crashes: Crash[]; measures: CrashMeasure[] }
+interface ConsoleEntry {
+  shard: string; host: HostName; at: string; first_at: string; count: number; is_error: boolean; was_serving: boolean; text: string;
+}
+interface ConsoleReply { covers_all_hosts: boolean; lines: ConsoleEntry[] }
 interface EventReport { at: string; health: Health; text: string; code?: string }
 
 interface Incident {
