@@ -251,7 +251,7 @@ let package = Package(
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
     tests("RathenaMapHostTests", rathenaModules + ["MapShard", "RathenaTestSupport", "AllocationCounter"]),
-    tests("RathenaBridgeTests", rathenaModules + ["ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport"]),
+    tests("RathenaBridgeTests", rathenaModules + ["GeneratedFrames", "ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests(
       "StandInTests",

@@ -58,7 +58,9 @@ struct Suite {
       },
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
       Suite("bad-days", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
+        GamePlan(
+          shards: ShardLayout.single,
+          contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
       } play: { game in
         try VerdictTests(game: game).play()
         try OperatorTests(game: game).playBadDays()
@@ -88,7 +90,7 @@ struct Suite {
       Suite("volunteers", .quick) { _ in
         GamePlan(
           hosts: volunteers, shards: ShardLayout.towns,
-          contents: [PlayScript.content, ActionScript.content, PermitScene.content])
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, PermitScene.content])
       } play: { game in
         try PlayRun(game: game).play()
         PermitScene.expectNoRefusal(in: game)
@@ -100,7 +102,9 @@ struct Suite {
         }
       },
       Suite("own-hosts", .quick) { _ in
-        GamePlan(shards: ShardLayout.towns, contents: [PlayScript.content, ActionScript.content, DoorScene.content])
+        GamePlan(
+          shards: ShardLayout.towns,
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content])
       } play: { game in
         try PlayRun(game: game).play()
         guard game.wants(DoorScene.name) else { return }
@@ -133,6 +137,11 @@ struct Suite {
         WorkspaceTests.plan
       } play: { game in
         try WorkspaceTests(game)?.playLong()
+      },
+      Suite("generated-frames", .full) { _ in
+        GeneratedFrameRun.plan
+      } play: { game in
+        try GeneratedFrameRun(game).play()
       },
       Suite("duplication", .full) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [DuplicationRun.content])

@@ -1,3 +1,4 @@
+import RathenaFirewall
 import RathenaProtocol
 import Wire
 
@@ -140,13 +141,21 @@ struct HostFrames {
     if let character = HostFrames.character(whoseAttachmentsMayBeIn: frame, step.dialect) {
       parts.attachments.take(of: character)
     }
-    let verdict = try? parts.policy.authorise(frame, from: sender, in: parts.scene, &step)
+    let stored = parts.gate.firewall.character(savedBy: frame)
+    let verdict = try? parts.policy.authorise(frame, from: sender, over: stored, in: parts.scene, &step)
+    switch verdict {
+    case .refuse(.unauthorised(.negativeValue)), .passCorrected(_, .negativeValue):
+      parts.gate.reportNegativeValue(in: frame, from: sender, parts.policy, &step)
+    default: break
+    }
     switch verdict {
     case nil: return .malformed
     case .refuse(let refusal): return refusal
     case .pass: return carryOut(frame, from: sender, &parts, &step)
     case .passCorrected(let bytes, let denial):
-      refusals.count(.unauthorised(denial), command: frame.command, of: sender.reign, from: sender.stream, &step)
+      if let denial {
+        refusals.count(.unauthorised(denial), command: frame.command, of: sender.reign, from: sender.stream, &step)
+      }
       return bytes.asFrame(step.dialect.toCharServer) { carryOut($0, from: sender, &parts, &step) } ?? .malformed
     case .wait(_, needsCharServer: true) where !parts.isLinked:
       step.counters.droppedAway &+= 1

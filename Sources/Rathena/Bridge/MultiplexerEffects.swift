@@ -161,6 +161,8 @@ package enum MultiplexerEvent: Hashable, Sendable {
   case takenOver(account: UInt32, from: Reign)
   /// A GM has entered without powers, because a volunteer's host may be using the login.
   case gmPowersWithheld(account: UInt32)
+  /// A volunteer serves, and the world's profile does not describe the members of structs.
+  case fieldsNotMeasured
   case limitHit(MultiplexerLimit)
 }
 

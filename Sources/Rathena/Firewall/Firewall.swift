@@ -180,7 +180,10 @@ package struct Firewall {
         return !isFull
       }
     case Command.registry:
-      let account = try frame.u32(at: 4)
+      let (account, character) = (try frame.u32(at: 4), try frame.u32(at: 8))
+      state.sessions.update(account) {
+        if $0.host == host, $0.player.character == character { $0.learn(variables: frame) }
+      }
       guard let old = state.sessions[account]?.state.balances, !old.isComplete else { return }
       var balances = old
       try balances.learn(frame)
@@ -262,7 +265,7 @@ package struct Firewall {
     }
   }
 
-  /// The bridge also fails requests that were never booked, so a refund earns no more credit than the host has sent.
+  /// A refund earns no more credit than the host has sent.
   private mutating func refund(zeny: Int64, items: [ItemChange], to host: HostID, now: Now) {
     let share = min(zeny, state.books[host].refundable)
     state.books[host].refundable -= share
@@ -279,6 +282,38 @@ package struct Firewall {
       true
     default: false
     }
+  }
+
+  /// For a 2b01, the character as the char-server has it. Nil if this bridge has not seen it.
+  package func character(savedBy frame: Frame) -> PackedStruct? {
+    guard frame.command == Command.saveCharacter, let account = try? frame.u32(at: 4),
+      let character = try? frame.u32(at: 8)
+    else { return nil }
+    return state.sessions.status(of: PlayerKey(account: account, character: character))
+  }
+
+  /// The bridge has refused this frame, or will pass it to `inspect` without the value.
+  package mutating func reportNegativeValue(
+    in frame: Frame, from origin: Origin, now: Now, into effects: inout [FirewallEffect]
+  ) {
+    let ids = try? frame.subject()
+    let session = ids?.account.flatMap { state.sessions[$0] } ?? ids?.character.flatMap(state.sessions.session)
+    let finding = FirewallFinding(
+      host: origin.host, rule: .impossibleValue, response: settings.hardResponse, player: session?.player,
+      evidence: ["frame \(String(frame.command, radix: 16)) had negative zeny or a negative amount of an item"])
+    guard state.books.respond(to: finding, from: origin, now: now, into: &effects), let session,
+      session.host == origin.host
+    else { return }
+    state.sessions.update(session.player.account) { $0.holdRule = $0.holdRule ?? .impossibleValue }
+  }
+
+  /// An item that `author` left on the ground has been picked up at `finder`.
+  package mutating func charge(
+    item: UInt32, amount: Int16, unique: UInt64, to author: HostID, insteadOf finder: HostID, now: Now
+  ) {
+    let gain = ItemChange(key: ItemKey(id: item, unique: unique), amount: Int64(amount))
+    state.books[author].items.add(gain, at: now.monotonic)
+    credit(zeny: 0, items: [gain], to: finder, now: now)
   }
 
   /// A frame that the bridge has authorised.

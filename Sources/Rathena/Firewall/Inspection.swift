@@ -29,7 +29,7 @@ struct Inspection {
       guard open(player) else { return .pass }
       state.counters.checked += 1
       if frame.command == Command.saveCharacter { return try saveStatus(of: player) }
-      return frame.command == Command.saveStorage ? try saveStorage(of: player) : try saveBalances(of: player)
+      return frame.command == Command.saveStorage ? try saveStorage(of: player) : try saveVariables(of: player)
     case Command.saveGuildStorage: return try saveGuildStorage()
     case Command.sendMail: return try sendMail()
     case Command.openAuction:
@@ -254,6 +254,37 @@ struct Inspection {
       book(list.changes(since: old).changes, for: player, isSent: isSent)
     }
     return kept
+  }
+
+  private mutating func saveVariables(of player: PlayerKey) throws(WireError) -> FirewallVerdict {
+    // A map-server names the bank once at most. The frame needs room for a deletion in front of it.
+    var banks = 0
+    try VariableChange.forEach(in: frame.bytes) { if ValuableVariables.isBank($0) { banks += 1 } }
+    guard banks == 0 || banks == 1 && frame.count <= VariableChange.frameLimit else { throw .invalid }
+    var verdict = try saveBalances(of: player)
+    guard verdict != .noRoom, var valuables = state.sessions[player.account]?.valuables else { return verdict }
+    let isUnknown = state.sessions[player.account]?.mayLackBaseline == true
+    var (entries, points, hasDeletion) = ([[UInt8]](), [ItemChange](), false)
+    func read(_ passed: UnsafeRawBufferPointer) {
+      // `saveBalances` has parsed or written it.
+      try? VariableChange.forEach(in: passed) { change in
+        if let gain = valuables.pointsGained(by: change, mayLackBaseline: isUnknown) { points.append(gain) }
+        if let deletion = valuables.deletion(before: change) {
+          entries.append(deletion)
+          hasDeletion = true
+        }
+        entries.append(Array(change.entry))
+      }
+    }
+    if case .replace(let bytes) = verdict { bytes.withUnsafeBytes(read) } else { read(frame.bytes) }
+    let log = Array(entries.joined())
+    if hasDeletion { verdict = .replace(VariableChange.frame(entries, for: player)) }
+    state.sessions.update(player.account) {
+      $0.valuables = valuables
+      $0.noteSave(ofVariables: log)
+    }
+    book(points, for: player, isSent: false)
+    return verdict
   }
 
   private mutating func saveBalances(of player: PlayerKey) throws(WireError) -> FirewallVerdict {

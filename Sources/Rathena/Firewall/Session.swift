@@ -11,6 +11,9 @@ struct Session {
   var mayLackBaseline: Bool
   /// Unique ids of this character from here on were issued during the stay.
   var firstNewItem: UInt32?
+  /// Nil once they are in `state`.
+  private var loadingVariables: LoadingVariables? = LoadingVariables()
+  var valuables: ValuableVariables = ValuableVariables()
 
   /// In `FirewallState.serial`: the last save of the character, and the last that included inventory and cart.
   private(set) var savedAt: UInt64
@@ -65,6 +68,22 @@ struct Session {
     savedStorages = (false, false)
     isClosed = isFinal
     isSavedSinceRequest = true
+  }
+
+  /// A 3804. One that cannot be read leaves the variables unknown.
+  mutating func learn(variables frame: Frame) {
+    guard let entries = try? loadingVariables?.learn(frame) else { return loadingVariables = nil }
+    valuables.learn(entries)
+    guard let variables = loadingVariables?.result else { return }
+    (state.variables, loadingVariables) = (variables, nil)
+    if isPristine { unrecorded = .entry }
+  }
+
+  /// Entries of a 3004 that passes.
+  mutating func noteSave(ofVariables entries: [UInt8]) {
+    loadingVariables?.append(entries)
+    if state.variables?.append(entries) == true { unrecorded = .save }
+    if state.variables?.isTooLarge == true { state.variables = nil }
   }
 
   mutating func countPurse(_ layout: SaveLayout) {

@@ -18,6 +18,13 @@ struct SessionTable {
 
   func session(ofCharacter character: UInt32) -> Session? { accounts[character].flatMap { sessions[$0] } }
 
+  func status(of player: PlayerKey) -> PackedStruct? {
+    guard let index = sessions.index(forKey: player.account), sessions.values[index].player == player else {
+      return nil
+    }
+    return sessions.values[index].state.status
+  }
+
   func has(_ player: PlayerKey, at host: HostID) -> Bool {
     guard let index = sessions.index(forKey: player.account) else { return false }
     return sessions.values[index].host == host && sessions.values[index].player == player

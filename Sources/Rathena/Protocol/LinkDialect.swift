@@ -7,6 +7,7 @@ package struct LinkDialect: Sendable {
   package let bonusScript: BonusScriptLayout
   package let guild: GuildLayout
   package let storage: StorageFraming
+  package let fields: FrameLayouts
   /// Struct sizes and field offsets by C++ name, as far as they were measured.
   package let measured: [String: Int]
 
@@ -28,6 +29,7 @@ package struct LinkDialect: Sendable {
     bonusScript = BonusScriptLayout(measured)
     guild = GuildLayout(measured)
     storage = StorageFraming(measured)
+    fields = FrameLayouts(measured)
   }
 
   /// The name under which a profile has the offset of a frame's struct, if it is not upstream's.

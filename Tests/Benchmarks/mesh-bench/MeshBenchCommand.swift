@@ -9,7 +9,7 @@ struct MeshBenchCommand: ParsableCommand {
     subcommands: [
       AllCommand.self, CoreCommand.self, IdleCommand.self, FloodCommand.self, FloodPeerCommand.self, LogCommand.self,
       PlacementCommand.self, StateCommand.self, FailoverCommand.self, RathenaCommand.self,
-      FramesCommand.self, CrowdCommand.self,
+      FramesCommand.self, FieldsCommand.self, CrowdCommand.self,
     ])
 }
 

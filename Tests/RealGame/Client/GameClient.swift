@@ -18,6 +18,7 @@ final class GameClient {
   private(set) var account: Int = 0
   private(set) var character: Int = 0
   private(set) var name: String = ""
+  private(set) var nameBytes: [UInt8] = []
   private(set) var map: String = ""
   /// How often a map has finished loading.
   private(set) var loads: Int = 0
@@ -138,7 +139,8 @@ final class GameClient {
   private func selectCharacter() throws {
     let list = try listCharacters()
     character = list.u32(at: 4)
-    name = String(decoding: list.bytes.dropFirst(112).prefix(24).prefix { $0 != 0 }, as: UTF8.self)
+    nameBytes = Array(list.bytes.dropFirst(112).prefix(24).prefix { $0 != 0 })
+    name = String(decoding: nameBytes, as: UTF8.self)
     try awaitMap { send(GamePacket(0x0066, .u8(list.u8(at: 142)))) }
   }
 
@@ -156,7 +158,7 @@ final class GameClient {
   }
 
   /// Public chat, or an @command.
-  func say(_ words: String) { send(GamePacket(variable: 0x00f3, .line("\(name) : \(words)"))) }
+  func say(_ words: String) { send(GamePacket(variable: 0x00f3, .raw(nameBytes + " : \(words)".utf8))) }
 
   /// Calls a verb of `SceneContent`, and returns its reply.
   @discardableResult

@@ -9,6 +9,8 @@ struct GamePacket {
     case text(String, size: Int)
     /// Followed by one zero.
     case line(String)
+    /// Text in any encoding, padded with zeros to a fixed size, or else followed by one zero.
+    case raw([UInt8], size: Int? = nil)
 
     static func name(_ name: String) -> Field { .text(name, size: 24) }
 
@@ -23,6 +25,7 @@ struct GamePacket {
       case .u64(let value): littleEndian(value, 8)
       case .text(let text, let size): Array((Array(text.utf8) + repeatElement(0, count: size)).prefix(size))
       case .line(let text): Array(text.utf8) + [0]
+      case .raw(let text, let size): text + repeatElement(0, count: size.map { $0 - text.count } ?? 1)
       }
     }
   }

@@ -21,7 +21,7 @@ enum PlayScene: String, CaseIterable {
   case partyBooking = "party-booking"
   case guildWindow = "guild-window"
   case castleWindow = "castle-window"
-  case account, captcha
+  case account, captcha, names
   case staffMenu = "staff-menu"
   case staffReach = "staff-reach"
   case staffRecall = "staff-recall"
@@ -94,6 +94,7 @@ enum PlayScene: String, CaseIterable {
     case .instance: try GroupScenes(stage: stage).instance()
     case .instanceExit: try GroupScenes(stage: stage).instanceExit()
     case .battleground: try GroupScenes(stage: stage).battleground()
+    case .names: try NameScene(stage: stage).play()
     case .staffMenu: try StaffScenes(stage: stage).menu()
     case .staffReach: try StaffScenes(stage: stage).reach()
     case .staffRecall: try StaffScenes(stage: stage).recall()

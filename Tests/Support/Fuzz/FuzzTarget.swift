@@ -51,7 +51,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case linkMessage = "link-message"
   case mapServerFrames = "map-server-frames"
   case authorisation
-  case frameFields
+  case frameFields = "frame-fields"
   case mapDoor = "map-door"
   case routeTable = "route-table"
   case mapState = "map-state"

@@ -173,6 +173,11 @@ struct RathenaAnnouncer {
       Announcement(
         name: .mapServerFault, level: .warning, subject: own,
         text: "a map-server takes \(address) for its own address: it is not told of the others there")
+    case .fieldsNotMeasured:
+      Announcement(
+        name: .bridgeRefused, level: .warning, subject: own,
+        text: "the world's build profile lacks the fields of structs, so volunteers' saves are only partly checked; "
+          + "run `mesh-ctl deploy` to measure them")
     case .gmPowersWithheld(let account):
       Announcement(
         name: .bridgeRefused, level: .warning, subject: own,

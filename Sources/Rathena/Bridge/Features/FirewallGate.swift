@@ -19,6 +19,8 @@ struct FirewallGate {
   private var editor: CharacterEditor = CharacterEditor()
   /// Final saves that the char-server does not get, so the bridge ends these sessions itself.
   private var withheldFinals: [(player: PlayerKey, stream: StreamID?, reign: Reign)] = []
+  /// Indices in `effects.downstream` of refunds whose requests were never booked. They must earn no credit.
+  private var unbooked: [Int] = []
 
   // MARK: - Frames
 
@@ -28,14 +30,37 @@ struct FirewallGate {
   ) -> FirewallVerdict? {
     guard Firewall.inspects(frame.command) else { return .pass }
     let sender = stream == nil ? shards[reign.shard].owner?.host ?? reign.host : reign.host
-    let isRelayed = sender != reign.host && policy.isVolunteer(sender)
-    let origin = Origin(reign, isTrusted: !isRelayed && !policy.isVolunteer(reign.host), isRelayed: isRelayed)
+    let origin = FirewallGate.origin(reign, sender: sender, policy)
     let verdict = try? firewall.inspect(frame, from: origin, now: step.now, into: &step.effects.firewall)
     if case .withhold = verdict, frame.command == Command.saveCharacter, let save = try? SaveFrame(frame), save.isFinal
     {
       withheldFinals.append((save.player, stream, reign))
     }
     return verdict
+  }
+
+  private static func origin(_ reign: Reign, sender: HostID, _ policy: Policy) -> Origin {
+    let isRelayed = sender != reign.host && policy.isVolunteer(sender)
+    return Origin(reign, isTrusted: !isRelayed && !policy.isVolunteer(reign.host), isRelayed: isRelayed)
+  }
+
+  /// The field check has removed the value, so `inspect` will not see it.
+  mutating func reportNegativeValue(in frame: Frame, from sender: Sender, _ policy: Policy, _ step: inout Step) {
+    let origin = FirewallGate.origin(sender.reign, sender: sender.host, policy)
+    firewall.reportNegativeValue(in: frame, from: origin, now: step.now, into: &step.effects.firewall)
+  }
+
+  mutating func noteUnbooked(_ refunds: Range<Int>) { unbooked += refunds }
+
+  /// An item from restored map state has left the ground. Only class 0 is believed: a volunteer could blame its own
+  /// items on its predecessor.
+  mutating func charge(pickup: RelayMessage, at reign: Reign, _ policy: Policy, _ shards: ShardTable, now: Now) {
+    guard !policy.isVolunteer(reign.host), let author = shards[reign.shard].formerHost, policy.isVolunteer(author),
+      let item = try? RecordFields(bytes: pickup.body).numbers
+    else { return }
+    firewall.charge(
+      item: UInt32(clamping: item[1] ?? 0), amount: Int16(clamping: item[2] ?? 0), unique: item[10] ?? 0, to: author,
+      insteadOf: reign.host, now: now)
   }
 
   /// True if the char-server's frame answers the editor, and is for no map-server.
@@ -61,7 +86,8 @@ struct FirewallGate {
     case .active(true): for row in sessions.presence.sorted { follow(row.player.account, sessions.presence, &step) }
     default: break
     }
-    for index in mark.downstream..<step.effects.downstream.count {
+    defer { unbooked.removeAll() }
+    for index in mark.downstream..<step.effects.downstream.count where !unbooked.contains(index) {
       let message = step.effects.downstream[index]
       let bytes = UnsafeRawBufferPointer(step.effects.buffer.bytes(of: message.message))
       guard Firewall.isHandOut(Command.of(bytes)), let host = backend.servers[message.stream]?.reign.host,

@@ -251,6 +251,9 @@ struct MapServers {
       $0.serving = stream.id
       $0.servingSince = step.time
       if let last = $0.lastProcess, last != stream.process { $0.isUnlisted = true }
+      if $0.lastProcess != stream.process || $0.lastServer?.host != stream.reign.host {
+        $0.formerHost = $0.lastServer?.host
+      }
       $0.lastProcess = stream.process
       $0.lastServer = ShardTable.LastServer(
         host: stream.reign.host, hasExtension: stream.hasExtension, isLogged: stream.hasExtension)

@@ -41,6 +41,8 @@ struct ShardTable {
     var lastProcess: ProcessNumber?
     /// Nil until this bridge has admitted one.
     var lastServer: LastServer?
+    /// The host of the map-server before that one.
+    var formerHost: HostID?
     /// For the latest reigns, the sequence from which on no other bridge can have received a frame.
     fileprivate var witnessed: [(reign: Reign, from: UInt64)] = []
     /// A planned move takes this reign's last players away, or another host is to go on for its map-server that is gone: until
@@ -235,6 +237,7 @@ struct ShardTable {
       entries[shard]?.past = []
       entries[shard]?.witnessed = []
       entries[shard]?.lastServer = nil
+      entries[shard]?.formerHost = nil
       entries[shard]?.isCaughtUp = false
       entries[shard]?.isFull = false
     }

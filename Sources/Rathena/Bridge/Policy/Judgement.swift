@@ -216,6 +216,20 @@ struct Judgement {
     case .notGuildMaster:
       let master = policy.rosters[Group(kind: .guild, id: try frame.u32(at: 2))]?.master
       return grant(if: master?.character != subject.character, .notMember)
+    case .gmVisits: return grant(if: hasVisitor(where: \.isGM), .noGMCommand)
+    case .wholeExperience: return grant(if: try frame.u16(at: 16) != 1 || frame.count >= 26, .badValue)
+    case .storageFits:
+      // Skill 10016 gives 100 slots, and 100 more for each level. Upstream has five levels.
+      let slots = dialect.fields[Command.saveGuildStorage]?.record?["u"]?.count ?? 0
+      let (skill, maximum) = (try frame.u16(at: 6), try frame.u32(at: 14))
+      return grant(if: skill != 10_016 || maximum <= max(5, slots / 100 - 1), .badValue)
+    case .homunculusClass:
+      guard let last = dialect.measured[FieldProfile.lastHomunculus],
+        let field = dialect.fields[frame.command]?.record?["class_"]
+      else { return .granted([]) }
+      // The classes in between are mercenaries.
+      let number = Int(try frame.u16(at: 8 + field.offset))
+      return grant(if: number >= 6_001 && number <= last && !(6_017...6_047).contains(number), .badValue)
     case .disbandedGuild: return grant(if: policy.rosters.wasDisbanded(guild: try frame.u32(at: 6)), .badValue)
     case .castleOnShard:
       return grant(if: policy.rules.castles[try frame.u16(at: 2)].flatMap(shards.shard) == shard, .foreignCastle)

@@ -1,3 +1,4 @@
+import RathenaFirewall
 import RathenaProtocol
 import Wire
 
@@ -5,8 +6,8 @@ import Wire
 struct Policy {
   enum Verdict {
     case pass
-    /// Passes in this form, without what the sender had no right to write.
-    case passCorrected([UInt8], Denial)
+    /// Passes in this form, without what the sender had no right to write. Nil if an honest host sends the same.
+    case passCorrected([UInt8], Denial?)
     /// Not passed, and not held against the sender.
     case drop
     /// Refused unless the evidence comes soon.
@@ -32,6 +33,7 @@ struct Policy {
   private var announcedUntil: [HostID: UInt64] = [:]
   /// GMs who have entered without their powers and have not been told yet.
   private var unwarned: Set<UInt32> = []
+  private var hasReportedProfile: Bool = false
 
   init(settings: PolicySettings) { self.settings = settings }
 
@@ -64,16 +66,28 @@ struct Policy {
   // MARK: Frames of map-servers
 
   /// The one authorisation of live frames and recovered saves. A frame passes only if a rule allows it.
-  mutating func authorise(_ frame: Frame, from sender: Sender, in scene: Scene, _ step: inout Step) throws(WireError)
-    -> Verdict
-  {
+  ///
+  /// - Parameter stored: for a 2b01, the character as the char-server has it, if that is known.
+  mutating func authorise(
+    _ frame: Frame, from sender: Sender, over stored: PackedStruct?, in scene: Scene, _ step: inout Step
+  ) throws(WireError) -> Verdict {
     guard mayServe(sender.reign.shard, host: sender.host) else { return .refuse(.unauthorised(.trustClass)) }
-    let isVolunteer = isVolunteer(sender.host)
+    // An operator's host that recovers a volunteer's saves does not vouch for them.
+    let isRecovered = sender.stream == nil
+    let isVolunteer = isVolunteer(sender.host) || isRecovered && hosts[sender.reign.host]?.trustClass ?? 0 > 0
     guard let rule = rule(for: frame) else { return isVolunteer ? .refuse(.unauthorised(.customFrame)) : .pass }
     guard rule.size.admits(frame) else { return .refuse(.malformed) }
     guard !scene.backend.cache.isOfOtherBuild(frame) else { return .refuse(.otherBuild) }
     let isAdmitted = try PresenceFence(scene: scene, sender: sender).admits(frame, rule)
-    if isAdmitted, !isVolunteer { return .pass }
+    if isAdmitted, !isVolunteer {
+      // The shard's log may have been on a volunteer's host.
+      guard isRecovered, hasVolunteers || hosts[sender.reign.host] == nil else { return .pass }
+      return Corrections.ofFields(of: frame, over: stored, step.dialect)
+    }
+    if step.dialect.fields.isOutdated, !hasReportedProfile {
+      hasReportedProfile = true
+      step.report(.fieldsNotMeasured)
+    }
     let judgement = Judgement(
       frame: frame, subject: try rule.subject.ids(in: frame), sender: sender, scene: scene, policy: self,
       dialect: step.dialect, time: step.time)
@@ -84,7 +98,8 @@ struct Policy {
     }
     let outcome = try judgement.outcome(of: rule.authority)
     var verdict = Verdict.pass
-    if case .granted = outcome { verdict = try correction(of: frame, judgement) }
+    // A custom rule replaces the catalogue's row, and so its fields.
+    if case .granted = outcome, rule === frame.rule { verdict = Corrections.all(judgement, over: stored) }
     // The judgement shares this value's tables, and a change would copy them.
     _ = consume judgement
     switch outcome {
@@ -117,37 +132,6 @@ struct Policy {
     switch cost {
     case .announcement: announcedUntil[host] = max(announcedUntil[host, default: 0], time) &+ Policy.announcementPeriod
     case .request(let login, let intent): evidence.consume(intent, of: login)
-    }
-  }
-
-  /// Saves are corrected rather than refused, so that the player's progress is kept.
-  private func correction(of frame: Frame, _ judgement: Judgement) throws(WireError) -> Verdict {
-    switch frame.command {
-    case Command.saveBonusScripts:
-      let layout = judgement.dialect.bonusScript
-      let stated = judgement.scene.backend.cache.list(like: frame).map {
-        BonusScripts.texts(inList: $0, layout: layout)
-      }
-      let filtered = BonusScripts.filtered(frame, layout: layout) {
-        BonusScripts.isPlain($0) || rules.bonusScripts.contains($0) || stated?.contains($0) ?? false
-      }
-      return filtered.map { .passCorrected($0, .bonusScript) } ?? .pass
-    case Command.saveCharacter:
-      // The char-server repeats what is saved, so a forged name or partner would later count as its own word.
-      guard let record = accounts.record(of: judgement.subject), !record.name.isEmpty,
-        let saved = Identity(frame, from: 13, judgement.dialect.character)
-      else { return .pass }
-      let isMarriage = saved.partner == 0 || judgement.visitor(PlayerIDs(character: saved.partner)) != nil
-      let partner = isMarriage ? saved.partner : record.partner
-      guard saved.name != record.name || saved.partner != partner else { return .pass }
-      var bytes = [UInt8](frame.bytes)
-      bytes.overwrite(at: 13 + Identity.partnerOffset) { $0.u32(partner) }
-      bytes.overwrite(at: 13 + judgement.dialect.character.name) {
-        $0.append(record.name)
-        $0.zeros(24 - record.name.count)
-      }
-      return .passCorrected(bytes, .wrongIdentity)
-    default: return .pass
     }
   }
 

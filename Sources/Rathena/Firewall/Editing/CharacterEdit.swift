@@ -15,9 +15,21 @@ package struct CharacterEdit: Sendable {
     var frames = result.storages.sorted { $0.key < $1.key }.filter { present.storages[$0.key] != $0.value }.map {
       SaveFrames.storage($0.value, $0.key, of: player)
     }
-    // Three variables always fit.
-    if result.balances != present.balances, let frame = try? result.balances.frame(for: player) { frames.append(frame) }
+    if let old = present.variables, let new = result.variables {
+      frames += old.frames(to: new, for: player)
+    } else if let balances {
+      frames.append(balances)
+    }
     return frames + mails + (result.status.map { [SaveFrames.status($0, of: player, isFinal: true)] } ?? [])
+  }
+
+  /// The 3004 of changed balances. Three variables always fit.
+  private var balances: [UInt8]? {
+    result.balances == present.balances ? nil : try? result.balances.frame(for: result.player)
+  }
+
+  private mutating func copyBalancesToVariables() {
+    if let balances { result.variables?.append(Array(balances.dropFirst(VariableChange.headerSize))) }
   }
 
   /// Replaces the parts that `version` has.
@@ -37,6 +49,14 @@ package struct CharacterEdit: Sendable {
     for variable in Balances.Variable.allCases {
       result.balances[variable] = version.balances[variable] ?? present.balances[variable]
     }
+    if version.variables != nil, present.variables != nil {
+      result.variables = version.variables
+      return
+    }
+    copyBalancesToVariables()
+    let reason =
+      version.variables == nil ? "this version has none" : "the login-server did not answer or there are too many"
+    notes.append("script variables other than bank and cash points stay as they are, because \(reason)")
   }
 
   /// Adds what was withheld to the character as it is now.
@@ -72,6 +92,7 @@ package struct CharacterEdit: Sendable {
         notes.append("\(variable.rawValue) is at its maximum")
       }
     }
+    copyBalancesToVariables()
     mails = Parcel.mails(zeny: zeny + excess, items: items, to: present.player.character, wall: wall, layout)
     if zeny + excess > 0 { notes.append("\(zeny + excess) zeny did not fit and went by mail") }
     if !items.isEmpty { notes.append("the items went by mail, because their container has changed since") }

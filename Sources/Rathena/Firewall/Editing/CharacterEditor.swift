@@ -60,18 +60,23 @@ package struct CharacterEditor {
     case idle
     case leaving(storages: [StorageKey], until: UInt64)
     case loading(CharacterState, wanted: [StorageKey], isAnswered: Bool)
+    /// The login-server sends its variables after the batch has ended.
+    case awaitingVariables(CharacterState)
     case loaded
     case writing(hasFailed: Bool)
   }
 
   /// rAthena keeps a player who has just fought for 10 s.
   private static let leavingTime: UInt64 = Nanoseconds.seconds(20)
+  private static let loginServerTime: UInt64 = Nanoseconds.seconds(5)
 
   /// Nil while idle or only sending.
   package private(set) var player: PlayerKey?
   package var entryLayout: EntryLayout = .stock
   private var phase: Phase = .idle
   private var marker: UInt32 = 0
+  private var variables: LoadingVariables = LoadingVariables()
+  private var loadingSince: UInt64 = 0
 
   package init() {}
 
@@ -102,15 +107,19 @@ package struct CharacterEditor {
 
   /// Loads the character once its account has left.
   package mutating func poll(_ situation: Situation, now: Now) -> Output {
+    if case .awaitingVariables(let state) = phase, now.monotonic > loadingSince + CharacterEditor.loginServerTime {
+      return finishLoading(state)
+    }
     guard case .leaving(let storages, let until) = phase, let player else { return Output() }
     guard !situation.isOnline, situation.isLinkIdle else {
       return now.monotonic < until ? Output() : finish(.failed(situation.isOnline ? .online : .noCharServer))
     }
     let wanted = Set(storages + StorageKey.usual).sorted()
     phase = .loading(CharacterState(player: player), wanted: wanted, isAnswered: false)
-    // The autotrade flag, and the account's variables.
+    (self.variables, loadingSince) = (LoadingVariables(), now.monotonic)
+    // The autotrade flag, and all three scopes.
     let character = request(Command.authRequest, player, tail: [0, 0, 0, 0, 0, 0, 0, 0, 0, 1])
-    let variables = request(Command.askRegistry, player, tail: [0, 1, 0])
+    let variables = request(Command.askRegistry, player, tail: [1, 1, 1])
     let parts = wanted.map { request(Command.askStorage, head: [$0.table], player, tail: [$0.number, 3]) }
     return batch([character, variables] + parts, now)
   }
@@ -119,7 +128,7 @@ package struct CharacterEditor {
     switch phase {
     case .idle: Output()
     case .writing: finish(.failed(.interrupted))
-    case .leaving, .loading, .loaded: finish(.failed(.noCharServer))
+    case .leaving, .loading, .awaitingVariables, .loaded: finish(.failed(.noCharServer))
     }
   }
 
@@ -137,8 +146,13 @@ package struct CharacterEditor {
         return finish(
           .failed(isWhole ? .unknownCharacter : .incomplete), after: situation.isOnline ? [] : [offline(state.player)])
       }
-      phase = .loaded
-      return Output(outcome: .loaded(state))
+      phase = .awaitingVariables(state)
+      return variables.awaitsLoginServer ? Output() : finishLoading(state)
+    case .awaitingVariables(let state):
+      guard frame.command == Command.registry, (try? frame.u32(at: 4)) == state.player.account, !situation.isOnline,
+        (try? variables.learn(frame)) != nil
+      else { return nil }
+      return variables.awaitsLoginServer ? Output() : finishLoading(state)
     case .writing(let hasFailed):
       if isMarker { return finish(hasFailed ? .failed(.interrupted) : .done) }
       guard frame.command == Command.storageSaved || frame.command == Command.saveAnswer,
@@ -150,6 +164,12 @@ package struct CharacterEditor {
     }
   }
 
+  private mutating func finishLoading(_ state: CharacterState) -> Output {
+    var state = state
+    (state.variables, phase) = (variables.result, .loaded)
+    return Output(outcome: .loaded(state))
+  }
+
   private mutating func load(_ frame: Frame, into state: CharacterState, _ wanted: [StorageKey], isAnswered: Bool)
     throws(WireError) -> Bool
   {
@@ -159,7 +179,9 @@ package struct CharacterEditor {
     case Command.authAccepted where try frame.u32(at: 4) == account && !isAnswered:
       (state.status, isAnswered) = (try frame.packed(from: entryLayout.characterStart(in: frame)), true)
     case Command.authRefused where try frame.u32(at: 2) == account && !isAnswered: isAnswered = true
-    case Command.registry where try frame.u32(at: 4) == account: try state.balances.learn(frame)
+    case Command.registry where try frame.u32(at: 4) == account:
+      try state.balances.learn(frame)
+      try variables.learn(frame)
     case Command.storage where try frame.u32(at: 5) == account:
       let storage = try frame.packed(from: 10)
       if try frame.u8(at: 9) == 1 { state.storages[StorageKey(table: try frame.u8(at: 4), of: storage)] = storage }

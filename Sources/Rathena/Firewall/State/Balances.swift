@@ -11,7 +11,7 @@ package struct Balances: Hashable, Sendable {
     var asset: Asset { self == .bank ? .zeny : .cash }
 
     /// As the database compares names: ignoring case and trailing spaces.
-    fileprivate init?(_ field: UnsafeRawBufferPointer) {
+    init?(_ field: UnsafeRawBufferPointer) {
       guard field.first == UInt8(ascii: "#") else { return nil }
       var name = field.prefix { $0 != 0 }
       while name.last == UInt8(ascii: " ") { name = name.dropLast() }
@@ -96,25 +96,11 @@ package struct Balances: Hashable, Sendable {
   private static func forEachEntry(
     of frame: Frame, _ body: (UnsafeRawBufferPointer, (variable: Variable, value: Int64)?) -> Void
   ) throws(WireError) {
-    var reader = Reader(frame.bytes)
-    _ = try reader.take(header - 2)
-    for _ in 0..<(try reader.u16()) {
-      let start = reader.offset
-      let variable = Variable(try reader.take(Int(try reader.u8())))
-      let index = try reader.u32()
-      var value: Int64?
-      switch try reader.u8() {
-      case 0: value = try reader.integer(as: Int64.self)
-      case 1: value = 0
-      case 2: _ = try reader.take(Int(try reader.u8()))
-      case 3: break
-      default: throw .invalid
+    try VariableChange.forEach(in: frame.bytes) { change in
+      guard let variable = Variable(change.name), let value = change.number, change.index == 0 else {
+        return body(change.entry, nil)
       }
-      if let variable, let value, index == 0 {
-        body(reader.slice(from: start), (variable, value))
-      } else {
-        body(reader.slice(from: start), nil)
-      }
+      body(change.entry, (variable, value))
     }
   }
 }

@@ -50,10 +50,14 @@ package struct CharacterState: Hashable, Sendable {
   package var status: PackedStruct?
   package var storages: [StorageKey: PackedStruct] = [:]
   package var balances: Balances = Balances()
+  /// They include the balances. Only the history keeps them.
+  package var variables: SavedVariables?
 
   package init(player: PlayerKey) { self.player = player }
 
-  package var byteCount: Int { storages.values.reduce(status?.bytes.count ?? 0) { $0 + $1.bytes.count } }
+  package var byteCount: Int {
+    storages.values.reduce((status?.bytes.count ?? 0) + (variables?.log.count ?? 0)) { $0 + $1.bytes.count }
+  }
 
   var isComplete: Bool { status != nil && balances.isComplete && StorageKey.usual.allSatisfy { storages[$0] != nil } }
 
@@ -66,7 +70,7 @@ package struct CharacterState: Hashable, Sendable {
     return parts
   }
 
-  /// Takes the parts that this state lacks.
+  /// Takes the parts that this state lacks, except variables: a host may have written them without loading them.
   package mutating func fill(from other: CharacterState) {
     status = status ?? other.status
     for (key, storage) in other.storages.sorted(by: { $0.key < $1.key })
@@ -78,7 +82,7 @@ package struct CharacterState: Hashable, Sendable {
     }
   }
 
-  /// Money, levels and items. Parts that only one side has, or whose layout is unknown, are compared as a whole.
+  /// Money, levels, items and variables. Parts that only one side has, or whose layout is unknown, are compared as a whole.
   package func differences(to other: CharacterState, _ layout: SaveLayout) -> [Difference] {
     var all: [Difference] = []
     func compare(_ field: String, _ before: Int64?, _ after: Int64?) {
@@ -100,6 +104,7 @@ package struct CharacterState: Hashable, Sendable {
     for key in Set(storages.keys).union(other.storages.keys).sorted() {
       all += CharacterState.differences(storages[key], other.storages[key], in: "\(key)", layout)
     }
+    if let variables, let others = other.variables { all += variables.differences(to: others) }
     return all
   }
 

@@ -8,6 +8,8 @@ import Wire
 /// |---|---|
 /// | header | format 4, name 24 |
 /// | record | length 4, version 4, kind 1, time 8, host 8 (0: none), state's size 4, state in LZ4, checksum 8 |
+///
+/// If the variables are known, the byte 1 and their log follow the state. Earlier releases ignore them.
 package struct HistoryFile: Sendable {
   package struct Record: Sendable {
     package let number: UInt32
@@ -18,7 +20,7 @@ package struct HistoryFile: Sendable {
     package init(_ version: CharacterVersion, number: UInt32) {
       self.number = number
       entry = Retention.Entry(kind: version.kind, at: version.at, host: version.host)
-      let plain = version.state.encoded
+      let plain = version.state.encoded + (version.state.variables.map { [1] + $0.log } ?? [])
       size = plain.count
       let room = LZ4_compressBound(Int32(plain.count))
       compressed = [UInt8](unsafeUninitializedCapacity: Int(room)) { buffer, count in
@@ -68,13 +70,15 @@ package struct HistoryFile: Sendable {
       }
       return plain.withUnsafeBytes {
         var reader = Reader($0)
-        return try? CharacterState(&reader)
+        var state = try? CharacterState(&reader)
+        if (try? reader.u8()) == 1 { state?.variables = SavedVariables(log: Array($0[reader.offset...])) }
+        return state
       }
     }
   }
 
   package static let headerSize: Int = 28
-  /// Above the largest state: 17 structs of 64 KiB.
+  /// Above the largest state: 20 structs of 64 KiB, and the variables.
   package static let stateLimit: Int = 2 << 20
   private static let format: UInt32 = 0x3148_434d
 

@@ -21,7 +21,9 @@ package struct PackedStruct: Hashable, Sendable {
 
   package var whole: [UInt8] { bytes + [UInt8](repeating: 0, count: size - bytes.count) }
 
-  func integer<Value: FixedWidthInteger & BitwiseCopyable>(_ offset: Int, as type: Value.Type = Value.self) -> Value {
+  package func integer<Value: FixedWidthInteger & BitwiseCopyable>(_ offset: Int, as type: Value.Type = Value.self)
+    -> Value
+  {
     bytes.withUnsafeBytes { $0.zeroExtended(at: offset) }
   }
 

@@ -54,12 +54,20 @@ package enum StatefulCheck: Hashable, Sendable {
   case storageHolder
   /// 3034: the subject is not the guild's master.
   case notGuildMaster
+  /// 3039: a GM visits this shard. A guild that loses levels and regains them gets their skill points twice.
+  case gmVisits
+  /// 303a: experience has all its eight bytes.
+  case wholeExperience
+  /// 303c: the skill's level does not make the guild's storage larger than its struct.
+  case storageFits
   /// 303d: the char-server has just disbanded the second guild.
   case disbandedGuild
   /// 3041: the castle is on a map of this shard.
   case castleOnShard
   /// 3056: the char-server has just removed the subject from this guild.
   case removedMember
+  /// 3090 and 3092: a map-server crashes when it loads a homunculus of an unknown class.
+  case homunculusClass
 }
 
 package enum GroupKind: UInt8, Hashable, Sendable {

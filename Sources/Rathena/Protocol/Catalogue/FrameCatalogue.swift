@@ -137,7 +137,10 @@ package enum FrameCatalogue {
     Row(
       0x3032, "Join guild", .variable(min: 8), .anywhere(account: 8, character: 12),
       from: .all([.signed(at: 44), .guildPosition(at: 42), .member(.guild, at: 4, .mayInvite)])),
-    Row(0x3033, "Guild master", .variable(min: 8, max: 32), from: .member(.guild, at: 4, .master)),
+    // An empty name would make an empty slot the master.
+    Row(
+      0x3033, "Guild master", .variable(min: 9, max: 32),
+      from: .all([.member(.guild, at: 4, .master), .field(at: 8, size: 1, 1...255)])),
     Row(
       0x3034, "Leave guild", .fixed(55), .anywhere(account: 6, character: 10),
       from: .any([.visitor, .all([.member(.guild, at: 2, .mayExpel), .check(.notGuildMaster)])])),
@@ -146,16 +149,18 @@ package enum FrameCatalogue {
     Row(
       0x3037, "Guild chat", .variable(min: 12, max: 512), .notElsewhere(account: 8), .wait,
       from: .all([.spoken(at: 12), .member(.guild, at: 4, isSubject: true)])),
-    Row(0x3039, "Guild level", .variable(min: 12, max: 2_048), from: .member(.guild, at: 4)),
+    Row(
+      0x3039, "Guild level", .variable(min: 12, max: 2_048),
+      from: .all([.member(.guild, at: 4), .any([.field(at: 10, size: 2, 0...0x7fff), .check(.gmVisits)])])),
     // The field at 16 selects the value: 0 is the position; the others are experience and appearance.
     Row(
       0x303a, "Guild member's data", .variable(min: 20, max: 2_048), .anywhere(account: 8, character: 12),
       from: .any([
-        .all([.field(at: 16, size: 2, 1...6), .visitor]),
+        .all([.field(at: 16, size: 2, 1...5), .visitor, .check(.wholeExperience)]),
         .all([.field(at: 16, size: 2, 0...0), .guildPosition(at: 18), .member(.guild, at: 4, .master)]),
       ])),
     Row(0x303b, "Guild position", .variable(min: 12), from: .member(.guild, at: 4, .master)),
-    Row(0x303c, "Guild skill", .fixed(18), from: .member(.guild, at: 2)),
+    Row(0x303c, "Guild skill", .fixed(18), from: .all([.member(.guild, at: 2), .check(.storageFits)])),
     // The flag at 18 is 0 for an alliance, 1 for an enmity, and 8 or 9 to end one.
     Row(
       0x303d, "Guild alliance", .fixed(19),
@@ -196,7 +201,10 @@ package enum FrameCatalogue {
 
   private static let auctions: [Row] = [
     Row(0x3050, "List auctions", .variable(min: 40), .notElsewhere(character: 4), .wait, from: .visitor),
-    Row(0x3051, "Open auction", .variable(), .anywhere(character: 8), reply: .auction, from: .signed(at: 12)),
+    // The char-server would mail the price of a bidder who has paid nothing.
+    Row(
+      0x3051, "Open auction", .variable(), .anywhere(character: 8), reply: .auction,
+      from: .all([.signed(at: 12), .zero(at: 4), .zero(at: 36)])),
     Row(0x3052, "Cancel auction", .fixed(10), .notElsewhere(character: 2), .wait, from: .visitor),
     Row(0x3053, "Close auction", .fixed(10), .notElsewhere(character: 2), .wait, from: .visitor),
     Row(0x3055, "Bid", .variable(), .notElsewhere(character: 4), .wait, from: .signed(at: 16)),
@@ -233,11 +241,11 @@ package enum FrameCatalogue {
     Row(0x3083, "Delete pet", .fixed(6), reply: .petDeleted, from: .droppedUnless(.owns(.pet, at: 2))),
     Row(
       0x3090, "Create homunculus", .variable(min: 8), .notElsewhere(account: 4), .wait,
-      from: .all([.subjectsCharacter(at: 36), .zero(at: 32)])),
+      from: .all([.subjectsCharacter(at: 36), .zero(at: 32), .check(.homunculusClass)])),
     Row(0x3091, "Load homunculus", .fixed(10), .here(account: 2), .waitOnce, from: .visitor),
     Row(
       0x3092, "Save homunculus", .variable(min: 8), .notElsewhere(account: 4), .save(thing: 32),
-      from: .all([.subjectsCharacter(at: 36), .owns(.homunculus, at: 32)])),
+      from: .all([.subjectsCharacter(at: 36), .owns(.homunculus, at: 32), .check(.homunculusClass)])),
     Row(0x3093, "Delete homunculus", .fixed(6), reply: .homunculusDeleted, from: .owns(.homunculus, at: 2)),
   ]
 

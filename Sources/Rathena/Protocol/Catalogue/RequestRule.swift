@@ -1,6 +1,7 @@
 package import Wire
 
-/// Everything the mesh knows about one kind of frame that a map-server sends. `FrameCatalogue` lists them all.
+/// Everything the mesh knows about one kind of frame that a map-server sends. `FrameCatalogue` lists them all,
+/// and `FrameFields` has their fields.
 package final class RequestRule: Sendable {
   /// What happens to the frame while the bridge or the char-server is away.
   package enum Outage: Hashable, Sendable {
@@ -60,9 +61,7 @@ package enum FrameSize: Hashable, Sendable {
     case .records(let start, let countSize, let size):
       guard let count = try? frame.number(at: start - countSize, size: countSize) else { return false }
       return count == 0 || (frame.count - start) / Int(count) >= size
-    case .variables:
-      var variables = ScriptVariables()
-      return (try? variables.change(frame)) != nil
+    case .variables: return (try? VariableChange.forEach(in: frame.bytes) { _ in }) != nil
     }
   }
 }

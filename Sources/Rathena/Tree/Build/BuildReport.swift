@@ -46,6 +46,17 @@ package struct BuildReport: Sendable {
       report(layout.authorisationDeviations, as: BuildProblem.unknownGroupLayout)
     }
     addLink(measurement.link, overrides, to: &profile)
+    if let fields = measurement.layout?.fields {
+      let whole = profile.layout.merging(fields) { $1 }.merging(
+        MapServerLimits.read(tree, command, isRenewal: profile.isRenewal)
+      ) { $1 }
+      if whole.count <= BuildProfile.layoutLimit {
+        profile.layout = whole
+      } else {
+        problems.append(
+          .unknownGroupLayout(["\(fields.count) members of structs differ from upstream's, too many for a profile"]))
+      }
+    }
     let obstacle = BuildReport.shield(in: tree) ?? BuildReport.oldClient(profile, measurement.client, tree)
     profile.isOpaque = obstacle != nil
     if let obstacle { problems.append(obstacle) }

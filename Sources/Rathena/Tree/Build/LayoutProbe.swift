@@ -6,6 +6,8 @@ struct LayoutProbe: Codable, Sendable {
   let isRenewal: Bool
   /// By `struct`, `struct.field` or macro name; absent where the tree lacks it.
   let values: [String: Int]
+  /// What the field checks need besides `values`.
+  let fields: [String: Int]
 
   /// The bridge takes these from the profile.
   private static let required: [String] =
@@ -43,6 +45,9 @@ struct LayoutProbe: Codable, Sendable {
     "mail_message.send_id": 4, "s_homunculus.char_id": 28, "auction_data.seller_id": 4, "auction_data.seller_name": 8,
   ]
 
+  /// Ends of ranges in the field checks.
+  private static let limits: [String] = ["MAX_INVENTORY", FieldProfile.lastHomunculus]
+
   private static func keys(_ type: String, _ fields: String) -> [String] {
     [type] + fields.split(separator: " ").map { "\(type).\($0)" }
   }
@@ -58,7 +63,9 @@ struct LayoutProbe: Codable, Sendable {
     let macros = (["PACKETVER"] + fixed.keys.filter(isConstant).sorted()).map {
       "const long long mesh_\($0) = \($0);\n"
     }
-    let mode = "#ifdef RENEWAL\nconst int mesh_RENEWAL = 1;\n#endif\n"
+    let mode =
+      "#ifdef RENEWAL\nconst int mesh_RENEWAL = 1;\n#endif\n"
+      + limits.map { "#ifdef \($0)\nconst long long mesh_\($0) = \($0);\n#endif\n" }.joined()
     return SourceTokens(try compiler.preprocess(source: includes(tree) + Array((macros.joined() + mode).utf8))) { _ in
       false
     }
@@ -72,18 +79,25 @@ struct LayoutProbe: Codable, Sendable {
     for key in [
       LayoutProbe.required, LayoutProbe.optional, Array(LayoutProbe.fixed.keys), Array(LayoutProbe.clan.keys),
       Array(LayoutProbe.authorisation.keys),
-      LayoutProbe.firewall,
-    ].joined() {
-      let parts = key.split(separator: ".")
-      let expression = parts.count == 1 ? "sizeof(\(key))" : "__builtin_offsetof(struct \(parts[0]), \(parts[1]))"
-      asked[key] = queries.ask(LayoutProbe.isConstant(key) ? "mesh_" + key : expression)
-    }
+      LayoutProbe.firewall, LayoutProbe.limits,
+    ].joined() { asked[key] = queries.ask(LayoutProbe.expression(key)) }
+    let members = FieldProfile.questions.reduce(into: [:]) { $0[$1] = queries.ask(LayoutProbe.expression($1)) }
     let (date, renewal) = (queries.ask("mesh_PACKETVER"), queries.ask("mesh_RENEWAL"))
     let answers = try queries.answers(from: compiler)
     guard let date = answers[date] else { throw ProbeFailure(reason: "PACKETVER is not a number") }
     clientDate = date
     isRenewal = answers[renewal] != nil
     values = asked.compactMapValues { answers[$0] }
+    fields = FieldProfile.entries(from: members.compactMapValues { answers[$0] })
+  }
+
+  private static func expression(_ key: String) -> String {
+    let parts = key.split(separator: ".")
+    return switch parts.count {
+    case 1: isConstant(key) ? "mesh_" + key : "sizeof(\(key))"
+    case 2: "__builtin_offsetof(struct \(parts[0]), \(parts[1]))"
+    default: "sizeof(\(parts[0])::\(parts[1]))"
+    }
   }
 
   /// Where the bridge would misread this build.

@@ -30,6 +30,7 @@ class GroundItems {
       }
       records.erase({RecordType::ground_item, item.map_name, item.name});
       monsters_.note_pickup(item.map, item.x, item.y);
+      report_if_restored(item);
       std::swap(items_[index], items_.back());
       items_.pop_back();
     }
@@ -63,7 +64,16 @@ class GroundItems {
     int16 y;
     std::string map_name;
     std::string name;
+    /// Only of an item that an earlier map-server left: its encoding, and when it would vanish.
+    std::string restored = {};
+    t_tick end_tick = 0;
   };
+
+  /// The firewall counts the item against the host that left it. It believes only class 0.
+  static void report_if_restored(const Tracked& item) {
+    if (item.restored.empty() || relay.trust_class() != 0 || gettick() >= item.end_tick) return;
+    relay.send(Topic::restored_pickup, Destination::server(0), item.restored);
+  }
 
   /// An item has its timer for as long as it exists, and the timer is much quicker to find.
   static bool still_lies(const Tracked& item) {
@@ -154,6 +164,8 @@ class GroundItems {
     delete_timer(item.cleartimer, map_clearflooritem_timer);
     item.cleartimer = add_timer(to_tick(end_time), map_clearflooritem_timer, block(item).id, 0);
     track(key, item);
+    items_.back().restored = encode_item(content).bytes();
+    items_.back().end_tick = get_timer(item.cleartimer)->tick;
   }
 
   /// rAthena's settings for lifetimes and loot rights are 32-bit milliseconds, and three rights add up.

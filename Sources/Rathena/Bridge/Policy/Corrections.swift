@@ -1,0 +1,92 @@
+import RathenaFirewall
+import RathenaProtocol
+import Wire
+
+/// Judges the content of an authorised frame. Saves are corrected rather than refused, so that the player's progress is kept.
+enum Corrections {
+  private typealias Correction = (bytes: [UInt8], denial: Denial)
+
+  private static let statusStart: Int = 13
+
+  /// - Parameter stored: for a 2b01, the character as the char-server has it.
+  static func all(_ judgement: Judgement, over stored: PackedStruct?) -> Policy.Verdict {
+    let verdict = ofFields(of: judgement.frame, over: stored, judgement.dialect)
+    switch verdict {
+    case .pass: return ofRights(in: judgement.frame, over: stored, judgement).map { .passCorrected($0, $1) } ?? .pass
+    case .passCorrected(let bytes, let denial):
+      let more = bytes.asFrame(judgement.dialect.toCharServer) { ofRights(in: $0, over: stored, judgement) }
+      return more?.map { .passCorrected($0, denial ?? $1) } ?? verdict
+    default: return verdict
+    }
+  }
+
+  static func ofFields(of frame: Frame, over stored: PackedStruct?, _ dialect: LinkDialect) -> Policy.Verdict {
+    let check = FieldCheck(frame, dialect.fields)
+    let denial: Denial?
+    switch check.fault {
+    case nil: denial = nil
+    case .length: return .refuse(.malformed)
+    case .number: denial = .badValue
+    case .text: denial = .badText
+    case .mapName: denial = .badMapName
+    case .variable: denial = .badVariable
+    case .negativeValue: denial = .negativeValue
+    }
+    if let denial, !SaveKind.isKept(frame.command) { return .refuse(.unauthorised(denial)) }
+    guard var bytes = check.corrected else { return .pass }
+    for offset in check.emptiedMaps {
+      // The name and its two coordinates.
+      let point = Array(stored?.whole.dropFirst(offset - statusStart).prefix(LinkMapName.size + 4) ?? [])
+      if FieldCheck.isMapName(point) { bytes.overwrite(at: offset) { $0.append(point) } }
+    }
+    return .passCorrected(bytes, denial)
+  }
+
+  private static func ofRights(in frame: Frame, over stored: PackedStruct?, _ judgement: Judgement) -> Correction? {
+    switch frame.command {
+    case Command.saveBonusScripts: ofBonusScripts(frame, judgement)
+    case Command.saveCharacter: ofCharacter(frame, over: stored, judgement)
+    default: nil
+    }
+  }
+
+  private static func ofBonusScripts(_ frame: Frame, _ judgement: Judgement) -> Correction? {
+    let layout = judgement.dialect.bonusScript
+    let stated = judgement.scene.backend.cache.list(like: frame).map { BonusScripts.texts(inList: $0, layout: layout) }
+    let filtered = BonusScripts.filtered(frame, layout: layout) {
+      BonusScripts.isPlain($0) || judgement.policy.rules.bonusScripts.contains($0) || stated?.contains($0) ?? false
+    }
+    return filtered.map { ($0, .bonusScript) }
+  }
+
+  /// The char-server repeats what is saved, so a forged name or partner would later count as its own word.
+  private static func ofCharacter(_ frame: Frame, over stored: PackedStruct?, _ judgement: Judgement) -> Correction? {
+    guard let record = judgement.policy.accounts.record(of: judgement.subject), !record.name.isEmpty,
+      let saved = Identity(frame, from: statusStart, judgement.dialect.character)
+    else { return nil }
+    let isMarriage = saved.partner == 0 || judgement.visitor(PlayerIDs(character: saved.partner)) != nil
+    let partner = isMarriage ? saved.partner : record.partner
+    let homunculus = stored.flatMap { ownHomunculus(in: frame, over: $0, of: record, judgement.dialect) }
+    guard saved.name != record.name || saved.partner != partner || homunculus != nil else { return nil }
+    var bytes = [UInt8](frame.bytes)
+    bytes.overwrite(at: statusStart + Identity.partnerOffset) { $0.u32(partner) }
+    bytes.overwrite(at: statusStart + judgement.dialect.character.name) {
+      $0.append(record.name)
+      $0.zeros(24 - record.name.count)
+    }
+    if let homunculus { bytes.overwrite(at: homunculus.offset) { $0.u32(homunculus.id) } }
+    return (bytes, .wrongIdentity)
+  }
+
+  /// The next map-server gives a character whichever homunculus it names. Nil if the saved one is its own.
+  private static func ownHomunculus(
+    in frame: Frame, over stored: PackedStruct, of record: AccountRecord, _ dialect: LinkDialect
+  ) -> (offset: Int, id: UInt32)? {
+    guard let offset = dialect.fields.homunculusOffset, let saved = try? frame.u32(at: statusStart + offset),
+      saved != 0,
+      !record.isInherited, !record.possessions.contains(Possession(.homunculus, saved))
+    else { return nil }
+    let own: UInt32 = stored.integer(offset)
+    return saved == own ? nil : (statusStart + offset, own)
+  }
+}

@@ -1,0 +1,225 @@
+import GeneratedFrames
+import RathenaBridge
+import RathenaFirewall
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+private let visitor: Person = .visitor
+/// Sizes that upstream's compiler gives.
+private let sizes: [String: Int] = [
+  "mmo_charstatus": 8_856, "s_storage": 46_224, "item": 77, "mail_message": 1_024, "auction_data": 216, "s_pet": 56,
+  "s_homunculus": 688, "s_mercenary": 352, "s_elemental": 64, "party_member": 56, "guild_member": 80,
+  "guild_position": 36, "quest": 24, "achievement": 72, "status_change_data": 48, "s_skill_cooldown_data": 16,
+  "bonus_script_data": 528,
+]
+private let measured: LinkDialect = LinkDialect(
+  layout: sizes.merging([FieldProfile.marker: 1, "MAX_LEVEL": 275, "HM_CLASS_MAX": 6_052, "parameter.Honor": 1]) { $1 })
+
+private func valid(_ command: UInt16, _ values: [String: Int64] = [:]) -> [UInt8] {
+  var generator = FrameGenerator(measured, seed: 1)
+  generator.visit(visitor.key, name: visitor.name)
+  generator.values.merge(values) { $1 }
+  generator.fill = 2
+  return generator.frame(command)
+}
+
+private func check(_ bytes: [UInt8], _ dialect: LinkDialect = measured) throws -> FieldCheck {
+  try bytes.withUnsafeBytes { FieldCheck(try Frame($0, table: .toCharServer), dialect.fields) }
+}
+
+extension [UInt8] {
+  fileprivate func with(_ content: some Sequence<UInt8>, at offset: Int) -> [UInt8] {
+    var copy = self
+    copy.overwrite(at: offset) { $0.append(Array(content)) }
+    return copy
+  }
+
+  fileprivate func with(_ number: some FixedWidthInteger, at offset: Int) -> [UInt8] {
+    with(Swift.withUnsafeBytes(of: number.littleEndian) { Array($0) }, at: offset)
+  }
+}
+
+@Suite struct FieldLayoutTests {
+  @Test(arguments: FrameCatalogue.requests.map(\.command)) func fieldsCoverTheirFrame(command: UInt16) throws {
+    let row = try #require(LinkDialect.stock.fields[command])
+    switch (try #require(FrameCatalogue.request(command)).size, row.tail) {
+    case (.fixed(let length), .nothing): #expect(row.head.size == length)
+    case (.fixed, _): Issue.record("a frame of fixed length has a tail")
+    case (_, .nothing): #expect(row.head.size == 40, "only the search for auctions and the bid")
+    case (.records(let start, _, _), _): #expect(row.head.size == start)
+    default: break
+    }
+    if let record = row.record, !record.name.isEmpty { #expect(record.size == sizes[record.name]) }
+    #expect(try check(valid(command)).fault == nil)
+  }
+
+  @Test(arguments: FrameCatalogue.requests.map(\.command)) func aCorrectedFrameIsValid(command: UInt16) throws {
+    var generator = FrameGenerator(measured, seed: 2)
+    for _ in 0..<20 {
+      let frame = generator.frame(command, oddities: 4)
+      let first = try check(frame)
+      #expect(try check(first.corrected ?? frame).fault == (first.fault == .length ? .length : nil))
+    }
+  }
+
+  @Test func aForksMembersAreFoundFromFewEntries() throws {
+    // The fork has put four bytes in front of `mode`, and has removed `exp_mode`.
+    let answers = [
+      "": 36, ".name": 0, ".name.size": 24, ".mode": 28, ".mode.size": 4, ".modified": 32, ".modified.size": 1,
+    ]
+    let entries = FieldProfile.entries(from: answers.reduce(into: [:]) { $0["guild_position" + $1.key] = $1.value })
+    #expect(entries == ["fields": 1, "guild_position.mode": 28, "guild_position.exp_mode.absent": 1])
+    let fork = LinkDialect(layout: entries)
+    #expect(try check(Made.frame(0x303b, size: 48, [36: .max, 40: 0x111]), fork).fault == nil)
+    #expect(try check(Made.frame(0x303b, size: 48, [40: .max]), fork).fault == .number)
+  }
+
+  @Test func anOldProfileOfAnotherBuildStillProtectsMapNames() throws {
+    let old = LinkDialect(layout: ["mmo_charstatus": 8_552])
+    let save = Made.frame(0x2b01, size: 13 + 8_552).with([UInt8](repeating: 0xff, count: 8_000), at: 13 + 344)
+    #expect(old.fields.isOutdated)
+    #expect(try check(save, old).corrected == nil)
+    #expect(try check(save.with("'".utf8, at: 13 + 324), old).fault == .mapName)
+  }
+
+  @Test func uninitialisedBytesAndOtherEncodingsPass() throws {
+    let junk = [UInt8](repeating: 0xcc, count: 12)
+    // Big5 has a backslash as a second byte. The junk follows the title, precedes the time, and is in an empty slot.
+    let mail = valid(0x304d).with([0xb3, 0x5c, 0] + junk, at: 68).with(junk, at: 616).with(junk, at: 644 + 4 * 77 + 8)
+    #expect(try check(mail).corrected == nil)
+    #expect(try check(valid(0x2b01).with(Array("1@tower\0".utf8) + junk.prefix(8), at: 13 + 238)).corrected == nil)
+  }
+
+  @Test func aRepeatedKeyIsRemoved() throws {
+    let cooldowns = valid(0x2b15)
+    let first = Array(cooldowns.prefix(30)).with(UInt16(30), at: 2).with(UInt16(1), at: 12)
+    #expect(try check(cooldowns.with(UInt16(1), at: 30)).corrected == first)
+  }
+}
+
+@Suite struct FieldPolicyTests {
+  private let save: [UInt8] = valid(0x2b01)
+
+  private func stage(class trustClass: UInt8 = 1) -> Rig {
+    var (rig, settings) = (Rig.trustStage(class: trustClass), FirewallSettings())
+    (settings.hardResponse, settings.hardLimits) = (.quarantine, [.zeny: 1_000])
+    rig.handle(.firewall(.settings(settings)))
+    rig.handle(.dialect(measured))
+    rig.handle(.chosen(visitor.key, Made.map("map2")))
+    rig.send(Made.authRequest(visitor.key))
+    rig.down(Made.authAccepted(visitor.key, size: 8_856).with(save.dropFirst(13), at: 25))
+    rig.down(visitor.guild())
+    rig.forget()
+    return rig
+  }
+
+  private func variable(_ name: String, _ value: Int64 = 5, index: UInt8 = 0) -> [UInt8] {
+    [UInt8(name.utf8.count + 1)] + Array(name.utf8) + [0, index, 0, 0, 0, 0] + written(8) { $0.integer(value) }
+  }
+
+  @Test(arguments: [238, 264, 284, 304], ["a'b\0", "a\\\0", "sixteen_letters_", "twelve_bytes\0"])
+  func aBadMapNameBecomesTheStoredOne(offset: Int, name: String) {
+    var rig = stage()
+    #expect(rig.send(save.with(name.utf8, at: 13 + offset)) == .denied(.badMapName))
+    #expect(rig.upstream == [save])
+  }
+
+  @Test(arguments: [1, 3] as [UInt64]) func aRecoveredSaveIsCheckedWhoeverHandsItIn(host: UInt64) {
+    var rig = stage()
+    rig.ownersCatchUp = false
+    rig.handle(.owner(Rig.reign(2).shard, Made.reign(2, host: host, epoch: 2)))
+    let final = save.with(UInt8(1), at: 12)
+    let foreign = Made.save(Person.victim.key, final: true, size: 8_856)
+    for (index, frame) in [final.with("'".utf8, at: 13 + 238), foreign].enumerated() {
+      frame.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: UInt64(100 + index))) }
+    }
+    #expect(rig.upstream.filter { $0.command == 0x2b01 } == [final])
+  }
+
+  @Test func badVariablesAreRemovedAndTheRestKept() {
+    let good = ["quest_1", "##votes", "kills of 홍길동", "PC_DIE_COUNTER", "Zenyx", String(repeating: "n", count: 32)].map
+    { variable($0) }
+    let names = [
+      String(repeating: "n", count: 33), "", "Zeny", "bANKvAULT", "honor", "Zeny\0x", ".npc", ".@x", "'x", "$x",
+      "text$", "#cashpoints",
+    ]
+    let endless: [UInt8] = [3, 0x61, 0x24, 0, 0, 0, 0, 0, 2, 255] + repeatElement(0x27, count: 255)
+    let money = [variable("#CASHPOINTS", index: 1), variable("#BANKVAULT", 2_000_000_000 - 1 << 32)]
+    for bad in names.map({ variable($0) }) + money + [endless] {
+      var rig = stage()
+      #expect(rig.send(VariableChange.frame([bad] + good, for: visitor.key)) == .denied(.badVariable), "\(bad)")
+      #expect(rig.upstream == [VariableChange.frame(good, for: visitor.key)])
+    }
+  }
+
+  @Test func aNewAuctionHasNoBidderAndSaneTerms() {
+    let auction = valid(0x3051)
+    var rig = stage()
+    // The id, the buyer, the item's amount, the hours and the two prices.
+    for (offset, value) in [(4, 7), (36, 7), (72, 0), (194, 0), (194, 49), (198, -1), (202, -1)] as [(Int, Int16)] {
+      #expect(rig.send(auction.with(value, at: offset)) == .denied(.badValue), "byte \(offset)")
+      #expect(rig.takeDownstream(StreamID(2)).map(\.command) == [0x3851])
+    }
+    #expect(rig.upstream.isEmpty)
+    #expect(rig.send(auction) == .passed)
+  }
+
+  @Test func valuesThatWouldCrashAServerDoNotPass() {
+    var rig = stage()
+    let guild = ["guild_id": Int64(visitor.things), "guild_skill": 10_016, "maximum": 5]
+    let cases: [(UInt16, offset: Int, value: Int16, Denial)] = [
+      (0x2b01, 13 + 200, 0, .badValue), (0x2b01, 13 + 196, 276, .badValue), (0x2b01, 13 + 112, 12, .wrongIdentity),
+      (0x3003, 28, 60, .badValue), (0x303c, 14, 6, .badValue), (0x3090, 40, 6_020, .badValue),
+      (0x3039, 10, -1, .noGMCommand), (0x3033, 8, 0, .badValue), (0x3037, 23, 0x4141, .badText),
+    ]
+    for (command, offset, value, denial) in cases {
+      let frame = valid(command, guild)
+      #expect(rig.send(frame) == .passed, "\(command)")
+      #expect(rig.send(frame.with(value, at: offset)) == .denied(denial), "\(command)")
+      #expect(!rig.upstream.contains(frame.with(value, at: offset)))
+    }
+    #expect(rig.send(Made.frame(0x3070, size: 40, [8: visitor.character])) == .refused(.malformed))
+  }
+
+  @Test(arguments: [0, 1] as [UInt8]) func aPlayersOddValueIsNoRefusal(trustClass: UInt8) {
+    var rig = stage(class: trustClass)
+    let hotkeyLevel = 13 + 8_192
+    #expect(rig.send(save.with(UInt16(300), at: hotkeyLevel)) == .passed)
+    #expect(rig.upstream == [save.with(UInt16(trustClass == 0 ? 300 : 255), at: hotkeyLevel)])
+  }
+
+  @Test func negativeZenyStillQuarantines() {
+    var rig = stage()
+    #expect(rig.send(save.with(Int32(-5), at: 53)) == .denied(.negativeValue))
+    #expect(rig.upstream == [save.with(Int32(0), at: 53)])
+    #expect(rig.multiplexer.firewall.quarantined.count == 1)
+  }
+
+  private func line(_ asset: Asset, of host: UInt64, in rig: Rig) -> HostFigures.Line? {
+    rig.multiplexer.firewall.figures(now: rig.now).first { $0.host.rawValue == host }?.lines.first { $0.asset == asset }
+  }
+
+  @Test func aRefusedMailEarnsNoCredit() {
+    var rig = stage()
+    let mail = valid(0x304d, ["zeny": 900, "amount": 10, "unique_id": 0])
+    #expect(rig.send(mail) == .passed)
+    #expect(rig.send(mail.with("X".utf8, at: 16)) == .denied(.wrongIdentity))
+    #expect(line(.zeny, of: 2, in: rig)?.pending == 900)
+    #expect(line(.items, of: 2, in: rig)?.pending == 20)
+  }
+
+  @Test(arguments: [1, 3] as [UInt64]) func onlyClassZeroChargesAPickUpToItsPredecessor(host: UInt64) {
+    var rig = stage()
+    let (reign, stream) = (Made.reign(2, host: host, epoch: 2), StreamID(9))
+    rig.handle(.owner(reign.shard, reign))
+    rig.handle(.streamOpened(stream, reign, process: ProcessNumber(9), door: Made.door(9)))
+    rig.up(stream, reign, Made.login(Made.door(8)))
+    rig.up(stream, reign, Made.mapList(Rig.shardMaps(2)))
+    // 30 of item 100.
+    rig.handle(.relay(RelayMessage(.restoredPickup, body: [8, 100, 16, 30]), stream))
+    #expect(line(.items, of: 2, in: rig)?.pending ?? 0 == (host == 1 ? 30 : 0))
+  }
+}
