@@ -23,6 +23,7 @@ package struct FrameGenerator {
     "s_item_randomoption.id": 0, "nameid": 909, "x": 150, "y": 150, "hp": 40, "inventory_slots": 100, "tick": 60_000,
     "guild_skill": 10_000, "s_pet.class_": 1_002, "s_homunculus.class_": 6_001, "s_mercenary.class_": 6_017,
     "s_elemental.class_": 2_114, "party_id": 0, "guild_id": 0, "pet_id": 0, "hom_id": 0, "mer_id": 0, "ele_id": 0,
+    "unique_id": 0,
   ]
   /// Ids of other players and their things, which odd frames try.
   package var foreignIDs: [Int64] = []

@@ -1,16 +1,17 @@
-/// The structs that travel in frames. A range is that of the SQL column, unless a map-server needs a narrower one.
+/// The structs that travel in frames. A range is what the SQL column holds and the char-server can read back, unless a
+/// map-server needs a narrower one.
 extension RecordType {
   static let character: Self = Self(
     "mmo_charstatus",
     [
       .id("char_id account_id partner_id father mother child"), .number("base_exp job_exp", 8), .value("zeny", 4),
       .clamped("class_", 2), .clamped("status_point skill_point trait_point", 4),
-      .number("hp max_hp sp max_sp ap max_ap option", 4), .number("manner", 2), .clamped("karma", 1),
+      .number("hp max_hp sp max_sp ap max_ap", 4), .clamped("option", 4), .number("manner", 2), .clamped("karma", 1),
       .clamped("hair", 2, upTo: 255), .clamped("hair_color clothes_color body", 2),
       .id("party_id guild_id pet_id hom_id mer_id ele_id clan_id"), .clamped("fame", 4),
       .number("arch_faith arch_calls spear_faith spear_calls sword_faith sword_calls", 4),
       .clamped("weapon shield head_top head_mid head_bottom robe", 2), .clamped("body_direction", 1, upTo: 7),
-      .name("name"), .level("base_level job_level", 4), .number("str agi vit int_ dex luk pow sta wis spl con crt", 2),
+      .name("name"), .level("base_level job_level", 4), .clamped("str agi vit int_ dex luk pow sta wis spl con crt", 2),
       .number("slot", 1), .flag("sex"), .number("mapip", 4), .number("mapport", 2), .record("last_point", point),
       .id("last_point_instanceid"), .record("save_point", point), .array("memo_point", point, 3),
       .array("skill", skill, 1_641), .array("friends", friend, 40), .array("hotkeys", hotkey, 76),
@@ -20,7 +21,7 @@ extension RecordType {
       .number("hotkey_rowshift hotkey_rowshift2", 1), .clamped("title_id", 8, upTo: 0xffff_ffff),
       .number("inventory_slots", 2, 0...0x7fff, limit: "MAX_INVENTORY"),
     ])
-  private static let point: Self = Self("s_point_str", [.map("map"), .number("x y", 2)])
+  private static let point: Self = Self("s_point_str", [.map("map"), .clamped("x y", 2)])
   private static let skill: Self = Self(
     "s_skill", key: "id", isUnique: true, [.number("id", 2), .number("lv flag", 1)])
   private static let friend: Self = Self(
