@@ -32,11 +32,12 @@ struct Suite {
   private static var quick: [Suite] {
     [
       Suite("quickstart", .quick) { _ in
-        GamePlan(contents: [Tour.content, DeployTests.content])
+        GamePlan(contents: [Tour.content, DeployTests.content, WorkspaceTests.content])
       } play: { game in
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
         try DeployTests(game)?.play()
+        try WorkspaceTests(game)?.playQuick()
         ManualExamples(game: game).check()
       },
       Suite("crawl", .quick) { _ in
@@ -53,14 +54,18 @@ struct Suite {
         NetworkScenes.plan
       } play: { game in
         try NetworkScenes(game, usesConnect: false).play(
-          game.options.isFull ? NetworkScene.allCases : NetworkScene.quick)
+          game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
       },
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
       Suite("bad-days", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [OperatorTests.content, DatabaseOutageTests.content])
+        GamePlan(
+          shards: ShardLayout.single,
+          contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
       } play: { game in
+        try VerdictTests(game: game).play()
         try OperatorTests(game: game).playBadDays()
         DatabaseOutageTests(game: game).play()
+        CrashTests(game: game).play()
       },
       Suite("races", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
@@ -80,11 +85,16 @@ struct Suite {
       } play: { game in
         try pinTowns(game)
         try ShardRun(game).play(ShardRun.townScenes)
+        PermitScene.expectNoRefusal(in: game)
       },
       Suite("volunteers", .quick) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [PlayScript.content, ActionScript.content])
+        GamePlan(
+          hosts: volunteers, shards: ShardLayout.towns,
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, PermitScene.content])
       } play: { game in
         try PlayRun(game: game).play()
+        PermitScene.expectNoRefusal(in: game)
+        PermitScene(game: game).play()
         // Last, because it leaves a host in quarantine.
         game.test("mint") {
           try PlayRun(game: game).placeTowns()
@@ -92,7 +102,9 @@ struct Suite {
         }
       },
       Suite("own-hosts", .quick) { _ in
-        GamePlan(shards: ShardLayout.towns, contents: [PlayScript.content, ActionScript.content, DoorScene.content])
+        GamePlan(
+          shards: ShardLayout.towns,
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content])
       } play: { game in
         try PlayRun(game: game).play()
         guard game.wants(DoorScene.name) else { return }
@@ -121,6 +133,16 @@ struct Suite {
 
   private static var long: [Suite] {
     [
+      Suite("deploys", .full) { _ in
+        WorkspaceTests.plan
+      } play: { game in
+        try WorkspaceTests(game)?.playLong()
+      },
+      Suite("generated-frames", .full) { _ in
+        GeneratedFrameRun.plan
+      } play: { game in
+        try GeneratedFrameRun(game).play()
+      },
       Suite("duplication", .full) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.single, contents: [DuplicationRun.content])
       } play: { game in
@@ -151,6 +173,13 @@ struct Suite {
         // The death of an ordinary monster is recorded within about 3 s.
         try ParityRun.play([MonsterScene.self], through: Disturbance.ofShards, in: game, quietTime: 4)
       },
+      Suite("fixed-doors", .full) { _ in
+        var plan = NetworkScenes.plan
+        plan.settings = ["bridge.door_choice=fixed"]
+        return plan
+      } play: { game in
+        try NetworkScenes(game, usesConnect: false).play([.killOwner])
+      },
       Suite("mesh-connect", .full) { _ in
         var plan = NetworkScenes.plan
         // Doors and owners are then different hosts.
@@ -168,6 +197,11 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.single)
       } play: { game in
         try ParityFigures.measure(in: game)
+      },
+      Suite("deploy-figures", .benchmark) { _ in
+        WorkspaceTests.plan
+      } play: { game in
+        try WorkspaceTests(game)?.measure()
       },
       Suite("save-figures", .benchmark) { _ in
         SaveFigures.plan

@@ -19,6 +19,7 @@ package struct Multiplexer {
   package var refusals: LastRefusals { hosts.lastRefusals }
   package var relay: RelaySight { parts.relay.sight(parts.backend.servers) }
   package var firewall: Firewall { parts.gate.firewall }
+  var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
 
@@ -50,14 +51,16 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .vacate, .nextDoor: break
+    case .vacate, .nextDoor, .probeServers: break
     case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable: break
     default: step.wakesMapServers = true
     }
     switch input {
     case .active(let isActive): setActive(isActive, &step)
     case .dialect(let dialect): self.dialect = dialect
-    case .worldRules(let rules): parts.policy.adopt(rules, shards: parts.backend.shards)
+    case .worldRules(let rules):
+      parts.relay.adopt(rules, at: step.time)
+      parts.policy.adopt(rules, shards: parts.backend.shards)
     case .world(let world): parts.backend.shards.adopt(world)
     case .host(let host, let trust): parts.policy.describe(host, as: trust)
     case .owner(let shard, let reign): setOwner(of: shard, to: reign, &step)
@@ -96,6 +99,7 @@ package struct Multiplexer {
       parts.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
     case .upstreamClosed: charServer.closeUpstream(&parts, &step)
+    case .probeServers: if isLinked, isActive { charServer.probeServers(&step) }
     case .databaseMayHaveRestarted: parts.backend.upstream.doubtDatabaseConnections()
     case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &parts, &step)
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
@@ -203,6 +207,7 @@ package struct Multiplexer {
       shards: &parts.backend.shards, upstream: parts.backend.upstream, quarantined: firewall.quarantined, &step
     ) { stream, step in
       parts.guildStorages.askHost(of: stream, &step)
+      parts.relay.admit(stream, trustClass: parts.policy.trust(in: stream.reign.host).trustClass, &step)
     }
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
     parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)

@@ -1,4 +1,5 @@
 package import RathenaProtocol
+package import ScriptPermits
 package import Wire
 
 package enum MapHostInput {
@@ -8,9 +9,12 @@ package enum MapHostInput {
   case privateDatabase
   /// While true, each shard starts from this host's database: plain rAthena has run since its state was written.
   case freshStart(Bool)
+  /// Asks the serving map-servers for a sign of life.
+  case probe
   case dialect(LinkDialect)
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
+  case permits(PermitTable?)
   /// A map-server that the shell has started has opened its char-link.
   case mapServer(PlainConnectionID, ShardID, ProcessNumber)
   /// The shard's map-server has ended, and this host is not starting another one.
@@ -109,9 +113,11 @@ package struct MapHost {
     case .begin:
       isRunning = true
       ping(mesh, &effects)
+    case .probe: links.ping(mesh, &effects, as: .probe)
     case .privateDatabase: links.hasPrivateDatabase = true
     case .freshStart(let isFresh): links.erased = isFresh ? [] : nil
     case .dialect(let dialect): links.use(dialect)
+    case .permits(let permits): links.permits = permits
     case .templates(let templates): links.use(templates: templates)
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
     case .mapServerGone(let shard, let hasCrashed): links.mapServerEnded(shard, hasCrashed: hasCrashed, mesh, &effects)

@@ -9,7 +9,7 @@ extension ErrorCode {
     """
     Frozen players are on a map-server that is paused because its shard is paused or its host is down. Waiting players \
     are at a door without a map-server, and need one to start or the bridge to return. `mesh-ctl maps` shows why a \
-    shard is paused. The counts come from reports that hosts send every five seconds.
+    shard is paused. Players also count if their map-server or its host has not answered for two seconds.
     """)
 
   package static let singleVoter: ErrorCode = ErrorCode(
@@ -31,10 +31,10 @@ extension ErrorCode {
 
   package static let treeDrifted: ErrorCode = ErrorCode(
     "M193", "rAthena tree has changed", "the rAthena tree of {host} differs from the world: {reason}",
-    help: "mesh-ctl world verify --help",
+    help: "mesh-ctl deploy",
     """
-    Running map-servers continue, but this host cannot start another one, so it cannot recover from a crash or take \
-    over a shard. Undo the change, or publish a world that includes it. Each host checks its tree once a minute.
+    This host cannot start a map-server, so its shards move to hosts that can. At home, deploy the change or undo \
+    it. On another host, undo it or run `mesh-ctl rathena copy-rules`. Each host checks its tree once a minute.
     """)
 
   package static let worldMissing: ErrorCode = ErrorCode(
