@@ -77,7 +77,9 @@ extension Node {
     }
     evidence.pulses = health.recentPulses(now: now)
     evidence.older = Set(linkQueues.hosts.filter { !understandsHealth($0) })
-    for host in evidence.older { evidence.pulses[host] = stewardship.play.current(of: host, now: now).map(HostPulse.init) }
+    for host in evidence.older {
+      evidence.pulses[host] = stewardship.play.current(of: host, now: now).map(HostPulse.init)
+    }
     evidence.pulses[membership.host] = pulse(now: now)
     return evidence.health
   }
@@ -92,7 +94,9 @@ extension Node {
   private func understandsHealth(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .health }
 
   private func pulse(now: Now) -> HostPulse {
-    var pulse = health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) { shards.acts(for: $0, at: now) }
+    var pulse = health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) {
+      shards.acts(for: $0, at: now)
+    }
     pulse.warning = health.ownWarning
     return pulse
   }

@@ -190,7 +190,8 @@ struct Deploy {
     let version = built.world.version
     let path = try worldPath(version)
     let document = try publication.sign(
-      built.world, objects: built.objects, with: signer, previous: previous, mayReload: cost.method == .reload, to: path)
+      built.world, objects: built.objects, with: signer, previous: previous, mayReload: cost.method == .reload, to: path
+    )
     let _: GameFilesReply = try console.connect().ask(.service(LoadFilesRequest(version: version)))
     _ = try WorldPublishCommand.publish(path, with: document, console)
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
