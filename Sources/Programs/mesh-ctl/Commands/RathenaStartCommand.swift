@@ -49,6 +49,6 @@ struct RathenaStartCommand: ParsableCommand {
   }
 
   private func refusal(_ reason: String) -> Fault {
-    Fault(.badOption, ["option": "rathena start", "reason": reason, "command": "rathena start"])
+    Fault(.setupBlocked, ["reason": "this command " + reason, "command": "rathena start"])
   }
 }
