@@ -225,6 +225,21 @@ struct ResponseTests {
     #expect(try rig.save(cheat) == before.saves() && rig.save(owner) == owner.saves())
   }
 
+  @Test("more owners than the search keeps still prove a duplicate")
+  func manyCopies() throws {
+    var rig = Rig()
+    var players: [Player] = (1..<21 as Range<UInt32>).map { Player($0) }
+    for index in 0..<19 { players[index].cart = [sword] }
+    for player in players { try rig.enter(player) }
+    players[19].inventory = [sword]
+    try rig.save(players[19])
+    rig.wait(60)
+    for player in players { try rig.save(player) }
+    rig.wait(10)
+    #expect(rig.findings.map(\.rule) == [.duplicateItem])
+    #expect(rig.findings.first?.player == players[19].key)
+  }
+
   @Test("repeated crashes between the saves of a trade do not mint without limit")
   func deliberateCrashes() throws {
     var rig = Rig()

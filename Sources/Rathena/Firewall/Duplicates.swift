@@ -30,6 +30,8 @@ struct Duplicates {
   }
 
   static let limitPerHost: Int = 1_024
+  /// Of one item at one host. More copies prove no more, and a host could make thousands for each suspect.
+  private static let copyLimit: Int = 8
   private static let searchDelay: UInt64 = Nanoseconds.seconds(2)
 
   private var suspects: [Suspect] = []
@@ -54,10 +56,11 @@ struct Duplicates {
     let due = Set(suspects.lazy.filter { $0.owners == nil && $0.time + Duplicates.searchDelay <= now }.map(\.key))
     let copies = due.isEmpty ? [:] : Duplicates.search(due, in: sessions, layout)
     var found: [Duplicate] = []
+    var reported: Set<ItemKey> = []
     suspects = suspects.compactMap { suspect in
       var suspect = suspect
       func report(_ owners: [PlayerKey], isCertain: Bool) {
-        guard !owners.isEmpty, !found.contains(where: { $0.key == suspect.key }) else { return }
+        guard !owners.isEmpty, reported.insert(suspect.key).inserted else { return }
         found.append(
           Duplicate(host: suspect.host, key: suspect.key, gainer: suspect.gainer, owners: owners, isCertain: isCertain))
       }
@@ -92,7 +95,7 @@ struct Duplicates {
     return found
   }
 
-  /// One entry per copy, by account. Stacks share their id when they are split, so only single items count.
+  /// One entry per copy up to `copyLimit`, by account. Split stacks share their id, so only single items count.
   private static func search(
     _ keys: Set<ItemKey>, in sessions: SessionTable, _ layout: SaveLayout
   ) -> [ItemKey: [(player: PlayerKey, host: HostID)]] {
@@ -105,6 +108,14 @@ struct Duplicates {
         }
       }
     }
-    return copies.mapValues { $0.sorted { $0.player.account < $1.player.account } }
+    return copies.mapValues { all in
+      var kept: [(player: PlayerKey, host: HostID)] = []
+      var counts: [HostID: Int] = [:]
+      for entry in all.sorted(by: { $0.player.account < $1.player.account }) {
+        counts[entry.host, default: 0] += 1
+        if counts[entry.host, default: 0] <= Duplicates.copyLimit { kept.append(entry) }
+      }
+      return kept
+    }
   }
 }
