@@ -2,8 +2,11 @@ import GeneratedFrames
 import RathenaBridge
 import RathenaFirewall
 import RathenaProtocol
+import ScriptAnalysis
+import ScriptPermits
 import Testing
 import Wire
+import WorldData
 
 @testable import RathenaTestSupport
 
@@ -189,6 +192,63 @@ extension [UInt8] {
     let hotkeyLevel = 13 + 8_192
     #expect(rig.send(save.with(UInt16(300), at: hotkeyLevel)) == .passed)
     #expect(rig.upstream == [save.with(UInt16(trustClass == 0 ? 300 : 255), at: hotkeyLevel)])
+  }
+
+  @Test func anItemAnnouncementNamesAKnownMonsterOrNone() throws {
+    let file = Array("Body:\n  - Id: 1002\n    Name: A\n#  - Id: 1003\n".utf8)
+    let monsters = try MonsterDatabase(isRenewal: true) { _ in MapList.Reading.found(file) }
+    var (rig, rules) = (stage(), WorldRules())
+    rules.permits = monsters.added(to: PermitTable([:]))
+    rig.handle(.worldRules(rules))
+    for (type, source) in [(1, 1_002), (1, 1_003), (2, 0)] as [(UInt8, UInt16)] {
+      let sent = Made.frame(0x3009, size: 35, u16: [8: source], u8: [10: type], text: [11: visitor.name])
+      let plain = Made.frame(
+        0x3009, size: 59, u16: [8: source], u8: [10: 2], text: [11: visitor.name, 35: visitor.name])
+      let expected: [UInt8] = source == 1_002 ? sent : plain
+      #expect(rig.send(sent) == .passed)
+      #expect(rig.upstream.contains(expected))
+    }
+  }
+
+  @Test(arguments: [0x3022, 0x3032] as [UInt16]) func nobodyJoinsAGroupTwice(command: UInt16) {
+    var rig = Rig.trustStage()
+    let (leader, isParty) = (Person.other, command == 0x3022)
+    let ids: [Int: UInt32] = [4: leader.things, 8: visitor.account, 12: visitor.character]
+    let toParty = Made.frame(0x3022, size: 64, ids, text: [16: visitor.name])
+    let toGuild = Made.frame(0x3032, size: 88, ids, u16: [42: 19], text: [44: visitor.name])
+    let join = isParty ? toParty : toGuild
+    let member: [Int: UInt32] = [2: leader.things, 6: visitor.account, 10: visitor.character]
+    rig.login(visitor)
+    rig.login(leader)
+    rig.down(isParty ? leader.party() : leader.guild())
+    #expect(rig.send(join) == .passed)
+    #expect(rig.send(join) == .withheld)
+    // The group was full.
+    rig.down(Made.frame(Command.mirrored(command), member, u8: [14: 1]))
+    #expect(rig.send(join) == .passed)
+    rig.down(isParty ? leader.party(with: [visitor]) : leader.guild(with: [visitor]))
+    #expect(rig.send(join) == .withheld)
+    rig.down(Made.frame(isParty ? Command.partyLeft : Command.guildLeft, member))
+    #expect(rig.send(join) == .passed)
+  }
+
+  @Test(arguments: [Person.visitor, Person.victim, Person.other]) func aSaveEntersOnlyAPartyThatListsIt(leader: Person)
+  {
+    var rig = stage()
+    rig.passGrace()
+    rig.down(visitor.party())
+    rig.down(Person.victim.party())
+    let claimed = save.with(leader.things, at: 13 + 100)
+    let expected: [UInt8] = leader.key == visitor.key ? claimed : save
+    #expect(rig.send(claimed) == .passed)
+    #expect(rig.upstream.filter { $0.command == 0x2b01 } == [expected])
+  }
+
+  @Test func aGuildMembersLevelIsBounded() {
+    var rig = stage()
+    let frame = valid(0x303a, ["guild_id": Int64(visitor.things), "type": 5, "value": 275])
+    #expect(rig.send(frame.with(Int16(-1), at: 18)) == .denied(.badValue))
+    #expect(rig.upstream.contains(frame))
   }
 
   @Test func negativeZenyStillQuarantines() {

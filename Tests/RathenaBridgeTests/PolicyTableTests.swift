@@ -115,6 +115,12 @@ import Wire
     let visitor = Person.visitor
     rig.login(visitor, group: 99)
     for person in [visitor, .victim] { for frame in [person.party(), person.guild()] { rig.down(frame) } }
+    if sample.command == 0x3022 || sample.command == 0x3032 {
+      // A member cannot join, so the groups go to another visitor.
+      let inviter = Person(key: Person.other.key, name: Person.other.name, things: visitor.things)
+      rig.login(.other)
+      for frame in [inviter.party(), inviter.guild()] { rig.down(frame) }
+    }
     for frame in visitor.possessions { rig.down(frame) }
     rig.down(Made.frame(0x3834, [2: visitor.things, 6: visitor.account + 100, 10: visitor.character + 100]))
     if sample.command == 0x3019 { rig.send(Made.frame(0x3018, [2: visitor.account, 6: visitor.things])) }

@@ -4,7 +4,7 @@ import Wire
 
 /// Judges the content of an authorised frame. Saves are corrected rather than refused, so that the player's progress is kept.
 enum Corrections {
-  private typealias Correction = (bytes: [UInt8], denial: Denial)
+  private typealias Correction = (bytes: [UInt8], denial: Denial?)
 
   private static let statusStart: Int = 13
 
@@ -46,8 +46,36 @@ enum Corrections {
     switch frame.command {
     case Command.saveBonusScripts: ofBonusScripts(frame, judgement)
     case Command.saveCharacter: ofCharacter(frame, over: stored, judgement)
+    case Command.itemAnnouncement: ofItemAnnouncement(frame, monsters: judgement.policy.rules.monsters)
+    case 0x303a: ofMemberLevel(frame, judgement.dialect)
     default: nil
     }
+  }
+
+  /// Every map-server crashes at an unknown monster or an empty name. Type 1 names a monster. Type 2 names no source, and
+  /// its receiver reads the name from a second field, which rAthena's own sender leaves uninitialised.
+  private static func ofItemAnnouncement(_ frame: Frame, monsters: Set<UInt16>?) -> Correction? {
+    guard frame.count >= 35, let source = try? frame.u16(at: 8), let type = try? frame.u8(at: 10) else { return nil }
+    var bytes = [UInt8](frame.bytes.prefix(35))
+    let isUnknown = type == 1 && monsters?.contains(source) == false
+    guard isUnknown || type == 2 || bytes[11] == 0 else { return nil }
+    if bytes[11] == 0 { bytes.overwrite(at: 11) { $0.linkText("?", size: 24) } }
+    let name = Array(bytes[11...])
+    bytes += name
+    bytes[10] = 2
+    bytes.overwrite(at: 2) { $0.u16(59) }
+    // A deploy may have removed the monster since its death.
+    return (bytes, nil)
+  }
+
+  /// Type 5 is the level. The char-server adds a guild's levels in 16 bits, and cannot store a negative average.
+  private static func ofMemberLevel(_ frame: Frame, _ dialect: LinkDialect) -> Correction? {
+    guard let type = try? frame.u16(at: 16), type == 5, let level = try? frame.u16(at: 18),
+      let limit = dialect.measured["MAX_LEVEL"], Int(level) > limit
+    else { return nil }
+    var bytes = [UInt8](frame.bytes)
+    bytes.overwrite(at: 18) { $0.u16(UInt16(clamping: limit)) }
+    return (bytes, Denial.badValue)
   }
 
   private static func ofBonusScripts(_ frame: Frame, _ judgement: Judgement) -> Correction? {
@@ -56,7 +84,8 @@ enum Corrections {
     let filtered = BonusScripts.filtered(frame, layout: layout) {
       BonusScripts.isPlain($0) || judgement.policy.rules.bonusScripts.contains($0) || stated?.contains($0) ?? false
     }
-    return filtered.map { ($0, .bonusScript) }
+    guard let filtered else { return nil }
+    return (filtered, Denial.bonusScript)
   }
 
   /// The char-server repeats what is saved, so a forged name or partner would later count as its own word.
@@ -67,7 +96,9 @@ enum Corrections {
     let isMarriage = saved.partner == 0 || judgement.visitor(PlayerIDs(character: saved.partner)) != nil
     let partner = isMarriage ? saved.partner : record.partner
     let homunculus = stored.flatMap { ownHomunculus(in: frame, over: $0, of: record, judgement.dialect) }
-    guard saved.name != record.name || saved.partner != partner || homunculus != nil else { return nil }
+    let party = stored.flatMap { ownParty(in: frame, over: $0, of: record.player, judgement) }
+    let isForged = saved.name != record.name || saved.partner != partner || homunculus != nil
+    guard isForged || party != nil else { return nil }
     var bytes = [UInt8](frame.bytes)
     bytes.overwrite(at: statusStart + Identity.partnerOffset) { $0.u32(partner) }
     bytes.overwrite(at: statusStart + judgement.dialect.character.name) {
@@ -75,7 +106,28 @@ enum Corrections {
       $0.zeros(24 - record.name.count)
     }
     if let homunculus { bytes.overwrite(at: homunculus.offset) { $0.u32(homunculus.id) } }
-    return (bytes, .wrongIdentity)
+    if let party { bytes.overwrite(at: statusStart + judgement.dialect.character.party) { $0.u32(party) } }
+    // An honest save can name a party from which the player has just been removed.
+    return (bytes, isForged ? Denial.wrongIdentity : nil)
+  }
+
+  /// The char-server loads a party's members from their saves. It sends the new roster before it confirms a new member.
+  /// Nil if the saved party may stay.
+  private static func ownParty(in frame: Frame, over stored: PackedStruct, of player: PlayerKey, _ judgement: Judgement)
+    -> UInt32?
+  {
+    func isMember(_ id: UInt32) -> Bool? {
+      judgement.policy.rosters[Group(kind: .party, id: id)]?.has(character: player.character)
+    }
+    let offset = judgement.dialect.character.party
+    let own: UInt32 = stored.integer(offset)
+    guard let saved = try? frame.u32(at: statusStart + offset), saved != 0, saved != own,
+      judgement.dialect.measured["mmo_charstatus"] == stored.size
+    else { return nil }
+    // The roster may have gone to the previous bridge.
+    let isNewBridge = judgement.time &- judgement.scene.sessions.activeSince <= Judgement.visitGrace
+    if isMember(saved) ?? isNewBridge { return nil }
+    return isMember(own) == false ? 0 : own
   }
 
   /// The next map-server gives a character whichever homunculus it names. Nil if the saved one is its own.

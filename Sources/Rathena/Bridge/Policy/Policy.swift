@@ -28,6 +28,7 @@ struct Policy {
   private var hasVolunteers: Bool = false
   private(set) var accounts: Accounts = Accounts()
   private(set) var rosters: Rosters = Rosters()
+  private var joins: Joins = Joins()
   private(set) var evidence: DoorEvidence = DoorEvidence()
   /// When each host's announcements so far would end at the permitted rate.
   private var announcedUntil: [HostID: UInt64] = [:]
@@ -45,6 +46,7 @@ struct Policy {
   /// Another bridge serves, so this one no longer hears of changes.
   mutating func forgetPlayers() {
     (accounts, rosters, evidence, unwarned) = (Accounts(), Rosters(), DoorEvidence(), [])
+    joins = Joins()
   }
 
   func trust(in host: HostID) -> HostTrust { hosts[host] ?? HostTrust(trustClass: 2) }
@@ -105,7 +107,8 @@ struct Policy {
     switch outcome {
     case .granted(let costs):
       for cost in costs { pay(cost, by: sender.host, at: step.time) }
-      return verdict
+      if case .refuse = verdict { return verdict }
+      return joins.admit(frame, rosters, at: step.time) ? verdict : .drop
     case .denied(let denial): return .refuse(.unauthorised(denial))
     case .dropped: return .drop
     case .playerElsewhere: return .refuse(.notHere)
@@ -305,6 +308,7 @@ struct Policy {
   ///
   /// - Parameter player: the receiver, if the answer names one.
   mutating func learn(answer frame: Frame, for player: PlayerKey?, _ step: inout Step) {
+    joins.learn(answer: frame)
     guard let (character, kind, ids) = try? PossessionFrames.read(frame, receiver: player, layout: step.dialect.mail)
     else { return }
     accounts.update(PlayerIDs(character: character), &step) { record in
@@ -376,6 +380,7 @@ struct Policy {
   {
     guard let id = try? frame.u32(at: kind == .party ? 8 : 4) else { return [] }
     let (group, roster) = (Group(kind: kind, id: id), Roster(frame, of: kind, layout: step.dialect.guild))
+    joins.learn(roster, of: group)
     let members = roster.members.map(\.player)
     let hosts = servers(of: members + (rosters[group]?.members.map(\.player) ?? []), in: scene)
     // The map-server of an invited player needs the roster to check the invitation.

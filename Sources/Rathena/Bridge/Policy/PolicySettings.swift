@@ -20,13 +20,25 @@ package struct WorldRules: Sendable {
   package var castles: [UInt16: LinkMapName]
   /// Texts that the game's own items and scripts give to `bonus_script`.
   package var bonusScripts: Set<[UInt8]>
-  package var permits: PermitTable?
+  package var permits: PermitTable? {
+    didSet { monsters = WorldRules.monsterIDs(in: permits) }
+  }
+  /// The ids of the monster database. Nil if the world does not list them.
+  package var monsters: Set<UInt16>?
 
   /// - Parameter castles: empty for upstream's, in a world that does not list them.
   package init(ownersTrustClass: UInt8 = 1, castles: [UInt16: LinkMapName] = [:], bonusScripts: Set<[UInt8]> = []) {
     self.ownersTrustClass = ownersTrustClass
     self.castles = castles.isEmpty ? WorldRules.stockCastles : castles
     self.bonusScripts = bonusScripts
+  }
+
+  /// `MonsterDatabase` writes this row.
+  private static func monsterIDs(in table: PermitTable?) -> Set<UInt16>? {
+    let subject = TextPattern("monster ids".utf8)
+    let row = table?.all.first { $0.permit.kind == .event && $0.permit.subject == subject }
+    guard let choices = row?.permit.operands.first else { return nil }
+    return Set(choices.compactMap { UInt16(String(decoding: $0.bytes, as: UTF8.self)) })
   }
 
   private static let stockCastles: [UInt16: LinkMapName] = {

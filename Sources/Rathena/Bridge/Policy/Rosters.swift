@@ -51,6 +51,8 @@ struct Roster {
     return bytes
   }
 
+  func has(character: UInt32) -> Bool { members.contains { $0.player.character == character } }
+
   func players(with role: GroupRole, in kind: GroupKind) -> [PlayerKey] {
     let permission: UInt32
     switch role {
