@@ -53,8 +53,9 @@ final class GameConnection {
 
   /// Returns the packets that have arrived, without waiting.
   func receive() throws -> [GamePacket] {
-    var buffer = [UInt8](repeating: 0, count: 64 << 10)
-    let count = recv(descriptor, &buffer, buffer.count, Int32(MSG_DONTWAIT))
+    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 8)
+    defer { buffer.deallocate() }
+    let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
     guard count > 0 else {
       if count == 0 || errno != EAGAIN && errno != EINTR { isOpen = false }
       return []
@@ -62,9 +63,8 @@ final class GameConnection {
     let skipped = min(unframed, count)
     unframed -= skipped
     var packets: [GamePacket] = []
-    try buffer[skipped..<count].withUnsafeBytes { bytes in
-      try cutter.cut(bytes) { packets.append(GamePacket(bytes: Array($0))) }
-    }
+    let bytes = UnsafeRawBufferPointer(rebasing: buffer[skipped..<count])
+    try cutter.cut(bytes) { packets.append(GamePacket(bytes: Array($0))) }
     return packets
   }
 }

@@ -3,28 +3,38 @@ import Glibc
 import MeshLab
 import RathenaProtocol
 import RathenaTree
+import ScriptAnalysis
 import WorldData
 
 /// Feeds generated frames of a class 1 host through the bridge's core to the suite's own char-server, on its machine's
 /// loopback. Each visitor then enters the plain map-server, which has the char-server's other slot.
 final class GeneratedFrameRun {
-  /// In latin1, any bytes are valid text. The autosave writes guilds soon.
+  /// In latin1, any bytes are valid text. The autosave writes guilds soon, but the char-server hangs once it has
+  /// more guilds than that period has milliseconds.
   static var plan: GamePlan {
     let files = [
       "conf/import/inter_conf.txt": "\ndefault_codepage: latin1\nlogin_codepage: latin1\n",
-      "conf/import/char_conf.txt": "\nautosave_time: 1\nchar_name_option: 0\n",
+      "conf/import/char_conf.txt": "\nautosave_time: 10\nchar_name_option: 0\n",
+      // The links are silent while a map-server loads, which takes minutes with a sanitizer.
+      "conf/import/packet_conf.txt": "\nstall_time: 1200\n",
     ]
-    return GamePlan(hosts: [], contents: [SceneContent(files: files)], startsPlain: true)
+    return GamePlan(hosts: [], contents: [SceneContent(files: files)], hasMesh: false)
   }
 
   private static let framesPerVisit: Int = 2_000
-  /// An honest map-server causes this one with a plagiarised skill.
-  private static let ordinarySQLError: String = "Out of range value for column 'lv'"
+  /// The run goes on after this many crashes of the map-server, so that it shows more than the first.
+  private static let restartLimit: Int = 8
+  /// An honest map-server causes the first with a plagiarised skill. It causes the second when it has dropped an unknown
+  /// quest or achievement, because it then gives completed ones the id 0.
+  private static let ordinarySQLErrors: [String] = ["Out of range value for column 'lv'", "-0' for key 'PRIMARY'"]
 
   private let game: Game
   private let dialect: LinkDialect
+  private let monsters: Set<UInt16>
   private let link: GameConnection
   private var consoles: Consoles = Consoles()
+  private var problems: [String] = []
+  private var accounts: UInt32 = 0
   private var heardAt: Double = LabClock.now
 
   private var rathena: Rathena { game.single.rathena }
@@ -37,6 +47,8 @@ final class GeneratedFrameRun {
     let dialect = LinkDialect(
       toCharServer: profile.toCharServer, toMapServer: profile.toMapServer, layout: profile.layout)
     self.dialect = dialect
+    let folder = TreeFolder(root: game.single.rathena.tree.root, sizeLimit: ScriptSource.fileSizeLimit)
+    monsters = try MonsterDatabase(isRenewal: profile.isRenewal, read: folder.read).ids
     link = try game.single.rathena.machine.visit {
       try GameConnection(
         to: LinkAddress(ipv4: 0x7f00_0001, port: Rathena.charPort), from: 0, packets: dialect.toMapServer)
@@ -46,7 +58,6 @@ final class GeneratedFrameRun {
   func play() throws {
     let bystanders = try Bystanders(on: game.single)
     let before = try bystanders.rows()
-    var problems: [String] = []
     do { try visit(count: game.options.isFull ? 500 : 10) } catch { problems.append("\(error)") }
     problems += Rathena.Server.allCases.filter { rathena.process(of: $0) == nil }.map { "the \($0.rawValue) has ended" }
     game.record("no-crash", problems: problems)
@@ -58,19 +69,28 @@ final class GeneratedFrameRun {
 
   private func visit(count: Int) throws {
     let (stage, place) = (game.single, PlayChecks.Town.prontera.place)
-    // A GM on the plain map-server receives the announcements and the messages to GMs.
-    let witness = try stage.newPlayer(.init(place: place, group: 99))
-    let visits = try GeneratedVisits(dialect, seed: game.options.seed, foreignIDs: Bystanders.ids, exchange: exchange)
+    var witness = try newWitness()
+    let visits = try GeneratedVisits(
+      dialect, seed: game.options.seed, foreignIDs: Bystanders.ids, monsters: monsters, exchange: exchange)
     var entered = 0
-    for number in (1...count).map({ UInt32(witness.character - 150_000 + $0) }) {
+    // Stays during the next visit, so that its timers run without a wait.
+    var guest: GameClient?
+    for round in 1...count {
       let user = try stage.newAccount(.init(place: place))
-      let player = PlayerKey(account: 2_000_000 + number, character: 150_000 + number)
+      accounts += 1
+      let player = PlayerKey(account: 2_000_000 + accounts, character: 150_000 + accounts)
       heardAt = LabClock.now
-      try visits.visit(player, name: "Player \(number)", frames: GeneratedFrameRun.framesPerVisit)
-      if try enter(user) { entered += 1 }
-      try witness.ask("zeny")
-      witness.discardInbox()
+      try visits.visit(player, name: "Player \(accounts)", frames: GeneratedFrameRun.framesPerVisit)
+      if let guest { game.loop.remove(guest) }
+      guest = enter(user)
+      if guest != nil { entered += 1 }
+      witness = try checkMapServer(with: witness)
+      if round.isMultiple(of: 25) { Report.note("\(entered) of \(round) visitors have entered a map") }
     }
+    try game.loop.run(for: 1)
+    if let guest { game.loop.remove(guest) }
+    try game.loop.run(for: 2)
+    _ = try checkMapServer(with: witness)
     let missing = FrameCatalogue.requests.filter { visits.passed[$0.command] == nil }
     Report.note(
       "of \(count * GeneratedFrameRun.framesPerVisit) generated frames and the bridge's own, \(visits.passed.values.reduce(0, +)) passed; "
@@ -80,19 +100,38 @@ final class GeneratedFrameRun {
     }
   }
 
-  /// A host can make its visitor unplayable, for example by scheduling its deletion.
-  private func enter(_ user: String) throws -> Bool {
-    let client = game.loop.addClient(user: user, server: game.single.server)
-    game.loop.patience = 15
-    defer {
-      game.loop.remove(client)
-      game.loop.patience = GameLoop.patience
+  /// A GM on the plain map-server, who receives the announcements and the messages to GMs.
+  private func newWitness() throws -> GameClient {
+    let witness = try game.single.newPlayer(.init(place: PlayChecks.Town.prontera.place, group: 99))
+    accounts = UInt32(witness.character - 150_000)
+    return witness
+  }
+
+  /// Returns another witness if the map-server had to be started again.
+  private func checkMapServer(with witness: GameClient) throws -> GameClient {
+    do {
+      try witness.ask("zeny")
+      witness.discardInbox()
+      return witness
+    } catch {
+      problems.append("the map-server failed at character \(150_000 + accounts) or the one before: \(error)")
+      guard problems.count <= GeneratedFrameRun.restartLimit else { throw error }
+      game.loop.remove(witness)
+      try rathena.stop(.map)
+      try rathena.start([.map])
+      return try newWitness()
     }
+  }
+
+  /// A host can make its visitor unplayable, for example by scheduling its deletion.
+  private func enter(_ user: String) -> GameClient? {
+    let client = game.loop.addClient(user: user, server: game.single.server)
+    game.loop.patience = 5
+    defer { game.loop.patience = GameLoop.patience }
     // The first attempt may only end the old session.
-    let hasEntered = (0..<2).contains { _ in rathena.process(of: .map) != nil && (try? client.logIn()) != nil }
-    // Companions, status changes and mail arrive after the map.
-    try game.loop.run(for: 0.3)
-    return hasEntered
+    for _ in 0..<2 where (try? client.logIn()) != nil { return client }
+    game.loop.remove(client)
+    return nil
   }
 
   private func exchange(_ bytes: [UInt8]) throws -> [UInt8] {
@@ -114,17 +153,19 @@ final class GeneratedFrameRun {
   private func sqlErrors() -> [String] {
     var patterns: Set<String> = []
     return consoles.read([Rathena.Server.login, .char].map(rathena.log)).filter {
-      $0.text.contains("DB error") && !$0.text.contains(GeneratedFrameRun.ordinarySQLError)
-        && patterns.insert($0.pattern).inserted
+      let text = $0.text
+      guard text.contains("DB error") else { return false }
+      if GeneratedFrameRun.ordinarySQLErrors.contains(where: { part in text.contains(part) }) { return false }
+      return patterns.insert($0.pattern).inserted
     }.map(\.text)
   }
 
   private func checkSanitizer() throws {
     func search(_ pattern: String, in path: String) throws -> String {
-      try Command.run(["grep", "-aom", "1", pattern, path], folder: rathena.machine.folder).output
+      try Command.run(["grep", "-aom", "9", pattern, path], folder: rathena.machine.folder).output
     }
     for server in Rathena.Server.allCases {
-      let report = try search("ERROR: AddressSanitizer.*", in: rathena.log(of: server))
+      let report = try search("SUMMARY: AddressSanitizer.*", in: rathena.log(of: server))
       guard report.isEmpty else { throw LabError("\(rathena.log(of: server)): \(report)") }
     }
     for server in Rathena.Server.allCases

@@ -60,6 +60,7 @@ final class Game {
 
   func start() throws {
     try single.rathena.start()
+    guard plan.hasMesh else { return }
     if plan.startsPlain { try mesh.rathena.start() } else { try startMesh() }
   }
 

@@ -13,6 +13,8 @@ struct GamePlan {
   var network: GameNetwork.Kind = .local
   /// Home starts as plain rAthena, and the suite calls `Game.startMesh` itself.
   var startsPlain: Bool = false
+  /// If false, only the single map-server's side runs, and nothing needs the extension.
+  var hasMesh: Bool = true
   /// The hosts begin with this release instead of the one under test, and home compiles its extension.
   var release: String?
 

@@ -18,6 +18,11 @@ final class Rathena {
   private static let user: String = "game"
   /// The last one is for an operator's own tables.
   private static let schemaFiles: [String] = ["main", "logs", "web", "roulette_default_data", "real-game"]
+  /// For a tree with AddressSanitizer. rAthena's signal handlers would hide the stack of a crash. Its memory manager, which
+  /// such a tree lacks, allows a reallocation to 0 bytes.
+  private static let sanitizerOptions: String =
+    "ASAN_OPTIONS=detect_leaks=0:handle_segv=2:handle_sigfpe=2:handle_abort=1:malloc_context_size=8:"
+    + "allocator_frees_and_returns_null_on_realloc_zero=0"
 
   let machine: Machine
   let tree: GameTree
@@ -73,7 +78,8 @@ final class Rathena {
       func size() -> Int { Int(Files.status(log(of: server))?.st_size ?? 0) }
       let known = size()
       var read = known
-      try machine.launch(["./" + server.rawValue], in: tree.root, log: log(of: server))
+      try machine.launch(
+        ["env", Rathena.sanitizerOptions, "./" + server.rawValue], in: tree.root, log: log(of: server))
       try loop.wait(for: "the \(server.rawValue) of \(machine.name)", upTo: Mesh.loadingLimit, every: 0.5) {
         // The line may have been incomplete at the last look.
         let (start, end) = (max(known, read - 100), size())

@@ -31,7 +31,10 @@ struct Runner {
     var jobs: [Job] = []
     var hasPassed = true
     // A whole run always lets `setup` build, because that is a part of the quickstart.
-    if !cache.isReady || options.only.isEmpty { jobs = [try start(waiting.removeFirst(), builds: true)] }
+    if !cache.isReady || options.only.isEmpty {
+      let first = waiting.firstIndex { name in Suite.all.contains { $0.name == name && $0.plan(options).hasMesh } }
+      jobs = [try start(waiting.remove(at: first ?? 0), builds: true)]
+    }
     while !jobs.isEmpty || !waiting.isEmpty {
       guard cache.isReady || !jobs.isEmpty else {
         Report.write("failed: \(waiting.joined(separator: ", ")): not run, because `setup` has not built the extension")

@@ -23,7 +23,7 @@ package struct FrameGenerator {
     "s_item_randomoption.id": 0, "nameid": 909, "x": 150, "y": 150, "hp": 40, "inventory_slots": 100, "tick": 60_000,
     "guild_skill": 10_000, "s_pet.class_": 1_002, "s_homunculus.class_": 6_001, "s_mercenary.class_": 6_017,
     "s_elemental.class_": 2_114, "party_id": 0, "guild_id": 0, "pet_id": 0, "hom_id": 0, "mer_id": 0, "ele_id": 0,
-    "unique_id": 0,
+    "unique_id": 0, "source": 1_002,
   ]
   /// Ids of other players and their things, which odd frames try.
   package var foreignIDs: [Int64] = []
@@ -114,7 +114,7 @@ package struct FrameGenerator {
   }
 
   private mutating func append(_ record: RecordLayout, index: Int = 0) {
-    bytes += repeatElement(0, count: record.size)
+    bytes += [UInt8](repeating: 0, count: record.size)
     write(record, at: bytes.count - record.size, index: index)
   }
 
@@ -157,7 +157,9 @@ package struct FrameGenerator {
 
   private mutating func pick<Value>(_ values: [Value]) -> Value { values[chance.below(values.count)] }
 
-  private mutating func put(_ value: Int64, in field: Field) { put(written(8) { $0.integer(value) }, in: field) }
+  private mutating func put(_ value: Int64, in field: Field) {
+    for index in 0..<field.size { bytes[field.offset + index] = UInt8(truncatingIfNeeded: value >> (8 * index)) }
+  }
 
   private mutating func put(_ content: [UInt8], in field: Field) {
     for index in 0..<field.size { bytes[field.offset + index] = index < content.count ? content[index] : 0 }

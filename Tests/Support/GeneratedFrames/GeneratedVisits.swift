@@ -24,7 +24,9 @@ package final class GeneratedVisits {
   private var unsent: [UInt8] = []
   private var queries: (sent: UInt32, answered: UInt32) = (0x7654_0000, 0)
 
-  package init(_ dialect: LinkDialect, seed: UInt64, foreignIDs: [Int64], exchange: @escaping Exchange) throws {
+  package init(
+    _ dialect: LinkDialect, seed: UInt64, foreignIDs: [Int64], monsters: Set<UInt16>, exchange: @escaping Exchange
+  ) throws {
     (bridge, generator, chance) = (VolunteerBridge(dialect), FrameGenerator(dialect, seed: seed), Chance(seed: ~seed))
     self.exchange = exchange
     generator.foreignIDs = foreignIDs
@@ -36,7 +38,7 @@ package final class GeneratedVisits {
       generator.learn(answer: $0)
       if $0.command == Command.nameAnswer, let number = try? $0.u32(at: 2) { queries.answered = number }
     }
-    bridge.start()
+    bridge.start(monsters: monsters)
     while !bridge.isServing { try pump() }
   }
 
