@@ -244,6 +244,82 @@ extension [UInt8] {
     #expect(rig.upstream.filter { $0.command == 0x2b01 } == [expected])
   }
 
+  private func limitedStage(class trustClass: UInt8 = 1) throws -> Rig {
+    let files: [String: String] = [
+      "src/map/status.hpp": """
+      enum sc_type : int16 {
+        SC_NONE = -1,
+        SC_OTHER = 30, // SC_A,
+        SC_ALIAS = SC_OTHER,
+        /* SC_B,
+        */
+        SC_DEVOTION, SC_C_MARKER,
+        SC_HIDING,
+      #ifdef X
+        SC_C,
+      #endif
+        SC_ARMOR,
+      };
+      """,
+      "src/map/pc.hpp": "#define MAX_DEVOTION 5 /// Slots\r\n", "src/map/skill.hpp": "#define MAX_SKILL_LEVEL 13\n",
+      "db/quest_db.yml": "Body:\n  - Id: 1000\n", "db/achievement_db.yml": "Body:\n  - Id: 110000 # A\n",
+      "db/skill_db.yml": "Body:\n  - Id: 1\n    Name: SG_FEEL\n    MaxLevel: 3\n  - Id: 2\n    MaxLevel: 1\n",
+    ]
+    let facts = try SaveFacts(isRenewal: true) { (path: String) -> MapList.Reading in
+      guard let text = files[path] else { return .missing }
+      return .found(Array(text.utf8))
+    }
+    var (rig, rules) = (stage(class: trustClass), WorldRules())
+    let encoded = facts.added(to: PermitTable([:])).encoded
+    rules.permits = try encoded.withUnsafeBytes { try PermitTable(decoding: $0) }
+    rig.handle(.worldRules(rules))
+    return rig
+  }
+
+  @Test func anUnsafeStatusChangeIsRemoved() throws {
+    let cases: [(type: UInt16, value: Int64, isKept: Bool)] = [
+      (31, 0, true), (31, 4, true), (31, 5, false), (31, -1, false), (32, 0, false), (32, 1, false), (33, 1, true),
+      (33, 0, false), (34, 0, true), (35, 0, true),
+    ]
+    for (type, value, isKept) in cases {
+      var rig = try limitedStage()
+      let sent = valid(0x2b1c, ["val1": value, "val2": value, "val4": value]).with(type, at: 62)
+      let first = [UInt8](sent.prefix(62)).with(UInt16(62), at: 2).with(UInt16(1), at: 12)
+      let expected: [UInt8] = isKept ? sent : first
+      #expect(rig.send(sent) == .passed)
+      #expect(rig.upstream.contains(expected))
+    }
+  }
+
+  @Test(arguments: [0x3061, 0x3063] as [UInt16], [0, 1] as [UInt8])
+  func aVolunteerSavesOnlyKnownQuestsAndAchievements(command: UInt16, trustClass: UInt8) throws {
+    var rig = try limitedStage(class: trustClass)
+    let sent = valid(command)
+    let size: Int = trustClass == 0 ? sent.count : 4 + sent.count / 2
+    let expected = [UInt8](sent.prefix(size)).with(UInt16(size), at: 2)
+    #expect(rig.send(sent) == .passed)
+    #expect(rig.upstream.contains(expected))
+  }
+
+  @Test(arguments: [0x2b01, 0x3090] as [UInt16]) func aSkillsLevelStaysInsideItsTables(command: UInt16) throws {
+    let row = try #require(measured.fields[command])
+    let field: RecordLayout.Field? = row.record?[command == 0x2b01 ? "skill" : "hskill"]
+    let skills = try #require(field)
+    let frame: [UInt8] = command == 0x2b01 ? save : valid(command)
+    // Two skills, each an id of two bytes, a level and a flag.
+    var cases: [([UInt8], [UInt8])] = [
+      ([1, 0, 3, 0, 2, 0, 13, 3], [1, 0, 3, 0, 2, 0, 13, 3]), ([1, 0, 4, 0, 2, 0, 255, 3], [1, 0, 3, 0, 2, 0, 13, 3]),
+    ]
+    if command == 0x2b01 { cases.append(([1, 0, 1, 14, 2, 0, 1, 255], [1, 0, 1, 13, 2, 0, 1, 23])) }
+    for (claimed, safe) in cases {
+      var rig = try limitedStage()
+      let start = row.head.size + skills.offset
+      let (sent, expected) = (frame.with(claimed, at: start), frame.with(safe, at: start))
+      #expect(rig.send(sent) == .passed)
+      #expect(rig.upstream.contains(expected))
+    }
+  }
+
   @Test func aGuildMembersLevelIsBounded() {
     var rig = stage()
     let frame = valid(0x303a, ["guild_id": Int64(visitor.things), "type": 5, "value": 275])

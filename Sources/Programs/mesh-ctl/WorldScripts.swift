@@ -21,6 +21,7 @@ struct WorldScripts {
   private let databases: DatabaseScripts
   /// `nil` if the monsters come from SQL.
   private let monsters: MonsterDatabase?
+  private let saveFacts: SaveFacts
   private let ties: ScriptTies
   private let facts: GameFacts
   private var queries: ScriptQueries
@@ -36,7 +37,8 @@ struct WorldScripts {
     let lists = try FileManifest(of: root).scriptLists(isRenewal: isRenewal)
     func read(_ path: String) -> MapList.Reading {
       // `db_path` moves the first file of each database, but not its imports.
-      let isMoved = ["db/instance_db.yml", "db/castle_db.yml", "db/mob_db.yml"].contains(path)
+      let isMoved =
+        ["db/instance_db.yml", "db/castle_db.yml", "db/mob_db.yml"].contains(path) || SaveFacts.databases.contains(path)
       let reading = folder.read(isMoved ? dataFolder + path.dropFirst(2) : path)
       // A map-server goes on without a file that it cannot read.
       if case .failed = reading { return .missing }
@@ -55,6 +57,7 @@ struct WorldScripts {
       } else {
         monsters = try MonsterDatabase(isRenewal: isRenewal, read: read)
       }
+      saveFacts = try SaveFacts(isRenewal: isRenewal, read: read)
       queries = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
       try queries.addDatabases(among: files, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
@@ -78,7 +81,7 @@ struct WorldScripts {
     guard listsCallSites else { return }
     if fileCount > 0, world.tree?.rules != nil {
       let table = PermitTable(scripts, databases, shards: Self.groups(of: world), instanceMaps: ties.instanceMaps)
-      guard let permits = WorldPermits(monsters?.added(to: table) ?? table) else {
+      guard let permits = WorldPermits(saveFacts.added(to: monsters?.added(to: table) ?? table)) else {
         let reason = "the permits of the scripts exceed \(WorldPermits.packedSizeLimit >> 10) KiB; use fewer shards"
         throw Fault(.worldInput, ["reason": reason])
       }

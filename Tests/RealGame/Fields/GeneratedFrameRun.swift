@@ -24,13 +24,13 @@ final class GeneratedFrameRun {
   private static let framesPerVisit: Int = 2_000
   /// The run goes on after this many crashes of the map-server, so that it shows more than the first.
   private static let restartLimit: Int = 8
-  /// An honest map-server causes the first with a plagiarised skill. It causes the second when it has dropped an unknown
-  /// quest or achievement, because it then gives completed ones the id 0.
-  private static let ordinarySQLErrors: [String] = ["Out of range value for column 'lv'", "-0' for key 'PRIMARY'"]
+  /// An honest map-server causes this with a plagiarised skill.
+  private static let ordinarySQLErrors: [String] = ["Out of range value for column 'lv'"]
 
   private let game: Game
   private let dialect: LinkDialect
   private let monsters: Set<UInt16>
+  private let saveFacts: [[Int]]
   private let link: GameConnection
   private var consoles: Consoles = Consoles()
   private var problems: [String] = []
@@ -49,6 +49,10 @@ final class GeneratedFrameRun {
     self.dialect = dialect
     let folder = TreeFolder(root: game.single.rathena.tree.root, sizeLimit: ScriptSource.fileSizeLimit)
     monsters = try MonsterDatabase(isRenewal: profile.isRenewal, read: folder.read).ids
+    let sources = TreeFolder(root: game.mesh.rathena.tree.root, sizeLimit: ScriptSource.fileSizeLimit)
+    let facts = try SaveFacts(isRenewal: profile.isRenewal, read: sources.read).lists
+    guard facts.allSatisfy({ !$0.isEmpty }) else { throw LabError("the tree's limits for saves cannot be read") }
+    saveFacts = facts
     link = try game.single.rathena.machine.visit {
       try GameConnection(
         to: LinkAddress(ipv4: 0x7f00_0001, port: Rathena.charPort), from: 0, packets: dialect.toMapServer)
@@ -71,7 +75,8 @@ final class GeneratedFrameRun {
     let (stage, place) = (game.single, PlayChecks.Town.prontera.place)
     var witness = try newWitness()
     let visits = try GeneratedVisits(
-      dialect, seed: game.options.seed, foreignIDs: Bystanders.ids, monsters: monsters, exchange: exchange)
+      dialect, seed: game.options.seed, foreignIDs: Bystanders.ids, monsters: monsters, saveFacts: saveFacts,
+      exchange: exchange)
     var entered = 0
     // Stays during the next visit, so that its timers run without a wait.
     var guest: GameClient?

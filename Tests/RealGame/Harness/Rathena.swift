@@ -18,11 +18,9 @@ final class Rathena {
   private static let user: String = "game"
   /// The last one is for an operator's own tables.
   private static let schemaFiles: [String] = ["main", "logs", "web", "roulette_default_data", "real-game"]
-  /// For a tree with AddressSanitizer. rAthena's signal handlers would hide the stack of a crash. Its memory manager, which
-  /// such a tree lacks, allows a reallocation to 0 bytes.
+  /// For a tree with AddressSanitizer. rAthena's signal handlers would hide the stack of a crash.
   private static let sanitizerOptions: String =
-    "ASAN_OPTIONS=detect_leaks=0:handle_segv=2:handle_sigfpe=2:handle_abort=1:malloc_context_size=8:"
-    + "allocator_frees_and_returns_null_on_realloc_zero=0"
+    "ASAN_OPTIONS=detect_leaks=0:handle_segv=2:handle_sigfpe=2:handle_abort=1:malloc_context_size=8"
 
   let machine: Machine
   let tree: GameTree

@@ -17,14 +17,17 @@ enum FuzzScripts {
   ]
 }
 
-/// Reads the input as a script, as a list of scripts and as the instance database.
+/// Reads the input as a script, as a list of scripts, as databases and as a header.
 func fuzzScripts(_ bytes: UnsafeRawBufferPointer) {
   let text = [UInt8](bytes)
   func read(_ path: String) -> MapList.Reading {
     if path == "npc/re/scripts_main.conf" { return .found(Array("npc: s".utf8)) }
-    return ["s", "conf/map_athena.conf", "db/instance_db.yml", "db/castle_db.yml"].contains(path)
+    return [
+      "s", "conf/map_athena.conf", "db/instance_db.yml", "db/castle_db.yml", "db/skill_db.yml", "src/map/status.hpp",
+    ].contains(path)
       ? .found(text) : .missing
   }
+  _ = try? SaveFacts(isRenewal: true, read: read)
   let facts = try? GameFacts(isRenewal: true, files: ["db/castle_db.yml"], read: read)
   precondition(facts?.isValid != false, "facts that were read fit into a world")
   let maps = ["a", "b", "c"].compactMap { MapName($0) }

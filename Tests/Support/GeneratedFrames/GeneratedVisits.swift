@@ -25,7 +25,8 @@ package final class GeneratedVisits {
   private var queries: (sent: UInt32, answered: UInt32) = (0x7654_0000, 0)
 
   package init(
-    _ dialect: LinkDialect, seed: UInt64, foreignIDs: [Int64], monsters: Set<UInt16>, exchange: @escaping Exchange
+    _ dialect: LinkDialect, seed: UInt64, foreignIDs: [Int64], monsters: Set<UInt16>, saveFacts: [[Int]],
+    exchange: @escaping Exchange
   ) throws {
     (bridge, generator, chance) = (VolunteerBridge(dialect), FrameGenerator(dialect, seed: seed), Chance(seed: ~seed))
     self.exchange = exchange
@@ -38,7 +39,7 @@ package final class GeneratedVisits {
       generator.learn(answer: $0)
       if $0.command == Command.nameAnswer, let number = try? $0.u32(at: 2) { queries.answered = number }
     }
-    bridge.start(monsters: monsters)
+    bridge.start(monsters: monsters, saveFacts: saveFacts)
     while !bridge.isServing { try pump() }
   }
 

@@ -10,7 +10,7 @@ enum Corrections {
 
   /// - Parameter stored: for a 2b01, the character as the char-server has it.
   static func all(_ judgement: Judgement, over stored: PackedStruct?) -> Policy.Verdict {
-    let verdict = ofFields(of: judgement.frame, over: stored, judgement.dialect)
+    let verdict = ofFields(of: judgement.frame, over: stored, judgement.dialect, judgement.policy.rules.saveLimits)
     switch verdict {
     case .pass: return ofRights(in: judgement.frame, over: stored, judgement).map { .passCorrected($0, $1) } ?? .pass
     case .passCorrected(let bytes, let denial):
@@ -20,7 +20,9 @@ enum Corrections {
     }
   }
 
-  static func ofFields(of frame: Frame, over stored: PackedStruct?, _ dialect: LinkDialect) -> Policy.Verdict {
+  static func ofFields(of frame: Frame, over stored: PackedStruct?, _ dialect: LinkDialect, _ limits: SaveLimits)
+    -> Policy.Verdict
+  {
     let check = FieldCheck(frame, dialect.fields)
     let denial: Denial?
     switch check.fault {
@@ -33,12 +35,18 @@ enum Corrections {
     case .negativeValue: denial = .negativeValue
     }
     if let denial, !SaveKind.isKept(frame.command) { return .refuse(.unauthorised(denial)) }
-    guard var bytes = check.corrected else { return .pass }
+    guard var bytes = check.corrected else {
+      // No refusal: a deploy may have removed a quest, and a script may have set the value.
+      guard let limited = limits.corrected(frame, dialect.fields) else { return .pass }
+      return .passCorrected(limited, nil)
+    }
     for offset in check.emptiedMaps {
       // The name and its two coordinates.
       let point = Array(stored?.whole.dropFirst(offset - statusStart).prefix(LinkMapName.size + 4) ?? [])
       if FieldCheck.isMapName(point) { bytes.overwrite(at: offset) { $0.append(point) } }
     }
+    let limited: [UInt8]?? = bytes.asFrame(dialect.toCharServer) { limits.corrected($0, dialect.fields) }
+    if case .some(.some(let safe)) = limited { bytes = safe }
     return .passCorrected(bytes, denial)
   }
 

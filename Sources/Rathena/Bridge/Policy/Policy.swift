@@ -84,7 +84,7 @@ struct Policy {
     if isAdmitted, !isVolunteer {
       // The shard's log may have been on a volunteer's host.
       guard isRecovered, hasVolunteers || hosts[sender.reign.host] == nil else { return .pass }
-      return Corrections.ofFields(of: frame, over: stored, step.dialect)
+      return Corrections.ofFields(of: frame, over: stored, step.dialect, rules.saveLimits)
     }
     if step.dialect.fields.isOutdated, !hasReportedProfile {
       hasReportedProfile = true

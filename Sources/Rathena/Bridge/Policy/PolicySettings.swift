@@ -21,10 +21,14 @@ package struct WorldRules: Sendable {
   /// Texts that the game's own items and scripts give to `bonus_script`.
   package var bonusScripts: Set<[UInt8]>
   package var permits: PermitTable? {
-    didSet { monsters = WorldRules.monsterIDs(in: permits) }
+    didSet {
+      monsters = WorldRules.lists("monster ids", in: permits).first.map { Set($0.map { UInt16(clamping: $0) }) }
+      saveLimits = SaveLimits(lists: WorldRules.lists("save limits", in: permits))
+    }
   }
   /// The ids of the monster database. Nil if the world does not list them.
   package var monsters: Set<UInt16>?
+  package var saveLimits: SaveLimits = SaveLimits(lists: [])
 
   /// - Parameter castles: empty for upstream's, in a world that does not list them.
   package init(ownersTrustClass: UInt8 = 1, castles: [UInt16: LinkMapName] = [:], bonusScripts: Set<[UInt8]> = []) {
@@ -33,12 +37,12 @@ package struct WorldRules: Sendable {
     self.bonusScripts = bonusScripts
   }
 
-  /// `MonsterDatabase` writes this row.
-  private static func monsterIDs(in table: PermitTable?) -> Set<UInt16>? {
-    let subject = TextPattern("monster ids".utf8)
+  /// `MonsterDatabase` and `SaveFacts` write these rows.
+  private static func lists(_ name: String, in table: PermitTable?) -> [[Int]] {
+    let subject = TextPattern(name.utf8)
     let row = table?.all.first { $0.permit.kind == .event && $0.permit.subject == subject }
-    guard let choices = row?.permit.operands.first else { return nil }
-    return Set(choices.compactMap { UInt16(String(decoding: $0.bytes, as: UTF8.self)) })
+    let operands: [[TextPattern]] = row?.permit.operands ?? []
+    return operands.map { choices in choices.compactMap { Int(String(decoding: $0.bytes, as: UTF8.self)) } }
   }
 
   private static let stockCastles: [UInt16: LinkMapName] = {
