@@ -58,6 +58,10 @@ class StatusRules {
     limit("SOULENERGY", 1, 0, MAX_SOUL_BALL);
     limit("WALKSPEED", 1, 0, most);
     limit("HIDING", 4, 1, most);
+    limit("ARMOR", 2, 1, most);
+    limit("SHAPESHIFT", 2, ELE_NEUTRAL, ELE_ALL - 1);
+    limit("SOULCOLLECT", 2, 0, most);
+    limit("FORCEOFVANGUARD", 3, 0, 1000);
     // These values set the interval of the status's timer, and a timer without an interval never yields.
     const int32 shortest_interval = 20;
     for (const char* name : {"CHASEWALK", "CLOAKING", "MAXIMIZEPOWER"}) limit(name, 2, shortest_interval, most);
