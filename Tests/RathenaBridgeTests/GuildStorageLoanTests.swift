@@ -228,10 +228,13 @@ private struct Stage {
       filled(Made.frame(Command.quests, size: 8, [4: person.character])[...]),
     ]
     for answer in answers { #expect(stage.rig.readers(of: answer) == [2], "\(answer.command)") }
+    let (questSize, questCount) = (24, (size - 8) / 24)
+    var quests = [4: person.character]
+    for index in 0..<questCount { quests[8 + index * questSize] = UInt32(index + 1) }
     let saves = [
       GuildStorageFrames.save(Stage.guild, Array(load.dropFirst(GuildStorageFrames.loadHeader))),
       filled(Made.frame(Command.saveStorage, size: 35, [5: person.account, 9: person.character], u8: [4: 3])[...]),
-      filled(Made.frame(Command.saveQuests, size: 8, [4: person.character])[...]),
+      Made.frame(Command.saveQuests, size: 8 + questCount * questSize, quests),
     ]
     for save in saves {
       stage.rig.send(save)
