@@ -154,7 +154,7 @@ let package = Package(
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
     room("GameSQL", ["Wire"]),
-    shell("HostReports", ["Control"]),
+    room("HostReports", ["Control"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",

@@ -14,7 +14,9 @@ struct CoreFilesTests {
     let (cores, core) = (CoreFiles(dataFolder: folder), Array("\u{7f}ELF".utf8) + [UInt8](repeating: 4, count: 20))
     try Files.replace(folder + "/core.cpp", with: Array("int main() { return 0; }".utf8))
     for process: UInt64 in 9...11 {
+      #expect(!cores.canCollect(from: folder, pattern: "core.%p"))
       try Files.replace(folder + "/core.77", with: core)
+      #expect(cores.canCollect(from: folder, pattern: "core.%p"))
       #expect(cores.collect(from: folder, process: process, pattern: "core.%p").path == "\(folder)/cores/\(process)")
       cores.prune()
     }

@@ -30,7 +30,8 @@ class CrashNotes {
     symbols_ = ProgramSymbols::of_this_program();
     // The first call loads a library.
     backtrace(frames_.data(), 1);
-    static char own_stack[256 << 10];
+    // rAthena's handler saves all characters on this stack.
+    static char own_stack[8 << 20];
     const stack_t stack{own_stack, 0, sizeof own_stack};
     sigaltstack(&stack, nullptr);
     for (std::size_t index = 0; index < faults.size(); ++index) handle(faults[index], &earlier_[index]);
@@ -82,8 +83,24 @@ class CrashNotes {
     write_all(signal == hang_signal, __builtin_return_address(0));
     if (signal == hang_signal) raise(SIGKILL);
     for (std::size_t index = 0; index < faults.size(); ++index) sigaction(faults[index], &earlier_[index], nullptr);
-    // A faulting instruction runs again, and reaches rAthena's handler with its own stack.
+    const struct sigaction& earlier = earlier_[std::find(faults.begin(), faults.end(), signal) - faults.begin()];
+    if ((earlier.sa_flags & SA_SIGINFO) == 0) return leave(signal, earlier.sa_handler);
+    // A sanitizer needs the real fault, and gets it when the instruction runs again.
     if (details->si_code <= 0) raise(signal);
+  }
+
+  /// A core takes seconds to write. The process closes its files first, so that its shard can fail over meanwhile.
+  /// The signal is delivered when the handler returns, so the core shows the place of the fault.
+  static void leave(int signal, void (*handler)(int)) {
+    sigset_t held;
+    sigemptyset(&held);
+    sigaddset(&held, signal);
+    sigprocmask(SIG_BLOCK, &held, nullptr);
+    if (handler != SIG_DFL && handler != SIG_IGN) handler(signal);
+    std::signal(signal, SIG_DFL);
+    raise(signal);
+    note("signal", "%d", signal);
+    for (int file = std::min(getdtablesize(), 1 << 16) - 1; file >= 0; --file) close(file);
   }
 
   /// The backtrace begins below `handler_return`.

@@ -25,7 +25,7 @@ void describe(bool is_hang) {
 }
 
 template <typename Fault>
-Ending die_of(Fault fault) {
+Ending die_of(Fault fault, void (*handler)(int) = SIG_DFL) {
   int ends[2];
   CHECK(pipe(ends) == 0);
   fflush(nullptr);
@@ -35,7 +35,7 @@ Ending die_of(Fault fault) {
     const rlimit no_core{0, 0};
     setrlimit(RLIMIT_CORE, &no_core);
     dup2(ends[1], STDERR_FILENO);
-    for (const int number : {SIGSEGV, SIGFPE, SIGBUS}) signal(number, SIG_DFL);
+    for (const int number : {SIGSEGV, SIGFPE, SIGBUS}) signal(number, handler);
     CrashNotes::install("mark", &describe);
     fault();
     _exit(EXIT_SUCCESS);
@@ -58,6 +58,17 @@ TEST(a_crash_is_noted_despite_a_second_fault_and_keeps_its_signal) {
     CHECK(ending.is_by(number));
     CHECK(ending.has("\n[Crash mark]: input two?lines\n"));
   }
+}
+
+TEST(the_signal_is_noted_after_the_programs_own_handler_has_run) {
+  const auto save_and_raise = [](int number) {
+    fputs("saved\n", stderr);
+    signal(number, SIG_DFL);
+    raise(number);
+  };
+  const Ending ending = die_of([] { raise(SIGFPE); }, save_and_raise);
+  CHECK(ending.is_by(SIGFPE));
+  CHECK(ending.has("saved\n[Crash mark]: signal 8\n"));
 }
 
 TEST(a_stack_overflow_names_its_static_function) {

@@ -79,6 +79,12 @@ package struct ConsoleTap {
     return leftOut == 0 ? lines : lines + [.gap(of: leftOut, shard: shard, at: now, wasServing: isServing)]
   }
 
+  /// The extension's last note. The process then closes its files, and only writes its core.
+  package var fatalSignal: Int32? {
+    let key = "signal "
+    return notes.last.flatMap { $0.hasPrefix(key) ? Int32($0.dropFirst(key.count)) : nil }
+  }
+
   /// - Parameter complete: adds what the output cannot tell.
   package func crash(at now: Timestamp, complete: (inout CrashReport) -> Void = { _ in }) -> CrashReport {
     var crash = CrashReport(at: now, shard: shard)

@@ -43,6 +43,7 @@ struct CrashTests {
     game.test("crashes.console", tolerating: ["complaint"], readConsole)
     contain("character", cause: "SIGFPE", line: 2) { try keepOut(bug: 1, awaitMeasure: $0) }
     contain("script", cause: "SIGFPE", line: 9, suspend)
+    guard game.options.isFull else { return }
     contain("hang", cause: "hang", line: 2) { try keepOut(bug: 2, awaitMeasure: $0) }
   }
 
@@ -54,7 +55,8 @@ struct CrashTests {
 
   private func readConsole() throws {
     defer { game.meshed.dismissAll() }
-    let (shard, host) = (try mesh.shard(of: "prontera"), mesh.hosts[1])
+    let shard = try mesh.shard(of: "prontera")
+    let host = mesh.hosts[mesh.serving(shard) === mesh.hosts[1] ? 2 : 1]
     try mesh.pin(shard, to: host)
     defer { try? mesh.unpin(shard) }
     try mesh.settle()
@@ -66,7 +68,7 @@ struct CrashTests {
       }
     }
     let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
-    guard reply.events.contains(where: { $0.origin?.name == host.name && $0.name.rawValue == "map-server.started" })
+    guard reply.events.contains(where: { $0.origin?.name == host.name && $0.name.rawValue == "map-server.serving" })
     else { throw LabError("home's events lack those of \(host.name)") }
   }
 
@@ -86,7 +88,7 @@ struct CrashTests {
         guard try mesh.home.run(["status"]).output.contains("crashes lift") else {
           throw LabError("`status` is silent")
         }
-        try mesh.settle()
+        try awaitColdStart()
         guard try other.insist("summoned") == monsters, monsters != "0" else { throw LabError("the map state is lost") }
         Figure.note([
           Figure(what: "loading screens beside a crashing \(name)", measured: Double(other.loads - loads), unit: "")
@@ -102,6 +104,25 @@ struct CrashTests {
         else { throw LabError("the crash is not explained: \(crash)") }
       }
     }
+  }
+
+  /// The second crash finds no standby. A door waits two minutes, and other suites must not make a start take that long.
+  private func awaitColdStart() throws {
+    let shard = try mesh.shard(of: "prontera")
+    func setNiceness(_ value: Int) {
+      for process in mesh.hosts.compactMap({ $0.mapServer(of: shard) }) {
+        // The file exists if Linux shares CPU time by session.
+        guard let file = fopen("/proc/\(process)/autogroup", "we") else { continue }
+        fputs("\(value)", file)
+        fclose(file)
+      }
+    }
+    defer { setNiceness(0) }
+    try mesh.wait(for: "a new map-server") {
+      setNiceness(-3)
+      return mesh.serving(shard) != nil
+    }
+    try mesh.settle()
   }
 
   private func keepOut(bug: Int, awaitMeasure: () throws -> CrashMeasure) throws {

@@ -22,13 +22,22 @@ package struct CoreFiles: Sendable {
       return (nil, program.hasSuffix("systemd-coredump") ? "see coredumpctl on the host" : "handed to \(program)")
     }
     guard !pattern.contains("/") else { return (nil, "the host's kernel writes cores to \(pattern)") }
-    let names = ((try? Files.list(directory)) ?? []).filter { $0.hasPrefix(pattern.prefix { $0 != "%" }) }
-    guard let found = names.map({ "\(directory)/\($0)" }).first(where: CoreFiles.isFreshCore) else {
+    guard let found = CoreFiles.find(in: directory, pattern: pattern) else {
       return (nil, "none was written; check the disk, and the node's hard limit (ulimit -Hc, LimitCORE)")
     }
     try? PrivateFile.makeFolder(folder)
     let path = "\((try? PrivateFile.whole(folder)) ?? folder)/\(process)"
     return (rename(found, path) == 0 ? path : found, nil)
+  }
+
+  /// Whether `collect` can be called while the kernel is still writing.
+  package func canCollect(from directory: String, pattern: String) -> Bool {
+    pattern.contains("/") || CoreFiles.find(in: directory, pattern: pattern) != nil
+  }
+
+  private static func find(in directory: String, pattern: String) -> String? {
+    let names = ((try? Files.list(directory)) ?? []).filter { $0.hasPrefix(pattern.prefix { $0 != "%" }) }
+    return names.map { "\(directory)/\($0)" }.first(where: isFreshCore)
   }
 
   /// The folder may be the operator's own tree, and its links lead to the operator's files.

@@ -38,6 +38,9 @@ final class MapServerWitness {
   }
 
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
+  private var corePattern: String {
+    String(ProcFile.text("/proc/sys/kernel/core_pattern")?.prefix { $0 != "\n" } ?? "core")
+  }
 
   /// Before a map-server starts.
   func watch(_ shard: ShardID, named name: String, folder: String, _ plan: inout ChildPlan, _ output: MapServerOutput) {
@@ -56,6 +59,12 @@ final class MapServerWitness {
   func serves(_ shard: ShardID) { watched[shard]?.tap.isServing = true }
   func killsOnPurpose(_ shard: ShardID) { watched[shard]?.isKilled = true }
 
+  /// Of a map-server that has crashed and only writes its core.
+  func dump(of shard: ShardID) -> (signal: Int32, hasBegun: Bool)? {
+    guard let server = watched[shard], let signal = server.tap.fatalSignal else { return nil }
+    return (signal, cores.canCollect(from: server.directory, pattern: corePattern))
+  }
+
   /// Returns whether the crash counts against a character or a script, and so not against the map state.
   func ended(_ server: MapServer, _ exit: MapServerExit, after stop: MapServerStop?) -> Bool {
     guard var ended = watched.removeValue(forKey: server.shard) else { return false }
@@ -71,9 +80,8 @@ final class MapServerWitness {
       case .signal(SIGKILL): crash.signal = Int(SIGKILL)
       case .signal(let signal):
         crash.signal = Int(signal)
-        let pattern = ProcFile.text("/proc/sys/kernel/core_pattern")?.prefix { $0 != "\n" } ?? "core"
         (crash.core, crash.coreNote) = cores.collect(
-          from: ended.directory, process: server.process.rawValue, pattern: String(pattern))
+          from: ended.directory, process: server.process.rawValue, pattern: corePattern)
         pruning.run({ [cores] in cores.prune() }) { _ in }
       }
     }

@@ -36,6 +36,7 @@ package final class Supervisor {
   private static let outputTimer: UInt8 = 1
   private static let readTimer: UInt8 = 2
   private static let hangTimer: UInt8 = 3
+  private static let dumpTimer: UInt8 = 4
 
   private struct Running {
     let server: MapServer
@@ -230,6 +231,8 @@ package final class Supervisor {
     } else if timer.kind == Supervisor.hangTimer {
       let shard = ShardID(rawValue: timer.subject)
       if running[shard].map({ Supervisor.token($0.server) }) == timer.token { kill(shard) }
+    } else if timer.kind == Supervisor.dumpTimer {
+      if let server = running[ShardID(rawValue: timer.subject)]?.server { reportEnd(server) }
     } else if timer.kind == Supervisor.readTimer {
       running[ShardID(rawValue: timer.subject)]?.output.resume()
     } else {
@@ -410,10 +413,12 @@ package final class Supervisor {
 
   /// When it has ended and everything that it has said is here.
   private func reportEnd(_ server: MapServer) {
-    guard let running = running[server.shard], running.server == server, let exit = running.exit,
-      running.output.openPipes == 0
-    else { return }
-    handle(.exited(server, exit))
+    guard let running = running[server.shard], running.server == server, running.output.openPipes == 0 else { return }
+    if let exit = running.exit { return handle(.exited(server, exit)) }
+    // Players do not wait for a core.
+    guard let dump = witness?.dump(of: server.shard) else { return }
+    if dump.hasBegun { return ended(server, .signal(dump.signal)) }
+    schedule(Supervisor.dumpTimer, of: server, after: Nanoseconds.milliseconds(20))
   }
 
   /// Its shard moves.

@@ -1,4 +1,5 @@
 import RathenaMapHost
+import RathenaTree
 
 /// Holds back the incomplete last line of a stream, so that two streams can share a file without mixing their lines.
 /// It drops the line that each re-entry of a player causes.
@@ -15,8 +16,11 @@ package struct WholeLines {
     let end = bytes.lastIndex { $0 == 0x0a || $0 == 0x0d }.map { $0 + 1 } ?? 0
     var lines: [UInt8] = []
     if end > 0 { (lines, incomplete) = (incomplete + bytes[..<end], []) }
-    for line in lines.split(separator: 0x0a).filter(EntryPlacement.isEntryNoise).reversed() {
-      lines.removeSubrange(line.startIndex...line.endIndex)
+    // A start prints megabytes, and searching is far faster than splitting.
+    if RuleText.offset(of: "not found in index list", in: lines) != nil {
+      for line in lines.split(separator: 0x0a).filter(EntryPlacement.isEntryNoise).reversed() {
+        lines.removeSubrange(line.startIndex...line.endIndex)
+      }
     }
     incomplete += bytes[end...]
     return incomplete.count > WholeLines.limit ? lines + finish() : lines
