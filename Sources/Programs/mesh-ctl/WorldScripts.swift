@@ -46,18 +46,22 @@ struct WorldScripts {
     }
     // The installed extension includes this table only if it can forward calls.
     let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
+    let tables = SideThread<(MonsterDatabase?, SaveFacts), ScriptFailure> { () throws(ScriptFailure) in
+      let saveFacts = try SaveFacts(isRenewal: isRenewal, read: read)
+      if case .found = read(StaticTableDump.path) { return (nil, saveFacts) }
+      return (try MonsterDatabase(isRenewal: isRenewal, read: read), saveFacts)
+    }
     do throws(ScriptFailure) {
-      scripts = try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, read: read)
+      let scripts = try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, read: read)
+      self.scripts = scripts
+      let itemScripts = SideThread<DatabaseScripts, ScriptFailure> { () throws(ScriptFailure) in
+        try DatabaseScripts(among: files, beside: scripts, read: read)
+      }
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(scripts, instances: instances, maps: maps, hasExtension: hasExtension)
       facts = try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
-      databases = try DatabaseScripts(among: files, beside: scripts, read: read)
-      if case .found = read(StaticTableDump.path) {
-        monsters = nil
-      } else {
-        monsters = try MonsterDatabase(isRenewal: isRenewal, read: read)
-      }
-      saveFacts = try SaveFacts(isRenewal: isRenewal, read: read)
+      databases = try itemScripts.value()
+      (monsters, saveFacts) = try tables.value()
       queries = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
       try queries.addDatabases(among: files, read: read)
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil

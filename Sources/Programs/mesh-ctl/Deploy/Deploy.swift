@@ -19,7 +19,7 @@ struct Deploy {
   private let inter: String
   /// The newest one.
   private let world: World
-  private let earlyUnlock: EarlyUnlock?
+  private let earlyUnlock: SideThread<OperatorSigner, Fault>?
 
   init(_ command: DeployCommand, _ console: Console) throws(Fault) {
     (self.command, self.console) = (command, console)
@@ -36,7 +36,7 @@ struct Deploy {
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock()
-    earlyUnlock = try EarlyUnlock(command, of: network, console)
+    earlyUnlock = try Deploy.unlockEarly(command, of: network, console)
     world = try console.newestWorld()
   }
 
@@ -173,9 +173,21 @@ struct Deploy {
     return try Trial(root: root, interConfiguration: inter, timeZone: zone, store: store, observer: records.observer())
   }
 
+  /// Unlocking takes about a second. It can begin at once if the passphrase is in a file and the deploy is confirmed.
+  private static func unlockEarly(_ command: DeployCommand, of network: Network, _ console: Console) throws(Fault)
+    -> SideThread<OperatorSigner, Fault>?
+  {
+    let options = command.operatorOptions
+    guard command.order.yes, !command.order.dryRun, !command.discard, options.passphraseFile != nil else { return nil }
+    let keyring = try Keyring(console)
+    return SideThread { () throws(Fault) in
+      try keyring.withOperator(options, of: network, command: "deploy", console) { $0 }
+    }
+  }
+
   private func unlock() throws(Fault) -> OperatorSigner {
     Interruption.stopReporting()
-    if let earlyUnlock { return try earlyUnlock.signer() }
+    if let earlyUnlock { return try earlyUnlock.value() }
     return try keyring.withOperator(command.operatorOptions, of: network, command: "deploy", console) { $0 }
   }
 
