@@ -60,7 +60,7 @@ final class Services {
     routes = ControlDesk.Routes(
       status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),
       members: MembersService(shell, placement: placement, machines: machine, rating: rating), doctor: doctor,
-      shards: shards, worlds: WorldService(shell, voters: voters), voters: voters,
+      shards: shards, worlds: WorldService(shell, voters: voters, deploy: deploy), voters: voters,
       takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)
     doctor.status = routes.status
     control = ControlDesk(shell, routes, services: all)

@@ -100,6 +100,9 @@ final class DeployService: Service {
     receiver != nil || loadedVersion == version || store.versions().first == version
   }
 
+  /// Home is bringing its copy of the release up to date.
+  var isCopying: Bool { copy?.isBusy == true }
+
   private var hasAllFiles: Bool {
     (settings.supervisor.receives == .rules || receiver?.installed ?? 0 > 0)
       && (settings.supervisor.databasePort == 0 || DatabaseFolder(settings).hasSchema)
@@ -108,7 +111,7 @@ final class DeployService: Service {
   private func advance() {
     guard let supervisor, !shell.ending.hasBegun else { return }
     prepareTree(rereadsSettings: false)
-    if let world = shell.node.worlds.store.newestWhole?.world, world.tree?.rules != nil, copy?.isBusy != true {
+    if let world = shell.node.worlds.store.newestWhole?.world, world.tree?.rules != nil, !isCopying {
       let mismatch = supervisor.mismatch(with: world)
       let difference: DeployMachine.Tree? = mismatch.map { $0.isOfBuild ? .otherBuild : .otherFiles }
       let tree = supervisor.toldTree == nil ? .unread : difference ?? .matching
@@ -201,7 +204,7 @@ extension DeployService: TreeKeeper {
     return newest > worlds.store.state.active?.version ?? 0 || isInstalling || supervisor?.isCheckingProgram == true
   }
 
-  var isInstalling: Bool { copy?.isBusy == true || receiver.map { !$0.isSettled && $0.problem == nil } == true }
+  var isInstalling: Bool { isCopying || receiver.map { !$0.isSettled && $0.problem == nil } == true }
 
   func prepareTree(rereadsSettings: Bool) {
     guard let world = shell.node.worlds.store.newestWhole?.world else { return }

@@ -12,12 +12,14 @@ import WorldData
 final class WorldService: Service {
   unowned let shell: Shell
   private let voters: VoterService
+  private let deploy: DeployService
   private var worldRequests: [UInt64: (WorldOutcome) -> Void] = [:]
   private var lastWorldRequest: UInt64 = 0
 
-  init(_ shell: Shell, voters: VoterService) {
+  init(_ shell: Shell, voters: VoterService, deploy: DeployService) {
     self.shell = shell
     self.voters = voters
+    self.deploy = deploy
   }
 
   func replied(_ reply: WorldOutcome, to request: UInt64) { worldRequests.removeValue(forKey: request)?(reply) }
@@ -31,6 +33,8 @@ final class WorldService: Service {
       let voter = WorldVoter(host: identity.host, store: shell.node.shards.store)
       var reply = WorldReply(shell.node.worlds, voter: voter, now: loop.now)
       reply.newestFormat = World.newestFormat
+      // `deploy` gives up on a world that waits, but this one's files are on their way.
+      if deploy.isCopying, !reply.versions.isEmpty { reply.versions[0].waits = nil }
       if reply.active == nil { reply.suggestedVoters = voters.suggestedVoters }
       let outdated = hosts(unableToRead: shell.node.worlds.store.newest?.world.format ?? 1)
       reply.outdatedHosts = outdated.isEmpty ? nil : outdated
