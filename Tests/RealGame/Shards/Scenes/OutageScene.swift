@@ -172,14 +172,16 @@ final class OutageScene: ShardScene {
         return numbers.count >= goal
       }
     }
-    try cast.ask(ann, "startcalls")
-    try awaitCalls()
     for (player, shard) in [(ann, "payon"), (bob, "geffen")] {
+      // A standby may load for minutes, in which the calls would use up the sender's budget of monsters.
+      try cast.mesh?.settle()
+      try cast.ask(ann, "startcalls")
+      try awaitCalls()
       try disturb(player, cast) { try $0.killMapServer(of: shard) }
       try awaitCalls()
+      try cast.ask(ann, "stopcalls")
+      try cast.pause()
     }
-    try cast.ask(ann, "stopcalls")
-    try cast.pause()
     collect()
     if cast.mesh != nil { Report.note("\(Set(numbers).count) of \(numbers.max() ?? 0) announcements arrived") }
     let doubles = try cast.stage.number(bob, "doubles")
