@@ -36,8 +36,9 @@ struct Deploy {
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock()
-    earlyUnlock = try Deploy.unlockEarly(command, of: network, console)
+    // The node drops a slow reader, so the unlocking must not compete with this long reply.
     world = try console.newestWorld()
+    earlyUnlock = try Deploy.unlockEarly(command, of: network, console)
   }
 
   func run() throws(Fault) -> DeployReply {
