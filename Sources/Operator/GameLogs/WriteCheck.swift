@@ -5,6 +5,9 @@ import RathenaTree
 ///
 /// All checks use one connection, so a restart between two checks fails the second.
 package final class WriteCheck {
+  /// The problem of a tree without a database, such as the demo's.
+  package static let noDatabase: String = "conf/inter_athena.conf has no char_server_ip"
+
   package struct Target {
     fileprivate let address: String
     fileprivate let characterTable: String

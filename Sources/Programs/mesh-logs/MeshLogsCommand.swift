@@ -136,7 +136,7 @@ struct MeshLogsCommand: ParsableCommand {
 
   private func findCharacters() throws(DatabaseFailure) -> WriteCheck.Target {
     let database = try configured { () throws(Fault) in try CharacterDatabase(of: rathena) }
-    guard let database else { throw DatabaseFailure("conf/inter_athena.conf has no char_server_ip") }
+    guard let database else { throw DatabaseFailure(WriteCheck.noDatabase) }
     return WriteCheck.Target(address: database.address, characterTable: database.tableName) {
       () throws(DatabaseFailure) -> any DatabaseConnection in try database.connect()
     }

@@ -77,7 +77,8 @@ final class DatabaseService: Service {
       if state != .unknown {
         announce("unchecked", .warning, "the bridge cannot check that the char-server writes its saves: \(problem)")
       }
-      unchecked = Fault(.databaseUnchecked, ["reason": problem, "folder": settings.supervisor.rathenaDirectory])
+      let notice = Fault(.databaseUnchecked, ["reason": problem, "folder": settings.supervisor.rathenaDirectory])
+      unchecked = problem == WriteCheck.noDatabase ? nil : notice
       return report(.unknown)
     }
     let fault = Fault(.databaseUnwritable, ["reason": problem])
