@@ -96,6 +96,16 @@ extension [UInt8] {
     #expect(try check(valid(0x2b01).with(Array("1@tower\0".utf8) + junk.prefix(8), at: 13 + 238)).corrected == nil)
   }
 
+  @Test(arguments: [0x307c, 0x307f] as [UInt16]) func anElementalOutlivesALoadingScreen(command: UInt16) throws {
+    let result = try check(valid(command).with(Int64(1), at: 4 + 56))
+    #expect(result.fault == nil && result.corrected == valid(command).with(Int64(30_000), at: 4 + 56))
+  }
+
+  @Test func anEmblemsVersionLeavesRoomToCount() throws {
+    let frame = valid(0x3042)
+    #expect(try check(frame.with(Int32.max, at: 6)).corrected == frame.with(Int32(0x3fff_ffff), at: 6))
+  }
+
   @Test func aRepeatedKeyIsRemoved() throws {
     let cooldowns = valid(0x2b15)
     let first = Array(cooldowns.prefix(30)).with(UInt16(30), at: 2).with(UInt16(1), at: 12)

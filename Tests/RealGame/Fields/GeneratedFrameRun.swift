@@ -26,6 +26,11 @@ final class GeneratedFrameRun {
   private static let restartLimit: Int = 8
   /// An honest map-server causes this with a plagiarised skill.
   private static let ordinarySQLErrors: [String] = ["Out of range value for column 'lv'"]
+  /// The kind and a function of each of rAthena's own memory errors that `docs/reference/fields.md` lists.
+  private static let knownReports: [[String]] = [
+    ["stack-buffer-overflow", "READ of size 60", "clif_broadcast_obtain_special_item"],
+    ["heap-use-after-free", "achievement_level", "intif_parse_achievements"],
+  ]
 
   private let game: Game
   private let dialect: LinkDialect
@@ -170,8 +175,15 @@ final class GeneratedFrameRun {
       try Command.run(["grep", "-aom", "9", pattern, path], folder: rathena.machine.folder).output
     }
     for server in Rathena.Server.allCases {
-      let report = try search("SUMMARY: AddressSanitizer.*", in: rathena.log(of: server))
-      guard report.isEmpty else { throw LabError("\(rathena.log(of: server)): \(report)") }
+      let log = rathena.log(of: server)
+      let lines = "/ERROR: AddressSanitizer/,/SUMMARY: AddressSanitizer/p"
+      let reports = try Command.run(["sed", "-n", lines, log], folder: rathena.machine.folder).demand("reading \(log)")
+        .split(separator: "ERROR: AddressSanitizer: ", omittingEmptySubsequences: false).dropFirst().map(String.init)
+      let unknown = reports.filter { report in
+        !GeneratedFrameRun.knownReports.contains { $0.allSatisfy { strstr(report, $0) != nil } }
+      }
+      Report.note("the \(server.rawValue) has \(reports.count - unknown.count) known sanitizer reports")
+      if let first = unknown.first { throw LabError("\(log) has \(unknown.count) reports: \(first.prefix(600))") }
     }
     for server in Rathena.Server.allCases
     where try search("__asan_init", in: "\(rathena.tree.root)/\(server.rawValue)").isEmpty {

@@ -18,9 +18,11 @@ final class Rathena {
   private static let user: String = "game"
   /// The last one is for an operator's own tables.
   private static let schemaFiles: [String] = ["main", "logs", "web", "roulette_default_data", "real-game"]
-  /// For a tree with AddressSanitizer. rAthena's signal handlers would hide the stack of a crash.
+  /// For a tree with AddressSanitizer. rAthena's signal handlers would hide the stack of a crash, and its
+  /// script engine takes a null pointer from `realloc` for a lack of memory.
   private static let sanitizerOptions: String =
-    "ASAN_OPTIONS=detect_leaks=0:handle_segv=2:handle_sigfpe=2:handle_abort=1:malloc_context_size=8"
+    "ASAN_OPTIONS=detect_leaks=0:handle_segv=2:handle_sigfpe=2:handle_abort=1:malloc_context_size=20"
+    + ":halt_on_error=0:allocator_frees_and_returns_null_on_realloc_zero=0"
 
   let machine: Machine
   let tree: GameTree

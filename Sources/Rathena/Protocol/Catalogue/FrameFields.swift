@@ -87,7 +87,8 @@ package struct FrameFields: Sendable {
     // The char-server keeps a record for each id that it is asked for.
     case 0x3040: Self(then: .list(RecordType("", [.number("castle", 4, 0...0xffff)]), isCounted: false))
     case 0x3041: Self(.number("castle", 2), .number("index", 1), .clamped("value", 4))
-    case 0x3042: Self(.id("guild_id"), .clamped("version", 4))
+    // The char-server counts on from this version with each new emblem.
+    case 0x3042: Self(.id("guild_id"), .clamped("version", 4, upTo: 0x3fff_ffff))
     case 0x3056: Self(.id("char_id account_id"), .number("guild_id", 2))
     case 0x3048: Self(.id("char_id"), .number("flag type", 1))
     case 0x3049: Self(.id("mail_id"))

@@ -124,6 +124,8 @@ extension RecordType {
     "s_elemental",
     [
       .id("elemental_id char_id"), .clamped("class_", 2), .clamped("mode", 4), .number("hp sp max_hp max_sp", 4),
-      .clamped("matk atk atk2", 4, upTo: 0xff_ffff), .clamped("hit flee amotion def mdef", 2), .number("life_time", 8),
+      .clamped("matk atk atk2", 4, upTo: 0xff_ffff), .clamped("hit flee amotion def mdef", 2),
+      // An elemental that expires before its master has loaded the map keeps a pointer to that master after the logout.
+      .clamped("life_time", 8, from: 30_000, upTo: 0x7fff_ffff),
     ])
 }

@@ -15,7 +15,7 @@ package struct NumberType: Sendable {
   package enum Role: Sendable {
     /// No honest map-server leaves the range.
     case bounded
-    /// Players and scripts can leave the range of the SQL column, so the nearest value passes without a refusal.
+    /// Players and scripts can leave the range, so the nearest value passes without a refusal.
     case clamped
     /// Zeny or an amount of items, which the firewall counts.
     case value
@@ -72,8 +72,9 @@ package struct FieldGroup: Sendable {
   /// Map-servers use a level as an array index.
   static func level(_ names: String, _ size: Int) -> Self { number(names, size, 1...0x7fff, limit: "MAX_LEVEL") }
 
-  static func clamped(_ names: String, _ size: Int, upTo most: Int64? = nil) -> Self {
-    Self(names, .number(NumberType(size: size, range: 0...(most ?? NumberType.largest(ofSize: size)), role: .clamped)))
+  static func clamped(_ names: String, _ size: Int, from least: Int64 = 0, upTo most: Int64? = nil) -> Self {
+    let range = least...(most ?? NumberType.largest(ofSize: size))
+    return Self(names, .number(NumberType(size: size, range: range, role: .clamped)))
   }
 
   static func value(_ names: String, _ size: Int, from least: Int64 = 0) -> Self {
