@@ -26,7 +26,7 @@ struct Suite {
 
   private static let volunteers: [Int] = [1, 1]
 
-  /// In the order in which they start. The first one builds the extension, and those that take longest follow.
+  /// `Runner` prefers earlier ones. The first one builds the extension, and those that take longest follow.
   static var all: [Suite] { quick + long + benchmarks }
 
   private static var quick: [Suite] {

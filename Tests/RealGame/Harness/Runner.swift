@@ -17,11 +17,14 @@ struct Runner {
   private let jobLimit: Int
   private let logs: String
   private let cache: BuildCache
+  /// The suites with the automatic layout.
+  private let large: Set<String>
 
   init(_ options: RunOptions, jobs: Int, logs: String) throws {
     (self.options, jobLimit, self.logs) = (options, jobs, logs)
     try Files.makeFolder(logs)
     cache = try BuildCache(options)
+    large = Set(Suite.all.filter { $0.plan(options).hasMesh && $0.plan(options).shards == nil }.map(\.name))
   }
 
   /// Returns whether everything passed.
@@ -40,8 +43,8 @@ struct Runner {
         Report.write("failed: \(waiting.joined(separator: ", ")): not run, because `setup` has not built the extension")
         return false
       }
-      while cache.isReady, jobs.count < jobLimit, !waiting.isEmpty {
-        jobs.append(try start(waiting.removeFirst(), builds: false))
+      while cache.isReady, jobs.count < jobLimit, let next = choose(from: waiting, beside: jobs) {
+        jobs.append(try start(waiting.remove(at: next), builds: false))
       }
       LabClock.pause(0.5)
       for index in jobs.indices.reversed() {
@@ -51,6 +54,14 @@ struct Runner {
       }
     }
     return try (options.only.isEmpty ? coverage.judge() : true) && hasPassed
+  }
+
+  /// A large suite loads many map-servers in its first minutes, and three such suites starve two cores.
+  /// They take a third of the jobs while other suites wait, and two thirds at most.
+  private func choose(from waiting: [String], beside jobs: [Job]) -> Int? {
+    let running = jobs.count { large.contains($0.suite) }
+    if running * 3 < jobLimit { return waiting.firstIndex(where: large.contains) ?? waiting.indices.first }
+    return waiting.firstIndex { !large.contains($0) } ?? (running * 3 < jobLimit * 2 ? waiting.indices.first : nil)
   }
 
   private func start(_ suite: String, builds: Bool) throws -> Job {

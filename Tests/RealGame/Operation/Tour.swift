@@ -85,7 +85,7 @@ struct Tour {
         guard try stay(where: { $0.shard == shard }) != nil else { continue }
         let own = instances.enumerated().filter { game.options.isFull || $0.offset % shards.count == number }
         differences += try own.map(\.element).compactMap { name in
-          try difference("\(name) on \(shard)") { try $0.ask("tour_create \(name)") }
+          try difference("\(name) on \(shard)") { try create(name, on: shard, by: $0) }
         }
       }
       try demandSame(differences)
@@ -105,6 +105,16 @@ struct Tour {
       else { throw Inapplicable(reason: "the tree has no instance") }
       for tourist in tourists { try tourist.awaitMap { tourist.say("@parity none tour_enter \(name)") } }
       try disturb("a failover in \(name)") { try game.mesh.killMapServer(of: stop.shard) }
+    }
+  }
+
+  /// A new mesh is still balancing its shards, and a command during a map change is dropped.
+  private func create(_ instance: String, on shard: String, by tourist: GameClient) throws -> String {
+    let host = game.mesh.serving(shard)
+    do {
+      return try tourist.ask("tour_create \(instance)")
+    } catch _ where game.mesh.serving(shard) !== host {
+      return try tourist.ask("tour_create \(instance)")
     }
   }
 
