@@ -5,13 +5,18 @@ import MeshLab
 ///
 /// The clients belong to the thread that has made the loop. On another thread, a wait only sleeps.
 final class GameLoop {
+  /// A bare closure would get another wrapper, and become slower, each time that it returns to the array.
+  private struct Routine {
+    let step: () throws -> Bool
+  }
+
   /// Seconds until a wait fails, by default.
   static let patience: Double = 45
 
   var patience: Double = GameLoop.patience
   private let thread: pthread_t = pthread_self()
   private var clients: [GameClient] = []
-  private var routines: [() throws -> Bool] = []
+  private var routines: [Routine] = []
 
   /// The client is not logged in yet. It plays the account's first character.
   func addClient(user: String, server: GameServer) -> GameClient {
@@ -30,11 +35,12 @@ final class GameLoop {
   /// Its error ends the current wait.
   func repeating(every interval: Double, _ step: @escaping () throws -> Bool) {
     var next = LabClock.now
-    routines.append {
+    let routine = Routine {
       guard LabClock.now >= next else { return true }
       next = LabClock.now + interval
       return try step()
     }
+    routines.append(routine)
   }
 
   /// Serves all clients until `isDone`, which is checked at most once per `interval`.
@@ -59,7 +65,7 @@ final class GameLoop {
       for (client, socket) in zip(clients, sockets) { try client.serve(isReadable: socket.revents != 0) }
       for _ in routines.indices {
         let routine = routines.removeFirst()
-        if try routine() { routines.append(routine) }
+        if try routine.step() { routines.append(routine) }
       }
     } while LabClock.now < end
   }
