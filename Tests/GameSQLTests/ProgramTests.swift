@@ -78,4 +78,21 @@ final class ProgramTests {
     try database.start()
     #expect(try client.rows("SELECT COUNT(*), @@character_set_client FROM t") == [["5", "gbk"]])
   }
+
+  @Test("a loading map-server's copy of the markets outlasts a restart of the database")
+  func marketCopy() throws {
+    let client = try connect()
+    defer { client.close() }
+    try client.execute("CREATE TABLE `market` SELECT 7 amount")
+    try client.execute("CREATE TEMPORARY TABLE `mesh_market_copy` LIKE `market`")
+    try client.execute("INSERT INTO `mesh_market_copy` SELECT * FROM `market`")
+    database.stop()
+    try database.start()
+    #expect(try client.rows("SELECT amount FROM `mesh_market_copy`") == [["7"]])
+    try client.execute("DELETE FROM `mesh_market_copy`")
+    #expect(try client.rows("SELECT amount FROM `market`") == [["7"]])
+    database.stop()
+    try database.start()
+    try client.execute("DROP TEMPORARY TABLE `mesh_market_copy`")
+  }
 }

@@ -13,10 +13,12 @@ struct HostTree: Sendable {
   }
 }
 
-/// A connection that is opened when a job needs it, with that job's settings. It never sends a statement twice.
+/// A connection that is opened when a job needs it, with that job's settings. It never runs a statement twice.
 final class BlockingSession {
   /// Of latin1, utf8mb3 and utf8mb4.
   private static let defaultCollations: [UInt8] = [8, 33, 45]
+  /// The errors for a table that does not exist. `DROP` has its own.
+  private static let missingTable: [UInt16] = [1_146, 1_051]
 
   private let tree: HostTree
   private let isLog: Bool
@@ -34,11 +36,26 @@ final class BlockingSession {
       return .failed("the database has closed the script's session", mayHaveRun: false)
     }
     do throws(DatabaseFailure) {
-      return execute(job.statement, in: try prepare(job.settings))
+      let session = try prepare(job.settings)
+      let outcome = execute(job.statement, in: session)
+      guard case .error(let code, _) = outcome, BlockingSession.missingTable.contains(code),
+        StatementOutline(job.statement).tables == [MapServerDatabases.marketCopy]
+      else { return outcome }
+      try copyMarkets()
+      return execute(job.statement, in: session)
     } catch {
       close()
       return .unreachable(error.description)
     }
+  }
+
+  /// A map-server loads from a temporary copy of the markets, which a restart of the database or the proxy drops.
+  private func copyMarkets() throws(DatabaseFailure) {
+    let (copy, table) = (MapServerDatabases.marketCopy, try databases().marketTable.replacing("`", with: "``"))
+    // After a power loss, reading makes the database repair the table, and `LIKE` does not.
+    try connection?.execute("DO (SELECT 1 FROM `\(table)` LIMIT 1)")
+    try connection?.execute("CREATE TEMPORARY TABLE `\(copy)` LIKE `\(table)`")
+    try connection?.execute("INSERT INTO `\(copy)` SELECT * FROM `\(table)`")
   }
 
   private func prepare(_ settings: SessionSettings) throws(DatabaseFailure) -> RawSession {
@@ -65,9 +82,11 @@ final class BlockingSession {
   }
 
   private func connect(collation: UInt8) throws(DatabaseFailure) -> MariaDBConnection {
-    let databases: MapServerDatabases
-    do throws(Fault) { databases = try tree.databases() } catch { throw DatabaseFailure(error.sentence) }
-    return try databases.connect(isLog: isLog, collation: collation)
+    try databases().connect(isLog: isLog, collation: collation)
+  }
+
+  private func databases() throws(DatabaseFailure) -> MapServerDatabases {
+    do throws(Fault) { return try tree.databases() } catch { throw DatabaseFailure(error.sentence) }
   }
 
   /// The handshake has set only the character set. MySQL's client library also asks for a collation that is not its default.

@@ -8,7 +8,7 @@ package struct MapServerDatabases {
     "roulette_table": "db_roulette", "guild_storage_log": "guild_storage_log",
   ]
   /// A temporary table of the extension.
-  private static let marketCopy: String = "mesh_market_copy"
+  package static let marketCopy: String = "mesh_market_copy"
   static let logTables: KeyValuePairs<String, String> = [
     "log_gm_db": "atcommandlog", "log_branch_db": "branchlog", "log_chat_db": "chatlog", "log_mvpdrop_db": "mvplog",
     "log_npc_db": "npclog", "log_pick_db": "picklog", "log_zeny_db": "zenylog", "log_cash_db": "cashlog",
@@ -33,6 +33,8 @@ package struct MapServerDatabases {
     return try state + StaticTables(of: root, inter: inter).names + ShopTables(shard: shard).all
       + [MapServerDatabases.marketCopy]
   }
+
+  package var marketTable: String { inter["market_table"]?.value ?? "market" }
 
   package func logTables() throws(Fault) -> [String] {
     let log = try LogDatabase(of: root, interConfiguration: interConfiguration)
