@@ -57,9 +57,11 @@ extension NodeTests {
         let others = players - play.playerCount(atDoorOf: lab.members[0])
         try #require(others > 0)
         lab.members[0].process?.kill()
-        let status = try expectStatus(of: lab.members[1], in: lab) { $0.hosts.dead == 1 }
-        #expect(status.play?.online == others && status.play?.frozen == 0 && status.play?.waiting == 0)
-        #expect(!status.has(.playersStalled))
+        // The counts are the bridge's until its last report ends, and then come from the other door.
+        let status = try expectStatus(of: lab.members[1], in: lab) {
+          $0.hosts.dead == 1 && $0.play?.doors.count == 2 && $0.play?.online == others && $0.play?.waiting == 0
+        }
+        #expect(status.play?.frozen == 0 && !status.has(.playersStalled))
       }
     }
 

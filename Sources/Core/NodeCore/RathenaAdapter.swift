@@ -112,6 +112,10 @@ extension Node {
     } else if let bridge = rathena.bridge, understandsHealth(bridge), expectsHealthReports {
       send(.pulse(pulse(now: now)), to: bridge, now: now, into: &effects)
     }
+    // Without the bridge's counts, `status` adds up the play reports, which are otherwise several seconds old.
+    if health.isReportLate(now: now), playReport(now: now) != stewardship.play.current(of: membership.host, now: now) {
+      announcePlay(now: now, into: &effects)
+    }
   }
 
   mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) {

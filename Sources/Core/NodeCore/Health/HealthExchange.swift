@@ -4,6 +4,8 @@ import Wire
 struct HealthExchange {
   /// Two messages may be late.
   private static let life: UInt64 = Nanoseconds.seconds(3)
+  /// One message is missing. A tick follows before the report ends.
+  private static let lateness: UInt64 = Nanoseconds.milliseconds(1500)
 
   var meter: PulseMeter = PulseMeter()
   /// For `HostPulse.warning`.
@@ -21,6 +23,7 @@ struct HealthExchange {
     pulses.compactMapValues { isRecent($0.at, now) ? $0.pulse : nil }
   }
   func recentReport(now: Now) -> GameHealth? { report.flatMap { isRecent($0.at, now) ? $0.health : nil } }
+  func isReportLate(now: Now) -> Bool { report.map { now.monotonic >= $0.at &+ HealthExchange.lateness } ?? false }
 
   private func isRecent(_ time: UInt64, _ now: Now) -> Bool { now.monotonic < time &+ HealthExchange.life }
 }
