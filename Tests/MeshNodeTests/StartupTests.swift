@@ -360,7 +360,7 @@ extension ShellTests {
       try await onOwnThread {
         let host = try Host()
         let path = host.scratch.path + "/notify"
-        let manager = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue), 0)
+        let manager = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         defer { close(manager) }
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
