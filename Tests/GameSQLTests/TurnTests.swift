@@ -68,6 +68,36 @@ struct TurnTests {
     #expect(rig.executed.map { $0.session == rig.executed[0].session } == [true, false, true])
   }
 
+  @Test("a turn that a blocking write has passed writes only if its answers still hold", arguments: [0, 7])
+  func overtaken(value: Int) {
+    far.query(read, turn: 1)
+    rig.run(50)
+    let logout = far.query("UPDATE counter \(value)", turn: 2, blocks: true, isLast: true)
+    rig.run(50)
+    let write = far.query("UPDATE counter 1", turn: 1, isLast: true)
+    rig.run(50)
+    #expect(logout.answer == "\(value)")
+    #expect(write.answer?.hasPrefix(value == 0 ? "1" : "failed: a script that could not wait") == true)
+    #expect(rig.counter == (value == 0 ? 1 : value))
+    let next = home.query(read, turn: 1, isLast: true)
+    rig.run(30)
+    #expect(next.answer == "\(rig.counter)")
+  }
+
+  @Test("a turn with more answers than are kept ends when a blocking write has passed it")
+  func overtakenWithoutAnswers() {
+    for _ in 0...64 {
+      home.query(read, turn: 1)
+      rig.run(5)
+    }
+    home.query("UPDATE counter 0", turn: 2, blocks: true, isLast: true)
+    rig.run(5)
+    let write = home.query("UPDATE counter 1", turn: 1)
+    rig.run(5)
+    #expect(write.answer?.hasPrefix("failed: a script that could not wait") == true)
+    #expect(rig.counter == 0)
+  }
+
   @Test("a silent host loses its turn, and its late write is refused")
   func expiry() {
     far.query(read, turn: 1)

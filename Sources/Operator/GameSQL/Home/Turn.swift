@@ -20,6 +20,8 @@ final class Turn {
   struct Pending {
     let request: HomeRequest
     let tables: [String]
+    let isQuery: Bool
+    let isWrite: Bool
     let arrivedAt: UInt64
   }
 
@@ -40,6 +42,7 @@ final class Turn {
   /// No other turn may use them.
   var tables: Set<String> = []
   var sessions: [SessionPool.Entry] = []
+  var reads: TurnReads = TurnReads()
 
   init(_ request: HomeRequest, of host: TurnHost) {
     (self.host, number, server, isDistant) = (host, request.turn, request.server, request.isDistant)

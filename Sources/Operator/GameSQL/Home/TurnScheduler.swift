@@ -9,6 +9,8 @@ final class TurnScheduler {
   private static let idleLimit: UInt64 = 3_000
   private static let uncontestedLimit: UInt64 = 60_000
   private static let retryPause: UInt64 = 500
+  private static let outdated: SQLOutcome = .failed(
+    "a script that could not wait has changed what this script had read", mayHaveRun: false)
 
   private unowned let machine: any SQLMachine
   /// In the order of their start.
@@ -70,8 +72,11 @@ final class TurnScheduler {
       host.share = max(host.share, currentShare)
       queue.append(turn)
     }
-    let tables = StatementOutline(request.statement).tables
-    turn.state = .waiting(Turn.Pending(request: request, tables: tables, arrivedAt: machine.now))
+    let outline = StatementOutline(request.statement)
+    turn.state = .waiting(
+      Turn.Pending(
+        request: request, tables: outline.tables, isQuery: outline.starts(with: "select"),
+        isWrite: !outline.isHarmless, arrivedAt: machine.now))
     advance()
     guard turn.isOpen, turn.pending != nil, !request.blocks, !request.isDistant else { return }
     if outage != nil || active.contains(where: { $0.isDistant || !isExclusive($0) }) {
@@ -130,14 +135,29 @@ final class TurnScheduler {
 
   private func run(_ turn: Turn) {
     guard let pending = turn.pending else { preconditionFailure("only a waiting turn can run") }
-    let request = pending.request
+    switch pending.isWrite ? turn.reads.takeDoubt() : nil {
+    case .unknown: refuse(turn, TurnScheduler.outdated)
+    case .overtaken(let read):
+      execute(read.pending.request, in: turn) { [self] outcome in
+        turn.state = .waiting(pending)
+        guard turn.isOpen else { return end(turn) }
+        guard read.isConfirmed(by: outcome) else { return refuse(turn, TurnScheduler.outdated) }
+        turn.reads.note(read.pending, outcome)
+      }
+    case nil:
+      turn.tables.formUnion(pending.tables)
+      for other in active where pending.isWrite && other !== turn { other.reads.noteForeignWrite(to: pending.tables) }
+      execute(pending.request, in: turn) { [self] in finish(pending, of: turn, $0) }
+    }
+  }
+
+  private func execute(_ request: HomeRequest, in turn: Turn, then handle: @escaping (SQLOutcome) -> Void) {
     let known = turn.sessions.first { $0.serves(request) }
     let entry = known ?? turn.host.sessions.take(for: request)
     if known == nil { turn.sessions.append(entry) }
     turn.state = .running
-    turn.tables.formUnion(pending.tables)
     entry.session.run(SQLJob(request.statement, settings: request.settings, continues: known != nil)) { [self] in
-      finish(pending, of: turn, $0)
+      handle($0)
       advance()
     }
   }
@@ -148,7 +168,7 @@ final class TurnScheduler {
     switch outcome {
     case .done, .error:
       outage = nil
-      if request.isLast || !turn.isOpen { end(turn) }
+      if request.isLast || !turn.isOpen { end(turn) } else { turn.reads.note(pending, outcome) }
     case .failed: end(turn, closesSessions: true)
     case .unreachable(let reason):
       outage = (reason, machine.now + TurnScheduler.retryPause)
