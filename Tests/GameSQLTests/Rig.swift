@@ -100,6 +100,8 @@ final class RigHost: SQLMachine {
 
   var user = ProxyUser(number: 1, shard: ShardID(rawValue: 1), token: "secret") { didSet { proxy?.obey(.user(user)) } }
   var isCut = false
+  /// Read by `start`.
+  var hasRemoteDatabase = false
   var isProcessAsleep = true
   private(set) var proxy: SQLProxy?
   private(set) var problems: [String] = []
@@ -120,7 +122,7 @@ final class RigHost: SQLMachine {
 
   func start() {
     let routing = Routing(ownTables: ["mapreg"], logTables: ["picklog"], isVolunteer: number == 3)
-    let proxy = SQLProxy(self, isHome: number == 0) { _ in (routing, false) }
+    let proxy = SQLProxy(self, isHome: number == 0) { [hasRemoteDatabase] _ in (routing, hasRemoteDatabase) }
     self.proxy = proxy
     proxies.append(proxy)
     proxy.obey(.user(user))

@@ -187,6 +187,18 @@ struct TurnTests {
     #expect(rig.executed.isEmpty)
   }
 
+  @Test("a database on another machine is used only until a bridge has answered", arguments: [false, true])
+  func remoteDatabase(hasHeardBridge: Bool) {
+    (far.hasRemoteDatabase, far.isCut) = (true, !hasHeardBridge)
+    far.start()
+    rig.run(2_000)
+    far.isCut = true
+    rig.run(4_000)
+    far.query(read, turn: 1)
+    rig.run(100)
+    #expect(rig.executed.map(\.host) == (hasHeardBridge ? [] : [1]))
+  }
+
   @Test("a starting map-server waits for home without limit")
   func loading() {
     (far.user.isLoading, far.isCut) = (true, true)

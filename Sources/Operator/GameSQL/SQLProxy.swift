@@ -29,7 +29,7 @@ package final class SQLProxy {
     case .user(let user):
       if let known = accounts[user.number] { return known.server.user = user }
       guard let (routing, usesOperatorDatabase) = survey(user) else { return }
-      home.hasOperatorDatabase = isHome || usesOperatorDatabase
+      home.hasRemoteDatabase = usesOperatorDatabase
       accounts.add(ProxiedServer(user, machine, home, routing), machine)
       if !bridge.isUp { bridge.beat() }
     case .userEnded(let number): accounts.remove(number)

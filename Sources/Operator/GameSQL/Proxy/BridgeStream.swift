@@ -9,6 +9,7 @@ final class BridgeStream {
   var answered: (FromHome) -> Void = { _ in }
   /// Nothing that was sent before will be answered.
   var broke: () -> Void = {}
+  private(set) var hasAnswered: Bool = false
   private unowned let machine: any SQLMachine
   private var stream: ReliableStream
   private var heardAt: UInt64 = 0
@@ -42,7 +43,7 @@ final class BridgeStream {
     guard packet.sender == stream.peer, let answers = try? stream.receive(packet).map({ try FromHome($0) }) else {
       return reset()
     }
-    heardAt = machine.now
+    (heardAt, hasAnswered) = (machine.now, true)
     if packet.stamp != 0 { roundTrips = roundTrips.suffix(29) + [heardAt &- packet.stamp] }
     answers.forEach(answered)
     flush()

@@ -19,8 +19,10 @@ final class HomeClient {
 
   static let noRoute: String = "no bridge with the operator's database answers; home is down or has an older version"
 
+  /// The tree names a database on another machine. That counts as the operator's until a bridge offers its own.
+  var hasRemoteDatabase: Bool = false
   /// This host's own database is the operator's, so it needs the bridge only to take turns with other hosts.
-  var hasOperatorDatabase: Bool
+  private let hasOperatorDatabase: Bool
   private unowned let machine: any SQLMachine
   private let bridge: BridgeStream
   private let scheduler: TurnScheduler
@@ -48,7 +50,9 @@ final class HomeClient {
 
   var isIdle: Bool { calls.isEmpty }
   var isReachable: Bool { route != nil }
-  private var route: Route? { bridge.isUp ? .bridge : hasOperatorDatabase ? .direct : nil }
+  private var route: Route? {
+    bridge.isUp ? .bridge : hasOperatorDatabase || hasRemoteDatabase && !bridge.hasAnswered ? .direct : nil
+  }
 
   /// For a turn or a connection.
   func newNumber() -> UInt64 {
