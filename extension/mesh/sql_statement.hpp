@@ -21,7 +21,10 @@ inline bool is_harmless_sql(std::string_view statement) {
       start.push_back(' ');
     }
   }
-  for (const char* words : {"select ", "show ", "describe ", "explain ", "set names ", "create table if not exists "}) {
+  for (const char* words : {"set global ", "set persist ", "set statement ", "set password ", "set default role "}) {
+    if (start.rfind(words, 0) == 0) return false;
+  }
+  for (const char* words : {"select ", "show ", "describe ", "explain ", "set ", "create table if not exists "}) {
     if (start.rfind(words, 0) == 0) return true;
   }
   return false;

@@ -159,6 +159,16 @@ TEST(a_standby_may_read_but_not_write) {
   }
 }
 
+TEST(a_standby_may_change_only_its_own_session) {
+  for (const char* statement : {"SET NAMES gbk", "SET SESSION sql_mode=''", "set @@time_zone='+09:00'", "SET @a = 1"}) {
+    CHECK(is_harmless_sql(statement));
+  }
+  for (const char* statement : {"SET GLOBAL wait_timeout = 1", "SET @@global.wait_timeout = 1", "SET PASSWORD = 'a'",
+                                "SET PERSIST_ONLY port = 1", "SET STATEMENT sql_mode='' FOR DELETE FROM t"}) {
+    CHECK(!is_harmless_sql(statement));
+  }
+}
+
 TEST(a_player_key_depends_on_the_login_but_reveals_only_eight_bits) {
   std::set<Key> keys;
   for (std::uint32_t login = 0; login < 5000; ++login) keys.insert(player_key(2000001, 150001, login));
