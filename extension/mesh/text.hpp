@@ -18,4 +18,6 @@ inline bool begins_with(std::string_view text, std::string_view prefix) {
   return text.substr(0, prefix.size()) == prefix;
 }
 
+inline std::string npc_of_event(std::string_view event) { return std::string(event.substr(0, event.find("::"))); }
+
 }  // namespace mesh

@@ -7,7 +7,8 @@ package enum ScriptReload {
   /// What `OnInit` may have left outside the file's NPCs, and a reload does not undo.
   private static let lastingCommands: [String] = [
     "guardian", "bg_monster", "setmapflag", "setmapflagnosave", "removemapflag", "setcell", "setwall", "duplicate",
-    "setbattleflag", "setiteminfo", "setitemscript", "addmonsterdrop", "delmonsterdrop",
+    "setbattleflag", "setiteminfo", "setitemscript", "addmonsterdrop", "delmonsterdrop", "pvpon", "pvpoff", "gvgon",
+    "gvgoff", "gvgon3", "gvgoff3",
   ]
 
   /// Why it cannot, as the rest of a sentence about the file. Any command of a file with `OnInit` may run at start-up.

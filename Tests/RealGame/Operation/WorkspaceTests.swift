@@ -5,11 +5,16 @@ import MeshLab
 /// Undeployed edits, reloads of every kind of definition, and replacing deploys, with a GM in each of three towns.
 struct WorkspaceTests {
   private static let path: String = "npc/editions.txt"
+  /// The OnInit of another file removes one of its NPCs, as in rAthena's own `Dealer_Update.txt`.
+  private static let stallPath: String = "npc/edition_stall.txt"
   private static let towns: [String] = ["prontera", "geffen", "payon"]
   static let content: SceneContent = SceneContent(files: [
     path: script(0),
     "npc/edition_copies.txt": towns.map { "\($0),151,100,4\tduplicate(Source)\tCopy#\($0)\t100\n" }.joined(),
-    "npc/scripts_custom.conf": "\nnpc: \(path)\nnpc: npc/edition_copies.txt\n",
+    stallPath: stall(0),
+    "npc/edition_patch.txt": "prontera,155,100,4\tscript\tPatch\t-1,{\nOnInit:\n\tunloadnpc \"Retired\";\n\tend;\n}\n",
+    "npc/scripts_custom.conf": [path, "npc/edition_copies.txt", stallPath, "npc/edition_patch.txt"]
+      .map { "\nnpc: \($0)\n" }.joined(),
   ])
   /// Three towns and the rest make four shards.
   static var plan: GamePlan { GamePlan(shards: ShardLayout.towns, contents: [content]) }
@@ -67,6 +72,25 @@ struct WorkspaceTests {
       """
   }
 
+  private static func stall(_ edition: Int) -> String {
+    """
+    prontera,153,100,4\tscript\tRetired\t100,{
+      end;
+    }
+    prontera,154,100,4\tscript\tStall#editions\t100,{
+      end;
+    OnInit:
+      bindatcmd "stall", "Stall#editions::OnCommand";
+      end;
+    OnCommand:
+      getmapunits BL_NPC, "prontera", .@name$;
+      dispbottom "the stall is \(edition) " + (inarray(.@name$, "Retired") >= 0);
+      end;
+    }
+
+    """
+  }
+
   func playQuick() {
     defer { game.meshed.dismissAll() }
     game.test("workspace.reload-kinds") {
@@ -109,6 +133,18 @@ struct WorkspaceTests {
         try game.loop.wait(for: "the plan to name the war", upTo: 60, every: 1) {
           (try mesh.home.control(json: ["deploy", "--dry-run", "--no-trial"]) as DeployReply).cost?.isAtWar == true
         }
+      }
+    }
+    game.test("workspace.linked-files", tolerating: ["cannot be reloaded in place"]) {
+      let (player, loads) = (players[0], players[0].loads)
+      try tree.replace(WorkspaceTests.stallPath, with: WorkspaceTests.stall(1))
+      _ = try mesh.deploy(["--no-trial"]).demand("mesh-ctl deploy")
+      try mesh.settle()
+      _ = try player.insist("zeny")
+      player.say("@stall")
+      let state = try player.hear("the stall is ")
+      guard state == "1 0", player.loads == loads + 1 else {
+        throw LabError("the stall is \(state), after \(player.loads - loads) loading screens")
       }
     }
     game.test("workspace.replace") { try replace(round: 1) }

@@ -4,6 +4,7 @@
 #include "../state/npc_duplicate.hpp"
 #include "bound_commands.hpp"
 #include "guest_npcs.hpp"
+#include "linked_files.hpp"
 #include "reloaded_functions.hpp"
 #include "reloaded_monsters.hpp"
 
@@ -18,6 +19,9 @@ class FileReload {
     require(ReloadedFunctions::has_room(), "too many earlier versions of functions are in memory");
     for (const std::uint32_t number : numbers) {
       files_.insert(npc_src_files[number]);
+      if (const std::string* partner = linked_files.partner_of(npc_src_files[number])) {
+        throw BadRecord("start-up events link the NPCs of " + npc_src_files[number] + " to those of " + *partner);
+      }
       require(ReloadedMonsters::knows_files() || !other_shards.npcs().has_spawn_lines(number),
               "this rAthena cannot unload spawn lines");
     }

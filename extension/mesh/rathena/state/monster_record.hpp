@@ -1,6 +1,7 @@
 // The value of a boss record or a monster record.
 #pragma once
 
+#include "../../text.hpp"
 #include "item_codec.hpp"
 #include "monster_effects.hpp"
 #include "monster_stats.hpp"
@@ -60,8 +61,6 @@ inline bool is_on_scripted_walk(const mob_data& monster) {
 }
 
 /// The NPC of an event "NPC::OnLabel".
-inline std::string npc_of_event(std::string_view event) { return std::string(event.substr(0, event.find("::"))); }
-
 /// One attacker's share in a monster, which decides experience, loot rights and the MVP.
 struct DamageShare {
   int32 character;

@@ -7,6 +7,7 @@
 #include "npc_room.hpp"
 #include "npc_timer.hpp"
 #include "../hooks/wrap.hpp"
+#include "../scripts/linked_files.hpp"
 
 /// script.cpp exports this without a declaration, although `script_isstring` needs it.
 script_data* get_val(script_state* st, script_data* data);
@@ -18,6 +19,7 @@ class Npcs {
   explicit Npcs(NpcDirectory& directory) : directory_(directory) {}
 
   void install() {
+    linked_files.install();
     // For each command, the argument that may name an NPC other than the running one.
     static const std::pair<const char*, int32> commands[] = {
         {"enablenpc", 2},      {"disablenpc", 2},     {"hideonnpc", 2},      {"hideoffnpc", 2},
@@ -33,6 +35,7 @@ class Npcs {
                                                                                 script_state* st) {
         const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
         npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
+        linked_files.note(*st, npc);
         touch(npc);
         if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
         return original(st);
@@ -40,7 +43,9 @@ class Npcs {
     }
     for (const char* name : {"setunitdata", "unitwalk", "unitwalkto", "unitwarp", "unitstopwalk"}) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        if (script_isint(st, 2)) touch(map_id2nd(script_getnum(st, 2)));
+        npc_data* npc = script_isint(st, 2) ? map_id2nd(script_getnum(st, 2)) : nullptr;
+        linked_files.note(*st, npc);
+        touch(npc);
         return original(st);
       });
     }

@@ -1,0 +1,45 @@
+// Finds the script files whose start-up events work on each other's NPCs. A reload of one would undo or repeat that work.
+#pragma once
+
+#include "../hooks/wrap.hpp"
+#include "other_shards.hpp"
+
+namespace mesh {
+
+class LinkedFiles {
+ public:
+  /// `Npcs` wraps the commands that change an NPC itself.
+  void install() {
+    wrap_script_command("getvariableofnpc", [this](ScriptCommand original, script_state* st) {
+      if (other_shards.is_starting()) note(*st, npc_name2id(script_getstr(st, 3)));
+      return original(st);
+    });
+    wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
+      if (other_shards.is_starting()) note(*st, npc_name2id(npc_of_event(script_getstr(st, 2)).c_str()));
+      return original(st);
+    });
+  }
+
+  /// Call before a script works on `target`, which may be null.
+  void note(const script_state& st, const npc_data* target) {
+    const npc_data* own = other_shards.is_starting() ? map_id2nd(st.oid) : nullptr;
+    if (own == nullptr || target == nullptr || own->path == nullptr || target->path == nullptr) return;
+    // A duplicate runs the code of its source, and a reload of that source starts the duplicate again.
+    if (strcmp(own->path, target->path) == 0 || own->src_id == block(*target).id) return;
+    partners_.emplace(own->path, target->path);
+    partners_.emplace(target->path, own->path);
+  }
+
+  /// One of the files that this one is linked to, or null.
+  const std::string* partner_of(const std::string& file) const {
+    const auto found = partners_.find(file);
+    return found == partners_.end() ? nullptr : &found->second;
+  }
+
+ private:
+  std::map<std::string, std::string> partners_;
+};
+
+inline LinkedFiles linked_files;
+
+}  // namespace mesh
