@@ -157,7 +157,7 @@ extension [UInt8] {
     { variable($0) }
     let names = [
       String(repeating: "n", count: 33), "", "Zeny", "bANKvAULT", "honor", "Zeny\0x", ".npc", ".@x", "'x", "$x",
-      "text$", "#cashpoints",
+      "text$", "#cashpoints", "AchievementLevel",
     ]
     let endless: [UInt8] = [3, 0x61, 0x24, 0, 0, 0, 0, 0, 2, 255] + repeatElement(0x27, count: 255)
     let money = [variable("#CASHPOINTS", index: 1), variable("#BANKVAULT", 2_000_000_000 - 1 << 32)]
@@ -330,11 +330,13 @@ extension [UInt8] {
     }
   }
 
-  @Test func aGuildMembersLevelIsBounded() {
+  @Test func aGuildMembersClassPassesButNotItsLevel() {
     var rig = stage()
-    let frame = valid(0x303a, ["guild_id": Int64(visitor.things), "type": 5, "value": 275])
-    #expect(rig.send(frame.with(Int16(-1), at: 18)) == .denied(.badValue))
-    #expect(rig.upstream.contains(frame))
+    let frame = valid(0x303a, ["guild_id": Int64(visitor.things), "type": 5, "value": 4_001])
+    #expect(rig.send(frame) == .passed)
+    let level = frame.with(Int16(6), at: 16)
+    #expect(rig.send(level) != .passed)
+    #expect(!rig.upstream.contains(level))
   }
 
   @Test func negativeZenyStillQuarantines() {

@@ -55,7 +55,6 @@ enum Corrections {
     case Command.saveBonusScripts: ofBonusScripts(frame, judgement)
     case Command.saveCharacter: ofCharacter(frame, over: stored, judgement)
     case Command.itemAnnouncement: ofItemAnnouncement(frame, monsters: judgement.policy.rules.monsters)
-    case 0x303a: ofMemberLevel(frame, judgement.dialect)
     default: nil
     }
   }
@@ -74,16 +73,6 @@ enum Corrections {
     bytes.overwrite(at: 2) { $0.u16(59) }
     // A deploy may have removed the monster since its death.
     return (bytes, nil)
-  }
-
-  /// Type 5 is the level. The char-server adds a guild's levels in 16 bits, and cannot store a negative average.
-  private static func ofMemberLevel(_ frame: Frame, _ dialect: LinkDialect) -> Correction? {
-    guard let type = try? frame.u16(at: 16), type == 5, let level = try? frame.u16(at: 18),
-      let limit = dialect.measured["MAX_LEVEL"], Int(level) > limit
-    else { return nil }
-    var bytes = [UInt8](frame.bytes)
-    bytes.overwrite(at: 18) { $0.u16(UInt16(clamping: limit)) }
-    return (bytes, Denial.badValue)
   }
 
   private static func ofBonusScripts(_ frame: Frame, _ judgement: Judgement) -> Correction? {

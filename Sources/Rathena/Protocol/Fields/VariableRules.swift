@@ -8,7 +8,7 @@ package struct VariableRules: Sendable {
   package static let parameters: [String] = """
     StatusPoint BaseLevel SkillPoint TraitPoint Class Upper Zeny Sex Weight MaxWeight JobLevel BaseExp JobExp Karma \
     Manner NextBaseExp NextJobExp Hp MaxHp Sp MaxSp Ap MaxAp BaseJob BaseClass killerrid killedrid killedgid Sitting \
-    CharMoves CharRename Font BankVault
+    CharMoves CharRename Font BankVault AchievementLevel
     """.split(separator: " ").map(String.init)
   package static let roulettePoints: [String] = ["RouletteBronze", "RouletteSilver", "RouletteGold"]
   /// With the zero.
