@@ -100,7 +100,8 @@ struct CrashTests {
       for crash in reports {
         guard crash.cause == cause, crash.source == "\(CrashTests.path):\(line)", !crash.lastLines.isEmpty,
           crash.backtrace.contains(where: { $0.contains("run_script_main") }),
-          crash.hung || crash.core.map({ access($0, F_OK) == 0 }) ?? (crash.coreNote != nil)
+          crash.hung
+            || crash.core.map({ access($0, F_OK) == 0 }) ?? (crash.coreNote?.hasPrefix("none was written") == false)
         else { throw LabError("the crash is not explained: \(crash)") }
       }
     }

@@ -331,7 +331,7 @@ extension ChangeReason {
     case .renew: "its owner started again"
     case .recover: "all its hosts had restarted"
     case .unclean: "taken over by the operator's word"
-    case .placement: "placement no longer allows its owner, for example because the shard's scripts use SQL"
+    case .placement: "another host suits the shard better, or its owner may no longer run it"
     case .mapServer: "its map-server had ended or was replaced, and this host had one ready"
     }
   }
