@@ -153,6 +153,11 @@ struct Suite {
       } play: { game in
         QueryTests(game: game).checkSpread()
       },
+      Suite("database-outages", .full) { _ in
+        DatabaseSuite.plan(with: [DatabaseOutageTests.content])
+      } play: { game in
+        try DatabaseSuite.playOutages(game)
+      },
       Suite("upgrade", .full, plan: UpgradeTests.plan) { game in
         try UpgradeTests(game: game).play()
       },

@@ -2,31 +2,37 @@
 enum DatabaseSuite {
   static let roundTrip: Double = 0.04
 
-  private static var contents: [SceneContent] {
-    [
-      // All players come from one address.
-      SceneContent(files: ["conf/import/packet_conf.txt": "\nallow: 198.18.0.0/15\n"]),
-      QueryTests.content,
-      ScriptWaitTests.content,
-      QueryCrashTests.content,
-      WebsiteTests.content,
-    ]
+  static var plan: GamePlan {
+    plan(with: [QueryTests.content, ScriptWaitTests.content, QueryCrashTests.content, WebsiteTests.content])
   }
 
-  static var plan: GamePlan {
-    GamePlan(shards: ShardLayout.towns, contents: contents, network: .internet(roundTrip: roundTrip))
+  static func plan(with contents: [SceneContent]) -> GamePlan {
+    // All players come from one address.
+    let allowance = SceneContent(files: ["conf/import/packet_conf.txt": "\nallow: 198.18.0.0/15\n"])
+    return GamePlan(
+      shards: ShardLayout.towns, contents: [allowance] + contents, network: .internet(roundTrip: roundTrip))
   }
 
   static func play(_ game: Game) throws {
-    for stage in game.stages { stage.sourceAddress = 0 }
-    try game.network.addMachine("players").visit {
-      try pinTowns(game)
+    try fromAfar(game) {
       QueryTests(game: game).play()
       ScriptWaitTests(game: game).play()
       try WebsiteTests(game: game).play()
       MergedSaveScene(game: game).play()
       QueryCrashTests(game: game).play()
       VolunteerScene(game: game).play()
+    }
+  }
+
+  static func playOutages(_ game: Game) throws {
+    try fromAfar(game) { DatabaseOutageTests(game: game, places: [.prontera, .geffen, .payon]).play() }
+  }
+
+  private static func fromAfar(_ game: Game, _ play: () throws -> Void) throws {
+    for stage in game.stages { stage.sourceAddress = 0 }
+    try game.network.addMachine("players").visit {
+      try pinTowns(game)
+      try play()
     }
   }
 

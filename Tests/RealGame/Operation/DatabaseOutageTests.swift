@@ -13,13 +13,15 @@ struct DatabaseOutageTests {
   private static let symptoms: [String] = ["DB error", "Failed to save", "has disconnected"]
 
   let game: Game
+  /// Each has one player.
+  var places: [Stage.Place] = [.prontera]
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    test("database.stopped") { player in
+    test("database.stopped") { players in
       try mesh.rathena.stopDatabase()
       let end = LabClock.now + (game.options.isFull ? 60 : 0)
-      try winAndLeave(player)
+      try winAndLeave(players)
       try awaitWarning()
       try game.loop.run(for: end - LabClock.now)
       // The new node must not hand the saves to the char-server.
@@ -28,38 +30,40 @@ struct DatabaseOutageTests {
       try awaitWarning()
       try mesh.rathena.startDatabase()
     }
-    test("database.read-only") { player in
+    test("database.read-only") { players in
       try mesh.rathena.query("SET GLOBAL read_only = 1")
-      try winAndLeave(player)
+      try winAndLeave(players)
       try awaitWarning()
       game.loop.patience = 5
       defer { game.loop.patience = GameLoop.patience }
-      guard (try? player.logIn()) == nil else { throw LabError("the player has entered with older data") }
-      player.disconnect()
+      guard (try? players[0].logIn()) == nil else { throw LabError("the player has entered with older data") }
+      players[0].disconnect()
       try mesh.rathena.query("SET GLOBAL read_only = 0")
     }
     // The char-server makes no query during this outage, so it does not notice it.
-    test("database.restart") { player in
+    test("database.restart") { players in
       try game.loop.run(for: 2)
       try mesh.rathena.stopDatabase()
       try awaitWarning()
-      try winAndLeave(player)
+      try winAndLeave(players)
       try mesh.rathena.startDatabase()
     }
     game.test("database.mail", tolerating: DatabaseOutageTests.symptoms, refusedMail)
   }
 
-  private func test(_ name: String, _ outage: (GameClient) throws -> Void) {
+  private func test(_ name: String, _ outage: ([GameClient]) throws -> Void) {
     game.test(name, tolerating: DatabaseOutageTests.symptoms) {
       defer { cleanUp() }
       try mesh.settle()
-      let player = try game.meshed.newPlayer(.init(place: .prontera))
-      try player.ask("win")
-      try outage(player)
+      let players = try game.meshed.newPlayers(places.map { .init(place: $0) })
+      for player in players { try player.ask("win") }
+      try outage(players)
       try mesh.settle()
       try game.meshed.reconnect()
-      let winnings = try player.insist("winnings")
-      guard winnings == "22222" else { throw LabError("zeny, items and variables count \(winnings) instead of 22222") }
+      let winnings = try players.map { try $0.insist("winnings") }
+      guard winnings.allSatisfy({ $0 == "22222" }) else {
+        throw LabError("zeny, items and variables count \(winnings) instead of 22222")
+      }
       guard try !hasWarning() else { throw LabError("`status` still reports the outage") }
     }
   }
@@ -83,9 +87,11 @@ struct DatabaseOutageTests {
     try game.loop.wait(for: "the apples to return", every: 0.2) { try players[0].ask("count \(apple)") == "3" }
   }
 
-  private func winAndLeave(_ player: GameClient) throws {
-    try player.ask("win")
-    try player.logOut()
+  private func winAndLeave(_ players: [GameClient]) throws {
+    for player in players {
+      try player.ask("win")
+      try player.logOut()
+    }
   }
 
   private func hasWarning() throws -> Bool {
