@@ -11,11 +11,12 @@ import Wire
   private let own: Stage
   private let steward: Stage
   private let shard = ShardID(rawValue: 1)
+  private let world: ActiveWorld
 
   init() throws {
     (own, steward) = try Stage.acquainted(TestNetwork())
     let salt = try #require([UInt8](repeating: 3, count: 16).withUnsafeBytes { ShortHash(key: $0) })
-    let world = ActiveWorld(
+    world = ActiveWorld(
       version: 1, salt: salt, rules: PlacementRules(),
       voters: VoterSetDescription(number: 1, voters: [VoterSeat(host: steward.host, store: 1)]),
       shards: [ActiveWorld.Shard(id: shard, maps: 3)])
@@ -50,6 +51,20 @@ import Wire
         }
       }
     }
+  }
+
+  @Test func aHostMayBeAheadOfTheStewardsWorldForAWhile() {
+    func lacksWorld() -> Bool {
+      steward.node.stewardship.obstacles[own.host]?.contains { $0.contains("active world") } == true
+    }
+    var newer = world
+    newer.version = 2
+    own.command(.steward(.activate(newer)))
+    pass(seconds: 8)
+    #expect(steward.node.stewardship.activeWorld(of: own.host, now: steward.now) == 2)
+    #expect(!lacksWorld())
+    pass(seconds: Stewardship.worldLead / Nanoseconds.seconds(1))
+    #expect(lacksWorld())
   }
 
   @Test func whoAsksKnowsWhatTheStewardKnows() throws {

@@ -79,7 +79,7 @@ extension Node {
       resources: report.resources)
     placed.resources.uptimePerMille = stewardship.uptimes[host] ?? 1_000
     placed.isDraining = report.isDraining || stewardship.orders.drained.contains(host) || stewardship.quarantined.contains(host)
-    placed.hasActiveWorld = report.world == stewardship.world?.version
+    placed.hasActiveWorld = stewardship.world.map { received.hasWorld($0.version, at: now) } ?? false
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
     placed.grade = stewardship.grades[host] ?? .good

@@ -12,6 +12,8 @@ package struct Stewardship {
   package static let decisionPeriod = Nanoseconds.seconds(1)
   /// A report that is older says nothing: its host is not considered until it reports again.
   package static let reportLife = Nanoseconds.seconds(30)
+  /// How long a host may be ahead of the steward's world and keep its shards. Longer than a slow host needs for a deploy.
+  package static let worldLead: UInt64 = Nanoseconds.seconds(300)
 
   package internal(set) var world: ActiveWorld?
   package internal(set) var directory = Directory()
@@ -75,8 +77,15 @@ package struct Stewardship {
     var follows: HostID
     /// When it was last told what the steward sees.
     var shownAt: UInt64 = 0
+    /// When it first reported its present world.
+    var activatedAt: UInt64
 
     func isRecent(at now: Now) -> Bool { now.monotonic &- at < Stewardship.reportLife }
+
+    /// Hosts activate a deploy at different times, and the steward may be the last.
+    func hasWorld(_ version: UInt64, at now: Now) -> Bool {
+      report.world == version || report.world > version && now.monotonic &- activatedAt < Stewardship.worldLead
+    }
   }
 
   struct Load {
@@ -333,7 +342,8 @@ extension Node {
     let before = known?.report
     stewardship.reports[host] = Stewardship.Received(
       report: report, at: now.monotonic, first: known?.first ?? now.monotonic, follows: report.directory.steward,
-      shownAt: known?.shownAt ?? 0)
+      shownAt: known?.shownAt ?? 0,
+      activatedAt: known.flatMap { $0.report.world == report.world ? $0.activatedAt : nil } ?? now.monotonic)
     for load in report.loads {
       catchUp(with: load, of: host, now: now, into: &effects)
       // Only the owner knows; whoever else reports a shard is not heard.
