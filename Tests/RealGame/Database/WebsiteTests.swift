@@ -59,6 +59,8 @@ struct WebsiteTests {
 
   private func logs() throws {
     let (branch, guild) = (604, 9_400)
+    // A pre-renewal build may lack the guild skill. The single map-server comes first, and decides.
+    var hasGuildStorage = true
     let players = try game.stages.map { stage in
       let player = try stage.newPlayer(
         .init(place: .geffen, group: 99, items: [branch: 1, Self.item: 9]) { id in
@@ -78,11 +80,15 @@ struct WebsiteTests {
       try player.use(item: branch)
       player.say("@killmonster2")
       player.say("@mapflag nobranch 1")
-      try stage.loop.wait(for: "the guild's storage", every: 0.5) { try player.ask("site_vault") == "0" }
-      try player.store(5, of: Self.item)
+      try stage.loop.wait(for: "the guild's storage", every: 0.5) {
+        let answer = try player.ask("site_vault")
+        if stage === game.single, answer == Economy.noGuildStorage { hasGuildStorage = false }
+        return answer == "0" || !hasGuildStorage
+      }
+      if hasGuildStorage { try player.store(5, of: Self.item) }
       return player.character
     }
-    try expectSame("the rows of nine logs", count: 9) { stage in
+    try expectSame("the rows of the logs", count: hasGuildStorage ? 9 : 8) { stage in
       [
         "nameid, amount, type, map FROM picklog WHERE nameid = \(branch) AND char_id",
         "amount, type FROM zenylog WHERE char_id",

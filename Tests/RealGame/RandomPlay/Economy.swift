@@ -16,7 +16,7 @@ struct Economy {
   private static let guildSize: Int = 10
   private static let (pushcart, vending, guildStorage): (Int, Int, Int) = (39, 41, 10_016)
   /// `GSTORAGE_NO_STORAGE`
-  private static let noGuildStorage: String = "4"
+  static let noGuildStorage: String = "4"
   private static let townNames: [String] = [
     "prontera", "geffen", "payon", "morocc", "alberta", "aldebaran", "yuno", "comodo", "einbroch", "lighthalzen",
     "rachel",
