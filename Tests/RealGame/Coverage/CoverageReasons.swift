@@ -16,9 +16,7 @@ enum CoverageReasons {
   ]
 
   /// By handler.
-  static let actions: [String: String] = [
-    "partybooking_reply": "it follows a request that never arrives; see `play.agency` in `ExpectedFailure.all`"
-  ]
+  static let actions: [String: String] = [:]
 
   /// Frames and actions that need a feature which a tree may lack, by the scene that plays the feature.
   private static let optional: [PlayScene: [String]] = [
