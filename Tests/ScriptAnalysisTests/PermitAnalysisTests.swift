@@ -68,6 +68,15 @@ import WorldData
   }
 
   @Test(arguments: [
+    (#"end; OnPCDieEvent: set a$, getsavepoint(0); savepoint "aa",rand(4,5),7; end; OnA: getitem 1,1;"#, "aa bb cc"),
+    ("end; OnPCDieEvent: getitem 1,1;", ""), ("end; OnA: end;", ""),
+  ])
+  func aHarmlessPlayerEventMayTravelAsATimer(code: String, expected: String) throws {
+    #expect(try shards(code, .timer, "A::OnPCDieEvent") == expected)
+    #expect(try shards(code, .timer, "A::OnA") == "")
+  }
+
+  @Test(arguments: [
     "  - Id: 1\n    Script: |\n      bonus 1;\n      Fill($x);\n  - Id: 2", #"- {Script: "setd \"$x\", 1;"}"#,
     "- {TeamA: {Variable: $x}}",
   ])

@@ -88,9 +88,11 @@ class NpcIndex {
     return source != nullptr && source < &definition ? original_of(*source) : definition;
   }
 
-  /// Whether some `addtimer` statement names the event's label, or the start of it.
+  /// Whether some `addtimer` statement names the event's label, or the start of it. rAthena also makes a timer of a
+  /// player event that has waited for another script; the bridge passes those only if they are harmless.
   bool is_timer_event(std::string_view event) const {
     const std::string label = lower_case(event.substr(after(event, "::", 0)));
+    if (begins_with(label, "onpc") || begins_with(label, "onnpckill")) return true;
     for (std::size_t size = shortest_label; size <= label.size(); ++size) {
       if (timer_labels_.count(label.substr(0, size) + '*') > 0) return true;
     }

@@ -111,6 +111,7 @@ TEST(index_knows_the_labels_of_timers) {
   NpcIndex index;
   index.add_file(0, scripts);
   CHECK(index.is_timer_event("Copy::onring") && index.is_timer_event("Guide::OnStep12"));
+  CHECK(index.is_timer_event("Guide::OnPCDieEvent"));
   CHECK(!index.is_timer_event("Guide::OnRing2") && !index.is_timer_event("Admin::OnCommand"));
 }
 

@@ -87,7 +87,11 @@ private struct PermitCollector {
     }
     add(acts(from: labels, of: npc), of: npc, on: home)
     add(acts(from: Self.startUpLabels, of: npc), of: npc, on: home, isStartUp: true)
-    for label in labels where label.hasPrefix("onpc") || label.hasPrefix("onnpckill") { visit(npc, label, on: .all) }
+    for label in labels where label.hasPrefix("onpc") || label.hasPrefix("onnpckill") {
+      visit(npc, label, on: .all)
+      // rAthena turns an event that has waited for another script into a timer of the player.
+      if !Self.needsClassZero(acts(from: [label], of: npc)) { grant(.timer, name(npc) + "::" + label, .all) }
+    }
     var isHarmless: [Pause: Bool] = [:]
     for pause in Pause.allCases {
       guard let acts = tracer.acts(after: pause, in: body, of: scripts.npcs[npc]) else { continue }
