@@ -9,8 +9,9 @@ struct DatabaseOutageTests {
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
   private static let apple: Int = 512
-  /// Plain rAthena reports each failed statement too, and the bridge closes its link on purpose.
-  private static let symptoms: [String] = ["DB error", "Failed to save", "has disconnected"]
+  /// Plain rAthena reports each failed statement too, and cannot start without its database, as home's standby after the
+  /// node's restart. The bridge closes its link on purpose.
+  private static let symptoms: [String] = ["DB error", "Failed to save", "Couldn't connect with", "has disconnected"]
 
   let game: Game
   /// Each has one player.
