@@ -25,7 +25,8 @@ enum DatabaseSuite {
   }
 
   static func playOutages(_ game: Game) throws {
-    try fromAfar(game) { DatabaseOutageTests(game: game, places: [.prontera, .geffen, .payon]).play() }
+    let tests = DatabaseOutageTests(game: game, places: [.prontera, .geffen, .payon]) { try pinTowns(game) }
+    try fromAfar(game, tests.play)
   }
 
   private static func fromAfar(_ game: Game, _ play: () throws -> Void) throws {

@@ -16,6 +16,8 @@ struct DatabaseOutageTests {
   let game: Game
   /// Each has one player.
   var places: [Stage.Place] = [.prontera]
+  /// Waits until pinned shards are back on their hosts. A move would drop the mail scene's commands.
+  var awaitPins: () throws -> Void = {}
   private var mesh: Mesh { game.mesh }
 
   func play() {
@@ -72,6 +74,7 @@ struct DatabaseOutageTests {
   /// The char-server's refusal is waiting for the check that finds the outage.
   private func refusedMail() throws {
     defer { cleanUp() }
+    try awaitPins()
     let apple = DatabaseOutageTests.apple
     let players = try game.meshed.newPlayers([.init(place: .prontera, items: [apple: 3]), .init(place: .prontera)])
     guard let check = mesh.home.machine.processes(named: "mesh-logs", with: "--check-writes").first else {
