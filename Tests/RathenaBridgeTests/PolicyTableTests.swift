@@ -115,8 +115,8 @@ import Wire
     let visitor = Person.visitor
     rig.login(visitor, group: 99)
     for person in [visitor, .victim] { for frame in [person.party(), person.guild()] { rig.down(frame) } }
-    if sample.command == 0x3022 || sample.command == 0x3032 {
-      // A member cannot join, so the groups go to another visitor.
+    if [0x3022, 0x3030, 0x3032].contains(sample.command) {
+      // A member cannot join or found a group, so the groups go to another visitor.
       let inviter = Person(key: Person.other.key, name: Person.other.name, things: visitor.things)
       rig.login(.other)
       for frame in [inviter.party(), inviter.guild()] { rig.down(frame) }

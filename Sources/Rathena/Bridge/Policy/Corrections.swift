@@ -94,8 +94,9 @@ enum Corrections {
     let partner = isMarriage ? saved.partner : record.partner
     let homunculus = stored.flatMap { ownHomunculus(in: frame, over: $0, of: record, judgement.dialect) }
     let party = stored.flatMap { ownParty(in: frame, over: $0, of: record.player, judgement) }
+    let guild = ownGuild(in: saved, of: record.player, judgement)
     let isForged = saved.name != record.name || saved.partner != partner || homunculus != nil
-    guard isForged || party != nil else { return nil }
+    guard isForged || party != nil || guild != nil else { return nil }
     var bytes = [UInt8](frame.bytes)
     bytes.overwrite(at: statusStart + Identity.partnerOffset) { $0.u32(partner) }
     bytes.overwrite(at: statusStart + judgement.dialect.character.name) {
@@ -104,7 +105,8 @@ enum Corrections {
     }
     if let homunculus { bytes.overwrite(at: homunculus.offset) { $0.u32(homunculus.id) } }
     if let party { bytes.overwrite(at: statusStart + judgement.dialect.character.party) { $0.u32(party) } }
-    // An honest save can name a party from which the player has just been removed.
+    if let guild { bytes.overwrite(at: statusStart + judgement.dialect.character.guild) { $0.u32(guild) } }
+    // An honest save can name a party from which the player has just been removed, or lack a guild just joined.
     return (bytes, isForged ? Denial.wrongIdentity : nil)
   }
 
@@ -125,6 +127,14 @@ enum Corrections {
     let isNewBridge = judgement.time &- judgement.scene.sessions.activeSince <= Judgement.visitGrace
     if isMember(saved) ?? isNewBridge { return nil }
     return isMember(own) == false ? 0 : own
+  }
+
+  /// Nil if the saved guild may stay.
+  private static func ownGuild(in saved: Identity, of player: PlayerKey, _ judgement: Judgement) -> UInt32? {
+    let policy = judgement.policy
+    guard let own = policy.guildMemberships.guild(of: player.character, policy.rosters, at: judgement.time)
+    else { return nil }
+    return saved.groups.contains(Group(kind: .guild, id: own)) ? nil : own
   }
 
   /// The next map-server gives a character whichever homunculus it names. Nil if the saved one is its own.

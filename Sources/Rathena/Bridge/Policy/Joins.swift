@@ -1,11 +1,11 @@
 import RathenaProtocol
 import Wire
 
-/// Keeps a volunteer from adding a player to one party or guild twice. The char-server would fill two slots, and a
+/// Keeps a volunteer from adding a player to one party twice. The char-server would fill two slots, and a
 /// map-server clears only one at logout, so the other would point to freed memory.
 struct Joins {
   private struct Join: Hashable {
-    let group: Group
+    let party: UInt32
     let character: UInt32
   }
 
@@ -16,31 +16,29 @@ struct Joins {
   /// When each request passed that no roster shows yet.
   private var pending: [Join: UInt64] = [:]
 
-  /// False for a 3022 or 3032 whose player is a member, or is about to be one.
+  /// False for a 3022 whose player is a member, or is about to be one.
   mutating func admit(_ frame: Frame, _ rosters: Rosters, at time: UInt64) -> Bool {
-    guard frame.command == Command.joinParty || frame.command == Command.joinGuild,
-      let id = try? frame.u32(at: 4), let character = try? frame.u32(at: 12)
+    guard frame.command == Command.joinParty, let id = try? frame.u32(at: 4), let character = try? frame.u32(at: 12)
     else { return true }
-    let group = Group(kind: frame.command == Command.joinParty ? .party : .guild, id: id)
-    let join = Join(group: group, character: character)
+    let join = Join(party: id, character: character)
     pending = pending.filter { time &- $0.value < Joins.patience }
-    guard rosters[group]?.has(character: character) != true, pending[join] == nil, pending.count < Joins.limit
+    guard rosters[Group(kind: .party, id: id)]?.has(character: character) != true, pending[join] == nil,
+      pending.count < Joins.limit
     else { return false }
     pending[join] = time
     return true
   }
 
-  mutating func learn(_ roster: Roster, of group: Group) {
+  mutating func learn(_ roster: Roster, ofParty id: UInt32) {
     guard !pending.isEmpty else { return }
-    for member in roster.members { pending[Join(group: group, character: member.player.character)] = nil }
+    for member in roster.members { pending[Join(party: id, character: member.player.character)] = nil }
   }
 
-  /// Only a failure ends the wait, because a guild's new roster follows the answer.
+  /// Only a failure ends the wait. The new roster ends it otherwise.
   mutating func learn(answer frame: Frame) {
-    let isParty = frame.command == Command.mirrored(Command.joinParty)
-    guard isParty || frame.command == Command.mirrored(Command.joinGuild), let id = try? frame.u32(at: 2),
+    guard frame.command == Command.mirrored(Command.joinParty), let id = try? frame.u32(at: 2),
       let character = try? frame.u32(at: 10), let result = try? frame.u8(at: 14), result != 0
     else { return }
-    pending[Join(group: Group(kind: isParty ? .party : .guild, id: id), character: character)] = nil
+    pending[Join(party: id, character: character)] = nil
   }
 }

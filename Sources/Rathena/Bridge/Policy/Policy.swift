@@ -29,6 +29,7 @@ struct Policy {
   private(set) var accounts: Accounts = Accounts()
   private(set) var rosters: Rosters = Rosters()
   private var joins: Joins = Joins()
+  private(set) var guildMemberships: GuildMemberships = GuildMemberships()
   private(set) var evidence: DoorEvidence = DoorEvidence()
   /// When each host's announcements so far would end at the permitted rate.
   private var announcedUntil: [HostID: UInt64] = [:]
@@ -46,7 +47,7 @@ struct Policy {
   /// Another bridge serves, so this one no longer hears of changes.
   mutating func forgetPlayers() {
     (accounts, rosters, evidence, unwarned) = (Accounts(), Rosters(), DoorEvidence(), [])
-    joins = Joins()
+    (joins, guildMemberships) = (Joins(), GuildMemberships())
   }
 
   func trust(in host: HostID) -> HostTrust { hosts[host] ?? HostTrust(trustClass: 2) }
@@ -108,7 +109,10 @@ struct Policy {
     case .granted(let costs):
       for cost in costs { pay(cost, by: sender.host, at: step.time) }
       if case .refuse = verdict { return verdict }
-      return joins.admit(frame, rosters, at: step.time) ? verdict : .drop
+      guard joins.admit(frame, rosters, at: step.time),
+        guildMemberships.admit(frame, from: sender, scene.sessions.presence, rosters, at: step.time)
+      else { return .drop }
+      return verdict
     case .denied(let denial): return .refuse(.unauthorised(denial))
     case .dropped: return .drop
     case .playerElsewhere: return .refuse(.notHere)
@@ -145,6 +149,7 @@ struct Policy {
       if $0.name.isEmpty { $0.name = saved.name }
       $0.partner = saved.partner
     }
+    if let character = ids.character { guildMemberships.note(saved, of: character, isEntry: false) }
     // After a change of bridge, this is the first sign of the groups that are in the game.
     for group in saved.groups where hasVolunteers && rosters[group] == nil { rosters.want(group) }
     guard let stream, let account = ids.account, unwarned.remove(account) != nil else { return }
@@ -265,6 +270,7 @@ struct Policy {
         || record.shard.map { !scene.backend.shards[$0].isCaughtUp && !scene.backend.shards[$0].maps.isEmpty } ?? false
     }
     accounts.set(record, &step)
+    if let identity { guildMemberships.note(identity, of: accepted.player.character, isEntry: true) }
     unwarned.remove(account)
     if record.isGM, record.exposure == .compromised {
       bytes.overwrite(at: 20) { $0.u32(0) }
@@ -309,6 +315,7 @@ struct Policy {
   /// - Parameter player: the receiver, if the answer names one.
   mutating func learn(answer frame: Frame, for player: PlayerKey?, _ step: inout Step) {
     joins.learn(answer: frame)
+    guildMemberships.learn(answer: frame)
     guard let (character, kind, ids) = try? PossessionFrames.read(frame, receiver: player, layout: step.dialect.mail)
     else { return }
     accounts.update(PlayerIDs(character: character), &step) { record in
@@ -380,7 +387,7 @@ struct Policy {
   {
     guard let id = try? frame.u32(at: kind == .party ? 8 : 4) else { return [] }
     let (group, roster) = (Group(kind: kind, id: id), Roster(frame, of: kind, layout: step.dialect.guild))
-    joins.learn(roster, of: group)
+    if kind == .party { joins.learn(roster, ofParty: id) } else { guildMemberships.learn(roster, ofGuild: id) }
     let members = roster.members.map(\.player)
     let hosts = servers(of: members + (rosters[group]?.members.map(\.player) ?? []), in: scene)
     // The map-server of an invited player needs the roster to check the invitation.

@@ -1,0 +1,70 @@
+import RathenaProtocol
+import Wire
+
+/// Keeps each visitor of a volunteer on one guild's roster at most, and that guild in the visitor's saves.
+///
+/// A map-server expels a listed player whose save names another guild. It crashes if that player has a guild-bound
+/// item and no guild. Source: `guild_sd_check` and `guild_retrieveitembound` in rAthena's `guild.cpp`.
+struct GuildMemberships {
+  private struct Request {
+    let player: PlayerKey
+    /// Nil for a new guild.
+    let guild: UInt32?
+    let time: UInt64
+  }
+
+  /// A request is lost when the link to the char-server breaks.
+  private static let patience: UInt64 = Nanoseconds.seconds(60)
+
+  /// By character: the guild that it had at its entry, or whose roster has listed it since.
+  private var guilds: NewestEntries<UInt32, UInt32> = NewestEntries(atLeast: Presence.limit)
+  /// By character. Only a player on the sender's shard gets an entry, so the presence table bounds these.
+  private var requests: [UInt32: Request] = [:]
+
+  mutating func note(_ identity: Identity, of character: UInt32, isEntry: Bool) {
+    guard isEntry || guilds[character] == nil else { return }
+    guilds.set(identity.groups.first { $0.kind == .guild }?.id ?? 0, for: character)
+  }
+
+  /// The guild that lists the character, or is about to. A guild whose roster is unknown counts.
+  func guild(of character: UInt32, _ rosters: Rosters, at time: UInt64) -> UInt32? {
+    if let request = requests[character], time &- request.time < GuildMemberships.patience { return request.guild }
+    guard let id = guilds[character], id != 0 else { return nil }
+    return rosters[Group(kind: .guild, id: id)]?.has(character: character) == false ? nil : id
+  }
+
+  /// False for a 3030 or 3032 whose player has a guild, is about to have one, or is not on the sender's shard.
+  mutating func admit(_ frame: Frame, from sender: Sender, _ presence: Presence, _ rosters: Rosters, at time: UInt64)
+    -> Bool
+  {
+    let isJoin = frame.command == Command.joinGuild
+    guard isJoin || frame.command == Command.createGuild else { return true }
+    requests = requests.filter { time &- $0.value.time < GuildMemberships.patience }
+    let wanted: UInt32? = isJoin ? try? frame.u32(at: 4) : nil
+    guard let character = try? frame.u32(at: isJoin ? 12 : 36), let row = presence.row(character: character),
+      row.reign.shard == sender.reign.shard, requests[character] == nil, guild(of: character, rosters, at: time) == nil
+    else { return false }
+    if let wanted, rosters[Group(kind: .guild, id: wanted)]?.has(character: character) == true { return false }
+    requests[character] = Request(player: row.player, guild: wanted, time: time)
+    return true
+  }
+
+  mutating func learn(_ roster: Roster, ofGuild id: UInt32) {
+    for character in roster.members.map(\.player.character) {
+      if requests.removeValue(forKey: character) != nil || guilds[character] != nil { guilds.set(id, for: character) }
+    }
+  }
+
+  /// Only a failure ends the wait, because the new roster follows the answer.
+  mutating func learn(answer frame: Frame) {
+    if frame.command == Command.mirrored(Command.joinGuild), (try? frame.u8(at: 14)) != 0,
+      let character = try? frame.u32(at: 10)
+    {
+      requests[character] = nil
+    } else if frame.command == Command.mirrored(Command.createGuild), (try? frame.u32(at: 6)) == 0,
+      let account = try? frame.u32(at: 2)
+    {
+      requests = requests.filter { $0.value.player.account != account }
+    }
+  }
+}
