@@ -85,6 +85,7 @@ struct Suite {
       } play: { game in
         try pinTowns(game)
         try ShardRun(game).play(ShardRun.townScenes)
+        GuildStorageScene.playStrayMember(in: game)
         PermitScene.expectNoRefusal(in: game)
       },
       Suite("volunteers", .quick) { _ in

@@ -29,7 +29,8 @@ final class GeneratedFrameRun {
   /// The kind and a function of each of rAthena's own memory errors that `docs/reference/fields.md` lists.
   private static let knownReports: [[String]] = [
     ["stack-buffer-overflow", "READ of size 60", "clif_broadcast_obtain_special_item"],
-    ["heap-use-after-free", "achievement_level", "intif_parse_achievements"],
+    // Without frame pointers, the stack that has freed the list is cut short.
+    ["heap-use-after-free", "achievement_update_objective", "intif_parse_achievements"],
   ]
 
   private let game: Game

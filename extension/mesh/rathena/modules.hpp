@@ -25,6 +25,7 @@
 #include "players/bound_items.hpp"
 #include "players/guild_storage_commands.hpp"
 #include "players/guild_storage_log.hpp"
+#include "players/stray_members.hpp"
 
 // Players on different shards
 #include "shard_modules.hpp"
@@ -67,6 +68,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<GuildStorageCommands>(storages));
   modules.push_back(std::make_unique<BoundItems>(storages));
   modules.push_back(std::make_unique<GuildStorageLog>());
+  modules.push_back(std::make_unique<StrayMembers>());
 
   // Players on different shards
   add_shard_modules(modules, players);

@@ -116,6 +116,27 @@ final class GuildStorageScene: ShardScene {
       ]
   }
 
+  /// A guild lists Bob, whose character names no guild. Plain rAthena crashes here, so there is nothing to compare.
+  static func playStrayMember(in game: Game) {
+    game.test("\(name).stray-member") {
+      let cast = ShardCast(game.meshed, number: 9_001)
+      defer { cast.dismiss() }
+      let bob = try cast.player(
+        "Bob", at: .prontera,
+        statements: {
+          "INSERT INTO guild_member (guild_id, char_id) VALUES (\(cast.number), \($0));"
+        })
+      try bob.ask("vault_bind 1")
+      _ = try cast.guildMaster("Ann", at: .prontera)
+      try game.loop.wait(for: "the guild to drop Bob", every: 0.1) {
+        try cast.stage.rathena.query("SELECT 1 FROM guild_member WHERE char_id = \(bob.character)").isEmpty
+      }
+      try cast.pause()
+      let rings = try bob.ask("count \(ring)")
+      guard rings == "1", bob.loads == 1 else { throw LabError("Bob has \(rings) rings after \(bob.loads) loads") }
+    }
+  }
+
   /// Each has 20 ores, and Ann has stored 10 of hers.
   ///
   /// - Parameter rights: of Bob and Cat.
