@@ -262,7 +262,7 @@ struct TurnTests {
   @Test("a standby without the extension reads, but does not write")
   func standby() {
     far.user.hasOwnedShard = false
-    for text in ["UPDATE counter 1", read] {
+    for text in ["UPDATE counter 1", "SET STATEMENT sql_mode = 0 FOR UPDATE counter 1", "SET GLOBAL a = 1", read] {
       far.mysql(text)
       rig.run(50)
       #expect(far.mysqlReplies.count == 1)

@@ -5,10 +5,12 @@
 #include <string>
 #include <string_view>
 
+#include "text.hpp"
+
 namespace mesh {
 
 /// The node's own statements are for this host's database.
-inline bool is_nodes_sql(std::string_view statement) { return statement.rfind("/*mesh-local*/", 0) == 0; }
+inline bool is_nodes_sql(std::string_view statement) { return begins_with(statement, "/*mesh-local*/"); }
 
 /// True for queries, session settings and `CREATE TABLE IF NOT EXISTS`.
 inline bool is_harmless_sql(std::string_view statement) {
@@ -22,10 +24,10 @@ inline bool is_harmless_sql(std::string_view statement) {
     }
   }
   for (const char* words : {"set global ", "set persist ", "set statement ", "set password ", "set default role "}) {
-    if (start.rfind(words, 0) == 0) return false;
+    if (begins_with(start, words)) return false;
   }
   for (const char* words : {"select ", "show ", "describe ", "explain ", "set ", "create table if not exists "}) {
-    if (start.rfind(words, 0) == 0) return true;
+    if (begins_with(start, words)) return true;
   }
   return false;
 }

@@ -18,6 +18,7 @@ inline bool begins_with(std::string_view text, std::string_view prefix) {
   return text.substr(0, prefix.size()) == prefix;
 }
 
+/// The NPC of an event "NPC::OnLabel".
 inline std::string npc_of_event(std::string_view event) { return std::string(event.substr(0, event.find("::"))); }
 
 }  // namespace mesh

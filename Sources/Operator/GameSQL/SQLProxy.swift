@@ -1,7 +1,7 @@
 /// Everything that `mesh-sql` decides: the proxy for this host's map-servers and, at home, the turns of all hosts.
 package final class SQLProxy {
   /// Reads the tree's configuration for a new map-server. `nil` keeps the map-server out.
-  package typealias Survey = (ProxyUser) -> (routing: Routing, usesOperatorDatabase: Bool)?
+  package typealias Survey = (ProxyUser) -> (routing: Routing, hasRemoteDatabase: Bool)?
 
   private unowned let machine: any SQLMachine
   private let survey: Survey
@@ -28,8 +28,8 @@ package final class SQLProxy {
     switch order {
     case .user(let user):
       if let known = accounts[user.number] { return known.server.user = user }
-      guard let (routing, usesOperatorDatabase) = survey(user) else { return }
-      home.hasRemoteDatabase = usesOperatorDatabase
+      guard let (routing, hasRemoteDatabase) = survey(user) else { return }
+      home.hasRemoteDatabase = hasRemoteDatabase
       accounts.add(ProxiedServer(user, machine, home, routing), machine)
       if !bridge.isUp { bridge.beat() }
     case .userEnded(let number): accounts.remove(number)

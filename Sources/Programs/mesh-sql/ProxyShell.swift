@@ -40,7 +40,7 @@ final class ProxyShell {
     loop.run(self)
   }
 
-  private func survey(_ user: ProxyUser) -> (routing: Routing, usesOperatorDatabase: Bool)? {
+  private func survey(_ user: ProxyUser) -> (routing: Routing, hasRemoteDatabase: Bool)? {
     do throws(Fault) {
       let databases = try tree.databases()
       let routing = try Routing(

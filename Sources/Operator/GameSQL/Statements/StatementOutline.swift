@@ -80,7 +80,11 @@ package struct StatementOutline {
 
   /// A standby may run it beside the shard's owner.
   var isHarmless: Bool {
-    ["select", "show", "describe", "desc", "explain", "set", "with"].contains(verb)
+    // These forms of `SET` change the server or run another statement.
+    if ["global", "persist", "statement", "password", "default"].contains(where: { starts(with: "set", $0) }) {
+      return false
+    }
+    return ["select", "show", "describe", "desc", "explain", "set", "with"].contains(verb)
       || starts(with: "create", "table", "if", "not", "exists")
   }
 

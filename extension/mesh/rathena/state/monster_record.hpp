@@ -60,7 +60,6 @@ inline bool is_on_scripted_walk(const mob_data& monster) {
   return monster.ud.state.force_walk && monster.ud.walktimer != INVALID_TIMER;
 }
 
-/// The NPC of an event "NPC::OnLabel".
 /// One attacker's share in a monster, which decides experience, loot rights and the MVP.
 struct DamageShare {
   int32 character;
