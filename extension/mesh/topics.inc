@@ -53,6 +53,11 @@ MESH_TOPIC(castle, 69)
 MESH_TOPIC(sale_stock, 70)
 MESH_TOPIC(replicated, 71)
 
+// Instances
+MESH_TOPIC(instance_list, 110)
+MESH_TOPIC(instance_tickets, 111)
+MESH_TOPIC(instance_request, 112)
+
 // What players' features need from a shard as a whole
 MESH_TOPIC(map_rules, 120)
 MESH_TOPIC(channel_list, 121)

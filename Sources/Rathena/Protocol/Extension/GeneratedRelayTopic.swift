@@ -35,6 +35,9 @@ package enum RelayTopic: UInt8, Sendable {
   case castle = 69
   case saleStock = 70
   case replicated = 71
+  case instanceList = 110
+  case instanceTickets = 111
+  case instanceRequest = 112
   case mapRules = 120
   case channelList = 121
   case partyLeader = 122

@@ -131,7 +131,7 @@ extension CommandTable {
     npcshopattach one_shard npc 0 none
     cloakonnpcself one_shard npc 0 none
     cloakoffnpcself one_shard npc 0 none
-    instance_npcname one_shard npc 0 none
+    instance_npcname answered npc 0 custom
     duplicate one_shard npc 0 none
     globalmes one_shard npc 1 none
     announce forwarded world 0 custom
@@ -153,7 +153,7 @@ extension CommandTable {
     delmonsterdrop forwarded world 0 trusted
     bindatcmd forwarded world 0 trusted
     unbindatcmd forwarded world 0 trusted
-    setitemscript one_shard world 0 none
+    setitemscript forwarded world 0 trusted
     setcastledata forwarded castle 0 trusted
     getcastledata answered castle 0 custom
     getcastlename local castle 0 none
@@ -175,8 +175,8 @@ extension CommandTable {
     party_destroy one_shard party 0 none
     party_changeleader one_shard party 0 none
     party_addmember one_shard party 0 none
-    instance_check_party one_shard party 0 none
-    instance_check_guild one_shard guild 0 none
+    instance_check_party answered party 0 custom
+    instance_check_guild answered guild 0 custom
     guildchangegm one_shard guild 0 none
     is_party_leader local party 0 none
     is_guild_leader local guild 0 none
@@ -416,7 +416,7 @@ extension CommandTable {
     identifyall forwarded account 1 trusted
     bonus_script one_shard character 5 none
     setd one_shard character 2 none
-    instance_enter one_shard character 3 none
+    instance_enter forwarded character 3 custom
     marriage one_shard name 0 none
     attachnpctimer one_shard name 0 none
     adopt one_shard player 0 none
@@ -459,19 +459,19 @@ extension CommandTable {
     unitattack one_shard unit 0 none
     unitskilluseid one_shard unit 0 none
     mob_setidleevent one_shard unit 0 none
-    instance_create one_shard none 0 none
-    instance_destroy one_shard none 0 none
-    instance_id one_shard none 0 none
-    instance_warpall one_shard map 0 none
-    instance_announce one_shard none 0 none
-    instance_info one_shard none 0 none
-    instance_live_info one_shard none 0 none
-    instance_list one_shard none 0 none
-    instance_mapname one_shard none 0 none
-    instance_check_clan one_shard none 0 none
-    getinstancevar one_shard none 0 none
-    setinstancevar one_shard none 0 none
-    getvariableofinstance one_shard none 0 none
+    instance_create answered none 0 custom
+    instance_destroy forwarded none 0 custom
+    instance_id answered none 0 custom
+    instance_warpall forwarded map 0 custom
+    instance_announce forwarded none 0 custom
+    instance_info local none 0 none
+    instance_live_info answered none 0 custom
+    instance_list answered none 0 custom
+    instance_mapname answered none 0 custom
+    instance_check_clan answered none 0 custom
+    getinstancevar answered none 0 custom
+    setinstancevar forwarded none 0 custom
+    getvariableofinstance answered none 0 custom
     bg_create one_shard map 0 none
     bg_create one_shard event 3 none
     bg_create one_shard event 4 none
