@@ -13,17 +13,18 @@ import Testing
     ("agitstart;", "server-wide", ""),
     (#"setitemscript 1,"{}";"#, "server-wide", "server-wide"),
     (#"bg_warp 1,"cc",1,1;"#, "call aa cc", "call aa cc"),
-    (#"getwaitingroomusers "Bob";"#, "call aa bb", "call aa bb"),
+    (#"getwaitingroomusers "Bob";"#, "call aa bb", ""),
+    (#"npcshopattach "Bob";"#, "call aa bb", "call aa bb"),
     // Class 0 hosts alone may forward this one.
     (#"npcshopitem "Bob",1,1;"#, "call aa bb", "call aa bb"),
     (".@a = $set;", "variable aa bb", ""),
     ("$set = 2;", "variable aa bb", ""),
     ("$read++;", "variable aa bb", ""),
-    ("$set++;", "variable aa bb", "variable aa bb"),
-    ("$set[1] += 2;", "variable aa bb", "variable aa bb"),
-    ("set $set, $set + 1;", "variable aa bb", "variable aa bb"),
-    ("if (!$set) $set = 1;", "variable aa bb", "variable aa bb"),
-    ("$raised = 0;", "variable aa bb", "variable aa bb"),
+    ("$set++;", "variable aa bb", ""),
+    ("$set[1] += 2;", "variable aa bb", ""),
+    ("set $set, $set + 1;", "variable aa bb", ""),
+    ("if (!$set) $set = 1;", "variable aa bb", ""),
+    ("$raised = 0;", "variable aa bb", ""),
     (".@a = $raised;", "variable aa bb", ""),
   ]
 
@@ -45,15 +46,39 @@ import Testing
     #expect(try summaries(npc("-", "F", #"OnGo: cleanmap "cc";"#) + callers) == ["call aa bb cc", ""])
     #expect(try summaries(npc("-", "F", "OnGo: initnpctimer; end; OnTimer1: end;") + callers)[1] == "call aa bb")
     #expect(try summaries(npc("-", "F", #"OnGo: bg_warp 1,"cc",1,1;"#) + callers)[1] == "call aa bb cc")
-    #expect(try summaries(npc("-", "F", "OnGo: .n++;") + callers)[1] == "npc-variable aa bb")
+    #expect(try summaries(npc("-", "F", "OnGo: .n++;") + callers)[1] == "")
   }
 
-  @Test func playerEventsAreReportedOnlyForUpdatesThatCanBeLost() throws {
-    #expect(try summaries(npc("-", "F", "OnPCLoginEvent: $last = 1;")) == ["server-wide", ""])
-    #expect(try summaries(npc("-", "F", "OnPCLoginEvent: $logins++;")) == ["server-wide", "server-wide"])
+  @Test func playerEventsMayUpdateVariables() throws {
+    #expect(try summaries(npc("-", "F", "OnPCLoginEvent: $logins++;")) == ["server-wide", ""])
   }
 
-  @Test func duplicatesStillNeedTheirOriginal() throws {
-    #expect(try summaries(npc("aa", "A", "end;") + "bb,1,1,1|duplicate(A)|B|1\n")[1] == "duplicate aa bb")
+  static let loose: [(script: String, old: String)] = [
+    (npc("aa", "A", "end;") + "bb,1,1,1|duplicate(A)|B|1\n", "duplicate aa bb"),
+    (npc("aa", "A", "$n++;") + npc("bb", "B", "$n = 0;"), "variable aa bb"),
+    (npc("aa", "A", "OnDead: end;") + "bb,0,0|monster|M|1002,1,0,0,\"A::OnDead\"\n", "call aa bb"),
+    (npc("aa", "A", #"monster "bb",1,1,"x",1,1; unitkill $@mobid[0];"#), ""),
+  ]
+
+  @Test(arguments: loose) func whatWorksAcrossShardsIsOnlyPreferred(script: String, old: String) throws {
+    var tree = ToyTree(script)
+    tree.hasExtension = true
+    #expect(try tree.summary() == "")
+    #expect(try tree.ties().preferences == [Set(tree.maps.prefix(2))])
+    tree.isExtensionOld = true
+    #expect(try tree.summary() == old)
+  }
+
+  @Test func duplicatesOfMarketsNeedTheirOriginal() throws {
+    #expect(try summaries("aa,1,1,1|marketshop|A|1,501:1:1\nbb,1,1,1|duplicate(A)|B|1\n")[1] == "duplicate aa bb")
+  }
+
+  @Test func preferencesHoldUpToTheLoadOfAnAverageShard() throws {
+    let copies = ["bb", "cc", "dd"].map { "\($0),1,1,1|duplicate(A)|\($0)|1\n" }
+    var tree = ToyTree(npc("aa", "A", "end;") + copies.joined())
+    tree.hasExtension = true
+    tree.maps.removeLast()
+    let groups = try ScriptGrouper(tree.ties()).groups(of: tree.maps, count: 2)
+    #expect(Set(groups.map { $0.map(\.text).sorted() }) == [["aa", "bb"], ["cc", "dd"]])
   }
 }

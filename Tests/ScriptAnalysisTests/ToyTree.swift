@@ -5,6 +5,7 @@ import WorldData
 struct ToyTree {
   var files: [String: [UInt8]] = [:]
   var hasExtension: Bool = false
+  var isExtensionOld: Bool = false
   var maps = ["aa", "bb", "cc", "dd", "1@x"].map { MapName($0)! }
 
   init(_ script: String, _ others: [String: String] = [:]) {
@@ -21,7 +22,8 @@ struct ToyTree {
 
   func ties() throws -> ScriptTies {
     try ScriptTies(
-      scripts(), instances: InstanceDatabase(isRenewal: true, read: read), maps: Set(maps), hasExtension: hasExtension)
+      scripts(), instances: InstanceDatabase(isRenewal: true, read: read), maps: Set(maps), hasExtension: hasExtension,
+      isExtensionOld: isExtensionOld)
   }
 
   /// The distinct ties, such as "call aa bb; variable aa cc".

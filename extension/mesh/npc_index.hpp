@@ -19,6 +19,10 @@ struct NpcDefinition {
   std::string name;
   /// Empty for an NPC without a map.
   std::string map;
+  /// The whole first field.
+  std::string place;
+  /// For a portal: its type, a tab and its destination.
+  std::string portal;
   /// The NPC that this one duplicates, if any.
   std::string source;
   /// Scripts, and shops without a stock, can be loaded a second time.
@@ -44,6 +48,13 @@ struct CommandBinding {
   std::uint32_t file = 0;
   /// Only one shard runs the statement, and tells the others.
   bool is_on_map = false;
+};
+
+/// A spawn line whose monsters run an event.
+struct SpawnEvent {
+  std::string map;
+  std::string npc;
+  std::uint32_t file = 0;
 };
 
 class NpcIndex {
@@ -75,6 +86,7 @@ class NpcIndex {
   /// In loading order. The last definition of a name counts.
   const std::vector<FunctionDefinition>& functions() const { return functions_; }
   const std::vector<CommandBinding>& bindings() const { return bindings_; }
+  const std::vector<SpawnEvent>& spawn_events() const { return spawn_events_; }
   bool has_spawn_lines(std::uint32_t file) const { return spawn_files_.count(file) > 0; }
 
   /// Shards that load the same files number the NPCs alike.
@@ -199,11 +211,26 @@ class NpcIndex {
     }
   }
 
+  static std::string_view after_commas(std::string_view text, int count) {
+    for (; count > 0; --count) text.remove_prefix(after(text, ",", 0));
+    return text;
+  }
+
+  void add_spawn_line(const std::array<std::string_view, 4>& fields, std::uint32_t file) {
+    spawn_files_.insert(file);
+    std::string_view event = after_commas(fields[3], 4);
+    event.remove_prefix(std::min(event.find_first_not_of('"'), event.size()));
+    const std::size_t separator = event.find("::");
+    if (separator == std::string_view::npos) return;
+    const std::string_view map = fields[0].substr(0, fields[0].find(','));
+    spawn_events_.push_back({std::string(map), std::string(event.substr(0, separator)), file});
+  }
+
   void add(const std::array<std::string_view, 4>& fields, std::uint32_t file, std::size_t start,
            std::string_view text) {
     const std::string_view type = fields[1];
     add_bindings(text, file, fields[0] != "-");
-    if (begins(type, "monster") || begins(type, "boss")) spawn_files_.insert(file);
+    if (begins(type, "monster") || begins(type, "boss")) add_spawn_line(fields, file);
     if (lower_case(fields[0]) == "function") functions_.push_back({std::string(fields[2]), file, digest_of(text)});
     if (fields[0] != "-" && fields[0].find(',') == std::string_view::npos) return;
     if (begins(type, "monster") || begins(type, "boss") || begins(type, "mapflag")) return;
@@ -214,6 +241,8 @@ class NpcIndex {
     constexpr std::string_view duplicate = "duplicate(";
     if (begins(type, duplicate)) definition.source = type.substr(duplicate.size(), type.size() - duplicate.size() - 1);
     definition.can_copy = !begins(type, "warp") && !begins(type, "marketshop");
+    definition.place = fields[0];
+    if (begins(type, "warp")) definition.portal = std::string(type).append("\t").append(after_commas(fields[3], 2));
     definition.has_player_events = has_label(text, "OnPC") || has_label(text, "OnNPCKillEvent");
     definition.file = file;
     definition.start = static_cast<std::uint32_t>(start);
@@ -226,6 +255,7 @@ class NpcIndex {
   std::unordered_set<std::string> timer_labels_;
   std::vector<FunctionDefinition> functions_;
   std::vector<CommandBinding> bindings_;
+  std::vector<SpawnEvent> spawn_events_;
   std::unordered_set<std::uint32_t> spawn_files_;
   std::vector<NpcDefinition> definitions_;
   std::unordered_map<std::string, std::size_t> numbers_;

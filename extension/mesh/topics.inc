@@ -75,6 +75,8 @@ MESH_TOPIC_RANGE(operator_only, 192)
 MESH_TOPIC(trusted_call, 192)
 MESH_TOPIC(trusted_start_up_calls, 193)
 MESH_TOPIC(script_move, 194)
+/// One half of a script command that concerns two players. The body is a `Call`.
+MESH_TOPIC(player_call, 200)
 
 // Scripts that run commands
 MESH_TOPIC(script_command, 224)

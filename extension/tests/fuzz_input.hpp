@@ -10,6 +10,7 @@
 #include "../mesh/command_line.hpp"
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
+#include "../mesh/far_sources.hpp"
 #include "../mesh/ledger.hpp"
 #include "../mesh/measures.hpp"
 #include "../mesh/message.hpp"
@@ -116,6 +117,9 @@ inline void parse_relay(std::string_view bytes) {
     const mesh::NpcDefinition& definition = index.original_of(*index.at(number));
     expect(definition.start + definition.length <= bytes.size());
   }
+  const mesh::FarSources sources(index, [](const std::string& map) { return map != "payon"; });
+  expect(sources.changes(0) || sources.rewritten(0, bytes) == bytes);
+  if (sources.changes(0)) sources.rewritten(0, bytes);
 }
 
 inline void parse_sql(std::string_view bytes) {

@@ -46,6 +46,7 @@ struct WorldScripts {
     }
     // The installed extension includes this table only if it can forward calls.
     let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
+    let isExtensionOld = if case .found = read("src/custom/mesh/far_sources.hpp") { false } else { true }
     let tables = SideThread<(MonsterDatabase?, SaveFacts), ScriptFailure> { () throws(ScriptFailure) in
       let saveFacts = try SaveFacts(isRenewal: isRenewal, read: read)
       if case .found = read(StaticTableDump.path) { return (nil, saveFacts) }
@@ -58,7 +59,8 @@ struct WorldScripts {
         try DatabaseScripts(among: files, beside: scripts, read: read)
       }
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
-      ties = ScriptTies(scripts, instances: instances, maps: maps, hasExtension: hasExtension)
+      ties = ScriptTies(
+        scripts, instances: instances, maps: maps, hasExtension: hasExtension, isExtensionOld: isExtensionOld)
       facts = try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
       databases = try itemScripts.value()
       (monsters, saveFacts) = try tables.value()

@@ -22,7 +22,6 @@ final class Game {
   private var consoles: Consoles = Consoles()
   /// The patterns of the single map-server's errors.
   private var ordinaryErrors: Set<String> = []
-  private var lostDuplicates: Set<String> = []
 
   /// Installs both servers, but starts none.
   init(_ plan: GamePlan, options: RunOptions, report: Report, builds: Bool, folder: String) throws {
@@ -31,7 +30,7 @@ final class Game {
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
-      try tree.add([.common] + plan.contents + (plan.splitsTowns ? [ExpectedFailure.splitDuplicate] : []))
+      try tree.add([.common] + plan.contents)
       try plan.edit(tree)
       return try Rathena(tree, on: machine, loop: loop)
     }
@@ -84,10 +83,7 @@ final class Game {
   }
 
   /// After the suite's last test.
-  func finish() {
-    record("end", problems: [])
-    if plan.splitsTowns { report.record("split-duplicates", problems: lostDuplicates.sorted()) }
-  }
+  func finish() { record("end", problems: []) }
 
   // MARK: Tests
 
@@ -141,11 +137,7 @@ final class Game {
     return consoles.read(files).filter { line in
       let pattern = line.pattern
       // A standby that is stopped while it loads leaves an incomplete line.
-      guard seen.insert(pattern).inserted, !ordinaryErrors.contains(where: { $0.utf8.starts(with: pattern.utf8) })
-      else { return false }
-      guard plan.splitsTowns, line.text.contains(ExpectedFailure.lostDuplicate) else { return true }
-      lostDuplicates.insert(line.text)
-      return false
+      return seen.insert(pattern).inserted && !ordinaryErrors.contains { $0.utf8.starts(with: pattern.utf8) }
     }
   }
 }

@@ -20,7 +20,5 @@ struct GamePlan {
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 
-  /// The shard file overrides the grouping of the script analysis.
-  var splitsTowns: Bool { shards?.contains("shard ") == true }
   var hasStandbys: Bool { !settings.contains(GamePlan.withoutStandbys) }
 }

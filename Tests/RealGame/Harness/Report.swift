@@ -26,7 +26,7 @@ final class Report {
   }
 
   func record(_ name: String, problems: [String]) {
-    let expected = ExpectedFailure.all.first { ["\(suite)/\(name)", "*/\(name)"].contains($0.test) }
+    let expected = ExpectedFailure.all.first { $0.test == "\(suite)/\(name)" }
     switch (expected, problems.isEmpty) {
     case (nil, true): write("passed", name, nil)
     case (.some, true): fail(name, "it passes now; remove it from ExpectedFailure.all")

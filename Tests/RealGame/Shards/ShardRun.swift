@@ -6,6 +6,7 @@ final class ShardRun {
   static var townScenes: [any ShardScene.Type] {
     [
       CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
+      DuplicateScene.self, ReachScene.self,
       CommandScene.self, GuildStorageScene.self, OutageScene.self,
     ]
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "hooks/access.hpp"
+#include "hooks/own_fopen.hpp"
 #include "hooks/own_ports.hpp"
 
 namespace mesh {

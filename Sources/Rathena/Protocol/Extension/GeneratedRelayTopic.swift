@@ -48,6 +48,7 @@ package enum RelayTopic: UInt8, Sendable {
   case trustedCall = 192
   case trustedStartUpCalls = 193
   case scriptMove = 194
+  case playerCall = 200
   case scriptCommand = 224
 
   /// Also for the numbers that only a later extension knows.

@@ -6,14 +6,16 @@ package struct ScriptGrouper: MapGrouper {
   private static let computedTiePercent: Int = 3
   /// Balance is given up until at most this share of the portals crosses shards.
   private static let crossingGoal: Double = 0.05
-  /// The factor by which the largest shard may outgrow that of the most even division for the sake of that goal.
-  private static let growthLimit: Double = 2
+  /// For the sake of that goal, the largest shard may outgrow an average shard, or the largest tied group, by this factor.
+  private static let growthLimits: (average: Double, group: Double) = (1.7, 1.15)
   private static let bisectionSteps: Int = 9
 
   private let graph: MapGraph
   private let certain: [[Int]]
   /// The maps of each computed tie, smallest first.
   private let computed: [[Int]]
+  /// Smallest first. They are kept while the group stays below the load of an average shard.
+  private let preferred: [[Int]]
 
   package init(_ ties: ScriptTies) {
     let graph = ties.graph
@@ -25,10 +27,11 @@ package struct ScriptGrouper: MapGrouper {
     self.graph = graph
     certain = lists(ties.ties.filter { $0.kind != .computed }.map(\.maps)) + graph.templates
     computed = lists(ties.ties.filter { $0.kind == .computed }.map(\.maps))
+    preferred = lists(ties.preferences)
   }
 
   package func groups(of maps: [MapName], count: Int) -> [[MapName]] {
-    let nodes = tiedGroups(among: maps)
+    let nodes = tiedGroups(among: maps, shardCount: count)
     guard !nodes.isEmpty, count > 0 else { return [] }
     var nodeOfMap: [Int: Int] = [:]
     for (node, members) in nodes.enumerated() {
@@ -58,7 +61,7 @@ package struct ScriptGrouper: MapGrouper {
   {
     let dendrogram = Dendrogram(loads: loads, neighbours: neighbours)
     let total = loads.reduce(0, +)
-    let limit = growthLimit * Double(max(loads.max() ?? 0, total / count))
+    let limit = max(growthLimits.group * Double(loads.max() ?? 0), growthLimits.average * Double(total / count))
     // At this pressure, all portals weigh as much as the square of all load.
     let unit = Double(max(1, portals.count) * MapGraph.portalWeight) / Double(total * total)
     var (low, high) = (unit / 8, unit * 16 * Double(count))
@@ -85,11 +88,11 @@ package struct ScriptGrouper: MapGrouper {
     }
     // One tie outweighs any number of portals.
     var links = [[(maps: [Int], weight: Int)]](repeating: [], count: graph.maps.count)
-    let weighted = certain.map { ($0, 1 << 40) } + computed.map { ($0, 1 << 20) }
+    let weighted = certain.map { ($0, 1 << 40) } + (computed + preferred).map { ($0, 1 << 20) }
     for link in weighted + graph.edges.map({ ([$0.one, $0.other], $0.weight) }) {
       for map in link.0 { links[map].append(link) }
     }
-    let groups = tiedGroups(among: maps)
+    let groups = tiedGroups(among: maps, shardCount: shards.count)
     // Strong links first, so that a new dungeon follows its entrance floor by floor, whatever its maps are called.
     for least in [1 << 40, MapGraph.portalWeight, 1] {
       var count = 0
@@ -111,19 +114,22 @@ package struct ScriptGrouper: MapGrouper {
   }
 
   /// The groups that must not be divided. Certain ties hold whatever load they gather.
-  private func tiedGroups(among maps: [MapName]) -> [[Int]] {
+  private func tiedGroups(among maps: [MapName], shardCount: Int) -> [[Int]] {
     let wanted = Set(maps.compactMap { graph.index[$0] })
     precondition(wanted.count == maps.count, "the analysis covers every map of the world")
     var sets = DisjointSets(count: graph.maps.count)
     var loads = graph.loads
     let total = loads.reduce(0, +)
-    for (ties, limit) in [(certain, total), (computed, total * Self.computedTiePercent / 100)] {
+    let tiers: [(ties: [[Int]], growth: Int, size: Int)] = [
+      (certain, total, total), (computed, total * Self.computedTiePercent / 100, total),
+      (preferred, total, total / max(1, shardCount)),
+    ]
+    for (ties, growth, size) in tiers {
       for tie in ties {
         let roots = Set(tie.filter(wanted.contains).map { sets.root($0) })
         let sum = roots.reduce(0) { $0 + loads[$1] }
-        guard let first = roots.min(), let largest = roots.map({ loads[$0] }).max(), sum - largest <= limit else {
-          continue
-        }
+        guard let first = roots.min(), let largest = roots.map({ loads[$0] }).max() else { continue }
+        guard sum - largest <= growth, sum <= size else { continue }
         for root in roots { sets.join(first, root) }
         loads[first] = sum
       }

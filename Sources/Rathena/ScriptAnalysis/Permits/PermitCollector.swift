@@ -38,11 +38,18 @@ private struct PermitCollector {
     functionNames = Dictionary(uniqueKeysWithValues: scripts.functions.map { ($1, $0) })
     for (index, npc) in scripts.npcs.enumerated() {
       if let body = npc.body { add(npc: index, body: body) }
+      // The shard of a duplicate has copies of its sources.
+      if npc.original != nil { copy(index, to: self.atlas.home(of: index)) }
     }
     for index in databases.bodies.indices {
       add(tracer.acts(from: [""], in: scripts.bodies.count + index, of: nil), of: nil, on: .all)
     }
-    for (map, event, _) in scripts.spawnEvents { grant(.event, event, atlas.home(ofMap: map.text) ?? .all) }
+    for (map, event, _) in scripts.spawnEvents {
+      let place = atlas.home(ofMap: map.text) ?? .all
+      grant(.event, event, place)
+      guard let row = PermitCommands.rows["summon"]?.first, NamePattern.isExact(event) else { continue }
+      addGuest(event, row, [], of: nil, on: place)
+    }
     while let visit = pending.popLast() {
       add(acts(from: [visit.label], of: visit.npc), of: visit.npc, on: visit.scope)
     }

@@ -47,10 +47,10 @@ extension CommandTable {
     getareaunits answered map 1 call
     getmapusers answered map 0 custom
     getmapguildusers answered map 0 custom
-    mapname2id one_shard map 0 none
+    mapname2id answered map 0 custom
     duplicate one_shard map 1 none
     getunits answered world 0 custom
-    mapid2name local none 0 none
+    mapid2name answered none 0 custom
     warpportal local map 2 none
     naviregisterwarp local map 1 none
     navigateto local map 0 none
@@ -126,14 +126,15 @@ extension CommandTable {
     mob_setidleevent forwarded event 1 guest
     deltimer local event 0 none
     addtimercount local event 1 none
-    requestguildinfo one_shard event 1 none
-    getwaitingroomusers one_shard npc 0 none
+    requestguildinfo forwarded event 1 guest
+    getwaitingroomusers answered npc 0 call
     npcshopattach one_shard npc 0 none
-    cloakonnpcself one_shard npc 0 none
-    cloakoffnpcself one_shard npc 0 none
+    cloakonnpcself local npc 0 custom
+    cloakoffnpcself local npc 0 custom
     instance_npcname answered npc 0 custom
-    duplicate one_shard npc 0 none
-    globalmes one_shard npc 1 none
+    duplicate answered npc 0 guest
+    globalmes forwarded world 0 call
+    globalmes forwarded npc 1 none
     announce forwarded world 0 custom
     agitstart forwarded world 0 custom
     agitend forwarded world 0 custom
@@ -171,13 +172,13 @@ extension CommandTable {
     getguildmember answered guild 0 call
     getgdskilllv answered guild 0 call
     getguildalliance answered guild 0 call
-    party_changeoption one_shard party 0 none
-    party_destroy one_shard party 0 none
-    party_changeleader one_shard party 0 none
-    party_addmember one_shard party 0 none
+    party_changeoption forwarded party 0 trusted
+    party_destroy forwarded party 0 trusted
+    party_changeleader forwarded party 0 trusted
+    party_addmember forwarded party 0 custom
     instance_check_party answered party 0 custom
     instance_check_guild answered guild 0 custom
-    guildchangegm one_shard guild 0 none
+    guildchangegm forwarded guild 0 trusted
     is_party_leader local party 0 none
     is_guild_leader local guild 0 none
     attachrid forwarded account 0 custom
@@ -185,6 +186,7 @@ extension CommandTable {
     addrid forwarded map 2 none
     isloggedin answered account 0 custom
     rid2name answered account 0 custom
+    rid2name answered unit 0 call
     getcharid answered name 1 custom
     strcharinfo answered character 1 custom
     ispartneron answered character 0 custom
@@ -414,14 +416,15 @@ extension CommandTable {
     ignoretimeout forwarded player 1 trusted
     macro_detector forwarded player 0 trusted
     identifyall forwarded account 1 trusted
-    bonus_script one_shard character 5 none
-    setd one_shard character 2 none
+    bonus_script forwarded character 5 trusted
+    setd forwarded character 2 trusted
     instance_enter forwarded character 3 custom
-    marriage one_shard name 0 none
+    marriage forwarded name 0 custom
     attachnpctimer one_shard name 0 none
     adopt one_shard player 0 none
     adopt one_shard player 1 none
-    getnameditem one_shard player 1 none
+    getnameditem answered player 1 custom
+    pcfollow forwarded player 0 trusted
     pcfollow one_shard player 1 none
     mail local character 0 none
     emotion forwarded unit 1 call
@@ -454,11 +457,11 @@ extension CommandTable {
     getscrate answered unit 2 trusted
     has_hateffect answered unit 1 trusted
     getunitdata answered unit 0 trusted
-    setunitname one_shard unit 0 none
-    unitwalkto one_shard unit 0 none
-    unitattack one_shard unit 0 none
-    unitskilluseid one_shard unit 0 none
-    mob_setidleevent one_shard unit 0 none
+    setunitname forwarded unit 0 trusted
+    unitwalkto forwarded unit 0 trusted
+    unitattack forwarded unit 0 trusted
+    unitskilluseid forwarded unit 0 trusted
+    mob_setidleevent forwarded unit 0 trusted
     instance_create answered none 0 custom
     instance_destroy forwarded none 0 custom
     instance_id answered none 0 custom
@@ -491,11 +494,17 @@ extension CommandTable {
     bg_updatescore one_shard map 0 none
     bg_reserve one_shard map 0 none
     bg_unbook one_shard map 0 none
-    channel_create one_shard character 6 none
-    channel_join one_shard character 1 none
-    channel_chat one_shard world 0 none
-    channel_ban one_shard character 1 none
-    channel_unban one_shard character 1 none
-    channel_kick one_shard player 1 none
+    channel_create forwarded character 6 trusted
+    channel_create forwarded world 0 trusted
+    channel_join forwarded character 1 trusted
+    channel_chat forwarded world 0 call
+    channel_ban forwarded world 0 trusted
+    channel_unban forwarded world 0 trusted
+    channel_delete forwarded world 0 trusted
+    channel_setopt forwarded world 0 trusted
+    channel_setcolor forwarded world 0 trusted
+    channel_setpass forwarded world 0 trusted
+    channel_setgroup forwarded world 0 trusted
+    channel_kick forwarded player 1 trusted
     """
 }

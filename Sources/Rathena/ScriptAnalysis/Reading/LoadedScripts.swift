@@ -14,6 +14,8 @@ struct NPC {
   var original: Int?
   /// The map to which a portal leads.
   var destination: MapName?
+  /// A shop with a stock, which it shares with its duplicates.
+  var isMarket: Bool = false
 }
 
 /// Everything that a single map-server would load from the scripts of a tree.
@@ -117,6 +119,8 @@ package struct LoadedScripts {
       let name = String(fields[1].dropFirst("duplicate(".count).dropLast())
       guard let original = npcByName[name] else { return note("the duplicated NPC \(name) is not loaded", at: place) }
       (npc.original, npc.body, npc.destination) = (original, npcs[original].body, npcs[original].destination)
+      npc.isMarket = npcs[original].isMarket
+    case ("marketshop", _): npc.isMarket = true
     case _ where body != nil || kind.hasSuffix("shop"): break
     default: return note("unknown kind of definition: \(fields[1])", at: place)
     }

@@ -23,6 +23,9 @@ struct References {
     let trigger: ScriptBody.Trigger
     /// The extension makes the command work wherever its target is.
     var crossesShards: Bool = false
+    /// The script goes on with the ids of the monsters that it summons. That takes a round trip for each command, and
+    /// volunteers may not forward most of them.
+    var keepsMonsters: Bool = false
   }
 
   private(set) var all: [Reference] = []
@@ -65,7 +68,9 @@ struct References {
         Reference(npc: npc, target: .unknown, kind: .computed, subject: "callfunc *", place: place, trigger: .other))
     }
     let home = npc.flatMap { scripts.npcs[$0].map }
+    let readsMonsters = effects.effects.contains { $0.role == .variable && $0.values == ["$@mobid"] }
     for effect in effects.effects {
+      let summons = effect.role == .map && ["monster", "areamonster"].contains(effect.command)
       for value in effect.values where !value.isEmpty {
         for (target, kind) in resolve(value, effect, home: home) {
           if case .maps(let maps) = target, maps.allSatisfy({ $0 == home }) { continue }
@@ -73,7 +78,8 @@ struct References {
           all.append(
             Reference(
               npc: npc, target: target, kind: kind, subject: subject, place: effect.place, trigger: effect.trigger,
-              crossesShards: hasExtension && ScriptCommands.crossesShards(effect.command, effect.role)))
+              crossesShards: hasExtension && ScriptCommands.crossesShards(effect.command, effect.role),
+              keepsMonsters: summons && readsMonsters))
         }
       }
     }

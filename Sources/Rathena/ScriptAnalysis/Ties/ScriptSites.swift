@@ -9,6 +9,8 @@ struct ScriptSites {
   let templates: Set<MapName>
   /// The maps from which each instance is created or entered, and its own maps that are not in `templates`.
   private(set) var entrances: [String: Set<MapName>] = [:]
+  /// The maps of each instance that only one shard loads. No other shard can create the instance.
+  private(set) var walkable: [String: Set<MapName>] = [:]
   private(set) var entrancesOfTemplate: [MapName: Set<MapName>] = [:]
   /// Floating NPCs whose callers affect each other, through a timer, a variable or a map.
   private(set) var stateful: Set<Int> = []
@@ -34,6 +36,7 @@ struct ScriptSites {
       guard case .instance(let name) = reference.target, let own = mapsByName[name] else { continue }
       let maps = maps(of: reference.npc).union(own).subtracting(templates)
       entrances[name, default: []].formUnion(maps)
+      walkable[name] = own.subtracting(templates)
       for template in own.intersection(templates) { entrancesOfTemplate[template, default: []].formUnion(maps) }
     }
   }

@@ -4,6 +4,8 @@ package import WorldData
 package struct ScriptTies {
   /// Sorted by place.
   package let ties: [Tie]
+  /// Maps whose scripts work together from any shard, but faster from one.
+  package let preferences: Set<Set<MapName>>
   /// SQL queries with the maps whose map-server runs them. A `query` without maps is caused by players on any map.
   package let queries: [Tie]
   /// The maps that serve only as templates of instances, sorted.
@@ -15,16 +17,23 @@ package struct ScriptTies {
     graph.portals.reduce(into: [:]) { $0[graph.maps[$1.one], default: []].insert(graph.maps[$1.other]) }
   }
 
-  /// - Parameter hasExtension: the map-servers forward calls and share variables, so most ties do not apply.
-  package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, hasExtension: Bool = false) {
+  /// - Parameters:
+  ///   - hasExtension: the map-servers forward calls and share variables, so most ties do not apply.
+  ///   - isExtensionOld: it still needs one shard for duplicates, instances and updates of variables.
+  package init(
+    _ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, hasExtension: Bool = false,
+    isExtensionOld: Bool = false
+  ) {
     let sorted = maps.sorted()
     let references = References(scripts, maps: sorted, hasExtension: hasExtension)
     let sites = ScriptSites(scripts, references, instances: instances)
-    var collector = TieCollector(sites: sites, variables: VariableTies(areShared: hasExtension))
+    var collector = TieCollector(
+      sites: sites, variables: VariableTies(areShared: hasExtension), spansShards: hasExtension && !isExtensionOld)
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
     for reference in references.all where sites.runs(reference.npc) { collector.add(reference) }
     let all = collector.finish().sorted(by: Tie.precedes)
+    preferences = collector.preferences
     ties = all.filter { !$0.kind.isQuery }
     queries = all.filter { $0.kind.isQuery }
     graph = MapGraph(sorted, scripts, destinations: references.destinations, entrances: sites.entrancesOfTemplate)
@@ -32,16 +41,24 @@ package struct ScriptTies {
 }
 
 private struct TieCollector {
+  private(set) var preferences: Set<Set<MapName>> = []
   private let sites: ScriptSites
+  /// Duplicates, instances, variables and the events of spawn lines work across shards.
+  private let spansShards: Bool
   private let templates: Set<MapName>
   private var ties: Set<Tie> = []
   private var variables: VariableTies
 
-  init(sites: ScriptSites, variables: VariableTies) {
-    (self.sites, templates, self.variables) = (sites, sites.templates, variables)
+  init(sites: ScriptSites, variables: VariableTies, spansShards: Bool) {
+    (self.sites, templates, self.variables, self.spansShards) = (sites, sites.templates, variables, spansShards)
   }
 
-  func finish() -> Set<Tie> { ties.union(variables.ties(sites)) }
+  mutating func finish() -> Set<Tie> {
+    let shared = variables.ties(sites)
+    guard spansShards else { return ties.union(shared) }
+    for tie in shared { prefer(tie.maps) }
+    return ties
+  }
 
   mutating func addDefinitions(_ scripts: LoadedScripts) {
     for npc in scripts.npcs {
@@ -49,7 +66,9 @@ private struct TieCollector {
       while let index = original, scripts.npcs[index].map == nil { original = scripts.npcs[index].original }
       if let source = original.map({ scripts.npcs[$0] }), let map = source.map, !templates.contains(map) {
         let subject = "duplicate(\(source.uniqueName))"
-        if let own = npc.map {
+        if spansShards, !source.isMarket {
+          prefer([npc.map ?? map, map])
+        } else if let own = npc.map {
           tie(.duplicate, subject, npc.place, [own, map])
         } else {
           flag(.computed, subject, npc.place)
@@ -63,7 +82,8 @@ private struct TieCollector {
     for (map, event, place) in scripts.spawnEvents {
       guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.tying.contains(npc)
       else { continue }
-      tie(.call, "monster \(event)", place, sites.maps(of: npc).union([map]))
+      let maps = sites.maps(of: npc).union([map])
+      if spansShards, !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", place, maps) }
     }
   }
 
@@ -79,11 +99,15 @@ private struct TieCollector {
       tie(kind, subject, place, own.union(maps))
     }
     switch reference.target {
+    case .maps(let maps) where reference.crossesShards && reference.keepsMonsters: prefer(own.union(maps))
     case .maps where reference.crossesShards, .server where reference.crossesShards,
       .unknown where reference.crossesShards:
       break
     case .maps(let maps): need(maps)
     case .floatingNPC(let npc): if sites.tying.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
+    case .instance(let name) where spansShards:
+      prefer(sites.entrances[name] ?? [])
+      if let maps = sites.walkable[name], !maps.isEmpty, subject.hasPrefix("instance_create") { need(maps) }
     case .instance(let name): need(sites.entrances[name] ?? [])
     case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
     case .server:
@@ -101,6 +125,11 @@ private struct TieCollector {
     guard maps.count > 1 else { return }
     let hosts = sites.hosting(maps)
     if hosts.count > 1 { ties.insert(Tie(kind: kind, subject: subject, place: place, maps: hosts)) }
+  }
+
+  private mutating func prefer(_ maps: Set<MapName>) {
+    let hosts = sites.hosting(maps)
+    if hosts.count > 1 { preferences.insert(hosts) }
   }
 
   private mutating func flag(_ kind: Tie.Kind, _ subject: String, _ place: Place) {

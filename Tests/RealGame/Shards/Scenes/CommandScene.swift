@@ -129,6 +129,7 @@ final class CommandScene: ShardScene {
       reload("battleconf", undoes: "rerate", seenIn: "rate"),
       reload("itemdb", undoes: "reprice", seenIn: "price"),
       reload("script", undoes: "restamp", seenIn: "stamp"),
+      ShardRow("reloaded-duplicates", "duplicates of another shard's NPC after that", play: DuplicateScene.visit),
     ]
   }
 

@@ -49,6 +49,11 @@ class ScriptArray {
  public:
   ScriptArray(script_state* st, const script_data& reference) : st_(st), first_(reference) {}
 
+  ScriptArray(script_state* st, const char* name) : st_(st), first_{} {
+    first_.type = C_NAME;
+    first_.u.num = add_str(name);
+  }
+
   Argument read(std::uint32_t count) const {
     Argument array{is_text() ? Argument::Kind::text_array : Argument::Kind::integer_array};
     for (std::uint32_t offset = 0; offset < count; ++offset) {
@@ -108,6 +113,21 @@ struct LocalCommand {
            (optional != optional_arrays.end() && optional->second == index);
   }
 
+  /// The variables that the command assigns without being given them. In an `Outcome`, their positions count down from
+  /// `Call::most_arguments`.
+  std::vector<const char*> result_variables() const {
+    if (summons()) return {"$@mobid"};
+    if (name == "getwaitingroomusers") return {".@waitingroom_users", ".@waitingroom_usercount"};
+    return {};
+  }
+
+  bool summons() const { return name == "monster" || name == "areamonster"; }
+
+  /// For a command that `summons`.
+  std::uint32_t monsters_in(const Call& call) const {
+    return std::clamp<std::int64_t>(call.arguments[name == "monster" ? 5 : 7].number, 0, Argument::most_elements);
+  }
+
   /// The call that the running script makes.
   Call read_call(script_state* st) const {
     // The longest array that a forwarded command reads is an item's random options.
@@ -154,6 +174,11 @@ struct LocalCommand {
     Outcome outcome{true, st->state == END, st->stack->sp > st->end};
     if (outcome.has_result) outcome.result = value_of(st, *script_getdatatop(st, -1));
     for (const auto& [index, array] : arrays) outcome.arrays[index] = changes(call.arguments[index], array);
+    std::size_t position = Call::most_arguments;
+    for (const char* variable : result_variables()) {
+      const ScriptArray array(st, variable);
+      outcome.arrays[position--] = array.read(summons() ? monsters_in(call) : std::max(array.size(), 1u));
+    }
     return outcome;
   }
 

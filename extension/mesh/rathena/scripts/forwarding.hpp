@@ -3,6 +3,7 @@
 
 #include "../../held_calls.hpp"
 #include "../players/remote_maps.hpp"
+#include "../sql/outlooks.hpp"
 #include "call_arguments.hpp"
 #include "../hooks/label_filter.hpp"
 #include "operands.hpp"
@@ -147,6 +148,7 @@ class Forwarding {
 
   /// Another shard's `getnpcid` may have reached this one through a variable.
   static void use_local_id(script_state* st, std::size_t index, const Argument& id) {
+    MonsterIds::localise(st, index, id.number);
     const std::optional<std::string> name = Whereabouts::npc_with_id(id.number);
     const npc_data* npc = name ? npc_name2id(name->c_str()) : nullptr;
     if (npc != nullptr) replace_argument(st, index, Argument::of(block(*npc).id));
@@ -157,7 +159,8 @@ class Forwarding {
     for (const CommandRow* row : command.rows) {
       const std::optional<Argument> name = row->method == Method::guest ? argument_at(st, row->argument) : std::nullopt;
       if (!name || !guests.is_needed(name->text)) continue;
-      const bool uses_it_now = row->operand == Operand::npc || command.local.name == "doevent";
+      const bool uses_it_now =
+          row->operand == Operand::npc || command.local.name == "doevent" || command.local.name == "requestguildinfo";
       if (!uses_it_now || other_shards.is_starting()) {
         guests.want(name->text);
         continue;
@@ -225,7 +228,7 @@ class Forwarding {
     const std::string& name = command.local.name;
     // Without the item, `delitem` ends the script before it can give a reward.
     const bool must_wait = is_result_used(st) || command.rows.front()->kind == CommandRow::Class::answered ||
-                           name.find("delitem") != std::string::npos;
+                           name.find("delitem") != std::string::npos || awaits_monsters(command, st, target);
     if (!must_wait) {
       send_unawaited(command, st, target);
       return SCRIPT_CMD_SUCCESS;
@@ -239,6 +242,15 @@ class Forwarding {
     return rest(st, {});
   }
 
+  /// Empties `$@mobid`, whose old ids would aim the script at other monsters. A call to a shard that is away is held.
+  static bool awaits_monsters(const Command& command, script_state* st, const Whereabouts& target) {
+    if (!command.local.summons()) return false;
+    const std::uint32_t count = command.local.monsters_in(command.local.read_call(st));
+    for (std::uint32_t index = 0; index < count; ++index) mapreg_setreg(reference_uid(add_str("$@mobid"), index), 0);
+    return !other_shards.is_starting() && (outlooks.traits_of(*st) & Outlook::reads_results) != 0 &&
+           RemoteMaps::is_served(target.name) && outlooks.scan(frames_of(*st)).used.count("$@mobid") > 0;
+  }
+
   static int32 finish(const Command& command, script_state* st, const std::string& target, const Answers& answers) {
     for (const RelayMessage& reply : answers.replies) {
       Outcome outcome;
@@ -248,6 +260,7 @@ class Forwarding {
         report("Dropped another shard's answer to " + command.local.name + ": " + error.what());
       }
       if (!outcome.is_found) continue;
+      MonsterIds::screen(command.local.name, target, outcome);
       apply(command.local, st, outcome);
       return SCRIPT_CMD_SUCCESS;
     }
@@ -262,6 +275,11 @@ class Forwarding {
     for (const auto& [index, array] : outcome.arrays) {
       if (index >= argument_count(st) || !command.takes_array(index)) continue;
       if (data_isreference(&argument_data(st, index))) ScriptArray(st, argument_data(st, index)).write(array);
+    }
+    std::size_t position = Call::most_arguments;
+    for (const char* variable : command.result_variables()) {
+      const auto array = outcome.arrays.find(position--);
+      if (array != outcome.arrays.end()) ScriptArray(st, variable).write(array->second);
     }
     if (command.name == "getpartymember" || command.name == "getguildmember") {
       mapreg_setreg(add_str(("$@" + command.name.substr(3) + "count").c_str()), outcome.result.number);
@@ -301,7 +319,11 @@ class Forwarding {
       LabelFilter::run(call.arguments[0].text.substr(2), LabelFilter::Npcs::with_map);
       return {true};
     }
-    return command.local.run(call, block(caller != nullptr ? *caller : *fake_nd).id);
+    Call local = call;
+    MonsterIds::localise(local);
+    Outcome outcome = command.local.run(local, block(caller != nullptr ? *caller : *fake_nd).id);
+    MonsterIds::publish(call, outcome);
+    return outcome;
   }
 
   /// The bridge limits how fast a volunteer spawns monsters. This limits how many can pile up.

@@ -10,6 +10,26 @@ class GuestNpcs {
  public:
   static std::string npc_of(const std::string& event) { return event.substr(0, event.find("::")); }
 
+  /// rAthena runs these for every NPC that has them, so the original has run them too.
+  static bool is_run_for_all(const std::string& label) {
+    for (const char* start : {"oninit", "oninterifinit", "onagitinit", "onagitstart", "onagitend"}) {
+      if (begins_with(label, start)) return true;
+    }
+    return false;
+  }
+
+  /// Gives a new guest the variables of its original.
+  static void prepare(npc_data& npc) {
+    npc.is_invisible = false;
+    if (npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr) {
+      // The modules that keep script state learn of an NPC when one of its scripts starts.
+      guest_ids.erase(block(npc).id);
+      script_free_state(script_alloc_state(npc.u.scr.script, 0, 0, block(npc).id));
+    }
+    guest_ids.insert(block(npc).id);
+    SharedVariables::get().fill(npc);
+  }
+
   void install() {
     relay.serve(Topic::export_npc, [](const RelayMessage& message) {
       const npc_data* npc = npc_name2id(Reader(message.body).text(1, NPC_NAME_LENGTH).c_str());
@@ -98,7 +118,9 @@ class GuestNpcs {
 
   /// `@reloadscript` has unloaded them.
   void forget_all() {
-    guest_ids.clear();
+    for (const int32 id : std::unordered_set<int32>(guest_ids)) {
+      if (map_id2nd(id) == nullptr) guest_ids.erase(id);
+    }
     for (const Key& key : records.keys(RecordType::world)) {
       if (begins_with(key.name, record_prefix)) records.erase(key);
     }
@@ -117,14 +139,8 @@ class GuestNpcs {
   }
 
   static void adopt(npc_data& npc) {
-    npc.is_invisible = false;
-    if (npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr) {
-      // The modules that keep script state learn of an NPC when one of its scripts starts.
-      script_free_state(script_alloc_state(npc.u.scr.script, 0, 0, block(npc).id));
-    }
-    guest_ids.insert(block(npc).id);
+    prepare(npc);
     records.put({RecordType::world, {}, std::string(record_prefix) + npc.exname}, Writer().flag(1, true));
-    SharedVariables::get().fill(npc);
   }
 
   std::set<std::string> wanted_at_start_;

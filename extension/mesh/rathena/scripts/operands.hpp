@@ -5,11 +5,9 @@
 #include "../../command_table.hpp"
 #include "../../directory.hpp"
 #include "guest_npcs.hpp"
+#include "unit_ids.hpp"
 
 namespace mesh {
-
-/// `getnpcid` gives an NPC of another shard this id plus its number in the index. Real ids stay far below.
-inline constexpr std::int64_t first_foreign_npc_id = 2000000000;
 
 struct Whereabouts {
   enum class Kind { unknown, here, everywhere, elsewhere };
@@ -46,7 +44,7 @@ struct Whereabouts {
   /// The NPC that an id from `getnpcid` stands for, unless it is an ordinary id.
   static std::optional<std::string> npc_with_id(std::int64_t id) {
     if (guest_ids.count(static_cast<int32>(id)) > 0 && map_id2nd(id) != nullptr) return map_id2nd(id)->exname;
-    if (id < first_foreign_npc_id) return std::nullopt;
+    if (id < first_foreign_npc_id || id > INT32_MAX) return std::nullopt;
     const NpcDefinition* definition = other_shards.npcs().at(id - first_foreign_npc_id);
     return definition != nullptr ? std::optional(definition->name) : std::nullopt;
   }
@@ -76,7 +74,9 @@ struct Whereabouts {
       }
       case Operand::unit:
         if (value->kind == Argument::Kind::npc) return of_npc(text);
+        if (const auto map = UnitId::map_of(value->number)) return of_map(name_of_map_index(*map));
         if (const auto npc = npc_with_id(value->number)) return of_npc(*npc);
+        if (id >= START_NPC_NUM && map_id2bl(id) != nullptr) return here();
         return of(Operand::account, value, caller);
       case Operand::party: return party_search(id) != nullptr ? here() : of_member(&RemotePlayer::party, id);
       case Operand::guild: return guild_search(id) != nullptr ? here() : of_member(&RemotePlayer::guild, id);

@@ -1,6 +1,7 @@
 // What this map-server knows about the maps and NPCs of other shards.
 #pragma once
 
+#include "../../far_sources.hpp"
 #include "../../fingerprint.hpp"
 #include "../../npc_index.hpp"
 #include "../../shared_values.hpp"
@@ -56,6 +57,11 @@ class OtherShards {
     return *index_;
   }
 
+  const FarSources& far_sources() {
+    if (!far_sources_) far_sources_.emplace(npcs(), [](const std::string& name) { return foreign_map(name).has_value(); });
+    return *far_sources_;
+  }
+
   /// Never 0.
   std::uint64_t scripts_checksum() {
     npcs();
@@ -97,6 +103,7 @@ class OtherShards {
 
   void begin_reload() {
     is_reloading_ = true;
+    far_sources_.reset();
     index_.reset();
   }
 
@@ -118,6 +125,7 @@ class OtherShards {
   }
 
   std::optional<NpcIndex> index_;
+  std::optional<FarSources> far_sources_;
   std::vector<std::string> files_;
   std::uint64_t checksum_ = 0;
   bool exist_ = false;
@@ -126,6 +134,9 @@ class OtherShards {
 };
 
 inline OtherShards other_shards;
+
+/// `getnpcid` gives an NPC of another shard this id plus its number in the index. Real ids stay below.
+inline constexpr std::int64_t first_foreign_npc_id = 2000000000;
 
 /// The NPCs that are copies of NPCs on other shards, by id. See guest_npcs.hpp.
 inline std::unordered_set<int32> guest_ids;

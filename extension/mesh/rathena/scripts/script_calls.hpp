@@ -2,6 +2,9 @@
 #pragma once
 
 #include "directory_answers.hpp"
+#include "far_partners.hpp"
+#include "group_commands.hpp"
+#include "map_ids.hpp"
 #include "mapless_npcs.hpp"
 #include "script_moves.hpp"
 #include "../state/shared_wars.hpp"
@@ -14,7 +17,13 @@ class ScriptCalls : public Module {
   void install() override {
     self_ = this;
     guests.install();
+    SplitDuplicates::install();
+    MonsterIds::install();
+    MapIds::install();
+    FarPartners::install();
+    GroupCommands::wrap();
     forwarding_.install();
+    GroupCommands::route(forwarding_);
     SpecialRoutes::install(forwarding_);
     DirectoryAnswers::install();
     ScriptMoves::install();
@@ -35,6 +44,7 @@ class ScriptCalls : public Module {
   void around_file_reload(Reload reload) {
     other_shards.begin_reload();
     reload();
+    SplitDuplicates::settle();
     other_shards.end_reload();
     forwarding_.start_up.send_now();
     mapless_.settle();
@@ -44,12 +54,14 @@ class ScriptCalls : public Module {
     TableObserver<ScriptCalls, &DBMap::put>::attach(st_db);
     TableObserver<ScriptCalls, &DBMap::remove>::attach(st_db);
     other_shards.npcs();
+    SplitDuplicates::mark();
     mapless_.baseline();
     mapless_.note_start_up_scripts();
   }
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase == Phase::variables) mapless_.set_restoring(true);
+    if (phase == Phase::maps) SplitDuplicates::settle();
     if (phase == Phase::maps) guests.restore(restoration);
     if (phase != Phase::done) return;
     mapless_.set_restoring(false);
@@ -70,6 +82,7 @@ class ScriptCalls : public Module {
   void after_reload() override {
     other_shards.end_reload();
     guests.forget_all();
+    SplitDuplicates::settle();
     run_later(0, [] { guests.load_for_player_events(); });
     forwarding_.start_up.after_reload();
     mapless_.settle();
@@ -87,6 +100,7 @@ class ScriptCalls : public Module {
 
   /// A script is about to start. It ends at once if its state is `END`.
   static void observe(DBMap*, DBKey, DBData data, DBData*) {
+    SplitDuplicates::mark();
     auto& st = *static_cast<script_state*>(db_data2ptr(&data));
     const npc_data* npc = st.oid != 0 ? map_id2nd(st.oid) : nullptr;
     if (npc == nullptr || npc == fake_nd || npc->subtype != NPCTYPE_SCRIPT || TravellingScript::is_building()) return;
@@ -105,14 +119,6 @@ class ScriptCalls : public Module {
   static constexpr std::uint16_t maps_of_another_server = 0x2b04;
   static constexpr t_tick completion_interval = 2000;
 
-  /// rAthena runs these for every NPC that has them, so the original has run them too.
-  static bool is_run_for_all(const std::string& label) {
-    for (const char* start : {"oninit", "oninterifinit", "onagitinit", "onagitstart", "onagitend"}) {
-      if (begins_with(label, start)) return true;
-    }
-    return false;
-  }
-
   /// A guest runs only events with a player. Others, such as a monster's death without a killer, go to the original.
   static bool leaves_to_home(const npc_data& guest, const script_state& st) {
     std::vector<std::string> labels;
@@ -121,7 +127,7 @@ class ScriptCalls : public Module {
       if (label.pos == st.pos && begins_with(lower_case(label.name), "on")) labels.push_back(lower_case(label.name));
     }
     if (st.rid != 0 || labels.empty()) return false;
-    if (std::any_of(labels.begin(), labels.end(), is_run_for_all)) return true;
+    if (std::any_of(labels.begin(), labels.end(), GuestNpcs::is_run_for_all)) return true;
     Forwarding::send({"donpcevent", {}, {Argument::of(guest.exname + ("::" + labels.front()))}},
                      Whereabouts::of_npc(guest.exname).shard);
     return true;

@@ -8,12 +8,14 @@
 
 #include "../../codec.hpp"
 #include "../hooks/headers.hpp"
+#include "../hooks/opened_files.hpp"
 
 namespace mesh {
 
 /// The text that rAthena's parser sees, or nothing. Pandas replaces these C functions with ones that convert the
 /// character set, in a single read and into at most four bytes for each byte.
 inline std::string read_script_file(const std::string& path) {
+  const PlainFiles plain;
   FILE* file = fopen(path.c_str(), "rb");
   if (file == nullptr) return {};
   fseek(file, 0, SEEK_END);

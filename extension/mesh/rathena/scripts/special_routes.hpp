@@ -2,6 +2,7 @@
 #pragma once
 
 #include "forwarding.hpp"
+#include "split_duplicates.hpp"
 
 namespace mesh {
 
@@ -17,6 +18,15 @@ class SpecialRoutes {
     });
     forwarding.route("emotion", &emotion);
     forwarding.route("set", &set);
+    forwarding.route("setd", [](script_state* st) {
+      const bool is_players = argument_count(st) == 3 && argument_at(st, 0)->text.find_first_of(".$'") != 0;
+      return is_players ? Whereabouts{} : Whereabouts::here();
+    });
+    forwarding.route("globalmes", [](script_state*) { return Whereabouts{Kind::everywhere}; });
+    forwarding.route("unitwarp", &warp_unit);
+    for (const char* name : {"unloadnpc", "npcshopupdate"}) {
+      forwarding.route(name, &original, [](const Call& call) { return npc_name2id(call.arguments[0].text.c_str()); });
+    }
     forwarding.route("opendressroom", &dressing_room, [](const Call& call) {
       return !call.arguments.empty() && map_charid2sd(static_cast<int32>(call.arguments.back().number)) != nullptr;
     });
@@ -67,6 +77,20 @@ class SpecialRoutes {
     const bool is_players = argument_count(st) == 3 && data_isreference(&target) &&
                             strchr(".$'", Variable{target.u.num}.name()[0]) == nullptr;
     return is_players ? Whereabouts{} : Whereabouts::here();
+  }
+
+  /// `FarPartners` deals with the destination.
+  static Whereabouts warp_unit(script_state* st) {
+    const Argument unit = *argument_at(st, 0);
+    const Whereabouts found = Whereabouts::of(Operand::unit, unit, nullptr);
+    return found.kind == Kind::elsewhere || unit.number < START_NPC_NUM ? only_elsewhere(found) : Whereabouts{};
+  }
+
+  /// The command also acts on the NPC's duplicates, so each shard runs it on its own copy.
+  static Whereabouts original(script_state* st) {
+    const std::string name = argument_at(st, 0)->text;
+    if (!other_shards.are_expected() || !SplitDuplicates::has_duplicates(name)) return {};
+    return {npc_name2id(name.c_str()) != nullptr ? Kind::everywhere : Kind::elsewhere, Destination::all(), name};
   }
 
   /// Older versions take a flag before the character.

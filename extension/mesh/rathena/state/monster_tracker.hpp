@@ -4,6 +4,7 @@
 // looks only at the valuable monsters of maps where something can have happened. The rest are visited in slices.
 #pragma once
 
+#include "renumbered_monsters.hpp"
 #include "monster_changes.hpp"
 #include "spawn_lines.hpp"
 #include "spawners.hpp"
@@ -18,7 +19,9 @@ class MonsterTracker {
   std::vector<int32> discover() {
     const int32 marker = npc_get_new_npc_id();
     std::vector<int32> ids;
+    const std::vector<int32> renumbered = std::exchange(renumbered_monsters, {});
     if (marker > last_marker_) {
+      std::copy_if(renumbered.begin(), renumbered.end(), std::back_inserter(ids), map_id2md);
       for (int32 id = last_marker_ + 1; id < marker; ++id) {
         if (map_id2md(id) != nullptr) ids.push_back(id);
       }

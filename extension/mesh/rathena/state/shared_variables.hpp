@@ -103,7 +103,7 @@ class SharedVariables : public Module {
       }
       known_.erase(key);
       const SharedValues::Entry* entry = shared_values.find(key);
-      if (entry == nullptr || !locate(key)) continue;
+      if (entry == nullptr || !locate(key) || locate(key)->is_guest) continue;
       if (key.front() == '$' && SharedValues::current(*entry).scripts != 0) {
         apply(key, shared_values.get(key));
       } else {
