@@ -75,10 +75,12 @@ struct Suite {
       Suite("map-state", .quick) { _ in
         // By default, hosts of class 1 see only aliases of players' addresses.
         GamePlan(
-          hosts: volunteers, shards: ShardLayout.single, contents: ParityRun.allScenes.map { $0.content },
+          hosts: volunteers, shards: ShardLayout.single,
+          contents: ParityRun.allScenes.map { $0.content } + [DialogueDeployTests.content],
           settings: ["map_settings.address_trust_class=1"])
       } play: { game in
         try ParityRun.play(ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards, in: game)
+        DialogueDeployTests(game: game).play()
       },
       Suite("shards", .quick) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })

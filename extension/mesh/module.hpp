@@ -130,6 +130,9 @@ class Module {
   /// In every round at any stage, before its batch ends. Returns whether the next round must follow at once.
   virtual bool before_commit() { return false; }
 
+  /// Asked in every round after the signal to stop. For a limited time, the game goes on while a module says so.
+  virtual bool wants_more_play() { return false; }
+
   /// Asked again and again before a planned exit, for a limited time in which no timer runs and no client is read.
   virtual bool delays_exit() { return false; }
 

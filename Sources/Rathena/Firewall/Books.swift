@@ -73,6 +73,20 @@ struct Books {
     return judge(asset, of: host, from: origin, now: now, into: &effects)
   }
 
+  /// Books a gain that is in another host's save. It is judged with the host's next gain, or on the timer.
+  mutating func charge(_ amount: Int64, of asset: Asset, to host: HostID, serial: UInt64, at time: UInt64) {
+    let settleTime = settings.settleTime
+    switch asset {
+    case .zeny: self[host].zeny.gain(amount, serial: serial, at: time)
+    case .cash:
+      self[host].cash.gain(amount, serial: serial, at: time)
+      self[host].cash.settle(payers: [], settleTime: settleTime, at: time)
+    case .experience: self[host].experience.add(amount, at: time)
+    case .levels: self[host].levels.add(amount, at: time)
+    case .items: break
+    }
+  }
+
   mutating func credit(_ amount: Int64, of asset: Asset, _ kind: MoneyLedger.Credit, to host: HostID, at time: UInt64) {
     guard amount > 0 else { return }
     if asset == .zeny { self[host].zeny.credit(amount, kind, at: time) }

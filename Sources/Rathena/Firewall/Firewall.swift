@@ -316,6 +316,14 @@ package struct Firewall {
     credit(zeny: 0, items: [gain], to: finder, now: now)
   }
 
+  /// A dialogue that `author` left has given this at `finder`.
+  package mutating func charge(_ amount: Int64, of asset: Asset, to author: HostID, insteadOf finder: HostID, now: Now)
+  {
+    guard amount > 0 else { return }
+    state.books.charge(amount, of: asset, to: author, serial: state.serial, at: now.monotonic)
+    state.books.credit(amount, of: asset, .paid, to: finder, at: now.monotonic)
+  }
+
   /// A frame that the bridge has authorised.
   package mutating func inspect(_ frame: Frame, from origin: Origin, now: Now, into effects: inout [FirewallEffect])
     throws(WireError) -> FirewallVerdict

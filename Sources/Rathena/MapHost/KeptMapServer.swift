@@ -43,6 +43,8 @@ struct KeptMapServer {
   var quietSince: UInt64 = 0
   /// When it has printed something last.
   var printedAt: UInt64 = 0
+  /// When SIGTERM was sent.
+  var askedToEndAt: UInt64 = 0
 
   init(_ wish: MapServerWish, from moment: UInt64) {
     self.wish = wish

@@ -31,6 +31,8 @@ package struct MapServerKeeper {
   package static let standbySilenceLimit = Nanoseconds.seconds(90)
   /// After SIGTERM; stock needs 1 to 3 s.
   package static let killPause = Nanoseconds.seconds(10)
+  /// The pause starts again with each output, up to this time. The extension may wait 20 s for dialogues.
+  package static let longestEnding: UInt64 = Nanoseconds.seconds(30)
   /// For more of what one that has ended had said before. While its shard is held that waits, unless the node ends.
   package static let lastWordsLimit = Nanoseconds.seconds(1)
   package static let longestPause = Nanoseconds.seconds(60)
@@ -278,6 +280,7 @@ package struct MapServerKeeper {
           effects.actions.append(.signal(server, .terminate))
           // The signal waits for it: not one moment more is played.
           if entry.isFrozen { effects.actions.append(.signal(server, .thaw)) }
+          entry.askedToEndAt = now.monotonic
           entry.phase = .ending(killAt: now.monotonic &+ MapServerKeeper.killPause)
         } else {
           // It hears SIGTERM only when everything is loaded, and has nobody to save.
@@ -290,8 +293,9 @@ package struct MapServerKeeper {
         effects.actions.append(.signal(server, entry.isFrozen ? .freeze : .thaw))
       }
     case .ending(let killAt) where killAt <= now.monotonic:
-      effects.actions.append(.signal(server, .kill))
-      entry.phase = .killed
+      let later = min(entry.printedAt &+ MapServerKeeper.killPause, entry.askedToEndAt &+ MapServerKeeper.longestEnding)
+      if later <= now.monotonic { effects.actions.append(.signal(server, .kill)) }
+      entry.phase = later <= now.monotonic ? .killed : .ending(killAt: later)
     case .ended(let exit, _) where entry.isLinked && entry.wish?.isHeld == true && !isStopping:
       entry.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
     case .ended(let exit, let end) where !entry.isLinked || end <= now.monotonic:

@@ -26,6 +26,10 @@ struct Conversation {
 
   private(set) var lines: [String] = []
   private(set) var outcome: Outcome = .hidden
+  /// How often the player was asked something before any warp, which ends a dialogue.
+  private(set) var questions: Int = 0
+  /// At the question with this number, the visitor waits. The action returns whether the player must re-enter.
+  var stop: (question: Int, action: () throws -> Bool)?
 
   private let client: GameClient
   private let loop: GameLoop
@@ -33,6 +37,8 @@ struct Conversation {
   private let isPatient: Bool
   private var chance: Chance
   private var npc: Int?
+  private var window: DialogueWindow = DialogueWindow()
+  private var hasWarped: Bool = false
   private var answers: Int = 0
   private var progress: Int = 0
   /// A running script has neither closed its window nor warped the player.
@@ -100,10 +106,41 @@ struct Conversation {
   private mutating func react() throws -> Bool {
     var hasReacted = false
     for packet in client.takeAll({ $0 }) where !isOver {
-      if try react(to: packet) { hasReacted = true }
+      if try react(to: try show(packet)) { hasReacted = true }
     }
     guard isOver || client.isConnected else { throw LabError("disconnected") }
     return hasReacted
+  }
+
+  /// Returns the packet to answer, which after a re-entry is the new map-server's.
+  private mutating func show(_ packet: GamePacket) throws -> GamePacket {
+    window.apply(packet)
+    guard window.prompt != nil else { return packet }
+    defer { window.noteAnswer() }
+    guard !hasWarped else { return packet }
+    questions += 1
+    guard let stop, stop.question == questions else { return packet }
+    let loads = client.loads
+    guard try stop.action() else {
+      client.discardInbox()
+      return packet
+    }
+    var again = DialogueWindow()
+    do {
+      try loop.wait(for: "the re-entry", upTo: Mesh.loadingLimit) { client.loads > loads || !client.isConnected }
+      try loop.wait(for: "the page", upTo: 10) {
+        for packet in client.takeAll({ $0 }) where again.prompt?.id != window.prompt?.id { again.apply(packet) }
+        return again.prompt?.id == packet.id
+      }
+    } catch {
+      throw LabError(client.isConnected ? "\(again.summary) came back for \(window.summary)" : "disconnected")
+    }
+    // A script that has ended may have left its picture, and a shop has no text.
+    guard DialogueWindow.shops.contains(packet.id) || again.lines == window.lines else {
+      throw LabError("\(again.summary) came back for \(window.summary)")
+    }
+    // The bar has less time left.
+    return packet.id == 0x02f0 ? packet : again.prompt ?? packet
   }
 
   private mutating func react(to packet: GamePacket) throws -> Bool {
@@ -183,7 +220,7 @@ struct Conversation {
 
   /// The place is compared at the end, because a crossing shows the client other steps than a warp.
   private mutating func arrive() throws {
-    (outcome, isOpen, hearsChat) = (.answered, false, false)
+    (outcome, isOpen, hearsChat, hasWarped) = (.answered, false, false, true)
     answers += 1
     // Two portals may lead into each other.
     isOver = answers > Conversation.answerLimit

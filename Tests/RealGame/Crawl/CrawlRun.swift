@@ -38,6 +38,8 @@ final class CrawlRun {
   private let visitors: Visitors
   private var chance: Chance
   private var verdicts: [CrawlTarget: Verdict] = [:]
+  /// For the NPCs whose first visits were alike.
+  private var questions: [CrawlTarget: Int] = [:]
   /// Visits that only the mesh broke off. A repeat that succeeds does not excuse them.
   private var failures: [String] = []
 
@@ -46,7 +48,12 @@ final class CrawlRun {
   }
 
   func play() throws {
-    guard game.wants("npcs") else { return }
+    guard game.wants("npcs") || game.wants("dialogues") else { return }
+    try playUndisturbed()
+    if game.wants("dialogues") { try DisturbedCrawl(game, visitors, questions: questions).play() }
+  }
+
+  private func playUndisturbed() throws {
     let start = LabClock.now
     let all = try CrawlTarget.all(on: game.single)
     let custom = CustomScripts(of: game.single.rathena.tree).places
@@ -115,6 +122,7 @@ final class CrawlRun {
         noteFailure(of: target, sides)
         if sides[0].aspects == sides[1].aspects {
           verdicts[target] = verdict(on: sides[0])
+          if sides[0].failure == nil { questions[target] = min(sides[0].questions, sides[1].questions) }
         } else {
           open.append(Suspicion(target))
         }

@@ -39,6 +39,11 @@ struct CrawlTarget: Hashable, CustomStringConvertible {
   static let content: SceneContent = SceneContent(
     // Unlike a verb, it has no reply and no `end`, which would mix with the NPC's packets.
     script: """
+      -\tscript\tCrawlPatience\t-1,{
+      OnPCLoginEvent:
+        // A visitor may wait for more than a minute until all shards have moved.
+        ignoretimeout 1;
+      }
       -\tscript\tCrawl\t-1,{
       OnInit:
         bindatcmd "visit", "Crawl::OnCommand";

@@ -7,12 +7,15 @@ final class Visitors {
   struct Visit {
     let target: CrawlTarget
     let isPatient: Bool
+    /// The number of the question at which it is interrupted.
+    var stop: Int?
   }
 
   struct Observation {
     var outcome: Conversation.Outcome = .hidden
     /// What is compared: the text, the place, and each item, variable, quest and column of the character.
     var aspects: [String: String] = [:]
+    var questions: Int = 0
 
     /// Why the visit broke off.
     var failure: String? { aspects["failure"] }
@@ -24,8 +27,6 @@ final class Visitors {
 
   /// Keeps visitors apart. Plain rAthena can crash when a player logs out in an `OnTouch_` area that holds another player.
   private final class Spacing: Sendable {
-    private static let distance: Int = 8
-
     private let taken: Mutex<[CrawlTarget]> = Mutex([])
 
     func whileAlone<Value>(at target: CrawlTarget, _ body: () -> Value) -> Value {
@@ -36,9 +37,7 @@ final class Visitors {
 
     private func take(_ target: CrawlTarget) -> Bool {
       taken.withLock { others in
-        let isFree = others.allSatisfy {
-          $0.map != target.map || max(abs($0.cell.x - target.cell.x), abs($0.cell.y - target.cell.y)) > Spacing.distance
-        }
+        let isFree = others.allSatisfy { Visitors.areApart($0, target) }
         if isFree { others.append(target) }
         return isFree
       }
@@ -64,13 +63,14 @@ final class Visitors {
 
   private static func name(_ number: Int) -> String { "Visitor\(number)x" }
 
+  static func areApart(_ one: CrawlTarget, _ other: CrawlTarget) -> Bool {
+    one.map != other.map || max(abs(one.cell.x - other.cell.x), abs(one.cell.y - other.cell.y)) > 8
+  }
+
   /// For each visit, what it has shown on each of `stages`.
   func send(_ visits: [Visit], to stages: [Stage]) throws -> [[Observation]] {
-    precondition(visits.count <= Visitors.batchLimit)
     guard !visits.isEmpty else { return [] }
-    let numbers = count..<count + visits.count
-    count += visits.count
-    for stage in stages { try stage.rathena.query(statements(creating: Array(zip(numbers, visits.map(\.target))))) }
+    let numbers = try createCharacters(for: visits, on: stages)
     let (servers, seed, next, spacing) = (stages.map(\.server), game.options.seed, Counter(), Spacing())
     let jobs = try (0..<Visitors.threads).map { _ in
       try LabJob { () -> [(Int, [Observation])] in
@@ -86,7 +86,46 @@ final class Visitors {
         return results
       }
     }
-    var observations = try jobs.flatMap { try $0.finish() }.sorted { $0.0 < $1.0 }.map(\.1)
+    return try complete(try jobs.flatMap { try $0.finish() }.sorted { $0.0 < $1.0 }.map(\.1), of: numbers, on: stages)
+  }
+
+  /// All visits on both servers wait at their `stop` while the mesh is disturbed. Their NPCs must be apart.
+  func send(_ visits: [Visit], interruptedBy disturb: () throws -> Void) throws -> [[Observation]] {
+    let (stages, seed) = (game.stages, game.options.seed)
+    let numbers = try createCharacters(for: visits, on: stages)
+    let interruption = Interruption(visitors: visits.count * stages.count)
+    let jobs = try zip(visits, numbers).map { visit, number in
+      try stages.map { stage in
+        let (server, reenters) = (stage.server, stage.mesh != nil)
+        return try LabJob { () -> Observation in
+          let loop = GameLoop()
+          var hasArrived = false
+          defer { if !hasArrived { interruption.arrive() } }
+          return Visitors.play(visit, as: Visitors.name(number), on: server, loop: loop, seed: seed) {
+            hasArrived = true
+            interruption.arrive()
+            try interruption.awaitEnd(serving: loop)
+            return reenters
+          }
+        }
+      }
+    }
+    try interruption.cause(serving: game.loop, disturb)
+    return try complete(try jobs.map { try $0.map { try $0.finish() } }, of: numbers, on: stages)
+  }
+
+  private func createCharacters(for visits: [Visit], on stages: [Stage]) throws -> Range<Int> {
+    precondition(visits.count <= Visitors.batchLimit)
+    let numbers = count..<count + visits.count
+    count += visits.count
+    for stage in stages { try stage.rathena.query(statements(creating: Array(zip(numbers, visits.map(\.target))))) }
+    return numbers
+  }
+
+  /// Adds what the servers have saved.
+  private func complete(_ played: [[Observation]], of numbers: Range<Int>, on stages: [Stage]) throws -> [[Observation]]
+  {
+    var observations = played
     guard game.single.rathena.process(of: .map) != nil else {
       throw LabError("the single map-server has crashed; see \(game.single.rathena.log(of: .map))")
     }
@@ -114,13 +153,17 @@ final class Visitors {
     return result
   }
 
-  private static func play(_ visit: Visit, as user: String, on server: GameServer, loop: GameLoop, seed: UInt64)
+  private static func play(
+    _ visit: Visit, as user: String, on server: GameServer, loop: GameLoop, seed: UInt64,
+    atStop: @escaping () throws -> Bool = { false }
+  )
     -> Observation
   {
     let client = loop.addClient(user: user, server: server)
     defer { loop.remove(client) }
     var conversation = Conversation(
       client, loop: loop, chance: visit.target.chance(seed: seed), isPatient: visit.isPatient)
+    conversation.stop = visit.stop.map { (question: $0, action: atStop) }
     var aspects: [String: String] = [:]
     do {
       try client.logIn()
@@ -132,7 +175,7 @@ final class Visitors {
     aspects["text"] = conversation.lines.joined(separator: "\n")
     aspects["map"] = client.map
     aspects["cell"] = "\(client.view.cell.x),\(client.view.cell.y)"
-    return Observation(outcome: conversation.outcome, aspects: aspects)
+    return Observation(outcome: conversation.outcome, aspects: aspects, questions: conversation.questions)
   }
 
   /// Three of four are knights of level 99, and the others are novices.

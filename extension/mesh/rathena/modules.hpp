@@ -72,12 +72,13 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
 
   // Players on different shards
   add_shard_modules(modules, players);
+  auto& dialogues = static_cast<Dialogues&>(*modules.emplace_back(std::make_unique<Dialogues>(scripts)));
 
   // Scripts across shards. These come last, so that the other modules' wrappers see the calls of other shards.
   modules.push_back(std::make_unique<SharedSales>());
   auto& calls = static_cast<ScriptCalls&>(*modules.emplace_back(std::make_unique<ScriptCalls>()));
   modules.push_back(std::make_unique<SharedVariables>());
-  modules.push_back(std::make_unique<DeployedScripts>(scripts, calls, monsters));
+  modules.push_back(std::make_unique<DeployedScripts>(scripts, calls, monsters, dialogues));
   modules.push_back(std::make_unique<ReloadCommands>());
 
   return modules;

@@ -46,7 +46,7 @@ class Runtime : private Link::Listener {
     for (auto& module : modules_) module->baseline();
     at_command_wrappers.apply();
     stage = Stage::standby;
-    while (!should_stop_ && global_core->is_running()) {
+    while ((!should_stop_ || plays_on()) && global_core->is_running()) {
       t_tick pause = playing() ? run_timers() : stand_by();
       if (Link::has_new_connection()) attach();
       serve_relay();
@@ -71,6 +71,8 @@ class Runtime : private Link::Listener {
   static constexpr std::chrono::milliseconds longest_wait_for_answers{1500};
   /// The node kills a map-server that takes 10 s to stop.
   static constexpr std::chrono::seconds longest_exit{8};
+  /// Before that, while a module asks for it.
+  static constexpr t_tick longest_extra_play = 20000;
   /// Beyond this backlog, changes wait in the game, where later ones replace them.
   static constexpr std::size_t congested = 8 << 20;
   /// The protocol allows 64 MiB, and the records need up to 18 MiB of that.
@@ -356,6 +358,21 @@ class Runtime : private Link::Listener {
     }
   }
 
+  /// The node spares a stopping map-server for as long as it prints.
+  bool plays_on() {
+    const t_tick now = gettick_nocache();
+    if (!stop_requested_at_) stop_requested_at_ = now;
+    const auto wants = [](auto& module) { return module->wants_more_play(); };
+    if (!playing() || !can_checkpoint() || now - *stop_requested_at_ >= longest_extra_play) return false;
+    if (std::none_of(modules_.begin(), modules_.end(), wants)) return false;
+    if (now >= next_extra_play_note_) {
+      next_extra_play_note_ = now + 2000;
+      ShowStatus("athena-mesh: the stop waits for dialogues whose script has been edited.\n");
+      fflush(stdout);
+    }
+    return true;
+  }
+
   [[noreturn]] void stop() {
     if (playing()) {
       const Budget budget(longest_exit);
@@ -413,6 +430,8 @@ class Runtime : private Link::Listener {
   t_tick next_connect_ = 0;
   t_tick next_checkpoint_ = 0;
   t_tick next_reports_ = 0;
+  std::optional<t_tick> stop_requested_at_;
+  t_tick next_extra_play_note_ = 0;
   PaidRequests paid_requests_;
 
   StartUpQuestions questions_;

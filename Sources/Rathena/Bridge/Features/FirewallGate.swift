@@ -58,6 +58,14 @@ struct FirewallGate {
     guard !policy.isVolunteer(reign.host), let author = shards[reign.shard].formerHost, policy.isVolunteer(author),
       let item = try? RecordFields(bytes: pickup.body).numbers
     else { return }
+    // A dialogue can give more than items.
+    let others: [(Asset, UInt64?)] = [
+      (.zeny, item[13]), (.cash, item[14]), (.experience, item[15]), (.levels, item[16]),
+    ]
+    for (asset, amount) in others {
+      firewall.charge(Int64(UInt32(clamping: amount ?? 0)), of: asset, to: author, insteadOf: reign.host, now: now)
+    }
+    guard item[1] != nil else { return }
     firewall.charge(
       item: UInt32(clamping: item[1] ?? 0), amount: Int16(clamping: item[2] ?? 0), unique: item[10] ?? 0, to: author,
       insteadOf: reign.host, now: now)

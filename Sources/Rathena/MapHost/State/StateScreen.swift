@@ -50,6 +50,11 @@ package struct StateScreen {
       // What is marked as the result of start-up yields to the map-server's own start-up.
       guard fields.numbers[2] ?? 0 != 0, !fields.text(1).isEmpty else { return [] }
       return refuse(unless: try allows(aspect, of: name, fields.message(1)))
+    case (.waitingScript, _) where key.map.elementsEqual("@dialogue".utf8):
+      // The extension checks the script's commands itself, and older ones drop the record.
+      let events = try ScriptStack.events(in: fields, besides: try fields.message(2).text(2))
+      guard events.allSatisfy(isEvent) else { return refuse(unless: false) }
+      fields.lists[17] = fields.lists[17]?.filter { permits.allows(.timer, event: $0, on: nil) }
     case (.waitingScript, _): return refuse(unless: try mayResume(Array(head), fields))
     case (.world, "unconfirmed"): return erase(unless: permits.allows(.write, key: name, on: shard))
     case (.world, "guest"): return erase(unless: permits.allows(.copy, name, on: shard))

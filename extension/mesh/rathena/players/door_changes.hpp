@@ -8,6 +8,9 @@ namespace mesh {
 /// The bridge repeats its request every second, and decides when a player can no longer be waited for.
 class DoorChanges : public Module {
  public:
+  /// Called while the player still has its dialogue.
+  static inline std::function<void(map_session_data&)> before_crossing = [](map_session_data&) {};
+
   void install() override {
     relay.on(Topic::door_change,
              [this](const RelayMessage& message) { requests_[message.actor] = message.body == "\1"; });
@@ -49,6 +52,7 @@ class DoorChanges : public Module {
   /// rAthena's steps for a warp to another map-server, without the effects of leaving the map. Frees the player.
   static void cross(map_session_data& sd) {
     const map_data& origin = *map_getmapdata(block(sd).m);
+    before_crossing(sd);
     if (sd.npc_id != 0) npc_event_dequeue(&sd);
     // `Sessions` tells a crossing from a logout by these.
     sd.state.warping = sd.state.changemap = 1;

@@ -5,6 +5,7 @@
 
 #include "../../progress_notes.hpp"
 #include "../../reload_request.hpp"
+#include "../dialogues/dialogues.hpp"
 #include "../sql/suspended_runs.hpp"
 #include "../state/monsters.hpp"
 #include "file_reload.hpp"
@@ -15,14 +16,16 @@ namespace mesh {
 
 class DeployedScripts : public Module {
  public:
-  DeployedScripts(Scripts& scripts, ScriptCalls& calls, Monsters& monsters)
-      : scripts_(scripts), calls_(calls), monsters_(monsters) {}
+  DeployedScripts(Scripts& scripts, ScriptCalls& calls, Monsters& monsters, Dialogues& dialogues)
+      : scripts_(scripts), calls_(calls), monsters_(monsters), dialogues_(dialogues) {}
 
   void install() override {
     relay.on(Topic::reload, [this](const RelayMessage& message) {
       std::istringstream body(message.body);
       request_ = ReloadRequest::parse(body);
-      deadline_ = gettick() + longest_wait_for_sql;
+      requested_at_ = gettick();
+      edited_ = {};
+      has_waited_ = false;
       require(request_.has_value(), "the request to reload is malformed");
     });
   }
@@ -34,7 +37,7 @@ class DeployedScripts : public Module {
   }
 
   void after_timers() override {
-    if (request_ && suspended_runs.has_unfinished() && gettick() < deadline_) return;
+    if (request_ && must_wait()) return;
     const std::optional<ReloadRequest> request = std::exchange(request_, std::nullopt);
     if (request) relay.send(Topic::reload, Destination::server(0), request->answer(reload(request->paths)));
   }
@@ -42,6 +45,20 @@ class DeployedScripts : public Module {
  private:
   /// A reload ends the scripts of its files.
   static constexpr t_tick longest_wait_for_sql = 2000;
+
+  /// The node waits 10 s for the answer.
+  static constexpr t_tick longest_wait_for_dialogues = 6000;
+
+  bool must_wait() {
+    const t_tick waited = gettick() - requested_at_;
+    if (waited < longest_wait_for_sql && suspended_runs.has_unfinished()) return true;
+    if (waited >= longest_wait_for_dialogues || !dialogues_.has_unfinished(edited_)) return false;
+    if (!std::exchange(has_waited_, true)) {
+      ShowStatus("athena-mesh: the reload waits for dialogues whose script has been edited.\n");
+      fflush(stdout);
+    }
+    return true;
+  }
 
   bool reload(const std::vector<std::string>& paths) {
     // A script that no list names is not part of the game. The others load in their original order.
@@ -63,22 +80,26 @@ class DeployedScripts : public Module {
       scripts_.before_reload();
       // Monsters of the last moment must not count as those of OnInit.
       monsters_.checkpoint();
-      is_done = files->exchange();
+      is_done = files->exchange([this](map_session_data& sd) { dialogues_.before_unloading(sd); });
       files->initialise(disabled_at_start_);
       files->load_guests();
       scripts_.after_reload();
       monsters_.after_reload();
     });
     guests.load_for_player_events();
+    dialogues_.after_unloading();
     return is_done;
   }
 
   Scripts& scripts_;
   ScriptCalls& calls_;
   Monsters& monsters_;
+  Dialogues& dialogues_;
   std::set<std::string> disabled_at_start_;
   std::optional<ReloadRequest> request_;
-  t_tick deadline_ = 0;
+  t_tick requested_at_ = 0;
+  EditedScripts edited_;
+  bool has_waited_ = false;
 };
 
 }  // namespace mesh

@@ -82,6 +82,7 @@ class OtherShards {
     return sum != checksum_;
   }
 
+  const std::string& file_at(std::uint32_t number) const { return files_.at(number); }
   const std::string& file_of(const NpcDefinition& definition) const { return files_.at(definition.file); }
 
   /// The definition from its second field on. Throws `BadRecord`.

@@ -1,7 +1,8 @@
 // The stack of a script that waits, as a list of frames from the NPC's own code to the innermost call.
 //
 // A frame's fields: 1 the function's name, absent for the NPC's code; 2 the code's checksum; 3 the position after the
-// call; 4 the computed values that enclosing calls have on the stack; 5 `.@` variables; 6 the next frame's arguments.
+// call; 4 the computed values that enclosing calls have on the stack; 5 `.@` variables; 6 the next frame's arguments;
+// 7 the arguments of the command at which the innermost frame stands.
 #pragma once
 
 #include "compiled_script.hpp"
@@ -12,7 +13,7 @@ inline constexpr std::size_t most_script_frames = 32;
 
 /// A value on the stack. Fields: 1 the kind; 2 an integer; 3 a text or a variable; 4 whose variable it is.
 struct StackValue {
-  enum Kind : std::uint8_t { nothing, integer, text, variable };
+  enum Kind : std::uint8_t { nothing, integer, text, variable, label };
 
   Kind kind = nothing;
   int64 number = 0;
@@ -27,7 +28,7 @@ class StackWriter {
       : st_(st), root_(root), scripts_(scripts) {}
 
   /// Throws `BadRecord` for a stack that a record cannot describe.
-  Writer encode() {
+  Writer encode(bool with_arguments = false) {
     Writer frames;
     const script_stack& stack = *st_.stack;
     for (int32 index = 0; index < stack.sp; ++index) {
@@ -42,7 +43,11 @@ class StackWriter {
       }
       frames.message(1, frame);
     }
-    return frames.message(1, encode_frame(*st_.script, st_.pos, stack.scope, stack.defsp, st_.start));
+    Writer innermost = encode_frame(*st_.script, st_.pos, stack.scope, stack.defsp, st_.start);
+    for (int32 argument = st_.start + 2; with_arguments && argument < st_.end; ++argument) {
+      innermost.message(7, encode_value(stack.stack_data[argument]));
+    }
+    return frames.message(1, innermost);
   }
 
  private:
@@ -75,9 +80,10 @@ class StackWriter {
     if (entry.type == C_NOP) return value;
     if (entry.type == C_INT) return value.number(1, StackValue::integer).integer(2, entry.u.num);
     if (data_isstring(&entry)) return value.number(1, StackValue::text).text(3, entry.u.str);
-    require(entry.type == C_NAME, "it passes a label to a function");
+    // The reader takes a label from the code.
+    if (entry.type == C_POS) return value.number(1, StackValue::label);
+    require(entry.type == C_NAME, "it passes a function as a value");
     const Variable variable{entry.u.num};
-    require(strchr(".$'", variable.name()[0]) != nullptr, "it refers to a player's variable");
     return value.number(1, StackValue::variable).text(3, variable.spelled()).number(4, owner_of(entry.ref));
   }
 
@@ -101,9 +107,11 @@ class StackWriter {
 /// Checks a recorded stack against the compiled code, and then builds it.
 class StackPlan {
  public:
-  /// The script must stand at one of `commands`, and continues in the first.
-  StackPlan(const Reader& value, script_code& root, CompiledScripts& scripts, std::vector<const char*> commands)
-      : commands_(std::move(commands)) {
+  /// The script must stand at one of `commands`. The record may refer to a variable of the player where the code names
+  /// it, and with `trusts_references` also where the code computes a reference.
+  StackPlan(const Reader& value, script_code& root, CompiledScripts& scripts, std::vector<const char*> commands,
+            bool trusts_references = false)
+      : commands_(std::move(commands)), trusts_references_(trusts_references) {
     const std::vector<Reader> frames = value.messages(1, most_script_frames);
     require(!frames.empty(), "the stack is empty");
     for (const Reader& frame : frames) {
@@ -120,8 +128,52 @@ class StackPlan {
     }
   }
 
-  /// Returns a script that stands at its waiting command, and has no timer yet.
+  /// Returns a script that stands at the first of the commands, with the argument 1, and has no timer yet.
   script_state* build(int32 npc_id) const {
+    script_state* st = build(npc_id, add_str(commands_.front()), {});
+    // The command reads its argument only when it begins.
+    push_argument(*st, {StackValue::integer, 1});
+    return st;
+  }
+
+  /// Returns a script that stands at its own command, with the recorded arguments.
+  script_state* build_at_command(int32 npc_id) const {
+    return build(npc_id, frames_.back().call->command.operand, frames_.back().arguments);
+  }
+
+  /// Gives the command of a built script one more number or text.
+  static void push_argument(script_state& st, const StackValue& value) {
+    push(*st.stack, value, {});
+    st.end = st.stack->sp;
+  }
+
+  bool stands_at(const char* command) const { return is_command(*frames_.back().call, command); }
+
+  /// Whether the record has all arguments of the innermost command.
+  bool has_arguments() const { return frames_.back().arguments.size() == frames_.back().call->arguments.size(); }
+
+  /// Whether the record refers to a `$` variable that the code does not name at that place.
+  bool has_chosen_global() const { return has_chosen_global_; }
+
+  /// Calls `visit(name, code)` for each function on the stack.
+  template <typename Visit>
+  void each_function(CompiledScripts& scripts, Visit visit) const {
+    for (const Frame& frame : frames_) {
+      if (frame.code != frames_.front().code) visit(scripts.function_name(*frame.code), *frame.code);
+    }
+  }
+
+ private:
+  struct Frame {
+    script_code* code;
+    int32 position;
+    const CallSite* call;
+    std::vector<StackValue> computed = {};
+    std::vector<StackValue> arguments = {};
+    std::vector<std::pair<Variable, ScriptValue>> variables = {};
+  };
+
+  script_state* build(int32 npc_id, std::int64_t command, const std::vector<StackValue>& arguments) const {
     script_state* st = script_alloc_state(frames_.front().code, 0, 0, npc_id);
     script_stack& stack = *st->stack;
     std::vector<reg_db*> callers;
@@ -144,35 +196,15 @@ class StackPlan {
       if (&frame != &frames_.back()) enter_callee(stack, frame, callers);
     }
     st->start = stack.sp;
-    // The rest of a `progressbar_npc` is waited for without the bar.
-    push(stack, C_NAME).u.num = add_str(commands_.front());
+    push(stack, C_NAME).u.num = command;
     push(stack, C_ARG);
-    // The command reads its argument only when it begins.
-    push(stack, C_INT).u.num = 1;
+    for (const StackValue& argument : arguments) push(stack, argument, callers);
     st->end = stack.sp;
     return st;
   }
 
-  /// Calls `visit(name, code)` for each function on the stack.
-  template <typename Visit>
-  void each_function(CompiledScripts& scripts, Visit visit) const {
-    for (const Frame& frame : frames_) {
-      if (frame.code != frames_.front().code) visit(scripts.function_name(*frame.code), *frame.code);
-    }
-  }
-
- private:
-  struct Frame {
-    script_code* code;
-    int32 position;
-    const CallSite* call;
-    std::vector<StackValue> computed = {};
-    std::vector<StackValue> arguments = {};
-    std::vector<std::pair<Variable, ScriptValue>> variables = {};
-  };
-
   static bool is_command(const CallSite& call, const char* name) {
-    return !call.arguments.empty() && strcmpi(get_str(static_cast<int32>(call.command.operand)), name) == 0;
+    return strcmpi(get_str(static_cast<int32>(call.command.operand)), name) == 0;
   }
 
   static bool calls(const Frame& caller, const script_code& callee, const std::string& function) {
@@ -191,12 +223,17 @@ class StackPlan {
     const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
     const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);
     const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
-    for (const Reader& entry : value.messages(4, computed)) frame.computed.push_back(decode(entry, frames_.size()));
+    for (const Reader& entry : value.messages(4, computed)) {
+      frame.computed.push_back(decode(entry, frames_.size(), {Instruction::Kind::computed}));
+    }
     for (const Reader& entry : value.messages(6, arguments)) {
-      frame.arguments.push_back(decode(entry, frames_.size() + 1));
+      frame.arguments.push_back(decode(entry, frames_.size() + 1, call.arguments[frame.arguments.size() + 1]));
     }
     require(frame.computed.size() == computed && frame.arguments.size() == arguments,
             "the stack does not match the code");
+    for (const Reader& entry : value.messages(7, is_innermost ? call.arguments.size() : 0)) {
+      frame.arguments.push_back(decode(entry, frames_.size(), call.arguments[frame.arguments.size()]));
+    }
     for (const Reader& entry : value.messages(5, Store::longest_value)) {
       const Variable variable = Variable::parse(entry.text(1, Key::longest_name), ".@");
       frame.variables.emplace_back(variable, ScriptValue::decode(entry.message(2), variable));
@@ -204,16 +241,23 @@ class StackPlan {
     frames_.push_back(std::move(frame));
   }
 
-  static StackValue decode(const Reader& entry, std::size_t callers) {
-    StackValue value{static_cast<StackValue::Kind>(entry.number(1, 0, StackValue::variable)), entry.integer(2),
+  /// `source` is what the code has at the value's place.
+  StackValue decode(const Reader& entry, std::size_t callers, const Instruction& source) {
+    StackValue value{static_cast<StackValue::Kind>(entry.number(1, 0, StackValue::label)), entry.integer(2),
                      entry.text(3, Store::longest_value), entry.number<std::size_t>(4, 0, 2 * callers)};
     if (value.kind == StackValue::text) value.content = renames.apply(value.content);
+    require(value.kind != StackValue::label || source.kind == Instruction::Kind::label, "it passes on a label");
+    if (value.kind == StackValue::label) value.number = source.operand;
     if (value.kind != StackValue::variable) return value;
-    // No command's name begins with one of these characters.
-    require(value.content.find_first_of(value.owner != 0 ? "." : ".$'") == 0, "the variable's name is invalid");
+    value.number = Variable::parse(value.content, {}).uid;
+    const bool is_named = source.kind == Instruction::Kind::name && source.operand == value.number;
+    require(is_named || source.kind == Instruction::Kind::computed, "the stack does not match the code");
+    require(is_named || trusts_references_ || value.content.find_first_of(".$'") == 0,
+            "it refers to a player's variable");
+    has_chosen_global_ |= !is_named && value.content.front() == '$';
+    require(value.owner == 0 || value.content.front() == '.', "the variable's name is invalid");
     require(value.owner == 0 || begins_with(value.content, ".@") == (value.owner % 2 == 1),
             "the variable's name is invalid");
-    value.number = Variable::parse(value.content, {}).uid;
     return value;
   }
 
@@ -240,7 +284,7 @@ class StackPlan {
   }
 
   static void push(script_stack& stack, const StackValue& value, const std::vector<reg_db*>& callers) {
-    constexpr c_op types[] = {C_NOP, C_INT, C_STR, C_NAME};
+    constexpr c_op types[] = {C_NOP, C_INT, C_STR, C_NAME, C_POS};
     script_data& entry = push(stack, types[value.kind]);
     if (value.kind == StackValue::text) {
       entry.u.str = aStrdup(value.content.c_str());
@@ -273,6 +317,8 @@ class StackPlan {
   }
 
   std::vector<const char*> commands_;
+  bool trusts_references_;
+  bool has_chosen_global_ = false;
   std::vector<Frame> frames_;
 };
 

@@ -153,6 +153,8 @@ class Scripts : public Module {
 
   NpcDirectory& directory() { return directory_; }
   WaitingScripts& waiting() { return waiting_; }
+  /// Whether the node has checked the restored state, or the record that would say so is missing.
+  bool may_be_from_volunteer() const { return is_screened_ || !has_manifest_; }
   /// Call before changing an NPC outside a script.
   void touch(npc_data& npc) { npcs_.touch(&npc); }
 

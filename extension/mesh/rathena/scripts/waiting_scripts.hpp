@@ -12,6 +12,9 @@ namespace mesh {
 
 class WaitingScripts {
  public:
+  /// In a key, this takes the place of the map for the records of `Dialogues`.
+  static constexpr const char* dialogue_group = "@dialogue";
+
   WaitingScripts(NpcDirectory& directory, ScopedVariables& variables) : directory_(directory), variables_(variables) {}
 
   void install() {
@@ -71,6 +74,7 @@ class WaitingScripts {
     std::set<int32> resumed;
     std::set<int32> dropped;
     for (const Key& key : records.keys(RecordType::waiting_script)) {
+      if (key.map == dialogue_group) continue;
       npc_data* npc = directory_.find({key.map, key.name.substr(0, key.name.find('\t'))});
       const bool is_resumed = restoration.one(key, [&](const Key&, const Reader& value) { resume(key, npc, value); });
       if (npc != nullptr) (is_resumed ? resumed : dropped).insert(block(*npc).id);
@@ -96,7 +100,7 @@ class WaitingScripts {
   std::optional<Writer> encode_sleeper(const script_state& st, const npc_data& npc) {
     try {
       Writer value = StackWriter(st, *npc.u.scr.script, scripts_).encode();
-      value.number(2, st.sleep.tick).flag(4, st.freeloop);
+      value.number(2, st.sleep.tick).flag(4, st.freeloop).flag(8, st.mes_active);
       return st.rid != 0 ? value.number(5, st.rid).number(6, st.sleep.charid) : value;
     } catch (const BadRecord&) {
       return std::nullopt;
@@ -108,6 +112,24 @@ class WaitingScripts {
 
   /// Whether a script that is being created comes from a record.
   static bool is_building() { return is_building_; }
+
+  /// Returns the script that `make` builds from the plan.
+  template <typename Make>
+  script_state* build(const StackPlan& plan, CompiledScripts& scripts, Make make) {
+    is_building_ = true;
+    script_state* st = make();
+    is_building_ = false;
+    plan.each_function(scripts, [&](const std::string& name, const script_code& code) {
+      variables_.watch_function(name, code);
+    });
+    return st;
+  }
+
+  static bool is_in_sleep(const script_state& st) {
+    if (st.state != RERUNLINE || st.sleep.timer == INVALID_TIMER) return false;
+    const auto is_command = [&](const char* name) { return stands_at(st, name); };
+    return std::any_of(std::begin(commands), std::end(commands), is_command);
+  }
 
  private:
   static constexpr std::size_t most_scripts = 20000;
@@ -125,12 +147,6 @@ class WaitingScripts {
   };
 
   static script_state* state_of(uint32 id) { return static_cast<script_state*>(idb_get(st_db, id)); }
-
-  static bool is_in_sleep(const script_state& st) {
-    if (st.state != RERUNLINE || st.sleep.timer == INVALID_TIMER) return false;
-    const auto is_command = [&](const char* name) { return stands_at(st, name); };
-    return std::any_of(std::begin(commands), std::end(commands), is_command);
-  }
 
   static npc_data* npc_of(const script_state& st) {
     npc_data* npc = map_id2nd(st.oid);
@@ -150,6 +166,10 @@ class WaitingScripts {
       const bool is_looping = std::exchange(entry.stack, value.bytes()) == value.bytes() &&
                               st->sleep.tick <= longest_unrecorded_round;
       value.number(2, st->sleep.tick).flag(4, st->freeloop).flag(7, stands_at(*st, "sleep3"));
+      value.flag(8, st->mes_active);
+      if (const npc_data* shown = bar_owner(*st); shown != nullptr && is_script_owned(*shown)) {
+        value.message(9, directory_.name_of(*shown).encode().text(3, script_getstr(const_cast<script_state*>(st), 2)));
+      }
       if (is_exact || !is_looping) {
         value.number(3, entry.held_wake ? to_unix(*entry.held_wake) : timer_deadline(st->sleep.timer));
       }
@@ -191,13 +211,21 @@ class WaitingScripts {
     const auto character = has_player ? value.number<int32>(6, 1) : 0;
     const char* command = value.flag(7) ? "sleep3" : has_player ? "sleep2" : "sleep";
     const StackPlan plan(value, *npc->u.scr.script, scripts_, {command, "progressbar_npc"});
-    is_building_ = true;
-    script_state* st = plan.build(block(*npc).id);
-    is_building_ = false;
-    plan.each_function(scripts_, [&](const std::string& name, const script_code& code) {
-      variables_.watch_function(name, code);
-    });
+    const bool has_window = value.flag(8);
+    const Reader bar = value.message(9);
+    const std::string colour = bar.text(3, Key::longest_name);
+    // Without the NPC that has shown it, the rest of the bar's time is a plain sleep.
+    const npc_data* shown = value.has(9) && plan.stands_at("progressbar_npc") ? directory_.find(NpcName::decode(bar)) : nullptr;
+    const int32 id = block(*npc).id;
+    script_state* st = build(plan, scripts_, [&] { return shown != nullptr ? plan.build_at_command(id) : plan.build(id); });
+    if (shown != nullptr) {
+      pop_stack(st, st->start + 2, st->end);
+      StackPlan::push_argument(*st, {StackValue::text, 0, colour});
+      StackPlan::push_argument(*st, {StackValue::integer, (duration + int64{999}) / 1000});
+      StackPlan::push_argument(*st, {StackValue::text, 0, shown->exname});
+    }
     st->freeloop = is_free_loop;
+    st->mes_active = has_window;
     // An ended script with a sleep time executes nothing, but rAthena enters it into its private list of sleepers.
     st->state = END;
     st->sleep.tick = duration;
@@ -206,11 +234,31 @@ class WaitingScripts {
     settick_timer(st->sleep.timer, has_player ? std::max(wake, gettick() + longest_hold) : wake);
     entries_[st->id] = {key, {}, {}};
     touched_.insert(st->id);
-    if (!has_player) return;
+    if (!has_player) return show_bar(*st, wake);
     st->rid = account;
     st->sleep.charid = const_cast<TimerData*>(get_timer(st->sleep.timer))->id = character;
     entries_[st->id].held_wake = wake;
     held_.insert(st->id);
+  }
+
+  /// The NPC above which the script shows a `progressbar_npc`, or null.
+  static npc_data* bar_owner(const script_state& script) {
+    if (!stands_at(script, "progressbar_npc")) return nullptr;
+    auto* st = const_cast<script_state*>(&script);
+    return script_hasdata(st, 4) ? npc_name2id(script_getstr(st, 4)) : map_id2nd(st->oid);
+  }
+
+  /// What `progressbar_npc` does when it begins. It undoes this when the script wakes.
+  static void show_bar(const script_state& st, t_tick end) {
+    npc_data* npc = bar_owner(st);
+    if (npc == nullptr) return;
+    npc->progressbar.timeout = std::max(end, gettick());
+    npc->progressbar.color = strtol(script_getstr(const_cast<script_state*>(&st), 2), nullptr, 0);
+    if (block(*npc).m >= 0) clif_progressbar_npc(npc, nullptr);
+    map_session_data* sd = map_id2sd(st.rid);
+    if (sd == nullptr) return;
+    sd->state.workinprogress = WIP_DISABLE_ALL;
+    sd->state.block_action |= PCBLOCK_MOVE | PCBLOCK_ATTACK | PCBLOCK_SKILL;
   }
 
   void release_held() {
@@ -223,6 +271,7 @@ class WaitingScripts {
           ++id;
           continue;
         }
+        show_bar(st, *entry->second.held_wake);
         settick_timer(st.sleep.timer, *std::exchange(entry->second.held_wake, std::nullopt));
       }
       id = held_.erase(id);

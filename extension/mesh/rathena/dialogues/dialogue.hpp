@@ -1,0 +1,270 @@
+// What one player has open: a dialogue's script and page, a shop, or a trade.
+#pragma once
+
+#include "../../dialogue_page.hpp"
+#include "../players/crossings.hpp"
+#include "possessions.hpp"
+#include "shop_window.hpp"
+
+namespace mesh {
+
+class Dialogue {
+ public:
+  explicit Dialogue(const map_session_data& sd) : key_(dialogue_key(sd)) {}
+
+  const Key& key() const { return key_; }
+
+  /// Null once it has ended or has another player.
+  script_state* script_of(const map_session_data& sd) const {
+    return script_ != nullptr && script_->rid == block(sd).id ? script_ : nullptr;
+  }
+
+  /// A script of the player shows something. `possessions` is the player's fingerprint from its start, if known.
+  void follow(script_state& st, const map_session_data& sd, std::optional<std::uint64_t> possessions) {
+    is_stale_ = true;
+    page_.proceed();
+    last_speaker_.reset();
+    if (script_ != &st) {
+      page_.close_window();
+      scripts_.clear();
+      script_ = &st;
+      has_changed_ = false;
+      possessions_ = possessions;
+    }
+    question_.reset();
+    has_changed_ |= sd.vars_dirty;
+  }
+
+  /// Makes a restored script the dialogue's.
+  void adopt(script_state& st, const map_session_data& sd, DialoguePage page, bool has_changed) {
+    script_ = &st;
+    possessions_ = possessions_fingerprint(sd);
+    page_ = std::move(page);
+    has_changed_ = has_changed;
+    is_stale_ = true;
+  }
+
+  void forget_script(const script_state* ended) {
+    if (ended != script_) return;
+    script_ = nullptr;
+    question_.reset();
+    scripts_.clear();
+  }
+
+  /// The script ends with its page open, or the page has been shown again.
+  void leave_open(const map_session_data& sd, int32 npc) {
+    last_speaker_ = {npc, block(sd).m};
+    is_stale_ = true;
+  }
+
+  /// The player has clicked "Close".
+  void close() { last_speaker_.reset(); }
+
+  /// rAthena may have freed functions.
+  void forget_code() { scripts_.clear(); }
+
+  DialoguePage& page() {
+    is_stale_ = true;
+    return page_;
+  }
+
+  /// Call inside the command in which the script has begun to wait for the player.
+  void ask(const map_session_data& sd) {
+    question_ = Question{script_->script, script_->pos, script_->state == CLOSE};
+    try {
+      question_->fields = encode_question(sd);
+    } catch (const BadRecord& error) {
+      question_->problem = error.what();
+    }
+    has_changed_ = has_changed_ || possessions_ != possessions_fingerprint(sd);
+  }
+
+  bool is_asking(const map_session_data& sd) const {
+    const script_state* st = script_of(sd);
+    return st != nullptr && question_ && question_->code == st->script && question_->position == st->pos;
+  }
+
+  /// Whether the player may lose something if the script ends now.
+  bool is_halfway(const map_session_data& sd) const {
+    if (script_of(sd) == nullptr) return false;
+    return is_asking(sd) ? has_changed_ && !question_->is_last
+                         : has_changed_ || possessions_ != possessions_fingerprint(sd);
+  }
+
+  /// The mesh has suspended the script in the middle of a run.
+  bool is_suspended(const map_session_data& sd) const { return step_of(sd) == DialogueStep::lost; }
+
+  void set_shop(std::optional<ShopWindow> shop) {
+    shop_ = shop;
+    is_stale_ = true;
+  }
+
+  const std::optional<ShopWindow>& shop() const { return shop_; }
+
+  void set_trading(bool is_trading) {
+    is_trading_ = is_trading;
+    is_stale_ = true;
+  }
+
+  /// From now on, the player's gains count against the volunteer that has left the dialogue.
+  void begin_charging(const map_session_data& sd) { charged_.emplace(sd); }
+  bool is_from_volunteer() const { return charged_.has_value(); }
+
+  void charge(const map_session_data& sd) {
+    if (!charged_) return;
+    const Possessions before = std::exchange(*charged_, Possessions(sd));
+    for (const Writer& gain : charged_->gains_since(before)) {
+      relay.send(Topic::restored_pickup, Destination::server(0), gain.bytes());
+    }
+  }
+
+  /// Brings the record up to date. Returns whether anything is still open.
+  bool record(map_session_data& sd, NpcDirectory& directory) {
+    charge(sd);
+    if (shop_ && !shop_->is_open(sd)) set_shop(std::nullopt);
+    if (is_trading_ && !sd.state.trading) set_trading(false);
+    if (is_changing_maps(sd) || (last_speaker_ && last_speaker_->map != block(sd).m)) {
+      page_.close_window();
+      close();
+    }
+    const DialogueStep step = step_of(sd);
+    const std::vector<std::string> events = queued_events(sd);
+    is_stale_ |= std::exchange(recorded_step_, step) != step;
+    is_stale_ |= std::exchange(recorded_events_, events) != events;
+    if (step == DialogueStep::none && !shop_ && !is_trading_) {
+      records.erase(key_);
+      return script_of(sd) != nullptr;
+    }
+    if (std::exchange(is_stale_, false)) records.put(key_, encode(sd, step, directory));
+    return true;
+  }
+
+ private:
+  struct Question {
+    const script_code* code;
+    int32 position;
+    /// The script ends with the answer.
+    bool is_last;
+    Writer fields = {};
+    /// Why a record cannot describe the script.
+    std::string problem = {};
+  };
+
+  struct Speaker {
+    int32 npc;
+    /// The player's.
+    int16 map;
+  };
+
+  /// rAthena ends the dialogue when the next map has loaded.
+  static bool is_changing_maps(const map_session_data& sd) {
+    return block(sd).prev == nullptr || Crossings::is_pending(sd);
+  }
+
+  static std::vector<std::string> queued_events(const map_session_data& sd) {
+    std::vector<std::string> events;
+    for (const auto& event : sd.eventqueue) {
+      if (event[0] != '\0') events.emplace_back(event);
+    }
+    return events;
+  }
+
+  DialogueStep step_of(const map_session_data& sd) const {
+    const script_state* st = script_of(sd);
+    if (is_changing_maps(sd)) return DialogueStep::none;
+    if (st == nullptr) return last_speaker_ && sd.npc_id == 0 ? DialogueStep::ended : DialogueStep::none;
+    if (is_asking(sd)) return DialogueStep::asking;
+    return WaitingScripts::is_in_sleep(*st) ? DialogueStep::sleeping : DialogueStep::lost;
+  }
+
+  Writer encode(const map_session_data& sd, DialogueStep step, NpcDirectory& directory) {
+    namespace field = dialogue_field;
+    Writer value;
+    if (step != DialogueStep::none) {
+      try {
+        require(step != DialogueStep::lost, "it was waiting for the database or another shard");
+        if (step == DialogueStep::asking) {
+          require(question_->problem.empty(), question_->problem.c_str());
+          value = question_->fields;
+        }
+        value.message(field::page, page_.encode());
+        require(value.size() <= Store::longest_value - room_for_other_fields, "its variables exceed 58,000 bytes");
+      } catch (const BadRecord& error) {
+        value = Writer().text(field::problem, error.what());
+        step = DialogueStep::lost;
+      }
+      const npc_data* npc = map_id2nd(script_of(sd) != nullptr ? script_->oid : last_speaker_->npc);
+      if (npc != nullptr && has_name(*npc)) value.message(field::npc, encode_partner(*npc, directory));
+      if (script_of(sd) != nullptr) describe_script(sd, value);
+    }
+    const npc_data* shop = shop_ ? map_id2nd(shop_->shop_id()) : nullptr;
+    if (shop != nullptr && has_name(*shop)) value.message(field::shop, shop_->encode(sd, directory));
+    for (const std::string& event : recorded_events_) value.text(field::queued_event, event);
+    value.number(field::step, static_cast<std::uint8_t>(step)).flag(field::is_trading, is_trading_);
+    return value.flag(field::is_from_volunteer, is_from_volunteer());
+  }
+
+  static bool has_name(const npc_data& npc) { return is_script_owned(npc) || map_id2nd(npc.src_id) != nullptr; }
+
+  Writer encode_question(const map_session_data& sd) {
+    namespace field = dialogue_field;
+    script_state& st = *script_;
+    const npc_data* npc = map_id2nd(st.oid);
+    require(npc == fake_nd || (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT), "its NPC is gone");
+    const script_code& root = npc == fake_nd ? outermost_code(st) : *npc->u.scr.script;
+    const bool has_bar = stands_at(st, "progressbar");
+    Writer value = StackWriter(st, root, scripts_).encode(!has_bar);
+    if (npc == fake_nd) value.number(field::item, item_with(root, sd));
+    if (has_bar) {
+      const char* colour = script_getstr(&st, 2);
+      value.message(field::progress_bar, Writer().text(1, colour).number(2, to_unix(sd.progressbar.timeout)));
+    }
+    value.flag(field::is_free_loop, st.freeloop).flag(field::has_window, st.mes_active || question_->is_last);
+    value.flag(field::allows_items, st.npc_item_flag);
+    return value.flag(field::forbids_commands, sd.state.disable_atcommand_on_npc);
+  }
+
+  void describe_script(const map_session_data& sd, Writer& value) const {
+    namespace field = dialogue_field;
+    const auto has_npc = [&](const auto& list) { return std::count(list.begin(), list.end(), script_->oid) > 0; };
+    value.number(field::touches, (has_npc(sd.areanpc) ? 1 : 0) | (has_npc(sd.npc_ontouch_) ? 2 : 0));
+    value.number(field::blocked_actions, sd.state.block_action & ~PCBLOCK_IMMUNE);
+    value.flag(field::has_changed, is_halfway(sd)).flag(field::ignores_timeout, sd.state.ignoretimeout);
+  }
+
+  static const script_code& outermost_code(const script_state& st) {
+    for (int32 index = 0; index < st.stack->sp; ++index) {
+      const script_data& entry = st.stack->stack_data[index];
+      if (entry.type == C_RETINFO) return *entry.u.ri->script;
+    }
+    return *st.script;
+  }
+
+  /// The item whose script this is, which is usually the last one that the player has used.
+  static t_itemid item_with(const script_code& code, const map_session_data& sd) {
+    if (const auto used = item_db.find(sd.itemid); used != nullptr && used->script == &code) return sd.itemid;
+    for (const auto& [id, definition] : item_db) {
+      if (definition->script == &code) return id;
+    }
+    throw BadRecord("its script belongs to neither an NPC nor an item");
+  }
+
+  static constexpr std::size_t room_for_other_fields = 2000;
+
+  Key key_;
+  script_state* script_ = nullptr;
+  CompiledScripts scripts_;
+  DialoguePage page_;
+  std::optional<Question> question_;
+  std::optional<Speaker> last_speaker_;
+  std::optional<std::uint64_t> possessions_;
+  bool has_changed_ = false;
+  std::optional<ShopWindow> shop_;
+  bool is_trading_ = false;
+  std::optional<Possessions> charged_;
+  DialogueStep recorded_step_ = DialogueStep::none;
+  std::vector<std::string> recorded_events_;
+  bool is_stale_ = true;
+};
+
+}  // namespace mesh

@@ -1,0 +1,51 @@
+// Finds out whether a running script differs from the one that a deploy has put on the disk.
+#pragma once
+
+#include "../scripts/other_shards.hpp"
+#include "../sql/outlooks.hpp"
+#include "../state/npc_directory.hpp"
+
+namespace mesh {
+
+/// It reads each file once, so make a new one for each deploy.
+class EditedScripts {
+ public:
+  /// Whether the NPC, or a function that the script is inside of, has been edited or removed.
+  bool contains(const script_state& st) {
+    const npc_data* npc = map_id2nd(st.oid);
+    if (npc != nullptr && template_of(*npc) != nullptr) npc = template_of(*npc);
+    if (npc != nullptr && npc->src_id != 0) npc = map_id2nd(npc->src_id);
+    const NpcDefinition* definition = npc != nullptr ? other_shards.npcs().find(npc->exname) : nullptr;
+    if (definition != nullptr) {
+      const NpcDefinition* next = on_disk(definition->file).find(definition->name);
+      if (next == nullptr || next->digest != definition->digest) return true;
+    }
+    const std::vector<ScriptFrame> frames = frames_of(st);
+    return std::any_of(frames.begin(), frames.end() - 1, [this](const ScriptFrame& frame) { return has(frame.code); });
+  }
+
+ private:
+  bool has(const script_code* code) {
+    const auto [known, is_new] = functions_.try_emplace(code, false);
+    if (!is_new) return known->second;
+    for (const FunctionDefinition& function : other_shards.npcs().functions()) {
+      if (strdb_get(script_get_userfunc_db(), function.name.c_str()) != code) continue;
+      const std::vector<FunctionDefinition>& next = on_disk(function.file).functions();
+      known->second = std::none_of(next.begin(), next.end(), [&](const FunctionDefinition& other) {
+        return other.name == function.name && other.digest == function.digest;
+      });
+    }
+    return known->second;
+  }
+
+  const NpcIndex& on_disk(std::uint32_t file) {
+    const auto [entry, is_new] = files_.try_emplace(file);
+    if (is_new) entry->second.add_file(file, read_script_file(other_shards.file_at(file)));
+    return entry->second;
+  }
+
+  std::map<std::uint32_t, NpcIndex> files_;
+  std::map<const script_code*, bool> functions_;
+};
+
+}  // namespace mesh

@@ -1,0 +1,226 @@
+// Follows the script commands and client packets that open and close dialogues, shops and trades.
+#pragma once
+
+#include "../hooks/client_packets.hpp"
+#include "dialogue.hpp"
+
+// clif.cpp exports these without a declaration.
+void clif_parse_NpcClicked(int32 fd, map_session_data* sd);
+void clif_parse_NpcBuySellSelected(int32 fd, map_session_data* sd);
+void clif_parse_NpcCloseClicked(int32 fd, map_session_data* sd);
+void clif_parse_NPCShopClosed(int32 fd, map_session_data* sd);
+void clif_parse_TradeAck(int32 fd, map_session_data* sd);
+
+namespace mesh {
+
+class OpenDialogues {
+ public:
+  static constexpr const char* questions[] = {"next",   "close",  "close2", "close3",     "menu",
+                                              "select", "prompt", "input",  "progressbar"};
+
+  /// Called before a script shows anything to a player.
+  std::function<void(script_state&, map_session_data&)> before_showing;
+
+  void install() {
+    self_ = this;
+    wrap("mes", [](Dialogue& dialogue, script_state* st, map_session_data&) {
+      for (int32 index = 2; script_hasdata(st, index); ++index) dialogue.page().add_line(script_getstr(st, index));
+    });
+    wrap("clear", [](Dialogue& dialogue, script_state*, map_session_data&) { dialogue.page().clear_text(); });
+    wrap("cutin", [](Dialogue& dialogue, script_state* st, map_session_data&) {
+      dialogue.page().set_picture(script_getstr(st, 2), static_cast<std::uint8_t>(script_getnum(st, 3)));
+    });
+    for (std::size_t index = 0; index < std::size(DialoguePage::layout_commands); ++index) {
+      wrap(DialoguePage::layout_commands[index], [index](Dialogue& dialogue, script_state* st, map_session_data&) {
+        dialogue.page().set_layout(index, script_getnum(st, 2), script_hasdata(st, 3) ? script_getnum(st, 3) : 0);
+      });
+    }
+    for (const std::string_view name : questions) {
+      wrap(name.data(), [name](Dialogue& dialogue, script_state* st, map_session_data& sd) {
+        if (dialogue.script_of(sd) != st || !waits_for_player(*st)) return;
+        if (name == "next") dialogue.page().end_with(DialoguePage::Ending::next);
+        if (begins_with(name, "close")) dialogue.page().end_with(DialoguePage::Ending::close);
+        dialogue.ask(sd);
+      });
+    }
+    wrap_script_command("end", [this](ScriptCommand original, script_state* st) {
+      // After `callshop`, rAthena shows no button.
+      const map_session_data* sd = st->mes_active ? map_id2sd(st->rid) : nullptr;
+      Dialogue* dialogue = sd != nullptr && !sd->state.callshop ? find(*sd) : nullptr;
+      if (dialogue != nullptr && dialogue->script_of(*sd) == st) dialogue->leave_open(*sd, st->oid);
+      return original(st);
+    });
+    wrap_script_command("callshop", [this](ScriptCommand original, script_state* st) {
+      const int32 result = original(st);
+      map_session_data* sd = map_id2sd(st->rid);
+      if (result != SCRIPT_CMD_SUCCESS || sd == nullptr || st->state == RERUNLINE) return result;
+      const int32 choice = script_hasdata(st, 3) ? script_getnum(st, 3) : 0;
+      note_shop(*sd, sd->npc_shopid, choice == 1 ? Shop::buying : choice == 2 ? Shop::selling : Shop::choice);
+      return result;
+    });
+  }
+
+  void baseline() {
+    TableObserver<OpenDialogues, &DBMap::put>::attach(st_db);
+    TableObserver<OpenDialogues, &DBMap::remove>::attach(st_db);
+    wrap_client_packet(&clif_parse_NpcClicked, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      const auto npc = static_cast<int32>(RFIFOL(fd, 2));
+      const std::size_t written = session[fd]->wdata_size;
+      original(fd, sd);
+      if (sd->npc_shopid == npc || offers_choice(fd, written)) note_shop(*sd, npc, Shop::choice);
+    });
+    wrap_client_packet(&clif_parse_NpcBuySellSelected, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      const auto npc = static_cast<int32>(RFIFOL(fd, 2));
+      const Shop kind = RFIFOB(fd, 6) == 0 ? Shop::buying : Shop::selling;
+      original(fd, sd);
+      if (sd->npc_shopid == npc) note_shop(*sd, npc, kind);
+    });
+    wrap_client_packet(&clif_parse_NPCShopClosed, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      original(fd, sd);
+      if (Dialogue* dialogue = find(*sd)) dialogue->set_shop(std::nullopt);
+    });
+    wrap_client_packet(&clif_parse_NpcCloseClicked, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      if (Dialogue* dialogue = find(*sd)) dialogue->close();
+      original(fd, sd);
+    });
+    wrap_client_packet(&clif_parse_TradeAck, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      original(fd, sd);
+      map_session_data* partner = sd->state.trading ? map_id2sd(trade_partner_of(*sd)) : nullptr;
+      if (partner == nullptr) return;
+      for (const map_session_data* side : {sd, partner}) of(*side).set_trading(true);
+    });
+  }
+
+  Dialogue* find(const map_session_data& sd) {
+    const auto entry = dialogues_.find(block(sd).id);
+    return entry != dialogues_.end() && entry->second.player == identity(sd) ? &entry->second.dialogue : nullptr;
+  }
+
+  Dialogue& of(const map_session_data& sd) {
+    if (Dialogue* dialogue = find(sd)) return *dialogue;
+    if (const auto earlier = dialogues_.extract(block(sd).id)) records.erase(earlier.mapped().dialogue.key());
+    return dialogues_.emplace(block(sd).id, Entry{identity(sd), Dialogue(sd)}).first->second.dialogue;
+  }
+
+  /// Makes a restored script the player's dialogue.
+  void adopt(script_state& st, const map_session_data& sd, DialoguePage page, bool has_changed) {
+    scripts_[st.id].players.insert(block(sd).id);
+    of(sd).adopt(st, sd, std::move(page), has_changed);
+  }
+
+  /// Leaves the record as it is.
+  void release(const map_session_data& sd) { dialogues_.erase(block(sd).id); }
+
+  /// Whether `test(dialogue, player)` holds for one of them.
+  template <typename Test>
+  bool any(Test test) const {
+    return std::any_of(dialogues_.begin(), dialogues_.end(), [&](const auto& entry) {
+      const map_session_data* sd = map_id2sd(entry.first);
+      return sd != nullptr && entry.second.player == identity(*sd) && test(entry.second.dialogue, *sd);
+    });
+  }
+
+  void record(NpcDirectory& directory) {
+    for (auto entry = dialogues_.begin(); entry != dialogues_.end();) {
+      map_session_data* sd = map_id2sd(entry->first);
+      const bool is_present = sd != nullptr && entry->second.player == identity(*sd) && !sd->state.autotrade;
+      if (is_present && entry->second.dialogue.record(*sd, directory)) {
+        ++entry;
+        continue;
+      }
+      records.erase(entry->second.dialogue.key());
+      entry = dialogues_.erase(entry);
+    }
+  }
+
+  void forget_code() {
+    for (auto& entry : dialogues_) entry.second.dialogue.forget_code();
+  }
+
+  /// A script starts.
+  static void observe(DBMap*, DBKey key, DBData data, DBData*) {
+    const auto& st = *static_cast<script_state*>(db_data2ptr(&data));
+    const map_session_data* sd = st.oid != 0 && st.rid != 0 ? map_id2sd(st.rid) : nullptr;
+    if (sd != nullptr) self_->scripts_[key.ui] = {possessions_fingerprint(*sd), {}};
+  }
+
+  /// A script ends.
+  static void observe(DBMap* table, DBKey key, DBData*) {
+    const auto ended = self_->scripts_.extract(key.ui);
+    if (!ended) return;
+    const auto* st = static_cast<const script_state*>(idb_get(table, key.ui));
+    for (const int32 account : ended.mapped().players) {
+      const auto entry = self_->dialogues_.find(account);
+      if (entry != self_->dialogues_.end()) entry->second.dialogue.forget_script(st);
+    }
+  }
+
+ private:
+  using Shop = ShopWindow::Kind;
+  /// The character and its login.
+  using Identity = std::pair<std::uint32_t, std::uint32_t>;
+
+  struct Entry {
+    Identity player;
+    Dialogue dialogue;
+  };
+
+  struct Script {
+    std::optional<std::uint64_t> possessions;
+    /// Those to whom it has shown something.
+    std::set<int32> players;
+  };
+
+  static Identity identity(const map_session_data& sd) { return {sd.status.char_id, sd.login_id1}; }
+
+  static int32 trade_partner_of(const map_session_data& sd) {
+    return first_valid(
+        sd.trade_partner, [](auto& partner) -> std::decay_t<decltype(partner.id)> { return partner.id; },
+        [](auto& partner) { return partner; });
+  }
+
+  static bool waits_for_player(const script_state& st) {
+    return st.state == STOP || st.state == CLOSE || st.state == RERUNLINE;
+  }
+
+  /// Whether rAthena has asked the client to choose between buying and selling, since it had written so many bytes.
+  static bool offers_choice(int32 fd, std::size_t written) {
+    constexpr std::uint16_t choice = 0x00c4;
+    if (!session_isValid(fd) || session[fd]->wdata_size <= written) return false;
+    return packet_id({reinterpret_cast<const char*>(session[fd]->wdata) + written, 2}) == choice;
+  }
+
+  void note_shop(const map_session_data& sd, int32 id, Shop kind) {
+    const npc_data* shop = map_id2nd(id);
+    if (shop != nullptr && (is_shop(*shop) || shop->subtype == NPCTYPE_BARTER)) of(sd).set_shop({{sd, *shop, kind}});
+  }
+
+  /// `note(dialogue, script, player)` runs after the command.
+  template <typename Note>
+  void wrap(const char* name, Note note) {
+    wrap_script_command(name, [this, note](ScriptCommand original, script_state* st) {
+      map_session_data* sd = playing() ? map_id2sd(st->rid) : nullptr;
+      if (sd == nullptr) return original(st);
+      before_showing(*st, *sd);
+      const int32 result = original(st);
+      if (result != SCRIPT_CMD_SUCCESS || st->state == END) return result;
+      Dialogue& dialogue = of(*sd);
+      // Another script may add to an open window. Once it waits for the player too, rAthena ends the first one.
+      if (dialogue.script_of(*sd) == st || !dialogue.is_asking(*sd) || waits_for_player(*st)) {
+        Script& script = scripts_[st->id];
+        script.players.insert(st->rid);
+        dialogue.follow(*st, *sd, script.possessions);
+      }
+      note(dialogue, st, *sd);
+      return result;
+    });
+  }
+
+  static inline OpenDialogues* self_ = nullptr;
+  /// By account.
+  std::unordered_map<int32, Entry> dialogues_;
+  /// The running scripts of NPCs and usable items that have a player, by their id.
+  std::unordered_map<uint32, Script> scripts_;
+};
+
+}  // namespace mesh

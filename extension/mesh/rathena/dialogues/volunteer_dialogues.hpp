@@ -1,0 +1,72 @@
+// Decides whether a class 0 host continues a dialogue that a volunteer may have forged (docs/reference/permits.md).
+#pragma once
+
+#include "../../command_table.hpp"
+#include "../../command_uses.hpp"
+#include "dialogue_record.hpp"
+
+namespace mesh {
+
+/// The volunteer chooses the place in the script and all `.@` variables. The script must therefore be unable to do
+/// anything but what the volunteer could have done to its visitor itself. Each check throws `BadRecord`.
+class VolunteerDialogues {
+ public:
+  /// The NPC's dialogue must be one that this shard's players can start.
+  static void check_npc(const npc_data& npc) {
+    require(!is_guest(npc), "it was left by a volunteer, and its NPC belongs to another shard");
+    if (block(npc).m >= 0 || npc.subtype != NPCTYPE_SCRIPT) return;
+    const NpcIndex& index = other_shards.npcs();
+    for (std::size_t number = 0; number < index.size(); ++number) {
+      const NpcDefinition& other = *index.at(number);
+      require(other.source != npc.exname || !OtherShards::foreign_map(other.map),
+              "it was left by a volunteer, and other shards have duplicates of its NPC");
+    }
+  }
+
+  /// Covers the whole script, and all functions that it calls.
+  static void check_code(const script_code& root, CompiledScripts& scripts) {
+    std::set<const script_code*> seen{&root};
+    for (std::vector<const script_code*> pending{&root}; !pending.empty();) {
+      const script_code& code = *pending.back();
+      pending.pop_back();
+      for (const CommandUse& use : command_uses(scripts.of(code).instructions())) {
+        const std::string name = lower_case(get_str(static_cast<int32>(use.command)));
+        const bool has_text = use.first.kind == Instruction::Kind::text;
+        const char* text = has_text ? reinterpret_cast<const char*>(code.script_buf + use.first.operand) : "";
+        if (is_privileged(name, use, text)) {
+          throw BadRecord("it was left by a volunteer, and its script needs class 0 rights for " + name);
+        }
+        const auto* callee = name == "callfunc" ? strdb_get(script_get_userfunc_db(), text) : nullptr;
+        if (callee != nullptr && seen.insert(static_cast<const script_code*>(callee)).second) {
+          pending.push_back(static_cast<const script_code*>(callee));
+        }
+      }
+    }
+  }
+
+ private:
+  /// `text` is the literal with which the first argument begins.
+  static bool is_privileged(const std::string& name, const CommandUse& use, std::string_view text) {
+    static const std::set<std::string> always{
+        "query_sql", "query_logsql", "query_sql_async", "query_logsql_async", "atcommand",     "charcommand", "useatcmd",
+        "attachrid", "addrid",       "mail",            "makepet",            "setitemscript", "guildgetexp"};
+    if (name == "callfunc") return text.empty() || !use.is_first_literal;
+    // Unless the variable is the script's own or the player's.
+    if (name == "setd") return text.empty() || text[0] == '$' || (text[0] == '.' && !begins_with(text, ".@"));
+    return always.count(name) > 0 || is_forwarded_from_class_zero(name, use.argument_count);
+  }
+
+  static bool is_forwarded_from_class_zero(const std::string& name, std::size_t argument_count) {
+    using Operand = CommandRow::Operand;
+    if (name == "classchange" || name == "removespecialeffect") return false;
+    return std::any_of(std::begin(script_command_rows), std::end(script_command_rows), [&](const CommandRow& row) {
+      if (row.method != CommandRow::Method::trusted || row.kind != CommandRow::Class::forwarded) return false;
+      if (row.operand == Operand::unit || name != row.name) return false;
+      if (row.operand == Operand::world) return true;
+      // These name a player only in their last argument, of which there are two forms.
+      return name == "save" || name == "savepoint" ? row.argument + 1 == argument_count : row.argument < argument_count;
+    });
+  }
+};
+
+}  // namespace mesh
