@@ -46,6 +46,15 @@ import Wire
     #expect(rig.doors.map(\.verdict) == [.route(second, map: place.map)])
   }
 
+  @Test func aDeadPlayerReturnsToTheSameCell() throws {
+    var rig = stage()
+    let place = DoorPlace(map: Made.map("map1"), x: 30, y: 40)
+    rig.handle(.door(Made.doorID(1), .reenter(player, from: first, place: place, isDead: true, cause: .lost)))
+    failOver(&rig)
+    let request = try #require(rig.upstream.first { $0.command == Command.changeServer })
+    #expect(Array(request[34..<38]) == [30, 0, 40, 0])
+  }
+
   @Test(arguments: [true, false])
   func stateThatWasNotLoggedIsDistrusted(isLogged: Bool) {
     var rig = stage(isLogged: isLogged)

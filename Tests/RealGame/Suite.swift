@@ -85,6 +85,7 @@ struct Suite {
       Suite("shards", .quick) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
       } play: { game in
+        PlayerFieldTests(game: game).check()
         try pinTowns(game)
         try ShardRun(game).play(ShardRun.townScenes)
         GuildStorageScene.playStrayMember(in: game)

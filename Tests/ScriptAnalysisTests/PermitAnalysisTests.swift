@@ -77,6 +77,15 @@ import WorldData
   }
 
   @Test(arguments: [
+    ("initnpctimer; end; OnTimer1: end;", ""), ("initnpctimer 1; end; OnTimer1: end;", "aa bb cc"),
+    ("attachnpctimer; end; OnTimer1: getitem 1,1;", "aa"),
+    ("end; OnPCLoginEvent: attachnpctimer; end; OnTimer1: getitem 1,1;", "aa bb cc"),
+  ])
+  func anAttachedTimerTravelsWithItsPlayer(code: String, expected: String) throws {
+    #expect(try shards(code, .timer, "A::OnTimer") == expected)
+  }
+
+  @Test(arguments: [
     "  - Id: 1\n    Script: |\n      bonus 1;\n      Fill($x);\n  - Id: 2", #"- {Script: "setd \"$x\", 1;"}"#,
     "- {TeamA: {Variable: $x}}",
   ])

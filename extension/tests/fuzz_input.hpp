@@ -25,6 +25,7 @@
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/storage_loans.hpp"
 #include "../mesh/war.hpp"
+#include "../mesh/written_text.hpp"
 
 namespace fuzz {
 
@@ -146,6 +147,7 @@ inline void parse(std::string_view bytes) {
   if (const auto reload = mesh::ReloadRequest::parse(request)) mesh::ReloadRequest::names(reload->paths, request.str());
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
+  expect(mesh::find_written_text(bytes, {0x9a, 4}, bytes.substr(bytes.size() / 2, 2)).size() <= bytes.size());
   mesh::Measures::parse(std::string(bytes));
   mesh::line_of_label(bytes, mesh::ScriptKey(bytes.substr(0, bytes.find('\t'))).text, "OnInit");
   mesh::Store store;

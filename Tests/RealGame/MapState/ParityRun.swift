@@ -13,7 +13,8 @@ final class ParityRun {
   /// In the order of their rows. Ground items come first, because they expire.
   static var allScenes: [any ParityScene.Type] {
     [
-      ItemScene.self, DialogueScene.self, PlayerScene.self, SessionScene.self, MonsterScene.self, ScriptScene.self,
+      ItemScene.self, DialogueScene.self, PlayerScene.self, SessionScene.self, SameMapScene.self, RoomScene.self,
+      MonsterScene.self, ScriptScene.self,
       ShopScene.self,
       WarScene.self, TowerScene.self, WorldScene.self,
     ]

@@ -5,7 +5,7 @@ final class ShardRun {
   /// For `ShardLayout.towns`. Scenes that reload or kill map-servers come after the others.
   static var townScenes: [any ShardScene.Type] {
     [
-      CrossingScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
+      CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
       DuplicateScene.self, ReachScene.self,
       CommandScene.self, GuildStorageScene.self, OutageScene.self,
     ]

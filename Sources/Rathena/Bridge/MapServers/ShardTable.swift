@@ -130,15 +130,16 @@ struct ShardTable {
 
   /// Where a player who has lost a map-server of `shard` enters again.
   ///
-  /// Dead players return to the save point, as after a logout. So do players in an instance, unless the extension restores it.
+  /// Without the extension, dead players and players in an instance return to the save point, as after a logout.
   /// The client knows an instance by the name of its template.
   func destination(from place: DoorPlace, in shard: ShardID, isDead: Bool, _ savePoint: DoorPlace?)
     -> (place: DoorPlace, shard: ShardID?)
   {
-    if !isDead, hasMap(place.map) {
+    // A new bridge waits for the shard's next map-server to know.
+    let isRestored = !self[shard].maps.isEmpty && self[shard].lastServer?.hasExtension != false
+    if !isDead || isRestored, hasMap(place.map) {
       guard isTemplate(place.map) else { return (place, self.shard(of: place.map)) }
-      // A new bridge waits for the shard's next map-server to know.
-      if !self[shard].maps.isEmpty, self[shard].lastServer?.hasExtension != false { return (place, shard) }
+      if isRestored { return (place, shard) }
     }
     let goal = savePoint ?? place
     return (goal, self.shard(of: goal.map))

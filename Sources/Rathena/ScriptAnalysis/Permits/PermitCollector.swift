@@ -218,11 +218,21 @@ private struct PermitCollector {
         if let found = atlas.npcs(like: pattern) { targets += found } else { grant(.write, "timer\t" + pattern, scope) }
       }
       for target in targets where scripts.npcs[target].map == nil { grant(.write, "timer\t" + name(target), scope) }
-      // A timer with a player runs in the copy.
-      guard let npc, command == "attachnpctimer" || arguments.last == ["1"] else { return }
-      for label in spans(of: npc).keys where label.hasPrefix("ontimer") { visit(npc, label, on: scope) }
+      guard command == "attachnpctimer" || arguments.last == ["1"] else { return }
+      for target in targets { addAttachedTimer(of: target, on: scope) }
     default: break
     }
+  }
+
+  /// A timer with a player follows that player to every shard, under the name `NPC::OnTimer`.
+  private mutating func addAttachedTimer(of npc: Int, on scope: PermitScope) {
+    let labels = spans(of: npc).keys.filter { $0.hasPrefix("ontimer") }.sorted()
+    guard !labels.isEmpty else { return }
+    for label in labels { visit(npc, label, on: .all) }
+    let owners =
+      [name(npc)] + (atlas.home(of: npc) == .all && scripts.npcs[npc].map != nil ? [Permit.generatedNPC] : [])
+    let isHarmless = !Self.needsClassZero(acts(from: labels, of: npc))
+    for owner in owners { grant(.timer, owner + "::ontimer", isHarmless ? .all : scope) }
   }
 
   private mutating func visitAll(of npc: Int, on scope: PermitScope) {

@@ -11,6 +11,9 @@ class DoorChanges : public Module {
   /// Called while the player still has its dialogue.
   static inline std::function<void(map_session_data&)> before_crossing = [](map_session_data&) {};
 
+  /// During the player's logout event: whether the player is to come back to the same cell.
+  static bool is_under_way() { return is_under_way_; }
+
   void install() override {
     relay.on(Topic::door_change,
              [this](const RelayMessage& message) { requests_[message.actor] = message.body == "\1"; });
@@ -26,9 +29,7 @@ class DoorChanges : public Module {
       map_session_data* sd = map_charid2sd(request.key());
       if (sd == nullptr || !can_cross(*sd) || (!request.mapped() && is_busy(*sd, now))) continue;
       --allowance_;
-      if (pc_isdead(sd)) pc_respawn(sd, CLR_OUTSIGHT);
-      // The save point may be on another shard.
-      if (map_charid2sd(request.key()) != nullptr) cross(*sd);
+      cross(*sd);
     }
   }
 
@@ -45,7 +46,7 @@ class DoorChanges : public Module {
   /// Whether a loading screen would interrupt something that soon ends by itself.
   static bool is_busy(const map_session_data& sd, t_tick now) {
     const bool has_fought = sd.canlog_tick != 0 && now - sd.canlog_tick < quiet_after_fight;
-    return has_fought || block(sd).prev == nullptr || pc_isdead(&sd) || sd.npc_id != 0 || sd.state.trading ||
+    return has_fought || block(sd).prev == nullptr || sd.npc_id != 0 || sd.state.trading ||
            sd.state.storage_flag != 0 || sd.ud.skilltimer != INVALID_TIMER;
   }
 
@@ -57,7 +58,9 @@ class DoorChanges : public Module {
     // `Sessions` tells a crossing from a logout by these.
     sd.state.warping = sd.state.changemap = 1;
     sd.state.pmap = origin.m;
+    is_under_way_ = true;
     npc_script_event(either(sd), NPCE_LOGOUT);
+    is_under_way_ = false;
     if (sd.state.vending) vending_closevending(&sd);
     if (sd.state.buyingstore) buyingstore_close(&sd);
     // A pet's loot is saved nowhere.
@@ -74,6 +77,8 @@ class DoorChanges : public Module {
     other_mapserver_count = others;
     unit_free_pc(&sd);
   }
+
+  static inline bool is_under_way_ = false;
 
   /// Whether each character must go at once.
   std::map<std::uint32_t, bool> requests_;

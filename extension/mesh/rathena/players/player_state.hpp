@@ -3,6 +3,7 @@
 
 #include "../../fingerprint.hpp"
 #include "player_statuses.hpp"
+#include "player_traces.hpp"
 
 namespace mesh {
 
@@ -10,7 +11,12 @@ class PlayerState {
  public:
   static Writer encode(map_session_data& sd, const StatusRules& rules) {
     Writer value;
-    value.number(hp, sd.battle_status.hp).number(sp, sd.battle_status.sp).number(ap, sd.battle_status.ap);
+    const bool is_dead = pc_isdead(&sd) || sd.battle_status.hp == 0;
+    // An older extension revives the player with this HP.
+    value.number(hp, is_dead ? std::max<uint32>(sd.base_status.hp, 1) : sd.battle_status.hp);
+    value.number(sp, sd.battle_status.sp).number(ap, sd.battle_status.ap);
+    value.flag(dead, is_dead).number(respawn, is_dead ? timer_deadline(sd.respawn_tid) : 0);
+    value.message(traces, PlayerTraces::encode(sd));
     each_player_status(sd.sc, [&](sc_type type, const status_change_entry& entry) {
       if (!rules.is_kept(type)) return;
       const PlayerStatus kept{type, {entry.val1, entry.val2, entry.val3, entry.val4}, timer_deadline(entry.timer)};
@@ -36,9 +42,9 @@ class PlayerState {
     return value;
   }
 
-  /// A cheap sign that a status change or a cooldown has begun or ended. Casting a skill moves `canact_tick`.
+  /// A cheap sign that a status change, a cooldown or death has begun or ended. Casting a skill moves `canact_tick`.
   static std::uint64_t counts(const map_session_data& sd) {
-    return Fingerprint().add(status_count(sd.sc), sd.ud.canact_tick, sd.spiritball).value();
+    return Fingerprint().add(status_count(sd.sc), sd.ud.canact_tick, sd.spiritball, sd.state.dead_sit).value();
   }
 
   /// Throws `BadRecord`.
@@ -55,7 +61,10 @@ class PlayerState {
         abyss_balls_(value.number<int8>(abyss_balls, 0, MAX_ABYSSBALL)),
         instance_(value.number<int32>(instance)),
         instance_kind_(value.number<int32>(instance_kind)),
-        instance_owner_(value.integer<int32>(instance_owner)) {
+        instance_owner_(value.integer<int32>(instance_owner)),
+        is_dead_(value.flag(dead)),
+        respawn_(value.time(respawn)),
+        traces_(value.message(traces)) {
     for (const Reader& entry : value.messages(status, SC_MAX)) {
       const PlayerStatus decoded = PlayerStatus::decode(entry);
       if (rules.allows(decoded)) {
@@ -103,6 +112,7 @@ class PlayerState {
       sd.item_delay[index] = {item_delays_[index].id, to_tick(item_delays_[index].deadline)};
     }
     apply_spheres(sd, now);
+    traces_.apply(sd);
     // The status changes may raise the maximums.
     status_calc_pc(&sd, SCO_FORCE);
     if (has_effect_without_interval(sd)) {
@@ -113,6 +123,7 @@ class PlayerState {
     sd.status.hp = sd.battle_status.hp = std::min(hp_, sd.battle_status.max_hp);
     sd.status.sp = sd.battle_status.sp = std::min(sp_, sd.battle_status.max_sp);
     sd.status.ap = sd.battle_status.ap = std::min(ap_, sd.battle_status.max_ap);
+    if (is_dead_) lie_down(sd);
   }
 
  private:
@@ -131,7 +142,12 @@ class PlayerState {
     instance,
     instance_kind,
     instance_owner,
+    dead,
+    respawn,
+    traces,
   };
+
+  static constexpr t_tick respawn_delay = 1000;
 
   struct Timed {
     std::uint32_t id;
@@ -176,6 +192,25 @@ class PlayerState {
     return false;
   }
 
+  /// The death has had its penalties and events. rAthena shows it when the map has loaded.
+  void lie_down(map_session_data& sd) const {
+    sd.battle_status.hp = 0;
+    pc_setdead(&sd);
+    if (respawn_ != 0) sd.respawn_tid = add_timer(gettick() + respawn_delay, &on_respawn, block(sd).id, 0);
+  }
+
+  /// Wars and PvP maps send the dead away. rAthena's own timer for that is private.
+  static int32 on_respawn(int32 timer, t_tick now, int32 account, intptr_t) {
+    map_session_data* sd = map_id2sd(account);
+    if (sd == nullptr || sd->respawn_tid != timer) return 0;
+    const bool is_loading = block(*sd).prev == nullptr;
+    sd->respawn_tid = is_loading ? add_timer(now + respawn_delay, &on_respawn, account, 0) : INVALID_TIMER;
+    if (is_loading) return 0;
+    sd->pvp_point = 0;
+    pc_respawn(sd, CLR_OUTSIGHT);
+    return 0;
+  }
+
   void apply_spheres(map_session_data& sd, std::int64_t now) const {
     const auto left = [&](const Timed& entry) {
       return static_cast<int32>(std::clamp<std::int64_t>(entry.deadline - now, 0, INT32_MAX));
@@ -205,6 +240,9 @@ class PlayerState {
   int32 instance_;
   int32 instance_kind_;
   int32 instance_owner_;
+  bool is_dead_;
+  std::int64_t respawn_;
+  PlayerTraces traces_;
 };
 
 }  // namespace mesh

@@ -125,8 +125,8 @@ class Players : public Module {
     presence->counts = PlayerState::counts(*sd);
     Key& key = presence->key;
     if (sd->state.autotrade && !(key == key_of(*sd))) records.erase(std::exchange(key, key_of(*sd)));
-    // A dead player re-enters at the save point, as after a logout.
-    if (pc_isdead(sd) || sd->battle_status.hp == 0) return records.erase(key);
+    // A dead character cannot open its shop again.
+    if (sd->state.autotrade && pc_isdead(sd)) return records.erase(key);
     records.put(key, PlayerState::encode(*sd, rules_));
   }
 

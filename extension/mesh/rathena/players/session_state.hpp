@@ -1,16 +1,21 @@
 // What lasts from a login to its logout and is saved nowhere.
 #pragma once
 
+#include "attached_timer.hpp"
 #include "channel_definition.hpp"
 #include "../scripts/guest_npcs.hpp"
+#include "session_grants.hpp"
+#include "session_look.hpp"
 #include "session_switches.hpp"
 #include "session_variables.hpp"
+#include "stay.hpp"
 
 namespace mesh {
 
 class SessionState {
  public:
-  static Writer encode(map_session_data& sd) {
+  /// `stated_group` is the group with which the player has entered. `stays` is false during a warp.
+  static Writer encode(map_session_data& sd, int32 stated_group, bool stays) {
     Writer value;
     value.message(switches, SessionSwitches::encode(sd)).number(expiry, std::max<time_t>(sd.expiration_time, 0));
     for (int index = 0; index < sd.channel_count && index < int{most_channels}; ++index) {
@@ -28,24 +33,66 @@ class SessionState {
       if (event == nullptr || strlen(event) >= EVENT_NAME_LENGTH || begins_with(event, "MeshEntry::")) continue;
       value.message(timer, Writer().text(1, event).number(2, to_unix(running->tick)));
     }
+    if (const auto attached = AttachedTimer::encode(sd)) value.message(timer, *attached);
     const Writer list = SessionVariables::encode(sd);
     if (value.size() + list.size() <= most_bytes) {
       value.message(variables, list);
     } else {
       report(std::string("The @ variables of ") + sd.status.name + " exceed 48,000 bytes and are not kept");
     }
+    value.message(look, SessionLook::encode(sd)).message(grants, SessionGrants::encode(sd, stated_group));
+    const Writer on_map = stays && block(sd).prev != nullptr ? Stay::encode(sd) : Writer();
+    if (value.size() + on_map.size() > most_bytes_with_stay) {
+      report(std::string("The session of ") + sd.status.name + " exceeds 54,000 bytes, so a re-entry counts as a warp");
+    } else if (!on_map.empty()) {
+      value.message(stay, on_map);
+    }
+    const std::size_t room = most_bytes - std::min(value.size(), most_bytes);
+    if (SessionCaptcha::is_open(sd)) value.message(captcha, SessionCaptcha::encode(sd, room));
     return value;
+  }
+
+  /// Changes with whatever must be recorded in the same batch as its effects, except variables.
+  static std::uint64_t signs(const map_session_data& sd) {
+    Fingerprint print;
+    for (int32 slot = 0; sd.eventcount > 0 && slot < MAX_EVENTTIMER; ++slot) {
+      if (const TimerData* running = get_timer(sd.eventtimer[slot])) print.add(slot, running->tick);
+    }
+    if (const TimerData* running = get_timer(sd.npc_timer_id)) print.add(running->tick);
+    print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
+    Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
+    return print.value();
+  }
+
+  /// Ends the timers that rAthena would leave running for a player who crosses.
+  static void stop_timers(map_session_data& sd) {
+    AttachedTimer::stop(sd);
+    SessionCaptcha::stop(sd);
+    if (sd.expiration_tid != INVALID_TIMER) {
+      delete_timer(std::exchange(sd.expiration_tid, INVALID_TIMER), pc_expiration_timer);
+    }
   }
 
   /// Throws `BadRecord`.
   SessionState(std::string_view bytes, SessionSource source)
-      : bytes_(bytes), source_(source), switches_(Reader(bytes).message(switches)) {
+      : bytes_(bytes),
+        source_(source),
+        switches_(Reader(bytes).message(switches)),
+        look_(Reader(bytes).message(look)),
+        grants_(Reader(bytes).message(grants)) {
     const Reader value(bytes);
     variables_ = SessionVariables(value.message(variables));
     expiry_ = value.number<std::uint32_t>(expiry);
-    for (const Reader& entry : value.messages(timer, MAX_EVENTTIMER)) {
-      timers_.emplace_back(renames.apply(entry.text(1, EVENT_NAME_LENGTH - 1)), entry.time(2));
+    for (const Reader& entry : value.messages(timer, MAX_EVENTTIMER + 1)) {
+      if (AttachedTimer::describes(entry)) {
+        attached_timer_.emplace(entry);
+      } else {
+        timers_.emplace_back(renames.apply(entry.text(1, EVENT_NAME_LENGTH - 1)), entry.time(2));
+      }
     }
+    if (value.has(captcha)) captcha_.emplace(value.message(captcha));
+    // A volunteer could otherwise skip the events that guard another shard's map.
+    if (value.has(stay) && source != SessionSource::volunteer_shard) stay_.emplace(value.message(stay));
     for (const Reader& entry : value.messages(channel, most_channels)) {
       channels_.push_back({entry.text(1, CHAN_NAME_LENGTH - 1), entry.flag(2), {}});
       if (!entry.has(3)) continue;
@@ -56,10 +103,22 @@ class SessionState {
   const std::string& bytes() const { return bytes_; }
   SessionSource source() const { return source_; }
 
+  /// Null unless the player re-enters the same map.
+  const Stay* stay_of(const map_session_data& sd) const { return stay_ && stay_->is_on_map_of(sd) ? &*stay_ : nullptr; }
+
   /// When the char-server has accepted the player, before any script runs.
   void apply(map_session_data& sd) const {
     variables_.give_to(sd);
+    grants_.apply(sd, source_);
     switches_.apply(sd, source_);
+    if (attached_timer_) attached_timer_->load_npc();
+  }
+
+  /// When the character's data have arrived, before the player appears on the map.
+  void apply_loaded(map_session_data& sd) const {
+    look_.apply(sd);
+    grants_.apply_roulette(sd, source_);
+    if (const Stay* same_map = stay_of(sd)) same_map->npc_contacts().apply(sd);
   }
 
   /// When the player is on the map.
@@ -74,6 +133,8 @@ class SessionState {
       guests.want(event);
       pc_addeventtimer(&sd, static_cast<int32>(std::clamp<std::int64_t>(deadline - now, 1, INT32_MAX)), event.c_str());
     }
+    if (attached_timer_) attached_timer_->start(sd);
+    if (captcha_) captcha_->show(sd, source_);
     for (const Membership& membership : channels_) join(sd, membership);
     if (expiry_ != 0) {
       sd.expiration_time = std::max<time_t>(expiry_, time(nullptr) + 1);
@@ -82,10 +143,11 @@ class SessionState {
   }
 
  private:
-  enum Field : std::uint32_t { switches = 1, expiry, channel, timer, variables };
+  enum Field : std::uint32_t { switches = 1, expiry, channel, timer, variables, look, grants, stay, captcha };
 
   /// Leaves room in a message for the player's status changes.
   static constexpr std::size_t most_bytes = 48000;
+  static constexpr std::size_t most_bytes_with_stay = 54000;
   static constexpr std::size_t most_channel_bytes = 16000;
   static constexpr std::size_t most_channels = 200;
 
@@ -111,7 +173,12 @@ class SessionState {
   std::string bytes_;
   SessionSource source_;
   SessionSwitches switches_;
+  SessionLook look_;
+  SessionGrants grants_;
   SessionVariables variables_;
+  std::optional<AttachedTimer> attached_timer_;
+  std::optional<SessionCaptcha> captcha_;
+  std::optional<Stay> stay_;
   time_t expiry_ = 0;
   std::vector<std::pair<std::string, std::int64_t>> timers_;
   std::vector<Membership> channels_;

@@ -2,11 +2,9 @@
 #pragma once
 
 #include "../hooks/context.hpp"
+#include "session_captcha.hpp"
 
 namespace mesh {
-
-/// Where a session comes from.
-enum class SessionSource { record, trusted_shard, volunteer_shard };
 
 class SessionSwitches {
  public:
@@ -22,10 +20,16 @@ class SessionSwitches {
     for (const auto& entry : sd.ignore) {
       if (entry.name[0] != '\0') value.element(12, entry.name);
     }
-    value.flag(13, state.killer).flag(14, state.killable).number(15, state.block_action).text(16, sd.fakename);
+    value.flag(13, state.killer).flag(14, state.killable).text(16, sd.fakename);
+    // A captcha brings its own blocks.
+    value.number(15, SessionCaptcha::is_open(sd) ? 0 : state.block_action);
     value.number(17, state.permanent_speed ? sd.base_status.speed : 0).number(18, state.size);
     value.number(19, static_cast<uint16>(sd.disguise)).number(20, sd.guildspy).number(21, sd.partyspy);
-    return value.number(22, sd.clanspy);
+    value.number(22, sd.clanspy).flag(23, sd.npc_id == 0).flag(24, sd.ud.state.blockedmove);
+#ifdef VIP_ENABLE
+    value.number(27, sd.vip.disableshowrate ? 1 : 2);
+#endif
+    return value.flag(25, sd.ud.state.blockedskill).number(26, sd.instance_mode);
   }
 
   /// Throws `BadRecord`.
@@ -47,7 +51,12 @@ class SessionSwitches {
         speed_(value.number<uint16>(17, 0, MAX_WALK_SPEED)),
         size_(value.number<uint8>(18, 0, SZ_BIG)),
         disguise_(value.number<uint16>(19)),
-        spied_{value.number<int32>(20), value.number<int32>(21), value.number<int32>(22)} {
+        spied_{value.number<int32>(20), value.number<int32>(21), value.number<int32>(22)},
+        is_outside_dialogue_(value.flag(23)),
+        cannot_move_(value.flag(24)),
+        cannot_cast_(value.flag(25)),
+        instance_mode_(value.number<uint8>(26, 0, IM_MAX - 1)),
+        rate_display_(value.number<uint8>(27, 0, 2)) {
     for (const Reader& item : value.messages(3, AUTOLOOTITEM_SIZE)) loot_items_.push_back(item.number<t_itemid>(1));
     for (const std::string_view name : value.elements(12, MAX_IGNORE_LIST)) {
       require(!name.empty() && name.size() < NAME_LENGTH, "an ignored name is invalid");
@@ -59,9 +68,9 @@ class SessionSwitches {
   /// is believed about that.
   void apply(map_session_data& sd, SessionSource source) const {
     const auto may = [&](const char* command) {
-      return source == SessionSource::trusted_shard || pc_can_use_command(&sd, command, COMMAND_ATCOMMAND);
+      return is_believed(source) || pc_can_use_command(&sd, command, COMMAND_ATCOMMAND);
     };
-    const auto may_loot = [&](const char* command) { return source == SessionSource::record || may(command); };
+    const auto may_loot = [&](const char* command) { return is_record(source) || may(command); };
     auto& state = sd.state;
     if (may_loot("autoloot")) state.autoloot = loot_rate_;
     if (may_loot("autoloottype")) state.autoloottype = loot_types_;
@@ -87,15 +96,21 @@ class SessionSwitches {
     if (may("guildspy")) sd.guildspy = spied_[0];
     if (may("partyspy")) sd.partyspy = spied_[1];
     if (may("clanspy")) sd.clanspy = spied_[2];
-    // After a failover, the dialogue that would have lifted a block is gone.
-    if (source != SessionSource::record) state.block_action = blocked_actions_ & ~PCBLOCK_IMMUNE;
+    sd.instance_mode = static_cast<e_instance_mode>(instance_mode_);
+#ifdef VIP_ENABLE
+    if (rate_display_ != 0) sd.vip.disableshowrate = rate_display_ == 1;
+#endif
+    // After a failover, the dialogue that would have lifted a block may be gone.
+    if (is_record(source) && !is_outside_dialogue_) return;
+    state.block_action = blocked_actions_ & ~PCBLOCK_IMMUNE;
+    sd.ud.state.blockedmove = cannot_move_;
+    sd.ud.state.blockedskill = cannot_cast_;
     if (may("monsterignore")) state.block_action |= blocked_actions_ & PCBLOCK_IMMUNE;
   }
 
   /// Once the player is on the map.
   void apply_on_map(map_session_data& sd, SessionSource source) const {
-    if (speed_ >= MIN_WALK_SPEED &&
-        (source == SessionSource::trusted_shard || pc_can_use_command(&sd, "speed", COMMAND_ATCOMMAND))) {
+    if (speed_ >= MIN_WALK_SPEED && (is_believed(source) || pc_can_use_command(&sd, "speed", COMMAND_ATCOMMAND))) {
       sd.base_status.speed = speed_;
       sd.state.permanent_speed = 1;
       status_calc_bl(&block(sd), {SCB_SPEED});
@@ -124,6 +139,12 @@ class SessionSwitches {
   uint8 size_;
   uint16 disguise_;
   std::array<int32, 3> spied_;
+  bool is_outside_dialogue_;
+  bool cannot_move_;
+  bool cannot_cast_;
+  uint8 instance_mode_;
+  /// `@showrate`: 1 for off, 2 for on.
+  [[maybe_unused]] uint8 rate_display_;
 };
 
 }  // namespace mesh

@@ -1,12 +1,14 @@
 // Continues a player's login across a crossing, a change of doors, a planned move and a failover.
 #pragma once
 
-#include "../../fingerprint.hpp"
 #include "../scripts/carried_scripts.hpp"
 #include "crossings.hpp"
+#include "door_changes.hpp"
 #include "../hooks/event_gate.hpp"
+#include "login_effects.hpp"
 #include "players.hpp"
 #include "quiet_entries.hpp"
+#include "same_map_entries.hpp"
 #include "session_state.hpp"
 
 namespace mesh {
@@ -20,6 +22,8 @@ class Sessions : public Module {
   /// Called when a player is about to cross, and still stands on the map. Only a player who crosses to this same
   /// map-server can still have a shop or a battleground team.
   static inline std::vector<Listener> on_departure;
+  /// Called between two rounds, once the map of a player who continues a login has loaded.
+  static inline std::vector<Listener> on_return;
   /// Called when a player logs out.
   static inline std::vector<Listener> on_logout;
 
@@ -28,18 +32,21 @@ class Sessions : public Module {
   void install() override {
     login_gate_.install();
     logout_gate_.install();
+    same_map_.install();
     for (const Topic topic : {Topic::session, Topic::carried_again}) {
       relay.on(topic, [this](const RelayMessage& message) { receive(message); });
     }
   }
 
   void restore(Phase phase, Restoration& restoration) override {
+    if (phase == Phase::early) is_state_from_volunteer_ = is_state_screened();
     if (phase != Phase::players) return;
     for (const Key& key : records.keys(RecordType::player)) {
       if (key.map != record_group) continue;
       restoration.one(key, [&](const Key&, const Reader& value) {
-        const SessionSource source = value.flag(2) ? SessionSource::volunteer_shard : SessionSource::record;
-        restored_.emplace(key, Arrival{{value.bytes(1), source}, {}, gettick() + longest_absence});
+        const SessionState state(value.bytes(1), source_of(value));
+        restored_.emplace(key, Arrival{state, {}, gettick() + longest_absence});
+        put(key, state.bytes(), state.source());
       });
     }
     arm();
@@ -47,15 +54,28 @@ class Sessions : public Module {
 
   void after_reload() override { arm(); }
 
-  void before_timers(std::int64_t) override { arm(); }
+  void before_timers(std::int64_t) override {
+    arm();
+    same_map_.finish();
+    for (const std::uint32_t character : std::exchange(returned_, {})) {
+      if (const map_session_data* sd = map_charid2sd(character)) LoginEffects::take_back_pet_greeting(*sd);
+      for (const Listener& listener : on_return) {
+        if (map_session_data* sd = map_charid2sd(character)) listener(*sd);
+      }
+    }
+  }
 
   void after_timers() override { quiet_.end_round(); }
 
   void before_frame(Frame& frame) override {
+    login_effects_.before_frame(frame);
     if (frame.command() == command::entry_accepted) {
       begin_entry(frame);
     } else if (frame.command() == command::variables) {
       if (is_arriving(frame.u32(4))) quiet_.begin_activation();
+    } else if (frame.command() == command::statuses) {
+      map_session_data* sd = is_arriving(frame.u32(4)) ? map_id2sd(frame.u32(4)) : nullptr;
+      if (sd != nullptr && !sd->state.pc_loaded) present_.at(frame.u32(4)).arrival->state.apply_loaded(*sd);
     } else if (frame.command() == command::guild && frame.size() == 4 + sizeof(mmo_guild)) {
       const auto& guild = *reinterpret_cast<const mmo_guild*>(frame.data() + 4);
       if (guild_search(guild.guild_id) != nullptr) return;
@@ -68,6 +88,7 @@ class Sessions : public Module {
 
   void after_frame(const Frame& frame) override {
     quiet_.end_frame();
+    login_effects_.after_frame(frame);
     if (frame.command() == command::entry_accepted) finish_entry(frame.u32(4));
   }
 
@@ -135,13 +156,22 @@ class Sessions : public Module {
     bool is_repeated = false;
   };
 
+  /// A crossing player as it was before rAthena took it off the map.
+  struct Departure {
+    std::string session;
+    /// Only for a change of doors, which must not end the status changes that a warp ends.
+    std::optional<Writer> player;
+  };
+
   struct Session {
     Key key;
+    int32 stated_group = 0;
+    std::optional<Departure> departure;
     /// Until the player is on the map.
     std::optional<Arrival> arrival;
     bool is_on_map = false;
     bool is_due = false;
-    std::uint64_t timers = 0;
+    std::uint64_t signs = 0;
   };
 
   using Present = std::unordered_map<std::uint32_t, Session>;
@@ -160,9 +190,25 @@ class Sessions : public Module {
     return key;
   }
 
+  /// The node marks the scripts' record of a state that it has checked. A volunteer could also have left that out.
+  static bool is_state_screened() {
+    const std::string* manifest = records.find({RecordType::world, {}, "scripts"});
+    try {
+      return manifest == nullptr || Reader(*manifest).flag(3);
+    } catch (const BadRecord&) {
+      return true;
+    }
+  }
+
+  SessionSource source_of(const Reader& record) const {
+    if (record.flag(2)) return SessionSource::volunteer_shard;
+    return is_state_from_volunteer_ || record.flag(3) ? SessionSource::volunteer_record : SessionSource::record;
+  }
+
   void arm() {
     login_gate_.arm();
     logout_gate_.arm();
+    same_map_.arm();
   }
 
   bool is_arriving(std::uint32_t account) const {
@@ -185,12 +231,23 @@ class Sessions : public Module {
     carried_.emplace(message.actor, std::move(arrival));
   }
 
-  void carry(map_session_data& sd, const Session& session) {
+  void depart(map_session_data& sd, Session& session, bool stays) {
+    same_map_.cancel(sd);
+    session.departure = {
+        session.arrival ? session.arrival->state.bytes() : SessionState::encode(sd, session.stated_group, stays).bytes(),
+        stays ? std::optional(players_.state_of(sd)) : std::nullopt};
+    SessionState::stop_timers(sd);
+    if (stays) Stay::leave_for_now(sd);
+  }
+
+  void carry(map_session_data& sd, Session& session) {
     // Before the first map has loaded, the login events are still to come.
     if (!session.is_on_map && !session.arrival) return;
+    if (!session.departure) depart(sd, session, false);
+    const Departure departure = *std::exchange(session.departure, std::nullopt);
     Writer value;
-    value.element(session_field, session.arrival ? session.arrival->state.bytes() : SessionState::encode(sd).bytes());
-    if (sd.state.pc_loaded && sd.battle_status.hp > 0) value.message(player_field, players_.state_of(sd));
+    value.element(session_field, departure.session);
+    if (sd.state.pc_loaded) value.message(player_field, departure.player ? *departure.player : players_.state_of(sd));
     std::string online;
     for (const s_friend& entry : sd.status.friends) online += is_online(entry) ? '1' : '0';
     value.flag(checks_cell_field, Crossings::wants_free_cell()).text(online_friends_field, online);
@@ -222,7 +279,7 @@ class Sessions : public Module {
     if (!is_changing_servers || (!carried && !restored)) return records.erase(session.key);
     session.arrival.emplace(std::move(carried ? carried.mapped() : restored.mapped()));
     if (session.arrival->is_repeated && carried && restored) prefer(std::move(restored.mapped()), *session.arrival);
-    put(session, session.arrival->state.bytes());
+    put(session.key, session.arrival->state.bytes(), session.arrival->state.source());
     quiet_.begin_entry(*node->sd);
     if (Reader(session.arrival->message).flag(checks_cell_field)) find_free_cell(*node->sd, character);
   }
@@ -258,6 +315,7 @@ class Sessions : public Module {
     if (sd == nullptr || sd->state.active || sd->regs.vars == nullptr || entry == present_.end()) return;
     TableObserver<Sessions, &DBMap::put>::attach(sd->regs.vars);
     TableObserver<Sessions, &DBMap::remove>::attach(sd->regs.vars);
+    entry->second.stated_group = sd->group_id;
     const std::optional<Arrival>& arrival = entry->second.arrival;
     if (!arrival) {
       for (const s_friend& other : sd->status.friends) {
@@ -280,6 +338,7 @@ class Sessions : public Module {
     } catch (const BadRecord& error) {
       report(std::string("Used the saved status changes of ") + sd->status.name + ": " + error.what());
     }
+    login_effects_.withhold(*sd, players_.has_state_for(*sd));
   }
 
   /// The player's first map has loaded. Returns whether the login events run.
@@ -291,8 +350,11 @@ class Sessions : public Module {
     if (!session.arrival) return true;
     session.arrival->state.apply_on_map(sd);
     quiet_.withhold_friend_notices(sd, true);
-    if (session.arrival->message.empty() || session.arrival->is_repeated || battle_config.guild_notice_changemap == 0)
-      quiet_.withhold_guild_notice(sd);
+    const Stay* stay = session.arrival->state.stay_of(sd);
+    if (stay != nullptr) same_map_.begin(sd, *stay);
+    const bool is_warp = stay == nullptr && !session.arrival->message.empty() && !session.arrival->is_repeated;
+    if (!is_warp || battle_config.guild_notice_changemap == 0) quiet_.withhold_guild_notice(sd);
+    returned_.push_back(sd.status.char_id);
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
     CarriedScripts::resume_soon(sd, std::string(Reader(session.arrival->message).bytes(scripts_field)), is_trusted);
     session.arrival.reset();
@@ -300,41 +362,41 @@ class Sessions : public Module {
   }
 
   /// rAthena is about to remove the player. Returns whether the logout events run.
-  static bool on_leaving(map_session_data& sd) {
+  bool on_leaving(map_session_data& sd) {
     const bool is_crossing = sd.state.warping && sd.state.changemap && sd.state.pmap == block(sd).m &&
                              session_isActive(sd.fd) && !sd.state.autotrade;
     for (const Listener& listener : is_crossing ? on_departure : on_logout) listener(sd);
-    if (!is_crossing) return true;
+    if (!is_crossing) {
+      SessionCaptcha::excuse_logout(sd);
+      return true;
+    }
+    const auto entry = present_.find(sd.status.account_id);
+    if (entry != present_.end()) depart(sd, entry->second, DoorChanges::is_under_way());
     // rAthena does these only at a logout, and would keep pointers to a player who has crossed.
     if (sd.status.clan_id != 0) clan_member_left(either(sd));
     if (sd.bg_queue_id > 0) bg_queue_leave(&sd, false);
-    if (sd.npc_timer_id != INVALID_TIMER) npc_timerevent_quit(&sd);
-    if (sd.expiration_tid != INVALID_TIMER) {
-      delete_timer(std::exchange(sd.expiration_tid, INVALID_TIMER), pc_expiration_timer);
-    }
     return false;
   }
 
   void record(map_session_data& sd, Session& session) {
     if (!session.is_on_map) return;
-    Fingerprint timers;
-    for (int32 slot = 0; sd.eventcount > 0 && slot < MAX_EVENTTIMER; ++slot) {
-      if (const TimerData* timer = get_timer(sd.eventtimer[slot])) timers.add(slot).add(timer->tick);
-    }
-    const bool has_new_timers = std::exchange(session.timers, timers.value()) != timers.value();
-    if (std::exchange(session.is_due, false) || has_new_timers || changed_tables_.count(sd.regs.vars) > 0) {
-      put(session, SessionState::encode(sd).bytes());
+    const std::uint64_t signs = SessionState::signs(sd);
+    const bool has_changed = std::exchange(session.signs, signs) != signs;
+    if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
+      put(session.key, SessionState::encode(sd, session.stated_group, true).bytes(), SessionSource::record);
     }
   }
 
-  static void put(const Session& session, const std::string& state) {
-    const bool is_unchecked = session.arrival && session.arrival->state.source() == SessionSource::volunteer_shard;
-    records.put(session.key, Writer().element(1, state).flag(2, is_unchecked));
+  static void put(const Key& key, const std::string& state, SessionSource source) {
+    Writer value;
+    value.element(1, state).flag(2, source == SessionSource::volunteer_shard);
+    records.put(key, value.flag(3, source == SessionSource::volunteer_record));
   }
 
   /// An entry that failed leaves its session for the door's next attempt.
   Present::iterator forget(Present::iterator entry) {
     Session& session = entry->second;
+    login_effects_.forget(entry->first);
     if (session.arrival) {
       session.arrival->deadline = gettick() + longest_entry;
       restored_.emplace(session.key, std::move(*session.arrival));
@@ -348,8 +410,13 @@ class Sessions : public Module {
 
   Players& players_;
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
-  EventGate logout_gate_{NPCE_LOGOUT, &on_leaving};
+  EventGate logout_gate_{NPCE_LOGOUT, [this](map_session_data& sd) { return on_leaving(sd); }};
   QuietEntries quiet_;
+  SameMapEntries same_map_;
+  LoginEffects login_effects_;
+  /// The characters whose map has loaded in this round.
+  std::vector<std::uint32_t> returned_;
+  bool is_state_from_volunteer_ = false;
   /// By character.
   std::map<std::uint32_t, Arrival> carried_;
   std::map<Key, Arrival> restored_;
