@@ -17,7 +17,9 @@ final class CrawlRun {
   }
 
   static var plan: GamePlan {
-    GamePlan(contents: [CrawlTarget.content, content], edit: { try CustomScripts(of: $0).switchOn() })
+    GamePlan(
+      contents: [CrawlTarget.content, OptionalScriptScene.content, content],
+      edit: { try CustomScripts(of: $0).switchOn() })
   }
 
   private static let content: SceneContent = SceneContent(verbs: [
@@ -57,7 +59,9 @@ final class CrawlRun {
     let start = LabClock.now
     let all = try CrawlTarget.all(on: game.single)
     let custom = CustomScripts(of: game.single.rathena.tree).places
-    let chosen = choose(from: all, custom: custom)
+    let coverage = getenv("MESH_CRAWL_ONLY") == nil ? try CustomScriptCoverage(game, among: all) : nil
+    let sample = choose(from: all, custom: custom)
+    let chosen = coverage?.completing(sample) ?? sample
     Report.note("visiting \(chosen.count) of \(all.count) NPCs")
     let templates = Set(try game.mesh.world().instanceTemplates.map { "\($0)" })
     for target in chosen where target.approach == nil || templates.contains(target.map) {
@@ -86,6 +90,10 @@ final class CrawlRun {
       problems.append("only \(count(.compared, among: targets)) of \(targets.count) \(kind) were compared")
     }
     game.record("npcs", problems: chosen.isEmpty ? ["no NPC was chosen"] : problems)
+    let uncovered = coverage?.problems { target in
+      verdicts[target].flatMap { [.compared, .random, .stateful].contains($0) ? nil : $0.rawValue }
+    }
+    if let uncovered { game.record("npcs.custom-scripts", problems: uncovered) }
   }
 
   /// `MESH_CRAWL_ONLY` selects the NPCs whose description contains its text.

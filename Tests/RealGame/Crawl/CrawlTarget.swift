@@ -8,11 +8,18 @@ struct CrawlTarget: Hashable, CustomStringConvertible {
     let y: Int
   }
 
+  struct Origin: Hashable {
+    let map: String
+    let cell: Cell
+  }
+
   let name: String
   let map: String
   let cell: Cell
   /// The nearest cell on which a player can stand. The NPC's own is preferred, because portals and traps wait for a touch.
   let approach: Cell?
+  /// Where its visitors log in, if that must be on another shard.
+  var origin: Origin?
   /// Whether the map lets a player log in.
   private let allowsLogin: Bool
 
@@ -28,7 +35,7 @@ struct CrawlTarget: Hashable, CustomStringConvertible {
   /// Other visitors log in beside the NPC, which takes half the time.
   func isReachedByWarp(seed: UInt64) -> Bool {
     var chance = chance(seed: seed &+ 2)
-    return !allowsLogin || chance.happens(0.3)
+    return origin != nil || !allowsLogin || chance.happens(0.3)
   }
 
   /// A map-server closes a connection with more than 1 MiB of unsent output.

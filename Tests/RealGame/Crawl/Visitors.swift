@@ -188,8 +188,9 @@ final class Visitors {
       )
       let (sex, career) = (chance.happens(0.5) ? "M" : "F", chance.happens(0.75) ? "7,99,50" : "0,12,10")
       let cell = target.approach ?? target.cell
+      let town = target.origin.map { Stage.Place($0.map, $0.cell.x, $0.cell.y) } ?? .prontera
       let start: Stage.Place =
-        target.isReachedByWarp(seed: game.options.seed) ? .prontera : .init(target.map, cell.x, cell.y)
+        target.isReachedByWarp(seed: game.options.seed) ? town : .init(target.map, cell.x, cell.y)
       logins.append("(\(account),'\(name)','\(Rathena.password)','\(sex)')")
       characters.append(
         "(\(id),\(account),'\(name)','\(sex)',\(career),\(Stage.startingZeny),99,99,500,500,'\(start.map)',\(start.x),\(start.y),"
