@@ -114,7 +114,7 @@ extension [UInt8] {
 }
 
 @Suite struct FieldPolicyTests {
-  private let save: [UInt8] = valid(0x2b01)
+  private let save: [UInt8] = valid(0x2b01, ["guild_id": Int64(visitor.things)])
 
   private func stage(class trustClass: UInt8 = 1) -> Rig {
     var (rig, settings) = (Rig.trustStage(class: trustClass), FirewallSettings())
