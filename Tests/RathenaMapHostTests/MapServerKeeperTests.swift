@@ -190,6 +190,21 @@ struct MapServerKeeperTests {
     #expect(try #require(rig.server(1)).process > server.process)
   }
 
+  @Test("one that prints after SIGTERM gets up to 30 s")
+  func slowEnding() throws {
+    var (rig, server) = try serving()
+    rig.endsWhenAsked = false
+    rig.handle(.wishes([]))
+    for _ in 0..<5 {
+      rig.pass(MapServerKeeper.longestEnding / 6)
+      rig.say(.printed, of: server)
+    }
+    rig.pass(MapServerKeeper.longestEnding / 6 - 1)
+    #expect(rig.running.map(\.server) == [server])
+    rig.pass(1)
+    #expect(rig.running.isEmpty)
+  }
+
   @Test("other maps, a lost reign and an outdated process begin anew; a promotion does not")
   func renewal() throws {
     var rig = Rig()

@@ -55,6 +55,19 @@ import Wire
     #expect(screened(.waitingScript, "A\t0", nested([1, 5, 2, 2], "Bank::OnReward")) == [StateScreen.refused])
   }
 
+  @Test func aDialogueNamesOnlyItsScriptsEvents() {
+    let table = PermitTable([Permit(.timer, TextPattern("A::OnRing".utf8)): .all])
+    let key = MapRecordKey(.waitingScript, map: Array("@dialogue".utf8), name: [1])
+    func screened(_ value: RecordFields) -> [[UInt8]?] {
+      StateScreen(table, shard: ShardID(rawValue: 1)).corrections(of: [MapRecordChange(key, value.encoded)])
+        .map(\.value)
+    }
+    let (ring, reward) = (Array("A::OnRing".utf8), Array("Bank::OnReward".utf8))
+    #expect(screened(nested([1, 5, 2, 2], "any text")).isEmpty)
+    #expect(screened(nested([1, 5, 2, 2], "Bank::OnReward")) == [StateScreen.refused])
+    #expect(screened(RecordFields(lists: [17: [reward, ring]])) == [RecordFields(lists: [17: [ring]]).encoded])
+  }
+
   @Test func theManifestLosesItsChecksum() {
     #expect(screened(.world, "scripts", RecordFields(numbers: [1: 7])) == [[24, 1]])
   }

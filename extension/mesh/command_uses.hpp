@@ -9,10 +9,8 @@ struct CommandUse {
   /// The id of the command's name.
   std::int64_t command = 0;
   std::size_t argument_count = 0;
-  /// The instruction with which the first argument begins.
-  Instruction first{Instruction::Kind::computed};
-  /// The first argument consists of that instruction alone.
-  bool is_first_literal = false;
+  /// The first argument, unless it is computed.
+  std::optional<Instruction> literal = std::nullopt;
 };
 
 /// Inner calls come before the call whose argument they compute.
@@ -22,16 +20,12 @@ inline std::vector<CommandUse> command_uses(const std::vector<Instruction>& code
   std::vector<CommandUse> open;
   const auto push = [&](const Instruction& value) {
     if (open.empty() || open.back().argument_count++ > 0) return;
-    open.back().first = value;
-    open.back().is_first_literal = value.kind != Kind::computed;
+    if (value.kind != Kind::computed) open.back().literal = value;
   };
   const auto combine = [&](std::size_t operands) {
     if (open.empty() || open.back().argument_count < operands) return;
     open.back().argument_count -= operands - 1;
-    if (open.back().argument_count > 1) return;
-    open.back().is_first_literal = false;
-    // A condition says nothing about the value that it chooses.
-    if (operands != 2) open.back().first = {Kind::computed};
+    if (open.back().argument_count == 1) open.back().literal.reset();
   };
   for (std::size_t index = 0; index < code.size(); ++index) {
     const Instruction& instruction = code[index];

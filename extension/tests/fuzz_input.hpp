@@ -8,6 +8,8 @@
 #include "../mesh/call_site.hpp"
 #include "../mesh/cell_edits.hpp"
 #include "../mesh/command_line.hpp"
+#include "../mesh/command_uses.hpp"
+#include "../mesh/dialogue_page.hpp"
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
 #include "../mesh/far_sources.hpp"
@@ -72,6 +74,11 @@ inline void parse_script_state(std::string_view bytes) {
   }
   const auto call = mesh::call_ending_at(code, static_cast<std::int32_t>(code.size()));
   expect(!call || call->command.kind == mesh::Instruction::Kind::name);
+  for (const mesh::CommandUse& use : mesh::command_uses(code)) expect(use.argument_count > 0 || !use.literal);
+  unless_refused([&] {
+    const std::string page = mesh::DialoguePage::decode(mesh::Reader(bytes)).encode().bytes();
+    expect(mesh::DialoguePage::decode(mesh::Reader(page)).encode().bytes() == page);
+  });
   const mesh::Steps steps = mesh::steps_of(code, [](const mesh::Instruction& word) {
     constexpr const char* words[] = {"goto", "callfunc", "jump_zero", "getelementofarray", "setr", "query_sql", ".a"};
     return words[word.next % std::size(words)];

@@ -62,7 +62,7 @@ package struct DeployCost: Codable, Hashable, Sendable {
     let (action, effect): (String, String) =
       switch method {
       case .keep: ("keep \(servers) running", "they notice nothing")
-      case .reload: ("reload in place on \(servers)", "dialogues with the reloaded NPCs end")
+      case .reload: ("reload in place on \(servers)", "dialogues with edited NPCs end")
       case .replace: ("replace \(servers)", "each sees a loading screen")
       }
     let war = isAtWar.map { $0 ? "A WAR OF EMPERIUM IS RUNNING" : "none is running" } ?? "unknown"

@@ -122,6 +122,7 @@ class Dialogue {
   bool record(map_session_data& sd, NpcDirectory& directory) {
     charge(sd);
     if (shop_ && !shop_->is_open(sd)) set_shop(std::nullopt);
+    if (script_of(sd) == nullptr && !shop_) charged_.reset();
     if (is_trading_ && !sd.state.trading) set_trading(false);
     if (is_changing_maps(sd) || (last_speaker_ && last_speaker_->map != block(sd).m)) {
       page_.close_window();

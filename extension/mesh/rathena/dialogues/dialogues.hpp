@@ -96,9 +96,15 @@ class Dialogues : public Module {
     });
   }
 
-  /// The player's NPC or shop is about to be unloaded. The client keeps its window.
-  void before_unloading(map_session_data& sd) {
-    const int32 npc = sd.npc_id;
+  /// These NPCs are about to be unloaded. The client keeps its window.
+  void before_unloading(map_session_data& sd, const std::set<int32>& npcs) {
+    const Dialogue* dialogue = open_.find(sd);
+    if (dialogue == nullptr) return;
+    const script_state* st = dialogue->script_of(sd);
+    const int32 npc = st != nullptr ? st->oid : 0;
+    const bool loses_shop = dialogue->shop() && npcs.count(dialogue->shop()->shop_id()) > 0;
+    // The shop of a script that sleeps and stays is simply closed.
+    if (npcs.count(npc) == 0 && (!loses_shop || (st != nullptr && sd.st != st))) return;
     const PacketTap silence(sd.fd);
     if (put_aside(sd, true)) reloaded_[block(sd).id] = npc;
   }
@@ -147,7 +153,6 @@ class Dialogues : public Module {
     if (record == nullptr) return false;
     Absent absent{{*record, false}, gettick() + longest_absence};
     absent.dialogue.keep_author();
-    if (stays && absent.dialogue.is_sleeping()) return false;
     if (!stays) end_volunteers_sleeper(*dialogue, sd);
     if (dialogue->shop()) dialogue->shop()->forget(sd);
     absent_.insert_or_assign(dialogue->key(), std::move(absent));

@@ -1,6 +1,7 @@
 // Finds out whether a running script differs from the one that a deploy has put on the disk.
 #pragma once
 
+#include "../../reload_request.hpp"
 #include "../scripts/other_shards.hpp"
 #include "../sql/outlooks.hpp"
 #include "../state/npc_directory.hpp"
@@ -10,13 +11,20 @@ namespace mesh {
 /// It reads each file once, so make a new one for each deploy.
 class EditedScripts {
  public:
-  /// Whether the NPC, or a function that the script is inside of, has been edited or removed.
+  EditedScripts() = default;
+  /// For a reload in place of these files.
+  explicit EditedScripts(std::vector<std::string> reloaded) : reloaded_(std::move(reloaded)) {}
+
+  /// Whether the NPC, or a function that the script is inside of, has been edited or removed. A reload also ends the
+  /// sleeping scripts of unchanged NPCs.
   bool contains(const script_state& st) {
     const npc_data* npc = map_id2nd(st.oid);
     if (npc != nullptr && template_of(*npc) != nullptr) npc = template_of(*npc);
     if (npc != nullptr && npc->src_id != 0) npc = map_id2nd(npc->src_id);
     const NpcDefinition* definition = npc != nullptr ? other_shards.npcs().find(npc->exname) : nullptr;
     if (definition != nullptr) {
+      const bool sleeps = st.sleep.timer != INVALID_TIMER;
+      if (sleeps && ReloadRequest::names(reloaded_, other_shards.file_of(*definition))) return true;
       const NpcDefinition* next = on_disk(definition->file).find(definition->name);
       if (next == nullptr || next->digest != definition->digest) return true;
     }
@@ -44,6 +52,7 @@ class EditedScripts {
     return entry->second;
   }
 
+  std::vector<std::string> reloaded_;
   std::map<std::uint32_t, NpcIndex> files_;
   std::map<const script_code*, bool> functions_;
 };

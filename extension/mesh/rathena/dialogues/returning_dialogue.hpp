@@ -124,6 +124,10 @@ class ReturningDialogue {
 
     const int32 id = block(npc).id;
     script_state* st = scripts.waiting().build(plan, compiled, [&] { return plan.build_at_command(id); });
+    if (st->state == END) {
+      run_script_main(st);
+      throw BadRecord("its NPC is suspended after a crash");
+    }
     if (has_bar) {
       StackPlan::push_argument(*st, {StackValue::text, 0, colour});
       StackPlan::push_argument(*st, {StackValue::integer, std::max<int64>((left + 999) / 1000, 1)});

@@ -31,29 +31,25 @@ class VolunteerDialogues {
       pending.pop_back();
       for (const CommandUse& use : command_uses(scripts.of(code).instructions())) {
         const std::string name = lower_case(get_str(static_cast<int32>(use.command)));
-        const bool has_text = use.first.kind == Instruction::Kind::text;
-        const char* text = has_text ? reinterpret_cast<const char*>(code.script_buf + use.first.operand) : "";
-        if (is_privileged(name, use, text)) {
+        if (is_privileged(name) || is_forwarded_from_class_zero(name, use.argument_count)) {
           throw BadRecord("it was left by a volunteer, and its script needs class 0 rights for " + name);
         }
-        const auto* callee = name == "callfunc" ? strdb_get(script_get_userfunc_db(), text) : nullptr;
-        if (callee != nullptr && seen.insert(static_cast<const script_code*>(callee)).second) {
-          pending.push_back(static_cast<const script_code*>(callee));
-        }
+        if (name != "callfunc") continue;
+        require(use.literal && use.literal->kind == Instruction::Kind::text,
+                "it was left by a volunteer, and its script computes the name of a function");
+        const char* function = reinterpret_cast<const char*>(code.script_buf + use.literal->operand);
+        const auto* callee = static_cast<const script_code*>(strdb_get(script_get_userfunc_db(), function));
+        if (callee != nullptr && seen.insert(callee).second) pending.push_back(callee);
       }
     }
   }
 
  private:
-  /// `text` is the literal with which the first argument begins.
-  static bool is_privileged(const std::string& name, const CommandUse& use, std::string_view text) {
-    static const std::set<std::string> always{
+  static bool is_privileged(const std::string& name) {
+    static const std::set<std::string> names{
         "query_sql", "query_logsql", "query_sql_async", "query_logsql_async", "atcommand",     "charcommand", "useatcmd",
         "attachrid", "addrid",       "mail",            "makepet",            "setitemscript", "guildgetexp"};
-    if (name == "callfunc") return text.empty() || !use.is_first_literal;
-    // Unless the variable is the script's own or the player's.
-    if (name == "setd") return text.empty() || text[0] == '$' || (text[0] == '.' && !begins_with(text, ".@"));
-    return always.count(name) > 0 || is_forwarded_from_class_zero(name, use.argument_count);
+    return names.count(name) > 0;
   }
 
   static bool is_forwarded_from_class_zero(const std::string& name, std::size_t argument_count) {

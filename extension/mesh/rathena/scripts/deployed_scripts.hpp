@@ -24,9 +24,9 @@ class DeployedScripts : public Module {
       std::istringstream body(message.body);
       request_ = ReloadRequest::parse(body);
       requested_at_ = gettick();
-      edited_ = {};
       has_waited_ = false;
       require(request_.has_value(), "the request to reload is malformed");
+      edited_ = EditedScripts(request_->paths);
     });
   }
 
@@ -80,7 +80,7 @@ class DeployedScripts : public Module {
       scripts_.before_reload();
       // Monsters of the last moment must not count as those of OnInit.
       monsters_.checkpoint();
-      is_done = files->exchange([this](map_session_data& sd) { dialogues_.before_unloading(sd); });
+      is_done = files->exchange([this](auto& sd, auto& npcs) { dialogues_.before_unloading(sd, npcs); });
       files->initialise(disabled_at_start_);
       files->load_guests();
       scripts_.after_reload();

@@ -28,12 +28,11 @@ class FileReload {
     each_npc([this](npc_data& npc) { survey(npc); });
   }
 
-  /// Everything but OnInit. Returns whether all files were read. `put_aside` is for players whose NPC is unloaded.
-  bool exchange(const std::function<void(map_session_data&)>& put_aside) {
+  /// Everything but OnInit. Returns whether all files were read. `put_aside` gets each player and the NPCs that will go.
+  bool exchange(const std::function<void(map_session_data&, const std::set<int32>&)>& put_aside) {
     each_local_player([&](map_session_data& sd) {
-      if (doomed_.count(sd.npc_id) == 0 && doomed_.count(sd.npc_shopid) == 0) return;
-      put_aside(sd);
-      pc_close_npc(&sd, 1);
+      put_aside(sd, doomed_);
+      if (doomed_.count(sd.npc_id) > 0 || doomed_.count(sd.npc_shopid) > 0) pc_close_npc(&sd, 1);
     });
     unbind_commands();
     monsters_.emplace(files_, own_names_);
