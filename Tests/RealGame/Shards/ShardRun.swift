@@ -7,6 +7,7 @@ final class ShardRun {
     [
       CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
       DuplicateScene.self, ReachScene.self,
+      InstanceScene.self, SettingsScene.self,
       CommandScene.self, GuildStorageScene.self, OutageScene.self,
     ]
   }

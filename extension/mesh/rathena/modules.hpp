@@ -27,6 +27,9 @@
 #include "players/guild_storage_log.hpp"
 #include "players/stray_members.hpp"
 
+// One world on all shards
+#include "world/world_modules.hpp"
+
 // Players on different shards
 #include "shard_modules.hpp"
 
@@ -69,6 +72,9 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<BoundItems>(storages));
   modules.push_back(std::make_unique<GuildStorageLog>());
   modules.push_back(std::make_unique<StrayMembers>());
+
+  // One world on all shards
+  add_world_modules(modules, scripts);
 
   // Players on different shards
   add_shard_modules(modules, players);

@@ -76,13 +76,6 @@ class RecallSkills : public Module {
     return skill == GD_EMERGENCYCALL || skill == GD_ITEMEMERGENCYCALL;
   }
 
-  /// A player can enter an instance only from its own shard.
-  static bool is_reachable(int16 id, const char* skill, const std::string& player) {
-    const map_data& destination = *map_getmapdata(id);
-    if (destination.instance_id != 0) relay.miss(skill, "", map_getmapdata(destination.instance_src_map)->name, player);
-    return destination.instance_id == 0;
-  }
-
   template <typename Cast>
   static void watch_cast(map_session_data& sd, Cast cast) {
     const Packets packets = capture_packets(sd.fd, cast);
@@ -106,7 +99,6 @@ class RecallSkills : public Module {
     for (const guild_member& member : sd.guild->guild.member) {
       const RemotePlayer* remote = directory.find_character(member.char_id);
       if (remote == nullptr || remote->is_dead || remote->is_autotrading || room-- <= 0) continue;
-      if (!is_reachable(place.m, "GD_EMERGENCYCALL", remote->name)) continue;
       const Offset& offset = around[(&member - sd.guild->guild.member) % std::size(around)];
       int16 x = place.x + offset.first;
       int16 y = place.y + offset.second;
@@ -146,7 +138,6 @@ class RecallSkills : public Module {
     for (const int32 character : call.called) {
       const RemotePlayer* remote = directory.find_character(character);
       if (remote == nullptr || map_charid2sd(call.caller) == nullptr) continue;
-      if (!is_reachable(call.map, "WE_CALLPARTNER", remote->name)) continue;
       const Writer body = Writer().text(1, map_getmapdata(call.map)->name).number(2, call.x).number(3, call.y);
       relay.send(Topic::family_call, Destination::character(character), body.bytes(), call.caller);
     }

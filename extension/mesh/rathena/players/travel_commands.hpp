@@ -73,7 +73,7 @@ class TravelCommands : public Module {
     const RemotePlayer* remote = find_remote_operand(text, true);
     if (remote == nullptr) return original(fd, sd, command, text);
     ProxyPlayer other(*remote);
-    // Another shard's instance has no index here.
+    // The map of another shard's instance may have no index here.
     if (other->mapindex == 0) {
       relay.miss(command, "", mapindex_id2name(sd->mapindex), remote->name);
     } else {

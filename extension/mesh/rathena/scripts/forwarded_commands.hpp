@@ -3,6 +3,7 @@
 
 #include "../../command_line.hpp"
 #include "../players/travel_commands.hpp"
+#include "../world/start_up_draws.hpp"
 
 void clif_parse_GlobalMessage(int32 fd, map_session_data* sd);
 void clif_parse_WisMessage(int32 fd, map_session_data* sd);
@@ -206,9 +207,7 @@ class ForwardedCommands : public Module {
   static bool can_forward(const Rule& rule, const Order& order, const Invocation& call) {
     const std::optional<CommandLine> line = parse(order.text);
     if (rule.method == "none" || !line || line->is_for_other_player) return false;
-    // Nobody can enter an instance from another shard.
-    const map_data* here = map_getmapdata(block(*call.sd).m);
-    return rule.name.find("recall") == std::string_view::npos || (here != nullptr && here->instance_id == 0);
+    return rule.name.find("recall") == std::string_view::npos || map_getmapdata(block(*call.sd).m) != nullptr;
   }
 
   static bool is_only_elsewhere(const Rule& rule, const std::string& operand) {
@@ -249,7 +248,8 @@ class ForwardedCommands : public Module {
   /// For a command that also runs here, so the giver sees only this shard's answer.
   static void spread(const Order& order) {
     // Every shard runs the start-up events itself.
-    if (playing()) relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
+    if (!playing() || (order.script != nullptr && StartUpDraws::is_common_start_up(*order.script))) return;
+    relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
   }
 
   static void forward(const Order& order, const Destination& to, const std::string& operand,

@@ -4,6 +4,7 @@
 #include "../../call.hpp"
 #include "../../command_table.hpp"
 #include "../../directory.hpp"
+#include "../world/far_instances.hpp"
 #include "guest_npcs.hpp"
 #include "unit_ids.hpp"
 
@@ -23,6 +24,7 @@ struct Whereabouts {
   }
 
   static Whereabouts of_map(const std::string& name) {
+    if (const auto gate = gate_to_instance(name)) return on_map(*gate, name);
     if (map_named(name.c_str()) != nullptr) return here();
     const std::optional<std::string> map = OtherShards::foreign_map(name);
     return map ? on_map(*map, *map) : Whereabouts{};
@@ -31,6 +33,7 @@ struct Whereabouts {
   static Whereabouts of_npc(const std::string& name) {
     const npc_data* npc = npc_name2id(name.c_str());
     if (npc != nullptr && !is_guest(*npc)) return {is_mapless(*npc) ? Kind::everywhere : Kind::here, {}, name};
+    if (const auto gate = gate_to_instance(name)) return on_map(*gate, name);
     const NpcDefinition* definition = other_shards.foreign_npc(name);
     return definition != nullptr ? on_map(definition->map, name) : Whereabouts{};
   }

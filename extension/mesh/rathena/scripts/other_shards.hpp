@@ -62,7 +62,7 @@ class OtherShards {
     return *far_sources_;
   }
 
-  /// Never 0.
+  /// The same on all shards that have the same scripts. Never 0.
   std::uint64_t scripts_checksum() {
     npcs();
     return checksum_ | 1;
@@ -78,7 +78,7 @@ class OtherShards {
   bool are_files_edited() {
     npcs();
     std::uint64_t sum = 0;
-    for (const std::string& file : files_) sum += Fingerprint().add_text(read_script_file(file)).value();
+    for (const std::string& file : files_) sum += digest_of(read_script_file(file));
     return sum != checksum_;
   }
 
@@ -114,6 +114,12 @@ class OtherShards {
   }
 
  private:
+  /// The node's own script differs between shards.
+  static std::uint64_t digest_of(const std::string& file) {
+    const bool is_nodes_own = std::string_view(file).substr(0, 1000).find("-\tscript\tMeshShops\t") != file.npos;
+    return is_nodes_own ? 0 : Fingerprint().add_text(file).value();
+  }
+
   void read_files() {
     index_.emplace();
     files_ = npc_src_files;
@@ -121,7 +127,7 @@ class OtherShards {
     for (std::uint32_t number = 0; number < files_.size(); ++number) {
       const std::string text = read_script_file(files_[number]);
       index_->add_file(number, text);
-      checksum_ += Fingerprint().add_text(text).value();
+      checksum_ += digest_of(text);
     }
   }
 

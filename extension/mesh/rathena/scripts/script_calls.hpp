@@ -8,6 +8,7 @@
 #include "mapless_npcs.hpp"
 #include "script_moves.hpp"
 #include "../state/shared_wars.hpp"
+#include "../world/data_commands.hpp"
 #include "special_routes.hpp"
 
 namespace mesh {
@@ -29,6 +30,7 @@ class ScriptCalls : public Module {
     ScriptMoves::install();
     mapless_.install(forwarding_);
     wars_.install(forwarding_);
+    DataCommands::keep_here(forwarding_);
     for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
       wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
                                    const char* message) {

@@ -151,6 +151,7 @@ class Scripts : public Module {
     if (playing()) write_manifest();
   }
 
+  const Instances& instances() const { return instances_; }
   NpcDirectory& directory() { return directory_; }
   WaitingScripts& waiting() { return waiting_; }
   /// Whether the node has checked the restored state, or the record that would say so is missing.

@@ -8,22 +8,30 @@ namespace mesh {
 class Daylight {
  public:
   void collect() {
-    Writer value;
-    value.flag(1, night_flag != 0);
-    if (has_cycle()) value.number(2, timer_deadline(day_timer_tid)).number(3, timer_deadline(night_timer_tid));
+    const Writer value = encode();
     if (value.bytes() != recorded_) records.put(key_, recorded_.emplace(value.bytes()));
   }
 
   void restore(Restoration& restoration) const {
-    restoration.one(key_, [](const Key&, const Reader& value) {
-      const t_tick dawn = to_tick(value.time(2));
-      const t_tick dusk = to_tick(value.time(3));
-      night_flag = value.flag(1);
-      if (!has_cycle() || !value.has(2) || !value.has(3)) return;
-      const t_tick next_dawn = reschedule(day_timer_tid, dawn);
-      const t_tick next_dusk = reschedule(night_timer_tid, dusk);
-      if (next_dawn != dawn || next_dusk != dusk) night_flag = next_dawn < next_dusk;
-    });
+    restoration.one(key_, [](const Key&, const Reader& value) { apply(value); });
+  }
+
+  static Writer encode() {
+    Writer value;
+    value.flag(1, night_flag != 0);
+    if (has_cycle()) value.number(2, timer_deadline(day_timer_tid)).number(3, timer_deadline(night_timer_tid));
+    return value;
+  }
+
+  /// Throws `BadRecord`.
+  static void apply(const Reader& value) {
+    const t_tick dawn = to_tick(value.time(2));
+    const t_tick dusk = to_tick(value.time(3));
+    night_flag = value.flag(1);
+    if (!has_cycle() || !value.has(2) || !value.has(3)) return;
+    const t_tick next_dawn = reschedule(day_timer_tid, dawn);
+    const t_tick next_dusk = reschedule(night_timer_tid, dusk);
+    if (next_dawn != dawn || next_dusk != dusk) night_flag = next_dawn < next_dusk;
   }
 
  private:

@@ -1,8 +1,10 @@
 // Instances: their ids, owners, deadlines and maps. What is on the maps has records of its own.
 #pragma once
 
+#include "../../instance_list.hpp"
 #include "../../ledger.hpp"
 #include "../scripts/call_arguments.hpp"
+#include "../world/far_instances.hpp"
 #include "instance_exits.hpp"
 #include "npc_directory.hpp"
 
@@ -112,6 +114,7 @@ class Instances {
     });
   }
 
+  e_instance_mode mode_of(int32 id, const s_instance_data& instance) const { return owners_.mode_of(id, instance); }
   void link_owners() { owners_.link(); }
   void show_windows() { windows_.show(); }
 
@@ -128,6 +131,7 @@ class Instances {
       entry = entries_.erase(entry);
     }
     for (const auto& [id, instance] : instances) {
+      if (far_instances.count(id) > 0) continue;
       Entry& entry = entries_[id];
       if (entry.state == instance->state) continue;
       exits_.add(id);
@@ -171,7 +175,7 @@ class Instances {
 
   void restore(Restoration& restoration) {
     restoration.one(count_key_, [](const Key&, const Reader& value) {
-      instance_count = std::max(instance_count, value.number<int32>(1, 1, last_id + 1));
+      instance_count = std::max(instance_count, value.number<int32>(1, 1, last_instance_id + 1));
     });
     restoration.each(RecordType::instance, [&](const Key& key, const Reader& value) { restore(key, value); });
     std::sort(instance_wait.id.begin(), instance_wait.id.end());
@@ -187,8 +191,6 @@ class Instances {
   }
 
  private:
-  /// Leaves room for the ids that follow.
-  static constexpr int32 last_id = 1'000'000'000;
   static constexpr std::size_t most_npcs = 10000;
 
   using Timers = std::tuple<int32, int64, int32, int64>;
@@ -236,7 +238,8 @@ class Instances {
 
   void restore(const Key& key, const Reader& value) {
     const auto id = require_number<int32>(key.name);
-    require(key.map.empty() && id > 0 && id <= last_id && instances.count(id) == 0, "the instance's id is invalid");
+    require(key.map.empty() && id > 0 && id <= last_instance_id && instances.count(id) == 0,
+            "the instance's id is invalid");
     const std::shared_ptr<s_instance_db> kind = instance_search_db_name(value.text(1, Key::longest_name).c_str());
     require(kind != nullptr, "the instance database no longer has this instance");
     const auto mode = static_cast<e_instance_mode>(value.number(2, 0, IM_MAX - 1));

@@ -1,0 +1,277 @@
+// Notes what script commands and `@` commands do to the battle flags, the drops and the item data.
+#pragma once
+
+#include "../../command_line.hpp"
+#include "../scripts/forwarding.hpp"
+#include "game_data.hpp"
+
+namespace mesh {
+
+class DataCommands : public Module {
+ public:
+  /// Their effects reach other shards as changes, not as calls.
+  static void keep_here(Forwarding& forwarding) {
+    for (const char* name : {"setbattleflag", "addmonsterdrop", "delmonsterdrop", "setiteminfo", "setitemscript"}) {
+      forwarding.route(name, [](script_state*) { return Whereabouts::here(); });
+    }
+  }
+
+  void install() override {
+    data_.install();
+    wrap("setbattleflag", &DataCommands::set_flag);
+    wrap("addmonsterdrop", &DataCommands::add_drop);
+    wrap("delmonsterdrop", &DataCommands::remove_drop);
+    wrap("setiteminfo", &DataCommands::set_item);
+    wrap("setitemscript", &DataCommands::set_item_script);
+    for (const char* name : {"atcommand", "charcommand", "useatcmd"}) wrap(name, &DataCommands::give_command);
+    for (const char* name : {"setbattleflag", "reload", "reloadbattleconf", "reloaditemdb", "reloadmobdb"}) {
+      wrap_at_command(name, [this, name](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
+                                         const char* text) {
+        // The start-up events of a script reload are watched one by one.
+        const bool names_scripts = begins_with(text, "scr") || strstr("script", lower_case(text).c_str()) != nullptr;
+        if (names_scripts && other_shards.is_starting()) return original(fd, sd, command, text);
+        // The proxy of another shard's GM has a connection. The stand-in for a script or the console has none.
+        const bool is_from_afar = sd != nullptr && sd->fd != 0 && map_id2sd(block(*sd).id) != sd;
+        const Cause cause = script_ != nullptr ? cause_of(*script_) : Cause{{}, is_from_afar};
+        return watch(name, text, cause, [&] { return original(fd, sd, command, text); });
+      });
+    }
+    relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
+    relay.before_sending([this](bool) {
+      if (!other_shards.is_starting()) changes_.flush(gettick(), other_shards.scripts_checksum());
+    });
+  }
+
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase != Phase::done) return;
+    for (const Key& key : records.keys(RecordType::world)) {
+      if (!WorldChanges::owns(key)) continue;
+      restoration.one(key, [this](const Key& found, const Reader& value) { changes_.inherit(found, value); });
+    }
+  }
+
+  void before_timers(std::int64_t) override { data_.catch_up(); }
+
+ private:
+  using Cause = WorldChanges::Cause;
+  using Kind = DataSubject::Kind;
+
+  /// Tells whether a database was loaded again since.
+  template <typename Database>
+  static auto entry_of(Database& database) {
+    return database.begin() != database.end() ? database.begin()->second : nullptr;
+  }
+
+  void wrap(const char* name, int32 (DataCommands::*command)(ScriptCommand, script_state*)) {
+    wrap_script_command(name, [this, command](ScriptCommand original, script_state* st) {
+      return (this->*command)(original, st);
+    });
+  }
+
+  static Cause cause_of(const script_state& st) {
+    if (!other_shards.is_starting()) return {};
+    const npc_data* npc = map_id2nd(st.oid);
+    const bool is_common = npc == nullptr || block(*npc).m < 0 || OtherShards::is_template(block(*npc).m);
+    return {is_common ? WorldChanges::common_group : OtherShards::own_map(), is_common};
+  }
+
+  static std::int32_t number_at(script_state* st, std::size_t index) {
+    return index < argument_count(st) ? script_getnum(st, index + 2) : 0;
+  }
+
+  static bool has_returned_true(script_state* st) {
+    return st->stack->sp > st->end && script_getdatatop(st, -1)->u.num != 0;
+  }
+
+  void make(const DataSubject& subject, const DataChange& change, const Cause& cause) {
+    data_.note(subject.name(), change.encoded());
+    changes_.make(subject.name(), change.encoded(), cause, gettick());
+  }
+
+  void make(const DataSubject& subject, const DataChange& change, script_state& st) {
+    // An item's script runs whenever the stats are calculated.
+    if (st.oid == 0 && data_.applied_value(subject.name()) == change.encoded()) return;
+    const Cause cause = cause_of(st);
+    make(subject, change, cause);
+    if (changes_.is_settled() && !changes_.may_write() && !cause.is_everywhere && other_shards.exist()) {
+      report_miss(caller_of(st), st.funcname, "all shards");
+    }
+  }
+
+  void end(Kind kind, const Cause& cause) {
+    std::set<std::string> names = changes_.names(DataSubject::prefix_of(kind));
+    for (const auto& change : data_.applied(DataSubject::prefix_of(kind))) names.insert(change.first);
+    for (const std::string& name : names) {
+      data_.note(name, {});
+      changes_.make(name, {}, cause, gettick());
+    }
+  }
+
+  DataChange flag_change(const std::string& flag, const Cause& cause) {
+    DataChange change{battle_get_value(flag.c_str())};
+    if (cause.group.empty()) change.configured = data_.configured_value(flag);
+    return change;
+  }
+
+  /// rAthena's only test for the name of a flag is to set it.
+  static bool is_flag(const std::string& flag) {
+    const Battle_Config before = battle_config;
+    std::memset(&battle_config, 1, sizeof battle_config);
+    const bool is_known = battle_get_value(flag.c_str()) != 0;
+    battle_config = before;
+    return is_known;
+  }
+
+  /// Runs a command that may load the monster database again, which applies the flags and ends the changes of drops.
+  template <typename Command>
+  int32 watch_monsters(const Cause& cause, Command command) {
+    data_.note_configuration();
+    const auto monster = entry_of(mob_db);
+    const int32 result = command();
+    if (monster == nullptr || mob_db.find(monster->id) == monster) return result;
+    end(Kind::drop, cause);
+    DataChange rates;
+    rates.flags = data_.applied(DataSubject::prefix_of(Kind::flag));
+    rates.flags.empty() ? end(Kind::rates, cause) : make({Kind::rates}, rates, cause);
+    return result;
+  }
+
+  template <typename Command>
+  int32 watch(std::string_view name, const std::string& arguments, const Cause& cause, Command command) {
+    return watch_monsters(cause, [&] {
+      const Battle_Config flags = battle_config;
+      const auto item = entry_of(item_db);
+      const int32 result = command();
+      const std::string flag = CommandLine::first_word(arguments);
+      if (name == "setbattleflag") {
+        if (result == 0 && is_flag(flag)) make(DataSubject::of_flag(flag), flag_change(flag, cause), cause);
+      } else if (std::memcmp(&flags, &battle_config, sizeof flags) != 0) {
+        data_.note_configuration(true);
+        end(Kind::flag, cause);
+      }
+      if (item != nullptr && item_db.find(item->nameid) != item) {
+        for (const Kind kind : {Kind::item, Kind::item_script}) end(kind, cause);
+      }
+      return result;
+    });
+  }
+
+  int32 give_command(ScriptCommand original, script_state* st) {
+    script_state* const outer = std::exchange(script_, st);
+    const auto line = CommandLine::parse(script_getstr(st, 2), atcommand_symbol, charcommand_symbol);
+    // `@` commands are wrapped only after OnInit.
+    const std::string name = stage == Stage::loading && line ? lower_case(at_command_name(line->name.c_str())) : "";
+    const int32 result = name == "setbattleflag" || begins_with(name, "reload")
+                             ? watch(name, line->arguments, cause_of(*st), [&] { return original(st); })
+                             : original(st);
+    script_ = outer;
+    return result;
+  }
+
+  int32 set_flag(ScriptCommand original, script_state* st) {
+    const std::string flag = script_getstr(st, 2);
+    return watch_monsters(cause_of(*st), [&] {
+      const int32 result = original(st);
+      if (is_flag(flag)) make(DataSubject::of_flag(flag), flag_change(flag, cause_of(*st)), *st);
+      return result;
+    });
+  }
+
+  static DataSubject drop_of(script_state* st) {
+    const Argument monster = *argument_at(st, 0);
+    const auto id = monster.is_text() ? mobdb_searchname(monster.text.c_str()) : monster.number;
+    return {Kind::drop, static_cast<std::uint32_t>(id), static_cast<std::uint32_t>(number_at(st, 1))};
+  }
+
+  static DataChange decoded(const std::string& value) {
+    try {
+      return DataChange::decode(value);
+    } catch (const BadRecord&) {
+      // `GameData` has reported the change, and has not made it.
+      return {};
+    }
+  }
+
+  int32 add_drop(ScriptCommand original, script_state* st) {
+    const DataSubject drop = drop_of(st);
+    const int32 result = original(st);
+    if (!has_returned_true(st) || mob_is_clone(drop.first)) return result;
+    DataChange change = decoded(data_.applied_value(drop.name()));
+    if (change.value == 0) {
+      for (const auto& other : data_.applied(DataSubject::prefix_of(Kind::drop) + std::to_string(drop.first) + ' ')) {
+        change.position = std::max(change.position, decoded(other.second).position);
+      }
+      ++change.position;
+    }
+    change.value = number_at(st, 2);
+    change.is_steal_protected = number_at(st, 3) > 0;
+    change.option_group = number_at(st, 4);
+    make(drop, change, *st);
+    return result;
+  }
+
+  int32 remove_drop(ScriptCommand original, script_state* st) {
+    const DataSubject drop = drop_of(st);
+    const int32 result = original(st);
+    if (!has_returned_true(st) || mob_is_clone(drop.first)) return result;
+    DataChange change;
+    change.removes = true;
+    change.position = decoded(data_.applied_value(drop.name())).position;
+    make(drop, change, *st);
+    return result;
+  }
+
+  int32 set_item(ScriptCommand original, script_state* st) {
+    const Argument named = *argument_at(st, 0);
+    const auto item = named.is_text() ? item_db.search_aegisname(named.text.c_str()) : item_db.find(named.number);
+    const int32 result = original(st);
+    // For an unknown property, rAthena returns two values.
+    if (item != nullptr && result == SCRIPT_CMD_SUCCESS && st->stack->sp == st->end + 1) {
+      make({Kind::item, item->nameid, static_cast<std::uint32_t>(number_at(st, 1))}, {number_at(st, 2)}, *st);
+    }
+    return result;
+  }
+
+  int32 set_item_script(ScriptCommand original, script_state* st) {
+    DataChange change;
+    change.script = script_getstr(st, 3);
+    const std::int32_t slot = number_at(st, 2);
+    const DataSubject subject{Kind::item_script, static_cast<std::uint32_t>(number_at(st, 0)),
+                              slot == 1 || slot == 2 ? static_cast<std::uint32_t>(slot) : 0};
+    const int32 result = original(st);
+    if (change.script.size() > DataChange::longest_script) {
+      report("An item's new script is neither shared nor kept: it has more than 50,000 bytes");
+    } else if (has_returned_true(st)) {
+      make(subject, change, *st);
+    }
+    return result;
+  }
+
+  void settle() {
+    const bool is_first = !changes_.is_settled();
+    changes_.settle(other_shards.scripts_checksum(), OtherShards::own_map());
+    if (is_first && changes_.may_write()) end_outdated_flags();
+    if (is_first && other_shards.are_expected() && changes_.keeps_start_up_of(OtherShards::own_map())) {
+      relay.miss("OnInit", "", OtherShards::own_map(), "the flags, drops or items of all shards");
+    }
+    // Players enter next.
+    data_.catch_up();
+  }
+
+  /// Otherwise they would return if the operator went back to the earlier configuration.
+  void end_outdated_flags() {
+    for (const auto& [name, value] : data_.applied(DataSubject::prefix_of(Kind::flag))) {
+      if (!data_.is_outdated(*DataSubject::parse(name), decoded(value))) continue;
+      data_.note(name, {});
+      changes_.make(name, {}, {}, gettick());
+    }
+  }
+
+  WorldChanges changes_{relay, shared_values, records, reports,
+                        [this](const std::string& name) { data_.follow(name); }};
+  GameData data_{changes_};
+  /// The script that is giving an `@` command.
+  script_state* script_ = nullptr;
+};
+
+}  // namespace mesh

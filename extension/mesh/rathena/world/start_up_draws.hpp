@@ -1,0 +1,82 @@
+// Every shard runs the start-up events of NPCs without a map. With the same random numbers, they act as one event.
+#pragma once
+
+#include <random>
+
+#include "../scripts/other_shards.hpp"
+
+/// Older versions export this from random.cpp without a declaration.
+extern std::mt19937 generator;
+
+namespace mesh {
+
+/// A draw depends on the scripts, the NPC, the place in its code, and how often that place has drawn. A reload of
+/// unchanged scripts also takes a number that the leader renews afterwards.
+class StartUpDraws : public Module {
+ public:
+  void install() override {
+    for (const char* name : {"rand", "groupranditem", "getrandmobid"}) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+        return is_common_start_up(*st) ? draw(original, st) : original(st);
+      });
+    }
+    // Each shard shows its own players what such an event broadcasts.
+    for (const char* name : {"atcommand", "charcommand", "useatcmd"}) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+        const bool outer = std::exchange(is_repeated_everywhere_, is_common_start_up(*st));
+        const int32 result = original(st);
+        is_repeated_everywhere_ = outer;
+        return result;
+      });
+    }
+    relay.on(Topic::ready, [](const RelayMessage&) {
+      if (shared_values.find(seed_key) == nullptr) renew_seed();
+    });
+  }
+
+  void before_timers(std::int64_t) override {
+    if (other_shards.is_starting()) return;
+    if (!draws_.empty() && scripts_ == other_shards.scripts_checksum()) renew_seed();
+    draws_.clear();
+    scripts_ = other_shards.scripts_checksum();
+  }
+
+  void sent_frame(Frame& frame) override {
+    if (is_repeated_everywhere_ && frame.command() == broadcast) frame.truncate(0);
+  }
+
+  /// Whether the script belongs to a start-up event that all shards run.
+  static bool is_common_start_up(const script_state& st) {
+    const npc_data* npc = other_shards.is_starting() && other_shards.are_expected() ? map_id2nd(st.oid) : nullptr;
+    return npc != nullptr && (is_mapless(*npc) || (block(*npc).m >= 0 && OtherShards::is_template(block(*npc).m)));
+  }
+
+ private:
+  /// The bridge lets the leader write keys that begin like this.
+  static constexpr const char* seed_key = "home\tseed";
+  static constexpr std::uint16_t broadcast = 0x3000;
+
+  static void renew_seed() {
+    if (relay.is_leader()) shared_values.write(seed_key, std::to_string(rnd()) + ' ' + std::to_string(rnd()));
+  }
+
+  int32 draw(ScriptCommand original, script_state* st) {
+    Fingerprint place;
+    place.add(other_shards.scripts_checksum()).add_text(map_id2nd(st->oid)->exname).add(st->pos);
+    // A deploy reaches the shards at different times, and standbys draw before they know any shared value.
+    if (scripts_ == other_shards.scripts_checksum()) place.add_text(shared_values.get(seed_key));
+    const std::uint64_t count = ++draws_[place.value()];
+    const std::mt19937 own = std::exchange(generator, std::mt19937(static_cast<uint32>(place.add(count).value())));
+    const int32 result = original(st);
+    generator = own;
+    return result;
+  }
+
+  /// Of the running start-up or reload.
+  std::unordered_map<std::uint64_t, std::uint64_t> draws_;
+  /// The checksum of the scripts before it. 0 at the start of the process.
+  std::uint64_t scripts_ = 0;
+  bool is_repeated_everywhere_ = false;
+};
+
+}  // namespace mesh
