@@ -88,6 +88,17 @@ class Relay {
     return true;
   }
 
+  /// Awaits no replies. Returns the `request` of the receipt, which goes to the handlers of that topic and shows the
+  /// message's place among those of other shards. Returns 0 if the message could not be sent.
+  std::uint32_t send_with_receipt(Topic topic, const Destination& to, std::string_view body) {
+    if (++last_request_ == 0) ++last_request_;
+    const std::uint32_t request = last_request_;
+    return enqueue(topic, to, body, 0, request) ? request : 0;
+  }
+
+  /// For a message with route `player` or `shard` that depends on shared state.
+  void flush_shared_state() { flush(true); }
+
   /// Does nothing if the sender awaits no reply.
   void reply(const RelayMessage& to, std::string_view body, std::uint32_t actor = 0) {
     if (to.request == 0 || to.route == Route::variable) return;
@@ -224,7 +235,10 @@ class Relay {
 
   void collect(const RelayMessage& message) {
     const auto found = requests_.find(message.request);
-    if (found == requests_.end()) return;
+    if (found == requests_.end()) {
+      if (message.topic == Topic::receipt && handlers_.count(message.topic) > 0) resume(message);
+      return;
+    }
     Request& request = found->second;
     if (message.topic != Topic::receipt) {
       if (request.answers.replies.size() < most_replies) request.answers.replies.push_back(message);

@@ -11,6 +11,16 @@
 
 namespace mesh {
 
+/// An argument of a call, as far as it can be a reference to a variable that other scripts see.
+struct StepOperand {
+  /// The variable or array that it is, or to which it adds something.
+  std::string variable = {};
+  /// The number of the step whose result it is.
+  std::optional<std::size_t> call = {};
+  /// It is the variable plus or minus something.
+  bool is_sum = false;
+};
+
 /// A call of a command. Conditions, loops and assignments compile to calls too.
 struct Step {
   std::string command;
@@ -24,49 +34,79 @@ struct Step {
   std::optional<std::string> text = {};
   std::optional<std::int64_t> number = {};
   bool is_literal = false;
+  /// The last literal text among its arguments.
+  std::string last_text = {};
+  /// Empty if none of them can be such a reference.
+  std::vector<StepOperand> operands = {};
+  /// Its result is used.
+  bool is_nested = false;
 };
 
 using Steps = std::vector<Step>;
 
-/// In the order of execution. `spell` returns the characters of a name or a text.
+/// Whether other players' scripts can see the variable. `switch` keeps its value in a global one.
+inline bool is_shared_variable(std::string_view name) {
+  return name.find_first_of(".$'") == 0 && !begins_with(name, ".@") && !begins_with(name, "$@__sw");
+}
+
+/// Whether rAthena returns a command's result in this global variable.
+inline bool holds_result(const std::string& name) {
+  for (const char* start : {"$@partymember", "$@guildmember", "$@arenamembers", "$@warpwaitingpc", "$@mobid",
+                            "$@mobdrop_", "$@party_create_id"}) {
+    if (begins_with(name, start)) return true;
+  }
+  // The parts of a chat line that has matched an NPC's pattern.
+  return begins_with(name, "$@p") && name.find_first_of("0123456789") == 3;
+}
+
+/// In the order of execution. `spell` returns the characters of a name or a text, and "+" for an addition or subtraction.
 inline Steps steps_of(const std::vector<Instruction>& code, const std::function<std::string(const Instruction&)>& spell) {
   using Kind = Instruction::Kind;
   Steps steps;
-  // Each with the number of values that it has on the stack.
-  std::vector<std::pair<Step, int>> open;
+  // The operands of each are the values that it has on the stack.
+  Steps open;
   for (auto at = code.begin(); at != code.end(); ++at) {
     if (at->kind == Kind::name && at + 1 != code.end() && at[1].kind == Kind::arguments) {
-      if (!open.empty()) ++open.back().second;
-      open.emplace_back(Step{lower_case(spell(*at++))}, 0);
+      open.push_back({lower_case(spell(*at++))});
       continue;
     }
     if (open.empty()) continue;
-    auto& [step, values] = open.back();
+    Step& step = open.back();
+    std::vector<StepOperand>& values = step.operands;
     if (at->kind == Kind::call) {
       step.next = at->next;
-      step.has_arguments = values > 0;
+      step.has_arguments = !values.empty();
+      step.is_nested = open.size() > 1;
+      const bool is_element = step.command == "getelementofarray";
+      StepOperand result = is_element && !values.empty() ? values.front() : StepOperand{};
+      if (step.command == "getd" || step.command == "getvariableofnpc" || step.command == "getarg") result.call = steps.size();
+      if (std::all_of(values.begin(), values.end(), [](auto& value) { return value.variable.empty() && !value.call; })) {
+        values = std::vector<StepOperand>();
+      }
       const Step& done = steps.emplace_back(std::move(step));
       open.pop_back();
-      if (open.empty() || done.command != "getelementofarray" || done.names.empty()) continue;
-      open.back().first.names.push_back(done.names.front());
+      if (open.empty()) continue;
+      open.back().operands.push_back(std::move(result));
+      if (is_element && !done.names.empty()) open.back().names.push_back(done.names.front());
     } else if (at->kind == Kind::unary || at->kind == Kind::binary || at->kind == Kind::ternary) {
-      values -= at->kind == Kind::ternary ? 2 : at->kind == Kind::binary;
-      step.is_literal &= values > 1;
+      const std::size_t consumed = at->kind == Kind::ternary ? 2 : at->kind == Kind::binary;
+      values.resize(std::max(values.size(), consumed + 1) - consumed);
+      const bool adds = at->kind == Kind::binary && spell(*at) == "+";
+      values.back() = {adds ? values.back().variable : std::string(), {}, adds};
+      step.is_literal &= values.size() > 1;
     } else {
+      values.emplace_back();
       if (at->kind == Kind::name) step.names.push_back(lower_case(spell(*at)));
+      if (at->kind == Kind::name && is_shared_variable(step.names.back())) values.back().variable = step.names.back();
       if (at->kind == Kind::label) step.labels.push_back(static_cast<std::int32_t>(at->operand));
-      if (++values > 1) continue;
+      if (at->kind == Kind::text && step.command != "mes") step.last_text = spell(*at);
+      if (values.size() > 1) continue;
       if (at->kind == Kind::text) step.text = spell(*at);
       if (at->kind == Kind::integer) step.number = at->operand;
       step.is_literal = step.text || step.number;
     }
   }
   return steps;
-}
-
-/// Whether other players' scripts can see the variable. `switch` keeps its value in a global one.
-inline bool is_shared_variable(std::string_view name) {
-  return name.find_first_of(".$'") == 0 && !begins_with(name, ".@") && !begins_with(name, "$@__sw");
 }
 
 /// Each trait holds if it does on any path.
@@ -94,6 +134,8 @@ class Outlook {
   /// A path ends after a step for which this is true.
   using Goal = std::function<bool(const Steps&, const Step&)>;
 
+  /// Set to follow the script beyond the end of its run.
+  bool passes_waits = false;
   unsigned traits = 0;
   std::set<std::string> used;
   std::set<std::string> assigned;
@@ -125,13 +167,18 @@ class Outlook {
       }
       if (goal && goal(*code, *step)) {
         traits |= reaches_goal;
-      } else if (ends_run(*step)) {
+      } else if (passes_waits ? is(*step, {"end", "close", "close3"}) : ends_run(*step)) {
         traits |= stops;
       } else if (!is(*step, {"goto", "return"})) {
         paths.emplace_back(code, step->next);
       }
     }
     return has(returns);
+  }
+
+  static bool ends_run(const Step& step) {
+    return is(step, {"end", "close", "close2", "close3", "next", "menu", "select", "prompt", "input", "sleep", "sleep2",
+                     "sleep3", "progressbar", "progressbar_npc"});
   }
 
   bool has(unsigned any) const { return (traits & any) != 0; }
@@ -149,23 +196,10 @@ class Outlook {
     return std::find(commands.begin(), commands.end(), step.command) != commands.end();
   }
 
-  static bool jumps(const Step& step) {
+  bool jumps(const Step& step) const {
     const bool is_always_true = step.is_literal && step.number.value_or(0) != 0;
+    if (passes_waits && step.command == "menu") return true;
     return is(step, {"goto", "callsub"}) || (step.command == "jump_zero" && !is_always_true);
-  }
-
-  static bool ends_run(const Step& step) {
-    return is(step, {"end", "close", "close2", "close3", "next", "menu", "select", "prompt", "input", "sleep", "sleep2",
-                     "sleep3", "progressbar", "progressbar_npc"});
-  }
-
-  static bool holds_result(const std::string& name) {
-    for (const char* start : {"$@partymember", "$@guildmember", "$@arenamembers", "$@warpwaitingpc", "$@mobid",
-                              "$@mobdrop_", "$@party_create_id"}) {
-      if (begins_with(name, start)) return true;
-    }
-    // The parts of a chat line that has matched an NPC's pattern.
-    return begins_with(name, "$@p") && name.find_first_of("0123456789") == 3;
   }
 
   void note(const Step& step) {

@@ -59,6 +59,11 @@ class SharedValues {
   /// Gives a key its `spelling`.
   std::function<std::string(const std::string& key)> spell = [](const std::string&) { return std::string(); };
 
+  /// Whether a write of another shard must be undone, because that shard has lost the key's lock.
+  std::function<bool(const RelayMessage&)> is_fenced = [](const RelayMessage&) { return false; };
+
+  bool has_unconfirmed() const { return !unconfirmed_.empty(); }
+
   /// Listens to the keys that begin with `prefix`.
   void on(std::string prefix, Listener listener) { listeners_.emplace_back(std::move(prefix), std::move(listener)); }
 
@@ -156,6 +161,10 @@ class SharedValues {
     require(message.route == Route::variable && message.target.find('\0') == std::string::npos, "it is no variable");
     const std::string& key = message.target;
     const SharedValue value = SharedValue::decode(Reader(message.body));
+    if (message.topic == Topic::variable && is_fenced(message)) {
+      reports_.add("Undid a change of " + key + " by a shard whose lock had expired");
+      write(key, std::string(get(key)));
+    }
     Entry& entry = entries_[key];
     entry = {value, message.body.empty() ? 0 : message.request, message.trust_class, std::move(entry.pending)};
     new_deletions_ += value.value.empty() && !message.body.empty();

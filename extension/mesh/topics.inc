@@ -52,6 +52,8 @@ MESH_TOPIC(export_npc, 68)
 MESH_TOPIC(castle, 69)
 MESH_TOPIC(sale_stock, 70)
 MESH_TOPIC(replicated, 71)
+/// A claim on variables. The body is a `VariableSet`.
+MESH_TOPIC(lock, 80)
 
 // Instances
 MESH_TOPIC(instance_list, 110)

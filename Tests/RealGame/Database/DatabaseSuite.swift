@@ -3,7 +3,10 @@ enum DatabaseSuite {
   static let roundTrip: Double = 0.04
 
   static var plan: GamePlan {
-    plan(with: [QueryTests.content, ScriptWaitTests.content, QueryCrashTests.content, WebsiteTests.content])
+    plan(with: [
+      QueryTests.content, ScriptWaitTests.content, QueryCrashTests.content, WebsiteTests.content,
+      TravellingScriptScene.content, TurnAndLockScene.content, LockFigures.content,
+    ])
   }
 
   static func plan(with contents: [SceneContent]) -> GamePlan {
@@ -17,6 +20,8 @@ enum DatabaseSuite {
     try fromAfar(game) {
       QueryTests(game: game).play()
       ScriptWaitTests(game: game).play()
+      try ShardRun(game).play([TravellingScriptScene.self, TurnAndLockScene.self])
+      game.test("lock-figures") { try LockFigures.measure(on: game.meshed) }
       try WebsiteTests(game: game).play()
       MergedSaveScene(game: game).play()
       QueryCrashTests(game: game).play()

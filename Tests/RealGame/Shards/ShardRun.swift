@@ -5,10 +5,11 @@ final class ShardRun {
   /// For `ShardLayout.towns`. Scenes that reload or kill map-servers come after the others.
   static var townScenes: [any ShardScene.Type] {
     [
-      CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, DatabaseScene.self,
+      CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, LockScene.self,
+      DatabaseScene.self,
       DuplicateScene.self, ReachScene.self,
       InstanceScene.self, SettingsScene.self,
-      CommandScene.self, GuildStorageScene.self, OutageScene.self,
+      CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self,
     ]
   }
 

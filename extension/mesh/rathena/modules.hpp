@@ -4,6 +4,7 @@
 #include "crashes/containment.hpp"
 #include "scripts/clock_events.hpp"
 #include "scripts/standby_sql.hpp"
+#include "sql/lock_gate.hpp"
 #include "sql/script_sql.hpp"
 
 // Scripts and the world
@@ -52,8 +53,9 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<PromotionEvents>());
   auto& scripts = static_cast<Scripts&>(*modules.emplace_back(std::make_unique<Scripts>()));
   auto& broken_runs = static_cast<BrokenRuns&>(*modules.emplace_back(std::make_unique<BrokenRuns>(scripts)));
-  // Its wrappers take the place of rAthena's functions, so they must be the innermost.
-  if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(broken_runs));
+  // Their wrappers take the place of rAthena's functions, so they must be the innermost.
+  auto& scheduler = static_cast<RunScheduler&>(**modules.insert(modules.begin(), std::make_unique<RunScheduler>(broken_runs)));
+  if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(scheduler));
 
   // Monsters and ground items
   auto& monsters = static_cast<Monsters&>(*modules.emplace_back(std::make_unique<Monsters>()));
@@ -86,6 +88,9 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   modules.push_back(std::make_unique<SharedVariables>());
   modules.push_back(std::make_unique<DeployedScripts>(scripts, calls, monsters, dialogues));
   modules.push_back(std::make_unique<ReloadCommands>());
+
+  // Its wrappers must be the outermost.
+  modules.push_back(std::make_unique<LockGate>(scheduler));
 
   return modules;
 }

@@ -35,6 +35,7 @@ package enum RelayTopic: UInt8, Sendable {
   case castle = 69
   case saleStock = 70
   case replicated = 71
+  case lock = 80
   case instanceList = 110
   case instanceTickets = 111
   case instanceRequest = 112

@@ -63,6 +63,8 @@ class CarriedScripts {
     const bool is_operators = RemoteMaps::is_operators(npc->map) || (relay.trust_class() == 0 && find_map(npc->map));
     if (sd == nullptr || (!is_trusted && is_operators)) return report_miss(call.npc, call.command, OtherShards::own_map());
     call.arguments[0] = Argument::of(std::clamp<std::int64_t>(call.arguments[0].number - unix_now(), 1, INT32_MAX));
+    // Other scripts may read these variables too.
+    if (is_trusted || relay.trust_class() != 0) TravellingScript::results_in(body).restore();
     script_state* st = TravellingScript::build(body, call);
     st->rid = block(*sd).id;
     run_script_main(st);

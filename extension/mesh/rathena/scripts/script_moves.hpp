@@ -97,6 +97,7 @@ class ScriptMoves {
   static script_state* build(const Reader& body) {
     const Call call = TravellingScript::call_in(body);
     if (!accepts(call)) return nullptr;
+    TravellingScript::results_in(body).restore();
     return TravellingScript::build(body, call);
   }
 };

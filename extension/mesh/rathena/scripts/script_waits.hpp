@@ -1,7 +1,7 @@
 // Suspends a script inside a command until another shard has answered.
 #pragma once
 
-#include "../hooks/wrap.hpp"
+#include "../sql/script_runs.hpp"
 
 namespace mesh {
 
@@ -38,15 +38,7 @@ class ScriptWaits {
     return [this, id = st->id, serial = last_serial_](Continuation rest) { wake(id, serial, std::move(rest)); };
   }
 
-  int32 proceed(script_state* st) {
-    // A client's packet or `awake` can run the command before the answer is there.
-    if (!waits_.at(st->id).rest) return SCRIPT_CMD_SUCCESS;
-    const Continuation rest = std::move(waits_.extract(st->id).mapped().rest);
-    st->state = RUN;
-    st->sleep.tick = 0;
-    return rest(st);
-  }
-
+  int32 proceed(script_state* st) { return suspended_runs.proceed(*st); }
   void ended(uint32 id) { waits_.erase(id); }
 
  private:
@@ -55,29 +47,26 @@ class ScriptWaits {
     Continuation rest = nullptr;
   };
 
-  /// A player stays bound to the script, as during `input`, and so cannot trade or start it a second time. One attack
-  /// can cause more kill events than rAthena queues for a bound player, so those wait as in `sleep2`.
-  static bool keeps_player(const script_state& st) {
-    const map_session_data* sd = map_id2sd(st.rid);
-    if (sd == nullptr || sd->st != &st || interrupts_script(st, *sd)) return false;
-    const mob_data* killed = map_id2md(sd->killedgid);
-    return st.mes_active || killed == nullptr || killed->status.hp > 0 || killed->npc_event[0] == '\0';
-  }
-
   void suspend(script_state* st, std::uint64_t serial) {
     waits_[st->id] = {serial};
-    st->state = RERUNLINE;
-    if (!keeps_player(*st)) st->sleep.tick = 2 * Relay::timeout;
+    ScriptRun& run = script_runs.of(*st);
+    // The other shard may need the database for its answer.
+    ScriptRuns::release_turn(run);
+    run.locks_npc = false;
+    const auto is_over = [this, &run] { return waits_.at(run.st->id).rest || script_runs.must_finish(run); };
+    suspended_runs.suspend(run, ScriptRun::Awaited::answer, is_over, [this, &run]() -> int32 {
+      if (const Continuation rest = std::move(waits_.extract(run.st->id).mapped().rest)) return rest(run.st);
+      report("Ended a script of '" + caller_of(*run.st) + "', which could not wait for another shard's answer");
+      run.end_script();
+      return SCRIPT_CMD_SUCCESS;
+    });
   }
 
   void wake(uint32 id, std::uint64_t serial, Continuation rest) {
     const auto wait = waits_.find(id);
     if (wait == waits_.end() || wait->second.serial != serial) return;
     wait->second.rest = std::move(rest);
-    auto* st = static_cast<script_state*>(idb_get(st_db, id));
-    if (st->sleep.timer == INVALID_TIMER) return run_script_main(st);
-    delete_timer(st->sleep.timer, run_script_timer);
-    run_script_timer(INVALID_TIMER, gettick(), st->sleep.charid, reinterpret_cast<intptr_t>(st));
+    suspended_runs.resume(id);
   }
 
   std::unordered_map<uint32, Wait> waits_;

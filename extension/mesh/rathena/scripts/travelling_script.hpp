@@ -1,13 +1,16 @@
 // A running script on its way to another shard.
 #pragma once
 
+#include "../sql/outlooks.hpp"
 #include "call_arguments.hpp"
+#include "command_results.hpp"
 #include "guest_npcs.hpp"
 #include "script_stack.hpp"
 
 namespace mesh {
 
-/// The fields are those of a stack (1), the command at which the script stands (2), and the script's flags (3 and 4).
+/// The fields are those of a stack (1), the command at which the script stands (2), the script's flags (3 and 4),
+/// and the results of commands that it may still read (9).
 /// The receiver checks the stack against its own copy of the code, and runs the command again.
 class TravellingScript {
  public:
@@ -21,6 +24,7 @@ class TravellingScript {
       Writer body = StackWriter(st, *npc->u.scr.script, scripts).encode();
       call.npc = npc->exname;
       SharedVariables::get().export_npc(*npc);
+      body.message(9, CommandResults::of(outlooks.results_read(st, true)).encode());
       return body.message(2, call.encode()).flag(3, st.freeloop).flag(4, st.mes_active).bytes();
     } catch (const BadRecord& error) {
       report(std::string("A script of '") + (npc != nullptr ? npc->exname : "") +
@@ -30,6 +34,9 @@ class TravellingScript {
   }
 
   static Call call_in(const Reader& body) { return Call::decode(body.message(2)); }
+
+  /// Throws `BadRecord`.
+  static CommandResults results_in(const Reader& body) { return CommandResults::decode(body.message(9)); }
 
   /// Call outside scripts, and pass the result to `run_script_main`. Throws `BadRecord`.
   static script_state* build(const Reader& body, const Call& call) {

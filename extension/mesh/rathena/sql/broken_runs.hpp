@@ -22,7 +22,7 @@ class BrokenRuns : public Module {
       try {
         restart(Reader(value));
       } catch (const BadRecord& error) {
-        report(std::string("Did not continue the loop of a script whose SQL has failed: ") + error.what());
+        report(std::string("Did not continue the loop of a script that could not go on: ") + error.what());
       }
     });
   }
@@ -44,7 +44,8 @@ class BrokenRuns : public Module {
       restoration.one(key, [this](const Key&, const Reader& value) {
         const std::string player = value.text(player_field, NAME_LENGTH);
         report("A script of '" + NpcName::decode(value.message(npc_field)).name + "'" +
-               (player.empty() ? "" : " for " + player) + " was waiting for SQL when its map-server ended. " +
+               (player.empty() ? "" : " for " + player) + " was waiting for " +
+               (value.flag(shard_field) ? "another shard" : "SQL") + " when its map-server ended. " +
                (value.flag(written_field) ? "Its write may have run, and is not repeated. " : "") +
                (loops(value) ? "It goes on with its next round" : "It has been ended"));
         // With other scripts, the loop of the new OnInit may be running.
@@ -57,7 +58,7 @@ class BrokenRuns : public Module {
  private:
   static constexpr const char* prefix = "sql run\t";
 
-  enum Field : std::uint32_t { npc_field = 1, player_field, written_field, timer_field, sleep_field };
+  enum Field : std::uint32_t { npc_field = 1, player_field, written_field, timer_field, sleep_field, shard_field };
 
   static Key key_of(const std::string& name) { return {RecordType::world, {}, prefix + name}; }
   static bool loops(const Reader& value) { return value.flag(timer_field) || value.has(sleep_field); }
@@ -73,7 +74,7 @@ class BrokenRuns : public Module {
     const NpcName name = is_kept ? scripts_.directory().name_of(*npc) : NpcName{{}, caller_of(*run.st)};
     Writer value;
     value.message(npc_field, name.encode()).text(player_field, sd != nullptr ? sd->status.name : "");
-    value.flag(written_field, run.has_written);
+    value.flag(written_field, run.has_written).flag(shard_field, run.awaits_shard());
     if (!is_kept) return value;
     if (sd == nullptr && run.began_at(EventKind::npc_timer)) {
       value.flag(timer_field, may_skip_to(run, *run.start, &restarts_timer));

@@ -42,12 +42,13 @@ class Outlooks {
     return traits;
   }
 
-  Outlook scan(const std::vector<ScriptFrame>& frames, const Outlook::Goal& goal = nullptr) {
+  Outlook scan(const std::vector<ScriptFrame>& frames, const Outlook::Goal& goal = nullptr, bool passes_waits = false) {
     const Outlook::Functions functions = [this](const std::string& name) {
       const auto* code = static_cast<script_code*>(strdb_get(script_get_userfunc_db(), name.c_str()));
       return code != nullptr ? &steps(*code) : nullptr;
     };
     Outlook outlook;
+    outlook.passes_waits = passes_waits;
     for (const ScriptFrame& frame : frames) {
       if (!outlook.scan(steps(*frame.code), frame.position, functions, goal)) break;
     }
@@ -55,6 +56,34 @@ class Outlooks {
   }
 
   const Steps& steps(const script_code& code) { return entry_of(code).steps; }
+
+  static Steps decode(const script_code& code) {
+    return steps_of(CompiledScript(code).instructions(), [&](const Instruction& word) -> std::string {
+      const auto operand = static_cast<int32>(word.operand);
+      if (word.kind == Instruction::Kind::name) return get_str(operand);
+      if (word.kind == Instruction::Kind::text) return reinterpret_cast<const char*>(code.script_buf) + operand;
+      return code.script_buf[word.next - 1] == C_ADD || code.script_buf[word.next - 1] == C_SUB ? "+" : "";
+    });
+  }
+
+  /// The variables with results of commands that the script may read before its next wait, or at any time.
+  std::set<std::string> results_read(const script_state& st, bool passes_waits) {
+    std::set<std::string> names;
+    for (const ScriptFrame& frame : frames_of(st)) {
+      const Outlook& outlook = at(*frame.code, frame.position, passes_waits);
+      if (outlook.has(Outlook::reads_results)) {
+        std::copy_if(outlook.used.begin(), outlook.used.end(), std::inserter(names, names.end()), &holds_result);
+      }
+      if (!outlook.has(Outlook::returns)) break;
+    }
+    // A function may have been given one.
+    for (int32 index = 0; index < st.stack->sp; ++index) {
+      const script_data& entry = st.stack->stack_data[index];
+      const std::string name = entry.type == C_NAME ? lower_case(Variable{entry.u.num}.name()) : std::string();
+      if (holds_result(name)) names.insert(name);
+    }
+    return names;
+  }
 
   bool ends_after_command(const script_state& st) {
     if (st.script->script_size == 0) return false;
@@ -82,7 +111,8 @@ class Outlooks {
     /// rAthena may have freed the script and used its address again.
     std::string bytes;
     Steps steps;
-    std::map<int32, Outlook> outlooks;
+    /// By position, and whether the scan has passed waits.
+    std::map<std::pair<int32, bool>, Outlook> outlooks;
   };
 
   Entry& entry_of(const script_code& code) {
@@ -91,16 +121,12 @@ class Outlooks {
     const std::string_view bytes(reinterpret_cast<const char*>(code.script_buf), code.script_size);
     Entry& entry = entries_[&code];
     if (entry.bytes == bytes) return entry;
-    const auto spell = [&](const Instruction& word) -> std::string {
-      const auto operand = static_cast<int32>(word.operand);
-      return word.kind == Instruction::Kind::name ? get_str(operand) : bytes.data() + operand;
-    };
-    return entry = {std::string(bytes), steps_of(CompiledScript(code).instructions(), spell), {}};
+    return entry = {std::string(bytes), decode(code), {}};
   }
 
-  const Outlook& at(const script_code& code, int32 position) {
-    const auto [known, is_new] = entry_of(code).outlooks.try_emplace(position);
-    if (is_new) known->second = scan({{&code, position, {}}});
+  const Outlook& at(const script_code& code, int32 position, bool passes_waits = false) {
+    const auto [known, is_new] = entry_of(code).outlooks.try_emplace({position, passes_waits});
+    if (is_new) known->second = scan({{&code, position, {}}}, nullptr, passes_waits);
     return known->second;
   }
 

@@ -1,6 +1,7 @@
 // What rAthena keeps outside a script for the length of its run, and other runs overwrite.
 #pragma once
 
+#include "../scripts/command_results.hpp"
 #include "script_run.hpp"
 
 namespace mesh {
@@ -8,12 +9,16 @@ namespace mesh {
 class RunContext {
  public:
   explicit RunContext(const ScriptRun& run) : account_(run.st->rid) {
+    if (!other_shards.is_starting()) results_ = CommandResults::of(outlooks.results_read(*run.st, false));
     if (map_session_data* sd = map_id2sd(account_)) parameters_ = parameters_of(*sd);
     npc_data* npc = run.began_at(EventKind::npc_timer) ? run.npc() : nullptr;
     if (npc == nullptr || npc->u.scr.rid == 0) return;
     timer_npc_ = block(*npc).id;
     timer_ = timer_of(*npc);
   }
+
+  /// Call before the run continues.
+  void restore_results() const { results_.restore(); }
 
   /// Call before the run continues, and again afterwards.
   void exchange() {
@@ -32,6 +37,7 @@ class RunContext {
   }
 
   int32 account_;
+  CommandResults results_;
   int32 timer_npc_ = 0;
   std::tuple<int32, int32, int32> parameters_;
   std::tuple<int32, t_tick, t_tick> timer_;

@@ -1,7 +1,8 @@
-// One run of a script: from its start or waking until it ends, sleeps, or waits for input or another shard.
+// One run of a script: from its start or waking until it ends, sleeps, or waits for input.
 #pragma once
 
 #include "../../event_kind.hpp"
+#include "../../variable_use.hpp"
 #include "outlooks.hpp"
 
 namespace mesh {
@@ -11,6 +12,19 @@ struct ScriptRun {
     int32 position;
     int32 duration;
     int32 account;
+  };
+
+  enum class Awaited { sql, answer, lock, earlier_run };
+
+  struct Variables {
+    /// `use` covers the rest of the run.
+    bool is_planned = false;
+    VariableUse use = {};
+    VariableSet wanted = {};
+    /// While the run is suspended, no other run of this shard interferes with these.
+    VariableSet reserved = {};
+    /// Nor does another shard with these.
+    VariableSet locked = {};
   };
 
   script_state* st = nullptr;
@@ -31,6 +45,9 @@ struct ScriptRun {
   std::uint32_t query = 0;
   /// The accounts that it has been attached to.
   std::set<int32> players = {};
+  /// In its last suspension. After one, rAthena has gone on without the script.
+  std::optional<Awaited> awaited = {};
+  Variables variables = {};
 
   /// Null for an item's script.
   npc_data* npc() const { return npc_of(*st); }
@@ -47,6 +64,27 @@ struct ScriptRun {
       if (label.pos == *start && kind_of_event(label.name) == kind) return true;
     }
     return false;
+  }
+
+  /// In lower case. Empty unless this run began at a label.
+  std::string first_label() const {
+    const npc_data* owner = start ? npc() : nullptr;
+    for (int32 index = 0; owner != nullptr && index < owner->u.scr.label_list_num; ++index) {
+      if (owner->u.scr.label_list[index].pos == *start) return lower_case(owner->u.scr.label_list[index].name);
+    }
+    return {};
+  }
+
+  bool awaits_shard() const { return awaited == Awaited::answer || awaited == Awaited::lock; }
+
+  /// Call inside a command. Closes the dialogue.
+  void end_script() {
+    map_session_data* sd = map_id2sd(st->rid);
+    if (sd != nullptr && st->oid != 0 && !interrupts_script(*st, *sd) && (st->mes_active || !awaits_shard())) {
+      clif_cutin(either(*sd), "", UINT8_MAX);
+      clif_scriptclose(either(*sd), st->oid);
+    }
+    st->state = END;
   }
 
   /// Whether a successor would begin the run again from the records that it has.

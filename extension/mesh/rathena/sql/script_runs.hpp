@@ -8,26 +8,33 @@ namespace mesh {
 
 class ScriptRuns {
  public:
+  static constexpr int32 everybody = 0;
+
   /// Valid until the run is over.
   ScriptRun& of(script_state& st) { return runs_.try_emplace(st.id, ScriptRun{&st}).first->second; }
 
   void end(uint32 id) {
     const auto entry = runs_.find(id);
     if (entry == runs_.end()) return;
-    const ScriptRun& run = entry->second;
+    ScriptRun& run = entry->second;
     if (suspended_runs.contains(*run.st) && (run.has_queried || !run.players.empty())) {
-      report("A script of '" + caller_of(*run.st) + "' lost its player or NPC while it waited for SQL, and has ended" +
+      report("A script of '" + caller_of(*run.st) + "' lost its player or NPC while it waited for " +
+             (run.awaits_shard() ? "another shard" : "SQL") + ", and has ended" +
              (run.has_written ? ". Its write may have run" : ""));
     }
     suspended_runs.remove(*run.st);
     if (run.query != 0) sql_link.take(run.query);
-    if (run.turn != 0) sql_link.release(run.turn);
+    release_turn(run);
     // What the script has given for its write must not be lost in a crash.
     is_checkpoint_wanted |= run.has_written;
     runs_.erase(entry);
   }
 
-  /// Ends the runs of scripts that sleep, or wait for input or another shard.
+  static void release_turn(ScriptRun& run) {
+    if (run.turn != 0) sql_link.release(std::exchange(run.turn, 0));
+  }
+
+  /// Ends the runs of scripts that sleep or wait for input.
   void end_stopped() {
     for (auto entry = runs_.begin(); entry != runs_.end();) {
       const script_state& st = *(entry++)->second.st;
@@ -39,13 +46,22 @@ class ScriptRuns {
   void note_leaver(int32 account) { leavers_.insert(account); }
   void forget_leavers() { leavers_.clear(); }
 
-  /// The scripts that are running now do not count as callers of those that `action` runs.
+  /// `action` serves only waiting scripts, so that those of one account, or of `everybody`, come to an end. The scripts
+  /// that are running now do not count as their callers.
   template <typename Action>
-  void apart(Action action) {
+  void hurry(int32 account, Action action) {
     const std::set<const script_state*> outer = bystanders_;
+    const std::optional<int32> outer_account = std::exchange(hurried_, account);
     for (const script_state* st : callers_of(nullptr)) bystanders_.insert(st);
     action();
     bystanders_ = outer;
+    hurried_ = outer_account;
+  }
+
+  bool is_hurrying() const { return hurried_.has_value(); }
+  /// No message of another shard can arrive before the run has to be over.
+  bool must_finish(const ScriptRun& run) const {
+    return hurried_ && (*hurried_ == everybody || run.players.count(*hurried_) > 0);
   }
 
   /// The run whose turn a blocking query uses: its own, unless it is nested in another.
@@ -57,18 +73,35 @@ class ScriptRuns {
     return *owner;
   }
 
+  /// For SQL, or behind another run.
   bool can_wait(const ScriptRun& run) {
-    const script_state& st = *run.st;
-    if (other_shards.is_starting() || st.oid == 0) return false;
     // rAthena frees or uses the script of an item or an achievement when its first run returns.
-    if ((run.start && run.npc() == nullptr) || run.began_at(EventKind::immediate)) return false;
-    const unsigned traits = outlooks.traits_of(st);
-    if ((traits & Outlook::reads_results) != 0 || (st.rid != 0 && !can_hold_player(run, traits))) return false;
-    const std::vector<script_state*> callers = callers_of(&st);
-    return std::all_of(callers.begin(), callers.end(), [this](script_state* caller) { return lets_wait(of(*caller)); });
+    const bool is_used_at_once = (run.start && run.npc() == nullptr) || run.began_at(EventKind::immediate);
+    return (run.awaited || !is_used_at_once) && can_pause(run, [this](const ScriptRun& caller) { return lets_wait(caller); });
+  }
+
+  /// The game loop cannot block for a lock, so more scripts wait for one.
+  bool can_wait_for_lock(const ScriptRun& run) {
+    const std::string label = run.first_label();
+    if (!run.awaited && run.began_at(EventKind::immediate) && label != "onbuyitem" && label != "onsellitem") return false;
+    return can_pause(run, [this](const ScriptRun& caller) {
+      const script_state& st = *caller.st;
+      // A call of another shard has no code.
+      if (st.script->script_size == 0 || lets_wait(caller)) return true;
+      return !stands_at(st, "donpcevent") && !stands_at(st, "cmdothernpc") && leavers_.count(st.rid) == 0;
+    });
   }
 
  private:
+  template <typename Test>
+  bool can_pause(const ScriptRun& run, Test is_independent_of) {
+    const script_state& st = *run.st;
+    if (other_shards.is_starting() || st.oid == 0) return false;
+    if (st.rid != 0 && !can_hold_player(run, outlooks.traits_of(st))) return false;
+    const std::vector<script_state*> callers = callers_of(&st);
+    return std::all_of(callers.begin(), callers.end(), [&](script_state* caller) { return is_independent_of(of(*caller)); });
+  }
+
   /// The other scripts that are executing, the newest first.
   std::vector<script_state*> callers_of(const script_state* st) const {
     std::vector<script_state*> callers;
@@ -102,6 +135,9 @@ class ScriptRuns {
   std::unordered_map<uint32, ScriptRun> runs_;
   std::set<int32> leavers_;
   std::set<const script_state*> bystanders_;
+  std::optional<int32> hurried_;
 };
+
+inline ScriptRuns script_runs;
 
 }  // namespace mesh

@@ -1,4 +1,4 @@
-// The runs that wait for the database, and those that are queued behind them for the same player or NPC.
+// The runs that wait for the database or another shard, and those that are queued behind them for the same player or NPC.
 #pragma once
 
 #include "../hooks/client_holds.hpp"
@@ -18,8 +18,9 @@ class SuspendedRuns {
   bool contains(const script_state& st) const { return serials_.count(st.id) > 0; }
 
   /// Call inside a command whose wrapper calls `proceed`. `rest` also runs if the time is up.
-  void suspend(ScriptRun& run, std::function<bool()> is_over, Continuation rest) {
+  void suspend(ScriptRun& run, ScriptRun::Awaited awaited, std::function<bool()> is_over, Continuation rest) {
     script_state& st = *run.st;
+    run.awaited = awaited;
     Wait wait{&run, std::move(is_over), std::move(rest), RunContext(run), gettick() + longest_wait};
     if (map_session_data* sd = map_id2sd(st.rid)) {
       run.players.insert(st.rid);
@@ -31,6 +32,7 @@ class SuspendedRuns {
     if (run.locks_npc && (wait.lock = code_of(st)) != nullptr) locks_.insert(wait.lock);
     serials_[st.id] = ++last_serial_;
     for (const int32 account : run.players) by_player_.emplace(account, last_serial_);
+    if (wait.is_over) begun_.emplace(last_serial_, &run);
     waits_.emplace(last_serial_, std::move(wait));
     st.state = RERUNLINE;
     st.sleep.tick = longest_wait;
@@ -38,7 +40,7 @@ class SuspendedRuns {
   }
 
   /// Suspends a run that has not begun until nothing bars it.
-  void enqueue(ScriptRun& run, Continuation rest) { suspend(run, nullptr, std::move(rest)); }
+  void enqueue(ScriptRun& run, Continuation rest) { suspend(run, ScriptRun::Awaited::earlier_run, nullptr, std::move(rest)); }
 
   int32 proceed(script_state& st) {
     Wait& wait = waits_.at(serials_.at(st.id));
@@ -57,6 +59,7 @@ class SuspendedRuns {
     const auto serial = serials_.extract(st.id);
     if (!serial) return;
     const auto entry = waits_.extract(serial.mapped());
+    begun_.erase(entry.key());
     for (const int32 account : entry.mapped().run->players) by_player_.erase({account, entry.key()});
     if (entry.mapped().lock != nullptr) locks_.erase(locks_.find(entry.mapped().lock));
   }
@@ -86,6 +89,25 @@ class SuspendedRuns {
       entry = waits_.upper_bound(serial);
     }
     return has_resumed;
+  }
+
+  /// Continues one script now, if it can.
+  void resume(uint32 id) {
+    const auto serial = serials_.find(id);
+    if (serial != serials_.end() && is_ready(serial->second, waits_.at(serial->second))) wake(waits_.at(serial->second));
+  }
+
+  /// Runs that wait for this no longer bar the other runs of their NPC.
+  void open_npcs_behind(ScriptRun::Awaited awaited) {
+    for (auto& [serial, wait] : waits_) {
+      if (wait.lock != nullptr && wait.run->awaited == awaited) locks_.erase(locks_.find(std::exchange(wait.lock, nullptr)));
+    }
+  }
+
+  /// Calls `visit(run)` for those that are not merely queued, in their order.
+  template <typename Visit>
+  void each_begun(Visit visit) const {
+    for (const auto& [serial, run] : begun_) visit(*run);
   }
 
   /// Calls `visit(serial, run)`. Each wait has a new serial.
@@ -162,6 +184,7 @@ class SuspendedRuns {
     script_state* st = wait.run->st;
     RunContext context = wait.context;
     wait.is_woken = true;
+    context.restore_results();
     context.exchange();
     delete_timer(st->sleep.timer, run_script_timer);
     run_script_timer(INVALID_TIMER, gettick(), st->sleep.charid, reinterpret_cast<intptr_t>(st));
@@ -169,6 +192,7 @@ class SuspendedRuns {
   }
 
   std::map<std::uint64_t, Wait> waits_;
+  std::map<std::uint64_t, const ScriptRun*> begun_;
   /// By the id of the script.
   std::unordered_map<uint32, std::uint64_t> serials_;
   std::set<std::pair<int32, std::uint64_t>> by_player_;

@@ -14,6 +14,9 @@ class SharedVariables : public Module {
  public:
   static SharedVariables& get() { return *self_; }
 
+  /// Whether scripts have added to the variable without its lock. The change then waits here, on top of those that arrive.
+  static inline std::function<bool(const std::string& key)> is_unlocked_counter = [](const std::string&) { return false; };
+
   void install() override {
     self_ = this;
     table_.read_configuration();
@@ -229,18 +232,34 @@ class SharedVariables : public Module {
     }
   }
 
-  /// Only the net change of a round of the main loop is sent. Unless other messages depend on it, a variable that
-  /// keeps changing is sent once per scan.
+  /// Only the net change of a round of the main loop is sent. Unless other messages or changes depend on it, a variable
+  /// that keeps changing is sent once per scan.
   void flush(bool is_urgent) {
     if (other_shards.is_starting()) return;
     for (const int64 uid : std::exchange(touched_globals_, {})) touched_.insert(Variable{uid}.spelled());
+    bool has_sent = false;
     for (const std::string& key : std::exchange(touched_, {})) {
-      if (!is_urgent && recently_written_.count(key) > 0) {
+      if (is_unlocked_counter(key) || (!is_urgent && recently_written_.count(key) > 0)) {
         touched_.insert(key);
       } else if (send_change(key)) {
         recently_written_.insert(key);
+        has_sent = true;
       }
     }
+    if (has_sent && !is_urgent && !touched_.empty()) flush(true);
+  }
+
+  /// Keeps what scripts have added since the last shared value.
+  void apply_below_change(const std::string& key, const std::string& value) {
+    const std::optional<Location> at = locate(key);
+    if (!at) return;
+    const auto number = [](const std::string& encoded) { return static_cast<std::uint64_t>(Reader(encoded).integer(1)); };
+    const auto known = known_.find(key);
+    const std::uint64_t change = number(read(*at)) - (known != known_.end() ? number(known->second) : 0);
+    apply(key, value);
+    if (change == 0) return;
+    assign(*at, {static_cast<int64>(number(value) + change)});
+    touched_.insert(key);
   }
 
   bool send_change(const std::string& key) {
@@ -265,6 +284,7 @@ class SharedVariables : public Module {
       const std::string& spelling = SharedValues::current(*entry).spelling;
       if (lower_case(spelling) == key.substr(0, key.find('['))) add_str(spelling.c_str());
     }
+    if (is_unlocked_counter(key)) return apply_below_change(key, value);
     if (touched_.erase(key) > 0 && send_change(key)) return;
     apply(key, value);
     if (!has_seeded_) renew(key, value);
@@ -277,11 +297,14 @@ class SharedVariables : public Module {
     require(!fields.has(at->variable.is_text() ? 1 : 2), "the value has the wrong type");
     const ScriptValue decoded{fields.integer(1), fields.text(2, Store::longest_value)};
     remember(key, decoded.encode());
-    if (read(*at) == decoded.encode()) return;
+    if (read(*at) != decoded.encode()) assign(*at, decoded);
+  }
+
+  void assign(const Location& at, const ScriptValue& value) {
     const OwnAccess access;
-    if (at->scope == nullptr) return table_.assign(at->variable, decoded);
-    if (at->scope->vars == nullptr) at->scope->vars = i64db_alloc(DB_OPT_RELEASE_DATA);
-    decoded.write(*at->scope, at->variable);
+    if (at.scope == nullptr) return table_.assign(at.variable, value);
+    if (at.scope->vars == nullptr) at.scope->vars = i64db_alloc(DB_OPT_RELEASE_DATA);
+    value.write(*at.scope, at.variable);
   }
 
   /// A value that no script has changed during play yields to an edited OnInit, and to the operator's table.

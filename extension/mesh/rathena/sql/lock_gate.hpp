@@ -1,0 +1,242 @@
+// The module that stops a script before it uses variables that it has not reserved. See docs/internals/locks.md.
+#pragma once
+
+#include "first_claims.hpp"
+#include "run_scheduler.hpp"
+
+// clif.cpp exports these without a declaration.
+void clif_parse_NpcNextClicked(int32 fd, map_session_data* sd);
+void clif_parse_NpcCloseClicked(int32 fd, map_session_data* sd);
+void clif_parse_NpcSelectMenu(int32 fd, map_session_data* sd);
+void clif_parse_NpcAmountInput(int32 fd, map_session_data* sd);
+void clif_parse_NpcStringInput(int32 fd, map_session_data* sd);
+void clif_parse_progressbar(int32 fd, map_session_data* sd);
+
+namespace mesh {
+
+/// Its wrappers change a script's stack after a command, so they must be the outermost.
+class LockGate : public Module {
+ public:
+  explicit LockGate(RunScheduler& scheduler) : scheduler_(scheduler) {}
+
+  void install() override {
+    locks_.install();
+    scheduler_.may_begin = [this](ScriptRun& run) { return !is_watched(*run.st) || passes(run, is_dialogue(run)); };
+    scheduler_.begin = [this](ScriptRun& run) -> int32 {
+      return scheduler_.may_begin(run) ? SCRIPT_CMD_SUCCESS : wait(run, &do_nothing);
+    };
+    for (const char* name : {"jump_zero", "goto", "callsub", "callfunc"}) wrap_jump(name, name[0] == 'c');
+    for (const char* name : {"menu", "select", "prompt", "input"}) wrap_wait(name, Wait::input);
+    for (const char* name : {"sleep", "sleep2", "sleep3", "progressbar_npc"}) wrap_wait(name, Wait::time);
+    wrap_wait("attachrid", Wait::move);
+    wrap_use("getd", [this](ScriptRun& run) { want_named(run, false); });
+    wrap_use("setd", [this](ScriptRun& run) { want_named(run, true); });
+    wrap_use("getvariableofnpc", [this](ScriptRun& run) {
+      const script_data& variable = argument_data(run.st, 0);
+      if (!data_isreference(&variable)) return;
+      const std::string owner = VariablePlans::owner_of_npc(argument_at(run.st, 1)->text);
+      want(run, VariableUse::name_of(Variable{variable.u.num}.name(), owner), false);
+    });
+    wrap_use("donpcevent", [this](ScriptRun& run) { want_event(run, argument_at(run.st, 0)->text); });
+    wrap_use("cmdothernpc", [this](ScriptRun& run) {
+      want_event(run, argument_at(run.st, 0)->text + "::OnCommand" + argument_at(run.st, 1)->text);
+    });
+    // Locks come before the turn, so that two runs do not each have one and wait for the other.
+    for (const char* name : {"query_sql", "query_logsql"}) {
+      wrap_use(name, [this](ScriptRun& run) {
+        run.variables.use.writes_sql |= !is_harmless_sql(argument_at(run.st, 0)->text);
+        plan(run);
+      });
+    }
+  }
+
+  void baseline() override {
+    for (const PacketHandler handler :
+         {&clif_parse_NpcNextClicked, &clif_parse_NpcCloseClicked, &clif_parse_NpcSelectMenu, &clif_parse_NpcAmountInput,
+          &clif_parse_NpcStringInput, &clif_parse_progressbar}) {
+      const bool closes = handler == &clif_parse_NpcCloseClicked;
+      wrap_client_packet(handler, [this, closes](PacketHandler original, int32 fd, map_session_data* sd) {
+        continue_dialogue(original, fd, sd, closes);
+      });
+    }
+  }
+
+  void scan(const Budget&) override { first_claims_.scan(); }
+  bool before_commit() override { return playing() && locks_.maintain(); }
+  void after_reload() override { plans_.clear(); }
+
+  /// The bridge withdraws the claims of a map-server that has stopped, so the last changes must be there first.
+  bool delays_exit() override {
+    if (!exit_deadline_) exit_deadline_ = gettick_nocache() + longest_exit_delay;
+    relay.flush_shared_state();
+    const bool has_changes = locks_.has_unshared_counters() || shared_values.has_unconfirmed();
+    return has_changes && other_shards.exist() && !locks_.is_cut_off() && gettick_nocache() < *exit_deadline_;
+  }
+
+ private:
+  enum class Wait { input, time, move };
+
+  static constexpr t_tick longest_exit_delay = 500;
+  /// A run that waits for more while it has variables or a turn may be part of a deadlock.
+  static constexpr t_tick longest_wait_with_locks = 2000;
+
+  static int32 do_nothing() { return SCRIPT_CMD_SUCCESS; }
+
+  static bool is_watched(const script_state& st) {
+    return st.oid != 0 && st.script->script_size > 0 && !other_shards.is_starting();
+  }
+
+  /// A player has clicked the NPC, or answered it.
+  static bool is_dialogue(const ScriptRun& run) {
+    return !run.start || (*run.start == 0 && run.st->rid != 0 && run.npc() != nullptr && run.first_label().empty());
+  }
+
+  void wrap_jump(const char* name, bool is_call) {
+    wrap_script_command(name, [this, is_call](ScriptCommand original, script_state* st) {
+      const int32 result = original(st);
+      if (result != SCRIPT_CMD_SUCCESS || (st->state != RUN && st->state != GOTO) || !is_watched(*st)) return result;
+      ScriptRun& run = script_runs.of(*st);
+      if (is_call && run.variables.use.calls_computed) run.variables.is_planned = false;
+      if (run.variables.is_planned || !plans_.is_use_near(*st, *st->script, st->pos)) return result;
+      plan(run);
+      return has_variables(run) ? result : wait_after_command(run);
+    });
+  }
+
+  void wrap_wait(const char* name, Wait kind) {
+    wrap_script_command(name, [this, kind](ScriptCommand original, script_state* st) {
+      const bool wakes = st->state == RERUNLINE && is_watched(*st);
+      if (wakes && kind == Wait::input) script_runs.end(st->id);
+      const int32 result = original(st);
+      if (!wakes || result != SCRIPT_CMD_SUCCESS || (st->state != RUN && st->state != GOTO)) return result;
+      ScriptRun& run = script_runs.of(*st);
+      return passes(run, kind != Wait::time) ? result : wait_after_command(run);
+    });
+  }
+
+  /// For commands that say only when they run which variables they use.
+  void wrap_use(const char* name, std::function<void(ScriptRun&)> note) {
+    wrap_script_command(name, [this, note = std::move(note)](ScriptCommand original, script_state* st) {
+      if (!is_watched(*st)) return original(st);
+      ScriptRun& run = script_runs.of(*st);
+      if (st->state == RERUNLINE) {
+        return run.awaited == ScriptRun::Awaited::lock && suspended_runs.contains(*st) ? suspended_runs.proceed(*st) : original(st);
+      }
+      note(run);
+      return has_variables(run) ? original(st) : wait(run, [original, st] { return original(st); });
+    });
+  }
+
+  /// rAthena runs no command when a script continues after `next`, `close2` or `progressbar`.
+  void continue_dialogue(PacketHandler original, int32 fd, map_session_data* sd, bool closes) {
+    script_state* st = sd != nullptr ? sd->st : nullptr;
+    if (st == nullptr || st->state != STOP || !is_watched(*st)) return original(fd, sd);
+    const uint32 id = st->id;
+    script_runs.end(id);
+    if (passes(script_runs.of(*st), true)) return original(fd, sd);
+    const auto command = std::make_pair(st->start, st->end);
+    RunScheduler::insert_pause(*st);
+    // rAthena would end a script that stands in a command when its window closes.
+    closes ? void(npc_scriptcont(sd, RFIFOL(fd, 2), false)) : original(fd, sd);
+    if (idb_get(st_db, id) != st || suspended_runs.contains(*st) || !RunScheduler::is_in_pause(*st)) return;
+    // rAthena has refused the packet.
+    script_removetop(st, -3, 0);
+    std::tie(st->start, st->end) = command;
+    st->state = STOP;
+  }
+
+  /// At the start of a run. A dialogue gets its variables before it does anything. Other scripts often end after a few
+  /// conditions, so they get them just before the first use.
+  bool passes(ScriptRun& run, bool is_early) {
+    const script_state& st = *run.st;
+    const auto needs_plan = [&](const ScriptFrame& frame) {
+      return is_early ? plans_.names_variables(*frame.code) : plans_.is_use_near(st, *frame.code, frame.position);
+    };
+    if (!run.variables.is_planned) {
+      const std::vector<ScriptFrame> frames = frames_of(st);
+      if (std::any_of(frames.begin(), frames.end(), needs_plan)) plan(run);
+    }
+    return has_variables(run);
+  }
+
+  bool has_variables(ScriptRun& run) { return run.variables.wanted.empty() || locks_.reserve(run); }
+
+  void plan(ScriptRun& run) {
+    if (!std::exchange(run.variables.is_planned, true)) want(run, plans_.of_run(*run.st));
+  }
+
+  static void want(ScriptRun& run, const VariableUse& use) {
+    run.variables.use.add(use);
+    for (const auto& [name, is_written] : run.variables.use.names.names()) {
+      if (!run.variables.reserved.covers(name, is_written)) run.variables.wanted.add(name, is_written);
+    }
+  }
+
+  void want(ScriptRun& run, const std::string& name, bool is_written) {
+    if (name.empty()) return;
+    plan(run);
+    is_written |= run.variables.use.writes_computed;
+    if (!run.variables.reserved.covers(name, is_written)) run.variables.wanted.add(name, is_written);
+    run.variables.use.note_computed(name, is_written);
+  }
+
+  void want_named(ScriptRun& run, bool is_written) {
+    const std::string name = argument_at(run.st, 0)->text;
+    if (is_shared_variable(name)) want(run, VariableUse::name_of(name, plans_.owner_of_running_code(*run.st)), is_written);
+  }
+
+  /// A nested event cannot wait, so its caller does.
+  void want_event(ScriptRun& run, const std::string& event) {
+    const VariableUse use = plans_.of_event(event);
+    if (use.names.empty()) return;
+    plan(run);
+    want(run, use);
+  }
+
+  int32 wait_after_command(ScriptRun& run) {
+    if (!can_wait(run)) return locks_.go_without(run), SCRIPT_CMD_SUCCESS;
+    pop_stack(run.st, run.st->start, run.st->end);
+    RunScheduler::insert_pause(*run.st);
+    run.st->state = RUN;
+    return wait(run, &do_nothing);
+  }
+
+  static bool can_wait(const ScriptRun& run) { return !suspended_runs.is_full() && script_runs.can_wait_for_lock(run); }
+
+  int32 wait(ScriptRun& run, SuspendedRuns::Continuation rest) {
+    if (!can_wait(run)) return locks_.go_without(run), rest();
+    const auto is_over = [this, &run, patience = gettick_nocache() + longest_wait_with_locks] {
+      if (gettick_nocache() >= patience) let_go(run);
+      return locks_.reserve(run) || script_runs.must_finish(run) || (locks_.is_cut_off() && !locks_.is_blocked(run));
+    };
+    run.locks_npc = true;
+    suspended_runs.suspend(run, ScriptRun::Awaited::lock, is_over, [this, &run, rest = std::move(rest)]() -> int32 {
+      if (run.variables.wanted.empty()) return rest();
+      const std::optional<std::string> disputed = locks_.disputed_variable(run);
+      if (!disputed) return locks_.go_without(run), rest();
+      report("Ended a script of '" + caller_of(*run.st) + "', which could not get the lock on " +
+             disputed->substr(disputed->rfind('\t') + 1) + " from another shard");
+      scheduler_.abandon(run);
+      return SCRIPT_CMD_SUCCESS;
+    });
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  /// The run asks again for everything at once.
+  static void let_go(ScriptRun& run) {
+    ScriptRun::Variables& own = run.variables;
+    if (own.reserved.empty() && run.turn == 0) return;
+    report("A script of '" + caller_of(*run.st) + "' waited too long for one more variable. Other scripts may have run in its middle");
+    own.wanted.add(std::exchange(own.reserved, {}));
+    own.locked = {};
+    ScriptRuns::release_turn(run);
+  }
+
+  RunScheduler& scheduler_;
+  VariablePlans plans_;
+  RunLocks locks_;
+  FirstClaims first_claims_{locks_, plans_};
+  std::optional<t_tick> exit_deadline_;
+};
+
+}  // namespace mesh
