@@ -79,7 +79,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   add_world_modules(modules, scripts);
 
   // Players on different shards
-  add_shard_modules(modules, players);
+  add_shard_modules(modules, players, scripts);
   auto& dialogues = static_cast<Dialogues&>(*modules.emplace_back(std::make_unique<Dialogues>(scripts)));
 
   // Scripts across shards. These come last, so that the other modules' wrappers see the calls of other shards.

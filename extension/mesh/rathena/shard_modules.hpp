@@ -24,12 +24,12 @@
 
 namespace mesh {
 
-inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Players& players) {
+inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Players& players, const Scripts& scripts) {
   modules.push_back(std::make_unique<RemoteMaps>());
   modules.push_back(std::make_unique<DatabasesWithMaps>());
   modules.push_back(std::make_unique<Presence>());
   modules.push_back(std::make_unique<Crossings>());
-  modules.push_back(std::make_unique<Sessions>(players));
+  modules.push_back(std::make_unique<Sessions>(players, scripts));
   modules.push_back(std::make_unique<DoorChanges>());
   modules.push_back(std::make_unique<Invitations>());
   modules.push_back(std::make_unique<PartyRoster>());

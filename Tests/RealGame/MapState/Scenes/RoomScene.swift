@@ -5,6 +5,10 @@ final class RoomScene: ParityScene {
   private static let place: Stage.Place = Stage.Place("prontera", 156, 72)
   private static let password: GamePacket.Field = .text("sesame", size: 8)
 
+  private static let devotion: Int = 255
+  /// Devotion lasts 90 s.
+  private static let devoted: Set<Disturbance> = [.move, .kill, .stopDoor]
+
   static let name: String = "rooms"
   static let disturbances: Set<Disturbance> = Disturbance.keepingSessions
   static let content: SceneContent = SceneContent(
@@ -28,6 +32,7 @@ final class RoomScene: ParityScene {
       "roomduel": #"atcommand "@duel";"#,
       "roominvite": #"atcommand "@invite " + getarg(0) + " " + getarg(1);"#,
       "roomaccept": #"atcommand "@accept";"#,
+      "roomdevoted": #"return getstatus(SC_DEVOTION, 1) == atoi(getarg(0)) ? "devoted" : "not devoted";"#,
       "roomstop": "pcstopfollow getcharid(3);",
       "roomfollow": "pcfollow getcharid(3), atoi(getarg(0));",
     ])
@@ -57,15 +62,21 @@ final class RoomScene: ParityScene {
         try stage.ask(queue[0], "roomduel")
         return try queue[0].hear("Members: ")
       },
+      ParityRow("devotion", "Devotion between two players", after: RoomScene.devoted, .text(observeDevotion)),
       ParityRow("follow", "a player who follows another", after: [.move], waits: true, .text(lead)),
     ]
   }
 
   func setUp() throws {
-    let players = try stage.newPlayers(Array(repeating: .init(place: RoomScene.place), count: 7))
+    let crusader = Stage.Character(
+      place: RoomScene.place,
+      statements: { "INSERT INTO skill (char_id, id, lv, flag) VALUES (\($0), \(RoomScene.devotion), 5, 3);" })
+    let players = try stage.newPlayers(Array(repeating: .init(place: RoomScene.place), count: 6) + [crusader])
     // Neither order is that of the accounts.
     (members, queue) = ([players[2], players[0], players[1]], [players[4], players[3]])
     (outcast, visitor) = (players[5], players[6])
+    try visitor.createParty("Parlour guard")
+    try visitor.inviteToParty(outcast)
     let opening = GamePacket(variable: 0x00d5, .u16(6), .u8(0), RoomScene.password, .line("Parlour"))
     room = try members[0].request(opening, answer: 0x00d7, at: visitor) { $0.text(after: "Parlour") != nil }.u32(at: 8)
     for player in members.dropFirst() + [outcast] { try player.request(entry(RoomScene.password), answer: 0x00db) }
@@ -81,6 +92,22 @@ final class RoomScene: ParityScene {
 
   func prepare() throws {
     if stage.disturbance == .move { try stage.ask(outcast, "roomfollow \(visitor.account)") }
+  }
+
+  func startTimers() throws {
+    guard RoomScene.devoted.contains(stage.disturbance) else { return }
+    let cast = GamePacket(0x0438, .u16(5), .u16(RoomScene.devotion), .u32(outcast.account))
+    try visitor.insist(on: cast, answer: 0x01cf) { $0.u32(at: 6) == outcast.account }
+  }
+
+  func interrupt() throws {
+    // The mesh must show the link again, because a loading screen has cleared it.
+    if stage.mesh != nil { outcast.forget(0x01cf) }
+  }
+
+  private func observeDevotion() throws -> String {
+    try outcast.receive(0x01cf) { $0.u32(at: 6) == outcast.account }
+    return try stage.ask(outcast, "roomdevoted \(visitor.account)")
   }
 
   private func lead() throws -> String {

@@ -41,6 +41,7 @@ final class SameMapScene: ParityScene {
       ("samedie", "if (Hp) unitkill getcharid(3);"),
       ("sameraise", "recovery 0;"),
       ("samelife", #"return "HP " + (Hp > 0) + " after " + PC_DIE_COUNTER + " deaths";"#),
+      ("sameidle", #"return checkidle(getarg(0) + " " + getarg(1));"#),
       ("samestorage", "openstorage;"),
     ]
     return content
@@ -59,6 +60,11 @@ final class SameMapScene: ParityScene {
       row("notices", "notices about a rental item and kill stealing") { [self] in
         "\(resident.takeAll { $0.id == 0x0298 || $0.text(after: "Kill Steal") != nil ? $0 : nil }.count)"
       },
+      ParityRow(
+        "idle", "shift of the time from which `checkidle` counts", after: Disturbance.brief,
+        .steady(tolerance: 1.9, unit: "s") { [self] in
+          LabClock.now - Double(try stage.number(neighbour, "sameidle \(resident.name)"))
+        }),
       row("events", "`OnPCLoadMapEvent`, `OnTouch` and `OnTouch_` of two players") { [self] in
         try [resident, neighbour].map { try stage.ask($0, "sameevents") }.joined(separator: "; ")
       },

@@ -59,6 +59,10 @@ final class CarriedScene: ShardScene {
       "carriedrights": #"return permission_check(PC_PERM_VIEW_EQUIPMENT) + " " + permission_check(PC_PERM_PARTY);"#,
       "carriedcaptcha": #"macro_detector getcharid(3); if (getarg(0) != "") warp getarg(0), 0, 0;"#,
       "carriedretries": #"return @captcha_retries + " wrong, blocks " + getpcblock();"#,
+      "carriedgroup": #"if (getarg(0) != "") atcommand "@adjgroup " + getarg(0); return getgroupid();"#,
+      "carriedcoin": "RouletteGold += 10;",
+      "carriedscroll": "itemskill 34, 7;",
+      "carriedblessing": "return getstatus(SC_BLESSING, 1);",
       "carriedhealth": "return MaxHp;",
     ],
     items: [
@@ -133,11 +137,25 @@ final class CarriedScene: ShardScene {
         let job = try bob.see("Ann") { $0.unit(named: ann.name) }.kind
         return try "\(cast.ask(ann, "carriedlook")), job \(job), rental notice \(ann.hasReceived(0x0298))"
       },
-      ShardRow("rights", "permissions that a script on a class 0 host has changed") { cast in
+      ShardRow("rights", "the group and permissions that a script on a class 0 host has changed") { cast in
         let ann = try cast.player("Ann", at: .prontera)
-        try cast.ask(ann, "carriedgrant")
+        for verb in ["carriedgroup 1", "carriedgrant"] { try cast.ask(ann, verb) }
         try cast.stage.warp(ann, to: .geffen)
-        return try cast.ask(ann, "carriedrights")
+        return try "\(cast.ask(ann, "carriedgroup")): \(cast.ask(ann, "carriedrights"))"
+      },
+      ShardRow("scroll", "an item's skill that waits for its target") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        try cast.ask(ann, "carriedscroll")
+        try cast.stage.warp(ann, to: .geffen)
+        return try cast.change(of: "carriedblessing", askedBy: ann) { ann.use(skill: 34, level: 7) }
+      },
+      ShardRow("roulette", "a roulette prize that has not been claimed") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        try cast.ask(ann, "carriedcoin")
+        try ann.request(GamePacket(0x0a19), answer: 0x0a1a)
+        let prize = try ann.request(GamePacket(0x0a1f), answer: 0x0a20).u16(at: 5)
+        try cast.stage.warp(ann, to: .geffen)
+        return "\(try ann.request(GamePacket(0x0a19), answer: 0x0a1a).u8(at: 8) == prize)"
       },
       ShardRow("captcha", "an open captcha, from class 0 to a volunteer and back") { cast in
         let ann = try cast.player("Ann", at: .prontera)

@@ -60,6 +60,7 @@ class SessionState {
     }
     if (const TimerData* running = get_timer(sd.npc_timer_id)) print.add(running->tick);
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
+    print.add(sd.skillitem, sd.state.block_action != 0 && sd.npc_id != 0);
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }

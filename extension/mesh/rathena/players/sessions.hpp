@@ -2,14 +2,17 @@
 #pragma once
 
 #include "../scripts/carried_scripts.hpp"
+#include "../scripts/scripts.hpp"
 #include "crossings.hpp"
 #include "door_changes.hpp"
 #include "../hooks/event_gate.hpp"
+#include "free_cell.hpp"
+#include "friend_states.hpp"
 #include "login_effects.hpp"
 #include "players.hpp"
 #include "quiet_entries.hpp"
 #include "same_map_entries.hpp"
-#include "session_state.hpp"
+#include "session_arrivals.hpp"
 
 namespace mesh {
 
@@ -22,33 +25,21 @@ class Sessions : public Module {
   /// Called when a player is about to cross, and still stands on the map. Only a player who crosses to this same
   /// map-server can still have a shop or a battleground team.
   static inline std::vector<Listener> on_departure;
-  /// Called between two rounds, once the map of a player who continues a login has loaded.
-  static inline std::vector<Listener> on_return;
   /// Called when a player logs out.
   static inline std::vector<Listener> on_logout;
 
-  explicit Sessions(Players& players) : players_(players) {}
+  Sessions(Players& players, const Scripts& scripts) : players_(players), scripts_(scripts) {}
 
   void install() override {
     login_gate_.install();
     logout_gate_.install();
     same_map_.install();
-    for (const Topic topic : {Topic::session, Topic::carried_again}) {
-      relay.on(topic, [this](const RelayMessage& message) { receive(message); });
-    }
+    arrivals_.install();
   }
 
   void restore(Phase phase, Restoration& restoration) override {
-    if (phase == Phase::early) is_state_from_volunteer_ = is_state_screened();
     if (phase != Phase::players) return;
-    for (const Key& key : records.keys(RecordType::player)) {
-      if (key.map != record_group) continue;
-      restoration.one(key, [&](const Key&, const Reader& value) {
-        const SessionState state(value.bytes(1), source_of(value));
-        restored_.emplace(key, Arrival{state, {}, gettick() + longest_absence});
-        put(key, state.bytes(), state.source());
-      });
-    }
+    arrivals_.restore(restoration, scripts_.may_be_from_volunteer());
     arm();
   }
 
@@ -59,9 +50,6 @@ class Sessions : public Module {
     same_map_.finish();
     for (const std::uint32_t character : std::exchange(returned_, {})) {
       if (const map_session_data* sd = map_charid2sd(character)) LoginEffects::take_back_pet_greeting(*sd);
-      for (const Listener& listener : on_return) {
-        if (map_session_data* sd = map_charid2sd(character)) listener(*sd);
-      }
     }
   }
 
@@ -105,14 +93,7 @@ class Sessions : public Module {
   void scan(const Budget&) override {
     turn_ = (turn_ + 1) % turns;
     for (auto& [account, session] : present_) session.is_due |= account % turns == turn_;
-    if (turn_ != 0) return;
-    for (auto entry = carried_.begin(); entry != carried_.end();) {
-      entry = gettick() >= entry->second.deadline ? carried_.erase(entry) : std::next(entry);
-    }
-    for (auto entry = restored_.begin(); entry != restored_.end();) {
-      if (gettick() >= entry->second.deadline) records.erase(entry->first);
-      entry = gettick() >= entry->second.deadline ? restored_.erase(entry) : std::next(entry);
-    }
+    if (turn_ == 0) arrivals_.expire();
   }
 
   /// A timer that has fired leaves the record in the batch that has its effects, so it never fires twice.
@@ -141,20 +122,9 @@ class Sessions : public Module {
   static void observe(DBMap* table, DBKey, DBData*) { changed_tables_.insert(table); }
 
  private:
-  static constexpr const char* record_group = "session";
   static constexpr std::size_t character_offset = 25 + entry_frame_shift;
   /// Switches and channels are recorded once a second.
   static constexpr std::uint32_t turns = 10;
-  static constexpr t_tick longest_entry = 60000;
-
-  struct Arrival {
-    SessionState state;
-    /// The rest of a `carry` message.
-    std::string message;
-    t_tick deadline;
-    /// An earlier map-server was given the same message. Any record that it has left is newer.
-    bool is_repeated = false;
-  };
 
   /// A crossing player as it was before rAthena took it off the map.
   struct Departure {
@@ -176,35 +146,6 @@ class Sessions : public Module {
 
   using Present = std::unordered_map<std::uint32_t, Session>;
 
-  enum CarryField : std::uint32_t {
-    session_field = 1,
-    player_field,
-    checks_cell_field,
-    online_friends_field,
-    scripts_field
-  };
-
-  static Key key_of(std::uint32_t account, std::uint32_t character, std::uint32_t login_id1) {
-    Key key = player_key(account, character, login_id1);
-    key.map = record_group;
-    return key;
-  }
-
-  /// The node marks the scripts' record of a state that it has checked. A volunteer could also have left that out.
-  static bool is_state_screened() {
-    const std::string* manifest = records.find({RecordType::world, {}, "scripts"});
-    try {
-      return manifest == nullptr || Reader(*manifest).flag(3);
-    } catch (const BadRecord&) {
-      return true;
-    }
-  }
-
-  SessionSource source_of(const Reader& record) const {
-    if (record.flag(2)) return SessionSource::volunteer_shard;
-    return is_state_from_volunteer_ || record.flag(3) ? SessionSource::volunteer_record : SessionSource::record;
-  }
-
   void arm() {
     login_gate_.arm();
     logout_gate_.arm();
@@ -216,26 +157,12 @@ class Sessions : public Module {
     return entry != present_.end() && entry->second.arrival.has_value();
   }
 
-  void receive(const RelayMessage& message) {
-    const bool is_repeated = message.topic == Topic::carried_again;
-    require(is_repeated || message.route == Route::carry, "it is not carried by a player");
-    const bool is_trusted = message.trust_class == 0 || message.source == relay.self();
-    const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
-    const Reader value(message.body);
-    value.flag(checks_cell_field);
-    value.bytes(player_field);
-    value.bytes(online_friends_field);
-    value.bytes(scripts_field);
-    Arrival arrival{{value.bytes(session_field), source}, message.body, gettick() + longest_entry, is_repeated};
-    carried_.erase(message.actor);
-    carried_.emplace(message.actor, std::move(arrival));
-  }
-
   void depart(map_session_data& sd, Session& session, bool stays) {
     same_map_.cancel(sd);
-    session.departure = {
-        session.arrival ? session.arrival->state.bytes() : SessionState::encode(sd, session.stated_group, stays).bytes(),
-        stays ? std::optional(players_.state_of(sd)) : std::nullopt};
+    Departure& departure = session.departure.emplace();
+    departure.session =
+        session.arrival ? session.arrival->state.bytes() : SessionState::encode(sd, session.stated_group, stays).bytes();
+    if (stays) departure.player = players_.state_of(sd);
     SessionState::stop_timers(sd);
     if (stays) Stay::leave_for_now(sd);
   }
@@ -246,17 +173,12 @@ class Sessions : public Module {
     if (!session.departure) depart(sd, session, false);
     const Departure departure = *std::exchange(session.departure, std::nullopt);
     Writer value;
-    value.element(session_field, departure.session);
-    if (sd.state.pc_loaded) value.message(player_field, departure.player ? *departure.player : players_.state_of(sd));
-    std::string online;
-    for (const s_friend& entry : sd.status.friends) online += is_online(entry) ? '1' : '0';
-    value.flag(checks_cell_field, Crossings::wants_free_cell()).text(online_friends_field, online);
-    value.message(scripts_field, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
+    value.element(carry_field::session, departure.session);
+    if (sd.state.pc_loaded) value.message(carry_field::player, departure.player ? *departure.player : players_.state_of(sd));
+    value.flag(carry_field::checks_cell, Crossings::wants_free_cell());
+    value.text(carry_field::online_friends, online_friends_of(sd));
+    value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
     relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
-  }
-
-  static bool is_online(const s_friend& entry) {
-    return entry.char_id != 0 && (map_charid2sd(entry.char_id) || directory.find_character(entry.char_id));
   }
 
   void begin_entry(Frame& frame) {
@@ -272,41 +194,12 @@ class Sessions : public Module {
     if (const auto earlier = present_.find(account); earlier != present_.end()) forget(earlier);
     auto& character = *reinterpret_cast<mmo_charstatus*>(frame.data() + character_offset);
     Session& session = present_[account];
-    session.key = key_of(account, character.char_id, frame.u32(8));
-    auto carried = carried_.extract(character.char_id);
-    auto restored = restored_.extract(session.key);
+    session.key = SessionArrivals::key_of(account, character.char_id, frame.u32(8));
     const bool is_changing_servers = frame.u8(24) != 0;
-    if (!is_changing_servers || (!carried && !restored)) return records.erase(session.key);
-    session.arrival.emplace(std::move(carried ? carried.mapped() : restored.mapped()));
-    if (session.arrival->is_repeated && carried && restored) prefer(std::move(restored.mapped()), *session.arrival);
-    put(session.key, session.arrival->state.bytes(), session.arrival->state.source());
+    session.arrival = arrivals_.claim(session.key, character.char_id, is_changing_servers);
+    if (!session.arrival) return;
     quiet_.begin_entry(*node->sd);
-    if (Reader(session.arrival->message).flag(checks_cell_field)) find_free_cell(*node->sd, character);
-  }
-
-  /// A record has only the session. The player's state still comes from the message, unless it has a record too.
-  static void prefer(Arrival earlier, Arrival& repeated) {
-    if (earlier.message.empty()) {
-      earlier.message = Writer().element(player_field, Reader(repeated.message).bytes(player_field)).bytes();
-    }
-    earlier.is_repeated = true;
-    repeated = std::move(earlier);
-  }
-
-  /// The node may have moved the destination to the save point; see docs/internals/re-entry.md.
-  static void find_free_cell(map_session_data& sd, mmo_charstatus& character) {
-    const auto map_of = [](const auto& point) {
-      return find_map(std::string(point.map, strnlen(point.map, sizeof point.map)));
-    };
-    auto& place = map_of(character.last_point) != nullptr ? character.last_point : character.save_point;
-    const map_data* destination = map_of(place);
-    int16 x = place.x;
-    int16 y = place.y;
-    if (destination == nullptr || (x == 0 && y == 0) || !map_getcell(destination->m, x, y, CELL_CHKNOPASS)) return;
-    clif_displaymessage(sd.fd, msg_txt(&sd, 2));
-    const bool is_found = map_search_freecell(nullptr, destination->m, &x, &y, 10, 10, 1) != 0;
-    place.x = is_found ? x : 0;
-    place.y = is_found ? y : 0;
+    if (Reader(session.arrival->message).flag(carry_field::checks_cell)) find_free_cell(*node->sd, character);
   }
 
   void finish_entry(std::uint32_t account) {
@@ -317,24 +210,13 @@ class Sessions : public Module {
     TableObserver<Sessions, &DBMap::remove>::attach(sd->regs.vars);
     entry->second.stated_group = sd->group_id;
     const std::optional<Arrival>& arrival = entry->second.arrival;
-    if (!arrival) {
-      for (const s_friend& other : sd->status.friends) {
-        if (directory.find_character(other.char_id)) show_friend_state(*sd, other.account_id, other.char_id, true);
-      }
-      return;
-    }
+    if (!arrival) return show_remote_friends(*sd);
     arrival->state.apply(*sd);
     const Reader message(arrival->message);
-    // Friends may have come or gone while the player was on no shard.
-    const std::string_view online = message.bytes(online_friends_field);
-    for (std::size_t index = 0; index < online.size() && index < MAX_FRIENDS; ++index) {
-      const s_friend& other = sd->status.friends[index];
-      if (is_online(other) == (online[index] == '1')) continue;
-      show_friend_state(*sd, other.account_id, other.char_id, is_online(other));
-    }
+    show_changed_friends(*sd, message.bytes(carry_field::online_friends));
     try {
       const bool is_outdated = arrival->is_repeated && players_.has_state_for(*sd);
-      if (!message.bytes(player_field).empty() && !is_outdated) players_.offer(*sd, message.message(player_field));
+      if (!message.bytes(carry_field::player).empty() && !is_outdated) players_.offer(*sd, message.message(carry_field::player));
     } catch (const BadRecord& error) {
       report(std::string("Used the saved status changes of ") + sd->status.name + ": " + error.what());
     }
@@ -356,7 +238,7 @@ class Sessions : public Module {
     if (!is_warp || battle_config.guild_notice_changemap == 0) quiet_.withhold_guild_notice(sd);
     returned_.push_back(sd.status.char_id);
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
-    CarriedScripts::resume_soon(sd, std::string(Reader(session.arrival->message).bytes(scripts_field)), is_trusted);
+    CarriedScripts::resume_soon(sd, std::string(Reader(session.arrival->message).bytes(carry_field::scripts)), is_trusted);
     session.arrival.reset();
     return false;
   }
@@ -383,14 +265,9 @@ class Sessions : public Module {
     const std::uint64_t signs = SessionState::signs(sd);
     const bool has_changed = std::exchange(session.signs, signs) != signs;
     if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
-      put(session.key, SessionState::encode(sd, session.stated_group, true).bytes(), SessionSource::record);
+      const Writer state = SessionState::encode(sd, session.stated_group, true);
+      SessionArrivals::put(session.key, state.bytes(), SessionSource::record);
     }
-  }
-
-  static void put(const Key& key, const std::string& state, SessionSource source) {
-    Writer value;
-    value.element(1, state).flag(2, source == SessionSource::volunteer_shard);
-    records.put(key, value.flag(3, source == SessionSource::volunteer_record));
   }
 
   /// An entry that failed leaves its session for the door's next attempt.
@@ -398,8 +275,7 @@ class Sessions : public Module {
     Session& session = entry->second;
     login_effects_.forget(entry->first);
     if (session.arrival) {
-      session.arrival->deadline = gettick() + longest_entry;
-      restored_.emplace(session.key, std::move(*session.arrival));
+      arrivals_.give_back(session.key, std::move(*session.arrival));
     } else {
       records.erase(session.key);
     }
@@ -409,6 +285,7 @@ class Sessions : public Module {
   static inline std::unordered_set<const DBMap*> changed_tables_;
 
   Players& players_;
+  const Scripts& scripts_;
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
   EventGate logout_gate_{NPCE_LOGOUT, [this](map_session_data& sd) { return on_leaving(sd); }};
   QuietEntries quiet_;
@@ -416,10 +293,7 @@ class Sessions : public Module {
   LoginEffects login_effects_;
   /// The characters whose map has loaded in this round.
   std::vector<std::uint32_t> returned_;
-  bool is_state_from_volunteer_ = false;
-  /// By character.
-  std::map<std::uint32_t, Arrival> carried_;
-  std::map<Key, Arrival> restored_;
+  SessionArrivals arrivals_;
   /// By account.
   Present present_;
   std::uint32_t turn_ = 0;

@@ -1,10 +1,10 @@
 // What a warp would end, and what therefore comes back only when a player re-enters the same map.
 #pragma once
 
-#include "../scripts/other_shards.hpp"
 #include "chat_seat.hpp"
 #include "duel_seat.hpp"
 #include "npc_contacts.hpp"
+#include "player_links.hpp"
 
 namespace mesh {
 
@@ -19,7 +19,7 @@ class Stay {
     if (DuelSeat::exists_for(sd)) value.message(duel, DuelSeat::encode(sd));
     value.integer(points, sd.pvp_point).number(wins, sd.pvp_won).number(losses, sd.pvp_lost);
     value.number(protection, timer_deadline(sd.invincible_timer));
-    if (sd.followtimer != INVALID_TIMER && map_id2sd(sd.followtarget) != nullptr) value.number(leader, sd.followtarget);
+    value.message(links, PlayerLinks::encode(sd));
     if (sd.state.storage_flag == own_storage) value.message(storage, Writer());
     if (sd.state.storage_flag != extra_storage) return value;
     const s_storage& open = sd.premiumStorage;
@@ -48,7 +48,7 @@ class Stay {
         sits_(value.flag(sits)),
         score_{value.integer<int16>(points), value.number<uint16>(wins), value.number<uint16>(losses)},
         protection_(value.time(protection)),
-        leader_(value.number<int32>(leader)) {
+        links_(value.message(links)) {
     if (value.has(chat)) chat_.emplace(value.message(chat));
     if (value.has(duel)) duel_.emplace(value.message(duel));
     const Reader open = value.message(storage);
@@ -78,18 +78,16 @@ class Stay {
     if (sits_ && sd.state.dead_sit == 0) sit(sd);
     if (duel_) duel_->take(sd);
     if (storage_) open_storage(sd);
-    if (leader_ != 0) follow(sd.status.char_id, leader_, attempts_to_follow);
+    links_.resume(sd);
     if (chat_) chat_->take(sd);
   }
 
  private:
-  enum Field : std::uint32_t { place = 1, contacts, sits, chat, duel, points, wins, losses, protection, leader, storage };
+  enum Field : std::uint32_t { place = 1, contacts, sits, chat, duel, points, wins, losses, protection, links, storage };
 
   /// Values of `storage_flag`.
   static constexpr unsigned own_storage = 1;
   static constexpr unsigned extra_storage = 3;
-  /// One a second, because the other player may return later.
-  static constexpr int attempts_to_follow = 30;
 
   static void sit(map_session_data& sd) {
     pc_setsit(&sd);
@@ -106,24 +104,12 @@ class Stay {
     }
   }
 
-  static void follow(std::uint32_t character, int32 account, int attempts) {
-    run_later(1000, [=] {
-      map_session_data* sd = map_charid2sd(character);
-      if (sd == nullptr || sd->followtimer != INVALID_TIMER) return;
-      if (map_id2sd(account) != nullptr) {
-        pc_follow(sd, account);
-      } else if (attempts > 1) {
-        follow(character, account, attempts - 1);
-      }
-    });
-  }
-
   std::string place_;
   NpcContacts contacts_;
   bool sits_;
   std::tuple<int16, uint16, uint16> score_;
   std::int64_t protection_;
-  int32 leader_;
+  PlayerLinks links_;
   std::optional<ChatSeat> chat_;
   std::optional<DuelSeat> duel_;
   /// Its number and what the player may do with it.

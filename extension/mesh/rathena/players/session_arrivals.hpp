@@ -1,0 +1,119 @@
+// Keeps the sessions that have come in a `carry` message or a record until their players enter.
+#pragma once
+
+#include "players.hpp"
+#include "session_state.hpp"
+
+namespace mesh {
+
+namespace carry_field {
+enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts };
+}
+
+struct Arrival {
+  SessionState state;
+  /// The rest of a `carry` message.
+  std::string message;
+  t_tick deadline;
+  /// An earlier map-server was given the same message. Any record that it has left is newer.
+  bool is_repeated = false;
+};
+
+class SessionArrivals {
+ public:
+  static Key key_of(std::uint32_t account, std::uint32_t character, std::uint32_t login_id1) {
+    Key key = player_key(account, character, login_id1);
+    key.map = record_group;
+    return key;
+  }
+
+  static void put(const Key& key, const std::string& state, SessionSource source) {
+    Writer value;
+    value.element(1, state).flag(2, source == SessionSource::volunteer_shard);
+    records.put(key, value.flag(3, source == SessionSource::volunteer_record));
+  }
+
+  void install() {
+    for (const Topic topic : {Topic::session, Topic::carried_again}) {
+      relay.on(topic, [this](const RelayMessage& message) { receive(message); });
+    }
+  }
+
+  /// A volunteer's records are marked, so that a later host of class 0 does not take them for this one's.
+  void restore(Restoration& restoration, bool may_be_from_volunteer) {
+    for (const Key& key : records.keys(RecordType::player, record_group)) {
+      restoration.one(key, [&](const Key&, const Reader& value) {
+        SessionSource source = SessionSource::record;
+        if (may_be_from_volunteer || value.flag(3)) source = SessionSource::volunteer_record;
+        if (value.flag(2)) source = SessionSource::volunteer_shard;
+        const SessionState state(value.bytes(1), source);
+        restored_.emplace(key, Arrival{state, {}, gettick() + longest_absence});
+        put(key, state.bytes(), source);
+      });
+    }
+  }
+
+  /// For a player who enters. A new login gets nothing, and ends what was waiting.
+  std::optional<Arrival> claim(const Key& key, std::uint32_t character, bool is_changing_servers) {
+    auto carried = carried_.extract(character);
+    auto restored = restored_.extract(key);
+    if (!is_changing_servers || (!carried && !restored)) {
+      records.erase(key);
+      return std::nullopt;
+    }
+    Arrival arrival = std::move(carried ? carried.mapped() : restored.mapped());
+    if (arrival.is_repeated && carried && restored) prefer(std::move(restored.mapped()), arrival);
+    put(key, arrival.state.bytes(), arrival.state.source());
+    return arrival;
+  }
+
+  /// After an entry that has failed.
+  void give_back(const Key& key, Arrival arrival) {
+    arrival.deadline = gettick() + longest_entry;
+    restored_.emplace(key, std::move(arrival));
+  }
+
+  void expire() {
+    for (auto entry = carried_.begin(); entry != carried_.end();) {
+      entry = gettick() >= entry->second.deadline ? carried_.erase(entry) : std::next(entry);
+    }
+    for (auto entry = restored_.begin(); entry != restored_.end();) {
+      if (gettick() >= entry->second.deadline) records.erase(entry->first);
+      entry = gettick() >= entry->second.deadline ? restored_.erase(entry) : std::next(entry);
+    }
+  }
+
+ private:
+  static constexpr const char* record_group = "session";
+  static constexpr t_tick longest_entry = 60000;
+
+  void receive(const RelayMessage& message) {
+    const bool is_repeated = message.topic == Topic::carried_again;
+    require(is_repeated || message.route == Route::carry, "it is not carried by a player");
+    const bool is_trusted = message.trust_class == 0 || message.source == relay.self();
+    const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
+    const Reader value(message.body);
+    value.flag(carry_field::checks_cell);
+    value.bytes(carry_field::player);
+    value.bytes(carry_field::online_friends);
+    value.bytes(carry_field::scripts);
+    Arrival arrival{{value.bytes(carry_field::session), source}, message.body, gettick() + longest_entry, is_repeated};
+    carried_.erase(message.actor);
+    carried_.emplace(message.actor, std::move(arrival));
+  }
+
+  /// A record has only the session. The player's state still comes from the message, unless it has a record too.
+  static void prefer(Arrival earlier, Arrival& repeated) {
+    if (earlier.message.empty()) {
+      earlier.message = Writer().element(carry_field::player, Reader(repeated.message).bytes(carry_field::player)).bytes();
+    }
+    earlier.is_repeated = true;
+    repeated = std::move(earlier);
+  }
+
+  /// By character.
+  std::map<std::uint32_t, Arrival> carried_;
+  std::map<Key, Arrival> restored_;
+};
+
+}  // namespace mesh
