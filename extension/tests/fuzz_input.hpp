@@ -10,9 +10,11 @@
 #include "../mesh/command_line.hpp"
 #include "../mesh/command_uses.hpp"
 #include "../mesh/dialogue_page.hpp"
+#include "../mesh/data_change.hpp"
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
 #include "../mesh/far_sources.hpp"
+#include "../mesh/instance_list.hpp"
 #include "../mesh/ledger.hpp"
 #include "../mesh/measures.hpp"
 #include "../mesh/message.hpp"
@@ -130,6 +132,20 @@ inline void parse_relay(std::string_view bytes) {
   if (sources.changes(0)) sources.rewritten(0, bytes);
 }
 
+inline void parse_world(std::string_view bytes) {
+  if (const auto subject = mesh::DataSubject::parse(bytes)) expect(subject->name() == bytes);
+  unless_refused([&] {
+    const std::string again = mesh::DataChange::decode(bytes).encoded();
+    expect(mesh::DataChange::decode(again).encoded() == again);
+  });
+  unless_refused([&] {
+    for (const auto& [id, instance] : mesh::InstanceList::decode(mesh::Reader(bytes), 4).instances) {
+      expect(id > 0 && instance.mode <= 4);
+    }
+  });
+  unless_refused([&] { expect(mesh::InstanceTicket::decode(mesh::Reader(bytes)).size() <= mesh::InstanceTicket::most); });
+}
+
 inline void parse_sql(std::string_view bytes) {
   if (const auto proxy = mesh::SqlProxy::parse(bytes)) expect(proxy->port != 0);
   mesh::SqlChannel channel;
@@ -150,6 +166,7 @@ inline void parse(std::string_view bytes) {
   parse_sql(bytes);
   parse_relay(bytes);
   parse_war(bytes);
+  parse_world(bytes);
   std::istringstream request{std::string(bytes)};
   if (const auto reload = mesh::ReloadRequest::parse(request)) mesh::ReloadRequest::names(reload->paths, request.str());
   parse_script_state(bytes);

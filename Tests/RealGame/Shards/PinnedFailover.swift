@@ -11,7 +11,6 @@ extension ShardCast {
       try meanwhile()
       return try observe()
     }
-    try mesh.settle()
     let (hosts, loads) = (shards.map(mesh.serving), players.map(\.loads))
     for process in try shards.map(mesh.mapServer) { kill(process, SIGKILL) }
     try meanwhile()

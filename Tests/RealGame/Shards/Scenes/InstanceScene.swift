@@ -188,6 +188,7 @@ final class InstanceScene: ShardScene {
       row("failover", "a second creation and an entry while and after the instance's shard fails over", in: .payon) {
         cast, leader, member in
         try InstanceScene.create(by: leader, seenBy: member, cast)
+        try cast.mesh?.settle()
         var second = ""
         return try cast.afterFailover(of: ["payon"], awaiting: [leader]) {
           try cast.pause(0.2)

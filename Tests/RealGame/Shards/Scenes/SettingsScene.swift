@@ -1,3 +1,4 @@
+import Glibc
 import MeshLab
 
 /// What scripts and GMs change for the whole game: battle flags, drops, item data, day and night.
@@ -19,7 +20,11 @@ final class SettingsScene: ShardScene {
         setarray .@town$, "prontera", "geffen", "payon";
         for (.@i = 0; .@i < 30; .@i++) donpcevent "ParityIn_" + .@town$[rand(3)] + "::OnDrawn";
         end;
+      OnFestival:
+        callshop "ParityStall", 1;
+        end;
       }
+      -\tshop\tParityStall\t-1,501:50
       \(ShardLayout.townNames.map { "\($0),1,3,4\tscript\tParityIn_\($0)\t-1,{\nOnDrawn:\n.draws++;\nend;\n}\n" }.joined())
       """,
     verbs: [
@@ -52,6 +57,11 @@ final class SettingsScene: ShardScene {
       """,
       "potion": "getitem \(potion), 1;",
       "zenyflag": #"return getbattleflag("zeny_penalty");"#,
+      "festival": """
+      night;
+      npcshopitem "ParityStall", \(ware), 4321;
+      bindatcmd "festival", "ParityDraws::OnFestival";
+      """,
       "dusk": "night;",
       "dawn": "day;",
       "isnight": "return isnight();",
@@ -96,7 +106,7 @@ final class SettingsScene: ShardScene {
         guard after.rates == announced else { throw LabError("\(announced) was announced, not \(after.rates)") }
         return try "\(after.summary); announced \(1 + repeats) ×; drawn again \(cast.ask(players[0], "draw") != before)"
       },
-      ShardRow("happy-hour", "flags, drops, items and night after a failover", play: SettingsScene.happyHour),
+      ShardRow("happy-hour", "changes reach a successor and a shard that starts later", play: SettingsScene.happyHour),
       ShardRow("ends", "each reload of a database ends its changes on all shards") { cast in
         let players = try SettingsScene.townsfolk(cast)
         try cast.ask(players[0], "happyhour")
@@ -120,7 +130,7 @@ final class SettingsScene: ShardScene {
   private static func agreed(_ verb: String, by players: [GameClient], _ cast: ShardCast) throws -> String {
     var answers: [String] = []
     try cast.stage.loop.wait(for: "one answer to \(verb), not \(answers)", every: 0.2) {
-      answers = try players.map { try cast.ask($0, verb) }
+      answers = try players.map { try $0.insist(verb) }
       return Set(answers).count == 1
     }
     return answers[0]
@@ -157,19 +167,37 @@ final class SettingsScene: ShardScene {
     return "\(settings), potions \(gains.joined(separator: " "))"
   }
 
+  /// Geffen's shard is away during the changes. Then the shard that made them fails over to a volunteer, and returns.
   private static func happyHour(_ cast: ShardCast) throws -> String {
     let players = try townsfolk(cast)
     try cast.mesh?.settle()
-    let draw = try agreed("draw", by: players, cast)
-    for verb in ["happyhour", "dusk"] { try cast.ask(players[0], verb) }
-    try cast.pause(1)
-    let before = try state(of: players, cast)
-    // The class 0 shard that made the changes, and a volunteer's.
-    let after = try cast.afterFailover(of: ["prontera", "geffen"], awaiting: Array(players[..<2])) {
-      try "\(state(of: players, cast)), night \(agreed("isnight", by: players, cast)), "
-        + "same draw \(agreed("draw", by: players, cast) == draw)"
+    let (draw, geffen) = (try agreed("draw", by: players, cast), cast.mesh?.serving("geffen"))
+    if let mesh = cast.mesh {
+      for process in mesh.hosts.compactMap({ $0.mapServer(of: "geffen") }) { kill(process, SIGKILL) }
+      try mesh.wait(for: "the bridge to notice") { mesh.serving("geffen") == nil }
     }
-    _ = try players[0].insist("dawn")
-    return "\(before); then \(after)"
+    for verb in ["happyhour", "festival"] { try cast.ask(players[0], verb) }
+    try cast.pause(1)
+    let present = [players[0], players[2]]
+    let before = try agreed("settings", by: present, cast)
+    let after = try cast.afterFailover(of: ["prontera"], awaiting: [players[0]]) {
+      try agreed("settings", by: present, cast)
+    }
+    try cast.mesh?.wait(for: "Geffen's return") { cast.mesh?.serving("geffen") === geffen }
+    try cast.mesh?.settle()
+    let last = try state(of: players, cast)
+    let rest = try
+      "night \(agreed("isnight", by: players, cast)), same draw \(agreed("draw", by: players, cast) == draw)"
+    try cast.ask(players[0], "dawn")
+    let festival = try players.map { player in
+      player.discardInbox()
+      player.say("@festival")
+      let price = try player.receive(0x0b77).u32(at: 8)
+      // Closes the shop.
+      player.send(GamePacket(0x09d4))
+      return "\(price)"
+    }
+    return
+      "\(before); after the failover \(after); in all towns \(last), shop \(festival.joined(separator: " ")), \(rest)"
   }
 }
