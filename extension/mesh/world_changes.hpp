@@ -14,6 +14,8 @@ class WorldChanges {
  public:
   /// The start-up group of the NPCs that every shard loads. Any other group is named after a map of its shard.
   static constexpr const char* common_group = "-";
+  /// Names that begin like this hold script text, which no host takes from a volunteer's records.
+  static constexpr const char* script_prefix = "script ";
   static constexpr std::size_t most_own = 20000;
   /// The shard that gave a command writes its changes first. The others step in if it is a volunteer.
   static constexpr std::int64_t wait_for_origin = 1000;
@@ -75,8 +77,9 @@ class WorldChanges {
   void inherit(const Key& key, const Reader& value) {
     if (key == manifest_key()) return void(inherited_scripts_ = value.number(1));
     require(inherited_.size() < most_own, "there are too many changes");
-    inherited_[key.name.substr(std::string_view(record_prefix).size())] = {
-        std::string(value.bytes(1)), value.text(2, Key::longest_name), value.flag(3), value.number(4), 0};
+    const std::string name = key.name.substr(std::string_view(record_prefix).size());
+    require(!begins_with(name, script_prefix), "it holds a script");
+    inherited_[name] = {std::string(value.bytes(1)), value.text(2, Key::longest_name), value.flag(3), value.number(4)};
   }
 
   /// Call at each `ready`. The first time, this decides whether the start-up of this process counts: only if no class 0
@@ -175,7 +178,7 @@ class WorldChanges {
   }
 
   void record(const std::string& name) {
-    if (!is_settled_) return;
+    if (!is_settled_ || begins_with(name, script_prefix)) return;
     const Key key{RecordType::world, {}, record_prefix + name};
     const auto found = own_.find(name);
     if (found == own_.end() || may_write()) return store_.erase(key);
@@ -188,7 +191,8 @@ class WorldChanges {
     const bool has_same_scripts = !may_write() && inherited_scripts_ == scripts_;
     for (auto own = own_.begin(); own != own_.end();) {
       touched.insert(own->first);
-      own = has_same_scripts && own->second.is_initial ? own_.erase(own) : std::next(own);
+      const bool is_recorded = has_same_scripts && !begins_with(own->first, script_prefix);
+      own = is_recorded && own->second.is_initial ? own_.erase(own) : std::next(own);
     }
     if (may_write()) store_.erase(manifest_key());
     for (auto& [name, own] : std::exchange(inherited_, {})) {

@@ -143,7 +143,9 @@ inline void parse_world(std::string_view bytes) {
       expect(id > 0 && instance.mode <= 4);
     }
   });
-  unless_refused([&] { expect(mesh::InstanceTicket::decode(mesh::Reader(bytes)).size() <= mesh::InstanceTicket::most); });
+  unless_refused([&] {
+    expect(mesh::InstanceTicket::decode(mesh::Reader(bytes)).size() <= mesh::InstanceTicket::most);
+  });
 }
 
 inline void parse_sql(std::string_view bytes) {

@@ -167,6 +167,17 @@ TEST(volunteers_alone_keep_the_start_up_of_the_first_map_server) {
   CHECK(mesh.start(1, "130", &second, edited_scripts).game["rate"] == "130");
 }
 
+TEST(script_text_does_not_pass_between_volunteers) {
+  const std::string name = DataSubject{DataSubject::Kind::item_script, 501, 0}.name();
+  Mesh mesh;
+  Shard& first = mesh.start(1, "");
+  first.make(name, "{ forged; }", play);
+  Shard& second = mesh.load(1, &first);
+  second.make(name, "{ own; }", start_up);
+  CHECK_THROWS(second.changes.inherit({RecordType::world, {}, "own change\t" + name}, Reader("")));
+  CHECK(mesh.admit(second).game[name] == "{ own; }");
+}
+
 TEST(a_command_on_every_shard_does_not_undo_what_its_origin_does_next) {
   Mesh mesh;
   Shard& origin = mesh.start(0, "");

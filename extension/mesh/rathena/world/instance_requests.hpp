@@ -8,7 +8,7 @@
 
 namespace mesh {
 
-/// A volunteer's request needs one of its visitors who is a member of the instance, unless that has no owner.
+/// A volunteer's request needs one of its visitors who is a member of the instance, unless it only reads.
 class InstanceRequests {
  public:
   using Rest = std::function<int32(script_state*, const Argument& result)>;
@@ -151,7 +151,6 @@ class InstanceRequests {
 
   static bool is_allowed(const RelayMessage& message, const Call& call, const InstanceOwner& owner) {
     if (message.trust_class == 0 || call.command == "instance_npcname" || call.command == "getinstancevar") return true;
-    if (owner.mode == IM_NONE) return call.command != "instance_enter";
     return message.actor != 0 && owner.includes(actor_of(message)) && !owner.excludes(message.actor);
   }
 
