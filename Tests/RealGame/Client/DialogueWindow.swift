@@ -7,6 +7,7 @@ struct DialogueWindow {
 
   private(set) var lines: [String] = []
   private(set) var picture: String = ""
+  private(set) var alignment: Int = 0
   /// The packet that the player has yet to answer.
   private(set) var prompt: GamePacket?
   /// After "Next", the text stays until there is a new one.
@@ -20,7 +21,7 @@ struct DialogueWindow {
       case 0x00b7: "menu \(prompt?.text(at: 8) ?? "")"
       case let id?: String(id, radix: 16)
       }
-    return "\(lines) \(picture) -> \(question)"
+    return "\(lines) \(picture) \(alignment) -> \(question)"
   }
 
   mutating func apply(_ packet: GamePacket) {
@@ -29,6 +30,7 @@ struct DialogueWindow {
     case 0x00b4:
       if isRead { (lines, isRead) = ([], false) }
       lines.append(packet.text(at: 8))
+    case 0x0ba1: alignment = packet.u8(at: 2)
     case 0x08d6: lines = []
     case 0x01b3: picture = packet.u8(at: 66) == 255 ? "" : packet.text(at: 2)
     // `end` sends this even if there is no window.
@@ -41,7 +43,7 @@ struct DialogueWindow {
 
   mutating func noteAnswer() {
     if prompt?.id == 0x00b5 { isRead = true }
-    if prompt?.id == 0x00b6 { lines = [] }
+    if prompt?.id == 0x00b6 { (lines, alignment) = ([], 0) }
     prompt = nil
   }
 }

@@ -7,7 +7,7 @@ final class DialogueScene: ParityScene {
   /// The questions of `Smith`, in their order.
   private static let questions: [String] = ["next", "select", "menu", "prompt", "number", "text", "close2"]
   private static let others: [String] = [
-    "close", "end", "bar", "npc-bar", "sleep", "touch", "item", "shop-choice", "shop", "callshop", "market",
+    "close", "end", "layout", "bar", "npc-bar", "sleep", "touch", "item", "shop-choice", "shop", "callshop", "market",
   ]
   /// A drain lets a dialogue go on for 30 s, and then changes the player's door as a stop does.
   private static let interrupting: Set<Disturbance> = Disturbance.keepingSessions.subtracting([.drainDoor])
@@ -70,6 +70,12 @@ final class DialogueScene: ParityScene {
       prontera,155,46,4\tscript\tSign\t100,{
         mes "Welcome.";
         end;
+      }
+      prontera,152,46,4\tscript\tPoet\t100,{
+        setdialogalign DIALOG_ALIGN_CENTER;
+        mes "In the middle.";
+        mes "You chose " + select("This:That");
+        close;
       }
       prontera,156,46,4\tscript\tMiner\t100,{
         delitem \(ore), 1;
@@ -147,6 +153,7 @@ final class DialogueScene: ParityScene {
     } + [
       row("close", "the last page, after the reward") { try $0.finish(answers: 1) },
       row("end", "a page whose script has ended") { try $0.finish(answers: 1) },
+      row("layout", "`setdialogalign`") { try $0.finish(answers: 2) },
       row("npc-bar", "`progressbar_npc`") { [self] in try wake("Baker", for: $0, answers: 1) },
       row("sleep", "`sleep2` with an open page") { [self] in try wake("Sleeper", for: $0, answers: 2) },
       row("touch", "a dialogue from `OnTouch` does not start again") { try $0.finish(answers: 2) },
@@ -190,6 +197,8 @@ final class DialogueScene: ParityScene {
       let client = try talker(name).client
       client.click(try client.see(npc) { $0.unit(named: npc) }.id)
     }
+    // Older trees lack its command.
+    if try talker("layout").client.view.unit(named: "Poet") != nil { try talker("layout").begin(at: "Poet") }
     try talker("item").begin { try $0.use(item: DialogueScene.scroll) }
     try stage.warp(try talker("touch").client, to: DialogueScene.place)
     try talker("touch").begin { $0.say("@parity warp warp prontera 156 54") }

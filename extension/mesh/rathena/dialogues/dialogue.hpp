@@ -30,8 +30,8 @@ class Dialogue {
       script_ = &st;
       has_changed_ = false;
       possessions_ = possessions;
+      question_.reset();
     }
-    question_.reset();
     has_changed_ |= sd.vars_dirty;
   }
 
@@ -79,6 +79,7 @@ class Dialogue {
     has_changed_ = has_changed_ || possessions_ != possessions_fingerprint(sd);
   }
 
+  /// Also after the answer, for as long as the script has not gone on, as when it waits for a lock.
   bool is_asking(const map_session_data& sd) const {
     const script_state* st = script_of(sd);
     return st != nullptr && question_ && question_->code == st->script && question_->position == st->pos;
