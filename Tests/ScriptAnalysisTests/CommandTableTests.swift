@@ -32,6 +32,12 @@ private let realTree: String? = ProcessInfo.processInfo.environment["MESH_RATHEN
     }
   }
 
+  /// The layout can keep only maps and NPCs together.
+  @Test func fewCommandsNeedAPlayerOnTheSameShard() {
+    let loose = CommandTable.scriptRows.filter { $0.reach == .oneShard && ![.map, .npc, .event].contains($0.operand) }
+    #expect(Set(loose.map(\.name)) == ["adopt", "attachnpctimer", "pcfollow"])
+  }
+
   @Test func operandsWithoutTheExtensionAreUnchanged() {
     let expected = StockOperands.table.flatMap { row in
       row.commands.split(whereSeparator: \.isWhitespace).map { "\($0) \(row.role) \(row.index)" }

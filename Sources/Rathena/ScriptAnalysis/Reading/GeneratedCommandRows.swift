@@ -485,9 +485,9 @@ extension CommandTable {
     waitingroom2bg_single one_shard map 1 none
     waitingroom2bg_single one_shard npc 4 none
     bg_join one_shard map 1 none
-    bg_join one_shard character 4 none
-    bg_leave one_shard character 0 none
-    bg_desert one_shard character 0 none
+    bg_join forwarded character 4 custom
+    bg_leave forwarded character 0 trusted
+    bg_desert forwarded character 0 trusted
     bg_warp one_shard map 1 none
     bg_monster one_shard map 1 none
     bg_getareausers one_shard map 1 none

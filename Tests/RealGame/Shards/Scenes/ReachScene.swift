@@ -88,6 +88,17 @@ final class ReachScene: ShardScene {
       "reach_marry": "return marriage(getarg(0));",
       "reach_partner": "return getpartnerid() ? strcharinfo(0, getpartnerid()) : \"nobody\";",
       "reach_unitwarp": #"unitwarp getcharid(3, getarg(0)), "payon", 179, 101;"#,
+      "reach_recruit": """
+      setmapflag "prt_fild08", MF_BATTLEGROUND;
+      .@team = bg_create("prt_fild08", 170, 360);
+      .@char = getcharid(0, getarg(0));
+      .@text$ = bg_join(.@team, "prt_fild08", 170, 360, .@char) + ", " + bg_get_data(.@team, 0) + " in the team";
+      .@text$ += " on " + strcharinfo(3, .@char);
+      bg_leave .@char;
+      bg_destroy .@team;
+      removemapflag "prt_fild08", MF_BATTLEGROUND;
+      return .@text$;
+      """,
       "reach_add": "return party_addmember(getcharid(1, getarg(0)), getcharid(0, getarg(1)));",
       "reach_lead": "return party_changeleader(getcharid(1, getarg(0)), getcharid(0, getarg(0)));",
       "reach_option": "return party_changeoption(getcharid(1, getarg(0)), 1, 1);",
@@ -153,6 +164,9 @@ final class ReachScene: ShardScene {
       },
       pair("unitwarp", "`unitwarp` sends a player to a third shard") { cast, ann, bob in
         try cast.arrival(of: bob, on: "payon") { try cast.ask(ann, "reach_unitwarp \(bob.name)") }
+      },
+      pair("recruit", "`bg_join` fetches a player") { cast, ann, bob in
+        try cast.ask(ann, "reach_recruit \(bob.name)")
       },
       pair("channel", "the commands for channels") { cast, ann, bob in
         var seen = [try cast.ask(ann, "reach_join \(bob.name)")]

@@ -3,6 +3,7 @@
 
 #include "directory_answers.hpp"
 #include "far_partners.hpp"
+#include "far_recruits.hpp"
 #include "group_commands.hpp"
 #include "map_ids.hpp"
 #include "mapless_npcs.hpp"
@@ -22,6 +23,7 @@ class ScriptCalls : public Module {
     MonsterIds::install();
     MapIds::install();
     FarPartners::install();
+    FarRecruits::install();
     GroupCommands::wrap();
     forwarding_.install();
     GroupCommands::route(forwarding_);
