@@ -146,8 +146,8 @@ final class CallScene: ShardScene {
       "spawned": """
       $@mobid[0] = 0;
       monster "prt_fild08", 170, 360, "Stray", 1002, 1;
-      .@isKnown = $@mobid[0] != 0;
-      return .@isKnown ? "an id" : "no id";
+      .@id = $@mobid[0];
+      return .@id != 0 ? "an id of " + getunitname(.@id) + ", alive " + unitexists(.@id) : "no id";
       """,
       "users": "return getusers(1);",
       "fortify": #"setcastledata "prtg_cas01", CD_CURRENT_DEFENSE, 17;"#,
