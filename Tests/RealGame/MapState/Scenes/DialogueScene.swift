@@ -120,6 +120,8 @@ final class DialogueScene: ParityScene {
         end;
       }
       function\tscript\tF_Scroll\t{
+        // Newer versions of rAthena end an item's script that waits for the player in its first run.
+        sleep2 1;
         mes "Choose your gift.";
         getitem \(reward), select("One:Two");
         close;
