@@ -83,8 +83,10 @@ class Relay {
   bool ask(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, Completion done) {
     if (requests_.size() == most_requests) return refuse("10,000 requests are waiting for answers");
     if (++last_request_ == 0) ++last_request_;
-    if (!enqueue(topic, to, body, actor, last_request_)) return false;
-    requests_[last_request_].done = std::move(done);
+    // What is flushed first may ask too.
+    const std::uint32_t number = last_request_;
+    if (!enqueue(topic, to, body, actor, number)) return false;
+    requests_[number].done = std::move(done);
     return true;
   }
 

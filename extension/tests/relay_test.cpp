@@ -78,6 +78,19 @@ TEST(request_ends_when_every_receiver_has_replied) {
   CHECK(shard.results.size() == 1 && shard.results[0].receivers == 2 && shard.results[0].replies.at(1).body == "b");
 }
 
+TEST(a_request_during_a_flush_keeps_its_own_number) {
+  Shard shard;
+  std::string ended;
+  shard.relay.before_sending([&](bool is_urgent) {
+    if (is_urgent) shard.relay.ask(Topic::call, Destination::all(), "inner", 0, [&](const Answers&) { ended += "i"; });
+  });
+  shard.relay.ask(Topic::call, Destination::all(), "outer", 0, [&](const Answers&) { ended += "o"; });
+  for (const RelayMessage& sent : shard.sent()) {
+    shard.deliver(message(Topic::receipt, Route::reply, sent.request, {0, 0}));
+  }
+  CHECK(ended == "io");
+}
+
 TEST(request_without_receivers_ends_at_its_receipt) {
   Shard shard;
   shard.deliver(message(Topic::receipt, Route::reply, shard.ask(), {0, 0}));

@@ -158,8 +158,12 @@ final class InstanceScene: ShardScene {
         try InstanceScene.create(by: member, seenBy: leader, cast)
         _ = try InstanceScene.entry(of: member, cast) { member.say("@parity go ienter") }
         try member.reselectCharacter()
-        try member.wait(for: "the instance") { member.map == InstanceScene.template }
-        return try member.insist("iplace")
+        var place = ""
+        try cast.stage.loop.wait(for: "the instance, not \(place)", every: 0.2) {
+          place = try member.insist("iplace")
+          return place.hasPrefix("inside")
+        }
+        return place
       },
     ]
   }

@@ -41,6 +41,7 @@ final class SettingsScene: ShardScene {
       "draw": #"return getbattleflag("mvp_exp_rate") + " " + getvariableofnpc(.rate, "ParityDraws");"#,
       "draws": #"return getvariableofnpc(.draws, "ParityIn_" + strcharinfo(3));"#,
       "happyhour": """
+      setbattleflag "job_exp_rate", 200;
       setbattleflag "base_exp_rate", 700, true;
       setbattleflag "job_exp_rate", 300;
       addmonsterdrop \(beast), \(bonus), 1234;
@@ -129,7 +130,7 @@ final class SettingsScene: ShardScene {
   /// The answer that all players get.
   private static func agreed(_ verb: String, by players: [GameClient], _ cast: ShardCast) throws -> String {
     var answers: [String] = []
-    try cast.stage.loop.wait(for: "one answer to \(verb), not \(answers)", every: 0.2) {
+    try cast.stage.loop.wait(for: "one answer to \(verb), not \(answers)", upTo: 60, every: 0.2) {
       answers = try players.map { try $0.insist(verb) }
       return Set(answers).count == 1
     }
@@ -150,7 +151,7 @@ final class SettingsScene: ShardScene {
     players[0].discardInbox()
     players[0].say("@reload\(part)")
     try players[0].hear("reloaded")
-    try cast.pause()
+    try cast.pause(part == "script" ? 2 : 0.4)
     // A map-server that is still reloading answers afterwards.
     for player in players { try cast.ask(player, "zeny") }
   }

@@ -68,9 +68,13 @@ class CommonNpcs : public Module {
   /// Returns whether the shard has seen this value before.
   static bool note_seen(const std::string& key, const std::string& value) {
     const SharedValues::Entry* entry = shared_values.find(key);
-    const std::string stamp = entry != nullptr ? Writer().number(1, SharedValues::current(*entry).stamp).bytes() : "";
+    // Class 0 may have refused the records of a volunteer that has seen it.
+    const std::string stamp = Writer()
+                                  .number(1, entry != nullptr ? SharedValues::current(*entry).stamp : 0)
+                                  .flag(2, relay.trust_class() == 0)
+                                  .bytes();
     const std::string* seen = records.find(seen_key(key));
-    const bool is_known = seen != nullptr && *seen == stamp;
+    const bool is_known = seen != nullptr && begins_with(*seen, stamp);
     value.empty() ? records.erase(seen_key(key)) : void(records.put(seen_key(key), stamp));
     return is_known;
   }

@@ -78,6 +78,10 @@ class InstanceCrossings : public Module {
     for (auto held = received_.begin(); held != received_.end();) {
       held = gettick() >= held->second.deadline ? received_.erase(held) : std::next(held);
     }
+  }
+
+  /// Comes before a crossing that the login has asked for.
+  void before_timers(std::int64_t) override {
     for (auto arrival = arrivals_.begin(); arrival != arrivals_.end();) {
       map_session_data* sd = map_charid2sd(arrival->first);
       const bool is_on_map = sd != nullptr && block(*sd).prev != nullptr;

@@ -95,9 +95,14 @@ class InstanceRequests {
   static bool can_wait(const script_state& st) { return !other_shards.is_starting() && st.oid != 0; }
 
   /// Asks all shards whether one of them has, or is about to create, an instance of this owner. If two ask at the same
-  /// moment, the one with the lower number objects.
+  /// moment, the one with the lower number objects. A shard also yields to those whose claim it has already let pass.
   int32 claim(script_state* st, const InstanceOwner& owner, std::function<int32(script_state*, bool is_free)> rest) {
-    const Call call{claim_command, {}, {Argument::of(owner.mode), Argument::of(owner.id)}};
+    Call call{claim_command, {}, {Argument::of(owner.mode), Argument::of(owner.id)}};
+    forget_old_claims();
+    for (const auto& [claim, deadline] : passed_) {
+      const bool is_same = claim.first.mode == owner.mode && claim.first.id == owner.id;
+      if (is_same && call.arguments.size() < Call::most_arguments) call.arguments.push_back(Argument::of(claim.second));
+    }
     const auto finish = [this, owner, rest](script_state* woken, const Answers& answers) {
       claims_.erase(owner);
       const std::vector<const RemotePlayer*> members = owner.far_members();
@@ -107,14 +112,14 @@ class InstanceRequests {
       };
       return rest(woken, std::none_of(answers.replies.begin(), answers.replies.end(), objects));
     };
-    for (auto old = claims_.begin(); old != claims_.end();) old = gettick() >= old->second ? claims_.erase(old) : ++old;
-    claims_[owner] = gettick() + 2 * Relay::timeout;
+    claims_[owner] = gettick() + longest_claim;
     const bool is_asked = waits.ask(st, Topic::instance_request, Destination::all(), encode(0, call, {}), finish);
     return is_asked ? SCRIPT_CMD_SUCCESS : finish(st, {});
   }
 
  private:
   static constexpr const char* claim_command = "instance_create";
+  static constexpr t_tick longest_claim = 2 * Relay::timeout;
   static constexpr std::size_t most_values = 10000;
   static constexpr std::size_t longest_announcement = 500;
 
@@ -133,15 +138,27 @@ class InstanceRequests {
     return !answers.replies.empty() && !answers.replies.front().body.empty() ? &answers.replies.front().body : nullptr;
   }
 
-  bool objects(const Call& call, std::uint32_t source) const {
-    require(call.arguments.size() == 2 && call.arguments[0].number > IM_NONE && call.arguments[0].number < IM_MAX,
+  void forget_old_claims() {
+    const auto forget = [](auto& claims) {
+      for (auto old = claims.begin(); old != claims.end();) old = gettick() >= old->second ? claims.erase(old) : ++old;
+    };
+    forget(claims_);
+    forget(passed_);
+  }
+
+  bool objects(const Call& call, std::uint32_t source) {
+    require(call.arguments.size() >= 2 && call.arguments[0].number > IM_NONE && call.arguments[0].number < IM_MAX,
             "the claim names no owner");
     const InstanceOwner owner{static_cast<e_instance_mode>(call.arguments[0].number),
                               static_cast<int32>(call.arguments[1].number)};
     const int32 id = owner.instance().value_or(0);
     if (instances.count(id) > 0 && far_instances.count(id) == 0) return true;
-    const auto own = claims_.find(owner);
-    return own != claims_.end() && gettick() < own->second && relay.self() < source;
+    forget_old_claims();
+    const bool yields = std::any_of(call.arguments.begin() + 2, call.arguments.end(),
+                                    [](const Argument& earlier) { return earlier.number == relay.self(); });
+    if (claims_.count(owner) > 0 && (yields || relay.self() < source)) return true;
+    if (owner.instance()) passed_[{owner, source}] = gettick() + longest_claim;
+    return false;
   }
 
   /// The position of the instance's id among the arguments.
@@ -208,6 +225,8 @@ class InstanceRequests {
   std::map<std::string, LocalCommand> commands_;
   /// Until when each of this shard's claims holds.
   std::map<InstanceOwner, t_tick> claims_;
+  /// The same for the claims of other map-servers to which this one has not objected.
+  std::map<std::pair<InstanceOwner, std::uint32_t>, t_tick> passed_;
 };
 
 }  // namespace mesh
