@@ -37,6 +37,10 @@ class DataCommands : public Module {
       });
     }
     relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
+    // A call may depend on what its script has changed before.
+    for (const Topic topic : {Topic::call, Topic::trusted_call, Topic::script_move}) {
+      relay.on(topic, [this](const RelayMessage&) { data_.catch_up(); });
+    }
     relay.before_sending([this](bool) {
       if (!other_shards.is_starting()) changes_.flush(gettick(), other_shards.scripts_checksum());
     });

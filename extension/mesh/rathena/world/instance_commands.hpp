@@ -155,8 +155,9 @@ class InstanceCommands {
                                     const s_instance_db& kind) {
     if (mirror.mode != IM_NONE) {
       const InstanceOwner own{mirror.mode, InstanceOwner::id_for(mirror.mode, sd)};
-      if (!own.instance()) return IE_NOMEMBER;
-      if (own.instance() == 0) return IE_NOINSTANCE;
+      const std::optional<int32> noted = own.instance();
+      if (!noted.has_value()) return IE_NOMEMBER;
+      if (*noted <= 0) return IE_NOINSTANCE;
       if (own.id != mirror.owner_id) return IE_OTHER;
     }
     return mirror.id == kind.id ? IE_OK : IE_OTHER;
