@@ -73,12 +73,12 @@ import Testing
     #expect(try summaries("aa,1,1,1|marketshop|A|1,501:1:1\nbb,1,1,1|duplicate(A)|B|1\n")[1] == "duplicate aa bb")
   }
 
-  @Test func preferencesHoldUpToTheLoadOfAnAverageShard() throws {
-    let copies = ["bb", "cc", "dd"].map { "\($0),1,1,1|duplicate(A)|\($0)|1\n" }
-    var tree = ToyTree(npc("aa", "A", "end;") + copies.joined())
+  @Test func preferencesHoldWhileTheGroupIsSmall() throws {
+    let copies = ["m34", "m57"].map { "\($0),1,1,1|duplicate(A)|\($0)|1\n" }
+    var tree = ToyTree(npc("m10", "A", "end;") + copies.joined())
     tree.hasExtension = true
-    tree.maps.removeLast()
-    let groups = try ScriptGrouper(tree.ties()).groups(of: tree.maps, count: 2)
-    #expect(Set(groups.map { $0.map(\.text).sorted() }) == [["aa", "bb"], ["cc", "dd"]])
+    tree.maps = (10..<58).map { MapName("m\($0)")! }
+    let groups = try ScriptGrouper(tree.ties()).groups(of: tree.maps, count: 24)
+    #expect(groups.map { $0.map(\.text).sorted() }.contains(["m10", "m34"]))
   }
 }

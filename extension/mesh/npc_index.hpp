@@ -21,6 +21,8 @@ struct NpcDefinition {
   std::string map;
   /// The whole first field.
   std::string place;
+  /// The start of the fourth field, at most 64 bytes.
+  std::string sprite;
   /// For a portal: its type, a tab and its destination.
   std::string portal;
   /// The NPC that this one duplicates, if any.
@@ -242,6 +244,7 @@ class NpcIndex {
     if (begins(type, duplicate)) definition.source = type.substr(duplicate.size(), type.size() - duplicate.size() - 1);
     definition.can_copy = !begins(type, "warp") && !begins(type, "marketshop");
     definition.place = fields[0];
+    definition.sprite = fields[3].substr(0, std::min<std::size_t>(fields[3].find(','), 64));
     if (begins(type, "warp")) definition.portal = std::string(type).append("\t").append(after_commas(fields[3], 2));
     definition.has_player_events = has_label(text, "OnPC") || has_label(text, "OnNPCKillEvent");
     definition.file = file;

@@ -65,7 +65,10 @@ struct FarTowns {
   }
 
   func town(awayFrom map: String) throws -> Stage.Place {
-    guard let town = FarTowns.towns.first(where: { ![nil, shardOfMap[map]].contains(shardOfMap[$0.map]) }) else {
+    // A layout may have all towns in one shard.
+    let fields = shardOfMap.keys.filter { $0.contains("_fild") }.sorted().map { Stage.Place($0, 0, 0) }
+    guard let town = (FarTowns.towns + fields).first(where: { ![nil, shardOfMap[map]].contains(shardOfMap[$0.map]) })
+    else {
       throw LabError("no town is on another shard than \(map)")
     }
     return town

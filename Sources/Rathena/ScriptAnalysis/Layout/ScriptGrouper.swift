@@ -8,13 +8,15 @@ package struct ScriptGrouper: MapGrouper {
   private static let crossingGoal: Double = 0.05
   /// For the sake of that goal, the largest shard may outgrow an average shard, or the largest tied group, by this factor.
   private static let growthLimits: (average: Double, group: Double) = (1.7, 1.15)
+  /// A preference may gather at most one of so many parts of the load. More would bring all towns together.
+  private static let preferenceParts: Int = 24
   private static let bisectionSteps: Int = 9
 
   private let graph: MapGraph
   private let certain: [[Int]]
   /// The maps of each computed tie, smallest first.
   private let computed: [[Int]]
-  /// Smallest first. They are kept while the group stays below the load of an average shard.
+  /// Smallest first. They are kept while the group stays small.
   private let preferred: [[Int]]
 
   package init(_ ties: ScriptTies) {
@@ -122,7 +124,7 @@ package struct ScriptGrouper: MapGrouper {
     let total = loads.reduce(0, +)
     let tiers: [(ties: [[Int]], growth: Int, size: Int)] = [
       (certain, total, total), (computed, total * Self.computedTiePercent / 100, total),
-      (preferred, total, total / max(1, shardCount)),
+      (preferred, total, total / max(Self.preferenceParts, shardCount)),
     ]
     for (ties, growth, size) in tiers {
       for tie in ties {

@@ -32,7 +32,7 @@ final class DuplicateScene: ShardScene {
       }
       geffen,121,55,4\tduplicate(SplitDoomed)\tSplitFated\t4_F_KAFRA1
       prontera,1,1,0\twarp\tSplitGate\t0,0,payon,179,100
-      geffen,119,40,0\tduplicate(SplitGate)\tSplitDoor\t1,1
+      geffen,110,46,0\tduplicate(SplitGate)\tSplitDoor\t1,1
       prontera,168,183,4\tscript\tSplitJudge\t4_F_KAFRA1,{
         end;
       OnSlain:
@@ -66,8 +66,8 @@ final class DuplicateScene: ShardScene {
         return "price \(list.u32(at: list.id == 0x00c6 ? 4 : 8))"
       },
       ShardRow("portal", "the duplicate of a portal") { cast in
-        let bob = try cast.player("Bob", at: .init("geffen", 119, 43))
-        return try cast.arrival(of: bob, on: "payon") { bob.walk(x: 119, y: 41) }
+        let bob = try cast.player("Bob", at: .init("geffen", 113, 46))
+        return try cast.arrival(of: bob, on: "payon") { bob.walk(x: 111, y: 46) }
       },
       ShardRow("disabled", "a duplicate begins disabled like its original") { cast in
         try DuplicateScene.change(of: "SplitDreamer", in: .geffen, by: "split_wake", cast)
@@ -78,7 +78,7 @@ final class DuplicateScene: ShardScene {
       ShardRow("command", "`duplicate` copies an NPC of another shard") { cast in
         let bob = try cast.player("Bob", at: .payon)
         try cast.ask(bob, "split_copy")
-        return try bob.see("the copy") { $0.unit(named: "SplitClerk") }.name
+        return "sprite \(try bob.see("the copy") { $0.unit(named: "SplitClerk") }.kind)"
       },
       ShardRow("spawn-line", "the event of a spawn line") { cast in
         let bob = try cast.player("Bob", at: .init("gef_fild07", 0, 0))

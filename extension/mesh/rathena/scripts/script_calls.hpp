@@ -5,6 +5,7 @@
 #include "far_partners.hpp"
 #include "far_recruits.hpp"
 #include "group_commands.hpp"
+#include "guest_looks.hpp"
 #include "map_ids.hpp"
 #include "mapless_npcs.hpp"
 #include "script_moves.hpp"
@@ -20,6 +21,7 @@ class ScriptCalls : public Module {
     self_ = this;
     guests.install();
     SplitDuplicates::install();
+    GuestLooks::install();
     MonsterIds::install();
     MapIds::install();
     FarPartners::install();
