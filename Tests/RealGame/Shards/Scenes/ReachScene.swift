@@ -71,7 +71,7 @@ final class ReachScene: ShardScene {
       getwaitingroomusers "ReachHost";
       return .@waitingroom_usercount + " " + rid2name(.@waitingroom_users[0]);
       """,
-      "reach_guildinfo": #"requestguildinfo getcharid(2), "ReachHost::OnGuild";"#,
+      "reach_guildinfo": #"requestguildinfo atoi(getarg(0)), "ReachHost::OnGuild";"#,
       "reach_answers": #"return getvariableofnpc(.answers, "ReachHost");"#,
       "reach_globalmes": #"globalmes "said to all", "ReachMaster";"#,
       "reach_cloak": #"cloakonnpcself "ReachHost"; return "done";"#,
@@ -199,12 +199,19 @@ final class ReachScene: ShardScene {
         }
         return seen.joined(separator: "; ")
       },
-      ShardRow("guild", "`guildchangegm` and `requestguildinfo`") { cast in
+      // rAthena runs an NPC's event only for a guild that it has to load.
+      pair("guild-info", "the event of `requestguildinfo`") { cast, ann, bob in
+        let guild = cast.number
+        try cast.stage.rathena.query(
+          "INSERT INTO guild (guild_id, name, master, guild_lv, max_member) VALUES (\(guild), 'Idle\(guild)', '', 1, 16)"
+        )
+        return try cast.change(of: "reach_answers", askedBy: bob) { try cast.ask(ann, "reach_guildinfo \(guild)") }
+      },
+      ShardRow("guild", "`guildchangegm`") { cast in
         let (ann, bob) = (try cast.guildMaster("Ann", at: .prontera), try cast.player("Bob", at: .prontera))
         try cast.ask(ann, "peace")
         try cast.join(bob, thenGoTo: .geffen, by: ann.inviteToGuild)
         return try [
-          cast.change(of: "reach_answers", askedBy: bob) { try cast.ask(ann, "reach_guildinfo") },
           cast.change(of: "reach_guild", askedBy: bob) { try cast.ask(ann, "reach_master \(bob.name)") },
           cast.change(of: "reach_guild", askedBy: ann) { try cast.ask(ann, "reach_master \(ann.name)") },
         ].joined(separator: "; ")
