@@ -83,6 +83,7 @@ final class ParityRun {
     let disturb = try mesh.plan(disturbance, editedScript: editedScript)
     if movesPlayers { try stages[1].awaitAnswers() }
     for observe in try begin(disturbance, disturb) { observe().record(in: game) }
+    step("tidying up") { try $0.tidyUp() }
   }
 
   /// A move makes the players load their map again, and rAthena drops what they type meanwhile.

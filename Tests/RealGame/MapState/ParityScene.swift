@@ -18,6 +18,8 @@ protocol ParityScene: AnyObject {
   func startTimers() throws
   /// Acts in the last moment before the disturbance.
   func interrupt() throws
+  /// After the rows, also if none was selected: ends what would keep a player from answering.
+  func tidyUp() throws
 }
 
 extension ParityScene {
@@ -26,4 +28,5 @@ extension ParityScene {
   func prepare() throws {}
   func startTimers() throws {}
   func interrupt() throws {}
+  func tidyUp() throws {}
 }

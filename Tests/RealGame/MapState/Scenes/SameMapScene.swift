@@ -131,6 +131,15 @@ final class SameMapScene: ParityScene {
     corpse.discardInbox()
   }
 
+  /// A captcha blocks commands. rAthena ignores an answer or a closed storage that nobody has opened.
+  func tidyUp() throws {
+    guard SameMapScene.disturbances.contains(stage.disturbance) else { return }
+    suspect.send(CarriedScene.solution)
+    neighbour.send(GamePacket(0x0193))
+    _ = try suspect.insist("place")
+    try stage.ask(corpse, "sameraise")
+  }
+
   private func observeCorpse() throws -> String {
     try corpse.receive(0x0080) { $0.u32(at: 2) == corpse.account && $0.u8(at: 6) == 1 }
     var story = try ["samelife", "place", "sameraise", "samelife", "place"].map { try stage.ask(corpse, $0) }

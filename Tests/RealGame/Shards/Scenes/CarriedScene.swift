@@ -7,7 +7,7 @@ final class CarriedScene: ShardScene {
   static let amulet: Int = 39_655
   static let firstAid: Int = 142
   private static let picture: String = "db/import/parity_captcha.bmp"
-  private static let solution: GamePacket.Field = .text("parity", size: 16)
+  static let solution: GamePacket = GamePacket(0x0a5c, .text("parity", size: 16))
 
   static let content: SceneContent = SceneContent(
     script: """
@@ -107,7 +107,7 @@ final class CarriedScene: ShardScene {
   }
 
   static func solveCaptcha(as player: GameClient) throws -> String {
-    let status = try player.request(GamePacket(0x0a5c, solution), answer: 0x0a5d).u32(at: 2)
+    let status = try player.request(solution, answer: 0x0a5d).u32(at: 2)
     return "status \(status), " + (try player.ask("carriedretries"))
   }
 
