@@ -28,6 +28,8 @@
 #include "../mesh/sql_channel.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/storage_loans.hpp"
+#include "../mesh/variable_locks.hpp"
+#include "../mesh/variable_use.hpp"
 #include "../mesh/war.hpp"
 #include "../mesh/written_text.hpp"
 
@@ -82,10 +84,13 @@ inline void parse_script_state(std::string_view bytes) {
     expect(mesh::DialoguePage::decode(mesh::Reader(page)).encode().bytes() == page);
   });
   const mesh::Steps steps = mesh::steps_of(code, [](const mesh::Instruction& word) {
-    constexpr const char* words[] = {"goto", "callfunc", "jump_zero", "getelementofarray", "setr", "query_sql", ".a"};
+    constexpr const char* words[] = {"goto", "callfunc", "jump_zero", "getelementofarray", "setr", "query_sql", ".a",
+                                     "getd", "getvariableofnpc", "+"};
     return words[word.next % std::size(words)];
   });
   mesh::Outlook().scan(steps, 0, [&](const std::string&) { return &steps; });
+  mesh::VariableUse use;
+  for (const mesh::Step& step : steps) use.note(steps, step, "n", [](const std::string& npc) { return npc; });
 
   mesh::Store store;
   store.load({mesh::RecordType::map, "", ""}, bytes);
@@ -148,6 +153,13 @@ inline void parse_world(std::string_view bytes) {
   });
 }
 
+inline void parse_claim(std::string_view bytes) {
+  unless_refused([&] {
+    const mesh::VariableSet names = mesh::VariableSet::decode(mesh::Reader(bytes));
+    expect(names.covers(names) && names.conflicts(names) == names.has_writes());
+  });
+}
+
 inline void parse_sql(std::string_view bytes) {
   if (const auto proxy = mesh::SqlProxy::parse(bytes)) expect(proxy->port != 0);
   mesh::SqlChannel channel;
@@ -169,6 +181,7 @@ inline void parse(std::string_view bytes) {
   parse_relay(bytes);
   parse_war(bytes);
   parse_world(bytes);
+  parse_claim(bytes);
   std::istringstream request{std::string(bytes)};
   if (const auto reload = mesh::ReloadRequest::parse(request)) mesh::ReloadRequest::names(reload->paths, request.str());
   parse_script_state(bytes);

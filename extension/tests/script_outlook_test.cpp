@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "../mesh/event_kind.hpp"
+#include "../mesh/variable_use.hpp"
 #include "check.hpp"
 
 using namespace mesh;
@@ -16,7 +17,7 @@ Steps compile(const std::string& source) {
   std::vector<std::string> words;
   std::istringstream input(source);
   for (std::string word; input >> word;) {
-    Kind kind = word == "(" ? Kind::arguments : word == ")" ? Kind::call : word == "+" ? Kind::binary : Kind::name;
+    Kind kind = word == "(" ? Kind::arguments : word == ")" ? Kind::call : word == "+" || word == "*" ? Kind::binary : Kind::name;
     if (word[0] == '"' || word[0] == '>') kind = word[0] == '"' ? Kind::text : Kind::label, word.erase(0, 1);
     if (kind == Kind::name && isdigit(word[0])) kind = Kind::integer;
     words.push_back(word);
@@ -30,6 +31,21 @@ Outlook outlook(const std::string& source, int position = 0, const Outlook::Goal
   Outlook result;
   result.scan(compile(source), position, [&](const std::string& name) { return name == "F" ? &function : nullptr; }, goal);
   return result;
+}
+
+VariableUse use_of(const std::string& source) {
+  const Steps code = compile(source);
+  VariableUse use;
+  for (const Step& step : code) use.note(code, step, "nOwn", [](const std::string& npc) { return 'n' + npc; });
+  return use;
+}
+
+/// The names, with `=` after those that are written.
+std::string variables(const std::string& source) {
+  const VariableUse use = use_of(source);
+  std::string list;
+  for (const auto& [name, is_written] : use.names.names()) list += name + (is_written ? "= " : " ");
+  return list;
 }
 
 }  // namespace
@@ -83,4 +99,42 @@ TEST(events_whose_caller_goes_on_are_immediate) {
   }
   for (const char* name : {"OnInit", "OnPCLogoutEvent", "OnClock0100", "L_Filter"}) CHECK(kind_of_event(name) == EventKind::other);
   CHECK(kind_of_event("OnTimer10") == EventKind::npc_timer && kind_of_event("OnPCDieEvent") == EventKind::player_action);
+}
+
+TEST(an_outlook_can_pass_waits) {
+  Outlook result;
+  result.passes_waits = true;
+  result.scan(compile("next ( ) menu ( >10 ) end ( ) mes ( $@mobid ) close ( ) mes ( $a )"), 0, nullptr);
+  CHECK(result.used == std::set<std::string>{"$@mobid"});
+}
+
+TEST(a_command_writes_only_its_targets) {
+  CHECK(variables("setr ( $A .b .@c + $@partymembercount + 'd + $@__sw1 + )") == "$a= .nOwn\t.b ");
+  CHECK(variables("setarray ( getelementofarray ( $a $i ) 1 )") == "$a= $i ");
+  CHECK(variables(R"(query_sql ( "SELECT $table$ + $a $b ))") == "$a= $b= $table$ ");
+  CHECK(variables("getpartymember ( $party 1 $ids )") == "$ids= $party ");
+  CHECK(variables(R"(set ( getvariableofnpc ( .a "Other ) .b ))") == ".nOther\t.a= .nOwn\t.b ");
+}
+
+TEST(a_reference_is_written_if_a_function_assigns_to_an_argument) {
+  CHECK(variables(R"(callfunc ( "F $a ) mes ( getarg ( 0 ) ))") == "$a ");
+  CHECK(variables(R"(callfunc ( "F $a $b 1 + ) set ( getarg ( 0 ) 1 ))") == "$a= $b ");
+}
+
+TEST(a_computed_name_is_a_pattern_or_left_to_the_command) {
+  CHECK(variables(R"(setd ( "$score .@i + getd ( "$list[ .@i + ) ))") == "$list $score*= ");
+  CHECK(variables(R"(set ( getd ( ".a .@i + ) getd ( "Mission .@i + ) ))") == ".nOwn\t.a*= ");
+  CHECK(use_of(R"(setd ( "$ .@a$ + 1 ))").writes_computed && use_of("set ( getd ( .@a$ ) 1 )").writes_computed);
+  CHECK(!use_of(R"(setd ( "Mission .@i + getd ( .@a$ ) ))").writes_computed);
+}
+
+TEST(a_counter_is_only_added_to) {
+  const VariableUse blind = use_of("setr ( $a $a 1 + $a ) set ( $a $a .@b 2 * + )");
+  CHECK(blind.is_counter("$a") && !blind.examines("$a"));
+  const VariableUse stock = use_of("jump_zero ( $a >0 ) setr ( $a $a 1 + )");
+  CHECK(stock.is_counter("$a") && stock.examines("$a") && use_of("mes ( setr ( $a $a 1 + ) )").examines("$a"));
+  for (const char* source : {"setr ( $a $a 2 * 1 + )", "setr ( $a $b 1 + )", "setr ( $a $a 1 + ) setr ( $a 0 )", "mes ( $a )"}) {
+    CHECK(!use_of(source).is_counter("$a"));
+  }
+  CHECK(!use_of(R"(setr ( $a$ $a$ "x + ))").is_counter("$a$"));
 }
