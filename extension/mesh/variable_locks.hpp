@@ -273,7 +273,9 @@ class VariableLocks {
   }
 
   void confirm(const RelayMessage& receipt) {
-    const auto is_asker = [&](auto& entry) { return entry.second.state == State::sent && entry.second.request == receipt.request; };
+    const auto is_asker = [&](auto& entry) {
+      return entry.second.state == State::sent && entry.second.request == receipt.request;
+    };
     const auto entry = std::find_if(own_.begin(), own_.end(), is_asker);
     const auto sent = probes_.extract(receipt.request);
     if (entry == own_.end() && !sent) return;

@@ -71,14 +71,14 @@ struct VariableUse {
     writes_computed |= other.writes_computed;
     calls_computed |= other.calls_computed;
     writes_sql |= other.writes_sql;
-    overwritten_.insert(other.overwritten_.begin(), other.overwritten_.end());
+    overwritten_.add(other.overwritten_);
     examined_.insert(other.examined_.begin(), other.examined_.end());
     passed_.insert(other.passed_.begin(), other.passed_.end());
     if (writes_arguments_ || other.writes_arguments_) write_arguments();
   }
 
   /// Whether the variable is written only by adding to it, so that the changes of two shards can be summed.
-  bool is_counter(const std::string& name) const { return names.covers(name, true) && overwritten_.count(name) == 0; }
+  bool is_counter(const std::string& name) const { return names.covers(name, true) && !overwritten_.conflicts(name, true); }
   /// Whether anything else depends on the variable's value.
   bool examines(const std::string& name) const { return examined_.count(name) > 0; }
 
@@ -130,7 +130,7 @@ struct VariableUse {
   void assign(const std::string& name, bool is_computed) {
     writes_computed |= is_computed;
     add(name, true);
-    overwritten_.insert(name);
+    if (!name.empty()) overwritten_.add(name, true);
   }
 
   void assign(const StepOperand& target, bool is_counting, const Context& context) {
@@ -158,7 +158,7 @@ struct VariableUse {
     for (const std::string& name : passed_) assign(name, false);
   }
 
-  std::set<std::string> overwritten_;
+  VariableSet overwritten_;
   std::set<std::string> examined_;
   std::set<std::string> passed_;
   bool writes_arguments_ = false;

@@ -233,7 +233,8 @@ TEST(a_fenced_write_is_undone) {
   SharedValues values(relay, store, reports);
   values.is_fenced = [](const RelayMessage& write) { return write.source == 2; };
   const auto order = [&](std::uint32_t source, const char* value) {
-    relay.receive(RelayMessage{Topic::variable, Route::variable, 0, source, source, 0, 0, 0, {}, "$a", SharedValue{value}.encoded()}.encoded());
+    const std::string body = SharedValue{value}.encoded();
+    relay.receive(RelayMessage{Topic::variable, Route::variable, 0, source, source, 0, 0, 0, {}, "$a", body}.encoded());
     relay.dispatch();
   };
   order(1, "current");

@@ -8,7 +8,7 @@ struct CustomScriptCoverage {
   private static let scenes: [String: String] = [
     "battleground/bg_emp.txt": "crawl/optional.bg-emp", "battleground/bg_pvp.txt": "crawl/optional.bg-pvp",
     "etc/autopot.txt": "crawl/optional.autopot", "etc/floating_rates.txt": "floating-rates",
-    "events/mvp_ladder.txt": "mvp-ladder", "quests/hunting_missions.txt": "hunting-missions",
+    "events/mvp_ladder.txt": "database/travelling.ladder", "quests/hunting_missions.txt": "shards/locks.hunting",
   ]
   /// Of each script. Some NPCs are hidden, or only wait for a touch.
   private static let visitedNPCs: Int = 3

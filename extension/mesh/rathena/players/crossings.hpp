@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "remote_maps.hpp"
-#include "../scripts/script_waits.hpp"
 #include "../sql/suspended_runs.hpp"
 
 namespace mesh {
@@ -26,11 +25,8 @@ class Crossings : public Module {
             effect,
             block(sd).m,
             sd.state.warping != 0,
-            gettick() + longest_wait,
-            {},
             false,
             false};
-    if (sd.st != nullptr && sd.st->state == RUN) warp.script = sd.st->id;
     add_timer(gettick(), &on_timer, sd.status.account_id, 0);
     return true;
   }
@@ -91,8 +87,6 @@ class Crossings : public Module {
  private:
   /// Where the character starts in frame 2b01.
   static constexpr std::size_t saved_character = 13;
-  /// For the answers that a script needs from other shards after its `warp`.
-  static constexpr t_tick longest_wait = 5000;
   static constexpr t_tick poll_interval = 5;
 
   struct Pending {
@@ -103,8 +97,6 @@ class Crossings : public Module {
     clr_type effect;
     int16 origin;
     bool was_warping;
-    t_tick deadline;
-    std::optional<uint32> script;
     bool checks_cell;
     bool ignores_ban;
   };
@@ -130,7 +122,7 @@ class Crossings : public Module {
     map_session_data* sd = map_id2sd(account);
     const bool is_superseded = sd == nullptr || sd->status.char_id != warp.character || block(*sd).m != warp.origin ||
                                (sd->state.warping && !warp.was_warping);
-    if (!is_superseded && (waits_for_script(warp, account) || suspended_runs.holds(account))) {
+    if (!is_superseded && suspended_runs.holds(account)) {
       add_timer(gettick() + poll_interval, &on_timer, account, 0);
       return 0;
     }
@@ -143,12 +135,6 @@ class Crossings : public Module {
     pc_setpos(sd, warp.map, warp.x, warp.y, warp.effect);
     checks_cell_ = false;
     return 0;
-  }
-
-  /// A script that is in `sleep2` follows its player instead.
-  static bool waits_for_script(const Pending& warp, int32 account) {
-    const auto* st = warp.script ? static_cast<const script_state*>(idb_get(st_db, *warp.script)) : nullptr;
-    return st != nullptr && st->rid == account && waits.is_waiting(st) && gettick() < warp.deadline;
   }
 
   /// By account.

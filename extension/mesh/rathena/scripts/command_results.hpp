@@ -65,7 +65,8 @@ class CommandResults {
 
   /// At least 1, because rAthena does not list the first element.
   static uint32 size_of(const std::string& name) {
-    const auto* array = regs.arrays != nullptr ? static_cast<script_array*>(idb_get(regs.arrays, add_str(name.c_str()))) : nullptr;
+    if (regs.arrays == nullptr) return 1;
+    const auto* array = static_cast<script_array*>(idb_get(regs.arrays, add_str(name.c_str())));
     return array != nullptr && array->size > 0 ? *std::max_element(array->members, array->members + array->size) + 1 : 1;
   }
 

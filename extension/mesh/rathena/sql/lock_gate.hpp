@@ -120,7 +120,8 @@ class LockGate : public Module {
       if (!is_watched(*st)) return original(st);
       ScriptRun& run = script_runs.of(*st);
       if (st->state == RERUNLINE) {
-        return run.awaited == ScriptRun::Awaited::lock && suspended_runs.contains(*st) ? suspended_runs.proceed(*st) : original(st);
+        const bool is_own_wait = run.awaited == ScriptRun::Awaited::lock && suspended_runs.contains(*st);
+        return is_own_wait ? suspended_runs.proceed(*st) : original(st);
       }
       note(run);
       return has_variables(run) ? original(st) : wait(run, [original, st] { return original(st); });
@@ -226,7 +227,8 @@ class LockGate : public Module {
   static void let_go(ScriptRun& run) {
     ScriptRun::Variables& own = run.variables;
     if (own.reserved.empty() && run.turn == 0) return;
-    report("A script of '" + caller_of(*run.st) + "' waited too long for one more variable. Other scripts may have run in its middle");
+    report("A script of '" + caller_of(*run.st) +
+           "' waited too long for one more variable. Other scripts may have run in its middle");
     own.wanted.add(std::exchange(own.reserved, {}));
     own.locked = {};
     ScriptRuns::release_turn(run);

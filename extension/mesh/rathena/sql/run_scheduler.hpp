@@ -30,6 +30,12 @@ class RunScheduler : public Module {
       if (playing() && st->rid != 0) script_runs.of(*st).players.insert(st->rid);
       return original(st);
     });
+    for (const char* name : {"stopnpctimer", "initnpctimer"}) {
+      wrap_script_command(name, [](ScriptCommand original, script_state* st) {
+        if (!suspended_runs.is_empty() && !script_hasdata(st, 2)) drop_later_labels(script_runs.of(*st));
+        return original(st);
+      });
+    }
     for (auto* listeners : {&Sessions::on_logout, &Sessions::on_departure}) {
       listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
     }
@@ -107,6 +113,17 @@ class RunScheduler : public Module {
     return run.start && suspended_runs.bars(*run.st) && run.npc() != nullptr && !is_nodes_own(*run.npc());
   }
 
+  /// The timer has gone on while the run waited. Without the wait, it would not have reached those labels.
+  static void drop_later_labels(const ScriptRun& run) {
+    if (!run.awaited || !run.began_at(EventKind::npc_timer)) return;
+    suspended_runs.each([&](std::uint64_t, const ScriptRun& other) {
+      const bool has_same_timer = other.st->oid == run.st->oid && other.st->rid == run.st->rid;
+      if (has_same_timer && other.awaited == ScriptRun::Awaited::earlier_run && other.began_at(EventKind::npc_timer)) {
+        script_runs.of(*other.st).is_dropped = true;
+      }
+    });
+  }
+
   int32 enqueue(ScriptRun& run) {
     run.st->state = RUN;
     if (!is_barred(run) || !script_runs.can_wait(run)) return begin(run);
@@ -118,7 +135,7 @@ class RunScheduler : public Module {
     suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
       // rAthena starts no script of a disabled NPC for a player.
       const npc_data* npc = run.npc();
-      if (npc != nullptr && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) return begin(run);
+      if (npc != nullptr && !run.is_dropped && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) return begin(run);
       run.st->state = END;
       return SCRIPT_CMD_SUCCESS;
     });

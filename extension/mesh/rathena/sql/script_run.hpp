@@ -48,6 +48,8 @@ struct ScriptRun {
   /// In its last suspension. After one, rAthena has gone on without the script.
   std::optional<Awaited> awaited = {};
   Variables variables = {};
+  /// It is queued, and is not to begin.
+  bool is_dropped = false;
 
   /// Null for an item's script.
   npc_data* npc() const { return npc_of(*st); }
