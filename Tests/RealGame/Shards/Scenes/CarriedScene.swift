@@ -58,7 +58,7 @@ final class CarriedScene: ShardScene {
       "carriedgrant": "permission_add PC_PERM_VIEW_EQUIPMENT; permission_remove PC_PERM_PARTY;",
       "carriedrights": #"return permission_check(PC_PERM_VIEW_EQUIPMENT) + " " + permission_check(PC_PERM_PARTY);"#,
       "carriedcaptcha": #"macro_detector getcharid(3); if (getarg(0) != "") warp getarg(0), 0, 0;"#,
-      "carriedretries": #"return @captcha_retries + " wrong, blocks " + getpcblock();"#,
+      "carriedblocks": "return getpcblock();",
       "carriedgroup": #"if (getarg(0) != "") atcommand "@adjgroup " + getarg(0); return getgroupid();"#,
       "carriedcoin": "RouletteGold += 10;",
       "carriedscroll": "itemskill 34, 7;",
@@ -107,8 +107,9 @@ final class CarriedScene: ShardScene {
   }
 
   static func solveCaptcha(as player: GameClient) throws -> String {
+    let attempts = try player.request(GamePacket(0x0a5a), answer: 0x0a5b).u8(at: 2)
     let status = try player.request(solution, answer: 0x0a5d).u32(at: 2)
-    return "status \(status), " + (try player.ask("carriedretries"))
+    return "\(attempts) attempts left, status \(status), blocks " + (try player.ask("carriedblocks"))
   }
 
   var rows: [ShardRow] {
