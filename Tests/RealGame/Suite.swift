@@ -77,10 +77,13 @@ struct Suite {
         // By default, hosts of class 1 see only aliases of players' addresses.
         GamePlan(
           hosts: volunteers, shards: ShardLayout.single,
-          contents: ParityRun.allScenes.map { $0.content } + [DialogueDeployTests.content],
+          contents: ParityRun.allScenes.map { $0.content } + [
+            DialogueDeployTests.content, VolunteerDialogueTests.content,
+          ],
           settings: ["map_settings.address_trust_class=1"])
       } play: { game in
         try ParityRun.play(ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards, in: game)
+        VolunteerDialogueTests(game: game).play()
         DialogueDeployTests(game: game).play()
       },
       Suite("shards", .quick) { _ in

@@ -37,6 +37,8 @@ final class Stage {
   /// Counts the disturbances from 1.
   var round: Int = 0
   var disturbance: Disturbance = .move
+  /// Whether a row, such as `dialogue.next`, will be read after this disturbance.
+  var wantsRow: (String) -> Bool = { _ in true }
   /// When the players were back after the last disturbance. An earlier event says nothing about restored state.
   var resumedAt: Double = 0
   /// Those who should be connected.

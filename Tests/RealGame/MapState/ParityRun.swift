@@ -70,6 +70,7 @@ final class ParityRun {
     for stage in stages {
       stage.round += 1
       stage.disturbance = disturbance
+      stage.wantsRow = { [unowned game] in game.wants("\(disturbance.rawValue).\($0)") }
       try stage.reconnect()
     }
     let movesPlayers = Disturbance.ofDoors.contains(disturbance)

@@ -6,8 +6,10 @@ final class DialogueScene: ParityScene {
   private static let (ore, reward, scroll): (Int, Int, Int) = (39_870, 39_871, 39_872)
   /// The questions of `Smith`, in their order.
   private static let questions: [String] = ["next", "select", "menu", "prompt", "number", "text", "close2"]
-  private static let others: [String] = [
-    "close", "end", "layout", "bar", "npc-bar", "sleep", "touch", "item", "shop-choice", "shop", "callshop", "market",
+  /// For the other rows.
+  private static let npcs: [String: String] = [
+    "close": "Greeter", "end": "Sign", "layout": "Poet", "bar": "Miner", "npc-bar": "Baker", "sleep": "Sleeper",
+    "shop-choice": "Grocer", "shop": "Grocer", "callshop": "Broker", "market": "Stall",
   ]
   /// A drain lets a dialogue go on for 30 s, and then changes the player's door as a stop does.
   private static let interrupting: Set<Disturbance> = Disturbance.keepingSessions.subtracting([.drainDoor])
@@ -172,7 +174,7 @@ final class DialogueScene: ParityScene {
   func setUp() throws {
     let character = Stage.Character(
       place: DialogueScene.place, items: [DialogueScene.ore: 100, DialogueScene.scroll: 20])
-    for name in DialogueScene.questions + DialogueScene.others {
+    for name in DialogueScene.questions + DialogueScene.npcs.keys.sorted() + ["touch", "item"] {
       talkers[name] = Talker(try stage.newPlayer(character), loop: stage.loop)
     }
     traders = try stage.newPlayers([character, character])
@@ -185,26 +187,26 @@ final class DialogueScene: ParityScene {
     for talker in talkers.values { try talker.client.hear("none=") }
   }
 
+  /// Only a row ends its dialogue, so no other is begun.
   func startTimers() throws {
-    guard DialogueScene.disturbances.contains(stage.disturbance) else { return }
-    try talker("shop-choice").begin(at: "Grocer")
-    try talker("shop").begin(at: "Grocer", answering: 1)
-    try talker("callshop").begin(at: "Broker")
-    guard DialogueScene.interrupting.contains(stage.disturbance) else { return }
-    for (index, name) in DialogueScene.questions.enumerated() { try talker(name).begin(at: "Smith", answering: index) }
-    for (name, npc) in [("close", "Greeter"), ("end", "Sign"), ("bar", "Miner"), ("market", "Stall")] {
-      try talker(name).begin(at: npc)
+    for row in rows where row.disturbances.contains(stage.disturbance) && stage.wantsRow("dialogue.\(row.name)") {
+      try row.name == "trade" ? offerTrade() : begin(row.name, for: try talker(row.name))
     }
-    for (name, npc) in [("npc-bar", "Baker"), ("sleep", "Sleeper")] {
-      let client = try talker(name).client
-      client.click(try client.see(npc) { $0.unit(named: npc) }.id)
-    }
+  }
+
+  private func begin(_ name: String, for talker: Talker) throws {
+    let npc = DialogueScene.npcs[name] ?? "Smith"
+    switch name {
+    case "item": try talker.begin { try $0.use(item: DialogueScene.scroll) }
+    case "touch":
+      try stage.warp(talker.client, to: DialogueScene.place)
+      try talker.begin { $0.say("@parity warp warp prontera 156 54") }
+    case "npc-bar", "sleep": talker.client.click(try talker.client.see(npc) { $0.unit(named: npc) }.id)
     // Older trees lack its command.
-    if try talker("layout").client.view.unit(named: "Poet") != nil { try talker("layout").begin(at: "Poet") }
-    try talker("item").begin { try $0.use(item: DialogueScene.scroll) }
-    try stage.warp(try talker("touch").client, to: DialogueScene.place)
-    try talker("touch").begin { $0.say("@parity warp warp prontera 156 54") }
-    try offerTrade()
+    case "layout" where talker.client.view.unit(named: npc) == nil: break
+    case "shop": try talker.begin(at: npc, answering: 1)
+    default: try talker.begin(at: npc, answering: DialogueScene.questions.firstIndex(of: name) ?? 0)
+    }
   }
 
   private func talker(_ name: String) throws -> Talker {
