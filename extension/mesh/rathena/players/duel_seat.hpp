@@ -14,7 +14,9 @@ class DuelSeat {
 
   static Writer encode(const map_session_data& sd) {
     Writer value;
-    for (const std::uint32_t character : all_members_of(sd.duel_group)) value.message(member, Writer().number(1, character));
+    for (const std::uint32_t character : all_members_of(sd.duel_group)) {
+      value.message(member, Writer().number(1, character));
+    }
     return value.number(limit, std::max(duel_get_duelid(sd.duel_group).max_players_limit, 0));
   }
 

@@ -1,4 +1,4 @@
-// What recent play has left on a player: delays, idle times, the last kill, and the bonuses that equipment has triggered.
+// What recent play has left on a player: delays, idle times, the last kill, and triggered bonuses of equipment.
 #pragma once
 
 #include "../../fingerprint.hpp"

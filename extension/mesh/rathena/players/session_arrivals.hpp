@@ -105,7 +105,8 @@ class SessionArrivals {
   /// A record has only the session. The player's state still comes from the message, unless it has a record too.
   static void prefer(Arrival earlier, Arrival& repeated) {
     if (earlier.message.empty()) {
-      earlier.message = Writer().element(carry_field::player, Reader(repeated.message).bytes(carry_field::player)).bytes();
+      const std::string_view player = Reader(repeated.message).bytes(carry_field::player);
+      earlier.message = Writer().element(carry_field::player, player).bytes();
     }
     earlier.is_repeated = true;
     repeated = std::move(earlier);

@@ -57,9 +57,9 @@ class SessionLook {
   /// Older versions keep them in the player, and only for clients that can show them.
   static std::vector<int16>& hat_effects_of([[maybe_unused]] map_session_data& sd) {
 #if PACKETVER_MAIN_NUM >= 20150507 || PACKETVER_RE_NUM >= 20150429 || defined(PACKETVER_ZERO)
-    return first_valid(
-        sd, [](auto& player) -> decltype((player.hatEffects)) { return player.hatEffects; },
-        [](auto& player) -> auto& { return player.ud.hatEffects; });
+    return *first_valid(
+        sd, [](auto& player) -> std::decay_t<decltype(&player.hatEffects)> { return &player.hatEffects; },
+        [](auto& player) { return &player.ud.hatEffects; });
 #else
     static std::vector<int16> none;
     none.clear();

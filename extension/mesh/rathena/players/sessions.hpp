@@ -160,8 +160,8 @@ class Sessions : public Module {
   void depart(map_session_data& sd, Session& session, bool stays) {
     same_map_.cancel(sd);
     Departure& departure = session.departure.emplace();
-    departure.session =
-        session.arrival ? session.arrival->state.bytes() : SessionState::encode(sd, session.stated_group, stays).bytes();
+    departure.session = session.arrival ? session.arrival->state.bytes()
+                                        : SessionState::encode(sd, session.stated_group, stays).bytes();
     if (stays) departure.player = players_.state_of(sd);
     SessionState::stop_timers(sd);
     if (stays) Stay::leave_for_now(sd);
@@ -174,7 +174,9 @@ class Sessions : public Module {
     const Departure departure = *std::exchange(session.departure, std::nullopt);
     Writer value;
     value.element(carry_field::session, departure.session);
-    if (sd.state.pc_loaded) value.message(carry_field::player, departure.player ? *departure.player : players_.state_of(sd));
+    if (sd.state.pc_loaded) {
+      value.message(carry_field::player, departure.player ? *departure.player : players_.state_of(sd));
+    }
     value.flag(carry_field::checks_cell, Crossings::wants_free_cell());
     value.text(carry_field::online_friends, online_friends_of(sd));
     value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
@@ -216,7 +218,8 @@ class Sessions : public Module {
     show_changed_friends(*sd, message.bytes(carry_field::online_friends));
     try {
       const bool is_outdated = arrival->is_repeated && players_.has_state_for(*sd);
-      if (!message.bytes(carry_field::player).empty() && !is_outdated) players_.offer(*sd, message.message(carry_field::player));
+      const std::string_view player = message.bytes(carry_field::player);
+      if (!player.empty() && !is_outdated) players_.offer(*sd, Reader(player));
     } catch (const BadRecord& error) {
       report(std::string("Used the saved status changes of ") + sd->status.name + ": " + error.what());
     }
@@ -238,7 +241,8 @@ class Sessions : public Module {
     if (!is_warp || battle_config.guild_notice_changemap == 0) quiet_.withhold_guild_notice(sd);
     returned_.push_back(sd.status.char_id);
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
-    CarriedScripts::resume_soon(sd, std::string(Reader(session.arrival->message).bytes(carry_field::scripts)), is_trusted);
+    const std::string_view sleepers = Reader(session.arrival->message).bytes(carry_field::scripts);
+    CarriedScripts::resume_soon(sd, std::string(sleepers), is_trusted);
     session.arrival.reset();
     return false;
   }

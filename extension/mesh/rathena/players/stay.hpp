@@ -83,7 +83,9 @@ class Stay {
   }
 
  private:
-  enum Field : std::uint32_t { place = 1, contacts, sits, chat, duel, points, wins, losses, protection, links, storage };
+  enum Field : std::uint32_t {
+    place = 1, contacts, sits, chat, duel, points, wins, losses, protection, links, storage
+  };
 
   /// Values of `storage_flag`.
   static constexpr unsigned own_storage = 1;
