@@ -6,11 +6,16 @@
 namespace mesh {
 
 struct CommandUse {
+  struct Argument {
+    /// The instruction with which it begins, as the text in `"name" + number`. `computed` if nothing is known.
+    Instruction start;
+    /// It consists of that instruction alone.
+    bool is_plain;
+  };
+
   /// The id of the command's name.
   std::int64_t command = 0;
-  std::size_t argument_count = 0;
-  /// The first argument, unless it is computed.
-  std::optional<Instruction> literal = std::nullopt;
+  std::vector<Argument> arguments = {};
 };
 
 /// Inner calls come before the call whose argument they compute.
@@ -19,13 +24,13 @@ inline std::vector<CommandUse> command_uses(const std::vector<Instruction>& code
   std::vector<CommandUse> uses;
   std::vector<CommandUse> open;
   const auto push = [&](const Instruction& value) {
-    if (open.empty() || open.back().argument_count++ > 0) return;
-    if (value.kind != Kind::computed) open.back().literal = value;
+    if (!open.empty()) open.back().arguments.push_back({value, value.kind != Kind::computed});
   };
   const auto combine = [&](std::size_t operands) {
-    if (open.empty() || open.back().argument_count < operands) return;
-    open.back().argument_count -= operands - 1;
-    if (open.back().argument_count == 1) open.back().literal.reset();
+    if (open.empty() || open.back().arguments.size() < operands) return;
+    std::vector<CommandUse::Argument>& arguments = open.back().arguments;
+    arguments.erase(arguments.end() - static_cast<std::ptrdiff_t>(operands - 1), arguments.end());
+    arguments.back() = {operands == 2 ? arguments.back().start : Instruction{Kind::computed}, false};
   };
   for (std::size_t index = 0; index < code.size(); ++index) {
     const Instruction& instruction = code[index];

@@ -78,12 +78,14 @@ TEST(a_damaged_page_is_refused) {
   CHECK(is_refused(mesh::Writer().message(5, mesh::Writer().integer(2, -1))));
 }
 
-TEST(command_uses_count_arguments_and_know_a_literal_first_one) {
+TEST(command_uses_know_how_each_argument_begins) {
   // f("text", g(-1), a ? 1 : 2); h("text" + a); k();
   const auto uses = uses_in("n(tn(i-)nii?);n(tn+);n();");
   CHECK(uses.size() == 4);
-  CHECK(uses[0].command == 3 && uses[0].argument_count == 1 && !uses[0].literal);
-  CHECK(uses[1].command == 0 && uses[1].argument_count == 3 && uses[1].literal->operand == 2);
-  CHECK(uses[2].argument_count == 1 && !uses[2].literal);
-  CHECK(uses[3].argument_count == 0 && !uses[3].literal);
+  CHECK(uses[0].command == 3 && uses[0].arguments.size() == 1 && !uses[0].arguments[0].is_plain);
+  const auto& outer = uses[1].arguments;
+  CHECK(uses[1].command == 0 && outer.size() == 3 && outer[0].is_plain && outer[0].start.operand == 2);
+  CHECK(outer[1].start.kind == Kind::computed && outer[2].start.kind == Kind::computed);
+  CHECK(uses[2].arguments.size() == 1 && !uses[2].arguments[0].is_plain && uses[2].arguments[0].start.kind == Kind::text);
+  CHECK(uses[3].arguments.empty());
 }

@@ -78,7 +78,7 @@ inline void parse_script_state(std::string_view bytes) {
   }
   const auto call = mesh::call_ending_at(code, static_cast<std::int32_t>(code.size()));
   expect(!call || call->command.kind == mesh::Instruction::Kind::name);
-  for (const mesh::CommandUse& use : mesh::command_uses(code)) expect(use.argument_count > 0 || !use.literal);
+  for (const mesh::CommandUse& use : mesh::command_uses(code)) expect(use.arguments.size() < code.size());
   unless_refused([&] {
     const std::string page = mesh::DialoguePage::decode(mesh::Reader(bytes)).encode().bytes();
     expect(mesh::DialoguePage::decode(mesh::Reader(page)).encode().bytes() == page);

@@ -33,7 +33,11 @@ class Dialogues : public Module {
     if (phase != Phase::players) return;
     for (const Key& key : records.keys(RecordType::waiting_script, WaitingScripts::dialogue_group)) {
       restoration.one(key, [&](const Key&, const Reader&) {
-        absent_.emplace(key, Absent{{*records.find(key), scripts_.may_be_from_volunteer()}, gettick() + longest_absence});
+        const std::string record = *records.find(key);
+        const bool is_screened = scripts_.may_be_from_volunteer();
+        absent_.emplace(key, Absent{{record, is_screened}, gettick() + longest_absence});
+        // The next map-server must not take it for this one's.
+        if (is_screened) records.put(key, record + Writer().flag(dialogue_field::is_from_volunteer, true).bytes());
       });
     }
   }
@@ -75,6 +79,12 @@ class Dialogues : public Module {
       if (is_overdue && !open_.any(has_key)) records.erase(entry->first);
       entry = is_overdue ? absent_.erase(entry) : std::next(entry);
     }
+  }
+
+  /// Before any packet can pass a reward on.
+  bool before_commit() override {
+    open_.charge_all();
+    return false;
   }
 
   void checkpoint() override { open_.record(scripts_.directory()); }

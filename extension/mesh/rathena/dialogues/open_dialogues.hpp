@@ -3,13 +3,19 @@
 
 #include "../hooks/client_packets.hpp"
 #include "dialogue.hpp"
+#include "replaced_npc_ids.hpp"
 
 // clif.cpp exports these without a declaration.
 void clif_parse_NpcClicked(int32 fd, map_session_data* sd);
 void clif_parse_NpcBuySellSelected(int32 fd, map_session_data* sd);
-void clif_parse_NpcCloseClicked(int32 fd, map_session_data* sd);
 void clif_parse_NPCShopClosed(int32 fd, map_session_data* sd);
 void clif_parse_TradeAck(int32 fd, map_session_data* sd);
+void clif_parse_progressbar(int32 fd, map_session_data* sd);
+void clif_parse_NpcBuyListSend(int32 fd, map_session_data* sd);
+void clif_parse_NpcSellListSend(int32 fd, map_session_data* sd);
+void clif_parse_npccashshop_buy(int32 fd, map_session_data* sd);
+void clif_parse_barter_buy(int32 fd, map_session_data* sd);
+void clif_parse_barter_extended_buy(int32 fd, map_session_data* sd);
 
 namespace mesh {
 
@@ -83,6 +89,18 @@ class OpenDialogues {
       if (Dialogue* dialogue = find(*sd)) dialogue->close();
       original(fd, sd);
     });
+    // The client's next packet could drop the reward, or put it into the cart.
+    for (const PacketHandler handler :
+         {&clif_parse_NpcNextClicked, &clif_parse_NpcCloseClicked, &clif_parse_NpcSelectMenu, &clif_parse_NpcAmountInput,
+          &clif_parse_NpcStringInput, &clif_parse_progressbar, &clif_parse_NpcBuyListSend, &clif_parse_NpcSellListSend,
+          &clif_parse_NPCMarketPurchase, &clif_parse_npccashshop_buy, &clif_parse_barter_buy,
+          &clif_parse_barter_extended_buy}) {
+      wrap_client_packet(handler, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+        const int32 account = block(*sd).id;
+        original(fd, sd);
+        charge(account);
+      });
+    }
     wrap_client_packet(&clif_parse_TradeAck, [this](PacketHandler original, int32 fd, map_session_data* sd) {
       original(fd, sd);
       map_session_data* partner = sd->state.trading ? map_id2sd(trade_partner_of(*sd)) : nullptr;
@@ -130,6 +148,12 @@ class OpenDialogues {
       }
       records.erase(entry->second.dialogue.key());
       entry = dialogues_.erase(entry);
+    }
+  }
+
+  void charge_all() {
+    for (const auto& [account, entry] : dialogues_) {
+      if (entry.dialogue.is_from_volunteer()) charge(account);
     }
   }
 
@@ -188,6 +212,11 @@ class OpenDialogues {
     constexpr std::uint16_t choice = 0x00c4;
     if (!session_isValid(fd) || session[fd]->wdata_size <= written) return false;
     return packet_id({reinterpret_cast<const char*>(session[fd]->wdata) + written, 2}) == choice;
+  }
+
+  void charge(int32 account) {
+    const map_session_data* sd = map_id2sd(account);
+    if (Dialogue* dialogue = sd != nullptr ? find(*sd) : nullptr) dialogue->charge(*sd);
   }
 
   void note_shop(const map_session_data& sd, int32 id, Shop kind) {

@@ -31,14 +31,13 @@ class VolunteerDialogues {
       pending.pop_back();
       for (const CommandUse& use : command_uses(scripts.of(code).instructions())) {
         const std::string name = lower_case(get_str(static_cast<int32>(use.command)));
-        if (is_privileged(name) || is_forwarded_from_class_zero(name, use.argument_count)) {
+        if (is_privileged(name) || is_forwarded_from_class_zero(name, use.arguments.size()) ||
+            has_open_operand(name, use, code)) {
           throw BadRecord("it was left by a volunteer, and its script needs class 0 rights for " + name);
         }
         if (name != "callfunc") continue;
-        require(use.literal && use.literal->kind == Instruction::Kind::text,
-                "it was left by a volunteer, and its script computes the name of a function");
-        const char* function = reinterpret_cast<const char*>(code.script_buf + use.literal->operand);
-        const auto* callee = static_cast<const script_code*>(strdb_get(script_get_userfunc_db(), function));
+        const std::string function(start_of(use, 0, code));
+        const auto* callee = static_cast<const script_code*>(strdb_get(script_get_userfunc_db(), function.c_str()));
         if (callee != nullptr && seen.insert(callee).second) pending.push_back(callee);
       }
     }
@@ -47,9 +46,32 @@ class VolunteerDialogues {
  private:
   static bool is_privileged(const std::string& name) {
     static const std::set<std::string> names{
-        "query_sql", "query_logsql", "query_sql_async", "query_logsql_async", "atcommand",     "charcommand", "useatcmd",
-        "attachrid", "addrid",       "mail",            "makepet",            "setitemscript", "guildgetexp"};
+        "query_sql",       "query_logsql", "query_sql_async",  "query_logsql_async", "atcommand",        "charcommand",
+        "useatcmd",        "attachrid",    "addrid",           "mail",               "makepet",          "setitemscript",
+        "guildgetexp",     "marriage",     "party_addmember",  "bg_join",            "instance_destroy", "instance_enter",
+        "instance_warpall", "setinstancevar", "getinstancevar", "getvariableofinstance"};
     return names.count(name) > 0;
+  }
+
+  /// The text with which an argument begins, if the code has it.
+  static std::string_view start_of(const CommandUse& use, std::size_t index, const script_code& code) {
+    if (index >= use.arguments.size() || use.arguments[index].start.kind != Instruction::Kind::text) return {};
+    return reinterpret_cast<const char*>(code.script_buf + use.arguments[index].start.operand);
+  }
+
+  /// Whether forged variables could choose code to run, or a shared variable.
+  static bool has_open_operand(const std::string& name, const CommandUse& use, const script_code& code) {
+    const auto is_open = [&](std::size_t index) {
+      if (index >= use.arguments.size()) return false;
+      return !use.arguments[index].is_plain || use.arguments[index].start.kind == Instruction::Kind::name;
+    };
+    if (name == "callfunc" || name == "bonus_script" || name == "consumeitem") return is_open(0);
+    if (name == "getvariableofnpc") return is_open(1);
+    // Each has a second script as its last argument.
+    if (name.find("autobonus") != std::string::npos) return is_open(0) || is_open(4);
+    if ((name != "setd" && name != "getd") || !is_open(0)) return false;
+    const std::string_view start = start_of(use, 0, code);
+    return start.empty() || (start.find_first_of(".$'") == 0 && !begins_with(start, ".@"));
   }
 
   static bool is_forwarded_from_class_zero(const std::string& name, std::size_t argument_count) {

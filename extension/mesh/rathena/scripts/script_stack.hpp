@@ -224,15 +224,16 @@ class StackPlan {
     const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);
     const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
     for (const Reader& entry : value.messages(4, computed)) {
-      frame.computed.push_back(decode(entry, frames_.size(), {Instruction::Kind::computed}));
+      frame.computed.push_back(decode(entry, frames_.size(), {Instruction::Kind::computed}, *frame.code));
     }
     for (const Reader& entry : value.messages(6, arguments)) {
-      frame.arguments.push_back(decode(entry, frames_.size() + 1, call.arguments[frame.arguments.size() + 1]));
+      const Instruction& source = call.arguments[frame.arguments.size() + 1];
+      frame.arguments.push_back(decode(entry, frames_.size() + 1, source, *frame.code));
     }
     require(frame.computed.size() == computed && frame.arguments.size() == arguments,
             "the stack does not match the code");
     for (const Reader& entry : value.messages(7, is_innermost ? call.arguments.size() : 0)) {
-      frame.arguments.push_back(decode(entry, frames_.size(), call.arguments[frame.arguments.size()]));
+      frame.arguments.push_back(decode(entry, frames_.size(), call.arguments[frame.arguments.size()], *frame.code));
     }
     for (const Reader& entry : value.messages(5, Store::longest_value)) {
       const Variable variable = Variable::parse(entry.text(1, Key::longest_name), ".@");
@@ -241,13 +242,17 @@ class StackPlan {
     frames_.push_back(std::move(frame));
   }
 
-  /// `source` is what the code has at the value's place.
-  StackValue decode(const Reader& entry, std::size_t callers, const Instruction& source) {
+  /// `source` is what the code has at the value's place. A record cannot replace a literal.
+  StackValue decode(const Reader& entry, std::size_t callers, const Instruction& source, const script_code& code) {
+    if (source.kind == Instruction::Kind::integer) return {StackValue::integer, source.operand};
+    if (source.kind == Instruction::Kind::label) return {StackValue::label, source.operand};
+    if (source.kind == Instruction::Kind::text) {
+      return {StackValue::text, 0, reinterpret_cast<const char*>(code.script_buf + source.operand)};
+    }
     StackValue value{static_cast<StackValue::Kind>(entry.number(1, 0, StackValue::label)), entry.integer(2),
                      entry.text(3, Store::longest_value), entry.number<std::size_t>(4, 0, 2 * callers)};
     if (value.kind == StackValue::text) value.content = renames.apply(value.content);
-    require(value.kind != StackValue::label || source.kind == Instruction::Kind::label, "it passes on a label");
-    if (value.kind == StackValue::label) value.number = source.operand;
+    require(value.kind != StackValue::label, "it passes on a label");
     if (value.kind != StackValue::variable) return value;
     value.number = Variable::parse(value.content, {}).uid;
     const bool is_named = source.kind == Instruction::Kind::name && source.operand == value.number;
