@@ -96,7 +96,7 @@ class FarSources {
     }
   }
 
-  /// The original of a duplicate of this shard, if that is a portal and the duplicate's source is on another shard.
+  /// The original of this shard's duplicate, if that is a portal and the duplicate's source is on another shard.
   const NpcDefinition* far_portal_of(const NpcDefinition& definition) const {
     const NpcDefinition* source = definition.source.empty() ? nullptr : source_of(definition);
     if (source == nullptr || definition.map.empty() || is_elsewhere(definition) || !is_elsewhere(*source)) return nullptr;

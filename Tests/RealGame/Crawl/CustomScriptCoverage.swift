@@ -4,12 +4,17 @@ import WorldData
 
 /// Makes sure that each script in `npc/custom` has a scene, or answers a visitor from another shard in the crawl.
 struct CustomScriptCoverage {
-  /// Below `npc/custom`, with the test that plays each.
-  private static let scenes: [String: String] = [
-    "battleground/bg_emp.txt": "crawl/optional.bg-emp", "battleground/bg_pvp.txt": "crawl/optional.bg-pvp",
-    "etc/autopot.txt": "crawl/optional.autopot", "etc/floating_rates.txt": "floating-rates",
-    "events/mvp_ladder.txt": "database/travelling.ladder", "quests/hunting_missions.txt": "shards/locks.hunting",
-  ]
+  /// Below `npc/custom`, with the row that plays each.
+  private static var scenes: [String: (scene: any ShardScene.Type, row: String)] {
+    [
+      "battleground/bg_emp.txt": (OptionalScriptScene.self, "bg-emp"),
+      "battleground/bg_pvp.txt": (OptionalScriptScene.self, "bg-pvp"),
+      "etc/autopot.txt": (OptionalScriptScene.self, "autopot"),
+      "etc/floating_rates.txt": (SettingsScene.self, "start-up"),
+      "events/mvp_ladder.txt": (TravellingScriptScene.self, "ladder"),
+      "quests/hunting_missions.txt": (LockScene.self, "hunting"),
+    ]
+  }
   /// Of each script. Some NPCs are hidden, or only wait for a touch.
   private static let visitedNPCs: Int = 3
 
@@ -44,7 +49,8 @@ struct CustomScriptCoverage {
   func problems(verdict: (CrawlTarget) -> String?) -> [String] {
     chosen.sorted { $0.key < $1.key }.compactMap { path, targets in
       let verdicts = targets.compactMap { target in verdict(target).map { "\(target): \($0)" } }
-      let hasScene = CustomScriptCoverage.scenes[String(path.dropFirst(CustomScripts.folder.count + 1))] != nil
+      let known = CustomScriptCoverage.scenes[String(path.dropFirst(CustomScripts.folder.count + 1))]
+      let hasScene = known.map { scene, row in scene.init().rows.contains { $0.name == row } } ?? false
       return hasScene || verdicts.count < targets.count ? nil : "\(path) has no scene, and no NPC answered \(verdicts)"
     }
   }

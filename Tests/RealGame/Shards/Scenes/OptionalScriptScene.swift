@@ -6,7 +6,9 @@ final class OptionalScriptScene: ShardScene {
   private static let redEmperium: Int = 1_915
 
   static let name: String = "optional"
-  static let content: SceneContent = SceneContent(verbs: ["optional_wound": "heal MaxHp / 2 - Hp, 0;"])
+  static let content: SceneContent = SceneContent(verbs: [
+    "optional_heal": "percentheal 100, 0;", "optional_wound": "heal MaxHp / 2 - Hp, 0;",
+  ])
 
   var rows: [ShardRow] {
     [
@@ -40,6 +42,7 @@ final class OptionalScriptScene: ShardScene {
 
   private static func drink(_ cast: ShardCast) throws -> String {
     let ann = try cast.player("Ann", at: try farTown(cast), items: [redPotion: 3])
+    try cast.ask(ann, "optional_heal")
     ann.say("@autopot hp \(redPotion) 60")
     try ann.hear("Auto-Potion HP enabled")
     try cast.stage.warp(ann, to: .prontera)

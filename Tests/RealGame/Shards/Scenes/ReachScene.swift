@@ -113,7 +113,21 @@ final class ReachScene: ShardScene {
       "reach_unban": ##"channel_unban "#reach", getcharid(0, getarg(0));"##,
     ], monsters: [SceneContent.monster(dummy)])
 
-  var rows: [ShardRow] { unitRows + pairRows + groupRows }
+  var rows: [ShardRow] { unitRows + pairRows + groupRows + [failover] }
+
+  private var failover: ShardRow {
+    pair("failover", "a monster's id and a duplicate's variables after their shard has crashed") { cast, ann, bob in
+      let id = try cast.stage.number(ann, "reach_near")
+      try cast.mesh?.settle()
+      try cast.pause(2)
+      return try cast.afterFailover(of: ["geffen"], awaiting: [bob]) {
+        _ = try bob.see("the monster") { $0.units[id] }
+        let name = try cast.ask(ann, "reach_name \(id)")
+        try cast.ask(ann, "reach_slay \(id)")
+        return try name + "; " + DuplicateScene.visit(cast)
+      }
+    }
+  }
 
   private var unitRows: [ShardRow] {
     [

@@ -154,8 +154,8 @@ class FarPartners {
       constexpr int64 not_found = -1;
       return ask(st, *remote, "party_addmember", party, [](auto result) { return result.value_or(+not_found); });
     }
-    const bool is_far = Whereabouts::of(CommandRow::Operand::party, Argument::of(party), nullptr).kind == Kind::elsewhere;
-    if (!is_far) return original(st);
+    const Whereabouts members = Whereabouts::of(CommandRow::Operand::party, Argument::of(party), nullptr);
+    if (members.kind != Kind::elsewhere) return original(st);
     with_party(party, [original, wake = waits.wait(st)] { wake(original); });
     return SCRIPT_CMD_SUCCESS;
   }

@@ -1,4 +1,4 @@
-// `bg_join` for a player on another shard. A team exists on one map-server, so the script waits until the player is there.
+// `bg_join` for a player on another shard. A team exists on one map-server, so the script waits for the player.
 #pragma once
 
 #include "forwarding.hpp"

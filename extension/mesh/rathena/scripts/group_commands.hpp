@@ -95,8 +95,9 @@ class GroupCommands {
     std::map<int32, ProxyPlayer> proxies;
     for (int32 index = 0; party != nullptr && index < MAX_PARTY; ++index) {
       const party_member& member = party->party.member[index];
-      const RemotePlayer* remote = party->data[index].sd == nullptr ? directory.find_character(member.char_id) : nullptr;
-      if (remote == nullptr || (!member.leader && member.char_id != successor)) continue;
+      const RemotePlayer* remote = directory.find_character(member.char_id);
+      if (remote == nullptr || party->data[index].sd != nullptr) continue;
+      if (!member.leader && member.char_id != successor) continue;
       ProxyPlayer& proxy = proxies.try_emplace(index, *remote).first->second;
       proxy->status.party_id = party->party.party_id;
       proxy.list();

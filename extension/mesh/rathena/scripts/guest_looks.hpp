@@ -18,7 +18,8 @@ class GuestLooks {
  private:
   static int32 copy(ScriptCommand original, script_state* st) {
     npc_data* guest = npc_name2id(argument_at(st, 0)->text.c_str());
-    const NpcDefinition* definition = guest != nullptr && is_guest(*guest) ? other_shards.npcs().find(guest->exname) : nullptr;
+    if (guest == nullptr || !is_guest(*guest)) return original(st);
+    const NpcDefinition* definition = other_shards.npcs().find(guest->exname);
     if (definition == nullptr) return original(st);
     const char* const context = "- copied by athena-mesh -\n";
     const int32 id = block(*guest).id;

@@ -58,7 +58,8 @@ class OtherShards {
   }
 
   const FarSources& far_sources() {
-    if (!far_sources_) far_sources_.emplace(npcs(), [](const std::string& name) { return foreign_map(name).has_value(); });
+    const auto is_far = [](const std::string& name) { return foreign_map(name).has_value(); };
+    if (!far_sources_) far_sources_.emplace(npcs(), is_far);
     return *far_sources_;
   }
 

@@ -24,7 +24,8 @@ class MonsterIds {
   static void install() {
     if (!other_shards.are_expected()) return;
     for (const char* name : {"monster", "areamonster", "guardian", "clone", "bg_monster"}) {
-      wrap_script_command(name, [name](ScriptCommand original, script_state* st) { return summon(name, original, st); });
+      wrap_script_command(name,
+                          [name](ScriptCommand original, script_state* st) { return summon(name, original, st); });
     }
   }
 
@@ -66,7 +67,9 @@ class MonsterIds {
   }
 
  private:
-  static bool is_here(std::int64_t id) { return find_map(name_of_map_index(UnitId::map_of(id).value_or(0))) != nullptr; }
+  static bool is_here(std::int64_t id) {
+    return find_map(name_of_map_index(UnitId::map_of(id).value_or(0))) != nullptr;
+  }
 
   static map_data* map_of(std::string_view command, script_state* st) {
     const std::string name = argument_at(st, command == "bg_monster" ? 1 : 0)->text;
@@ -82,7 +85,8 @@ class MonsterIds {
     if (map == nullptr) return original(st);
     const auto users = std::exchange(map->users, 0);
     // The rate also scales the skills of a new clone, which has none for its appearance.
-    const auto rate = std::exchange(battle_config.mob_skill_rate, command == "clone" ? battle_config.mob_skill_rate : 0);
+    const auto rate = battle_config.mob_skill_rate;
+    if (command != "clone") battle_config.mob_skill_rate = 0;
     const int32 before = npc_get_new_npc_id();
     const int32 result = original(st);
     const int32 after = npc_get_new_npc_id();
