@@ -79,6 +79,16 @@ class Dialogue {
     has_changed_ = has_changed_ || possessions_ != possessions_fingerprint(sd);
   }
 
+  /// The answer to a `menu` has moved the script to a label, where it may have to wait before it runs.
+  void note_jump() {
+    if (question_) question_->position = script_->pos;
+  }
+
+  /// Call in every round. A script that has gone on may pass the same place again.
+  void note_progress() {
+    if (question_ && (question_->code != script_->script || question_->position != script_->pos)) question_.reset();
+  }
+
   /// Also after the answer, for as long as the script has not gone on, as when it waits for a lock.
   bool is_asking(const map_session_data& sd) const {
     const script_state* st = script_of(sd);
@@ -189,7 +199,10 @@ class Dialogue {
           require(question_->problem.empty(), question_->problem.c_str());
           value = question_->fields;
         }
-        value.message(field::page, page_.encode());
+        DialoguePage page = page_;
+        // The player has answered before the script fell asleep.
+        if (step == DialogueStep::sleeping) page.proceed();
+        value.message(field::page, page.encode());
         require(value.size() <= Store::longest_value - room_for_other_fields, "its variables exceed 58,000 bytes");
       } catch (const BadRecord& error) {
         value = Writer().text(field::problem, error.what());

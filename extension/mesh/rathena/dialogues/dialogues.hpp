@@ -81,9 +81,8 @@ class Dialogues : public Module {
     }
   }
 
-  /// Before any packet can pass a reward on.
   bool before_commit() override {
-    open_.charge_all();
+    open_.end_round();
     return false;
   }
 
@@ -197,6 +196,8 @@ class Dialogues : public Module {
     const auto absent = absent_.find(dialogue_key(sd));
     if (absent == absent_.end()) return true;
     if (!sd.state.active || !sd.state.pc_loaded || block(sd).prev == nullptr || sd.npc_id != 0) return false;
+    // A suspended event could still open a dialogue of its own, which would end this one.
+    if (suspended_runs.holds(block(sd).id)) return false;
     if (absent->second.dialogue.is_sleeping()) {
       if (script_state* sleeper = find_sleeper(absent->second.dialogue, sd)) return join_sleeper(*sleeper, sd);
       if (!absent->second.arrival) absent->second.arrival = gettick();

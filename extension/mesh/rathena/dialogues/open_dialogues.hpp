@@ -43,7 +43,9 @@ class OpenDialogues {
     }
     for (const std::string_view name : questions) {
       wrap(name.data(), [name](Dialogue& dialogue, script_state* st, map_session_data& sd) {
-        if (dialogue.script_of(sd) != st || !waits_for_player(*st)) return;
+        if (dialogue.script_of(sd) != st) return;
+        if (st->state == GOTO) dialogue.note_jump();
+        if (!waits_for_player(*st)) return;
         if (name == "next") dialogue.page().end_with(DialoguePage::Ending::next);
         if (begins_with(name, "close")) dialogue.page().end_with(DialoguePage::Ending::close);
         dialogue.ask(sd);
@@ -151,8 +153,10 @@ class OpenDialogues {
     }
   }
 
-  void charge_all() {
-    for (const auto& [account, entry] : dialogues_) {
+  /// Rewards are charged before any packet can pass them on.
+  void end_round() {
+    for (auto& [account, entry] : dialogues_) {
+      entry.dialogue.note_progress();
       if (entry.dialogue.is_from_volunteer()) charge(account);
     }
   }
