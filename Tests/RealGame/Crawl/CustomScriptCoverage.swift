@@ -11,8 +11,13 @@ struct CustomScriptCoverage {
       "battleground/bg_pvp.txt": (OptionalScriptScene.self, "bg-pvp"),
       "etc/autopot.txt": (OptionalScriptScene.self, "autopot"),
       "etc/floating_rates.txt": (SettingsScene.self, "start-up"),
+      "events/holiday/uneasy_cemetery.txt": (OptionalScriptScene.self, "cemetery"),
       "events/mvp_ladder.txt": (TravellingScriptScene.self, "ladder"),
+      "healer.txt": (OptionalScriptScene.self, "healer"),
+      "quests/event_6_new_hats.txt": (OptionalScriptScene.self, "hats"),
       "quests/hunting_missions.txt": (LockScene.self, "hunting"),
+      "quests/quest_shop.txt": (OptionalScriptScene.self, "quest-shop"),
+      "woe_controller.txt": (CustomScriptScene.self, "woe-start"),
     ]
   }
   /// Of each script. Some NPCs are hidden, or only wait for a touch.

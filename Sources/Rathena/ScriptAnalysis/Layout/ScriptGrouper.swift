@@ -6,12 +6,13 @@ package struct ScriptGrouper: MapGrouper {
   private static let computedTiePercent: Int = 3
   /// Balance is given up until at most this share of the portals crosses shards.
   private static let crossingGoal: Double = 0.05
-  /// For the sake of that goal, the largest shard may outgrow an average shard, or the largest tied group, by this factor.
-  private static let growthLimits: (average: Double, group: Double) = (1.7, 1.15)
   /// A preference may gather at most one of so many parts of the load. More would bring all towns together.
   private static let preferenceParts: Int = 24
   private static let bisectionSteps: Int = 9
 
+  /// For the sake of `crossingGoal`, the largest shard may outgrow an average shard, or the largest tied group, by these
+  /// factors.
+  private let growthLimits: (average: Double, group: Double)
   private let graph: MapGraph
   private let certain: [[Int]]
   /// The maps of each computed tie, smallest first.
@@ -27,6 +28,7 @@ package struct ScriptGrouper: MapGrouper {
       }
     }
     self.graph = graph
+    growthLimits = ties.spansShards ? (1.7, 1.15) : (2, 2)
     certain = lists(ties.ties.filter { $0.kind != .computed }.map(\.maps)) + graph.templates
     computed = lists(ties.ties.filter { $0.kind == .computed }.map(\.maps))
     preferred = lists(ties.preferences)
@@ -51,14 +53,14 @@ package struct ScriptGrouper: MapGrouper {
       neighbours[edge.other][edge.one, default: 0] += edge.weight
     }
     let loads = nodes.map { $0.reduce(0) { $0 + graph.loads[$1] } }
-    let best = Self.partition(loads, neighbours, count: min(count, nodes.count), portals: betweenNodes(graph.portals))
+    let best = partition(loads, neighbours, count: min(count, nodes.count), portals: betweenNodes(graph.portals))
     return Dictionary(zip(best, nodes), uniquingKeysWith: +).sorted { $0.key < $1.key }.map { part in
       part.value.sorted { (graph.prominence[$1], $0) < (graph.prominence[$0], $1) }.map { graph.maps[$0] }
     }
   }
 
   /// Bisects for the highest pressure towards equal loads at which few enough portals cross.
-  private static func partition(_ loads: [Int], _ neighbours: [[Int: Int]], count: Int, portals: [MapGraph.Edge])
+  private func partition(_ loads: [Int], _ neighbours: [[Int: Int]], count: Int, portals: [MapGraph.Edge])
     -> [Int]
   {
     let dendrogram = Dendrogram(loads: loads, neighbours: neighbours)
@@ -68,15 +70,15 @@ package struct ScriptGrouper: MapGrouper {
     let unit = Double(max(1, portals.count) * MapGraph.portalWeight) / Double(total * total)
     var (low, high) = (unit / 8, unit * 16 * Double(count))
     var best: (cost: (excess: Double, crossing: Double, largest: Double), parts: [Int])?
-    for _ in 0..<bisectionSteps {
+    for _ in 0..<Self.bisectionSteps {
       let pressure = (low * high).squareRoot()
       let trial = Partition(dendrogram, count: count, pressure: pressure)
       let crossing =
         Double(portals.count { trial.parts[$0.one] != trial.parts[$0.other] }) / Double(max(1, portals.count))
       let largest = Double(trial.loads.max() ?? 0)
-      let cost = (max(0, largest - limit), max(crossing, crossingGoal), largest)
+      let cost = (max(0, largest - limit), max(crossing, Self.crossingGoal), largest)
       if best.map({ cost < $0.cost }) ?? true { best = (cost, trial.parts) }
-      if largest > limit || crossing <= crossingGoal { low = pressure } else { high = pressure }
+      if largest > limit || crossing <= Self.crossingGoal { low = pressure } else { high = pressure }
     }
     return best?.parts ?? []
   }

@@ -33,7 +33,8 @@ enum PermitCommands {
   private static let privileged: Set<String> = [
     "query_sql", "query_logsql", "query_sql_async", "query_logsql_async", "atcommand", "charcommand", "useatcmd",
     "attachrid", "addrid", "mail", "getnameditem", "getgroupitem", "getrandgroupitem", "makepet", "guildgetexp",
-    "successrefitem", "setitemscript", "bonus_script", "consumeitem", "getexp", "getexp2",
+    "successrefitem", "setitemscript", "bonus_script", "consumeitem", "getexp", "getexp2", "marriage",
+    "party_addmember", "bg_join",
   ]
 
   /// Whether the command creates value, which the firewall lets class 0 do, or is refused from volunteers. Mere

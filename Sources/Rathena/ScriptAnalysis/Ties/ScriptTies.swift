@@ -11,6 +11,8 @@ package struct ScriptTies {
   /// The maps that serve only as templates of instances, sorted.
   package let instanceMaps: [MapName]
   let graph: MapGraph
+  /// Whether a crossing is harmless for scripts.
+  let spansShards: Bool
 
   /// The other maps to which each map's warp portals lead.
   package var neighbours: [MapName: Set<MapName>] {
@@ -24,11 +26,12 @@ package struct ScriptTies {
     _ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, hasExtension: Bool = false,
     isExtensionOld: Bool = false
   ) {
+    spansShards = hasExtension && !isExtensionOld
     let sorted = maps.sorted()
     let references = References(scripts, maps: sorted, hasExtension: hasExtension)
     let sites = ScriptSites(scripts, references, instances: instances)
     var collector = TieCollector(
-      sites: sites, variables: VariableTies(areShared: hasExtension), spansShards: hasExtension && !isExtensionOld)
+      sites: sites, variables: VariableTies(areShared: hasExtension), spansShards: spansShards)
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
     for reference in references.all where sites.runs(reference.npc) { collector.add(reference) }
