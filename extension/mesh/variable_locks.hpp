@@ -13,7 +13,8 @@ class VariableLocks {
   /// How long the earlier claims of one shard may delay a claim.
   static constexpr std::int64_t operator_patience = 10000;
   static constexpr std::int64_t volunteer_patience = 3000;
-  /// For a volunteer whose claim has expired within `probation`.
+  /// For a volunteer whose claim has expired, or whose delays beyond this time have added up to `volunteer_patience`,
+  /// within `probation`.
   static constexpr std::int64_t short_patience = 500;
   static constexpr std::int64_t probation = 60000;
   /// After this time without an answer from the bridge, variables that no other shard has claimed count as held.
@@ -28,6 +29,7 @@ class VariableLocks {
       own_.clear();
       foreign_.clear();
       late_.clear();
+      excesses_.clear();
       unanswered_since_.reset();
       has_lost_claims_ = true;
     });
@@ -159,6 +161,12 @@ class VariableLocks {
     bool has_expired = false;
   };
 
+  struct Excess {
+    std::int64_t time = 0;
+    std::int64_t ends_at = 0;
+    std::int64_t charged_at = 0;
+  };
+
   /// By source and key.
   using ForeignClaims = std::map<std::pair<std::uint32_t, std::string>, Foreign>;
 
@@ -242,7 +250,9 @@ class VariableLocks {
     const std::int64_t patience = first->second.trust_class == 0               ? operator_patience
                                   : late != late_.end() && now < late->second ? short_patience
                                                                               : volunteer_patience;
-    if ((own.delays[source] += elapsed) < patience) return own.overdue_since.reset();
+    const std::int64_t delay = own.delays[source] += elapsed;
+    if (delay > short_patience && patience == volunteer_patience) charge(source, elapsed, now);
+    if (delay < patience) return own.overdue_since.reset();
     if (!own.overdue_since) own.overdue_since = now;
     // The silent one may be this shard.
     if (reached_at_ < *own.overdue_since) return;
@@ -253,6 +263,15 @@ class VariableLocks {
     late_[source] = now + probation;
     own.overdue_since.reset();
     advance(own);
+  }
+
+  /// A volunteer could otherwise give each lock up just before it expires.
+  void charge(std::uint32_t source, std::int64_t elapsed, std::int64_t now) {
+    Excess& excess = excesses_[source];
+    if (now >= excess.ends_at) excess = {0, now + probation, 0};
+    // Several claims may wait for it at once.
+    if (std::exchange(excess.charged_at, now) == now) return;
+    if ((excess.time += elapsed) >= volunteer_patience) late_[source] = now + probation;
   }
 
   /// Asks whether the bridge and another shard can be reached.
@@ -336,6 +355,7 @@ class VariableLocks {
   ForeignClaims foreign_;
   /// By source: when its probation ends.
   std::map<std::uint32_t, std::int64_t> late_;
+  std::map<std::uint32_t, Excess> excesses_;
   /// When each was sent, by request.
   std::map<std::uint32_t, std::int64_t> probes_;
   std::uint64_t last_serial_ = 0;

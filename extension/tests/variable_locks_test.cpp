@@ -170,6 +170,24 @@ TEST(a_volunteer_cannot_keep_a_lock) {
   CHECK(!world.shards[1].locks.is_fenced(1, "$a"));
 }
 
+TEST(a_volunteer_cannot_keep_giving_locks_up_late) {
+  World world;
+  world.shards[0].trust_class = 1;
+  const auto is_served_in_time = [&] {
+    world.wait(0, writing({"$*"}));
+    world.shards[0].in_use = writing({"$*"});
+    const bool is_served = world.wait(1, writing({"$a"}), 2900) >= 0;
+    world.shards[0].in_use = {};
+    world.run(100);
+    return is_served;
+  };
+  CHECK(!is_served_in_time());
+  CHECK(is_served_in_time() && !world.shards[1].reports.take().empty());
+  world.wait(0, writing({"$*"}));
+  world.shards[0].in_use = writing({"$*"});
+  CHECK(world.wait(1, writing({"$a"})) < 2 * VariableLocks::short_patience + 100);
+}
+
 TEST(a_shard_that_has_stood_still_does_not_trust_its_locks) {
   World world;
   world.wait(0, writing({"$a"}));

@@ -46,6 +46,9 @@ final class TravellingScriptScene: ShardScene {
       sleep2 500;
       return $@partymembercount + " " + $@partymembername$[2];
       """,
+      "travel_party": #"warpparty "geffen", 119, 59, getcharid(1); Zeny += 1;"#,
+      "travel_area": #"areawarp "geffen", 100, 40, 140, 80, "payon", 179, 100; Zeny += 10;"#,
+      "travel_map": #"mapwarp "payon", "prontera", 156, 180, 2, getcharid(1); Zeny += 100;"#,
       "travel_nap": #"$@travel_far = atoi(getarg(0)); donpcevent "TravelNap::OnNap";"#,
       "travel_awake": #"awake "TravelNap";"#,
     ], monsters: [SceneContent.monster(boss)],
@@ -60,6 +63,14 @@ final class TravellingScriptScene: ShardScene {
         try cast.stage.warp(party[1], to: .geffen)
         try cast.pause()
         return "\(try cast.ask(party[0], "travel_names"))then \(try cast.ask(party[0], "travel_sleep"))"
+      },
+      ShardRow("group-warps", "a script goes on after it has warped its player's group to another shard") { cast in
+        let party = try TravellingScriptScene.party(cast)
+        return try [("party", "geffen"), ("area", "payon"), ("map", "prontera")].map { verb, town in
+          party[0].say("@parity warped travel_\(verb)")
+          try cast.stage.loop.wait(for: "the party to reach \(town)") { party.allSatisfy { $0.map == town } }
+          return try party.map { try $0.insist("zeny") }.joined(separator: " ")
+        }.joined(separator: "; ")
       },
       ShardRow("awake", "`awake` for a script that has followed a player") { cast in
         let (ann, bob) = (try cast.player("Ann", at: .prontera), try cast.player("Bob", at: .geffen))
@@ -93,6 +104,8 @@ final class TravellingScriptScene: ShardScene {
       try stage.kill(stage.monster(boss, on: arena, askedBy: ann), by: ann)
     }
     _ = try ann.hear("And you broke the record")
+    try stage.loop.wait(for: "the party to leave the arena") { players.allSatisfy { $0.map != arena } }
+    for player in players { _ = try player.insist("zeny") }
     return try players.map { player in
       "\(player.name): " + (try rewards.map { try cast.ask(player, "count \($0)") }.joined(separator: ", "))
     }.joined(separator: "; ")

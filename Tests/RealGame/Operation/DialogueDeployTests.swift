@@ -48,7 +48,7 @@ struct DialogueDeployTests {
     game.test("dialogue-deploy.replace") {
       let (steady, quick) = (try customer(of: "Steady"), try customer(of: "Edited"))
       let loads = [steady, quick].map(\.client.loads)
-      try deploy(edition: 2, options: ["--replace"], whileAnswering: quick, after: "the stop waits for dialogues")
+      try deploy(edition: 2, options: ["--replace"], whileAnswering: quick, after: "the stop waits for scripts")
       try mesh.wait(for: "the players' return") { zip([steady, quick], loads).allSatisfy { $0.client.loads > $1 } }
       try expectReward(quick)
       try expectReward(steady, answers: 2)

@@ -367,7 +367,7 @@ class Runtime : private Link::Listener {
     if (std::none_of(modules_.begin(), modules_.end(), wants)) return false;
     if (now >= next_extra_play_note_) {
       next_extra_play_note_ = now + 2000;
-      ShowStatus("athena-mesh: the stop waits for dialogues whose script has been edited.\n");
+      ShowStatus("athena-mesh: the stop waits for scripts that are halfway.\n");
       fflush(stdout);
     }
     return true;

@@ -9,6 +9,7 @@
 #include "players/door_changes.hpp"
 #include "scripts/forwarded_commands.hpp"
 #include "players/friends.hpp"
+#include "players/group_warps.hpp"
 #include "players/invitations.hpp"
 #include "players/name_requests.hpp"
 #include "players/party_roster.hpp"
@@ -29,6 +30,7 @@ inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Pla
   modules.push_back(std::make_unique<DatabasesWithMaps>());
   modules.push_back(std::make_unique<Presence>());
   modules.push_back(std::make_unique<Crossings>());
+  modules.push_back(std::make_unique<GroupWarps>());
   modules.push_back(std::make_unique<Sessions>(players, scripts));
   modules.push_back(std::make_unique<DoorChanges>());
   modules.push_back(std::make_unique<Invitations>());

@@ -138,7 +138,7 @@ class LockGate : public Module {
     const auto command = std::make_pair(st->start, st->end);
     RunScheduler::insert_pause(*st);
     // rAthena would end a script that stands in a command when its window closes.
-    closes ? void(npc_scriptcont(sd, RFIFOL(fd, 2), false)) : original(fd, sd);
+    closes ? void(npc_scriptcont(sd, sd->npc_id, false)) : original(fd, sd);
     if (idb_get(st_db, id) != st || suspended_runs.contains(*st) || !RunScheduler::is_in_pause(*st)) return;
     // rAthena has refused the packet.
     script_removetop(st, -3, 0);
@@ -151,7 +151,7 @@ class LockGate : public Module {
   bool passes(ScriptRun& run, bool is_early) {
     const script_state& st = *run.st;
     const auto needs_plan = [&](const ScriptFrame& frame) {
-      return is_early ? plans_.names_variables(*frame.code) : plans_.is_use_near(st, *frame.code, frame.position);
+      return is_early || plans_.is_use_near(st, *frame.code, frame.position);
     };
     if (!run.variables.is_planned) {
       const std::vector<ScriptFrame> frames = frames_of(st);

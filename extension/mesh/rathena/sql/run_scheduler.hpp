@@ -60,7 +60,18 @@ class RunScheduler : public Module {
     return resume() || ClientHolds::has_backlog();
   }
 
-  bool delays_exit() override { return suspended_runs.has_unfinished(); }
+  /// What a player's script still does may need a timer, as a warp to another shard does.
+  bool wants_more_play() override {
+    if (!play_deadline_) play_deadline_ = gettick_nocache() + longest_extra_play;
+    bool has_player = false;
+    suspended_runs.each_begun([&](const ScriptRun& run) { has_player |= run.st->rid != 0; });
+    return has_player && gettick_nocache() < *play_deadline_;
+  }
+
+  bool delays_exit() override {
+    for (const ScriptRun* run : suspended_runs.behind_dialogues()) hand_to_rathena(*run);
+    return suspended_runs.has_unfinished();
+  }
 
   void before_reload() override {
     finish(ScriptRuns::everybody, [] { return suspended_runs.has_unfinished(); });
@@ -108,6 +119,23 @@ class RunScheduler : public Module {
  private:
   static constexpr const char* pause_command = "query_sql";
   static constexpr int32 barred_sleep = 20;
+  static constexpr t_tick longest_extra_play = 1000;
+
+  /// A dialogue's record has the events in rAthena's own queue.
+  static void hand_to_rathena(const ScriptRun& run) {
+    script_state& st = *run.st;
+    auto& queue = map_id2sd(st.rid)->eventqueue;
+    const std::string event = caller_of(st) + "::" + run.first_label();
+    const auto slot = std::find_if(std::begin(queue), std::end(queue), [](const auto& name) { return name[0] == '\0'; });
+    if (slot != std::end(queue) && !run.first_label().empty()) {
+      safestrncpy(*slot, event.c_str(), sizeof *slot);
+    } else {
+      report("Dropped the event " + event + " at a stop: its player is in a dialogue, and has a full event queue");
+    }
+    suspended_runs.remove(st);
+    st.rid = 0;
+    cancel_sleep(st);
+  }
 
   static bool is_barred(const ScriptRun& run) {
     return run.start && suspended_runs.bars(*run.st) && run.npc() != nullptr && !is_nodes_own(*run.npc());
@@ -126,7 +154,7 @@ class RunScheduler : public Module {
 
   int32 enqueue(ScriptRun& run) {
     run.st->state = RUN;
-    if (!is_barred(run) || !script_runs.can_wait(run)) return begin(run);
+    if (!is_barred(run) || !script_runs.can_queue(run)) return begin(run);
     if (suspended_runs.is_full()) {
       report("Ended a script of '" + caller_of(*run.st) + "': 10,000 scripts are waiting");
       abandon(run);
@@ -197,6 +225,7 @@ class RunScheduler : public Module {
   static inline RunScheduler* self_ = nullptr;
 
   BrokenRuns& broken_;
+  std::optional<t_tick> play_deadline_;
   bool is_observing_ = false;
   bool is_in_timers_ = false;
 };

@@ -68,11 +68,11 @@ struct ScriptRun {
     return false;
   }
 
-  /// In lower case. Empty unless this run began at a label.
+  /// Empty unless this run began at a label.
   std::string first_label() const {
     const npc_data* owner = start ? npc() : nullptr;
     for (int32 index = 0; owner != nullptr && index < owner->u.scr.label_list_num; ++index) {
-      if (owner->u.scr.label_list[index].pos == *start) return lower_case(owner->u.scr.label_list[index].name);
+      if (owner->u.scr.label_list[index].pos == *start) return owner->u.scr.label_list[index].name;
     }
     return {};
   }
@@ -91,7 +91,9 @@ struct ScriptRun {
 
   /// Whether a successor would begin the run again from the records that it has.
   bool may_be_replayed() const {
-    return !is_replicated && (is_from_timer ? !began_at(EventKind::player_action) : began_at(EventKind::login));
+    if (is_replicated) return false;
+    const bool continues_dialogue = !start && st->rid != 0;
+    return is_from_timer ? !began_at(EventKind::player_action) : continues_dialogue || began_at(EventKind::login);
   }
 };
 

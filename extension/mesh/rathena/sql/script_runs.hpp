@@ -73,16 +73,24 @@ class ScriptRuns {
     return *owner;
   }
 
-  /// For SQL, or behind another run.
+  /// For SQL.
   bool can_wait(const ScriptRun& run) {
     // rAthena frees or uses the script of an item or an achievement when its first run returns.
     const bool is_used_at_once = (run.start && run.npc() == nullptr) || run.began_at(EventKind::immediate);
     return (run.awaited || !is_used_at_once) && can_pause(run, [this](const ScriptRun& caller) { return lets_wait(caller); });
   }
 
+  /// Behind another run. The events that other shards call keep their order too.
+  bool can_queue(const ScriptRun& run) {
+    const auto is_call = [](const ScriptRun& caller) { return caller.st->script->script_size == 0; };
+    return can_wait(run) || (!run.began_at(EventKind::immediate) && can_pause(run, is_call));
+  }
+
   /// The game loop cannot block for a lock, so more scripts wait for one.
   bool can_wait_for_lock(const ScriptRun& run) {
-    const std::string label = run.first_label();
+    const std::string label = lower_case(run.first_label());
+    // rAthena reads the result of a condition of a quest or an achievement at once.
+    if (!run.awaited && run.start && run.npc() == nullptr && !is_of_used_item(*run.st)) return false;
     if (!run.awaited && run.began_at(EventKind::immediate) && label != "onbuyitem" && label != "onsellitem") return false;
     return can_pause(run, [this](const ScriptRun& caller) {
       const script_state& st = *caller.st;
@@ -93,6 +101,12 @@ class ScriptRuns {
   }
 
  private:
+  static bool is_of_used_item(const script_state& st) {
+    const map_session_data* sd = map_id2sd(st.rid);
+    const auto item = sd != nullptr ? item_db.find(sd->itemid) : nullptr;
+    return item != nullptr && item->script == frames_of(st).back().code;
+  }
+
   template <typename Test>
   bool can_pause(const ScriptRun& run, Test is_independent_of) {
     const script_state& st = *run.st;

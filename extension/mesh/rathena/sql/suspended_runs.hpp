@@ -118,6 +118,15 @@ class SuspendedRuns {
     }
   }
 
+  /// The scripts of queued events that wait for the end of a dialogue, in their order.
+  std::vector<const ScriptRun*> behind_dialogues() const {
+    std::vector<const ScriptRun*> runs;
+    for (const auto& [serial, wait] : waits_) {
+      if (is_behind_dialogue(wait)) runs.push_back(wait.run);
+    }
+    return runs;
+  }
+
   /// Ends the scripts that are attached to a player who leaves.
   void cancel(int32 account) {
     script_state* st = nullptr;
