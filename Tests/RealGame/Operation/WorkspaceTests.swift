@@ -10,7 +10,9 @@ struct WorkspaceTests {
   private static let towns: [String] = ["prontera", "geffen", "payon"]
   static let content: SceneContent = SceneContent(files: [
     path: script(0),
-    "npc/edition_copies.txt": towns.map { "\($0),151,100,4\tduplicate(Source)\tCopy#\($0)\t100\n" }.joined(),
+    "npc/edition_copies.txt": towns.map {
+      "\($0),151,100,4\tduplicate(Source)\tCopy#\($0)\t100\n\($0),149,100,4\tduplicate(Model)\tTwin#\($0)\t100\n"
+    }.joined(),
     stallPath: stall(0),
     "npc/edition_patch.txt": "prontera,155,100,4\tscript\tPatch\t-1,{\nOnInit:\n\tunloadnpc \"Retired\";\n\tend;\n}\n",
     "npc/scripts_custom.conf": [path, "npc/edition_copies.txt", stallPath, "npc/edition_patch.txt"]
@@ -42,6 +44,12 @@ struct WorkspaceTests {
         .edition = \(edition);
         end;
       }
+      prontera,148,100,4\tscript\tModel\t100,{
+        end;
+      OnInit:
+        .edition = \(edition);
+        end;
+      }
       prontera,152,100,4\tscript\tClerk#editions\t100,{
         end;
       OnInit:
@@ -64,6 +72,7 @@ struct WorkspaceTests {
           if (.@unit[UMOB_CLASS] == 1085) .@kept = .@id[.@i];
         }
         dispbottom "kept is " + .@kept;
+        dispbottom "twin is " + getvariableofnpc(.edition, "Twin#" + strcharinfo(3));
         dispbottom "state is " + F_Edition() + " " + getvariableofnpc(.edition, "Copy#" + strcharinfo(3)) + " "
           + .@count[1085] + " " + .@count[1084] + " " + .@count[1079];
         end;
@@ -231,6 +240,8 @@ struct WorkspaceTests {
       player.say("@edition")
       let state = try player.hear("state is ")
       guard state == "\(edition) \(edition) 1 \(edition + 1) 2" else { throw LabError("\(player.map) has \(state)") }
+      let twin = try player.hear("twin is ")
+      guard twin == "\(edition)" else { throw LabError("the duplicate in \(player.map) has edition \(twin)") }
       player.say("@clerk")
       try player.hear("clerk says \(edition)")
       return try player.hear("kept is ")
