@@ -86,6 +86,7 @@ TEST(command_uses_know_how_each_argument_begins) {
   const auto& outer = uses[1].arguments;
   CHECK(uses[1].command == 0 && outer.size() == 3 && outer[0].is_plain && outer[0].start.operand == 2);
   CHECK(outer[1].start.kind == Kind::computed && outer[2].start.kind == Kind::computed);
-  CHECK(uses[2].arguments.size() == 1 && !uses[2].arguments[0].is_plain && uses[2].arguments[0].start.kind == Kind::text);
+  CHECK(uses[2].arguments.size() == 1 && !uses[2].arguments[0].is_plain);
+  CHECK(uses[2].arguments[0].start.kind == Kind::text);
   CHECK(uses[3].arguments.empty());
 }

@@ -14,20 +14,22 @@ final class DisturbedCrawl {
   private let visitors: Visitors
   /// How many questions each NPC has asked in a visit that was alike on both servers.
   private let questions: [CrawlTarget: Int]
-  private var chance: Chance
   private var problems: [String] = []
   private var interrupted: [Disturbance: Int] = [:]
 
   init(_ game: Game, _ visitors: Visitors, questions: [CrawlTarget: Int]) {
     (self.game, self.visitors, self.questions) = (game, visitors, questions.filter { $0.value > 0 })
-    chance = Chance(seed: game.options.seed &+ 3)
   }
 
   func play() throws {
     let start = LabClock.now
     let size = game.options.isFull ? DisturbedCrawl.batchSize.full : DisturbedCrawl.batchSize.quick
-    var waiting = questions.keys.sorted { $0.description < $1.description }.shuffled(using: &chance)
-      .map { (suspect: Suspicion($0), attempts: 0) }
+    // An NPC that answers alike only by chance does not change the rest of the sample.
+    let ranked = questions.keys.map { target in
+      var chance = target.chance(seed: game.options.seed &+ 3)
+      return (rank: chance.next(), target: target)
+    }.sorted { ($0.rank, $0.target.place) < ($1.rank, $1.target.place) }
+    var waiting = ranked.map { (suspect: Suspicion($0.target), attempts: 0) }
     var round = 0
     while !waiting.isEmpty {
       var (batch, rest) = (waiting[..<0], waiting[..<0])

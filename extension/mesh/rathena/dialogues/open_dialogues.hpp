@@ -93,10 +93,10 @@ class OpenDialogues {
     });
     // The client's next packet could drop the reward, or put it into the cart.
     for (const PacketHandler handler :
-         {&clif_parse_NpcNextClicked, &clif_parse_NpcCloseClicked, &clif_parse_NpcSelectMenu, &clif_parse_NpcAmountInput,
-          &clif_parse_NpcStringInput, &clif_parse_progressbar, &clif_parse_NpcBuyListSend, &clif_parse_NpcSellListSend,
-          &clif_parse_NPCMarketPurchase, &clif_parse_npccashshop_buy, &clif_parse_barter_buy,
-          &clif_parse_barter_extended_buy}) {
+         {&clif_parse_NpcNextClicked, &clif_parse_NpcCloseClicked, &clif_parse_NpcSelectMenu,
+          &clif_parse_NpcAmountInput, &clif_parse_NpcStringInput, &clif_parse_progressbar, &clif_parse_NpcBuyListSend,
+          &clif_parse_NpcSellListSend, &clif_parse_NPCMarketPurchase, &clif_parse_npccashshop_buy,
+          &clif_parse_barter_buy, &clif_parse_barter_extended_buy}) {
       wrap_client_packet(handler, [this](PacketHandler original, int32 fd, map_session_data* sd) {
         const int32 account = block(*sd).id;
         original(fd, sd);

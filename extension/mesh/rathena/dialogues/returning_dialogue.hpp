@@ -156,7 +156,7 @@ class ReturningDialogue {
       const auto definition = item_db.find(value.number<t_itemid>(dialogue_field::item));
       code = definition != nullptr ? definition->script : nullptr;
     }
-    require(code != nullptr, "its script no longer exists");
+    if (code == nullptr) throw BadRecord("its script no longer exists");
     return *code;
   }
 

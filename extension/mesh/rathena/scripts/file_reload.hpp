@@ -28,7 +28,8 @@ class FileReload {
     each_npc([this](npc_data& npc) { survey(npc); });
   }
 
-  /// Everything but OnInit. Returns whether all files were read. `put_aside` gets each player and the NPCs that will go.
+  /// Everything but OnInit. Returns whether all files were read.
+  /// `put_aside` gets each player and the NPCs that will go.
   bool exchange(const std::function<void(map_session_data&, const std::set<int32>&)>& put_aside) {
     each_local_player([&](map_session_data& sd) {
       put_aside(sd, doomed_);

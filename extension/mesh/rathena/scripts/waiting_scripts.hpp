@@ -215,9 +215,11 @@ class WaitingScripts {
     const Reader bar = value.message(9);
     const std::string colour = bar.text(3, Key::longest_name);
     // Without the NPC that has shown it, the rest of the bar's time is a plain sleep.
-    const npc_data* shown = value.has(9) && plan.stands_at("progressbar_npc") ? directory_.find(NpcName::decode(bar)) : nullptr;
+    const bool has_bar = value.has(9) && plan.stands_at("progressbar_npc");
+    const npc_data* shown = has_bar ? directory_.find(NpcName::decode(bar)) : nullptr;
     const int32 id = block(*npc).id;
-    script_state* st = build(plan, scripts_, [&] { return shown != nullptr ? plan.build_at_command(id) : plan.build(id); });
+    const auto make = [&] { return shown != nullptr ? plan.build_at_command(id) : plan.build(id); };
+    script_state* st = build(plan, scripts_, make);
     if (shown != nullptr) {
       pop_stack(st, st->start + 2, st->end);
       StackPlan::push_argument(*st, {StackValue::text, 0, colour});
