@@ -31,15 +31,19 @@ class Seating {
     groups_[group] = {std::move(members), now + longest_wait};
   }
 
+  /// Empty if the group is not remembered.
+  Members earlier(std::uint64_t group, std::int64_t now) const {
+    const auto entry = groups_.find(group);
+    return entry != groups_.end() && now < entry->second.second ? entry->second.first : Members();
+  }
+
   /// Adds the remembered members for whom `is_away` holds, each in the earlier place, up to `most` in all.
   template <typename IsAway>
   Members complete(std::uint64_t group, Members present, std::size_t most, std::int64_t now, IsAway is_away) const {
-    const auto entry = groups_.find(group);
-    if (entry == groups_.end() || now >= entry->second.second) return present;
-    const Members& earlier = entry->second.first;
-    for (const std::uint32_t member : earlier) {
+    const Members order = earlier(group, now);
+    for (const std::uint32_t member : order) {
       if (present.size() >= most || !is_away(member) || std::count(present.begin(), present.end(), member)) continue;
-      present.insert(present.begin() + seat_of_returning(member, earlier, present), member);
+      present.insert(present.begin() + seat_of_returning(member, order, present), member);
     }
     return present;
   }

@@ -89,7 +89,9 @@ final class SameMapScene: ParityScene {
       row("dead", "a dead player who waits to be revived", observeCorpse),
       row("captcha", "an open captcha after one wrong answer") { [self] in
         try suspect.receive(0x0a58)
-        return try CarriedScene.solveCaptcha(as: suspect)
+        let story = try CarriedScene.solveCaptcha(as: suspect)
+        // The other suite has volunteers, after whom class 0 gives all attempts again.
+        return Disturbance.ofDoors.contains(stage.disturbance) ? story : String(story.drop { $0 != "," }.dropFirst(2))
       },
     ]
   }

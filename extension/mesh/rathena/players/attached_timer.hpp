@@ -40,7 +40,11 @@ class AttachedTimer {
       : npc_(GuestNpcs::npc_of(renames.apply(entry.text(event, EVENT_NAME_LENGTH - 1)))),
         time_(entry.number<int32>(time, 1)),
         deadline_(entry.time(deadline)),
-        is_last_attached_(entry.flag(is_last_attached)) {}
+        is_last_attached_(entry.flag(is_last_attached)) {
+    // A permit for another event of the NPC must not start its timer.
+    const std::string_view name = entry.bytes(event);
+    require(name.substr(std::min(name.find("::"), name.size())) == label, "a player's NPC timer names another event");
+  }
 
   /// Call outside scripts.
   void load_npc() const {

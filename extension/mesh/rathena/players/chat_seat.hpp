@@ -60,7 +60,7 @@ class ChatSeat {
       open(sd);
     }
     battle_config.feature_achievement = has_achievements;
-    if (sd.chatID != 0) seating_.remember(sd.chatID, members_, gettick());
+    if (sd.chatID != 0 && (room == nullptr || !npc_.empty())) seating_.remember(sd.chatID, members_, gettick());
     // Others may have joined, or a script may have enabled the event, while this player was missing.
     const bool is_due = room != nullptr && sd.chatID != 0 && !was_due_ && room->users == room->trigger;
     if (is_due && room->npc_event[0] != '\0') npc_event_do(room->npc_event);
@@ -90,7 +90,9 @@ class ChatSeat {
       const map_session_data* other = map_charid2sd(character);
       chat_data* room = other != nullptr && other->chatID != 0 ? map_id2cd(other->chatID) : nullptr;
       if (room == nullptr || room->owner->type != BL_PC || block(*room).m != block(sd).m) continue;
-      if (title_ == room->title) return room;
+      // The player's own record is no proof, because a volunteer may have written it.
+      const Seating::Members known = seating_.earlier(block(*room).id, gettick());
+      if (std::count(known.begin(), known.end(), sd.status.char_id) > 0) return room;
     }
     return nullptr;
   }
@@ -106,7 +108,8 @@ class ChatSeat {
 
   /// The player met the room's conditions when joining.
   void join(map_session_data& sd, chat_data& room) const {
-    const std::size_t seat = seat_of_returning(sd.status.char_id, members_, members_of(room));
+    const Seating::Members order = npc_.empty() ? seating_.earlier(block(room).id, gettick()) : members_;
+    const std::size_t seat = seat_of_returning(sd.status.char_id, order, members_of(room));
     const auto conditions = std::make_tuple(room.limit, room.zeny, room.minLvl, room.maxLvl, room.npc_event[0]);
     auto current = std::tie(room.limit, room.zeny, room.minLvl, room.maxLvl, room.npc_event[0]);
     if (room.users + (room.owner->type == BL_NPC ? 1 : 0) >= room.limit) room.limit = MAX_CHAT_USERS;

@@ -47,6 +47,13 @@ class Crossings : public Module {
   static bool wants_free_cell() { return checks_cell_; }
   static bool is_pending(const map_session_data& sd) { return pending_.count(sd.status.account_id) > 0; }
 
+  /// A script may have taken a fee for a warp, which needs a timer and then the char-server's answer.
+  bool wants_more_play() override {
+    const t_tick now = gettick();
+    if (stop_deadline_ == 0) stop_deadline_ = now + longest_extra_play;
+    return now < stop_deadline_ && (!pending_.empty() || (last_warp_ != 0 && now < last_warp_ + answer_time));
+  }
+
   void install() override {
     wrap_script_command("warp", [](ScriptCommand original, script_state* st) -> int32 {
       map_session_data* sd = script_hasdata(st, 5) ? map_charid2sd(script_getnum(st, 5)) : map_id2sd(st->rid);
@@ -88,6 +95,8 @@ class Crossings : public Module {
   /// Where the character starts in frame 2b01.
   static constexpr std::size_t saved_character = 13;
   static constexpr t_tick poll_interval = 5;
+  static constexpr t_tick longest_extra_play = 1000;
+  static constexpr t_tick answer_time = 200;
 
   struct Pending {
     std::uint32_t character;
@@ -131,6 +140,7 @@ class Crossings : public Module {
     // A warp ends any dialogue.
     if (sd->npc_id != 0) npc_event_dequeue(sd);
     checks_cell_ = warp.checks_cell;
+    last_warp_ = gettick();
     if (warp.ignores_ban) sd->sc.cant.warp = 0;
     pc_setpos(sd, warp.map, warp.x, warp.y, warp.effect);
     checks_cell_ = false;
@@ -140,6 +150,8 @@ class Crossings : public Module {
   /// By account.
   static inline std::unordered_map<std::uint32_t, Pending> pending_;
   static inline bool checks_cell_ = false;
+  static inline t_tick last_warp_ = 0;
+  t_tick stop_deadline_ = 0;
 };
 
 inline bool move_player(map_session_data& sd, const std::string& destination, int32 x, int32 y,

@@ -71,11 +71,15 @@ class PlayerLinks {
     });
   }
 
+  /// A volunteer may have written the record, so the protector must be able to cast this very Devotion.
   void protect(map_session_data& sd, map_session_data& by) const {
-    const t_tick left = deadline_ - unix_now();
+    const uint16 level = pc_checkskill(&by, CR_DEVOTION);
+    if (level == 0 || sd.status.party_id == 0 || sd.status.party_id != by.status.party_id) return;
+    const int32 reach = std::min<int32>(range_, skill_get_range2(&block(by), CR_DEVOTION, level, true));
+    const t_tick left = std::min<t_tick>(deadline_ - unix_now(), skill_get_time2(CR_DEVOTION, level));
     if (left <= 0 || block(by).m != block(sd).m || pc_isdead(&by) || by.devotion[slot_] != 0) return;
     if (sd.sc.getSCE(SC_DEVOTION) != nullptr) return;
-    status_change_start(&block(by), &block(sd), SC_DEVOTION, 10000, protector_, slot_, range_, 0, left,
+    status_change_start(&block(by), &block(sd), SC_DEVOTION, 10000, protector_, slot_, reach, 0, left,
                         SCSTART_NOAVOID | SCSTART_NOTICKDEF | SCSTART_LOADED | SCSTART_NORATEDEF);
     if (sd.sc.getSCE(SC_DEVOTION) == nullptr) return;
     by.devotion[slot_] = block(sd).id;

@@ -7,8 +7,8 @@
 
 namespace mesh {
 
-/// A volunteer must not get a player banned by inventing a captcha. Class 0 therefore shows a picture of its own, and
-/// punishes neither silence nor a logout until the player has given a wrong answer.
+/// A volunteer must not get a player banned by inventing a captcha. Class 0 therefore shows a picture of its own, gives
+/// all attempts again, and punishes neither silence nor a logout until the player has given a wrong answer.
 class SessionCaptcha {
  public:
   static bool is_open(const map_session_data& sd) { return sd.macro_detect.cd != nullptr && sd.macro_detect.retry > 0; }
@@ -55,7 +55,8 @@ class SessionCaptcha {
     if (open.cd == nullptr) {
       return report("Ended the captcha of " + std::string(sd.status.name) + ": captcha_db.yml has no picture");
     }
-    open.retry = std::min(attempts_, std::max(battle_config.macro_detection_retry, 1));
+    const int32 all_attempts = std::max(battle_config.macro_detection_retry, 1);
+    open.retry = is_confirmed ? std::min(attempts_, all_attempts) : all_attempts;
     open.reporter_aid = is_confirmed ? reporter_ : no_reporter;
     const t_tick limit = battle_config.macro_detection_timeout;
     const t_tick left = std::clamp<t_tick>(deadline_ - unix_now(), std::min(shortest_time, limit), limit);

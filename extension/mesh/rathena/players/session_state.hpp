@@ -60,10 +60,13 @@ class SessionState {
     }
     if (const TimerData* running = get_timer(sd.npc_timer_id)) print.add(running->tick);
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
-    print.add(sd.skillitem, sd.state.block_action != 0 && sd.npc_id != 0);
+    print.add(sd.skillitem, sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }
+
+  /// Whether an encoded session has parts that only class 0 is believed about.
+  static bool has_rights(const Reader& value) { return value.has(grants) || value.has(stay) || value.has(captcha); }
 
   /// Ends the timers that rAthena would leave running for a player who crosses.
   static void stop_timers(map_session_data& sd) {

@@ -2,12 +2,15 @@
 #pragma once
 
 #include "../hooks/context.hpp"
+#include "../sql/suspended_runs.hpp"
 #include "session_captcha.hpp"
 
 namespace mesh {
 
 class SessionSwitches {
  public:
+  static bool is_in_script(const map_session_data& sd) { return sd.npc_id != 0 || suspended_runs.holds(block(sd).id); }
+
   static Writer encode(const map_session_data& sd) {
     const auto& state = sd.state;
     Writer value;
@@ -25,7 +28,7 @@ class SessionSwitches {
     value.number(15, SessionCaptcha::is_open(sd) ? 0 : state.block_action);
     value.number(17, state.permanent_speed ? sd.base_status.speed : 0).number(18, state.size);
     value.number(19, static_cast<uint16>(sd.disguise)).number(20, sd.guildspy).number(21, sd.partyspy);
-    value.number(22, sd.clanspy).flag(23, sd.npc_id == 0).flag(24, sd.ud.state.blockedmove);
+    value.number(22, sd.clanspy).flag(23, !is_in_script(sd)).flag(24, sd.ud.state.blockedmove);
 #ifdef VIP_ENABLE
     value.number(27, sd.vip.disableshowrate ? 1 : 2);
 #endif

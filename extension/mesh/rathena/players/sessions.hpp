@@ -53,6 +53,12 @@ class Sessions : public Module {
     }
   }
 
+  /// No timers follow once the map-server is stopping.
+  bool before_commit() override {
+    same_map_.finish();
+    return false;
+  }
+
   void after_timers() override { quiet_.end_round(); }
 
   void before_frame(Frame& frame) override {
@@ -113,6 +119,7 @@ class Sessions : public Module {
   }
 
   void seal() override {
+    same_map_.finish();
     for (auto& entry : present_) entry.second.is_due = true;
     checkpoint();
   }
@@ -174,6 +181,8 @@ class Sessions : public Module {
     const Departure departure = *std::exchange(session.departure, std::nullopt);
     Writer value;
     value.element(carry_field::session, departure.session);
+    const bool is_own = !session.arrival || is_believed(session.arrival->state.source());
+    value.number(carry_field::author, is_own ? carry_author::sender : carry_author::volunteer);
     if (sd.state.pc_loaded) {
       value.message(carry_field::player, departure.player ? *departure.player : players_.state_of(sd));
     }

@@ -30,7 +30,8 @@ class Stay {
   /// Adds what must be recorded in the same batch as its effects.
   static void add_signs(const map_session_data& sd, Fingerprint& signs) {
     signs.add(block(sd).m, block(sd).prev != nullptr, sd.state.dead_sit, sd.state.storage_flag);
-    signs.add(sd.chatID, sd.duel_group, sd.pvp_point);
+    const chat_data* room = sd.chatID != 0 ? map_id2cd(sd.chatID) : nullptr;
+    signs.add(sd.chatID, room != nullptr ? room->users : 0, sd.duel_group, sd.pvp_point);
     NpcContacts::add_signs(sd, signs);
   }
 
