@@ -10,6 +10,8 @@
 namespace mesh {
 
 inline constexpr std::int32_t last_instance_id = 1'000'000'000;
+/// The names of an instance's maps contain only the last digits of its id.
+inline constexpr std::int32_t ids_in_names = 1'000'000;
 inline constexpr std::size_t longest_map_name = 11;
 
 /// The first id from `from` on that belongs to a shard. Each shard has another `slot`, below `slots`.

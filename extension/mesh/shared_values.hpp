@@ -79,6 +79,12 @@ class SharedValues {
     return found != entries_.end() ? current(found->second).value : nothing;
   }
 
+  /// Whether the value that `get` returns was written by a host above class 0, other than this one.
+  bool is_from_volunteer(const std::string& key) const {
+    const auto found = entries_.find(key);
+    return found != entries_.end() && !found->second.pending && found->second.writer_class != 0;
+  }
+
   static const SharedValue& current(const Entry& entry) { return entry.pending ? *entry.pending : entry.shared; }
 
   std::vector<std::string> keys(const std::string& prefix) const {

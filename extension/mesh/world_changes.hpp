@@ -145,9 +145,14 @@ class WorldChanges {
 
   static Key manifest_key() { return {RecordType::world, {}, "own changes"}; }
 
+  /// In a world without permits, the bridge lets a volunteer write any key.
+  std::string_view trusted(const std::string& key) const {
+    return values_.is_from_volunteer(key) ? std::string_view() : std::string_view(values_.get(key));
+  }
+
   Shared shared(const std::string& name) const {
     try {
-      const Reader fields(values_.get(change_prefix + name));
+      const Reader fields(trusted(change_prefix + name));
       return {std::string(fields.bytes(1)), std::string(fields.bytes(2))};
     } catch (const BadRecord& error) {
       reports_.add("Ignored a change of the game's data: " + std::string(error.what()));
@@ -157,13 +162,14 @@ class WorldChanges {
 
   SharedValue latest(const std::string& name) const {
     const SharedValues::Entry* entry = values_.find(change_prefix + name);
-    return entry != nullptr ? SharedValues::current(*entry) : SharedValue{};
+    const bool counts = entry != nullptr && !values_.is_from_volunteer(change_prefix + name);
+    return counts ? SharedValues::current(*entry) : SharedValue{};
   }
 
   std::uint64_t stamp_of(const std::string& name) const { return latest(name).stamp; }
 
   bool has_started(const std::string& group) const {
-    return values_.get(start_up_prefix + group) == std::to_string(scripts_);
+    return trusted(start_up_prefix + group) == std::to_string(scripts_);
   }
 
   /// As for variables, a change during play also outlasts an edit of OnInit.

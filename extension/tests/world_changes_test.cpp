@@ -178,6 +178,16 @@ TEST(script_text_does_not_pass_between_volunteers) {
   CHECK(mesh.admit(second).game[name] == "{ own; }");
 }
 
+TEST(a_value_that_a_volunteer_has_written_is_no_change) {
+  Mesh mesh;
+  Shard& home = mesh.start(0, "");
+  const std::string body = SharedValue{Writer().text(1, "700").bytes(), 0, 1}.encoded();
+  home.hear({Topic::variable, Route::variable, 0, 99, 2, 1, 0, 0, {}, "change\trate", body});
+  CHECK(home.game["rate"].empty());
+  home.hear({Topic::variable, Route::variable, 0, 100, 2, 0, 0, 0, {}, "change\trate", body});
+  CHECK(home.game["rate"] == "700");
+}
+
 TEST(a_command_on_every_shard_does_not_undo_what_its_origin_does_next) {
   Mesh mesh;
   Shard& origin = mesh.start(0, "");

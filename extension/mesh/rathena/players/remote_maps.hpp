@@ -45,6 +45,12 @@ class RemoteMaps : public Module {
                        [&](const auto& entry) { return entry.second.maps.count(name) > 0; });
   }
 
+  /// Whether a map-server other than `source` has.
+  static bool is_served_by_other(const std::string& name, std::uint32_t source) {
+    return std::any_of(published_.begin(), published_.end(),
+                       [&](const auto& entry) { return entry.first != source && entry.second.maps.count(name) > 0; });
+  }
+
   /// Whether a class 0 host has described the map as its own.
   static bool is_operators(const std::string& name) {
     return std::any_of(published_.begin(), published_.end(), [&](const auto& entry) {

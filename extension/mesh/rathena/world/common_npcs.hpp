@@ -37,6 +37,8 @@ class CommonNpcs : public Module {
     relay.on(Topic::ready, [this](const RelayMessage&) { has_caught_up_ = true; });
   }
 
+  void restore(Phase, Restoration&) override { has_unchecked_records_ = scripts_.may_be_from_volunteer(); }
+
   void scan(const Budget&) override {
     if (!relay.is_ready() || !relay.is_leader() || relay.trust_class() != 0) return;
     if (!std::exchange(is_touched_, false) && gettick() < next_comparison_) return;
@@ -68,13 +70,9 @@ class CommonNpcs : public Module {
   /// Returns whether the shard has seen this value before.
   static bool note_seen(const std::string& key, const std::string& value) {
     const SharedValues::Entry* entry = shared_values.find(key);
-    // Class 0 may have refused the records of a volunteer that has seen it.
-    const std::string stamp = Writer()
-                                  .number(1, entry != nullptr ? SharedValues::current(*entry).stamp : 0)
-                                  .flag(2, relay.trust_class() == 0)
-                                  .bytes();
+    const std::string stamp = entry != nullptr ? Writer().number(1, SharedValues::current(*entry).stamp).bytes() : "";
     const std::string* seen = records.find(seen_key(key));
-    const bool is_known = seen != nullptr && begins_with(*seen, stamp);
+    const bool is_known = seen != nullptr && *seen == stamp;
     value.empty() ? records.erase(seen_key(key)) : void(records.put(seen_key(key), stamp));
     return is_known;
   }
@@ -115,7 +113,9 @@ class CommonNpcs : public Module {
 
   void receive(const std::string& key, const std::string& value) {
     require(begins_with(key, npc_prefix) || begins_with(key, command_prefix), "it names no NPC or command");
-    const bool is_known = note_seen(key, value);
+    require(!shared_values.is_from_volunteer(key), "only class 0 may write it");
+    // Class 0 may have refused other records of the volunteer that says it has seen the value.
+    const bool is_known = note_seen(key, value) && !(has_unchecked_records_ && relay.trust_class() == 0);
     if (value.empty()) return;
     watched_.insert(key);
     const Reader state(value);
@@ -162,6 +162,7 @@ class CommonNpcs : public Module {
   t_tick next_comparison_ = 0;
   bool is_touched_ = false;
   bool has_caught_up_ = false;
+  bool has_unchecked_records_ = false;
 };
 
 }  // namespace mesh

@@ -16,6 +16,8 @@ struct FarInstance {
 
   /// A map of the instance's shard.
   std::string gate;
+  /// Its shard is on a class 0 host.
+  bool is_trusted = false;
   /// By the name of the template.
   std::map<std::string, Map> maps;
 };

@@ -49,8 +49,6 @@ class InstanceCommands {
   static constexpr std::int64_t already_exists = -3;
   static constexpr std::int64_t no_room = -4;
   static constexpr int32 id_slots = MAX_MAPINDEX + 1;
-  /// The names of an instance's maps contain only the last digits of its id.
-  static constexpr int32 ids_in_names = 1000000;
   /// For the rest of a statement that has fetched a variable.
   static constexpr t_tick longest_statement = 60000;
 

@@ -17,6 +17,7 @@ class InstanceLists {
     const InstanceList* list;
     /// The member who makes a volunteer's entry credible, or 0 if it needs none.
     std::uint32_t witness;
+    bool is_trusted = false;
   };
 
   /// Throws `BadRecord`.
@@ -29,11 +30,14 @@ class InstanceLists {
     }
     InstanceList list = InstanceList::decode(Reader(message.body), IM_MAX - 1);
     if (find_map(list.gate) != nullptr) return;
+    const bool is_trusted = message.trust_class == 0;
+    require(is_trusted || !RemoteMaps::is_operators(list.gate), "it names a map of a class 0 host");
+    if (!is_trusted) shorten(list);
     for (auto shard = shards_.begin(); shard != shards_.end();) {
       const bool is_replaced = shard->second.deadline && shard->second.list.shard == list.shard;
       shard = is_replaced ? shards_.erase(shard) : std::next(shard);
     }
-    shards_[message.source] = {std::move(list), message.trust_class == 0, std::nullopt};
+    shards_[message.source] = {std::move(list), is_trusted, std::nullopt};
   }
 
   /// A new bridge numbers the map-servers again, and gets their lists again.
@@ -44,7 +48,9 @@ class InstanceLists {
     }
   }
 
-  void restore(Restoration& restoration) {
+  /// A volunteer's record could name any witness.
+  void restore(Restoration& restoration, bool is_screened) {
+    if (is_screened) return records.erase(witnesses_key_);
     restoration.one(witnesses_key_, [this](const Key&, const Reader& value) {
       witnesses_ = InstanceList::decode(value, 0).witnesses;
       keep_witnesses_until_ = gettick() + longest_outage;
@@ -55,16 +61,36 @@ class InstanceLists {
   std::map<int32, Entry> credible() {
     std::map<int32, Entry> found;
     for (auto shard = shards_.begin(); shard != shards_.end();) {
-      shard = shard->second.deadline && gettick() >= *shard->second.deadline ? shards_.erase(shard) : std::next(shard);
+      std::optional<t_tick>& deadline = shard->second.deadline;
+      // A volunteer can prevent the withdrawal of its list.
+      const bool has_left = RemoteMaps::is_served_by_other(shard->second.list.gate, shard->first);
+      if (!deadline && !shard->second.is_trusted && has_left) deadline = gettick() + longest_outage;
+      shard = deadline && gettick() >= *deadline ? shards_.erase(shard) : std::next(shard);
+    }
+    // Two instances must not have the same names for their maps. This shard and class 0 come first.
+    std::set<int32> names;
+    for (const auto& own : instances) {
+      if (far_instances.count(own.first) == 0) names.insert(own.first % ids_in_names);
     }
     for (const auto& [source, shard] : shards_) {
-      if (!shard.is_trusted && RemoteMaps::is_operators(shard.list.gate) && !shard.deadline) continue;
-      Visitors visitors{source};
+      if (!shard.is_trusted) continue;
       for (const auto& [id, instance] : shard.list.instances) {
-        const bool needs_witness = !shard.is_trusted && instance.mode != IM_NONE;
-        const std::uint32_t witness = needs_witness ? witness_of(id, instance, visitors) : 0;
-        if (needs_witness && witness == 0) continue;
-        if (shard.is_trusted || found.count(id) == 0) found[id] = {&instance, &shard.list, witness};
+        found[id] = {&instance, &shard.list, 0, true};
+        names.insert(id % ids_in_names);
+      }
+    }
+    // Among volunteers, the instance that was known first stays.
+    for (const bool takes_known : {true, false}) {
+      for (const auto& [source, shard] : shards_) {
+        if (shard.is_trusted) continue;
+        Visitors visitors{source};
+        for (const auto& [id, instance] : shard.list.instances) {
+          const auto known = far_instances.find(id);
+          if (takes_known != (known != far_instances.end() && known->second.gate == shard.list.gate)) continue;
+          const std::uint32_t witness = instance.mode != IM_NONE ? witness_of(id, instance, visitors) : 0;
+          if (instance.mode != IM_NONE && witness == 0) continue;
+          if (names.insert(id % ids_in_names).second) found[id] = {&instance, &shard.list, witness};
+        }
       }
     }
     record_witnesses(found);
@@ -90,6 +116,9 @@ class InstanceLists {
  private:
   /// The instances of a shard that is away still exist.
   static constexpr t_tick longest_outage = 5 * 60 * 1000;
+  /// In a volunteer's list.
+  static constexpr std::size_t most_unchecked = 250;
+  static constexpr std::size_t most_ownerless = 8;
 
   struct Shard {
     InstanceList list;
@@ -120,6 +149,17 @@ class InstanceLists {
       return found != last ? found->second : 0;
     }
   };
+
+  /// Instances without an owner need no witness, so they have a limit of their own.
+  static void shorten(InstanceList& list) {
+    std::size_t count = 0, ownerless = 0;
+    const std::size_t listed = list.instances.size();
+    for (auto entry = list.instances.begin(); entry != list.instances.end();) {
+      const bool fits = (entry->second.mode != IM_NONE || ++ownerless <= most_ownerless) && ++count <= most_unchecked;
+      entry = fits ? std::next(entry) : list.instances.erase(entry);
+    }
+    if (list.instances.size() < listed) report("Ignored instances of a volunteer: it lists more than its limit");
+  }
 
   /// A client loads this map on its way. Every client has the towns and the oldest maps.
   static std::string choose_gate() {

@@ -30,6 +30,7 @@ class InstanceMirrors {
       const bool is_new = owners_.count(id) == 0;
       if (is_new && (instances.count(id) > 0 || destroyed_.count(id) > 0 || !add(id, *entry.instance))) continue;
       name_maps(id, *entry.list);
+      far_instances[id].is_trusted = entry.is_trusted;
       update(id, *entry.instance, is_new && are_new);
     }
   }

@@ -183,6 +183,9 @@ class InstanceRequests {
     // A party that breaks up ends its instance on all shards at once.
     if (instance == nullptr) return call.command == "instance_destroy" ? reply.bytes() : std::string();
     if (far_instances.count(id) > 0 && call.command != "instance_enter") return {};
+    // As with `warpparty`, a visitor takes only party members along to a volunteer.
+    const bool leads_to_volunteer = far_instances.count(id) > 0 && !far_instances.at(id).is_trusted;
+    if (leads_to_volunteer && message.trust_class != 0 && instance->mode != IM_PARTY) return {};
     if (!is_allowed(message, call, InstanceOwner::of(*instance))) return {};
     if (call.command == "getinstancevar") {
       require(call.arguments.size() == 1, "the request names no variable");

@@ -8,16 +8,21 @@ namespace mesh {
 
 class SharedInstances : public Module {
  public:
-  explicit SharedInstances(const Scripts& scripts) : own_(scripts.instances()) {}
+  explicit SharedInstances(const Scripts& scripts) : scripts_(scripts) {}
 
   void install() override {
     commands_.install();
     relay.on(Topic::hello, [this](const RelayMessage&) { lists_.withdraw_all(); });
     relay.on(Topic::instance_list, [this](const RelayMessage& message) {
       lists_.receive(message);
-      follow(true);
+      has_news_ = true;
+      // The next scan sees the rest.
+      if (message.trust_class == 0 || ++unchecked_lists_ <= most_unchecked_lists) follow();
     });
-    relay.on(Topic::ready, [this](const RelayMessage&) { follow(false); });
+    relay.on(Topic::ready, [this](const RelayMessage&) {
+      has_news_ = false;
+      follow();
+    });
     // A call may name an instance that its script has just created.
     relay.before_sending([this](bool is_urgent) {
       commands_.send_assignments();
@@ -29,19 +34,26 @@ class SharedInstances : public Module {
   void baseline() override { mirrors_.baseline(); }
 
   void restore(Phase phase, Restoration& restoration) override {
-    if (phase == Phase::done) lists_.restore(restoration);
+    if (phase == Phase::done) lists_.restore(restoration, scripts_.may_be_from_volunteer());
   }
 
-  void scan(const Budget&) override { follow(false); }
+  void scan(const Budget&) override {
+    unchecked_lists_ = 0;
+    follow();
+  }
+
   void checkpoint() override { publish(); }
 
   void after_frame(const Frame& frame) override {
-    if (frame.command() == command::party || frame.command() == command::guild) follow(false);
+    if (frame.command() == command::party || frame.command() == command::guild) follow();
   }
 
  private:
-  void follow(bool is_news) {
-    if (playing() && relay.is_ready()) mirrors_.follow(lists_.credible(), is_news);
+  /// Between two scans.
+  static constexpr int most_unchecked_lists = 4;
+
+  void follow() {
+    if (playing() && relay.is_ready()) mirrors_.follow(lists_.credible(), std::exchange(has_news_, false));
   }
 
   static std::uint64_t ids() {
@@ -54,17 +66,19 @@ class SharedInstances : public Module {
     if (!other_shards.are_expected()) return;
     published_ids_ = ids();
     lists_.publish([this](int32 id, const s_instance_data& instance) {
-      return InstanceOwner{own_.mode_of(id, instance), instance.owner_id};
+      return InstanceOwner{scripts_.instances().mode_of(id, instance), instance.owner_id};
     });
   }
 
-  const Instances& own_;
+  const Scripts& scripts_;
   InstanceLists lists_;
   InstanceMirrors mirrors_{[](int32 id, const InstanceOwner& owner) {
     InstanceRequests::send(id, owner, {"instance_destroy", {}, {Argument::of(id)}});
   }};
   InstanceCommands commands_{mirrors_};
   std::uint64_t published_ids_ = 0;
+  int unchecked_lists_ = 0;
+  bool has_news_ = false;
 };
 
 }  // namespace mesh
