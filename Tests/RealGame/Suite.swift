@@ -43,7 +43,7 @@ struct Suite {
       Suite("crawl", .quick) { _ in
         CrawlRun.plan
       } play: { game in
-        try ShardRun(game).play([OptionalScriptScene.self])
+        try ShardRun(game).play([OptionalScriptScene.self, HuntingScene.self])
         try CrawlRun(game).play()
       },
       Suite("random-play", .quick) { _ in

@@ -15,7 +15,7 @@ struct CustomScriptCoverage {
       "events/mvp_ladder.txt": (TravellingScriptScene.self, "ladder"),
       "healer.txt": (OptionalScriptScene.self, "healer"),
       "quests/event_6_new_hats.txt": (OptionalScriptScene.self, "hats"),
-      "quests/hunting_missions.txt": (LockScene.self, "hunting"),
+      "quests/hunting_missions.txt": (HuntingScene.self, "area-kills"),
       "quests/quest_shop.txt": (OptionalScriptScene.self, "quest-shop"),
       "woe_controller.txt": (CustomScriptScene.self, "woe-start"),
     ]

@@ -52,7 +52,7 @@ final class TravellingScriptScene: ShardScene {
       "travel_nap": #"$@travel_far = atoi(getarg(0)); donpcevent "TravelNap::OnNap";"#,
       "travel_awake": #"awake "TravelNap";"#,
     ], monsters: [SceneContent.monster(boss)],
-    files: ["conf/import/map_conf.txt": "\nnpc: npc/custom/events/mvp_ladder.txt\n"])
+    files: ["npc/scripts_custom.conf": "\nnpc: npc/custom/events/mvp_ladder.txt\n"])
 
   var rows: [ShardRow] {
     [

@@ -5,7 +5,7 @@ final class LockScene: ShardScene {
   private typealias Way = (name: String, script: String, page: Int, answer: (Int) -> GamePacket)
 
   private static let (apple, voucher, magnumBreak): (Int, Int, Int) = (512, 39_881, 7)
-  private static let (counted, hunted, asking): (Int, Int, Int) = (31_881, 31_882, 31_883)
+  private static let (counted, asking): (Int, Int) = (31_881, 31_883)
   /// The ways in which the booth's dialogue comes to its draw, each with the packet that ends the wait before it.
   private static var ways: [Way] {
     [
@@ -82,8 +82,6 @@ final class LockScene: ShardScene {
       }
       """,
       "lock_kills": "return $lock_kills + 0;",
-      "lock_mission": "#Mission_Count = 40; Mission0 = \(hunted); Mission1 = Mission2 = Mission3 = 1002;",
-      "lock_progress": "return Mission0_;",
       "lock_count_logout": "@lock_counts = 1;",
       "lock_logouts": "return $lock_logouts + 0;",
       "lock_shop": #"doevent "LockEvents::OnShop";"#,
@@ -102,8 +100,7 @@ final class LockScene: ShardScene {
     items: [
       #"{Id: \#(voucher), AegisName: Lock_Voucher, Name: Voucher, Type: Usable, Script: 'callfunc "Parity_lock_item";'}"#
     ],
-    monsters: [counted, hunted, asking].map { SceneContent.monster($0) },
-    files: ["conf/import/map_conf.txt": "\nnpc: npc/custom/quests/hunting_missions.txt\n"])
+    monsters: [counted, asking].map { SceneContent.monster($0) })
 
   private static func inTowns(_ npc: String) -> String {
     [Stage.Place.prontera, .geffen, .payon].map {
@@ -139,8 +136,6 @@ final class LockScene: ShardScene {
         return "\(paid / 100) paid, \(try cast.ask(race.players[0], "lock_entries")) entered"
       },
       ShardRow("kills", "`$kills++` in `OnNPCKillEvent`, with two hunters", play: LockScene.kills),
-      ShardRow(
-        "hunting", "the hunting missions, with area kills and a party member in another town", play: LockScene.hunt),
       ShardRow("events", "twelve kill events that each ask another shard") { cast in
         let ann = try cast.player("Ann", at: .geffen, skills: [LockScene.magnumBreak])
         try cast.ask(ann, "lock_prey \(LockScene.asking) 12")
@@ -219,17 +214,6 @@ final class LockScene: ShardScene {
     for hunter in hunters { for _ in 0..<6 { _ = try hunter.hear("counted") } }
     try cast.pause()
     return "\(try cast.ask(hunters[0], "lock_kills")) kills"
-  }
-
-  private static func hunt(_ cast: ShardCast) throws -> String {
-    let (ann, bob) = (try cast.player("Ann", at: .geffen, skills: [magnumBreak]), try cast.player("Bob", at: .geffen))
-    try ann.createParty("Hunters\(cast.number)")
-    try cast.join(bob, thenGoTo: .payon, by: ann.inviteToParty)
-    try cast.ask(ann, "lock_mission")
-    try cast.ask(ann, "lock_prey \(hunted) 12")
-    ann.use(skill: magnumBreak)
-    _ = try ann.hear("Killed 1 of")
-    return "\(try cast.ask(ann, "lock_progress")) kills"
   }
 
   private static func logouts(_ cast: ShardCast) throws -> String {
