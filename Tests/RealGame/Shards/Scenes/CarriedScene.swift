@@ -61,8 +61,6 @@ final class CarriedScene: ShardScene {
       "carriedblocks": "return getpcblock();",
       "carriedgroup": #"if (getarg(0) != "") atcommand "@adjgroup " + getarg(0); return getgroupid();"#,
       "carriedcoin": "RouletteGold += 10;",
-      "carriedscroll": "itemskill 34, 7;",
-      "carriedblessing": "return getstatus(SC_BLESSING, 1);",
       "carriedhealth": "return MaxHp;",
     ],
     items: [
@@ -143,12 +141,6 @@ final class CarriedScene: ShardScene {
         for verb in ["carriedgroup 1", "carriedgrant"] { try cast.ask(ann, verb) }
         try cast.stage.warp(ann, to: .geffen)
         return try "\(cast.ask(ann, "carriedgroup")): \(cast.ask(ann, "carriedrights"))"
-      },
-      ShardRow("scroll", "an item's skill that waits for its target") { cast in
-        let ann = try cast.player("Ann", at: .prontera)
-        try cast.ask(ann, "carriedscroll")
-        try cast.stage.warp(ann, to: .geffen)
-        return try cast.change(of: "carriedblessing", askedBy: ann) { ann.use(skill: 34, level: 7) }
       },
       ShardRow("roulette", "a roulette prize that has not been claimed") { cast in
         let ann = try cast.player("Ann", at: .prontera)

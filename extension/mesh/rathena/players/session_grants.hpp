@@ -16,11 +16,6 @@ class SessionGrants {
       if (sd.permissions[index] == sd.group->permissions[index]) continue;
       value.message(permission, Writer().number(1, index).flag(2, sd.permissions[index]));
     }
-    if (sd.skillitem > 0 && sd.skillitemlv > 0 && sd.ud.skilltimer == INVALID_TIMER) {
-      Writer skill;
-      skill.number(1, sd.skillitem).number(2, sd.skillitemlv).flag(3, sd.skillitem_keep_requirement);
-      value.message(item_skill, skill);
-    }
     const auto& wheel = sd.roulette;
     if (wheel.stage == 0 && !wheel.claimPrize) return value;
     Writer game;
@@ -35,8 +30,6 @@ class SessionGrants {
     for (const Reader& entry : value.messages(permission, PC_PERM_MAX)) {
       permissions_.emplace_back(entry.number<std::size_t>(1, 0, PC_PERM_MAX - 1), entry.flag(2));
     }
-    const Reader skill = value.message(item_skill);
-    item_skill_ = {skill.number<int16>(1), skill.number<int16>(2), skill.flag(3)};
     if (!value.has(roulette)) return;
     const Reader game = value.message(roulette);
     wheel_ = {game.number<int16>(1, 0, MAX_ROULETTE_LEVEL), game.number<int16>(2, 0, MAX_ROULETTE_LEVEL - 1),
@@ -52,8 +45,6 @@ class SessionGrants {
     for (const auto& [index, is_granted] : permissions_) {
       if (!is_granted || is_believed(source)) sd.permissions[index] = is_granted;
     }
-    if (!is_believed(source) || !skill_db.exists(std::get<0>(item_skill_))) return;
-    std::tie(sd.skillitem, sd.skillitemlv, sd.skillitem_keep_requirement) = item_skill_;
   }
 
   /// rAthena resets the roulette when the variables arrive.
@@ -70,7 +61,7 @@ class SessionGrants {
   }
 
  private:
-  enum Field : std::uint32_t { group = 1, permission, roulette, item_skill };
+  enum Field : std::uint32_t { group = 1, permission, roulette };
 
   struct Wheel {
     int16 stage;
@@ -83,8 +74,6 @@ class SessionGrants {
   /// Before and after `@adjgroup`.
   std::optional<std::pair<int32, int32>> groups_;
   std::vector<std::pair<std::size_t, bool>> permissions_;
-  /// A skill of a used item that waits for its target, its level, and whether it needs its usual costs.
-  std::tuple<int16, int16, bool> item_skill_;
   std::optional<Wheel> wheel_;
 };
 

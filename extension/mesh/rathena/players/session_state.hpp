@@ -60,7 +60,7 @@ class SessionState {
     }
     if (const TimerData* running = get_timer(sd.npc_timer_id)) print.add(running->tick);
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
-    print.add(sd.skillitem, sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
+    print.add(sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }
