@@ -4,12 +4,12 @@ import MeshLab
 final class InstanceScene: ShardScene {
   private typealias Play = (ShardCast, _ leader: GameClient, _ member: GameClient) throws -> String
 
-  private static let template: String = "guild_vs4"
+  private static let template: String = "1@def03"
 
   static let name: String = "instances"
   static let content: SceneContent = SceneContent(
     script: """
-      \(template),50,54,4\tscript\tParityWarden\t-1,{
+      \(template),80,74,4\tscript\tParityWarden\t-1,{
         end;
       OnInstanceInit:
         'floor = 1;
@@ -29,9 +29,9 @@ final class InstanceScene: ShardScene {
       if (getarg(0) == "") return instance_enter("Parity Cave");
       return instance_enter("Parity Cave", -1, -1, getcharid(0), instance_id(atoi(getarg(0))));
       """,
-      "isend": #"return instance_enter("Parity Cave", 51, 49, getcharid(0, getarg(0)));"#,
-      "iwarp": #"warp instance_mapname("\#(template)", instance_id(IM_PARTY)), 50, 48;"#,
-      "igather": #"warpparty instance_mapname("\#(template)", instance_id(IM_PARTY)), 48, 49, getcharid(1);"#,
+      "isend": #"return instance_enter("Parity Cave", 81, 69, getcharid(0, getarg(0)));"#,
+      "iwarp": #"warp instance_mapname("\#(template)", instance_id(IM_PARTY)), 80, 68;"#,
+      "igather": #"warpparty instance_mapname("\#(template)", instance_id(IM_PARTY)), 78, 69, getcharid(1);"#,
       "iplace": """
       getmapxy .@map$, .@x, .@y;
       .@id = instance_id(getarg(0) == "" ? IM_PARTY : atoi(getarg(0)));
@@ -63,13 +63,13 @@ final class InstanceScene: ShardScene {
       donpcevent instance_npcname("ParityWarden", .@id) + "::OnCall";
       """,
       "ishout": #"instance_announce instance_id(IM_PARTY), "a voice from outside", bc_map;"#,
-      "imove": #"instance_warpall "\#(template)", 52, 51;"#,
+      "imove": #"instance_warpall "\#(template)", 82, 71;"#,
       "idestroy": #"instance_destroy instance_id(getarg(0) == "" ? IM_PARTY : atoi(getarg(0)));"#,
       "ireconnect": #"setbattleflag "feature.instance_allow_reconnect", atoi(getarg(0));"#,
     ],
     entries: [
       "db/import/instance_db.yml": [
-        "{Id: 397, Name: Parity Cave, NoMapFlag: true, Enter: {Map: \(template), X: 50, Y: 50}}"
+        "{Id: 397, Name: Parity Cave, NoMapFlag: true, Enter: {Map: \(template), X: 80, Y: 70}}"
       ]
     ])
 
