@@ -1,5 +1,6 @@
 import ScriptAnalysis
 import Testing
+import WorldData
 
 /// Ties in a tree with the extension.
 @Suite struct ExtensionTieTests {
