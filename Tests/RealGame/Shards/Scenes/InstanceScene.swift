@@ -69,7 +69,7 @@ final class InstanceScene: ShardScene {
     ],
     entries: [
       "db/import/instance_db.yml": [
-        "{Id: 397, Name: Parity Cave, NoMapFlag: true, Enter: {Map: \(template), X: 80, Y: 70}}"
+        "{Id: 397, Name: Parity Cave, Enter: {Map: \(template), X: 80, Y: 70}}"
       ]
     ])
 
