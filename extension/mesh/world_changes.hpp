@@ -119,6 +119,8 @@ class WorldChanges {
     for (auto own = own_.begin(); own != own_.end();) {
       const bool is_due = own->second.due <= now;
       if (is_due) write(own->first, own->second.value, own->second.group, scripts);
+      // A reload may have read other scripts than the start of the process.
+      if (is_due && !own->second.group.empty()) note_start(own->second.group, scripts);
       own = is_due ? own_.erase(own) : std::next(own);
     }
   }
@@ -226,9 +228,12 @@ class WorldChanges {
         write(name, {}, {}, 0);
       }
     }
-    for (const std::string& group : groups) {
-      if (!has_started(group)) values_.write(start_up_prefix + group, std::to_string(scripts_));
-    }
+    for (const std::string& group : groups) note_start(group, scripts_);
+  }
+
+  void note_start(const std::string& group, std::uint64_t scripts) {
+    const std::string key = start_up_prefix + group;
+    if (trusted(key) != std::to_string(scripts)) values_.write(key, std::to_string(scripts));
   }
 
   void receive(const std::string& name) {

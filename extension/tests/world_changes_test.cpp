@@ -140,6 +140,18 @@ TEST(edited_scripts_replace_start_up_but_not_play) {
   }
 }
 
+TEST(a_reload_of_edited_scripts_counts_as_their_start_up) {
+  Mesh mesh;
+  Shard& first = mesh.start(0, "110");
+  first.make("rate", "120", start_up);
+  mesh.run(WorldChanges::wait_for_origin, edited_scripts);
+  Shard& second = mesh.load(0, &first);
+  second.make("only here", "1", start_up);
+  CHECK(mesh.admit(second, edited_scripts).game["rate"] == "120");
+  CHECK(second.game["only here"].empty());
+  CHECK(mesh.start(0, "130", &second).game["rate"] == "130");
+}
+
 TEST(a_volunteers_change_stays_on_its_shard_and_with_volunteers) {
   Mesh mesh;
   Shard& home = mesh.start(0, "100");
