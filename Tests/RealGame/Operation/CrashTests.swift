@@ -131,7 +131,12 @@ struct CrashTests {
     try culprit.ask("loadbug \(bug)")
     let row = "FROM char_reg_num WHERE char_id = \(culprit.character) AND `key` = 'load_bug'"
     try game.loop.wait(for: "the saved variable", every: 0.5) { try !mesh.rathena.query("SELECT 1 " + row).isEmpty }
-    culprit.say("@parity gone warp geffen 119 59")
+    let (warp, loads) = ("@parity gone warp geffen 119 59", culprit.loads)
+    culprit.say(warp)
+    // A re-entry runs no load event, so the culprit warps again.
+    try game.loop.wait(for: "the re-entry after the first crash", upTo: 180) { culprit.loads >= loads + 2 }
+    _ = try culprit.insist("zeny")
+    culprit.say(warp)
     let measure = try awaitMeasure()
     guard measure.player?.name == culprit.name else { throw LabError("the measure is: \(measure.sentence)") }
     try culprit.awaitDisconnect()
