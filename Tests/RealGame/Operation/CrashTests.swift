@@ -131,10 +131,12 @@ struct CrashTests {
     try culprit.ask("loadbug \(bug)")
     let row = "FROM char_reg_num WHERE char_id = \(culprit.character) AND `key` = 'load_bug'"
     try game.loop.wait(for: "the saved variable", every: 0.5) { try !mesh.rathena.query("SELECT 1 " + row).isEmpty }
-    let (warp, loads) = ("@parity gone warp geffen 119 59", culprit.loads)
+    let (warp, known) = ("@parity gone warp geffen 119 59", try crashes().crashes.map(\.id).max() ?? 0)
     culprit.say(warp)
     // A re-entry runs no load event, so the culprit warps again.
-    try game.loop.wait(for: "the re-entry after the first crash", upTo: 180) { culprit.loads >= loads + 2 }
+    try game.loop.wait(for: "the first crash", upTo: 180, every: 0.5) {
+      try crashes().crashes.contains { $0.id > known }
+    }
     _ = try culprit.insist("zeny")
     culprit.say(warp)
     let measure = try awaitMeasure()
