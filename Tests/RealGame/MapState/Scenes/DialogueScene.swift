@@ -8,7 +8,7 @@ final class DialogueScene: ParityScene {
   private static let questions: [String] = ["next", "select", "menu", "prompt", "number", "text", "close2"]
   /// For the other rows.
   private static let npcs: [String: String] = [
-    "close": "Greeter", "end": "Sign", "layout": "Poet", "bar": "Miner", "npc-bar": "Baker", "sleep": "Sleeper",
+    "close": "Greeter", "end": "Signboard", "layout": "Poet", "bar": "Miner", "npc-bar": "Baker", "sleep": "Sleeper",
     "shop-choice": "Grocer", "shop": "Grocer", "callshop": "Broker", "market": "Stall",
   ]
   /// A drain lets a dialogue go on for 30 s, and then changes the player's door as a stop does.
@@ -69,7 +69,7 @@ final class DialogueScene: ParityScene {
         mes "Take this.";
         close3;
       }
-      prontera,155,46,4\tscript\tSign\t100,{
+      prontera,155,46,4\tscript\tSignboard\t100,{
         mes "Welcome.";
         end;
       }
