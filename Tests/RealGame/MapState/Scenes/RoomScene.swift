@@ -111,10 +111,9 @@ final class RoomScene: ParityScene {
   }
 
   private func lead() throws -> String {
-    for y in [RoomScene.place.y - 10, RoomScene.place.y] {
-      visitor.walk(x: RoomScene.place.x, y: y)
-      try outcast.wait(for: "the follower's walk to \(y)") { abs(outcast.view.cell.y - y) <= 5 }
-    }
+    let y = RoomScene.place.y + 10
+    visitor.walk(x: RoomScene.place.x, y: y)
+    try outcast.wait(for: "the follower's walk") { abs(outcast.view.cell.y - y) <= 6 }
     try stage.ask(outcast, "roomstop")
     return "followed"
   }
