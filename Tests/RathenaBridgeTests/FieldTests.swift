@@ -369,9 +369,13 @@ extension [UInt8] {
     // 30 of item 100.
     rig.handle(.relay(RelayMessage(.restoredPickup, body: [8, 100, 16, 30]), stream))
     #expect(line(.items, of: 2, in: rig)?.pending ?? 0 == (host == 1 ? 30 : 0))
-    // A dialogue has given 90 zeny and 70 experience.
+    // A dialogue's first zeny use up the volunteer's credit, as its own gains would.
+    rig.handle(.relay(RelayMessage(.restoredPickup, body: [104, 90]), stream))
+    let before = line(.zeny, of: 2, in: rig)?.pending ?? 0
+    // 90 zeny and 70 experience.
     rig.handle(.relay(RelayMessage(.restoredPickup, body: [104, 90, 120, 70]), stream))
-    #expect(line(.zeny, of: 2, in: rig)?.pending ?? 0 == (host == 1 ? 90 : 0))
+    let gain: Int64 = (line(.zeny, of: 2, in: rig)?.pending ?? 0) - before
+    #expect(gain == (host == 1 ? 90 : 0))
     #expect(line(.experience, of: 2, in: rig)?.total ?? 0 == (host == 1 ? 70 : 0))
   }
 }
