@@ -65,7 +65,8 @@ class WorldChanges {
       return reports_.add("A change of the game's data is neither shared nor kept: there are 20,000 already");
     }
     const bool is_initial = !is_settled_ && !cause.group.empty();
-    own_[name] = {value, cause.group, is_initial, std::nullopt, cause.is_everywhere ? now + wait_for_origin : now};
+    const std::int64_t due = cause.is_everywhere ? now + wait_for_origin : now;
+    own_[name] = {value, cause.group, is_initial, std::nullopt, due, cause.is_everywhere};
     if (is_settled_ && relay_.is_ready()) own_[name].replaced = stamp_of(name);
     if (value.empty() && (is_initial || (is_settled_ && shared(name).value.empty()))) own_.erase(name);
     record(name);
@@ -116,12 +117,19 @@ class WorldChanges {
   /// Writes the changes that are due.
   void flush(std::int64_t now, std::uint64_t scripts) {
     if (!may_write()) return;
-    for (auto own = own_.begin(); own != own_.end();) {
-      const bool is_due = own->second.due <= now;
-      if (is_due) write(own->first, own->second.value, own->second.group, scripts);
+    for (auto entry = own_.begin(); entry != own_.end();) {
+      auto& [name, own] = *entry;
+      const bool is_due = own.due <= now;
       // A reload may have read other scripts than the start of the process.
-      if (is_due && !own->second.group.empty()) note_start(own->second.group, scripts);
-      own = is_due ? own_.erase(own) : std::next(own);
+      if (is_due && !own.group.empty()) note_start(own.group, scripts);
+      if (is_due && own.is_everywhere) {
+        // A slow shard must not undo what others have done since. The echo of any write removes the entry.
+        values_.propose(change_prefix + name, body_of(own.value, own.group), own.group.empty() ? 0 : scripts);
+        own.due = now + SharedValues::resend_interval;
+      } else if (is_due) {
+        write(name, own.value, own.group, scripts);
+      }
+      entry = is_due && !own.is_everywhere ? own_.erase(entry) : std::next(entry);
     }
   }
 
@@ -138,6 +146,7 @@ class WorldChanges {
     /// The stamp of the shared value that this one replaces. Unknown while no bridge has admitted the map-server.
     std::optional<std::uint64_t> replaced;
     std::int64_t due = 0;
+    bool is_everywhere = false;
   };
 
   struct Shared {
@@ -180,9 +189,12 @@ class WorldChanges {
     return !value.value.empty() && (value.scripts == 0 || value.scripts == scripts_);
   }
 
+  static std::string body_of(const std::string& value, const std::string& group) {
+    return value.empty() ? value : Writer().text(1, value).text(2, group).bytes();
+  }
+
   void write(const std::string& name, const std::string& value, const std::string& group, std::uint64_t scripts) {
-    const std::string body = value.empty() ? value : Writer().text(1, value).text(2, group).bytes();
-    values_.write(change_prefix + name, body, group.empty() ? 0 : scripts);
+    values_.write(change_prefix + name, body_of(value, group), group.empty() ? 0 : scripts);
   }
 
   void record(const std::string& name) {

@@ -82,6 +82,9 @@ struct Mesh {
         const std::size_t size = read_little_endian(bytes.substr(1));
         RelayMessage message = *RelayMessage::decode(bytes.substr(5, size));
         bytes.remove_prefix(5 + size);
+        const auto known = stored.find(message.target);
+        const bool is_outdated = known != stored.end() && known->second.request != message.request;
+        if (message.topic == Topic::initial_variable && is_outdated) continue;
         message.request = ++version;
         stored[message.target] = message;
         for (Shard* shard : serving) shard->hear(message);
@@ -218,6 +221,23 @@ TEST(a_command_on_every_shard_does_not_undo_what_its_origin_does_next) {
   other.make("drop", "3", everywhere);
   mesh.run(WorldChanges::wait_for_origin);
   CHECK(mesh.start(1, "").game["drop"] == "3");
+}
+
+TEST(a_slow_reload_does_not_undo_a_later_change) {
+  Mesh mesh;
+  Shard& quick = mesh.start(0, "110");
+  Shard& slow = mesh.start(0, "110");
+  for (Shard* shard : {&quick, &slow}) shard->make("rate", "120", start_up);
+  mesh.serving = {&quick};
+  mesh.run(WorldChanges::wait_for_origin);
+  quick.make("rate", "700", play);
+  mesh.run();
+  // It writes before it has read what came meanwhile.
+  mesh.serving = {&quick, &slow};
+  mesh.run(WorldChanges::wait_for_origin);
+  slow.hear(mesh.stored.at("change\trate"));
+  CHECK(quick.game["rate"] == "700");
+  CHECK(slow.game["rate"] == "700");
 }
 
 TEST(data_changes_survive_their_encoding) {
