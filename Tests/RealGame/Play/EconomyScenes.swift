@@ -25,8 +25,6 @@ struct EconomyScenes {
       // rAthena allows one mail per second.
       try stage.loop.run(for: 1.1)
     }
-    // Clients of this version cannot return mail. The char-server returns old mail once a minute.
-    try stage.query("UPDATE mail SET time = time - 20 * 86400 WHERE title = 'Unwanted'")
     let online = try mail("Online")
     try reader.collectMail(online)
     try stage.expect("SELECT status, zeny FROM mail WHERE id = \(online)", is: "2 0")
@@ -39,6 +37,9 @@ struct EconomyScenes {
     try stage.expect(25, of: potion, heldBy: reader)
 
     try sleeper.logIn()
+    // Clients of this version cannot return mail. The char-server returns old mail once a minute, and tells
+    // the receiver if online.
+    try stage.query("UPDATE mail SET time = time - 20 * 86400 WHERE title = 'Unwanted'")
     try sleeper.collectMail(try mail("Offline"))
     try stage.expect("zeny", of: sleeper, is: zeny + 10_000)
     try stage.expect("SELECT dest_id FROM mail WHERE title LIKE '%Unwanted'", is: sender.character, upTo: 90)
