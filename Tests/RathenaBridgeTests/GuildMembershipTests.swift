@@ -50,6 +50,34 @@ import Testing
     #expect(try savedGuild(&rig) == 0)
   }
 
+  @Test(arguments: [0, 44] as [UInt8], [false, true])
+  func aFoundersSaveWaitsForTheGuildsID(guild: UInt8, isFinal: Bool) {
+    var rig = stage()
+    #expect(rig.send(create) == .passed)
+    #expect(rig.send(master.save()) == .passed)
+    rig.forget()
+    #expect(rig.send(visitor.save(final: isFinal)) == .withheld)
+    rig.down(Made.frame(0x3830, [2: visitor.account, 6: UInt32(guild)]))
+    #expect(rig.upstream.filter { $0.command == 0x2b01 }.map { $0[13 + 104] } == [guild])
+  }
+
+  @Test func aSaveBetweenTheNewGuildsIDAndItsRosterHasTheGuild() throws {
+    var rig = stage()
+    #expect(rig.send(create) == .passed)
+    rig.down(Made.frame(0x3830, [2: visitor.account, 6: 44]))
+    #expect(try savedGuild(&rig) == 44)
+  }
+
+  @Test func aFoundersSaveGoesOnIfTheCreationGetsNoAnswer() {
+    var rig = stage()
+    #expect(rig.send(create) == .passed)
+    rig.forget()
+    #expect(rig.send(visitor.save()) == .withheld)
+    #expect(rig.upstream.map(\.command) == [Command.keepalive])
+    rig.down([0x24, 0x2b])
+    #expect(rig.upstream.map(\.command) == [Command.keepalive, Command.saveCharacter])
+  }
+
   @Test func nobodyGetsASecondGuild() {
     var rig = stage()
     #expect(rig.send(create) == .passed)

@@ -122,6 +122,7 @@ struct CharServerFrames {
       return
     }
     parts.backend.upstream.endQuestion(answeredBy: frame)
+    parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
       let row = (try? frame.u32(at: offset)).flatMap { parts.presence.row(account: $0) }

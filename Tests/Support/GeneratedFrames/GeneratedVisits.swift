@@ -56,11 +56,6 @@ package final class GeneratedVisits {
     }
     try settle()
     try keep(player)
-    // A save can overtake the answer to a new guild. The bridge then adds the guild to the next entry, but the caller's
-    // map-server does not get its entries from the bridge. So the last save overtakes nothing.
-    bridge.send(generator.frame(Command.saveCharacter, oddities: chance.below(4)))
-    try settle()
-    try keep(player)
     bridge.send(generator.frame(Command.characterOffline))
     try settle()
     // The host's rights over the player end.

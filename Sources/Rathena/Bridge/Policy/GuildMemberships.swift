@@ -8,8 +8,8 @@ import Wire
 struct GuildMemberships {
   private struct Request {
     let player: PlayerKey
-    /// Nil for a new guild.
-    let guild: UInt32?
+    /// Nil for a new guild, until the char-server tells its id.
+    var guild: UInt32?
     let time: UInt64
   }
 
@@ -61,10 +61,12 @@ struct GuildMemberships {
       let character = try? frame.u32(at: 10)
     {
       requests[character] = nil
-    } else if frame.command == Command.mirrored(Command.createGuild), (try? frame.u32(at: 6)) == 0,
-      let account = try? frame.u32(at: 2)
+    } else if frame.command == Command.mirrored(Command.createGuild), let account = try? frame.u32(at: 2),
+      let id = try? frame.u32(at: 6)
     {
-      requests = requests.filter { $0.value.player.account != account }
+      for (character, request) in requests where request.player.account == account && request.guild == nil {
+        if id == 0 { requests[character] = nil } else { requests[character]?.guild = id }
+      }
     }
   }
 }

@@ -39,6 +39,7 @@ struct Upstream {
     /// Delayed saves have joined the backlog since the last `flush`.
     var needsFlush: Bool = false
     var provesAfterBacklog: Bool = false
+    var newGuilds: NewGuilds = NewGuilds()
   }
 
   private struct Asker {
@@ -283,10 +284,11 @@ struct Upstream {
   {
     if scratch.isRepeatedDeletion(frame) {
       step.counters.droppedUnneeded &+= 1
-    } else if isReady, waiting.isEmpty, hasRoomToSend {
+    } else if isReady, waiting.isEmpty, hasRoomToSend, link.newGuilds.proof(awaitedBy: frame) == nil {
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
+      if !link.newGuilds.isEmpty { link.needsFlush = true }
       if !needsFlush { step.counters.keptAway &+= 1 }
     } else {
       step.counters.droppedAway &+= 1
@@ -309,7 +311,9 @@ struct Upstream {
     link.needsFlush = false
     guard isReady else { return }
     var size = 0
-    while size < settings.flushSlice, hasRoomToSend, let entry = waiting.popFirst() {
+    while size < settings.flushSlice, hasRoomToSend, awaitedProof(step.dialect) == nil,
+      let entry = waiting.popFirst()
+    {
       size += entry.frame.frameSize
       try? entry.frame.unpacked(table: step.dialect.toCharServer) { frame in
         guard isStillMeant(frame, from: entry.stream.flatMap { servers[$0] }, presence: presence) else { return }
@@ -323,9 +327,17 @@ struct Upstream {
       link.provesAfterBacklog = false
       step.wakesDoors = true
       step.effects.calledAnew += shards.callFullHosts()
+    } else if let proof = awaitedProof(step.dialect) {
+      if proof > expected.asked { ping(&step) }
     } else if hasRoomToSend {
       step.schedule(.flush, after: 0, token: link.life)
     }
+  }
+
+  /// Nil unless the backlog begins with the save of a new guild's founder.
+  private func awaitedProof(_ dialect: LinkDialect) -> UInt64? {
+    guard !link.newGuilds.isEmpty else { return nil }
+    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { link.newGuilds.proof(awaitedBy: $0) }
   }
 
   /// A question about a player is void once the player has left that map-server: the next one would get the answer.
@@ -350,6 +362,7 @@ struct Upstream {
   {
     let next = expected.asked + 1
     send(frame, stream: stream, reign: reigns[0], &step)
+    link.newGuilds.note(sent: frame, proof: expected.asked + 1)
     if let stream { entryQuestions.note(frame, of: Asker(stream: stream, request: next)) }
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) else { return }
     let handled = sentThrough(reigns[0], shards) ?? 0
@@ -415,6 +428,19 @@ struct Upstream {
 
   mutating func endQuestion(answeredBy frame: Frame) { entryQuestions.end(by: frame) }
 
+  /// Puts the id of a new guild into the saves that its founder has made since the request.
+  mutating func completeSaves(after answer: Frame, _ step: inout Step) {
+    guard let (founder, guild) = link.newGuilds.take(answer: answer) else { return }
+    endRounds(holding: founder.account, &step)
+    if hasBacklog { link.needsFlush = true }
+    guard guild != 0 else { return }
+    waiting.replaceSaves(of: founder.character) { [dialect = step.dialect] save in
+      try? save.unpacked(table: dialect.toCharServer) {
+        NewGuilds.save($0, withGuild: guild, layout: dialect.character)
+      }
+    }
+  }
+
   /// The request that an answer is for. Requests before it will never be answered.
   mutating func request(
     answeredBy kind: AnswerKind, account: UInt32? = nil, character: UInt32? = nil, _ step: inout Step
@@ -441,6 +467,7 @@ struct Upstream {
   /// Releases the saves that the latest answers have proven. True when that has made room to send the backlog.
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
     entryQuestions.end { [settled = expected.settled] in $0.request > settled }
+    if link.newGuilds.end(provenBy: expected.settled), hasBacklog { link.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
     while let entry = sent.popFirst(provenBy: expected.settled) {

@@ -6,7 +6,7 @@ import Wire
 /// newest is kept (what it replaces would be overwritten anyway); of final saves and registry changes all are.
 struct WaitingFrames {
   struct Entry: Equatable {
-    let frame: PackedFrame
+    fileprivate(set) var frame: PackedFrame
     /// Nil for what no map-server waits for.
     let stream: StreamID?
     /// Whose map-server has made it, and then others who are through with their own only when the char-server has it: those to
@@ -93,6 +93,17 @@ struct WaitingFrames {
       counts[reign, default: 0] += 1
     }
     return frames
+  }
+
+  /// `replacement` returns a save of the same kind and size, or nil to keep the save.
+  mutating func replaceSaves(of character: UInt32, with replacement: (PackedFrame) -> PackedFrame?) {
+    for place in entries.indices {
+      guard let entry = entries[place], entry.character == character, let frame = replacement(entry.frame) else {
+        continue
+      }
+      bytes += frame.bytes.count - entry.frame.bytes.count
+      entries[place]?.frame = frame
+    }
   }
 
   private mutating func append(_ entry: Entry) {
