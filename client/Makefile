@@ -59,8 +59,8 @@ $(SHARED): $(SHARED_OBJECTS)
 $(BUILD)/mesh-connect$(EXE): $(PROGRAM:%.c=$(BUILD)/%.o) $(BUILD)/libmeshclient.a
 	$(CC) $(CFLAGS) $(LDFLAGS) $(PROGRAM_FLAGS) $^ $(PROGRAM_LIBS) -o $@
 
-$(BUILD)/unit-tests: $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/*.c) connect/rewrite.c connect/settings.c connect/unicode.c) \
-    $(BUILD)/libmeshclient.a
+$(BUILD)/unit-tests: $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/*.c)) \
+    $(patsubst %,$(BUILD)/connect/%.o,race rewrite settings unicode) $(BUILD)/libmeshclient.a
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ $(DEPENDENCY_LIBS) -o $@
 
 install: all

@@ -10,7 +10,7 @@
 enum {
   RELAY_LIMIT = 64,
   PLAYER_LIMIT = 128,
-  SOCKET_LIMIT = ROUTE_LIMIT + 2 * RELAY_LIMIT + PLAYER_SOCKETS * PLAYER_LIMIT
+  SOCKET_LIMIT = ROUTE_LIMIT + RELAY_SOCKETS * RELAY_LIMIT + PLAYER_SOCKETS * PLAYER_LIMIT
 };
 _Static_assert((int)SOCKET_LIMIT <= NET_POLL_LIMIT, "one poll covers all sockets");
 static const uint64_t REFRESH_INTERVAL = 200 * MILLISECOND;
@@ -53,12 +53,12 @@ static void accept_game(Proxy *proxy, Route *route) {
 static void serve(Proxy *proxy) {
   MeshSocket sockets[SOCKET_LIMIT];
   size_t route_count = proxy->routes.count;
-  MeshSocket *relays = sockets + route_count, *players = relays + 2 * proxy->relay_count;
+  MeshSocket *relays = sockets + route_count, *players = relays + RELAY_SOCKETS * proxy->relay_count;
   int wait = (int)(REFRESH_INTERVAL / MILLISECOND);
   for (size_t i = 0; i < route_count; i++)
     sockets[i] = (MeshSocket){proxy->routes.list[i].listener, !proxy->accept_failed, false};
   for (size_t i = 0; i < proxy->relay_count; i++) {
-    int limit = relay_interests(&proxy->relays[i], relays + 2 * i);
+    int limit = relay_interests(&proxy->relays[i], relays + RELAY_SOCKETS * i);
     if (limit < wait) wait = limit;
   }
   for (size_t i = 0; i < proxy->player_count; i++) {
@@ -74,7 +74,7 @@ static void serve(Proxy *proxy) {
     proxy->players[i] = proxy->players[--proxy->player_count];
   }
   for (size_t i = proxy->relay_count; i-- > 0;) {
-    if (relay_serve(&proxy->relays[i], relays + 2 * i)) continue;
+    if (relay_serve(&proxy->relays[i], relays + RELAY_SOCKETS * i)) continue;
     relay_free(&proxy->relays[i]);
     proxy->relays[i] = proxy->relays[--proxy->relay_count];
   }

@@ -3,34 +3,30 @@
 #include "connect/display.h"
 #include "core/tunnel.h"
 
-static const uint64_t CONNECT_TIMEOUT = 8 * SECOND;
-
 static const char *server_name(const Relay *relay) {
   return relay->rewriter.service == SERVICE_LOGIN ? "login-server" : "char-server";
 }
 
-/* `cause` is why the previous address failed. */
-static void connect_next(Relay *relay, const char *cause) {
-  mc_net_close(&relay->server.socket);
-  while (relay->tried < relay->addresses.count) {
-    MeshAddress address = relay->addresses.list[relay->tried++];
-    if (mc_same_address(address, relay->routes->list[0].local)) {
-      cause = "that is mesh-connect's own address. Correct the server setting";
-      continue;
-    }
-    relay->server.socket = mc_net_connect(address);
-    relay->phase = RELAY_CONNECTING;
-    relay->connect_by = mc_now() + CONNECT_TIMEOUT;
-    if (peer_is_open(&relay->server)) return;
-    cause = mc_net_error();
-  }
+static void give_up(Relay *relay, MeshAddress address, const char *cause) {
   relay->phase = RELAY_OPEN;
-  if (relay->tried == 0) {
+  display_say(MESH_ERROR, "Cannot reach the %s at %s: %s.", server_name(relay), mc_address_text(address).text, cause);
+}
+
+static void connect_to(Relay *relay, Addresses addresses) {
+  MeshAddress own = relay->routes->list[0].local;
+  Addresses others = {0};
+  for (size_t i = 0; i < addresses.count; i++) {
+    if (!mc_same_address(addresses.list[i], own)) others.list[others.count++] = addresses.list[i];
+  }
+  if (others.count > 0) {
+    relay->phase = RELAY_CONNECTING;
+    race_start(&relay->race, others, mc_now());
+  } else if (addresses.count > 0) {
+    give_up(relay, own, "that is mesh-connect's own address. Correct the server setting");
+  } else {
+    relay->phase = RELAY_OPEN;
     display_say(MESH_ERROR, "Cannot find the server %s. Check the name and your internet connection.",
                 relay->resolver->name);
-  } else {
-    display_say(MESH_ERROR, "Cannot reach the %s at %s: %s.", server_name(relay),
-                mc_address_text(relay->addresses.list[relay->tried - 1]).text, cause);
   }
 }
 
@@ -39,41 +35,37 @@ void relay_start(Relay *relay, Socket game, const Route *route, Routes *routes, 
                    .server.socket = NO_SOCKET,
                    .rewriter = rewriter_new(route->service, routes_redirect, routes),
                    .resolver = resolver,
-                   .routes = routes,
-                   .addresses = {{route->remote}, 1}};
+                   .routes = routes};
   if (route->service == SERVICE_LOGIN) resolver_start(resolver);
-  else connect_next(relay, NULL);
+  else connect_to(relay, (Addresses){{route->remote}, 1});
 }
 
 void relay_free(Relay *relay) {
   rewriter_finish(&relay->rewriter, &relay->game.out);
+  race_free(&relay->race);
   peer_free(&relay->game);
   peer_free(&relay->server);
 }
 
-int relay_interests(const Relay *relay, MeshSocket sockets[2]) {
+int relay_interests(const Relay *relay, MeshSocket sockets[RELAY_SOCKETS]) {
   bool is_open = relay->phase == RELAY_OPEN;
   sockets[0] = peer_interest(&relay->game, is_open && peer_has_room(&relay->server));
   sockets[1] = peer_interest(&relay->server, is_open && peer_has_room(&relay->game));
-  sockets[1].write |= relay->phase == RELAY_CONNECTING;
-  return relay->phase == RELAY_RESOLVING ? 2 : 1000;
+  int race_wait = race_interests(&relay->race, sockets + 2, mc_now());
+  return is_open ? 1000 : relay->phase == RELAY_RESOLVING ? 2 : race_wait;
 }
 
-static void open_server(Relay *relay, bool is_writable) {
+static void open_server(Relay *relay, const MeshSocket ready[RACE_SOCKETS]) {
   if (relay->phase == RELAY_RESOLVING) {
-    if (resolver_is_busy(relay->resolver)) return;
-    relay->addresses = relay->resolver->known;
-    connect_next(relay, NULL);
-  } else if (is_writable) {
-    if (mc_net_is_connected(relay->server.socket)) relay->phase = RELAY_OPEN;
-    else connect_next(relay, mc_net_error());
-  } else if (mc_now() >= relay->connect_by) {
-    connect_next(relay, "it does not answer");
+    if (!resolver_is_busy(relay->resolver)) connect_to(relay, relay->resolver->known);
+  } else if (race_serve(&relay->race, ready, mc_now(), &relay->server.socket)) {
+    if (peer_is_open(&relay->server)) relay->phase = RELAY_OPEN;
+    else give_up(relay, relay->race.failed, relay->race.cause);
   }
 }
 
-bool relay_serve(Relay *relay, const MeshSocket ready[2]) {
-  if (relay->phase != RELAY_OPEN) open_server(relay, ready[1].write);
+bool relay_serve(Relay *relay, const MeshSocket ready[RELAY_SOCKETS]) {
+  if (relay->phase != RELAY_OPEN) open_server(relay, ready + 2);
   if (relay->phase != RELAY_OPEN) return true;
   uint8_t bytes[16384];
   size_t size = ready[1].read ? peer_read(&relay->server, bytes, sizeof bytes) : 0;

@@ -3,8 +3,10 @@
 #define CONNECT_RELAY_H
 
 #include "connect/peer.h"
-#include "connect/resolver.h"
+#include "connect/race.h"
 #include "connect/routes.h"
+
+enum { RELAY_SOCKETS = 2 + RACE_SOCKETS };
 
 typedef struct {
   Peer game, server;
@@ -12,16 +14,14 @@ typedef struct {
   enum { RELAY_RESOLVING, RELAY_CONNECTING, RELAY_OPEN } phase;
   Resolver *resolver;
   const Routes *routes;
-  Addresses addresses;
-  size_t tried;
-  uint64_t connect_by;
+  Race race;
 } Relay;
 
 void relay_start(Relay *relay, Socket game, const Route *route, Routes *routes, Resolver *resolver);
 void relay_free(Relay *relay);
-/* Writes two entries, which relay_serve takes back after polling. Returns the longest wait in ms. */
-int relay_interests(const Relay *relay, MeshSocket sockets[2]);
+/* Writes RELAY_SOCKETS entries, which relay_serve takes back after polling. Returns the longest wait in ms. */
+int relay_interests(const Relay *relay, MeshSocket sockets[RELAY_SOCKETS]);
 /* Returns false once both sides are closed. */
-bool relay_serve(Relay *relay, const MeshSocket ready[2]);
+bool relay_serve(Relay *relay, const MeshSocket ready[RELAY_SOCKETS]);
 
 #endif

@@ -7,7 +7,7 @@
 typedef intptr_t Socket;
 #define NO_SOCKET ((Socket)-1)
 
-enum { NET_AGAIN = -1, NET_ERROR = -2, NET_POLL_LIMIT = 1280 };
+enum { NET_AGAIN = -1, NET_ERROR = -2, NET_POLL_LIMIT = 1536 };
 
 bool mc_net_start(void);
 void mc_net_stop(void);
