@@ -78,6 +78,27 @@ import Testing
     #expect(rig.upstream.map(\.command) == [Command.keepalive, Command.saveCharacter])
   }
 
+  private func leave(_ person: Person, from guild: UInt32) -> [UInt8] {
+    Made.frame(0x3034, [2: guild, 6: person.account, 10: person.character])
+  }
+
+  @Test func aVisitorLeavesOnlyItsOwnGuild() {
+    var rig = stage()
+    #expect(rig.send(create) == .passed)
+    #expect(rig.send(leave(visitor, from: 99)) == .withheld)
+    rig.down(visitor.guild())
+    #expect(rig.send(leave(visitor, from: 99)) == .withheld)
+    #expect(rig.send(leave(visitor, from: master.things)) == .withheld)
+    #expect(rig.send(leave(visitor, from: visitor.things)) == .passed)
+  }
+
+  @Test func aMasterExpelsOnlyMembers() {
+    var rig = stage()
+    #expect(rig.send(leave(.victim, from: master.things)) == .withheld)
+    rig.down(master.guild(with: [.victim]))
+    #expect(rig.send(leave(.victim, from: master.things)) == .passed)
+  }
+
   @Test func nobodyGetsASecondGuild() {
     var rig = stage()
     #expect(rig.send(create) == .passed)

@@ -40,6 +40,7 @@ final class GeneratedFrameRun {
   private let link: GameConnection
   private var consoles: Consoles = Consoles()
   private var problems: [String] = []
+  private var strayMembers: [String] = []
   private var accounts: UInt32 = 0
   private var heardAt: Double = LabClock.now
 
@@ -71,6 +72,7 @@ final class GeneratedFrameRun {
     do { try visit(count: game.options.isFull ? 500 : 10) } catch { problems.append("\(error)") }
     problems += Rathena.Server.allCases.filter { rathena.process(of: $0) == nil }.map { "the \($0.rawValue) has ended" }
     game.record("no-crash", problems: problems)
+    game.record("guild-members", problems: strayMembers)
     game.record("no-sql-error", problems: sqlErrors())
     game.record(
       "bystanders", problems: try bystanders.rows().symmetricDifference(before).sorted().map { "changed: \($0)" })
@@ -92,6 +94,7 @@ final class GeneratedFrameRun {
       let player = PlayerKey(account: 2_000_000 + accounts, character: 150_000 + accounts)
       heardAt = LabClock.now
       try visits.visit(player, name: "Player \(accounts)", frames: GeneratedFrameRun.framesPerVisit)
+      try checkGuild(of: player.character)
       if let guest { game.loop.remove(guest) }
       guest = enter(user)
       if guest != nil { entered += 1 }
@@ -108,6 +111,17 @@ final class GeneratedFrameRun {
         + "never: \(missing.map { String($0.command, radix: 16) }); \(entered) of \(count) characters entered a map")
     guard !missing.contains(where: \.isSave), entered * 4 >= count * 3 else {
       throw LabError("too few kinds of saves passed, or too few characters entered a map")
+    }
+  }
+
+  /// The map-server crashes for only a few of the characters that a guild lists by mistake.
+  private func checkGuild(of character: UInt32) throws {
+    let rows = try rathena.query(
+      "SELECT m.guild_id FROM guild_member m JOIN `char` c USING (char_id) "
+        + "WHERE char_id = \(character) AND m.guild_id <> c.guild_id")
+    for row in rows {
+      strayMembers.append("guild \(row) lists character \(character), which names another guild or none")
+      Report.note(strayMembers[strayMembers.count - 1])
     }
   }
 

@@ -13,6 +13,7 @@ struct GuildMemberships {
     let time: UInt64
   }
 
+  private static let leaveGuild: UInt16 = 0x3034
   /// A request is lost when the link to the char-server breaks.
   private static let patience: UInt64 = Nanoseconds.seconds(60)
 
@@ -34,9 +35,11 @@ struct GuildMemberships {
   }
 
   /// False for a 3030 or 3032 whose player has a guild, is about to have one, or is not on the sender's shard.
+  /// Also for a 3034 that names a guild other than its player's.
   mutating func admit(_ frame: Frame, from sender: Sender, _ presence: Presence, _ rosters: Rosters, at time: UInt64)
     -> Bool
   {
+    if frame.command == GuildMemberships.leaveGuild { return namesOwnGuild(frame, rosters, at: time) }
     let isJoin = frame.command == Command.joinGuild
     guard isJoin || frame.command == Command.createGuild else { return true }
     requests = requests.filter { time &- $0.value.time < GuildMemberships.patience }
@@ -47,6 +50,17 @@ struct GuildMemberships {
     if let wanted, rosters[Group(kind: .guild, id: wanted)]?.has(character: character) == true { return false }
     requests[character] = Request(player: row.player, guild: wanted, time: time)
     return true
+  }
+
+  /// If the named guild does not exist, the char-server takes the character out of any guild without changing a roster.
+  /// A guild that exists now may be disbanded by a frame that is already under way.
+  private func namesOwnGuild(_ frame: Frame, _ rosters: Rosters, at time: UInt64) -> Bool {
+    guard let id = try? frame.u32(at: 2), let character = try? frame.u32(at: 10) else { return false }
+    if let request = requests[character], time &- request.time < GuildMemberships.patience {
+      return request.guild == id
+    }
+    if let roster = rosters[Group(kind: .guild, id: id)] { return roster.has(character: character) }
+    return guild(of: character, rosters, at: time) ?? id == id
   }
 
   mutating func learn(_ roster: Roster, ofGuild id: UInt32) {
