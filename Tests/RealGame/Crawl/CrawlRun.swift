@@ -22,11 +22,13 @@ final class CrawlRun {
       edit: { try CustomScripts(of: $0).switchOn() })
   }
 
-  private static let content: SceneContent = SceneContent(verbs: [
-    "crawl_forget":
-      #"if (charat(getarg(0), getstrlen(getarg(0)) - 1) == "$") setd getarg(0) + "[" + getarg(1) + "]", ""; "#
-      + #"else setd getarg(0) + "[" + getarg(1) + "]", 0;"#
-  ])
+  private static let content: SceneContent = SceneContent(
+    script: "-\tscript\tCrawlDefault\t-1,{\nOnInit:\nif (!$crawl_default) $crawl_default = 6;\nend;\n}",
+    verbs: [
+      "crawl_forget":
+        #"if (charat(getarg(0), getstrlen(getarg(0)) - 1) == "$") setd getarg(0) + "[" + getarg(1) + "]", ""; "#
+        + #"else setd getarg(0) + "[" + getarg(1) + "]", 0;"#
+    ])
   /// How many NPCs the quick tier takes from `npc/custom`, and how many from all others.
   private static let sample: (custom: Int, stock: Int) = (100, 300)
   /// A fair coin passes these repeats as a difference once in 500 times, and those after reloads too once in 500,000.
@@ -187,6 +189,9 @@ final class CrawlRun {
   private func reloadScripts() throws {
     let masters = try game.stages.map { try $0.newPlayer(.init(place: .prontera, group: CrawlRun.administrator)) }
     defer { for stage in game.stages { stage.dismissAll() } }
+    // All map-servers then create this variable at once, and some of them share a `mapreg` table.
+    for master in masters { try master.ask("crawl_forget $crawl_default 0") }
+    try game.loop.run(for: 2)
     for master in masters { master.say("@reloadscript") }
     try game.loop.wait(for: "the reload", upTo: Mesh.loadingLimit, every: 0.5) {
       masters.allSatisfy { (try? $0.catchUp()) != nil }

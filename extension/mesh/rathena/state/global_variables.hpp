@@ -41,6 +41,9 @@ class GlobalVariables {
 
   void after_reload() {
     is_reloading_ = false;
+    each_entry(regs.vars, [&](DBKey key, DBData*) {
+      if (is_assigned({key.i64})) table_.note({key.i64});
+    });
     touch_all();
     collect(Origin::startup);
   }
@@ -134,7 +137,8 @@ class GlobalVariables {
     return *is_local_[id];
   }
 
-  /// Notes which variables start-up assigns.
+  /// Notes which variables start-up assigns. Map-servers that share the table run `OnInit` at the same time, so
+  /// rAthena's own INSERT would fail for all but one. The rows are written after the restore or the reload instead.
   int32 assign_at_startup(ScriptCommand original, script_state* st, bool is_indirect) {
     const script_data* target = script_getdata(st, 2);
     if (!is_indirect && !data_isreference(target)) return original(st);
@@ -143,7 +147,10 @@ class GlobalVariables {
     if (!begins_with(name, "$") || begins_with(name, "$@")) return original(st);
     assigned_.insert(add_str(name.c_str()));
     read_table();
-    return original(st);
+    const bool was_skipped = std::exchange(skip_insert, true);
+    const int32 result = original(st);
+    skip_insert = was_skipped;
+    return result;
   }
 
   void read_table() {
