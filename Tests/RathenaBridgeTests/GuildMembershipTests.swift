@@ -1,6 +1,7 @@
 import RathenaBridge
 import RathenaProtocol
 import Testing
+import Wire
 
 @testable import RathenaTestSupport
 
@@ -76,6 +77,23 @@ import Testing
     #expect(rig.upstream.map(\.command) == [Command.keepalive])
     rig.down([0x24, 0x2b])
     #expect(rig.upstream.map(\.command) == [Command.keepalive, Command.saveCharacter])
+  }
+
+  @Test func aGuildFoundedAtLogoutReplacesAnEarlierUnsavedOne() throws {
+    var rig = stage()
+    #expect(rig.send(create) == .passed)
+    rig.down(Made.frame(0x3830, [2: visitor.account, 6: visitor.things]))
+    rig.down(visitor.guild())
+    rig.down(Made.frame(Command.guildDisbanded, [2: visitor.things]))
+    #expect(rig.send(create) == .passed)
+    rig.send(Made.frame(Command.characterOffline, [2: visitor.character, 6: visitor.account]))
+    rig.handle(.door(visitor.door, .closed))
+    #expect(rig.multiplexer.presence.row(account: visitor.account) == nil)
+    rig.down(Made.frame(0x3830, [2: visitor.account, 6: 44]))
+    rig.forget()
+    rig.login(visitor)
+    let entry = try #require(rig.downstream[StreamID(2)]?.last { $0.command == Command.authAccepted })
+    #expect(entry[25 + 104] == 44)
   }
 
   private func leave(_ person: Person, from guild: UInt32) -> [UInt8] {

@@ -125,8 +125,13 @@ struct CharServerFrames {
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
-      let row = (try? frame.u32(at: offset)).flatMap { parts.presence.row(account: $0) }
-      if let row { parts.backend.cache.learn(answer: frame, about: row.player, layout: step.dialect.character) }
+      let account = try? frame.u32(at: offset)
+      let row = account.flatMap { parts.presence.row(account: $0) }
+      if let row {
+        parts.backend.cache.learn(answer: frame, about: row.player, layout: step.dialect.character)
+      } else if let player = account.flatMap({ parts.policy.accounts[$0]?.player }) {
+        parts.backend.cache.learnMembership(from: frame, of: player.character, layout: step.dialect.character)
+      }
       forward(frame, toPlayer: row, &parts, &step)
     case .character(let offset):
       parts.backend.cache.learn(answer: frame, about: nil, layout: step.dialect.character)

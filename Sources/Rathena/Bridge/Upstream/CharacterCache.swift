@@ -65,6 +65,11 @@ struct CharacterCache {
     }
   }
 
+  /// An answer for a player who has left. An earlier party or guild would otherwise replace this one at the next entry.
+  mutating func learnMembership(from answer: Frame, of character: UInt32, layout: CharacterLayout) {
+    try? memberships.note(answer, of: character, layout: layout)
+  }
+
   /// A 2afd with the party and guild that the character has joined since its last save.
   func withMemberships(_ entry: Frame, layout: CharacterLayout) -> [UInt8] {
     memberships.applied(to: entry, layout: layout)
