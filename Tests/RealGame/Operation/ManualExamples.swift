@@ -43,7 +43,8 @@ struct ManualExamples {
         let arguments = line.split(separator: " ").drop { $0 != "mesh-ctl" }.dropFirst()
         examples.append(Example(page: page, arguments: arguments.map(String.init)))
       } else if isInBlock, !examples.isEmpty {
-        examples[examples.count - 1].lines.append(line)
+        // The tree's own schedule starts wars, so the rest of that line depends on the hour.
+        examples[examples.count - 1].lines.append(line.hasPrefix("War:") ? "War:" : line)
       }
     }
     guard examples.contains(where: { !$0.lines.isEmpty }) else { throw LabError("\(page).md shows no output") }
