@@ -179,7 +179,12 @@ final class OutageScene: ShardScene {
       try awaitCalls()
       try disturb(player, cast) { try $0.killMapServer(of: shard) }
       try awaitCalls()
-      try cast.ask(ann, "stopcalls")
+      _ = try ann.insist("stopcalls")
+      // A pinned shard returns to its host, and a command that is typed during that move is lost.
+      if let mesh = cast.mesh, let pinned = try mesh.shards().first(where: { $0.name == shard })?.pinned {
+        try mesh.wait(for: "\(shard) to return") { mesh.serving(shard)?.name == pinned.name }
+      }
+      _ = try player.insist("entries")
       try cast.pause()
     }
     collect()
