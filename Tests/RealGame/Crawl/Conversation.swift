@@ -11,6 +11,7 @@ struct Conversation {
     case hidden
   }
 
+  static let warpedAway: String = "was warped away while it waited"
   /// Many menus lead back to themselves.
   private static let answerLimit: Int = 40
   /// Seconds of progress bars for which a visit waits. A longer one is cancelled.
@@ -122,6 +123,7 @@ struct Conversation {
     guard let stop, stop.question == questions else { return packet }
     let loads = client.loads
     guard try stop.action() else {
+      guard client.loads == loads else { throw LabError(Conversation.warpedAway) }
       client.discardInbox()
       return packet
     }

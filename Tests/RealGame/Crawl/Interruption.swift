@@ -15,7 +15,11 @@ final class Interruption: Sendable {
   func arrive() { missing.subtract(1, ordering: .relaxed) }
 
   func awaitEnd(serving loop: GameLoop) throws {
-    try loop.wait(for: "the disturbance", upTo: Interruption.limit, every: 0.1) { isOver.load(ordering: .relaxed) }
+    try loop.wait(for: "the disturbance", upTo: Interruption.limit) {
+      // Hundreds of threads wait here, and the servers need the CPU.
+      LabClock.pause(0.2)
+      return isOver.load(ordering: .relaxed)
+    }
   }
 
   func cause(serving loop: GameLoop, _ disturb: () throws -> Void) throws {

@@ -19,35 +19,20 @@ final class Visitors {
 
     /// Why the visit broke off.
     var failure: String? { aspects["failure"] }
+    /// A script has warped the visitor away during its stop. Only the single map-server shows this.
+    var wasWarpedAway: Bool { failure == Conversation.warpedAway }
   }
 
   private final class Counter: Sendable {
     let value: Atomic<Int> = Atomic(0)
   }
 
-  /// Keeps visitors apart. Plain rAthena can crash when a player logs out in an `OnTouch_` area that holds another player.
-  private final class Spacing: Sendable {
-    private let taken: Mutex<[CrawlTarget]> = Mutex([])
-
-    func whileAlone<Value>(at target: CrawlTarget, _ body: () -> Value) -> Value {
-      while !take(target) { LabClock.pause(0.05) }
-      defer { taken.withLock { $0.removeAll { $0 == target } } }
-      return body()
-    }
-
-    private func take(_ target: CrawlTarget) -> Bool {
-      taken.withLock { others in
-        let isFree = others.allSatisfy { Visitors.areApart($0, target) }
-        if isFree { others.append(target) }
-        return isFree
-      }
-    }
-  }
-
   /// The statements for so many characters fit into one argument of a command.
   static let batchLimit: Int = 400
   /// Most of them wait for a script or a server at any time.
-  private static let threads: Int = 24
+  private static let threads: (quick: Int, full: Int) = (24, 64)
+  /// rAthena listens with a backlog of 5, so both servers drop logins when a whole batch connects at once.
+  private static let logins: Admission<Bool> = Admission { _, others in others.count < 10 }
   /// Above those of `Stage`.
   private static let (firstAccount, firstCharacter): (Int, Int) = (2_100_000, 300_000)
   private static let columns: [String] = [
@@ -63,6 +48,7 @@ final class Visitors {
 
   private static func name(_ number: Int) -> String { "Visitor\(number)x" }
 
+  /// Plain rAthena can crash when a player logs out in an `OnTouch_` area that holds another player.
   static func areApart(_ one: CrawlTarget, _ other: CrawlTarget) -> Bool {
     one.map != other.map || max(abs(one.cell.x - other.cell.x), abs(one.cell.y - other.cell.y)) > 8
   }
@@ -71,14 +57,15 @@ final class Visitors {
   func send(_ visits: [Visit], to stages: [Stage]) throws -> [[Observation]] {
     guard !visits.isEmpty else { return [] }
     let numbers = try createCharacters(for: visits, on: stages)
-    let (servers, seed, next, spacing) = (stages.map(\.server), game.options.seed, Counter(), Spacing())
-    let jobs = try (0..<Visitors.threads).map { _ in
+    let (servers, seed, next) = (stages.map(\.server), game.options.seed, Counter())
+    let spacing = Admission<CrawlTarget> { target, others in others.allSatisfy { Visitors.areApart($0, target) } }
+    let jobs = try (0..<(game.options.isFull ? Visitors.threads.full : Visitors.threads.quick)).map { _ in
       try LabJob { () -> [(Int, [Observation])] in
         let loop = GameLoop()
         var results: [(Int, [Observation])] = []
         while case let index = next.value.add(1, ordering: .relaxed).oldValue, index < visits.count {
           let user = Visitors.name(numbers.lowerBound + index)
-          let sides = spacing.whileAlone(at: visits[index].target) {
+          let sides = spacing.admitting(visits[index].target) {
             servers.map { Visitors.play(visits[index], as: user, on: $0, loop: loop, seed: seed) }
           }
           results.append((index, sides))
@@ -89,9 +76,12 @@ final class Visitors {
     return try complete(try jobs.flatMap { try $0.finish() }.sorted { $0.0 < $1.0 }.map(\.1), of: numbers, on: stages)
   }
 
-  /// All visits on both servers wait at their `stop` while the mesh is disturbed. Their NPCs must be apart.
-  func send(_ visits: [Visit], interruptedBy disturb: () throws -> Void) throws -> [[Observation]] {
-    let (stages, seed) = (game.stages, game.options.seed)
+  /// All visits wait at their `stop` while `disturb` runs. Their NPCs must be apart.
+  func send(_ visits: [Visit], to stages: [Stage], interruptedBy disturb: () throws -> Void) throws
+    -> [[Observation]]
+  {
+    guard !visits.isEmpty else { return [] }
+    let seed = game.options.seed
     let numbers = try createCharacters(for: visits, on: stages)
     let interruption = Interruption(visitors: visits.count * stages.count)
     let jobs = try zip(visits, numbers).map { visit, number in
@@ -166,7 +156,7 @@ final class Visitors {
     conversation.stop = visit.stop.map { (question: $0, action: atStop) }
     var aspects: [String: String] = [:]
     do {
-      try client.logIn()
+      try logins.admitting(true, client.logIn)
       try conversation.visit(visit.target, byWarp: visit.target.isReachedByWarp(seed: seed))
     } catch {
       // The details in brackets differ each time.

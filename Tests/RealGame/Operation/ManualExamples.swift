@@ -43,8 +43,7 @@ struct ManualExamples {
         let arguments = line.split(separator: " ").drop { $0 != "mesh-ctl" }.dropFirst()
         examples.append(Example(page: page, arguments: arguments.map(String.init)))
       } else if isInBlock, !examples.isEmpty {
-        // The tree's own schedule starts wars, so the rest of that line depends on the hour.
-        examples[examples.count - 1].lines.append(line.hasPrefix("War:") ? "War:" : line)
+        examples[examples.count - 1].lines.append(line)
       }
     }
     guard examples.contains(where: { !$0.lines.isEmpty }) else { throw LabError("\(page).md shows no output") }
@@ -59,7 +58,9 @@ struct ManualExamples {
       return text
     }
     let runs = mesh.hosts.flatMap { Files.text($0.machine.folder + "/commands.log").split(separator: "$ mesh-ctl ") }
+    // The tree's own schedule starts wars at some hours.
     return runs.filter { $0.hasPrefix(arguments[0] + " ") }.joined()
+      .replacing("A WAR OF EMPERIUM IS RUNNING", with: "none is running")
   }
 
   private func words(in line: Substring) -> [Substring] {
