@@ -16,6 +16,7 @@ struct Conversation {
   private static let answerLimit: Int = 40
   /// Seconds of progress bars for which a visit waits. A longer one is cancelled.
   private static let progressLimit: Int = 6
+  private static let stoppedProgressLimit: Int = 30
   /// Seconds of silence after which a script counts as ended. A script gets another shard's answer within one.
   private static let lull: Double = 1.5
   private static let numbers: [Int] = [0, 1, 1, 2, 3, 5, 10, 100, 5_000]
@@ -86,8 +87,8 @@ struct Conversation {
     while !isOver {
       if try react() { continue }
       if try isOpen && awaitReaction() { continue }
-      // The mesh may answer one tick before it starts a crossing.
-      for _ in 0..<2 { try client.catchUp() }
+      // The mesh may answer one request before it starts a crossing.
+      for _ in 0..<2 { try client.awaitMapServer() }
       if try react() { continue }
       guard try isPatient && !isOpen && awaitReaction() else { break }
     }
@@ -173,7 +174,9 @@ struct Conversation {
     case 0x02f0:
       note("progress bar of \(packet.u32(at: 6)) s")
       progress += packet.u32(at: 6)
-      if progress <= Conversation.progressLimit { try loop.run(for: Double(packet.u32(at: 6)) + 0.1) }
+      // A stop lasts longer on one server than on the other, so only a bar that has run out ends alike.
+      let isAtStop = questions == stop?.question && packet.u32(at: 6) <= Conversation.stoppedProgressLimit
+      if progress <= Conversation.progressLimit || isAtStop { try loop.run(for: Double(packet.u32(at: 6)) + 0.1) }
       answer(GamePacket(0x02f1))
     case 0x01b3: note("picture \(packet.text(at: 2))")
     case 0x0144: note("mark at \(packet.u32(at: 10)),\(packet.u32(at: 14))")
@@ -226,20 +229,28 @@ struct Conversation {
     answers += 1
     // Two portals may lead into each other.
     isOver = answers > Conversation.answerLimit
-    try client.catchUp()
+    try client.awaitMapServer()
   }
 }
 
 extension GameClient {
-  /// Returns once a map-server has handled everything that this client has sent. What it sent before is then in the inbox.
-  func catchUp() throws {
-    _ = takeAll { $0.id == 0x007f ? $0 : nil }
+  /// Returns once a map-server has handled everything that this client has sent, or a door has answered a tick for it.
+  /// What was sent before is then in the inbox.
+  func catchUp() throws { try repeatUntilAnswered(GamePacket(0x0360, .u32(0))) { $0.id == 0x007f } }
+
+  /// Unlike `catchUp`, this outlasts a crossing: only a map-server knows the player's name.
+  fileprivate func awaitMapServer() throws {
+    try repeatUntilAnswered(GamePacket(0x0368, .u32(account))) { $0.id == 0x0a30 && $0.u32(at: 2) == account }
+  }
+
+  private func repeatUntilAnswered(_ request: GamePacket, by isAnswer: (GamePacket) -> Bool) throws {
+    _ = takeAll { isAnswer($0) ? $0 : nil }
     var (askedAt, askedAfter) = (-Double.infinity, loads)
-    try wait(for: "the answer to a tick") {
-      if hasReceived(0x007f) { return true }
-      // A tick during a crossing is dropped.
+    try wait(for: "the answer to packet \(String(request.id, radix: 16))") {
+      if !takeAll({ isAnswer($0) ? $0 : nil }).isEmpty { return true }
+      // A request during a crossing is dropped.
       if LabClock.now > askedAt + 2 || loads != askedAfter {
-        send(GamePacket(0x0360, .u32(0)))
+        send(request)
         (askedAt, askedAfter) = (LabClock.now, loads)
       }
       return false

@@ -33,7 +33,7 @@ final class CrawlRun {
   private static let sample: (custom: Int, stock: Int) = (100, 300)
   /// A fair coin passes these repeats as a difference once in 500 times, and those after reloads too once in 500,000.
   private static let repeats: Int = 5
-  private static let reloads: Int = 5
+  static let reloads: Int = 5
   /// About two thirds of upstream's NPCs answer.
   private static let leastCompared: Double = 0.4
   private static let administrator: Int = 99
@@ -54,7 +54,8 @@ final class CrawlRun {
   func play() throws {
     guard game.wants("npcs") || game.wants("dialogues") else { return }
     try playUndisturbed()
-    if game.wants("dialogues") { try DisturbedCrawl(game, visitors, questions: questions).play() }
+    guard game.wants("dialogues") else { return }
+    try DisturbedCrawl(game, visitors, questions: questions).play(reloadScripts: reloadScripts)
   }
 
   private func playUndisturbed() throws {
@@ -98,10 +99,10 @@ final class CrawlRun {
     if let uncovered { game.record("npcs.custom-scripts", problems: uncovered) }
   }
 
-  /// `MESH_CRAWL_ONLY` selects the NPCs whose description contains its text.
+  /// `MESH_CRAWL_ONLY` selects the NPCs whose description contains one of its texts, which `|` separates.
   private func choose(from all: [CrawlTarget], custom: Set<String>) -> [CrawlTarget] {
     if let text = getenv("MESH_CRAWL_ONLY").map({ String(cString: $0) }) {
-      return all.filter { $0.description.contains(text) }
+      return all.filter { target in text.split(separator: "|").contains { target.description.contains($0) } }
     }
     guard !game.options.isFull else { return all }
     // A walking NPC or an added file does not change the rest of the sample.

@@ -3,12 +3,19 @@ import Wire
 
 /// Visits NPCs again, with a crash or a move of all shards at a random question of each dialogue.
 final class DisturbedCrawl {
+  private struct Entry {
+    let suspect: Suspicion
+    /// Nil before the first visit. A repeat gets the same one.
+    var disturbance: Disturbance?
+    var attempts: Int = 0
+  }
+
   /// Visits that share a disturbance. The quick tier has one batch for a crash and one for a move.
   private static let batchSize: (quick: Int, full: Int) = (100, 250)
   /// Visits to the single map-server that show whether a difference is random.
   private static let probes: Int = 6
-  /// A difference counts if it comes with so many disturbances.
-  private static let attempts: Int = 3
+  /// Disturbances with which a difference must come before the scripts are reloaded.
+  private static let attempts: Int = 2
   /// Seconds for which a visitor waits on the single map-server, to see whether an NPC's timer warps it away.
   private static let timerWait: Double = 60
 
@@ -19,39 +26,55 @@ final class DisturbedCrawl {
   private var problems: [String] = []
   private var interrupted: [Disturbance: Int] = [:]
   private var endedByTimer: Int = 0
+  private var rounds: Int = 0
 
   init(_ game: Game, _ visitors: Visitors, questions: [CrawlTarget: Int]) {
     (self.game, self.visitors, self.questions) = (game, visitors, questions.filter { $0.value > 0 })
   }
 
-  func play() throws {
+  /// Timers and random numbers let the two servers' variables drift apart. `reloadScripts` resets them.
+  func play(reloadScripts: () throws -> Void) throws {
     let start = LabClock.now
-    let size = game.options.isFull ? DisturbedCrawl.batchSize.full : DisturbedCrawl.batchSize.quick
-    var waiting = ranked().map { (suspect: Suspicion($0), attempts: 0) }
-    var round = 0
-    while !waiting.isEmpty {
-      var (batch, rest) = (waiting[..<0], waiting[..<0])
-      for entry in waiting {
-        let fits =
-          batch.count < size && batch.allSatisfy { Visitors.areApart($0.suspect.target, entry.suspect.target) }
-        if fits { batch.append(entry) } else { rest.append(entry) }
-      }
-      let suspects = try visit(batch.map(\.suspect), through: round % 2 == 0 ? .kill : .move)
-      round += 1
-      let open = zip(suspects, batch).compactMap { suspect, entry in
-        suspect.map { (suspect: $0, attempts: entry.attempts + 1) }
-      }
-      problems += open.filter { $0.attempts == DisturbedCrawl.attempts }.map(\.suspect.finding)
-      waiting = open.filter { $0.attempts < DisturbedCrawl.attempts }
-      waiting += rest.filter { game.options.isFull || round < 2 || $0.attempts > 0 }
-      Report.note("disturbance \(round) hit \(batch.count) visits; \(waiting.count) wait, \(problems.count) failed")
+    var suspects = try visitAll(ranked().map { Entry(suspect: Suspicion($0)) }, attempts: DisturbedCrawl.attempts)
+    let beforeReloads = suspects.count
+    for _ in 0..<CrawlRun.reloads where !suspects.isEmpty {
+      try reloadScripts()
+      suspects = try visitAll(suspects.map { Entry(suspect: $0.suspect, disturbance: $0.disturbance) }, attempts: 1)
     }
+    problems += suspects.map(\.suspect.finding)
     let (crashed, moved) = (interrupted[.kill] ?? 0, interrupted[.move] ?? 0)
     Report.write(
-      "figure: \(crashed) dialogues went through a crash and \(moved) through a move, in \(round) disturbances; "
-        + "a script's timer ended \(endedByTimer) on the single map-server too; \(Int(LabClock.now - start)) s")
+      "figure: \(crashed) dialogues went through a crash and \(moved) through a move, in \(rounds) disturbances; "
+        + "a script's timer ended \(endedByTimer) on the single map-server too, and \(beforeReloads - suspects.count) "
+        + "differed only until the scripts were reloaded; \(Int(LabClock.now - start)) s")
     if crashed + moved == 0 { problems.append("no dialogue was interrupted") }
     game.record("dialogues", problems: problems.map { "seed \(game.options.seed): \($0)" })
+  }
+
+  /// Returns those that have differed in every attempt.
+  private func visitAll(_ entries: [Entry], attempts: Int) throws -> [Entry] {
+    let size = game.options.isFull ? DisturbedCrawl.batchSize.full : DisturbedCrawl.batchSize.quick
+    var (waiting, differing) = (entries, [Entry]())
+    while !waiting.isEmpty {
+      let turn: Disturbance = rounds % 2 == 0 ? .kill : .move
+      let disturbance = waiting.contains { $0.disturbance ?? turn == turn } ? turn : turn == .kill ? .move : .kill
+      var (batch, rest) = ([Entry](), [Entry]())
+      for entry in waiting {
+        let fits =
+          batch.count < size && entry.disturbance ?? disturbance == disturbance
+          && batch.allSatisfy { Visitors.areApart($0.suspect.target, entry.suspect.target) }
+        if fits { batch.append(entry) } else { rest.append(entry) }
+      }
+      let open = zip(try visit(batch.map(\.suspect), through: disturbance), batch).compactMap { suspect, entry in
+        suspect.map { Entry(suspect: $0, disturbance: disturbance, attempts: entry.attempts + 1) }
+      }
+      rounds += 1
+      differing += open.filter { $0.attempts == attempts }
+      waiting = open.filter { $0.attempts < attempts }
+      waiting += rest.filter { game.options.isFull || rounds < 2 || $0.disturbance != nil }
+      Report.note("disturbance \(rounds) hit \(batch.count) visits; \(waiting.count) wait, \(differing.count) differ")
+    }
+    return differing
   }
 
   /// Neighbours cannot share a batch, so crowded places come first. Otherwise many small batches would be left.
@@ -77,15 +100,14 @@ final class DisturbedCrawl {
     let ended = try findEnded(visits, results, disturbance)
     var suspects = earlier
     for (index, sides) in results.enumerated() where !ended.contains(index) {
-      if sides[1].questions >= visits[index].stop ?? 1 { interrupted[disturbance, default: 0] += 1 }
+      if visits[index].hasStopped(in: sides[1]) { interrupted[disturbance, default: 0] += 1 }
       if let failure = sides[0].failure { Report.note("on the single map-server: \(visits[index].target): \(failure)") }
       suspects[index].add(single: sides[0].aspects, mesh: sides[1].aspects)
     }
     func open() -> [Int] { suspects.indices.filter { !ended.contains($0) && !suspects[$0].isCleared } }
     for _ in 0..<DisturbedCrawl.probes {
       let indices = open()
-      let probes = try visitors.send(
-        indices.map { .init(target: suspects[$0].target, isPatient: true) }, to: [game.single])
+      let probes = try visitors.send(indices.map { visits[$0] }, to: [game.single], interruptedBy: {})
       for (index, sides) in zip(indices, probes) {
         suspects[index].add(single: sides[0].aspects, mesh: results[index][1].aspects)
       }
@@ -96,7 +118,7 @@ final class DisturbedCrawl {
   }
 
   /// The visits whose dialogue did not outlast the stop. Only a script that ends it on the single map-server too is an
-  /// excuse for a page that has not come back; no repeat is.
+  /// excuse for a page that has not come back. A repeat decides only if the single map-server has not shown that page.
   private func findEnded(_ visits: [Visitors.Visit], _ results: [[Visitors.Observation]], _ disturbance: Disturbance)
     throws -> Set<Int>
   {
@@ -108,17 +130,22 @@ final class DisturbedCrawl {
     let waits = try visitors.send(lost.map { visits[$0] }, to: [game.single]) {
       try game.loop.run(for: DisturbedCrawl.timerWait)
     }
+    var failed: [Int] = []
     for (index, sides) in zip(lost, waits) {
-      guard !sides[0].wasWarpedAway else {
+      let (visit, mesh) = (visits[index], results[index][1])
+      let finding =
+        "\(visit.target), \(disturbance) at question \(visit.stop ?? 0): \(mesh.failure ?? ""), "
+        + "and the visitor is at \(mesh.aspects["map"] ?? ""),\(mesh.aspects["cell"] ?? "")"
+      Report.note(finding)
+      if sides[0].wasWarpedAway {
         excused.append(index)
-        continue
+      } else if visit.hasStopped(in: sides[0]) {
+        failed.append(index)
+        problems.append(finding)
       }
-      let (visit, failure) = (visits[index], results[index][1].failure ?? "")
-      problems.append("\(visit.target), \(disturbance) at question \(visit.stop ?? 0): \(failure)")
-      Report.note(problems[problems.count - 1])
     }
     for index in excused { Report.note("ended by a timer: \(visits[index].target)") }
     endedByTimer += excused.count
-    return Set(excused + lost)
+    return Set(excused + failed)
   }
 }

@@ -9,6 +9,8 @@ final class Visitors {
     let isPatient: Bool
     /// The number of the question at which it is interrupted.
     var stop: Int?
+
+    func hasStopped(in observation: Observation) -> Bool { observation.questions >= stop ?? .max }
   }
 
   struct Observation {
