@@ -159,7 +159,7 @@ struct Inspection {
   }
 
   private mutating func saveStatus(of player: PlayerKey) throws(WireError) -> FirewallVerdict {
-    let (isFinal, packed) = (try frame.u8(at: 12) != 0, try frame.packed(from: SaveFrames.statusStart))
+    let (isFinal, packed) = (try frame.u8(at: 12) != 0, try frame.packed(from: SaveFrame.statusOffset))
     state.sessions.update(player.account) { [serial = state.serial] in
       $0.noteStatusSave(isFinal: isFinal, serial: serial)
     }

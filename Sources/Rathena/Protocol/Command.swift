@@ -54,6 +54,7 @@ package enum Command {
   package static let createGuild: UInt16 = 0x3030
   package static let askGuild: UInt16 = 0x3031
   package static let joinGuild: UInt16 = 0x3032
+  package static let leaveGuild: UInt16 = 0x3034
   package static let guildMessage: UInt16 = 0x3037
   package static let askCastles: UInt16 = 0x3040
   package static let saveCastle: UInt16 = 0x3041

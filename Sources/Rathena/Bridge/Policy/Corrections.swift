@@ -6,8 +6,6 @@ import Wire
 enum Corrections {
   private typealias Correction = (bytes: [UInt8], denial: Denial?)
 
-  private static let statusStart: Int = 13
-
   /// - Parameter stored: for a 2b01, the character as the char-server has it.
   static func all(_ judgement: Judgement, over stored: PackedStruct?) -> Policy.Verdict {
     let verdict = ofFields(of: judgement.frame, over: stored, judgement.dialect, judgement.policy.rules.saveLimits)
@@ -42,7 +40,7 @@ enum Corrections {
     }
     for offset in check.emptiedMaps {
       // The name and its two coordinates.
-      let point = Array(stored?.whole.dropFirst(offset - statusStart).prefix(LinkMapName.size + 4) ?? [])
+      let point = Array(stored?.whole.dropFirst(offset - SaveFrame.statusOffset).prefix(LinkMapName.size + 4) ?? [])
       if FieldCheck.isMapName(point) { bytes.overwrite(at: offset) { $0.append(point) } }
     }
     let limited: [UInt8]?? = bytes.asFrame(dialect.toCharServer) { limits.corrected($0, dialect.fields) }
@@ -88,7 +86,7 @@ enum Corrections {
   /// The char-server repeats what is saved, so a forged name or partner would later count as its own word.
   private static func ofCharacter(_ frame: Frame, over stored: PackedStruct?, _ judgement: Judgement) -> Correction? {
     guard let record = judgement.policy.accounts.record(of: judgement.subject), !record.name.isEmpty,
-      let saved = Identity(frame, from: statusStart, judgement.dialect.character)
+      let saved = Identity(frame, from: SaveFrame.statusOffset, judgement.dialect.character)
     else { return nil }
     let isMarriage = saved.partner == 0 || judgement.visitor(PlayerIDs(character: saved.partner)) != nil
     let partner = isMarriage ? saved.partner : record.partner
@@ -98,14 +96,14 @@ enum Corrections {
     let isForged = saved.name != record.name || saved.partner != partner || homunculus != nil
     guard isForged || party != nil || guild != nil else { return nil }
     var bytes = [UInt8](frame.bytes)
-    bytes.overwrite(at: statusStart + Identity.partnerOffset) { $0.u32(partner) }
-    bytes.overwrite(at: statusStart + judgement.dialect.character.name) {
+    bytes.overwrite(at: SaveFrame.statusOffset + Identity.partnerOffset) { $0.u32(partner) }
+    bytes.overwrite(at: SaveFrame.statusOffset + judgement.dialect.character.name) {
       $0.append(record.name)
       $0.zeros(24 - record.name.count)
     }
     if let homunculus { bytes.overwrite(at: homunculus.offset) { $0.u32(homunculus.id) } }
-    if let party { bytes.overwrite(at: statusStart + judgement.dialect.character.party) { $0.u32(party) } }
-    if let guild { bytes.overwrite(at: statusStart + judgement.dialect.character.guild) { $0.u32(guild) } }
+    if let party { bytes.overwrite(at: SaveFrame.statusOffset + judgement.dialect.character.party) { $0.u32(party) } }
+    if let guild { bytes.overwrite(at: SaveFrame.statusOffset + judgement.dialect.character.guild) { $0.u32(guild) } }
     // An honest save can name a party from which the player has just been removed, or lack a guild just joined.
     return (bytes, isForged ? Denial.wrongIdentity : nil)
   }
@@ -120,7 +118,7 @@ enum Corrections {
     }
     let offset = judgement.dialect.character.party
     let own: UInt32 = stored.integer(offset)
-    guard let saved = try? frame.u32(at: statusStart + offset), saved != 0, saved != own,
+    guard let saved = try? frame.u32(at: SaveFrame.statusOffset + offset), saved != 0, saved != own,
       judgement.dialect.measured["mmo_charstatus"] == stored.size
     else { return nil }
     // The roster may have gone to the previous bridge.
@@ -141,11 +139,11 @@ enum Corrections {
   private static func ownHomunculus(
     in frame: Frame, over stored: PackedStruct, of record: AccountRecord, _ dialect: LinkDialect
   ) -> (offset: Int, id: UInt32)? {
-    guard let offset = dialect.fields.homunculusOffset, let saved = try? frame.u32(at: statusStart + offset),
+    guard let offset = dialect.fields.homunculusOffset, let saved = try? frame.u32(at: SaveFrame.statusOffset + offset),
       saved != 0,
       !record.isInherited, !record.possessions.contains(Possession(.homunculus, saved))
     else { return nil }
     let own: UInt32 = stored.integer(offset)
-    return saved == own ? nil : (statusStart + offset, own)
+    return saved == own ? nil : (SaveFrame.statusOffset + offset, own)
   }
 }

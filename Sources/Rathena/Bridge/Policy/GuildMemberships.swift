@@ -13,7 +13,6 @@ struct GuildMemberships {
     let time: UInt64
   }
 
-  private static let leaveGuild: UInt16 = 0x3034
   /// A request is lost when the link to the char-server breaks.
   private static let patience: UInt64 = Nanoseconds.seconds(60)
 
@@ -29,7 +28,7 @@ struct GuildMemberships {
 
   /// The guild that lists the character, or is about to. A guild whose roster is unknown counts.
   func guild(of character: UInt32, _ rosters: Rosters, at time: UInt64) -> UInt32? {
-    if let request = requests[character], time &- request.time < GuildMemberships.patience { return request.guild }
+    if let request = request(of: character, at: time) { return request.guild }
     guard let id = guilds[character], id != 0 else { return nil }
     return rosters[Group(kind: .guild, id: id)]?.has(character: character) == false ? nil : id
   }
@@ -39,7 +38,7 @@ struct GuildMemberships {
   mutating func admit(_ frame: Frame, from sender: Sender, _ presence: Presence, _ rosters: Rosters, at time: UInt64)
     -> Bool
   {
-    if frame.command == GuildMemberships.leaveGuild { return namesOwnGuild(frame, rosters, at: time) }
+    if frame.command == Command.leaveGuild { return namesOwnGuild(frame, rosters, at: time) }
     let isJoin = frame.command == Command.joinGuild
     guard isJoin || frame.command == Command.createGuild else { return true }
     requests = requests.filter { time &- $0.value.time < GuildMemberships.patience }
@@ -56,11 +55,13 @@ struct GuildMemberships {
   /// A guild that exists now may be disbanded by a frame that is already under way.
   private func namesOwnGuild(_ frame: Frame, _ rosters: Rosters, at time: UInt64) -> Bool {
     guard let id = try? frame.u32(at: 2), let character = try? frame.u32(at: 10) else { return false }
-    if let request = requests[character], time &- request.time < GuildMemberships.patience {
-      return request.guild == id
-    }
+    if let request = request(of: character, at: time) { return request.guild == id }
     if let roster = rosters[Group(kind: .guild, id: id)] { return roster.has(character: character) }
     return guild(of: character, rosters, at: time) ?? id == id
+  }
+
+  private func request(of character: UInt32, at time: UInt64) -> Request? {
+    requests[character].flatMap { time &- $0.time < GuildMemberships.patience ? $0 : nil }
   }
 
   mutating func learn(_ roster: Roster, ofGuild id: UInt32) {

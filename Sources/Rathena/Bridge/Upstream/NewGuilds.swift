@@ -12,8 +12,6 @@ struct NewGuilds {
     let proof: UInt64
   }
 
-  private static let statusStart: Int = 13
-
   /// By account.
   private var requests: [UInt32: Request] = [:]
 
@@ -56,7 +54,7 @@ struct NewGuilds {
       return nil
     }
     var bytes = [UInt8](frame.bytes)
-    bytes.overwrite(at: statusStart + layout.guild) { $0.u32(guild) }
+    bytes.overwrite(at: SaveFrame.statusOffset + layout.guild) { $0.u32(guild) }
     return bytes.asFrame(.toCharServer) { PackedFrame($0) }
   }
 }

@@ -127,14 +127,13 @@ package struct CharacterState: Hashable, Sendable {
 
 /// Frames that carry the parts of a state to the char-server.
 enum SaveFrames {
-  static let statusStart: Int = 13
   static let storageStart: Int = 13
   static let guildStorageStart: Int = 12
 
   static func status(_ status: PackedStruct, of player: PlayerKey, isFinal: Bool) -> [UInt8] {
-    written(statusStart + status.size) {
+    written(SaveFrame.statusOffset + status.size) {
       $0.u16(Command.saveCharacter)
-      $0.u16(UInt16(clamping: statusStart + status.size))
+      $0.u16(UInt16(clamping: SaveFrame.statusOffset + status.size))
       $0.u32(player.account)
       $0.u32(player.character)
       $0.u8(isFinal ? 1 : 0)
