@@ -31,6 +31,15 @@ import Testing
     #expect(try #require(result.metric("join_copies_over_minimum")) <= 1.1)
   }
 
+  /// Each shard is 0.7% of the fullest host's share, so no single round reaches the minimum gain.
+  @Test func lightShardsRelieveAHostOverSeveralRounds() throws {
+    var options = PlacementOptions()
+    (options.hosts, options.load, options.runs, options.seed) = (5, .equal, 1, 3)
+    let result = PlacementExperiment.movement.run(options)
+    #expect(result.violations.isEmpty, "\(result.violations.map(\.summary))")
+    #expect(try #require(result.metric("join_max_over_mean")) <= 1.25)
+  }
+
   /// Loads wander and hosts come and go: few shards follow them.
   @Test func littleMovesInAMeshThatNeverRests() throws {
     let result = result(.churn, hosts: 20, shards: 300)

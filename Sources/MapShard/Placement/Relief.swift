@@ -88,7 +88,23 @@ extension Drafting {
         if !draft.isAbove(giver, ReliefRules.target) { break }
       }
     }
-    return worthwhile
+    guard worthwhile.isEmpty, draft.isAbove(giver, ReliefRules.target) else { return worthwhile }
+    // The moves of one round cannot reach the gain if all shards are light.
+    return draft.reachesTolerance(giver, after: steps, giving: rows) ? steps : []
+  }
+
+  /// Continues a chain of moves as later rounds would. True if it leaves the giver and all takers within the tolerance.
+  private mutating func reachesTolerance(_ giver: Int, after steps: [ReliefStep], giving rows: [Int]) -> Bool {
+    guard !steps.isEmpty, !steps.contains(where: { isAbove($0.taker, ReliefRules.tolerance) }) else { return false }
+    var rows = rows
+    let hasTaken = [Bool](repeating: false, count: table.hosts.count)
+    while isAbove(giver, ReliefRules.tolerance) {
+      guard let step = bestRelief(from: giver, rows, hasTaken) else { return false }
+      give(step.row, to: step.taker, from: giver, .relief)
+      rows.removeAll { $0 == step.row }
+      if isAbove(step.taker, ReliefRules.tolerance) { return false }
+    }
+    return true
   }
 
   private func fullest(_ owned: [[Int]], besides given: [Bool]) -> Int? {
