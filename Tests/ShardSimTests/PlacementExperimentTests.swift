@@ -31,10 +31,11 @@ import Testing
     #expect(try #require(result.metric("join_copies_over_minimum")) <= 1.1)
   }
 
-  /// Each shard is 0.7% of the fullest host's share, so no single round reaches the minimum gain.
-  @Test func lightShardsRelieveAHostOverSeveralRounds() throws {
+  /// Each shard is under 1% of the fullest host's share, so no single round reaches the minimum gain.
+  /// With seed 1, only the new host can take shards.
+  @Test(arguments: [1, 3] as [UInt64]) func lightShardsRelieveAHostOverSeveralRounds(seed: UInt64) throws {
     var options = PlacementOptions()
-    (options.hosts, options.load, options.runs, options.seed) = (5, .equal, 1, 3)
+    (options.hosts, options.load, options.runs, options.seed) = (5, .equal, 1, seed)
     let result = PlacementExperiment.movement.run(options)
     #expect(result.violations.isEmpty, "\(result.violations.map(\.summary))")
     #expect(try #require(result.metric("join_max_over_mean")) <= 1.25)

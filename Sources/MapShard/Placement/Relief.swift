@@ -90,19 +90,19 @@ extension Drafting {
     }
     guard worthwhile.isEmpty, draft.isAbove(giver, ReliefRules.target) else { return worthwhile }
     // The moves of one round cannot reach the gain if all shards are light.
-    return draft.reachesTolerance(giver, after: steps, giving: rows) ? steps : []
+    let first = steps.prefix { !draft.isAbove($0.taker, ReliefRules.tolerance) }
+    return !first.isEmpty && reachesTolerance(giver, giving: rows + steps.map(\.row)) ? Array(first) : []
   }
 
-  /// Continues a chain of moves as later rounds would. True if it leaves the giver and all takers within the tolerance.
-  private mutating func reachesTolerance(_ giver: Int, after steps: [ReliefStep], giving rows: [Int]) -> Bool {
-    guard !steps.isEmpty, !steps.contains(where: { isAbove($0.taker, ReliefRules.tolerance) }) else { return false }
-    var rows = rows
+  /// Whether moves in any number of rounds bring the giver within the tolerance, and leave each taker within it.
+  private func reachesTolerance(_ giver: Int, giving rows: [Int]) -> Bool {
+    var (draft, rows) = (self, rows)
     let hasTaken = [Bool](repeating: false, count: table.hosts.count)
-    while isAbove(giver, ReliefRules.tolerance) {
-      guard let step = bestRelief(from: giver, rows, hasTaken) else { return false }
-      give(step.row, to: step.taker, from: giver, .relief)
+    while draft.isAbove(giver, ReliefRules.tolerance) {
+      guard let step = draft.bestRelief(from: giver, rows, hasTaken) else { return false }
+      draft.give(step.row, to: step.taker, from: giver, .relief)
       rows.removeAll { $0 == step.row }
-      if isAbove(step.taker, ReliefRules.tolerance) { return false }
+      if draft.isAbove(step.taker, ReliefRules.tolerance) { return false }
     }
     return true
   }
