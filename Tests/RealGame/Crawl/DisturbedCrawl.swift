@@ -18,6 +18,8 @@ final class DisturbedCrawl {
   private static let attempts: Int = 2
   /// Seconds for which a visitor waits on the single map-server, to see whether an NPC's timer warps it away.
   private static let timerWait: Double = 60
+  /// Seconds after a disturbance. The single map-server's visitors would otherwise answer earlier than the mesh's.
+  private static let reentryWait: Double = 4
 
   private let game: Game
   private let visitors: Visitors
@@ -96,7 +98,11 @@ final class DisturbedCrawl {
       let stop = 1 + chance.below(questions[suspect.target] ?? 1)
       return Visitors.Visit(target: suspect.target, isPatient: true, stop: stop)
     }
-    let results = try visitors.send(visits, to: game.stages, interruptedBy: try Disturber(game.mesh).plan(disturbance))
+    let disturb = try Disturber(game.mesh).plan(disturbance)
+    let results = try visitors.send(visits, to: game.stages) {
+      try disturb()
+      try game.loop.run(for: DisturbedCrawl.reentryWait)
+    }
     let ended = try findEnded(visits, results, disturbance)
     var suspects = earlier
     for (index, sides) in results.enumerated() where !ended.contains(index) {
