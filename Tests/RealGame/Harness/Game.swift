@@ -105,7 +105,7 @@ final class Game {
   }
 
   /// The test also fails for each error that the mesh's servers have printed since the last test, and the single server never.
-  /// - Parameter tolerated: parts of lines that plain rAthena prints too when it gets the test's own disturbance.
+  /// - Parameter tolerated: parts of lines that are the correct response to the test's own disturbance.
   func record(_ name: String, problems: [String], tolerating tolerated: [String] = []) {
     var problems = problems + verdicts.takeProblems()
     do { try coverage.harvest() } catch { problems.append("coverage was not recorded: \(error)") }
