@@ -31,6 +31,8 @@ final class PlayerScene: ParityScene {
   private var player: GameClient!
   private var earner: GameClient!
   private var earned: Int = 0
+  /// As shown at the cast. A later reading is too late by the time for which its packet was under way.
+  private var cooldownEnd: Double = 0
 
   init(_ stage: Stage) { self.stage = stage }
 
@@ -57,8 +59,7 @@ final class PlayerScene: ParityScene {
       ParityRow("bonus", "maximum HP with a bonus script", .text { [self] in try stage.ask(player, "health") }),
       ParityRow(
         "cooldown-time", "shift of a cooldown's end on screen", after: Disturbance.keepingSessions,
-        .steady(tolerance: 2, unit: "s") { [self] in try player.see("the cooldown") { $0.cooldowns[PlayerScene.skill] }
-        }),
+        .number(tolerance: 2, unit: "s") { [self] in try shownCooldownEnd() - cooldownEnd }),
       ParityRow("cooldown", "a skill during its cooldown", .text(cast)),
       ParityRow("address", "getcharip()", .text { [self] in try stage.ask(player, "address") }),
     ]
@@ -69,6 +70,7 @@ final class PlayerScene: ParityScene {
       .init(place: PlayerScene.place, skills: [PlayerScene.skill], sourceAddress: GameNetwork.fixedPlayerAddress))
     earner = try stage.newPlayer(.init(place: PlayerScene.place))
     guard try cast() == "cast" else { throw LabError("the skill was refused") }
+    cooldownEnd = try shownCooldownEnd()
     try stage.ask(player, "calm")
   }
 
@@ -80,6 +82,10 @@ final class PlayerScene: ParityScene {
   func interrupt() throws {
     try stage.ask(earner, "earn")
     earned = earner.view.zeny
+  }
+
+  private func shownCooldownEnd() throws -> Double {
+    try player.see("the cooldown") { $0.cooldowns[PlayerScene.skill] }
   }
 
   private func cast() throws -> String {
