@@ -38,6 +38,7 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "HostReports": ["Control"],
+  "Backups": ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "Glibc"],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "GameSQL": ["Wire"],
   "mesh-sql": [
@@ -69,13 +70,13 @@ private let allowedImports: [String: Set<String>] = [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
     "Monitoring", "Dashboard",
-    "Enrolment", "HostSetup", "EventLoop", "GameFiles",
+    "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups",
   ],
   "Fuzz": [
     "GameLogs", "GameSQL", "GameFiles", "HostReports",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
-    "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment",
+    "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment", "Backups",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "Glibc", "Synchronization"],
   "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],

@@ -44,6 +44,21 @@ struct TurnTests {
     #expect(!near.wasSlow)
   }
 
+  @Test("a pause for a backup holds up only new turns that can wait", arguments: [true, false])
+  func pause(isEnded: Bool) {
+    far.query(read, turn: 1)
+    rig.run(50)
+    home.proxy?.obey(.pause(milliseconds: 2_000))
+    let (begun, new) = (far.query("UPDATE counter 1", turn: 1, isLast: true), home.query(read, turn: 1, isLast: true))
+    rig.run(100)
+    let logout = home.query(read, turn: 2, blocks: true, isLast: true)
+    rig.run(1_000)
+    #expect([begun, logout, new].map(\.answer) == ["1", "1", nil] && new.wasSlow)
+    if isEnded { home.proxy?.obey(.pause(milliseconds: 0)) }
+    rig.run(isEnded ? 50 : 1_000)
+    #expect(new.answer == "1")
+  }
+
   @Test("a locked table holds up only the scripts that need it")
   func lockedTable() {
     rig.locked = "votes"

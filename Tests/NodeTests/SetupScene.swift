@@ -49,10 +49,7 @@ final class SetupScene {
 
   deinit {
     // Nodes, inviters and rAthena's servers are detached, but all run in these namespaces.
-    for machine in machines {
-      let listing = try? run(["ip", "netns", "pids", machine.name])
-      for process in listing?.output.split(separator: "\n").compactMap({ Int32($0) }) ?? [] { kill(process, SIGKILL) }
-    }
+    for host in machines.indices { try? powerOff(host) }
     database.stop()
     for namespace in machines + [hub] { namespace.remove() }
     Lab.removeScratch(folder)
@@ -120,6 +117,11 @@ final class SetupScene {
     }
   }
 
+  func powerOff(_ host: Int) throws {
+    let listing = try run(["ip", "netns", "pids", machines[host].name]).output
+    for process in listing.split(separator: "\n").compactMap({ Int32($0) }) { kill(process, SIGKILL) }
+  }
+
   func mapServerProcesses(_ host: Int) throws -> Set<Substring> {
     let all = try run(["ip", "netns", "pids", machines[host].name]).output.split(separator: "\n")
     return Set(
@@ -157,7 +159,8 @@ final class SetupScene {
   func on(_ host: Int, _ words: [String]) -> [String] { machines[host].prefix + words }
 
   func command(_ host: Int, _ words: [String], directory: String? = nil) -> [String] {
-    let signs = ["setup", "invite", "deploy"].contains(words[0]) ? ["--passphrase-file", folder + "/passphrase"] : []
+    let signs =
+      ["setup", "invite", "deploy", "restore"].contains(words[0]) ? ["--passphrase-file", folder + "/passphrase"] : []
     return on(host, [programs + "/mesh-ctl"] + words + signs + ["--dir", directory ?? node(host)])
   }
 
@@ -183,14 +186,14 @@ final class SetupScene {
   }
 
   /// Logs players in from a machine, through home's public address.
-  func expectPlayersGetIn(from host: Int, location: SourceLocation = #_sourceLocation) throws {
-    _ = try startPlayers(from: host, location: location).terminate(within: 5)
+  func expectPlayersGetIn(from host: Int, home: Int = 0, location: SourceLocation = #_sourceLocation) throws {
+    _ = try startPlayers(from: host, home: home, location: location).terminate(within: 5)
   }
 
   /// The same, and they stay.
-  func startPlayers(from host: Int, location: SourceLocation = #_sourceLocation) throws -> LabProcess {
+  func startPlayers(from host: Int, home: Int = 0, location: SourceLocation = #_sourceLocation) throws -> LabProcess {
     let words = [
-      "player", "--char", "10.77.0.1:6121", "--count", "3", "--account", "\(2_000_000 + 10 * runs)", "--json",
+      "player", "--char", "10.77.0.\(home + 1):6121", "--count", "3", "--account", "\(2_000_000 + 10 * runs)", "--json",
     ]
     let players = try start(on(host, [programs + "/mesh-standin"] + words))
     let areIn = LabClock.wait(upTo: 30) { text(players.logPath).ranges(of: #""event":"entered""#).count >= 3 }

@@ -18,11 +18,11 @@ struct BridgeRig {
 
   init(
     serves: Bool = true, rules: WorldRules = WorldRules(), prefersNearDoors: Bool = true, ticketKey: [UInt8]? = nil,
-    startsFresh: Bool = false, _ admit: (inout FakeMesh) -> Void = { _ in }
+    freshStart: SavedGame? = nil, _ admit: (inout FakeMesh) -> Void = { _ in }
   ) {
     var settings = MultiplexerSettings(user: "s1", password: "p1")
     (settings.prefersNearDoors, settings.ticketKey) = (prefersNearDoors, ticketKey)
-    bridge = Bridge(settings: settings, startsFresh: startsFresh)
+    bridge = Bridge(settings: settings, freshStart: freshStart)
     mesh.admit(1, .bridge, class: 0)
     mesh.admit(2, .host, class: 0)
     admit(&mesh)

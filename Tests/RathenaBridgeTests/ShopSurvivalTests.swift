@@ -102,7 +102,7 @@ import Wire
 
   @Test func aFreshStartErasesTheGameButKeepsQuarantines() {
     let (variable, quarantine) = (Array("@var/x".utf8), Array("@quarantine/".utf8) + [9, 0, 0, 0, 0, 0, 0, 0])
-    let rig = BridgeRig(startsFresh: true) {
+    let rig = BridgeRig(freshStart: SavedGame()) {
       $0.stored = [(quarantine, [1, 0, 0, 0, 0, 0, 0, 0]), (variable, [1])]
     }
     #expect(rig.effects.writes.filter { $0.value == nil }.map(\.key) == [variable])
@@ -110,7 +110,7 @@ import Wire
   }
 
   @Test func aFreshStartHearsOtherHostsOnlyAfterHomeHasServed() {
-    var rig = BridgeRig(startsFresh: true) { $0.admit(1, [.bridge, .host], class: 0) }
+    var rig = BridgeRig(freshStart: SavedGame()) { $0.admit(1, [.bridge, .host], class: 0) }
     let (home, next) = (rig.mesh.ownHost, Epoch(2))
     rig.startMapServer()
     rig.handle(.site(DoorSite()))

@@ -211,7 +211,7 @@ private struct HostRig {
     var old = HostRig()
     old.start()
     old.commit([seller, buyer], state)
-    var rig = HostRig(epoch: 2, inherited: old.log, first: [.freshStart(true)])
+    var rig = HostRig(epoch: 2, inherited: old.log, first: [.freshStart(SavedGame())])
     #expect(rig.log.entries().isEmpty)
     #expect(rig.start().isEmpty && rig.takeSent().isEmpty)
     rig.commit([], [state[0]])
@@ -221,14 +221,59 @@ private struct HostRig {
     #expect(rig.sight?.records == [state[0]])
   }
 
+  @Test(arguments: [false, true])
+  func aFreshStartTakesTheRecordsOfABackup(isDistrusted: Bool) {
+    var game = SavedGame()
+    game.shards = [SavedGame.Shard(id: HostRig.shard, authorClass: 0, isDistrusted: isDistrusted, records: state)]
+    var rig = HostRig(first: [.freshStart(game)])
+    let expected = isDistrusted ? [state[0], state[2]] : state
+    #expect(rig.start() == expected)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.start() == expected)
+  }
+
+  @Test(arguments: [true, false])
+  func aMarkerFollowsEarlierSavesAndHoldsLaterOnes(isEndedByBridge: Bool) {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([seller], [state[1]])
+    _ = rig.effects.takeToBridge()
+    rig.handle(.bridge(.mark(stream: 1, cut: 7)))
+    rig.commit([buyer], [state[0]])
+    rig.acknowledge()
+    let sent = rig.effects.takeToBridge()
+    #expect(
+      sent.count == 2 && sent.last == CharLinkMessage.FromHost.marker(stream: 1, cut: 7, hasRecords: true).encoded())
+    #expect(rig.host.events.contains { if case .marked(_, 7, [state[1]]) = $0 { true } else { false } })
+    rig.commit([Made.save(Made.player(3))])
+    rig.commit([Made.save(Made.player(4))], [state[2]])
+    rig.handle(.bridge(.endCut(6)))
+    #expect(rig.effects.takeToBridge().isEmpty)
+    let timers = rig.effects.deadlines.filter { $0.timer.subject == 7 }
+    #expect(timers.map(\.at) == [rig.mesh.now.monotonic + CutLimits.host])
+    rig.handle(isEndedByBridge ? .bridge(.endCut(7)) : .deadline(timers[0].timer))
+    #expect(rig.effects.takeToBridge().count == 2, "the last batch still waits for its replicas")
+    rig.acknowledge()
+    #expect(rig.effects.takeToBridge().count == 1)
+  }
+
+  @Test func aPausedShardSetsNoMarker() {
+    var rig = HostRig()
+    rig.start()
+    rig.handle(.held(HostRig.shard))
+    _ = rig.effects.takeToBridge()
+    rig.handle(.bridge(.mark(stream: 1, cut: 7)))
+    #expect(rig.effects.takeToBridge().isEmpty)
+  }
+
   @Test func noShardLeavesDuringAFreshStart() {
-    var rig = HostRig(first: [.freshStart(true)])
+    var rig = HostRig(first: [.freshStart(SavedGame())])
     func isMoved() -> Bool {
       rig.handle(.move(ShardMove(HostRig.shard, to: HostRig.peer, cause: .planned(reason: 1, plan: 1))))
       return rig.effects.commands.contains { if case .move = $0 { true } else { false } }
     }
     #expect(!isMoved())
-    rig.handle(.freshStart(false))
+    rig.handle(.freshStart(nil))
     #expect(isMoved())
   }
 

@@ -22,8 +22,9 @@ package struct RathenaDuties: Sendable {
   package var clientDate: Int?
   /// No other host can use the database of this host's map-servers.
   package var hasPrivateDatabase: Bool = false
-  /// Plain rAthena has run since the mesh last did. False again once the bridge has ended its `FreshStart`.
-  package var startsFresh: Bool = false
+  /// The state that replaces the mesh's own: a backup's, or an empty one after plain rAthena has run. Nil again once the
+  /// bridge has ended its `FreshStart`.
+  package var freshStart: SavedGame?
 
   package init() {}
 }
@@ -68,7 +69,9 @@ package enum RathenaInput {
   case probed(LinkAddress, isOpen: Bool)
   /// Once a second. See `GameHealth`, and `HostPulse` for the warning.
   case checkHealth(warning: UInt16)
-  /// These two are described in `BridgeInput`.
+  /// These four are described in `BridgeInput`.
+  case beginCut(UInt64)
+  case endCut(UInt64)
   case checkDatabase
   case database(DatabaseState)
   /// Answers a `fetch` action. Nil: there is no such object.

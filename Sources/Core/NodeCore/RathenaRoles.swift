@@ -140,9 +140,9 @@ package struct RathenaRoles {
       publishOffer(mesh, &effects)
       tellBridge(.site(site), mesh, &effects)
       changeClosure(&effects) { $0.tick(mesh) }
-      if duties.startsFresh, ownBridge?.isStartingFresh == false {
-        duties.startsFresh = false
-        tell(.freshStart(false), mesh, &effects)
+      if duties.freshStart != nil, ownBridge?.isStartingFresh == false {
+        duties.freshStart = nil
+        tell(.freshStart(nil), mesh, &effects)
       }
       let canReport = bridge.map { mesh.host($0).revision >= .clientChecks && !mesh.isCongested($0) } ?? false
       door.handle(.tick(canReport: canReport), in: mesh, into: &effects)
@@ -158,6 +158,8 @@ package struct RathenaRoles {
       tell(.probe, mesh, &effects)
       tellBridge(.probeServers, mesh, &effects)
       hasOpenDoor = ownBridge?.hasOpenDoor(in: mesh) ?? true
+    case .beginCut(let id): tellBridge(.beginCut(id), mesh, &effects)
+    case .endCut(let id): tellBridge(.endCut(id), mesh, &effects)
     case .checkDatabase: tellBridge(.checkDatabase, mesh, &effects)
     case .database(let state): tellBridge(.database(state), mesh, &effects)
     case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)
@@ -248,12 +250,12 @@ package struct RathenaRoles {
     door.settings.secret = duties.doorSecret
     applyClientRules(mesh, &effects)
     if duties.hasPrivateDatabase { tell(.privateDatabase, mesh, &effects) }
-    if duties.startsFresh { tell(.freshStart(true), mesh, &effects) }
+    if let game = duties.freshStart { tell(.freshStart(game), mesh, &effects) }
     if duties.runsMapServers { tell(.begin, mesh, &effects) }
     defer { if probes { for host in mesh.linkedHosts { effects.send(.probe, to: host) } } }
     guard let settings = duties.bridge, ownBridge == nil else { return }
     door.settings.announcedAddress = settings.address
-    ownBridge = Bridge(settings: settings, startsFresh: duties.startsFresh)
+    ownBridge = Bridge(settings: settings, freshStart: duties.freshStart)
     tellBridge(.begin, mesh, &effects)
   }
 

@@ -14,7 +14,8 @@ package final class LabDatabase {
   /// - Parameters:
   ///   - folder: one that is there and belongs to it alone.
   ///   - statements: SQL that runs at each start, before anybody is let in.
-  package init(folder: String, statements: String = "") throws(LabError) {
+  ///   - port: `nil` for a free one.
+  package init(folder: String, statements: String = "", port: UInt16? = nil) throws(LabError) {
     self.folder = folder
     let installation = try LabProcess(
       name: "mariadb-install-db", executable: "/usr/bin/mariadb-install-db",
@@ -24,7 +25,7 @@ package final class LabDatabase {
     guard installation.waitForEnding(within: 60) == .exited(0) else {
       throw LabError("no database could be made: \(installation.logTail())")
     }
-    port = try Lab.freePorts(1)[0]
+    self.port = if let port { port } else { try Lab.freePorts(1)[0] }
     let account = """
       CREATE USER IF NOT EXISTS '\(LabDatabase.user)'@'%' IDENTIFIED BY '\(LabDatabase.password)';
       GRANT ALL ON *.* TO '\(LabDatabase.user)'@'%' WITH GRANT OPTION;

@@ -55,7 +55,8 @@ final class Services {
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
       ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall, crashes]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
-      ConsoleService(shell, witness: witness, crashes: crashes),
+      ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
+      BackupService(shell),
     ]
     routes = ControlDesk.Routes(
       status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),

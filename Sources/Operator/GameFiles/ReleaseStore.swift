@@ -26,8 +26,10 @@ package struct ReleaseStore: Sendable {
   private let verify: SignedRelease.Verification
 
   package init(dataFolder: String, network: NetworkID, verify: @escaping SignedRelease.Verification) {
-    (folder, self.network, self.verify) = (dataFolder + "/game-files", network, verify)
+    (folder, self.network, self.verify) = (ReleaseStore.folder(in: dataFolder), network, verify)
   }
+
+  package static func folder(in dataFolder: String) -> String { dataFolder + "/game-files" }
 
   package func create() throws(Fault) {
     for path in [folder, folder + "/objects"] { try PrivateFile.makeFolder(path) }

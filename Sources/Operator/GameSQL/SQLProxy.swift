@@ -37,6 +37,7 @@ package final class SQLProxy {
     case .fromHost(let host, let isTrusted, let packet):
       if isHome { hosts.received(packet, from: host, isTrusted: isTrusted) }
     case .verdict(let id, let verdict): hosts.judged(id, verdict)
+    case .pause(let milliseconds): scheduler.pause(for: UInt64(milliseconds))
     }
   }
 

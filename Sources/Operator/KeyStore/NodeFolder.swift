@@ -33,13 +33,15 @@ package struct NodeFolder: Hashable, Sendable {
     self.controlSocket = controlSocket ?? data + "/control.sock"
   }
 
-  /// In `data`. `setup` leaves this file when the mesh follows plain rAthena; the node removes it.
+  /// In `data`. `setup` leaves this file when the mesh follows plain rAthena, and so does `restore`. The node removes it.
   package static let freshStartFile: String = "fresh-start"
 
   package var identity: String { keys + "/identity" }
   package var network: String { keys + "/network" }
   package var certificate: String { keys + "/certificate" }
   package var operatorKey: String { keys + "/operator" }
+  /// An empty file that says that the operator key has a backup.
+  package var operatorKeySaved: String { keys + "/operator-saved" }
   package var renewals: String { keys + "/renewals" }
   package var invitations: String { keys + "/invitations" }
   package var bootstrap: String { keys + "/bootstrap" }

@@ -207,7 +207,7 @@ package enum PrivateFile {
     return lstat(path, &status) == 0
   }
 
-  private static func makeDurable(_ folder: String) throws(Fault) {
+  package static func makeDurable(_ folder: String) throws(Fault) {
     let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard descriptor >= 0 else { throw unwritable(folder) }
     defer { close(descriptor) }

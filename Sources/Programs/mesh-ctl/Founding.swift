@@ -13,12 +13,17 @@ struct Founding {
   let address: Endpoint?
   let days: Lifetime?
 
-  /// The network file is written last: without it nothing is a member of anything.
   func make(_ passphrase: UnsafeRawBufferPointer, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (Network, Certificate, OperatorSigner)
   {
+    try make(with: operatorKey(passphrase, keyring), keyring, console)
+  }
+
+  /// The network file is written last: without it nothing is a member of anything.
+  func make(with signer: OperatorSigner, _ keyring: Keyring, _ console: Console) throws(Fault)
+    -> (Network, Certificate, OperatorSigner)
+  {
     let files = keyring.files
-    let signer = try operatorKey(passphrase, keyring)
     guard let secret = Network.newSecret(arena: keyring.arena, entropy: keyring.entropy),
       let made = Network(name: network, operators: [signer.key], secret: secret)
     else { throw Keyring.memoryFull }

@@ -34,6 +34,9 @@ package enum BridgeInput {
   /// Answers `BridgeEvent.databaseCheck`.
   case database(DatabaseState)
   case probeServers
+  /// See `GameCut`. The number must be new.
+  case beginCut(UInt64)
+  case endCut(UInt64)
   case deadline(Timer)
 }
 
@@ -53,6 +56,7 @@ package enum BridgeEvent: Sendable {
   case firewall(FirewallEffect)
   /// The shell is to check the char-server's database now. No second one comes before the answer.
   case databaseCheck
+  case cut(UInt64, CutEvent)
 }
 
 /// A refused save, for the operator's journal.
@@ -69,7 +73,7 @@ package struct RefusedSave: Sendable {
 /// the state of the shard `@bridge`.
 package struct Bridge {
   /// Lower kinds belong to the multiplexer.
-  private enum TimerKind: UInt8 { case keepTaken = 100, charServer, drill }
+  private enum TimerKind: UInt8 { case keepTaken = 100, charServer, drill, cut }
 
   /// How often progress is written. A restarted bridge receives at most this much twice.
   private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
@@ -116,11 +120,13 @@ package struct Bridge {
   private var recentWrites: RecentWrites = RecentWrites()
   private var drill: Drill?
   private var freshStart: FreshStart?
+  private var cut: GameCut?
   package private(set) var isClosed: Bool = false
 
-  package init(settings: MultiplexerSettings, startsFresh: Bool = false) {
+  /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
+  package init(settings: MultiplexerSettings, freshStart: SavedGame? = nil) {
     multiplexer = Multiplexer(settings: settings)
-    freshStart = startsFresh ? FreshStart() : nil
+    self.freshStart = freshStart.map(FreshStart.init)
   }
 
   package var isStartingFresh: Bool { freshStart != nil }
@@ -184,6 +190,12 @@ package struct Bridge {
     case .probeServers: run(.probeServers, mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
     case .database(let state): deliver(charServer.endCheck(with: state, &effects), mesh, &effects)
+    case .beginCut(let id):
+      guard cut == nil else { return events.append(.cut(id, .ended(.failure(.underWay)))) }
+      cut = GameCut(id: id, timer: TimerKind.cut.rawValue, multiplexer, mesh, &effects)
+      run(.sync, mesh, &effects)
+    case .endCut(let id):
+      if let cut, cut.id == id { report(.ended(cut.outcome(multiplexer, mesh)), mesh, &effects) }
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -263,11 +275,26 @@ package struct Bridge {
       unkept.removeAll(keepingCapacity: true)
     case .charServer: charServer.open(&effects)
     case .drill: if drill?.start.monotonic == timer.subject { endDrill() }
+    case .cut: advanceCut(mesh, &effects)
     case nil: run(.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token)), mesh, &effects)
     }
   }
 
   private mutating func endDrill() { if let drill = drill.take() { events.append(.drilled(drill)) } }
+
+  private mutating func advanceCut(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch cut?.advance(multiplexer, streams, mesh, &effects) {
+    case .sync: run(.sync, mesh, &effects)
+    case .report(let event): report(event, mesh, &effects)
+    case nil: break
+    }
+  }
+
+  private mutating func report(_ event: CutEvent, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let id = cut?.id else { return }
+    events.append(.cut(id, event))
+    if case .ended = event { cut.take()?.releaseHosts(mesh, &effects) }
+  }
 
   // MARK: Serving
 
@@ -285,11 +312,11 @@ package struct Bridge {
     clients = ClientLedger()
     // Restored players and saves may belong to hosts that never speak to this bridge.
     for host in mesh.hosts(withRole: []) { updateTrust(of: host, mesh, &effects) }
-    let erases = freshStart?.takeWishToErase() ?? false
+    let beginning = freshStart?.takeBeginning()
     // Another bridge may have written since.
-    if erases || !mesh.otherBridges.isEmpty { recentWrites.forget() }
-    let inputs = BridgeState.restore(from: mesh, recent: recentWrites, erasingGame: erases, &effects)
-    for input in inputs + [.active(true)] { run(input, mesh, &effects) }
+    if beginning != nil || !mesh.otherBridges.isEmpty { recentWrites.forget() }
+    let inputs = BridgeState.restore(from: mesh, recent: recentWrites, erasingGame: beginning != nil, &effects)
+    for input in inputs + BridgeState.adopt(beginning ?? [], &effects) + [.active(true)] { run(input, mesh, &effects) }
     events.append(.active(true))
     for host in mesh.linkedHosts {
       introduce(to: host, mesh, &effects)
@@ -415,7 +442,7 @@ package struct Bridge {
       events.append(.missingRole(host.id, .door))
     // A host whose certificate has changed may still hand its shards over.
     case .gone, .moving, .leaving: return true
-    case .open, .frame, .update, .extended, .relay, .left, .caughtUp, .request:
+    case .open, .frame, .update, .extended, .relay, .marker, .left, .caughtUp, .request:
       if host.roles.contains(.host) { return true }
       // The stream ends, because a later acknowledgement on it would cover the refused frame.
       switch message {
@@ -488,6 +515,10 @@ package struct Bridge {
         run(.streamExtended(id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging), mesh, &effects)
       }
     case .relay(let number, let message): if let id = streams[host, number] { run(.relay(message, id), mesh, &effects) }
+    case .marker(let number, let id, let hasRecords):
+      guard id == cut?.id, let stream = streams[host, number] else { return }
+      cut?.noteMarker(on: stream, of: sender, hasRecords: hasRecords, multiplexer)
+      advanceCut(mesh, &effects)
     case .left(let earlier, let epoch, let sequence, let bytes):
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
       let packed = try? PackedFrame(stored: bytes, table: .toCharServer)
@@ -603,6 +634,7 @@ package struct Bridge {
     output.removeAll()
     for input in exposed + nextDoors { run(input, mesh, &effects) }
     if !moves.isEmpty { advanceMoves(mesh, &effects) }
+    if cut != nil { advanceCut(mesh, &effects) }
     guard !isKeepingTaken, !unkept.isEmpty else { return }
     isKeepingTaken = true
     effects.schedule(TimerKind.keepTaken.rawValue, for: .bridge, at: mesh.now.monotonic &+ Bridge.keepTakenPeriod)

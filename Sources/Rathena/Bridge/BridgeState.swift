@@ -119,6 +119,18 @@ package enum BridgeState {
     return inputs + [.restoreLogins(logins), .restore(rows)]
   }
 
+  /// The inputs that give a multiplexer the variables of a backup.
+  static func adopt(_ saved: [SavedGame.Variable], _ effects: inout RathenaEffects) -> [MultiplexerInput] {
+    saved.compactMap { saved in
+      guard case .input(let input)? = try? read(key: variable + saved.key, value: saved.value) else {
+        effects.commands.append(.countLostEntry)
+        return nil
+      }
+      effects.writes.append((shard, variable + saved.key, saved.value))
+      return input
+    }
+  }
+
   private enum Entry {
     case player(PresenceRow)
     case login(for: HostID, sealed: [UInt8])

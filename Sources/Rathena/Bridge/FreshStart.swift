@@ -1,22 +1,26 @@
 import RathenaProtocol
 import Wire
 
-/// The first minute of a mesh after plain rAthena has run. Only the operator's database is current then, so the bridge
-/// discards what the mesh remembers, and hears no other host's map-server until its own host has served every shard.
+/// The first minute of a mesh after plain rAthena has run, or after a restore. The bridge discards what the mesh
+/// remembers, and hears no other host's map-server until its own host has served every shard.
 struct FreshStart {
   /// rAthena takes 5 s to reopen the shops of its tables, and until then they are in neither a table nor a record.
   static let settlingTime: UInt64 = Nanoseconds.seconds(10)
 
   var shards: [ShardID] = []
+  /// From a backup. They take the place of what is erased.
+  private let variables: [SavedGame.Variable]
   private var hasErased: Bool = false
   private var servedSince: UInt64?
   /// Hosts that must repeat what was ignored.
   private(set) var ignored: Set<HostID> = []
 
-  /// True once, for the first time that this bridge serves.
-  mutating func takeWishToErase() -> Bool {
+  init(from game: SavedGame) { variables = game.variables }
+
+  /// The variables to begin with, the first time that this bridge serves. Nil afterwards.
+  mutating func takeBeginning() -> [SavedGame.Variable]? {
     defer { hasErased = true }
-    return !hasErased
+    return hasErased ? nil : variables
   }
 
   /// Whether a message of another host is ignored. Frames need no rule, because their stream is never opened.

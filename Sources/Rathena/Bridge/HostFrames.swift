@@ -9,6 +9,7 @@ struct HostFrames {
   private var refusals: Refusals = Refusals()
 
   var lastRefusals: LastRefusals { refusals.last }
+  var hasParkedMail: Bool { parked.contains(Command.sendMail) }
 
   mutating func stopServing() { (parked, castles) = (ParkedFrames(), Castles()) }
 

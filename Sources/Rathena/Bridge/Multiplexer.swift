@@ -23,6 +23,11 @@ package struct Multiplexer {
 
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
 
+  /// Whether a mail or an attachment has left the database or a character's save, and has not reached the other.
+  func hasMailInFlight(in reigns: [Reign]) -> Bool {
+    hosts.hasParkedMail || parts.attachments.contains { reigns.contains($0.reign) }
+  }
+
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
     let (answeredDoors, changedRows) = (effects.doors.count, effects.presence.count)
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
@@ -109,6 +114,7 @@ package struct Multiplexer {
       parts.backend.servers.noteExtension(
         of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &parts.backend.shards)
     case .stopMerging: parts.mergesSaves = false
+    case .sync: parts.backend.upstream.sync(&step)
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):

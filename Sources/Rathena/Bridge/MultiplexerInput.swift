@@ -110,6 +110,8 @@ package enum MultiplexerInput {
 
   /// This bridge is about to stop, so no save may wait any more.
   case stopMerging
+  /// The char-server is to get and confirm everything that has come so far. See `GameCut`.
+  case sync
 
   case firewall(FirewallInput)
   case deadline(Timer)

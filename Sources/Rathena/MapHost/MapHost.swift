@@ -7,8 +7,8 @@ package enum MapHostInput {
   case begin
   /// No other host can use the database of this host's map-servers.
   case privateDatabase
-  /// While true, each shard starts from this host's database: plain rAthena has run since its state was written.
-  case freshStart(Bool)
+  /// Until nil comes, each shard starts from this game and this host's database instead of its own earlier state.
+  case freshStart(SavedGame?)
   /// Asks the serving map-servers for a sign of life.
   case probe
   case dialect(LinkDialect)
@@ -58,6 +58,8 @@ package enum MapHostEvent: Sendable {
   case mapServer(ShardID, HostLinkEvent)
   case mapState(ShardID, MapStateEvent)
   case reloaded(ShardID, ReloadAnswer)
+  /// The shard's records at its marker. The shell keeps them for the bridge.
+  case marked(ShardID, cut: UInt64, records: [MapRecordChange])
   /// `seats` now includes shards of a host that may have failed.
   case mayInherit
   /// The outbox has no room for a save.
@@ -69,7 +71,7 @@ package enum MapHostEvent: Sendable {
 /// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
 /// their shards.
 package struct MapHost {
-  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked }
+  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked, cut }
 
   /// Of the output that a new door gets in one message.
   private static let replayPart: Int = 32 << 10
@@ -115,7 +117,7 @@ package struct MapHost {
       ping(mesh, &effects)
     case .probe: links.ping(mesh, &effects, as: .probe)
     case .privateDatabase: links.hasPrivateDatabase = true
-    case .freshStart(let isFresh): links.erased = isFresh ? [] : nil
+    case .freshStart(let game): links.startFresh(from: game)
     case .dialect(let dialect): links.use(dialect)
     case .permits(let permits): links.permits = permits
     case .templates(let templates): links.use(templates: templates)
@@ -206,6 +208,7 @@ package struct MapHost {
     case .entrance: admitPlayers(to: shard, mesh, &effects)
     case .emptying: stopWhenEmpty(shard, mesh, &effects)
     case .parked: for stream in kept.expired(now: mesh.now) { close(stream, mesh, &effects) }
+    case .cut: links.endCut(timer.subject, mesh, &effects)
     case nil: assertionFailure("unknown timer \(timer.kind)")
     }
   }
@@ -231,6 +234,9 @@ package struct MapHost {
       guard links.seats[shard]?.reign.epoch == epoch, !links.serves(shard) else { return }
       handovers.forget(shard)
       effects.commands.append(.move(ShardMove(shard, to: next, cause: .mapServerEnded)))
+    case .mark(let stream, let cut):
+      guard links.mark(stream, cut: cut, &effects) else { return }
+      effects.schedule(TimerKind.cut.rawValue, for: .mapHost, subject: cut, at: mesh.now.monotonic &+ CutLimits.host)
     default: links.receive(message, mesh, &effects)
     }
   }

@@ -40,7 +40,9 @@ package struct MapServerLinks {
   var events: [MapHostEvent] = []
   var hasPrivateDatabase: Bool = false
   /// During a fresh start, the shards whose earlier state is gone.
-  var erased: Set<ShardID>?
+  private(set) var erased: Set<ShardID>?
+  /// What a fresh start takes from a backup, until the shard's first map-server has it.
+  private var restored: [ShardID: SavedGame.Shard] = [:]
   package private(set) var outbox: SaveOutbox = SaveOutbox()
   private let host: HostID
   private var entries: [PlainConnectionID: Entry] = [:]
@@ -206,6 +208,12 @@ package struct MapServerLinks {
 
   // MARK: Shards
 
+  /// Nil ends the fresh start.
+  mutating func startFresh(from game: SavedGame?) {
+    erased = game == nil ? nil : []
+    restored = Dictionary((game?.shards ?? []).map { ($0.id, $0) }) { first, _ in first }
+  }
+
   /// This host owns the shard in this reign and may act.
   mutating func begin(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let shard = reign.shard
@@ -215,6 +223,7 @@ package struct MapServerLinks {
     } else if erased?.insert(shard).inserted == true {
       states[shard] = MapState(reign)
       MapState.erase(shard, mesh, &effects)
+      if let saved = restored[shard] { states[shard]?.adopt(saved.records, now: mesh.now, &effects) }
     } else {
       states[shard] = MapState(reign)
       for save in states[shard]?.recover(mesh, &effects) ?? [] {
@@ -362,6 +371,28 @@ package struct MapServerLinks {
     outlet.send(message, of: shard, after: states[shard]?.barrier, into: &effects)
   }
 
+  /// Sets the shard's records aside, and holds back what its map-server says from now on. False unless the bridge will
+  /// have every save that belongs to those records.
+  mutating func mark(_ stream: UInt32, cut: UInt64, _ effects: inout RathenaEffects) -> Bool {
+    guard let entry = connection(stream).flatMap({ entries[$0] }), entry.link.bridge == .there else { return false }
+    let shard = entry.link.reign.shard
+    guard entry.link.state == .serving, seats[shard]?.mayAct == true, !outlet.isHeld(shard),
+      !entry.hasExtension || states[shard]?.isRestored(into: entry.process) == true
+    else { return false }
+    let records = entry.hasExtension ? states[shard]?.records : nil
+    if let records { events.append(.marked(shard, cut: cut, records: records)) }
+    send(.marker(stream: stream, cut: cut, hasRecords: records != nil), of: shard, &effects)
+    outlet.hold(shard, for: cut)
+    return true
+  }
+
+  mutating func endCut(_ cut: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for shard in outlet.endHolds(for: cut) {
+      outlet.release(shard, through: states[shard]?.acknowledged ?? .max, into: &effects)
+      readWaiting(of: shard, mesh, &effects)
+    }
+  }
+
   mutating func receive(_ message: CharLinkMessage.FromBridge, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch message {
     case .frame(let stream, let bytes):
@@ -384,7 +415,8 @@ package struct MapServerLinks {
       }
       effects.write(ExtensionMessage.relay(message), to: id)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
-    case .verdict, .order, .blocks, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply:
+    case .endCut(let cut): endCut(cut, mesh, &effects)
+    case .verdict, .order, .blocks, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply, .mark:
       break  // of doors and moves
     }
   }
@@ -445,9 +477,11 @@ package struct MapServerLinks {
     let areTablesCurrent = ShopTableMark.claim(shard, isPrivate: hasPrivateDatabase, mesh, &effects)
     var hasShopRecords = false
     if entry.hasExtension {
-      let screen = StateScreen(permits, shard: shard, authorClass: entry.authorClass, mesh)
+      let saved = restored.removeValue(forKey: shard)
+      let screen = StateScreen(permits, shard: shard, authorClass: saved?.authorClass ?? entry.authorClass, mesh)
+      let isDistrusted = saved?.isDistrusted ?? entry.isDistrusted
       let messages = states[shard]?.restore(
-        into: entry.process, isDistrusted: entry.isDistrusted, screen: screen, now: mesh.now, &effects)
+        into: entry.process, isDistrusted: isDistrusted, screen: screen, now: mesh.now, &effects)
       for message in messages ?? [] { effects.write(message, to: id) }
       if case .restore(hasState: true, isReduced: false)? = messages?.last { hasShopRecords = true }
     } else {

@@ -6,7 +6,8 @@ import KeyStore
 /// The row of the login database with which the char-server and map-servers log in.
 package struct ServerAccount {
   private let root: String
-  private let database: ServerConfiguration
+  /// The configuration that names the login-server's databases.
+  let database: ServerConfiguration
   private let charServer: ServerConfiguration
   let isHashed: Bool
 

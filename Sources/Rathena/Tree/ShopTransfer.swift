@@ -47,6 +47,14 @@ package struct ShopTransfer {
     try connected { database throws(DatabaseFailure) in try move(from: shards, database) }
   }
 
+  /// Empties the tables of these shards.
+  package func close(in shards: [String]) throws(Failure) {
+    _ = try connected { database throws(DatabaseFailure) in
+      try empty(existing(shards, database).flatMap(\.all), database)
+      return 0
+    }
+  }
+
   /// The shops that the map-servers of these shards have open.
   package func count(in shards: [String]) throws(Failure) -> Int {
     try connected { database throws(DatabaseFailure) in

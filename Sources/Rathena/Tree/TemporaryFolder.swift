@@ -1,12 +1,12 @@
-import Control
+package import Control
 import Glibc
 import KeyStore
 
 /// A private folder that is removed with its content. Links in it are not followed.
-final class TemporaryFolder {
-  let path: String
+package final class TemporaryFolder {
+  package let path: String
 
-  init() throws(Fault) {
+  package init() throws(Fault) {
     let parent = try PrivateFile.whole(getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp")
     var template = Array("\(parent)/mesh-view-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw TreeWriter.failure(parent) }

@@ -12,7 +12,8 @@ final class DisturbedCrawl {
 
   /// Visits that share a disturbance. The quick tier has one batch for a crash and one for a move.
   private static let batchSize: (quick: Int, full: Int) = (100, 250)
-  /// Visits to the single map-server that show whether a difference is random.
+  /// Visits to the single map-server that show whether a difference is random. They miss the random prize of an NPC that
+  /// hides after one visit, so only the repeat clears that.
   private static let probes: Int = 6
   /// Disturbances with which a difference must come before the scripts are reloaded.
   private static let attempts: Int = 2
@@ -58,8 +59,8 @@ final class DisturbedCrawl {
     let size = game.options.isFull ? DisturbedCrawl.batchSize.full : DisturbedCrawl.batchSize.quick
     var (waiting, differing) = (entries, [Entry]())
     while !waiting.isEmpty {
-      let turn: Disturbance = rounds % 2 == 0 ? .kill : .move
-      let disturbance = waiting.contains { $0.disturbance ?? turn == turn } ? turn : turn == .kill ? .move : .kill
+      let (turn, other): (Disturbance, Disturbance) = rounds % 2 == 0 ? (.kill, .move) : (.move, .kill)
+      let disturbance = waiting.allSatisfy { $0.disturbance == other } ? other : turn
       var (batch, rest) = ([Entry](), [Entry]())
       for entry in waiting {
         let fits =

@@ -45,11 +45,27 @@ final class Mesh {
   @discardableResult
   func join(_ machine: Machine, trustClass: Int) throws -> Host {
     let host = try Host(on: machine, trustClass: trustClass, release: release, loop: loop)
-    let terms = trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(3_000_000 + hosts.count)"]
-    let invitation: InviteReply = try home.control(json: ["invite"] + terms + passphrase)
     hosts.append(host)
-    try host.control(["join", invitation.token, "--name", host.name, "--yes"] + settings)
+    try invite(host)
     return host
+  }
+
+  func invite(_ host: Host) throws {
+    let number = 3_000_000 + (hosts.firstIndex { $0 === host } ?? 0)
+    let terms = host.trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(number)"]
+    let invitation: InviteReply = try home.control(json: ["invite"] + terms + passphrase)
+    try host.control(["join", invitation.token, "--name", host.name, "--yes"] + settings)
+  }
+
+  /// Wipes every machine, and restores the backup on home's.
+  func restore(_ backup: String) throws {
+    for host in hosts { try host.machine.powerOff() }
+    for host in hosts {
+      try Command.demand(["rm", "-r", host.nodeFolder], folder: host.machine.folder)
+      try host.machine.reconnect()
+    }
+    let administrator = try rathena.wipe()
+    try home.control(["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + passphrase)
   }
 
   /// Returns how the command ended, because some deploys must fail.

@@ -26,7 +26,7 @@ final class Rathena {
 
   let machine: Machine
   let tree: GameTree
-  private let database: LabDatabase
+  private var database: LabDatabase
   private let loop: GameLoop
 
   init(_ tree: GameTree, on machine: Machine, loop: GameLoop) throws {
@@ -108,6 +108,18 @@ final class Rathena {
 
   /// After `stopDatabase`, or after the machine's power was off.
   func startDatabase() throws { try machine.visit { try database.start() } }
+
+  /// After a power loss: removes the tree, and starts an empty database server. Returns its administrator's option file.
+  func wipe() throws -> String {
+    let (folder, port) = (database.folder, database.port)
+    try Command.demand(["rm", "-r", tree.root, folder], folder: machine.folder)
+    try Files.makeFolder(folder)
+    database = try machine.visit { try LabDatabase(folder: folder, port: port) }
+    try Files.append(
+      "[client]\nsocket=\(folder)/socket\nuser=\(LabDatabase.user)\npassword=\(LabDatabase.password)\n",
+      to: folder + "/admin.cnf")
+    return folder + "/admin.cnf"
+  }
 
   /// Each row is one line, with tabs between its columns. Any thread may call this.
   @discardableResult

@@ -127,6 +127,24 @@ struct Economy {
   struct Count: Equatable {
     var places: [String: Holdings] = [:]
 
+    /// What is in a database.
+    init(query: (String) throws -> [Substring]) throws {
+      let statements =
+        ["inventory", "cart_inventory", "storage", "guild_storage", "mail_attachments"].map {
+          "SELECT '\($0)', nameid, SUM(amount) FROM \($0) WHERE nameid NOT IN (0, \(SceneContent.charm)) GROUP BY nameid"
+        } + [
+          "SELECT 'characters', 0, SUM(zeny) FROM `char`", "SELECT 'mail', 0, COALESCE(SUM(zeny), 0) FROM mail",
+          "SELECT 'bank', 0, COALESCE(SUM(value), 0) FROM acc_reg_num WHERE `key` = '#BANKVAULT'",
+        ]
+      for row in try query(statements.joined(separator: ";")) {
+        let fields = row.split(separator: "\t")
+        guard fields.count == 3, let key = Int(fields[1]), let amount = Int(fields[2]) else {
+          throw LabError("unexpected row: \(row)")
+        }
+        places[String(fields[0]), default: [:]][key] = amount
+      }
+    }
+
     var total: Holdings { places.values.reduce([:]) { $0.merging($1, uniquingKeysWith: +) } }
 
     func whereabouts(of key: Int) -> String {
@@ -141,21 +159,7 @@ struct Economy {
       online = try game.mesh.rathena.query("SELECT name FROM `char` WHERE online")
       return online.isEmpty
     }
-    var count = Count()
-    let statements =
-      ["inventory", "cart_inventory", "storage", "guild_storage", "mail_attachments"].map {
-        "SELECT '\($0)', nameid, SUM(amount) FROM \($0) WHERE nameid NOT IN (0, \(SceneContent.charm)) GROUP BY nameid"
-      } + [
-        "SELECT 'characters', 0, SUM(zeny) FROM `char`", "SELECT 'mail', 0, COALESCE(SUM(zeny), 0) FROM mail",
-        "SELECT 'bank', 0, COALESCE(SUM(value), 0) FROM acc_reg_num WHERE `key` = '#BANKVAULT'",
-      ]
-    for row in try game.mesh.rathena.query(statements.joined(separator: ";")) {
-      let fields = row.split(separator: "\t")
-      guard fields.count == 3, let key = Int(fields[1]), let amount = Int(fields[2]) else {
-        throw LabError("unexpected row: \(row)")
-      }
-      count.places[String(fields[0]), default: [:]][key] = amount
-    }
+    var count = try Count { try game.mesh.rathena.query($0) }
     for user in auditors {
       let auditor = game.loop.addClient(user: user, server: game.meshed.server)
       defer { game.loop.remove(auditor) }

@@ -8,7 +8,7 @@ import Wire
 final class RandomPlayRun {
   private typealias Strike = (fault: Saboteur.Fault, time: Double)
 
-  static var plan: GamePlan { GamePlan(contents: [Economy.content, Saboteur.content]) }
+  static var plan: GamePlan { GamePlan(contents: [Economy.content, Saboteur.content, BackupRun.content]) }
 
   /// Seconds for which a wrong count is repeated, because the last saves may be under way.
   private static let savingTime: Double = 20
@@ -40,6 +40,9 @@ final class RandomPlayRun {
       try playRound(fault.rawValue, faults: [fault])
     }
     if game.options.isFull, game.wants("resources") { try playOn(until: end) }
+    if try BackupRun(game: game, economy: economy, expected: expected).play(chance: &chance) {
+      try playRound("restore.play", faults: [])
+    }
     Report.write(
       "figure: " + Couple.Action.allCases.map { "\($0.rawValue) \(actions[$0] ?? 0)" }.joined(separator: ", "))
     let missing = Couple.Action.allCases.filter {

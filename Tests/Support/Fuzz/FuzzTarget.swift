@@ -10,6 +10,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case revocation
   case admission
   case enrolment
+  case backups
   case gameFiles = "game-files"
   case homeSettings = "home-settings"
   case hostReports = "host-reports"
@@ -67,6 +68,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .revocation: fuzzRevocation(bytes)
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
+    case .backups: BackupsFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
     case .homeSettings: HomeSettingsFuzz.run(bytes)
     case .hostReports: HostReportsFuzz.run(bytes)

@@ -49,8 +49,8 @@ final class RathenaHost {
     duties.clientDate = settings.bridge.clientDate
     duties.hasPrivateDatabase = settings.supervisor.databasePort != 0
     let marker = "\(settings.node.dataDirectory)/\(NodeFolder.freshStartFile)"
-    duties.startsFresh = isBridge && runsMapServers && PrivateFile.exists(marker)
-    freshStartFile = duties.startsFresh ? marker : nil
+    duties.freshStart = isBridge && runsMapServers ? try RathenaHost.freshStart(in: marker) : nil
+    freshStartFile = duties.freshStart == nil ? nil : marker
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
@@ -85,6 +85,16 @@ final class RathenaHost {
     sources = PlayerSources(root: settings.supervisor.rathenaDirectory)
     lookup = loop.nameLookup()
     notes = BridgeNotes(at: SystemClock.wall)
+  }
+
+  /// `setup` leaves an empty file, and `restore` one with a backup's state.
+  private static func freshStart(in path: String) throws(Fault) -> SavedGame? {
+    try PrivateFile.read(path, limit: SavedGame.sizeLimit) { bytes throws(Fault) in
+      guard let game = bytes.isEmpty ? SavedGame() : try? SavedGame(bytes) else {
+        throw Fault(.fileDamaged, ["file": path, "reason": "this is not the map state of a backup"], at: path)
+      }
+      return game
+    }
   }
 
   /// With the file left in place, the next start would erase the map state again.

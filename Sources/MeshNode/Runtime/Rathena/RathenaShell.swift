@@ -52,7 +52,7 @@ extension Shell {
     guard let rathena else { return }
     rathena.sockets.tick(at: monotonic)
     do throws(Fault) {
-      if !node.rathena.duties.startsFresh { try rathena.endFreshStart() }
+      if node.rathena.duties.freshStart == nil { try rathena.endFreshStart() }
     } catch {
       tell(
         Announcement(

@@ -68,7 +68,7 @@ struct RathenaAnnouncer {
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
     case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave),
-      .bridge(.request), .bridge(.databaseCheck),
+      .bridge(.request), .bridge(.databaseCheck), .bridge(.cut), .mapHost(.marked),
       .reply:
       nil
     case .missingRole(let host, let role, let count):

@@ -25,7 +25,7 @@ final class CrashService: Service {
 
   unowned let shell: Shell
   private let witness: MapServerWitness
-  private let file: CrashFile
+  private let file: BookFile<CrashBook>
   private var book: CrashBook = CrashBook()
   private var repeater: HomeRepeater = HomeRepeater()
   /// When each was last seen.
@@ -33,7 +33,8 @@ final class CrashService: Service {
 
   init(_ shell: Shell, witness: MapServerWitness) {
     self.shell = shell
-    (self.witness, file) = (witness, CrashFile(shell.loop, dataFolder: shell.settings.node.dataDirectory))
+    let path = shell.settings.node.dataDirectory + "/crashes.json"
+    (self.witness, file) = (witness, BookFile(shell.loop, path: path, unwritten: .measuresNotWritten))
   }
 
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
@@ -41,7 +42,7 @@ final class CrashService: Service {
 
   func start() {
     do throws(Fault) {
-      book = try file.load()
+      book = try file.load() ?? CrashBook()
     } catch {
       announce("crash.forgotten", .degraded, "earlier crashes and measures are forgotten: \(error.sentence)")
     }

@@ -15,6 +15,14 @@ package struct DrillClock: Sendable {
 
   package init() {}
 
+  /// The minute of the day, in this machine's time zone.
+  static var localMinute: UInt16 {
+    var seconds = time_t(SystemClock.wall / 1_000_000_000)
+    var today = tm()
+    localtime_r(&seconds, &today)
+    return UInt16(today.tm_hour * 60 + today.tm_min)
+  }
+
   /// Looked at once a second. True when the wanted minute begins: not when the node starts in it, nor when it is wished for
   /// while it lasts.
   package mutating func isDue(_ wanted: UInt16?, at minute: UInt16) -> Bool {
@@ -85,11 +93,9 @@ final class DrillService: Service {
 
   /// Once a second: the day's drill when its minute has come.
   func tick(_ count: UInt64) {
-    var seconds = time_t(SystemClock.wall / 1_000_000_000)
-    var today = tm()
-    localtime_r(&seconds, &today)
-    let minute = UInt16(today.tm_hour * 60 + today.tm_min)
-    guard drillClock.isDue(orders.book.drillMinute, at: minute), shell.node.rathena.isActive else { return }
+    guard drillClock.isDue(orders.book.drillMinute, at: DrillClock.localMinute), shell.node.rathena.isActive else {
+      return
+    }
     do throws(Fault) {
       try beginDrill(nil)
     } catch {

@@ -68,6 +68,8 @@ final class SQLService: Service {
       else { return }
       process?.send(.fromHost(host, isTrusted: certificate.trustClass == 0, packet))
     case .rathena(.reply(SQLService.topic, let packet)): process?.send(.fromBridge(packet))
+    case .rathena(.bridge(.cut(_, .began))): process?.send(.pause(milliseconds: UInt32(CutLimits.host / 1_000_000)))
+    case .rathena(.bridge(.cut(_, .ended))): process?.send(.pause(milliseconds: 0))
     default: break
     }
   }

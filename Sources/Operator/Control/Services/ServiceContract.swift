@@ -1,7 +1,7 @@
 /// What one service of the node adds to the control socket: its requests, replies, errors and warnings.
 package struct ServiceContract: Sendable {
   package static let all: [ServiceContract] = [
-    .deploy, .callSites, .gameLogs, .drills, .calls, .clients, .firewall, .database, .crashes,
+    .deploy, .callSites, .gameLogs, .drills, .calls, .clients, .firewall, .database, .crashes, .backups,
   ]
 
   package var requests: [any ServiceRequest.Type] = []
@@ -14,6 +14,7 @@ package struct ServiceContract: Sendable {
 }
 
 /// A request to a service. The stored properties are the JSON fields beside `control` and `request`.
+/// Each name must be one word, because the node reads them without converting their case.
 package protocol ServiceRequest: Codable, Hashable, Sendable {
   static var verb: String { get }
   /// Such a request needs a privileged user, and is audited.

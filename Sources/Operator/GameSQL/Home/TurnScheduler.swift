@@ -20,6 +20,7 @@ final class TurnScheduler {
   /// The share of the host that was served last. A host that has been idle continues from here.
   private var currentShare: UInt64 = 0
   private var outage: (reason: String, retryAt: UInt64)?
+  private var pausedUntil: UInt64 = 0
 
   init(_ machine: any SQLMachine) { self.machine = machine }
 
@@ -32,6 +33,16 @@ final class TurnScheduler {
     case .close(let connection): host.sessions.close(connection: connection)
     }
     advance()
+  }
+
+  /// Turns that have begun go on, and so does whatever blocks a game loop.
+  func pause(for milliseconds: UInt64) {
+    pausedUntil = machine.now + milliseconds
+    advance()
+  }
+
+  private func isPaused(_ turn: Turn) -> Bool {
+    machine.now < pausedUntil && turn.startedAt == nil && turn.pending?.request.blocks == false
   }
 
   func forget(_ host: TurnHost) {
@@ -79,7 +90,7 @@ final class TurnScheduler {
         isWrite: !outline.isHarmless, arrivedAt: machine.now))
     advance()
     guard turn.isOpen, turn.pending != nil, !request.blocks, !request.isDistant else { return }
-    if outage != nil || active.contains(where: { $0.isDistant || !isExclusive($0) }) {
+    if outage != nil || isPaused(turn) || active.contains(where: { $0.isDistant || !isExclusive($0) }) {
       host.reply(FromHome(id: request.id, nil))
     }
   }
@@ -92,7 +103,9 @@ final class TurnScheduler {
     func rank(_ turn: Turn) -> UInt64 {
       turn.host.isTrusted && turn.pending?.request.blocks == true ? 0 : turn.host.share + 1
     }
-    while let turn = queue.filter({ !$0.host.isSuspect && mayRun($0) }).min(by: { rank($0) < rank($1) }) {
+    while let turn = queue.filter({ !$0.host.isSuspect && !isPaused($0) && mayRun($0) })
+      .min(by: { rank($0) < rank($1) })
+    {
       queue.removeAll { $0 === turn }
       // A turn that is let in beside another does not prolong that one's second.
       turn.startedAt = active.first(where: isExclusive)?.startedAt ?? machine.now

@@ -34,6 +34,8 @@ package enum ProxyOrder: Equatable {
   case fromHost(HostID, isTrusted: Bool, [UInt8])
   /// Answers `ProxyReport.check`.
   case verdict(id: UInt64, Result<SQLStatement, SQLRefusal>)
+  /// For a backup, scripts that can wait get no new turn for so long. 0 ends the pause.
+  case pause(milliseconds: UInt32)
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try bytes.decoded { reader throws(WireError) in
@@ -49,6 +51,7 @@ package enum ProxyOrder: Equatable {
       case 4: return try .fromHost(reader.hostID(), isTrusted: reader.u8() == 1, reader.rest())
       case 5: return try .verdict(id: reader.u64(), .success(reader.statement()))
       case 6: return try .verdict(id: reader.u64(), .failure(SQLRefusal(reader.restAsText())))
+      case 7: return .pause(milliseconds: try reader.u32())
       default: throw .invalid
       }
     }
@@ -81,6 +84,9 @@ package enum ProxyOrder: Equatable {
       bytes = [6]
       bytes.put(id)
       bytes += refusal.reason.utf8
+    case .pause(let milliseconds):
+      bytes = [7]
+      bytes.put(milliseconds)
     }
     return bytes
   }

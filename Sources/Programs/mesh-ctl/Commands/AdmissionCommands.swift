@@ -170,6 +170,12 @@ struct AcceptCommand: ParsableCommand {
     } catch {
       throw fault(error, identity, current)
     }
+    // Its shards and votes would be newer than the restored game.
+    if current?.secret.equals(welcome.network.secret) == false, PrivateFile.exists(files.folder.data + "/store-id") {
+      throw Fault(
+        .setupBlocked, ["reason": "the game was restored, and this host has later data", "command": "join"],
+        notes: ["Stop this host's node, move \(files.folder.data) away, and repeat the command."])
+    }
     // The network file comes last: until then this host is what it was before.
     try files.save(welcome.peers.map { BootstrapPeer($0.name, $0.endpoint, $0.key) })
     try files.save(welcome.certificate)

@@ -62,9 +62,15 @@ struct SetupCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let node = try LocalNode(command: "setup", console)
-      let plan: any SetupPlan = undo ? try SetupRemoval(self, node, console) : try HomeSetup(self, node, console)
+      let plan: any SetupPlan = undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes, node, console)
       return try plan.run(order, command: "setup", console)
     }
+  }
+
+  private var wishes: HomeSetup.Wishes {
+    HomeSetup.Wishes(
+      root: root, order: order, operatorOptions: operatorOptions, address: address?.text,
+      buildsExtension: buildsExtension, shards: shards, network: network.text, name: name.text, noRestart: noRestart)
   }
 }
 

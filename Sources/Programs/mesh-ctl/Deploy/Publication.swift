@@ -89,10 +89,10 @@ extension Console {
 
 extension ReleaseStore {
   /// Until the process ends, no other command makes the next world.
-  func lock() throws(Fault) {
+  func lock(or code: ErrorCode = .deployBlocked) throws(Fault) {
     try create()
     guard flock(open(folder, O_RDONLY | O_CLOEXEC), LOCK_EX | LOCK_NB) == 0 else {
-      throw Fault(.deployBlocked, ["reason": "another deploy is running"])
+      throw Fault(code, ["reason": "another deploy or a backup is running"])
     }
   }
 

@@ -6,13 +6,29 @@ import KeyStore
 import RathenaTree
 import SecureChannel
 import Wire
+import WorldData
 
 /// `mesh-ctl setup`. Everything slow happens while plain rAthena still runs; only `switchOver` touches the game.
 struct HomeSetup: SetupPlan {
+  /// `SetupCommand` explains the properties.
+  struct Wishes {
+    let root: String?
+    let order: OrderOptions
+    let operatorOptions: OperatorOptions
+    var address: String?
+    var buildsExtension: Bool = false
+    var shards: String?
+    var network: String = ""
+    var name: String = ""
+    var noRestart: Bool = false
+    /// For `restore`: the world that the first one continues, and the key that is unlocked already.
+    var predecessor: (world: World, signer: OperatorSigner)?
+  }
+
   /// Map-servers load two at a time, for some ten seconds each.
   private static let loadingTime: Duration = .seconds(600)
 
-  private let command: SetupCommand
+  private let wishes: Wishes
   private let node: LocalNode
   private let console: Console
   private let account: Account
@@ -24,9 +40,9 @@ struct HomeSetup: SetupPlan {
   private let extensionBuild: ExtensionBuild?
   let steps: [String]
 
-  init(_ command: SetupCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
-    (self.command, self.node, self.console) = (command, node, console)
-    guard let root = try node.tree(command.root) else {
+  init(_ wishes: Wishes, _ node: LocalNode, _ console: Console) throws(Fault) {
+    (self.wishes, self.node, self.console) = (wishes, node, console)
+    guard let root = try node.tree(wishes.root) else {
       throw Fault(.setupBlocked, ["reason": "the folder of rAthena is missing", "command": "setup"])
     }
     let (files, settings) = (node.keyring.files, node.settings)
@@ -42,8 +58,8 @@ struct HomeSetup: SetupPlan {
     let folderOwner = Account.current
     account.adopt()
     defer { folderOwner.adopt() }
-    tree = try HomeTree(root: root, managesServers: !command.noRestart)
-    addresses = try HomeAddresses(given: command.address?.text, root: root, settings: settings)
+    tree = try HomeTree(root: root, managesServers: !wishes.noRestart)
+    addresses = try HomeAddresses(given: wishes.address, root: root, settings: settings)
     timeZone = try HomeTimeZone(settings, servers: tree.servers)
     let fresh = try RathenaWriteCommand.newPassword()
     password = (stored ?? tree.charServer.managedPassword ?? fresh, file)
@@ -51,12 +67,12 @@ struct HomeSetup: SetupPlan {
     try tree.check(password: password.text)
     try tree.checkGame(settings)
     edits = try tree.edits(address: addresses.charAddress, password: password.text, passwordFile: file)
-    extensionBuild = command.buildsExtension ? try HomeSetup.checkedBuild(in: root, command.order, console) : nil
+    extensionBuild = wishes.buildsExtension ? try HomeSetup.checkedBuild(in: root, wishes.order, console) : nil
 
     var steps: [String] = []
     if !hasNetwork {
       steps.append(
-        "Create the network \(command.network.text) and a passphrase-protected operator key in \(node.directory)")
+        "Create the network \(wishes.network) and a passphrase-protected operator key in \(node.directory)")
     }
     steps += extensionBuild.map { [$0.step] } ?? []
     steps += ThisMachine().lowered(settings.hostRequirements).map {
@@ -64,11 +80,11 @@ struct HomeSetup: SetupPlan {
     }
     steps.append(node.startStep(as: account))
     let hasExtension = try ExtensionBuild.isBuilt(in: root) || extensionBuild != nil
-    steps.append(HomeSetup.worldStep(command.shards, hasExtension: hasExtension, isFirst: !tree.usesMesh))
+    steps.append(HomeSetup.worldStep(wishes.shards, hasExtension: hasExtension, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
     if !tree.usesMesh { steps.append("Move the @autotrade shops to the tables of their shards") }
-    if !command.noRestart {
+    if !wishes.noRestart {
       steps.append(
         edits.steps.isEmpty
           ? "Start login-server, char-server and web-server where they are not running"
@@ -110,7 +126,7 @@ struct HomeSetup: SetupPlan {
   func apply() throws(Fault) -> (result: String, notes: [String]) {
     try node.service.assign(to: account)
     let hasRunBefore = node.keyring.files.hasNetwork
-    var signer = try foundNetwork()
+    var signer = try foundNetwork() ?? wishes.predecessor?.signer
     let network = try node.keyring.files.network()
     if let extensionBuild {
       console.say("building the extension (log: \(extensionBuild.log)) ...")
@@ -124,10 +140,11 @@ struct HomeSetup: SetupPlan {
     for (key, value) in ThisMachine().lowered(node.settings.hostRequirements) { configuration.set(key, value) }
     if !tree.usesMesh { configuration.removeGame() }
     try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])
-    let world = HomeWorld(root: tree.root, shards: command.shards, node: node, console: console)
-    let worldFile = try world.publish(of: network) { () throws(Fault) in
+    let world = HomeWorld(
+      root: tree.root, shards: wishes.shards, predecessor: wishes.predecessor?.world, node: node, console: console)
+    try world.publish(of: network) { () throws(Fault) in
       if let signer { return signer }
-      return try node.keyring.withOperator(command.operatorOptions, of: network, command: "setup", console) { $0 }
+      return try node.keyring.withOperator(wishes.operatorOptions, of: network, command: "setup", console) { $0 }
     }
     signer = nil
     let own = node.service.status?.own.id
@@ -141,16 +158,16 @@ struct HomeSetup: SetupPlan {
         ? nil : "missing: \(names); start their nodes, or see `mesh-ctl voters set --rebuild`"
     }
     let shopNote = try switchOver(configuration, startsFresh: hasRunBefore && !tree.usesMesh)
-    let (result, notes) = try report(worldFile)
+    let (result, notes) = try report()
     return (result, notes + (shopNote.map { [$0] } ?? []))
   }
 
   private func foundNetwork() throws(Fault) -> OperatorSigner? {
     let files = node.keyring.files
     guard !files.hasNetwork else { return nil }
-    let founding = Founding(network: command.network.text, host: command.name.text, address: addresses.mesh, days: nil)
+    let founding = Founding(network: wishes.network, host: wishes.name, address: addresses.mesh, days: nil)
     return try Passphrase.with(
-      file: command.operatorOptions.passphraseFile, isNew: !files.hasOperatorKey, command: "setup", console
+      file: wishes.operatorOptions.passphraseFile, isNew: !files.hasOperatorKey, command: "setup", console
     ) { passphrase throws(Fault) in try founding.make(passphrase, node.keyring, console).2 }
   }
 
@@ -171,7 +188,7 @@ struct HomeSetup: SetupPlan {
     configuration.set("bridge.userid", text: try ServerAccount(of: tree.root).user)
     configuration.set("bridge.passwd_file", text: password.file)
     if !PrivateFile.exists(password.file) { try RathenaWriteCommand.keep(password.text, in: password.file) }
-    let pinned = startsFresh && !command.noRestart ? shards.pin() : []
+    let pinned = startsFresh && !wishes.noRestart ? shards.pin() : []
     console.say("switching to the mesh ...")
     do throws(Fault) {
       try LocalNode.uninterrupted { () throws(Fault) in
@@ -187,7 +204,7 @@ struct HomeSetup: SetupPlan {
         if !tree.usesMesh { shops = shards.takeShops() }
         try node.start(with: configuration)
       }
-      guard !command.noRestart else { return nil }
+      guard !wishes.noRestart else { return nil }
       try waitForMaps()
       waitForLogins()
       defer { shards.restorePins(pinned) }
@@ -235,15 +252,15 @@ struct HomeSetup: SetupPlan {
     }
   }
 
-  private func report(_ worldFile: String?) throws(Fault) -> (result: String, notes: [String]) {
+  private func report() throws(Fault) -> (result: String, notes: [String]) {
     let settings = try console.setup().settings
     let (mesh, door) = (Int(addresses.mesh.port), settings.network.doorPort)
     var notes = [
       node.startNote,
       "Open these ports besides rAthena's own: \(mesh) UDP and TCP (hosts), \(door == 0 ? mesh + 1 : door) TCP (players), "
         + "\(mesh + Int(EnrolmentListener.portOffset)) TCP (invitations).",
-      "\(command.noRestart ? "Now, and at" : "At") boot, start login-server, char-server and web-server, but no map-server.",
-      "Back up \(node.keyring.files.folder.keys)\(worldFile.map { " and " + $0 } ?? "").",
+      "\(wishes.noRestart ? "Now, and at" : "At") boot, start login-server, char-server and web-server, but no map-server.",
+      "Back up the game and the keys in \(node.keyring.files.folder.keys):  mesh-ctl backup FOLDER",
     ]
     if try !ExtensionBuild.isBuilt(in: tree.root) {
       notes.append("warning: without the extension, each failover resets monsters, ground items and instances")
@@ -251,7 +268,7 @@ struct HomeSetup: SetupPlan {
     if try tree.servers.isRunning(.map) {
       notes.append("warning: something has restarted the plain map-server; stop both, as the mesh runs its own")
     }
-    if let door = addresses.mapDoor, !command.noRestart,
+    if let door = addresses.mapDoor, !wishes.noRestart,
       !Polling.wait(upTo: .seconds(5), until: { Reachability.failure(host: door.host, port: door.port) == nil })
     {
       notes.append("warning: the map port \(door.port) does not answer, so websites show the game as offline")
@@ -260,7 +277,7 @@ struct HomeSetup: SetupPlan {
     let warnings = tree.warnings(settings)
     notes += warnings + (warnings.isEmpty ? [] : ["For remedies:  mesh-ctl rathena check \(Quoting.shell(tree.root))"])
     notes.append("To add a machine of your own:  mesh-ctl invite --class 0")
-    let state = command.noRestart ? "is set up for the mesh" : "runs on the mesh, and players can log in"
+    let state = wishes.noRestart ? "is set up for the mesh" : "runs on the mesh, and players can log in"
     return ("rAthena \(state) at \(addresses.charAddress)", notes)
   }
 }

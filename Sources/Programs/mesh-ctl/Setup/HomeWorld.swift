@@ -12,18 +12,23 @@ struct HomeWorld {
   let root: String
   /// `--shards`; `nil` keeps the layout, or chooses the first one.
   let shards: String?
+  /// The world of a backup. A node without a world continues it, with itself as the voter.
+  let predecessor: World?
   let node: LocalNode
   let console: Console
 
-  /// Does nothing if the active world still fits. Returns the file of a new one.
-  func publish(of network: Network, signer: () throws(Fault) -> OperatorSigner) throws(Fault) -> String? {
+  /// Does nothing if the active world still fits.
+  func publish(of network: Network, signer: () throws(Fault) -> OperatorSigner) throws(Fault) {
     let stored: WorldReply = try console.connect().ask(.world(.show))
-    let before = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
+    let newest = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
+    var before = newest ?? predecessor
+    if newest == nil { before?.voters = WorldVoter(stored.voter).map { [$0] } ?? [] }
     try recordFiles(isFirst: before == nil, network)
     let publication = try Publication(of: root, after: before, in: network, console)
-    if let before, shards == nil, publication.isDeployed, try fits(before) { return nil }
+    if let newest, shards == nil, publication.isDeployed, try fits(newest) { return }
     console.say("building the world ...")
-    let count = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
+    let usual = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
+    let count = predecessor?.shards.count ?? usual
     var built = try build(shards ?? "auto \(count)", after: before, network)
     if shards == nil, before == nil, count > 1, let cut = built.report?.cut.first {
       console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
@@ -38,9 +43,13 @@ struct HomeWorld {
     console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()
     let path = "\(node.directory)/\(network.name)-\(built.world.version).world"
-    let document = try publication.sign(built.world, objects: built.objects, with: signer(), to: path)
+    // The program is the backup's, so its profile holds on a machine that has no compiler to measure it.
+    if built.world.tree?.profile == nil { built.world.tree?.profile = predecessor?.tree?.profile }
+    // A rollback then undoes the last real deploy.
+    let previous = predecessor == nil ? nil : publication.deployed?.previous
+    let document = try publication.sign(
+      built.world, objects: built.objects, with: signer(), previous: previous, to: path)
     _ = try WorldPublishCommand.publish(path, with: document, console)
-    return path
   }
 
   /// Later worlds keep the files of the first, and `deploy` observes the map-server again.

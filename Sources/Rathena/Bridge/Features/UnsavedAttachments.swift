@@ -16,6 +16,8 @@ struct UnsavedAttachments {
 
   private var attachments: NewestEntries<UInt32, [Attachment]> = NewestEntries(atLeast: 1_024)
 
+  func contains(where isMatch: (Attachment) -> Bool) -> Bool { attachments.values.joined().contains(where: isMatch) }
+
   mutating func note(_ attachment: Attachment, for character: UInt32) {
     let earlier = attachments[character] ?? []
     attachments.set(earlier.suffix(UnsavedAttachments.limitPerCharacter - 1) + [attachment], for: character)

@@ -26,6 +26,8 @@ struct ParkedFrames {
     return true
   }
 
+  func contains(_ command: UInt16) -> Bool { entries.contains { $0.frame.withUnsafeBytes(Command.of) == command } }
+
   mutating func takeAll() -> [Entry] {
     guard !entries.isEmpty else { return [] }
     defer { self = ParkedFrames() }

@@ -23,6 +23,13 @@ struct Upstream {
     case ready
   }
 
+  private enum Sync {
+    case none
+    /// The request follows the backlog.
+    case wanted
+    case asked(request: UInt64)
+  }
+
   /// The state of one connection.
   private struct Link {
     var phase: Phase = .down
@@ -39,6 +46,7 @@ struct Upstream {
     /// Delayed saves have joined the backlog since the last `flush`.
     var needsFlush: Bool = false
     var provesAfterBacklog: Bool = false
+    var sync: Sync = .none
     var newGuilds: NewGuilds = NewGuilds()
   }
 
@@ -74,6 +82,9 @@ struct Upstream {
   var backlog: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
     (waiting.count, waiting.bytes, waiting.since, waiting.counts)
   }
+
+  /// The char-server has handled everything from before the last `sync`.
+  var isSynced: Bool { if case .asked(let request) = link.sync { expected.settled >= request } else { false } }
 
   func isNeighbour(_ address: LinkAddress?) -> Bool { neighbours.contains { $0.address == address } }
   func isUnproven(_ kind: SaveKind) -> Bool { waiting.contains(kind) || sent.contains(kind) }
@@ -256,6 +267,12 @@ struct Upstream {
     if queueReleased(&step) { link.provesAfterBacklog = true }
   }
 
+  /// Writes all delayed saves, and asks for a proof.
+  mutating func sync(_ step: inout Step) {
+    endRounds(&step) { _ in true }
+    (link.sync, link.provesAfterBacklog, link.needsFlush) = (.wanted, true, true)
+  }
+
   /// A round can exceed what one call may send, so it goes through the backlog. False if nothing was released.
   @discardableResult
   private mutating func queueReleased(_ step: inout Step) -> Bool {
@@ -324,6 +341,7 @@ struct Upstream {
     }
     if waiting.isEmpty {
       if link.provesAfterBacklog { ping(&step) }
+      if case .wanted = link.sync { link.sync = .asked(request: expected.asked) }
       link.provesAfterBacklog = false
       step.wakesDoors = true
       step.effects.calledAnew += shards.callFullHosts()

@@ -6,6 +6,7 @@ import Wire
 ///
 /// A save must not reach the char-server before the replicas have the map state that goes with it: a successor would
 /// restore an item that a player already owns. So a shard's messages wait, in order, for the log to acknowledge each batch.
+/// During a cut for a backup, those behind the shard's marker also wait for the cut's end.
 struct BridgeOutlet {
   /// With this much waiting, the shard's map-server is not read.
   private static let waitingLimit: Int = 8 << 20
@@ -15,6 +16,8 @@ struct BridgeOutlet {
     /// For each message.
     var barriers: Deque<(barrier: UInt64, size: Int)> = []
     var bytes: Int = 0
+    /// `passing`: how many of the messages are not behind the marker.
+    var hold: (cut: UInt64, passing: Int)?
   }
 
   /// What the bridge understands. A link starts at the first revision.
@@ -37,7 +40,7 @@ struct BridgeOutlet {
   mutating func send(
     _ message: CharLinkMessage.FromHost, of shard: ShardID, after barrier: UInt64?, into effects: inout RathenaEffects
   ) {
-    guard let barrier else { return pass(message, &effects) }
+    guard let barrier = barrier ?? (isHeld(shard) ? 0 : nil) else { return pass(message, &effects) }
     let bytes = message.encoded()
     // `isFull` and the outbox's limits bound the queue.
     _ = bytes.withUnsafeBytes { gates[shard, default: Gate()].messages.append($0, limit: .max) }
@@ -49,8 +52,24 @@ struct BridgeOutlet {
     drain(shard, through: barrier, &effects) { _ in true }
   }
 
+  func isHeld(_ shard: ShardID) -> Bool { !gates.isEmpty && gates[shard]?.hold != nil }
+
+  /// Holds back what the shard sends from now on.
+  mutating func hold(_ shard: ShardID, for cut: UInt64) {
+    let passing = gates[shard]?.barriers.count ?? 0
+    gates[shard, default: Gate()].hold = (cut, passing)
+  }
+
+  /// Returns the shards that were held. The caller releases their messages.
+  mutating func endHolds(for cut: UInt64) -> [ShardID] {
+    let shards = gates.filter { $0.value.hold?.cut == cut }.keys.sorted()
+    for shard in shards { gates[shard]?.hold = nil }
+    return shards
+  }
+
   /// The shard is lost, and the waiting batches may never count. Only the handshakes and ends of links are still sent.
   mutating func abandon(_ shard: ShardID, into effects: inout RathenaEffects) {
+    gates[shard]?.hold = nil
     drain(shard, through: .max, &effects) { message in
       switch message {
       case .close, .frame(_, _, sequence: 0, _): true
@@ -64,7 +83,10 @@ struct BridgeOutlet {
     where isSent: (CharLinkMessage.FromHost) -> Bool
   ) {
     guard var gate = gates.removeValue(forKey: shard) else { return }
-    while let next = gate.barriers.first, next.barrier <= barrier, let bytes = gate.messages.first {
+    while let next = gate.barriers.first, next.barrier <= barrier, gate.hold?.passing != 0,
+      let bytes = gate.messages.first
+    {
+      gate.hold?.passing -= 1
       gate.barriers.removeFirst()
       gate.messages.removeFirst()
       gate.bytes -= next.size
@@ -73,7 +95,7 @@ struct BridgeOutlet {
         if isSent(message) { pass(message, &effects) }
       }
     }
-    if !gate.barriers.isEmpty { gates[shard] = gate }
+    if !gate.barriers.isEmpty || gate.hold != nil { gates[shard] = gate }
   }
 
   private mutating func pass(_ message: CharLinkMessage.FromHost, _ effects: inout RathenaEffects) {

@@ -8,8 +8,8 @@ package import Wire
 /// counts only once its last entry, the commit, is there. To bound the journal, each batch also rewrites the live records of
 /// the oldest entries, which are then erased.
 package struct MapJournal {
-  package static let recordLimit: Int = 200_000
-  package static let bytesLimit: Int = 16 << 20
+  package static let recordLimit: Int = RecordList.countLimit
+  package static let bytesLimit: Int = RecordList.sizeLimit
   /// The journal is cleaned when it has more entries, or this many bytes more than twice its live records.
   private static let entryLimit: Int = 4_096
   private static let slack: Int = 256 << 10

@@ -34,6 +34,11 @@ struct MapState {
   /// What the map-server says next must wait for this barrier.
   var barrier: UInt64? { unacknowledged.last?.barrier }
 
+  /// Messages that wait for this barrier or an earlier one may leave.
+  var acknowledged: UInt64 { unacknowledged.first.map { $0.barrier - 1 } ?? .max }
+  /// Nil unless a map-server has committed something.
+  var records: [MapRecordChange]? { journal.hasState ? journal.all() : nil }
+
   func sight(now: Now) -> MapStateSight {
     MapStateSight(
       records: journal.all(), isLogged: isLogged,
@@ -70,6 +75,13 @@ struct MapState {
     for prefix in [SaveKey.prefix, LoggedSaves.differencePrefix, LoggedSaves.basePrefix, JournalEntry.prefix] {
       effects.writes += mesh.entries(of: shard, prefix: prefix).map { (shard, $0.key, nil) }
     }
+  }
+
+  /// Begins with the records of a backup.
+  mutating func adopt(_ records: [MapRecordChange], now: Now, _ effects: inout RathenaEffects) {
+    let dropped = journal.apply(records, replacesAll: true).dropped
+    if dropped > 0 { events.append(.full(dropped: dropped)) }
+    commit(nil, now: now, &effects)
   }
 
   /// Writes all records anew, in the same reign or this host's next one.

@@ -44,6 +44,8 @@ package enum CharLinkMessage {
     case extended(stream: UInt32, isLogged: Bool)
     /// Needs `LinkRevision.relay`.
     case relay(stream: UInt32, RelayMessage)
+    /// Answers `mark`, behind everything that the map-server has said before. `hasRecords`: its records are set aside.
+    case marker(stream: UInt32, cut: UInt64, hasRecords: Bool)
   }
 
   package enum FromBridge: MeshMessage {
@@ -81,6 +83,9 @@ package enum CharLinkMessage {
     case distrust(stream: UInt32)
     /// Needs `LinkRevision.relay`.
     case relay(stream: UInt32, RelayMessage)
+    /// Asks for a `marker`. What the map-server says after that waits for `endCut`. Needs `LinkRevision.cuts`.
+    case mark(stream: UInt32, cut: UInt64)
+    case endCut(UInt64)
 
     /// Asks for a `hello`. Hosts of the first release ignore it, because they have no such stream.
     package static var probe: FromBridge { .close(stream: .max, isOutdated: false) }
@@ -110,6 +115,7 @@ package enum CharLinkMessage {
     case update = 16
     case extended = 17
     case relay = 18
+    case marker = 19
     case frameDown = 0x41
     case taken = 0x42
     case closeDown = 0x43
@@ -128,6 +134,8 @@ package enum CharLinkMessage {
     case reply = 0x4e
     case distrust = 0x4f
     case relayDown = 0x50
+    case mark = 0x51
+    case endCut = 0x52
   }
 
   /// Fields in front of a frame of the char-link take no more.
@@ -180,7 +188,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let database: LinkRevision = LinkRevision(rawValue: 10)
   /// Adds hosts' pulses, their echoes and the bridge's report on the game's health.
   package static let health: LinkRevision = LinkRevision(rawValue: 11)
-  package static let current: LinkRevision = health
+  /// Adds the markers of a cut for a backup.
+  package static let cuts: LinkRevision = LinkRevision(rawValue: 12)
+  package static let current: LinkRevision = cuts
 
   package let rawValue: UInt16
 
@@ -233,6 +243,7 @@ extension CharLinkMessage.FromHost {
           difference: reader.rest()))
     case .relay: self = try .relay(stream: reader.u32(), RelayMessage(from: &reader))
     case .extended: self = try .extended(stream: reader.u32(), isLogged: reader.u8() != 0)
+    case .marker: self = try .marker(stream: reader.u32(), cut: reader.u64(), hasRecords: reader.u8() != 0)
     default: throw .invalid
     }
     try reader.expectEnd()
@@ -311,6 +322,10 @@ extension CharLinkMessage.FromHost {
     case .extended(let stream, let isLogged):
       writer.start(.extended, stream)
       writer.u8(isLogged ? 1 : 0)
+    case .marker(let stream, let cut, let hasRecords):
+      writer.start(.marker, stream)
+      writer.u64(cut)
+      writer.u8(hasRecords ? 1 : 0)
     }
   }
 }
@@ -336,6 +351,8 @@ extension CharLinkMessage.FromBridge {
     case .successor: self = try .successor(reader.shardID(), reader.epoch(), reader.hostID())
     case .relayDown: self = try .relay(stream: reader.u32(), RelayMessage(from: &reader))
     case .distrust: self = try .distrust(stream: reader.u32())
+    case .mark: self = try .mark(stream: reader.u32(), cut: reader.u64())
+    case .endCut: self = try .endCut(reader.u64())
     case .reply: self = try .reply(topic: reader.u8(), reader.requestBody())
     default: throw .invalid
     }
@@ -386,6 +403,12 @@ extension CharLinkMessage.FromBridge {
       writer.start(.relayDown, stream)
       message.write(into: &writer)
     case .distrust(let stream): writer.start(.distrust, stream)
+    case .mark(let stream, let cut):
+      writer.start(.mark, stream)
+      writer.u64(cut)
+    case .endCut(let cut):
+      writer.start(.endCut)
+      writer.u64(cut)
     case .successor(let shard, let epoch, let host):
       writer.start(.successor, shard, epoch)
       writer.hostID(host)

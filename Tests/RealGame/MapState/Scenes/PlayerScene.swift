@@ -31,7 +31,7 @@ final class PlayerScene: ParityScene {
   private var player: GameClient!
   private var earner: GameClient!
   private var earned: Int = 0
-  /// As shown at the cast. A later reading is too late by the time for which its packet was under way.
+  /// As shown at the cast.
   private var cooldownEnd: Double = 0
 
   init(_ stage: Stage) { self.stage = stage }

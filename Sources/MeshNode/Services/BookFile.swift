@@ -1,25 +1,26 @@
 import Control
 import EventLoop
-import HostReports
 
-/// Keeps the `CrashBook` across restarts.
-final class CrashFile {
+/// Keeps a small value across restarts, as JSON.
+final class BookFile<Book: Codable & Sendable> {
   private(set) var fault: Fault?
   private let path: String
+  private let unwritten: ErrorCode
   private let writing: Lane
-  private var waiting: CrashBook?
+  private var waiting: Book?
 
-  init(_ loop: Loop, dataFolder: String) {
-    (path, writing) = (dataFolder + "/crashes.json", loop.lane(atOnce: 1, waiting: 0))
+  /// - Parameter unwritten: the code of `fault`.
+  init(_ loop: Loop, path: String, unwritten: ErrorCode) {
+    (self.path, self.unwritten, writing) = (path, unwritten, loop.lane(atOnce: 1, waiting: 0))
   }
 
-  /// An unreadable file is set aside.
-  func load() throws(Fault) -> CrashBook {
+  /// Nil without a file. An unreadable file is set aside.
+  func load() throws(Fault) -> Book? {
     var reason = "it is damaged"
     do throws(UVError) {
-      if let book = JSONLine.decode(CrashBook.self, from: try Files.read(path, atMost: 64 << 20)) { return book }
+      if let book = JSONLine.decode(Book.self, from: try Files.read(path, atMost: 64 << 20)) { return book }
     } catch .notFound {
-      return CrashBook()
+      return nil
     } catch {
       reason = error.message
     }
@@ -27,7 +28,7 @@ final class CrashFile {
     throw Fault(.cannotRead, ["file": path, "reason": reason])
   }
 
-  func store(_ book: CrashBook) {
+  func store(_ book: Book) {
     waiting = book
     flush()
   }
@@ -41,7 +42,7 @@ final class CrashFile {
     let hasBegun = writing.run({ Result(catching: write) }) { [weak self] result in
       self?.fault = nil
       guard let self, case .failure(let error)? = result else { return }
-      (waiting, fault) = (waiting ?? book, Fault(.measuresNotWritten, ["file": path, "reason": error.message]))
+      (waiting, fault) = (waiting ?? book, Fault(unwritten, ["file": path, "reason": error.message]))
     }
     if hasBegun { waiting = nil }
   }

@@ -1,0 +1,35 @@
+import NodeCore
+import RathenaMapHost
+import RathenaProtocol
+import Wire
+
+/// Keeps the records that this host's shards had at the last cut, and gives them to the bridge.
+final class RecordExports: Service {
+  static let topic: UInt8 = 26
+  /// Seconds. Other hosts' shards may be downloaded first.
+  private static let lifetime: UInt64 = 900
+
+  unowned let shell: Shell
+  private var lists: [ShardID: (cut: UInt64, bytes: [UInt8], until: UInt64)] = [:]
+  private var second: UInt64 = 0
+
+  init(_ shell: Shell) { self.shell = shell }
+
+  func tick(_ count: UInt64) {
+    second = count
+    if !lists.isEmpty { lists = lists.filter { $0.value.until > count } }
+  }
+
+  func follow(_ event: NodeEvent) {
+    switch event {
+    case .rathena(.mapHost(.marked(let shard, let cut, let records))):
+      lists[shard] = (cut, RecordList.bytes(of: records), second + RecordExports.lifetime)
+    case .rathena(.reply(RecordExports.topic, let bytes)):
+      guard let question = bytes.withUnsafeBytes({ try? RecordPiece($0) }), let list = lists[question.shard],
+        list.cut == question.cut
+      else { return }
+      gather(.rathena(.request(topic: RecordExports.topic, question.answer(from: list.bytes).bytes)))
+    default: break
+    }
+  }
+}

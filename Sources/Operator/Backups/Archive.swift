@@ -1,0 +1,66 @@
+package import Control
+import Glibc
+import KeyStore
+import RathenaTree
+
+/// Files of one folder, packed by `find`, `tar` and `gzip`. Links are followed, so an archive needs nothing outside it.
+package struct Archive {
+  struct Listing {
+    let file: String
+    /// Changes with the name, size, time or mode of any file.
+    let stamp: String
+  }
+
+  private let root: String
+  /// An expression of `find` for what is left out, with everything below it.
+  private let exclusion: [String]
+
+  /// An rAthena tree without its logs, object files and core dumps.
+  ///
+  /// - Parameter others: folders that may lie in the tree, and do not belong to it.
+  package static func tree(_ root: String, without others: [String]) -> Archive {
+    let paths = ["./log/*", "./core", "./core.[0-9]*", "./.*.pid", "./src/*.[oa]", "./3rdparty/*.o"]
+    let tests = paths.map { ["-path", $0] } + others.filter(PrivateFile.exists).map { ["-samefile", $0] }
+    return Archive(root: root, exclusion: Array(tests.joined(separator: ["-o"])))
+  }
+
+  /// Entries of a folder. Those that are missing are passed over.
+  ///
+  /// - Parameter patterns: for `find -path`, relative to the folder.
+  package static func entries(_ patterns: [String], of root: String) -> Archive {
+    let wanted = patterns.flatMap { [["-path", "./" + $0], ["-path", "./\($0)/*"]] }.joined(separator: ["-o"])
+    return Archive(root: root, exclusion: ["!", "("] + wanted + [")"])
+  }
+
+  func list(in scratch: String) throws(Fault) -> Listing {
+    let (file, log) = (scratch + "/files", scratch + "/find.log")
+    let words =
+      ["find", "-L", ".", "-ignore_readdir_race", "-mindepth", "1", "("] + exclusion + [")", "-prune", "-o"]
+      + ["-type", "d", "-fprint0", file, "-fprintf", scratch + "/stamp", "%p\\0", "-o"]
+      + ["-type", "f", "-fprint0", file, "-fprintf", scratch + "/stamp", "%p %s %T@ %C@ %m\\0"]
+    try Tool.start(words, in: root, log: log).finish(within: Tool.timeLimit)
+    return Listing(file: file, stamp: try BackupManifest.File(measuring: "stamp", in: scratch).checksum)
+  }
+
+  func pack(_ listing: Listing, to path: String) throws(Fault) {
+    let words = [
+      "nice", "tar", "--create", "--use-compress-program=gzip -1", "--file=" + path, "--force-local", "--dereference",
+      "--hard-dereference", "--no-recursion", "--null", "--files-from=" + listing.file,
+    ]
+    let process = try Tool.start(words, in: root, log: listing.file + ".log")
+    do throws(Fault) {
+      try process.finish(within: Tool.timeLimit)
+    } catch {
+      // Status 1 says that a file has grown or gone meanwhile, as logs do.
+      guard process.status == 1 else { throw error }
+    }
+  }
+
+  /// The files then belong to the current user.
+  package static func unpack(_ part: BackupPart, of backup: Backup, into folder: String, log: String) throws(Fault) {
+    let input = try backup.open(part.rawValue)
+    defer { close(input) }
+    let words = ["tar", "--extract", "--gzip", "--file=-", "--no-same-owner", "--preserve-permissions"]
+    try Tool.start(words, in: folder, input: input, log: log).finish(within: Tool.timeLimit)
+  }
+}

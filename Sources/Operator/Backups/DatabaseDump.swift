@@ -1,0 +1,137 @@
+package import Control
+import Database
+import Glibc
+import KeyStore
+package import RathenaTree
+
+/// Copies one of the game's databases with `mariadb-dump`. All methods block.
+///
+/// The game's tables are read at one moment: in a transaction if all are InnoDB, and otherwise under a lock. Log tables
+/// are large and independent of the game, so they follow without either.
+package final class DatabaseDump {
+  /// With `--verbose`, the program prints this once it has its locks or its transaction.
+  private static let firstTableLine: [UInt8] = Array("Retrieving table structure".utf8)
+  private static let commonOptions: [String] = [
+    // Names are often in another encoding than their column claims.
+    "--default-character-set=binary", "--hex-blob", "--no-tablespaces", "--max-allowed-packet=1G",
+  ]
+
+  package let locksTables: Bool
+  private var entry: BackupManifest.Database
+  private let draft: BackupDraft
+  private let program: String
+  private let logTables: [String]
+  /// Of this database's files.
+  private let stem: String
+  private var process: Subprocess?
+
+  /// `nil` for a database that the game does not need and that cannot be reached; `skipped` then gets the reason.
+  ///
+  /// - Parameter clientOptions: an option file whose settings replace the tree's account.
+  package init?(
+    _ database: GameDatabase, number: Int, clientOptions: String?, into draft: BackupDraft, skipped: (String) -> Void
+  ) throws(Fault) {
+    guard let program = Tool.find(["mariadb-dump", "mysqldump"]) else {
+      throw Fault(.backupFailed, ["reason": "mariadb-dump is missing; install the package mariadb-client"])
+    }
+    let tables: [[String?]]
+    do throws(DatabaseFailure) {
+      let connection = try database.logins[0].connect()
+      defer { connection.close() }
+      tables = try connection.rows(
+        "SELECT table_name, engine FROM information_schema.tables WHERE table_schema = DATABASE() AND engine IS NOT NULL"
+      )
+    } catch {
+      let reason = "the database \(error.description.printable(limit: 300))"
+      guard database.isOptional else { throw Fault(.backupFailed, ["reason": "cannot read " + reason]) }
+      skipped(reason)
+      return nil
+    }
+    (self.draft, self.program, stem) = (draft, program, "database-\(number)")
+    logTables = tables.compactMap { $0[0] }.filter(database.logTables.contains)
+    locksTables = tables.contains { !database.logTables.contains($0[0] ?? "") && $0[1] != "InnoDB" }
+    let server = database.server
+    entry = BackupManifest.Database(
+      host: server.host, port: server.port, name: server.database, wasOnThisMachine: database.isOnThisMachine,
+      accounts: database.logins.compactMap { try? DatabaseDump.account(of: $0) })
+    try PrivateFile.replace(optionFile, with: DatabaseDump.options(for: database.logins[0], including: clientOptions))
+  }
+
+  deinit { cancel() }
+
+  private var optionFile: String { "\(draft.scratch)/\(stem).cnf" }
+  private var log: String { "\(draft.scratch)/\(stem).log" }
+
+  /// Starts to copy the game's tables.
+  package func start() throws(Fault) {
+    let options =
+      [locksTables ? "--lock-tables" : "--single-transaction", "--verbose", "--routines", "--events", "--databases"]
+      + logTables.map { "--ignore-table=\(entry.name).\($0)" }
+    process = try dump(options, to: stem + ".sql")
+  }
+
+  /// Whether later writes stay out of the copy.
+  package func hasFixedItsView() throws(Fault) -> Bool {
+    if let process, let status = process.status {
+      guard status == 0 else { throw process.failure() }
+      return true
+    }
+    return try TreePath.content(log, in: "/", limit: 64 << 20)?.firstRange(of: DatabaseDump.firstTableLine) != nil
+  }
+
+  package func cancel() { process.take()?.stop(within: .seconds(5)) }
+
+  /// The locks have ended when this returns.
+  package func awaitGameTables() throws(Fault) { try process?.finish(within: Tool.timeLimit) }
+
+  /// Copies the log tables, and adds the database to the draft.
+  package func finish(withLogRows hasLogRows: Bool) throws(Fault) {
+    var names = [stem + ".sql"]
+    if !logTables.isEmpty {
+      names.append(stem + "-logs.sql")
+      process = try dump(["--skip-lock-tables"] + (hasLogRows ? [] : ["--no-data"]), tables: logTables, to: names[1])
+      try process?.finish(within: Tool.timeLimit)
+    }
+    for name in names {
+      try Tool.start(["nice", "gzip", "-1", name], in: draft.folder, log: log).finish(within: Tool.timeLimit)
+      try draft.record(name + ".gz")
+      entry.files.append(name + ".gz")
+    }
+    draft.manifest.databases.append(entry)
+  }
+
+  private func dump(_ options: [String], tables: [String] = [], to name: String) throws(Fault) -> Subprocess {
+    let words =
+      [program, "--defaults-file=" + optionFile, "--result-file=\(draft.folder)/\(name)"] + DatabaseDump.commonOptions
+    return try Tool.start(words + options + ["--", entry.name] + tables, log: log)
+  }
+
+  /// A file keeps the password out of the list of processes.
+  private static func options(for login: GameDatabase.Login, including other: String?) -> [UInt8] {
+    func line(_ key: String, _ value: some Sequence<UInt8>) -> [UInt8] {
+      let escaped = value.flatMap {
+        $0 == UInt8(ascii: "\\") || $0 == UInt8(ascii: "\"") ? [UInt8(ascii: "\\"), $0] : [$0]
+      }
+      return Array("\(key)=\"".utf8) + escaped + Array("\"\n".utf8)
+    }
+    let server = login.server
+    // rAthena accepts any certificate, and reaches `localhost` through the socket whatever the port is.
+    let header = "[client]\nloose-skip-ssl-verify-server-cert\nport=\(server.port)\n"
+    let socket = server.host == "localhost" ? "protocol=socket\n" : ""
+    return Array((header + socket).utf8) + line("host", server.host.utf8) + line("user", server.user.utf8)
+      + line("password", login.password) + Array((other.map { "!include \($0)\n" } ?? "").utf8)
+  }
+
+  /// Fails for settings that the game does not use.
+  private static func account(of login: GameDatabase.Login) throws(DatabaseFailure) -> BackupManifest.Account {
+    let connection = try login.connect()
+    defer { connection.close() }
+    let name = try connection.rows("SELECT CURRENT_USER()").first?[0] ?? ""
+    let grants = try connection.rows("SHOW GRANTS FOR CURRENT_USER").compactMap { $0[0] }.map { grant in
+      grant.firstRange(of: " IDENTIFIED ").map { String(grant[..<$0.lowerBound]) } ?? grant
+    }
+    return BackupManifest.Account(
+      user: login.server.user, host: name.split(separator: "@").last.map(String.init) ?? "localhost",
+      grants: grants.filter { $0.hasPrefix("GRANT ") && !$0.hasPrefix("GRANT PROXY ") && !$0.hasSuffix(" TO PUBLIC") })
+  }
+}

@@ -1,0 +1,23 @@
+import Control
+import Glibc
+import KeyStore
+
+/// The programs with which backups are made and restored.
+enum Tool {
+  /// For one step, such as the dump of a large log database.
+  static let timeLimit: Duration = .seconds(12 * 3_600)
+
+  /// The first of these programs that is in `PATH`.
+  static func find(_ names: [String]) -> String? {
+    let folders = (getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin").split(separator: ":")
+    return names.first { name in folders.contains { access("\($0)/\(name)", X_OK) == 0 } }
+  }
+
+  /// The log begins empty, so that a failure shows only this program's lines.
+  static func start(_ words: [String], in folder: String = ".", input: Int32? = nil, log: String) throws(Fault)
+    -> Subprocess
+  {
+    unlink(log)
+    return try Subprocess(words, in: folder, input: input, output: .log(log))
+  }
+}

@@ -1,0 +1,151 @@
+package struct BackupSchedule: Codable, Hashable, Sendable {
+  package static let keepRange: ClosedRange<Int> = 1...10_000
+
+  /// Of the day, by home's clock.
+  package let minute: Int
+  package let folder: String
+  /// How many backups stay in the folder.
+  package let keep: Int
+  /// Whether backups have the rows of log tables.
+  package let logs: Bool
+  /// A MariaDB option file with another account.
+  package let options: String?
+
+  package init(minute: Int, folder: String, keep: Int, logs: Bool, options: String?) {
+    (self.minute, self.folder, self.keep) = (minute, folder, keep)
+    (self.logs, self.options) = (logs, options)
+  }
+}
+
+package struct BackupResult: Codable, Hashable, Sendable {
+  package let at: Timestamp
+  /// `nil` if no backup was made.
+  package let path: String?
+  /// Why there is no backup, or what it lacks.
+  package let problem: String?
+
+  package init(at: Timestamp, path: String?, problem: String?) {
+    (self.at, self.path, self.problem) = (at, path, problem?.printable(limit: 600))
+  }
+}
+
+/// `mesh-ctl backup status`, `backup schedule` and `backup key-saved`
+package struct BackupStatusReply: Reply, Hashable {
+  package static let schemaName: String = "mesh.backup-status/1"
+  package var schema: String = BackupStatusReply.schemaName
+  package var schedule: BackupSchedule?
+  package var lastAttempt: BackupResult?
+  package var lastBackup: BackupResult?
+  /// `nil` if this host has no operator key.
+  package var isOperatorKeySaved: Bool?
+
+  package init() {}
+
+  package var text: String {
+    var lines = [
+      lastBackup.map { "last backup  \($0.at)  \($0.path ?? "")" } ?? "last backup  none",
+      schedule.map { "daily        at \(DrillScreen.time($0.minute)) to \($0.folder), keeping \($0.keep)" }
+        ?? "daily        off",
+    ]
+    if let attempt = lastAttempt, let problem = attempt.problem {
+      lines.append("problem      \(attempt.at)  \(problem)")
+    }
+    if let isOperatorKeySaved { lines.append("operator key " + (isOperatorKeySaved ? "saved" : "has no backup")) }
+    return lines.map { $0.printable() + "\n" }.joined()
+  }
+}
+
+/// A shard in a backup.
+package struct SavedShard: Codable, Hashable, Sendable {
+  package enum State: String, Codable, CaseIterable, Sendable {
+    case saved
+    /// Its map-server has no extension.
+    case none
+    /// Its map-server or host did not take part.
+    case missing
+  }
+
+  package let id: String
+  package let name: String
+  package var state: State
+  package var records: Int = 0
+  /// Only then do home's tables have the shard's current shops.
+  package var wasAtHome: Bool = false
+
+  package init(id: String, name: String, state: State) { (self.id, self.name, self.state) = (id, name, state) }
+}
+
+/// The database is still.
+package struct CutReply: Reply, Hashable {
+  package static let schemaName: String = "mesh.backup-cut/1"
+  package var schema: String = CutReply.schemaName
+  package var cut: UInt64
+  /// False if a shard is missing or a mail is under way, so that a later cut may be better.
+  package var isComplete: Bool
+
+  package init(cut: UInt64, isComplete: Bool) { (self.cut, self.isComplete) = (cut, isComplete) }
+}
+
+package struct CutStateReply: Reply, Hashable {
+  package static let schemaName: String = "mesh.backup-cut-state/1"
+  package var schema: String = CutStateReply.schemaName
+  /// The map state, in the node's data folder. The caller removes the file. `nil` unless the state was wanted.
+  package var file: String?
+  package var shards: [SavedShard] = []
+  package var variables: Int = 0
+  /// How long saves have waited.
+  package var holdSeconds: Double
+
+  package init(holdSeconds: Double) { self.holdSeconds = holdSeconds }
+}
+
+/// `mesh-ctl backup run` and `backup verify`
+package struct BackupReply: Reply, Hashable {
+  package static let schemaName: String = "mesh.backup/1"
+  package var schema: String = BackupReply.schemaName
+  package var path: String
+  /// The moment that the backup shows.
+  package var at: Timestamp
+  package var bytes: UInt64
+  package var databases: [String]
+  package var shards: [SavedShard]
+  package var variables: Int
+  package var hasOperatorKey: Bool
+  /// How long saves and crossings have waited for the cut. `nil` for `verify`.
+  package var holdSeconds: Double?
+  /// How long tables were locked. `nil` if none was.
+  package var lockSeconds: Double?
+  package var notes: [String] = []
+
+  package init(
+    path: String, at: Timestamp, bytes: UInt64, databases: [String], shards: [SavedShard], variables: Int,
+    hasOperatorKey: Bool
+  ) {
+    (self.path, self.at, self.bytes, self.databases) = (path, at, bytes, databases)
+    (self.shards, self.variables, self.hasOperatorKey) = (shards, variables, hasOperatorKey)
+  }
+
+  /// `nil` for a complete backup.
+  package var problem: String? {
+    let names = shards.filter { $0.state == .missing }.map(\.name)
+    guard !names.isEmpty else { return nil }
+    return "lacks the map state of " + names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and others" : "")
+  }
+
+  package var verdict: String { "\(path): \(problem ?? "complete")".printable() + "\n" }
+
+  package var text: String {
+    let records = Plural.of(shards.map(\.records).reduce(0, +), "record")
+    var lines = [
+      "taken      \(at), \(Figures.bytes(bytes))", "databases  " + databases.joined(separator: ", "),
+      "map state  \(records) of \(Plural.of(shards.count { $0.state == .saved }, "shard")), "
+        + Plural.of(variables, "shared variable"),
+    ]
+    if let holdSeconds {
+      let lock = lockSeconds.map { ", and tables were locked for \(Figures.short($0))" } ?? ""
+      lines.append("pause      saves waited \(Figures.short(holdSeconds))\(lock)")
+    }
+    if !hasOperatorKey { lines.append("note: the operator key is not in this backup; `restore` needs your copy of it") }
+    return verdict + (lines + notes).map { "  \($0.printable())\n" }.joined()
+  }
+}

@@ -1,0 +1,116 @@
+extension ServiceContract {
+  /// Backups of the whole game.
+  static let backups: ServiceContract = ServiceContract(
+    requests: [
+      BeginCutRequest.self, EndCutRequest.self, BackupStatusRequest.self, BackupScheduleRequest.self,
+      BackupResultRequest.self,
+    ],
+    replies: [
+      ReplySchema(BackupReply.self, "backup run", "backup verify"),
+      ReplySchema(BackupStatusReply.self, "backup status", "backup schedule", "backup key-saved"),
+      ReplySchema(CutReply.self), ReplySchema(CutStateReply.self),
+    ],
+    errors: [.backupFailed, .backupUnusable, .restoreBlocked, .operatorKeyUnsaved, .dailyBackupFailed])
+}
+
+/// Holds saves until `EndCutRequest`, for a few seconds at most. Answered by `CutReply` once the database is still.
+package struct BeginCutRequest: ServiceRequest {
+  package static let verb: String = "backup.begin-cut"
+  package static let changesSomething: Bool = true
+
+  package init() {}
+}
+
+/// Lets saves go on. Answered by `CutStateReply`.
+package struct EndCutRequest: ServiceRequest {
+  package static let verb: String = "backup.end-cut"
+  package static let changesSomething: Bool = true
+
+  package let cut: UInt64
+  /// The node then collects the map state of the cut.
+  package let collects: Bool
+
+  package init(cut: UInt64, collects: Bool) { (self.cut, self.collects) = (cut, collects) }
+}
+
+/// Answered by `BackupStatusReply`.
+package struct BackupStatusRequest: ServiceRequest {
+  package static let verb: String = "backup.status"
+
+  package init() {}
+}
+
+/// Answered by `BackupStatusReply`.
+package struct BackupScheduleRequest: ServiceRequest {
+  package static let verb: String = "backup.schedule"
+  package static let changesSomething: Bool = true
+
+  /// `nil` ends the daily backup.
+  package let schedule: BackupSchedule?
+
+  package init(_ schedule: BackupSchedule?) { self.schedule = schedule }
+
+  package var target: String? { schedule?.folder }
+
+  package func validate() throws(Fault) {
+    guard let schedule else { return }
+    let paths = [schedule.folder] + (schedule.options.map { [$0] } ?? [])
+    guard (0..<1_440).contains(schedule.minute), BackupSchedule.keepRange.contains(schedule.keep),
+      paths.allSatisfy({ $0.hasPrefix("/") && $0.utf8.count < 4_096 && !$0.utf8.contains(0) })
+    else { throw Fault(.badRequest, ["reason": "a schedule needs a minute of a day, a count and absolute paths"]) }
+  }
+}
+
+/// Tells the node how a backup has ended. Answered by `BackupStatusReply`.
+package struct BackupResultRequest: ServiceRequest {
+  package static let verb: String = "backup.result"
+  package static let changesSomething: Bool = true
+
+  package let result: BackupResult
+
+  package init(_ result: BackupResult) { self.result = result }
+
+  package var target: String? { result.path }
+}
+
+extension ErrorCode {
+  package static let backupFailed: ErrorCode = ErrorCode(
+    "M430", "backup failed", "no backup was made: {reason}", help: "mesh-ctl backup run --help",
+    """
+    A backup is made at home, while home is the serving bridge. It needs the programs `mariadb-dump` (package \
+    mariadb-client) or `mysqldump`, `tar` and `gzip`, and room in its folder. The game and earlier backups are unchanged. \
+    If rAthena's database account may not lock or read every table, name another account with `--client-options`.
+    """)
+
+  package static let backupUnusable: ErrorCode = ErrorCode(
+    "M431", "backup unusable", "{folder} is not a usable backup: {reason}", help: "mesh-ctl backup verify --help",
+    exit: .badInput,
+    """
+    A backup is a folder with the file `manifest.json`, which lists the size and checksum of its other files. Copy the \
+    whole folder again, or use an earlier backup. A backup of a later release needs that release.
+    """)
+
+  package static let restoreBlocked: ErrorCode = ErrorCode(
+    "M432", "cannot restore", "the game cannot be restored here: {reason}", help: "mesh-ctl restore --help",
+    exit: .refused,
+    """
+    `mesh-ctl restore` never overwrites anything. It needs a node folder without a network, an empty folder for rAthena, \
+    and a running database server on which the game's databases are missing or empty. Remove the cause and repeat the command.
+    """)
+
+  package static let operatorKeyUnsaved: ErrorCode = ErrorCode(
+    "M433", "operator key has no backup", "the operator key has no backup", help: "mesh-ctl backup key-saved --help",
+    severity: .notice,
+    """
+    Without this key you cannot deploy, add a host or restore the game. Copy `keys/operator` of the node's folder to \
+    another machine, keep its passphrase elsewhere, and run `mesh-ctl backup key-saved`. A backup to another file system \
+    also ends the warning.
+    """)
+
+  package static let dailyBackupFailed: ErrorCode = ErrorCode(
+    "M434", "daily backup failed", "the daily backup {problem}", help: "mesh-ctl backup status", severity: .notice,
+    """
+    The node makes the daily backup only if it is running at the scheduled minute. Remove the cause and make a backup \
+    with `mesh-ctl backup FOLDER`. The warning ends with the next complete backup.
+    """)
+}

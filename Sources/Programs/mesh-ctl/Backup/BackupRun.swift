@@ -1,0 +1,109 @@
+import Backups
+import Configuration
+import Control
+import GameFiles
+import Glibc
+import KeyStore
+import RathenaTree
+import SecureChannel
+import WorldData
+
+/// `mesh-ctl backup run` at home. It holds the lock of deploys until the process ends.
+struct BackupRun {
+  /// In the data folder: what only home has, and a restored home can use.
+  private static let records: [String] = [
+    "firewall", "build-cache", "audit.log*", "crashes.json", "drills.log*", "refused-saves.log*",
+  ]
+  /// In the store of releases.
+  private static let releases: [String] = ["*.release", "objects"]
+  /// Seconds of locked tables from which on players notice them.
+  private static let longLock: Double = 3
+
+  private let options: BackupOptions
+  private let console: Console
+  private let setup: Setup
+  private let keyring: Keyring
+  private let network: Network
+  private let store: ReleaseStore
+  private let root: String
+
+  init(_ options: BackupOptions, _ console: Console) throws(Fault) {
+    (self.options, self.console, setup) = (options, console, try console.setup())
+    let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+    let supervisor = setup.settings.supervisor
+    guard files.isSource, !supervisor.rathenaDirectory.isEmpty, supervisor.receives != .everything else {
+      throw Fault(.backupFailed, ["reason": "this host is not home, or is not the serving bridge"])
+    }
+    (root, keyring) = try (PrivateFile.whole(supervisor.rathenaDirectory), Keyring(console))
+    network = try keyring.files.network()
+    store = try console.releaseStore(of: network)
+    try store.lock(or: .backupFailed)
+  }
+
+  func make(in folder: String) throws(Fault) -> BackupReply {
+    let parent = try BackupOptions.prepare(folder: folder)
+    let manifest = BackupManifest(
+      network: network.name, host: try keyring.files.certificate().name, at: console.now, settings: explicitSettings)
+    let draft = try BackupDraft(manifest, in: parent)
+    var notes: [String] = []
+    let dumps = try prepareDumps(into: draft) { notes.append("warning: left out \($0)") }
+    try addFiles(to: draft, in: parent)
+    console.say("copying the database and the map state ...")
+    let snapshot = try GameSnapshot(dumps, console)
+    (draft.manifest.at, draft.manifest.shards) = (snapshot.at, snapshot.state.shards)
+    draft.manifest.variables = snapshot.state.variables
+    try draft.add(snapshot.mapState, as: .mapState)
+    try draft.add(.entries(BackupRun.records, of: setup.folder.data), as: .records)
+    for dump in dumps { try dump.finish(withLogRows: !options.noLogs) }
+    let backup = try draft.finish(keeping: options.keep)
+
+    var reply = backup.reply
+    (reply.holdSeconds, reply.lockSeconds, reply.notes) = (snapshot.state.holdSeconds, snapshot.lockSeconds, notes)
+    if snapshot.lockSeconds ?? 0 > BackupRun.longLock {
+      reply.notes.append("note: logins waited for that lock, which InnoDB tables would not need")
+    }
+    if device(of: parent) == device(of: setup.folder.keys) {
+      reply.notes.append("warning: this backup is on the game's own disk; copy it to another machine")
+    } else if backup.has(.operatorKey) {
+      try PrivateFile.replace(setup.folder.operatorKeySaved, with: [])
+    }
+    return reply
+  }
+
+  private var explicitSettings: [String: String] {
+    let set = zip(Schema.settings, setup.loaded.origins).filter { $1.isSomebody }
+    return Dictionary(uniqueKeysWithValues: set.map { setting, _ in (setting.path, setting.text(in: setup.settings)) })
+  }
+
+  private func prepareDumps(into draft: BackupDraft, skipped: (String) -> Void) throws(Fault) -> [DatabaseDump] {
+    let clientOptions = try options.clientOptions.map(PrivateFile.whole)
+    var dumps: [DatabaseDump] = []
+    for database in try GameDatabase.all(of: root) {
+      let dump = try DatabaseDump(
+        database, number: dumps.count + 1, clientOptions: clientOptions, into: draft, skipped: skipped)
+      if let dump { dumps.append(dump) }
+    }
+    guard !dumps.isEmpty else { throw Fault(.backupFailed, ["reason": "conf/inter_athena.conf names no database"]) }
+    return dumps
+  }
+
+  /// What only a deploy or the operator changes.
+  private func addFiles(to draft: BackupDraft, in parent: String) throws(Fault) {
+    console.say("copying \(root) ...")
+    let worlds: WorldReply = try console.connect().ask(.world(.show))
+    guard let version = worlds.versions.first?.version,
+      let document = (try console.connect().ask(.world(.document(version: version))) as WorldDocumentReply).bytes
+    else { throw Fault(.backupFailed, ["reason": "there is no world"]) }
+    try draft.add(document, as: .world)
+    let others = [parent, console.nodeDirectory, setup.folder.data, setup.folder.keys]
+    try draft.add(.tree(root, without: others.map(LocalNode.absolute)), as: .tree)
+    try draft.add(.entries(BackupRun.releases, of: store.folder), as: .releases)
+    guard keyring.files.hasOperatorKey else { return }
+    try draft.add(keyring.files.withOperatorFile { [UInt8]($0) }, as: .operatorKey)
+  }
+
+  private func device(of path: String) -> UInt? {
+    var status = stat()
+    return stat(path, &status) == 0 ? status.st_dev : nil
+  }
+}

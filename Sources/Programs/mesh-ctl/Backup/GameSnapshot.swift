@@ -1,0 +1,81 @@
+import Backups
+import Control
+import Glibc
+import KeyStore
+
+/// The game's tables and the map state as of one cut (`docs/internals/backups.md`).
+struct GameSnapshot {
+  /// The last attempt accepts a missing shard, because the database matters more.
+  private static let attempts: Int = 4
+  /// Seconds between attempts. A failover ends within the three pauses.
+  private static let pause: UInt32 = 5
+  /// Above the node's own limits.
+  private static let (cutTime, viewTime, collectionTime): (Duration, Duration, Duration) = (
+    .seconds(60), .seconds(10), .seconds(3_600)
+  )
+
+  let at: Timestamp
+  let state: CutStateReply
+  let mapState: [UInt8]
+  /// `nil` if no table was locked.
+  let lockSeconds: Double?
+
+  /// The dumps have copied the game's tables when this returns.
+  init(_ dumps: [DatabaseDump], _ console: Console) throws(Fault) {
+    var attempt = 1
+    while true {
+      let isLast = attempt == GameSnapshot.attempts
+      do throws(Fault) {
+        self = try GameSnapshot(dumps, mayLackShards: isLast, console)
+        return
+      } catch {
+        for dump in dumps { dump.cancel() }
+        guard !isLast, error.code == ErrorCode.backupFailed.rawValue else { throw error }
+        console.say("\(error.sentence); trying again ...")
+      }
+      attempt += 1
+      sleep(GameSnapshot.pause)
+    }
+  }
+
+  private init(_ dumps: [DatabaseDump], mayLackShards: Bool, _ console: Console) throws(Fault) {
+    let client = try console.connect(timeout: GameSnapshot.cutTime)
+    client.onSlow = nil
+    let cut: CutReply = try client.ask(.service(BeginCutRequest()))
+    let (start, incomplete) = (
+      ContinuousClock.now, Fault(.backupFailed, ["reason": "a shard did not take part, or a mail was under way"])
+    )
+    at = console.now
+    do throws(Fault) {
+      guard cut.isComplete || mayLackShards else { throw incomplete }
+      try GameSnapshot.fixViews(of: dumps)
+    } catch {
+      // Otherwise saves would wait until the node gives the cut up.
+      _ = try? client.ask(.service(EndCutRequest(cut: cut.cut, collects: false)), for: CutStateReply.self)
+      throw error
+    }
+    try client.send(.service(EndCutRequest(cut: cut.cut, collects: true)))
+    let locking = dumps.filter(\.locksTables)
+    for dump in locking { try dump.awaitGameTables() }
+    lockSeconds = locking.isEmpty ? nil : (ContinuousClock.now - start) / .seconds(1)
+    guard let reply = try client.next(CutStateReply.self, within: GameSnapshot.collectionTime), let file = reply.file
+    else { throw Fault(.noNode, ["socket": try console.socketPath()], evidence: ["the node closed the connection"]) }
+    defer { unlink(file) }
+    guard mayLackShards || reply.shards.allSatisfy({ $0.state != .missing }) else { throw incomplete }
+    (state, mapState) = (reply, try WorldFile.content(file, limit: 1 << 30))
+    for dump in dumps { try dump.awaitGameTables() }
+  }
+
+  private static func fixViews(of dumps: [DatabaseDump]) throws(Fault) {
+    for dump in dumps { try dump.start() }
+    let end = ContinuousClock.now + viewTime
+    for dump in dumps {
+      while try !dump.hasFixedItsView() {
+        guard ContinuousClock.now < end else {
+          throw Fault(.backupFailed, ["reason": "the database is busy, or another program has locked a table"])
+        }
+        usleep(3_000)
+      }
+    }
+  }
+}

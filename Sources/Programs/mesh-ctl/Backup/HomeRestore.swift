@@ -1,0 +1,223 @@
+import Backups
+import Configuration
+import Control
+import GameFiles
+import Glibc
+import HostSetup
+import KeyStore
+import RathenaTree
+import SecureChannel
+import Wire
+import WorldData
+
+/// `mesh-ctl restore`: puts a backup's files and databases in place, and then runs `setup` on them.
+///
+/// The network keeps its name and operator key, so players' `mesh-connect.conf` stays valid. It gets a new secret, so no
+/// earlier host can bring newer state into the restored game.
+struct HomeRestore: SetupPlan {
+  /// How far an interrupted run has come. A repeated one must not load the databases over what players have done since.
+  private enum Stage: String {
+    case unpacking, loading, starting
+  }
+
+  private let command: RestoreCommand
+  private let node: LocalNode
+  private let console: Console
+  private let backup: Backup
+  private let world: World
+  private let root: String
+  private let account: Account
+  private let databases: DatabaseLoad
+  private let settings: RestoredSettings
+  private let stage: Stage?
+  let steps: [String]
+
+  init(_ command: RestoreCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
+    (self.command, self.node, self.console) = (command, node, console)
+    let backup = try Account.root.run { () throws(Fault) in try Backup(at: PrivateFile.whole(command.backup)) }
+    let manifest = backup.manifest
+    root = try Account.root.run { () throws(Fault) in try LocalNode.absolute(command.root) }
+    stage = try HomeRestore.stage(of: backup, into: root, node)
+    if stage == nil { try HomeRestore.requireEmptyMachine(root: root, node) }
+    guard backup.has(.operatorKey) || command.operatorOptions.operatorKey != nil else {
+      throw Fault(.restoreBlocked, ["reason": "the backup has no operator key"], notes: ["Give --operator-key FILE."])
+    }
+    console.say("checking \(backup.folder) ...")
+    try Account.root.run { () throws(Fault) in try backup.verify() }
+    guard let document = try? SignedWorld(backup.content(of: .world)) else {
+      throw Fault(.backupUnusable, ["folder": backup.folder, "reason": "this release cannot read its world"])
+    }
+    (self.backup, world) = (backup, document.world)
+    settings = RestoredSettings(manifest.settings, besides: node.settings)
+    account = try node.account(for: PrivateFile.exists(root) ? root : nil)
+    databases = try Account.root.run { () throws(Fault) in
+      try DatabaseLoad(backup, clientOptions: command.clientOptions.map(PrivateFile.whole))
+    }
+    if stage == nil || stage == .unpacking { try databases.requireEmpty() }
+
+    let address =
+      command.address?.text ?? settings.address ?? node.settings.network.advertised?.host ?? "rAthena's char_ip"
+    let preparations = [
+      "Unpack rAthena as of \(manifest.at) into \(root)",
+      "Create and load \(manifest.databases.map { "the database " + $0.name }.joined(separator: " and ")), "
+        + "with rAthena's accounts",
+      "Make this machine the home of \(manifest.network) in \(node.directory). The earlier hosts cannot reach it",
+    ]
+    steps =
+      (stage == .starting ? [] : preparations) + [
+        node.startStep(as: account), "Start login-server, char-server and web-server",
+        "Serve players at \(address)" + (command.address == nil ? ", as before (see --address)" : ""),
+      ]
+  }
+
+  func apply() throws(Fault) -> (result: String, notes: [String]) {
+    let signer = try unlock()
+    try node.service.assign(to: account)
+    var notes = settings.warnings
+    if stage != .starting {
+      try unpack()
+      try loadDatabases()
+      notes += try foundNetwork(signer)
+      try note(.starting)
+    }
+    console.forgetSetup()
+    var wishes = HomeSetup.Wishes(root: root, order: command.order, operatorOptions: command.operatorOptions)
+    (wishes.address, wishes.predecessor) = (command.address?.text, (predecessor, signer))
+    let (result, setupNotes) = try HomeSetup(wishes, LocalNode(command: "restore", console), console).apply()
+    unlink(HomeRestore.progressFile(node))
+    notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
+    notes.append("On each earlier host, stop the node and move its data folder away before it joins again.")
+    notes.append("Set your pins, drills and daily backup again.")
+    return (result, setupNotes + notes)
+  }
+
+  // MARK: Checks
+
+  private static func progressFile(_ node: LocalNode) -> String { node.directory + "/restore-progress" }
+
+  private static func identity(of backup: Backup, into root: String) -> String {
+    "\(backup.manifest.network) of \(backup.manifest.at) into \(root)\n"
+  }
+
+  private static func stage(of backup: Backup, into root: String, _ node: LocalNode) throws(Fault) -> Stage? {
+    let path = progressFile(node)
+    guard let text = try PrivateFile.read(path, limit: 8 << 10, { String(decoding: $0, as: UTF8.self) }) else {
+      return nil
+    }
+    guard let stage = Stage(rawValue: String(text.trimmingPrefix(identity(of: backup, into: root)))) else {
+      throw Fault(
+        .restoreBlocked, ["reason": "another restore was interrupted here"], at: path,
+        evidence: [text.prefix { $0 != "\n" }.description.printable(limit: 300)],
+        notes: ["Repeat that one, or remove the node's folder, its tree and its databases."])
+    }
+    return stage
+  }
+
+  private static func requireEmptyMachine(root: String, _ node: LocalNode) throws(Fault) {
+    let files = node.keyring.files
+    guard !files.hasNetwork, !files.hasOperatorKey, !PrivateFile.exists(files.folder.data + "/store-id") else {
+      throw Fault(
+        .restoreBlocked, ["reason": "\(node.directory) belongs to a network"],
+        notes: ["Stop its node and move the folder away, or give --dir with a new folder."])
+    }
+    let names = try Account.root.run { () throws(Fault) in
+      PrivateFile.exists(root) ? try FolderWalk.names(in: root) : []
+    }
+    guard names.allSatisfy({ $0 == "lost+found" }) else {
+      throw Fault(.restoreBlocked, ["reason": "\(root) is not empty"], at: root)
+    }
+  }
+
+  /// Comes first, so that a wrong passphrase changes nothing.
+  private func unlock() throws(Fault) -> OperatorSigner {
+    let (keyring, options) = (node.keyring, command.operatorOptions)
+    let path = options.operatorKey ?? backup.path(of: .operatorKey)
+    let sealed = try Account.root.run { () throws(Fault) in try WorldFile.content(path, limit: OperatorFile.size) }
+    let signer = try Passphrase.with(file: options.passphraseFile, isNew: false, command: "restore", console) {
+      passphrase throws(Fault) in
+      try sealed.withUnsafeBytes { file in
+        Result { () throws(Fault) in
+          try Keyring.told(path) { () throws(OperatorFileError) in
+            try OperatorFile.open(file, passphrase: passphrase, arena: keyring.arena)
+          }
+        }
+      }.get()
+    }
+    guard Network.id(founder: signer.key, name: backup.manifest.network) == world.network else {
+      throw Fault(.wrongOperator, ["file": path, "network": backup.manifest.network], at: path)
+    }
+    return signer
+  }
+
+  // MARK: Steps
+
+  private func note(_ stage: Stage) throws(Fault) {
+    try PrivateFile.makeFolder(node.directory)
+    let text = HomeRestore.identity(of: backup, into: root) + stage.rawValue
+    try PrivateFile.replace(HomeRestore.progressFile(node), with: Array(text.utf8))
+  }
+
+  private func unpack() throws(Fault) {
+    guard stage != .loading else { return }
+    try note(.unpacking)
+    console.say("unpacking into \(root) ...")
+    try Account.root.run { () throws(Fault) in
+      guard !PrivateFile.exists(root) else { return }
+      try PrivateFile.makeFolder(root)
+      guard chown(root, account.user, account.group) == 0 else { throw TreeWriter.failure(root) }
+    }
+    let data = node.keyring.files.folder.data
+    let store = ReleaseStore.folder(in: data)
+    for (part, folder) in [(BackupPart.tree, root), (.records, data), (.releases, store)] {
+      try PrivateFile.makeFolder(folder)
+      try Archive.unpack(part, of: backup, into: folder, log: node.directory + "/restore.log")
+    }
+    try databases.requireUnused(by: GameDatabase.all(of: root))
+    try note(.loading)
+  }
+
+  private func loadDatabases() throws(Fault) {
+    console.say("loading the database ...")
+    try databases.load(for: GameDatabase.all(of: root))
+    // Home's tables of these shards list shops that may have closed long ago.
+    let outdated = backup.manifest.shards.filter { $0.state != .saved && !$0.wasAtHome }.map(\.id)
+    let transfer = try ShopTransfer(of: root)
+    do throws(ShopTransfer.Failure) {
+      if !outdated.isEmpty { try transfer.close(in: outdated) }
+    } catch {
+      throw Fault(.restoreBlocked, ["reason": "outdated shops cannot be closed: \(error.sentence)"])
+    }
+  }
+
+  /// Returns notes for the operator.
+  private func foundNetwork(_ signer: OperatorSigner) throws(Fault) -> [String] {
+    let (files, manifest) = (node.keyring.files, backup.manifest)
+    var configuration = node.configuration
+    settings.apply(to: &configuration)
+    configuration.keep(options: console.options.settings)
+    try configuration.write()
+    console.forgetSetup()
+    let configured = try console.setup().settings
+    try PrivateFile.makeFolder(files.folder.keys)
+    if backup.has(.operatorKey), !files.hasOperatorKey { try files.saveOperatorFile(backup.content(of: .operatorKey)) }
+    if !files.hasNetwork {
+      let address = try HomeAddresses(given: command.address?.text, root: root, settings: configured).mesh
+      let founding = Founding(network: manifest.network, host: manifest.host, address: address, days: nil)
+      _ = try founding.make(with: signer, node.keyring, console)
+    }
+    try PrivateFile.replace("\(files.folder.data)/\(NodeFolder.freshStartFile)", with: backup.content(of: .mapState))
+    let store = try console.releaseStore(of: files.network())
+    guard let deployed = store.release(of: world) else { return [] }
+    let installer = ReleaseInstaller(
+      store, root: root, interConfiguration: configured.supervisor.interConfiguration, includesProgram: true)
+    return try installer.restore(deployed).map { ["Edits that were not deployed are in \($0)."] } ?? []
+  }
+
+  /// Players' clients refuse a world that is older than one that they have seen, so the version passes every deploy that
+  /// can have followed the backup.
+  private var predecessor: World {
+    var world = world
+    world.version += 10 + UInt64(max(0, console.now.seconds(since: backup.manifest.at)) / 60)
+    return world
+  }
+}

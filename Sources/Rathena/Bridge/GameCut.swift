@@ -1,0 +1,161 @@
+import RathenaFirewall
+package import RathenaProtocol
+package import Wire
+
+package enum CutFailure: Error, Hashable, Sendable {
+  case underWay
+  /// This bridge does not serve, or has lost the char-server.
+  case unlinked
+  case tooSlow
+}
+
+/// What belongs to the database as it was during a cut.
+package struct CutContent: Sendable {
+  package struct Shard: Hashable, Sendable {
+    package let reign: Reign
+    /// Its owner has set the map records aside. False without the extension.
+    package let hasRecords: Bool
+    package let authorClass: UInt8
+    package let isDistrusted: Bool
+  }
+
+  /// Those that have stood still from their marker to the end.
+  package let shards: [Shard]
+  package let variables: [SavedGame.Variable]
+}
+
+package enum CutEvent: Sendable {
+  /// New turns of scripts' SQL are to wait until the end.
+  case began
+  /// The database matches these shards now. `hasMailInFlight`: a mail's content is in neither.
+  case ready(shards: [ShardID], hasMailInFlight: Bool)
+  case ended(Result<CutContent, CutFailure>)
+}
+
+/// Brings the database and the shards' map state to one moment, for a backup (`docs/internals/backups.md`).
+///
+/// Each owner puts a marker among its shard's messages, and holds back what follows. Once the char-server has written
+/// everything before the markers, the database stays at that moment until the cut ends.
+struct GameCut {
+  enum Action {
+    /// The multiplexer is to get `MultiplexerInput.sync`. A new cut needs that too.
+    case sync
+    case report(CutEvent)
+  }
+
+  private enum Phase {
+    /// Merged saves are written while nothing waits yet.
+    case flushing
+    case pausingSQL(until: UInt64)
+    case marking(until: UInt64)
+    case draining
+    case ready(variables: [SavedGame.Variable])
+  }
+
+  private struct Mark {
+    let shard: CutContent.Shard
+    let stream: StreamID
+    let handled: UInt64
+  }
+
+  private static let flushLimit: UInt64 = Nanoseconds.seconds(30)
+  /// A running turn ends, and the extension commits what the script has done with the answer.
+  private static let sqlLead: UInt64 = Nanoseconds.milliseconds(300)
+  private static let markLimit: UInt64 = Nanoseconds.seconds(3)
+
+  let id: UInt64
+  private let connection: UInt32?
+  private let timer: UInt8
+  private var phase: Phase = .flushing
+  private var deadline: UInt64 = 0
+  private var asked: [StreamID: HostID] = [:]
+  private var marks: [StreamID: Mark] = [:]
+
+  /// - Parameter timer: the kind of timer after which the bridge calls `advance`.
+  init(id: UInt64, timer: UInt8, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    (self.id, self.timer, connection) = (id, timer, multiplexer.parts.backend.upstream.connection)
+    deadline = wake(after: GameCut.flushLimit, mesh, &effects)
+  }
+
+  /// After each input of the multiplexer, each marker and each timer.
+  mutating func advance(
+    _ multiplexer: Multiplexer, _ streams: HostStreams, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> Action? {
+    let (now, isSynced) = (mesh.now.monotonic, multiplexer.parts.backend.upstream.isSynced)
+    if let failure = failure(multiplexer, at: now) { return .report(.ended(.failure(failure))) }
+    switch phase {
+    case .flushing where isSynced:
+      phase = .pausingSQL(until: wake(after: GameCut.sqlLead, mesh, &effects))
+      deadline = wake(after: CutLimits.bridge, mesh, &effects)
+      return .report(.began)
+    case .pausingSQL(let until) where now >= until:
+      askForMarkers(multiplexer, streams, mesh, &effects)
+      phase = .marking(until: wake(after: GameCut.markLimit, mesh, &effects))
+      return advance(multiplexer, streams, mesh, &effects)
+    case .marking(let until) where marks.count == asked.count || now >= until:
+      phase = .draining
+      return .sync
+    case .draining where isSynced:
+      let variables = multiplexer.sharedVariables(after: 0).compactMap { variable in
+        variable.encoded.map { SavedGame.Variable(key: variable.key, value: $0) }
+      }
+      phase = .ready(variables: variables)
+      let reigns = standing(multiplexer).map(\.reign)
+      return .report(.ready(shards: reigns.map(\.shard), hasMailInFlight: multiplexer.hasMailInFlight(in: reigns)))
+    default: return nil
+    }
+  }
+
+  mutating func noteMarker(on stream: StreamID, of host: MeshHost, hasRecords: Bool, _ multiplexer: Multiplexer) {
+    let backend = multiplexer.parts.backend
+    guard case .marking = phase, asked[stream] != nil, marks[stream] == nil, let reign = backend.servers[stream]?.reign
+    else { return }
+    let shard = CutContent.Shard(
+      reign: reign, hasRecords: hasRecords, authorClass: host.trustClass,
+      isDistrusted: multiplexer.firewall.quarantined[host.id] != nil)
+    marks[stream] = Mark(shard: shard, stream: stream, handled: backend.shards[reign.shard].handled)
+  }
+
+  /// What the caller has, if it has fixed its view of the database since `ready`.
+  func outcome(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> Result<CutContent, CutFailure> {
+    if let failure = failure(multiplexer, at: mesh.now.monotonic) { return .failure(failure) }
+    guard case .ready(let variables) = phase else { return .failure(.tooSlow) }
+    return .success(CutContent(shards: standing(multiplexer), variables: variables))
+  }
+
+  func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for host in Set(asked.values).sorted() where mesh.host(host).revision >= .cuts {
+      effects.send(.endCut(id), to: host)
+    }
+  }
+
+  private func failure(_ multiplexer: Multiplexer, at now: UInt64) -> CutFailure? {
+    let isLinked =
+      multiplexer.isActive && multiplexer.isLinked && multiplexer.parts.backend.upstream.connection == connection
+    return !isLinked ? .unlinked : now >= deadline ? .tooSlow : nil
+  }
+
+  private mutating func askForMarkers(
+    _ multiplexer: Multiplexer, _ streams: HostStreams, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    for stream in multiplexer.parts.backend.servers.serving {
+      guard let origin = streams[stream], mesh.host(origin.host).revision >= .cuts else { continue }
+      asked[stream] = origin.host
+      effects.send(.mark(stream: origin.number, cut: id), to: origin.host)
+    }
+  }
+
+  /// A shard that has failed over, or has sent a frame after its marker, may be ahead of its records.
+  private func standing(_ multiplexer: Multiplexer) -> [CutContent.Shard] {
+    marks.values.filter { mark in
+      let entry = multiplexer.parts.backend.shards[mark.shard.reign.shard]
+      return entry.owner == mark.shard.reign && entry.serving == mark.stream && entry.handled == mark.handled
+        && !entry.isFull
+    }.map(\.shard).sorted { $0.reign.shard < $1.reign.shard }
+  }
+
+  private func wake(after span: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects) -> UInt64 {
+    effects.schedule(timer, for: .bridge, at: mesh.now.monotonic &+ span)
+    return mesh.now.monotonic &+ span
+  }
+}

@@ -1,0 +1,62 @@
+package import Control
+package import Database
+import KeyStore
+
+/// A database that a tree's servers use.
+package struct GameDatabase {
+  package struct Login {
+    package let server: MariaDBServer
+    package let password: [UInt8]
+
+    package func connect() throws(DatabaseFailure) -> MariaDBConnection {
+      try password.withUnsafeBytes { password in
+        Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: password, allowsSocket: true) }
+      }.get()
+    }
+  }
+
+  /// The prefixes of rAthena's settings. The first account of a database is the one that may usually do most.
+  private static let prefixes: [String] = [
+    "char_server", "login_server", "map_server", "ipban_db", "web_server", "log_db",
+  ]
+  /// A game may leave these settings wrong, because it does not use the feature.
+  private static let optionalPrefixes: Set<String> = ["ipban_db", "web_server", "log_db"]
+  private static let serverLogTables: KeyValuePairs<String, String> = [
+    "log_login_db": "loginlog", "charlog_db": "charlog", "interlog_db": "interlog",
+  ]
+
+  /// One for each user; never empty.
+  package private(set) var logins: [Login]
+  package let isOptional: Bool
+  /// Tables with these names hold only logs.
+  package let logTables: Set<String>
+
+  package var server: MariaDBServer { logins[0].server }
+  package var isOnThisMachine: Bool { Reachability.isHere(server.host) }
+
+  package static func all(of root: String) throws(Fault) -> [GameDatabase] {
+    let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(""), of: root)
+    let login = try ServerAccount(of: root).database
+    let logTables = try Set(
+      MapServerDatabases(of: root, interConfiguration: "").logTables()
+        + serverLogTables.map { login[$0]?.value ?? inter[$0]?.value ?? $1 })
+    var all: [GameDatabase] = []
+    for prefix in prefixes {
+      let settings = prefix == "login_server" || prefix == "ipban_db" ? login : inter
+      guard settings[prefix + "_ip"] != nil else { continue }
+      let login = Login(
+        server: MariaDBServer(settings, prefix: prefix), password: settings[prefix + "_pw"]?.bytes ?? [])
+      guard let index = all.firstIndex(where: { $0.isSame(as: login.server) }) else {
+        all.append(GameDatabase(logins: [login], isOptional: optionalPrefixes.contains(prefix), logTables: logTables))
+        continue
+      }
+      if !all[index].logins.contains(where: { $0.server.user == login.server.user }) { all[index].logins.append(login) }
+    }
+    return all
+  }
+
+  private func isSame(as other: MariaDBServer) -> Bool {
+    server.database == other.database && server.port == other.port
+      && (server.host == other.host || isOnThisMachine && Reachability.isHere(other.host))
+  }
+}

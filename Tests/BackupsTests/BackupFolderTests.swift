@@ -1,0 +1,118 @@
+import Backups
+import Control
+import Foundation
+import MeshLab
+import RathenaTree
+import Testing
+
+/// A folder with a small tree, and a place for its backups.
+final class BackupBench {
+  let folder: String
+  private var count: UInt64 = 0
+
+  init() throws {
+    folder = try Lab.scratchFolder()
+    try shell("mkdir -p tree/conf tree/log tree/src/map/obj backups; echo one >tree/conf/a.txt")
+  }
+
+  deinit { Lab.removeScratch(folder) }
+
+  var tree: String { folder + "/tree" }
+  var parent: String { folder + "/backups" }
+
+  @discardableResult
+  func shell(_ script: String) throws -> String {
+    let log = "\(folder)/shell-\(UInt64.random(in: 0 ... .max)).log"
+    let process = try LabProcess(
+      name: "sh", executable: "/usr/bin/env", arguments: ["-C", folder, "LC_ALL=C", "sh", "-ec", script], logPath: log)
+    try #require(process.waitForEnding(within: 120) == .exited(0), "\(process.logTail())")
+    return try String(contentsOfFile: log, encoding: .isoLatin1)
+  }
+
+  func makeBackup(keeping keep: Int? = nil, databases: ((BackupDraft) throws -> Void)? = nil) throws -> Backup {
+    count += 1
+    let manifest = BackupManifest(
+      network: "net", host: "home", at: Timestamp(seconds: 1_800_000_000 + count), settings: ["a.b_c": "\"d\""])
+    let draft = try BackupDraft(manifest, in: parent)
+    try draft.add(.tree(tree, without: [parent, tree + "/mesh"]), as: .tree)
+    for part in [BackupPart.releases, .records, .world, .mapState] { try draft.add([1, 2, 3], as: part) }
+    let entry = #"{"host":"h","port":1,"name":"d","was_on_this_machine":true,"accounts":[],"files":[]}"#
+    if let databases {
+      try databases(draft)
+    } else {
+      draft.manifest.databases = [try #require(JSONLine.decode(BackupManifest.Database.self, from: entry.utf8))]
+    }
+    return try draft.finish(keeping: keep)
+  }
+}
+
+@Suite struct BackupFolderTests {
+  private func reason(_ body: () throws -> Void) -> String {
+    #expect(throws: Fault.self, performing: body)?.sentence ?? ""
+  }
+
+  @Test func aTreeComesBackWithLinkedFilesAndOddNamesButWithoutLogsAndObjects() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      try bench.shell(
+        #"""
+        mkdir scripts tree/mesh tree/empty; echo npc >scripts/n.txt; ln -s ../scripts tree/npc; ln -s nowhere tree/dangling
+        echo k >"tree/$(printf '\260\241 x')"; echo d >tree/--help; printf '#!/bin/sh\n' >tree/map-server
+        chmod 750 tree/map-server; touch tree/log/big tree/core.123 tree/src/map/obj/a.o tree/mesh/key tree/src/map/core.cpp
+        """#)
+      let backup = try bench.makeBackup()
+      try bench.shell("rm -r scripts; mkdir new")
+      try Archive.unpack(.tree, of: backup, into: bench.folder + "/new", log: bench.folder + "/log")
+      #expect(
+        try bench.shell("cd new; find . -type f -o -empty | sort; cat npc/n.txt; stat -c %a map-server")
+          == "./--help\n./conf/a.txt\n./empty\n./log\n./map-server\n./npc/n.txt\n./src/map/core.cpp\n./src/map/obj\n"
+          + "./\u{b0}\u{a1} x\nnpc\n750\n")
+    }
+  }
+
+  @Test func anUnchangedTreeIsSharedUnlessItsArchiveIsDamaged() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      func links(_ backup: Backup) throws -> String { try bench.shell("stat -c %h \(backup.path(of: .tree))") }
+      _ = try bench.makeBackup()
+      try bench.shell("echo line >>tree/log/map.log")
+      let second = try bench.makeBackup()
+      #expect(try links(second) == "2\n")
+      try bench.shell("echo rot >>\(second.path(of: .tree))")
+      let third = try bench.makeBackup()
+      try third.verify()
+      try bench.shell("echo two >tree/conf/a.txt")
+      #expect(try links(third) == "1\n" && links(bench.makeBackup()) == "1\n")
+    }
+  }
+
+  @Test func onlyThisNetworksOldestBackupsAreRemoved() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let first = try bench.makeBackup()
+      try bench.shell(
+        "cp -r \(first.folder) backups/other; sed -i 's/\"net\"/\"other\"/' backups/other/manifest.json; "
+          + "mkdir backups/photos backups/net.partial; touch backups/net.partial/left")
+      for _ in 0..<2 { _ = try bench.makeBackup(keeping: 2) }
+      #expect(try bench.shell("ls backups") == "net-2027-01-15-080002Z\nnet-2027-01-15-080003Z\nother\nphotos\n")
+    }
+  }
+
+  @Test func damageIsNamed() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let backup = try bench.makeBackup()
+      #expect(backup.manifest.settings == ["a.b_c": "\"d\""])
+      let cases = [
+        ("printf abc >world", "world has changed"), ("printf a >world", "world has 1 bytes instead of 3"),
+        ("rm world", "world is missing"), (#"sed -i 's,"world","../world",' manifest.json"#, "is damaged"),
+        (#"sed -i 's/"format" : 1/"format" : 2/' manifest.json"#, "needs a later release"),
+        ("rm manifest.json", "it has no manifest.json"),
+      ]
+      for (damage, expected) in cases {
+        try bench.shell("cd \(backup.folder); \(damage)")
+        #expect(reason { try Backup(at: backup.folder).verify() }.hasSuffix(expected), "\(damage)")
+      }
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import Control
+import Foundation
+import MeshLab
+import Testing
+
+extension NodeTests.SetupTests {
+  @Test func aBackupIsRestoredOnAnotherMachineThatEarlierHostsJoinOnlyEmpty() async throws {
+    try await onOwnThread {
+      guard let scene = try SetupScene(name: "back") else { return }
+      try scene.succeed(0, "setup", scene.tree(0), "--yes", "--set", "map_settings.hold_limit=77")
+      let token = try scene.succeed(0, "invite", "--class", "0").token
+      try scene.succeed(1, "join", token, "--name", "prt", "--no-maps")
+      try scene.expect(.backupFailed, 1, "backup", scene.folder + "/elsewhere")
+      try scene.write("// not deployed\nbase_exp_rate: 9\n", to: scene.tree(0) + "/conf/battle_athena.conf")
+      let backup = try makeBackup(scene)
+
+      let (tree, admin) = (scene.folder + "/restored game", scene.folder + "/admin.cnf")
+      try scene.write(
+        "[client]\nsocket=\(scene.folder)/sql/socket\nuser=\(LabDatabase.user)\npassword=\(LabDatabase.password)\n",
+        to: admin, mode: 0o600)
+      func restore(into tree: String, _ more: String...) throws -> SetupScene.Outcome {
+        let words = ["restore", backup, tree, "--yes", "--address", "10.77.0.3", "--client-options", admin]
+        return try scene.run(scene.command(2, words) + more)
+      }
+      try scene.powerOff(0)
+      #expect(try restore(into: tree).errors.contains("the database ragnarok has tables"))
+      try scene.database.rows("DROP DATABASE ragnarok")
+      #expect(try restore(into: scene.tree(2)).errors.contains("is not empty"))
+      try scene.write("another passphrase\n", to: scene.folder + "/wrong", mode: 0o600)
+      #expect(try restore(into: tree, "--passphrase-file", scene.folder + "/wrong").code != 0)
+      #expect(!FileManager.default.fileExists(atPath: tree) && !FileManager.default.fileExists(atPath: scene.node(2)))
+
+      // The char door's port is taken, which shows only when the game starts. The repeat must keep the database.
+      #expect(try restore(into: tree, "--set", "bridge.char_door=10.77.0.3:7001").code != 0)
+      try scene.database.rows("INSERT INTO login VALUES ('later', 'p', 'M')", in: "ragnarok")
+      let restored = try restore(into: tree, "--set", "bridge.char_door=10.77.0.3:6121")
+      try #require(restored.code == 0, restored.comment)
+      try scene.expectPlayersGetIn(from: 1, home: 2)
+      #expect(try scene.database.rows("SELECT userid FROM login", in: "ragnarok") == ["s1", "later"])
+      #expect(scene.text(tree + "/conf/battle_athena.conf") == "feature.roulette: off\n")
+      #expect(try scene.succeed(2, "config", "show", "--changed").output.contains("hold_limit: 77"))
+      #expect((scene.ask(2, .world(.show)) as WorldReply?)?.active ?? 0 > 10)
+      #expect(try restore(into: tree).errors.contains("belongs to a network"))
+
+      let again = try scene.succeed(2, "invite", "--class", "0").token
+      try scene.expect(.setupBlocked, 1, "join", again, "--no-maps")
+      try scene.powerOff(1)
+      try FileManager.default.removeItem(atPath: scene.node(1) + "/data")
+      try scene.succeed(1, "join", again, "--no-maps")
+    }
+  }
+
+  /// Returns its folder.
+  private func makeBackup(_ scene: SetupScene) throws -> String {
+    func warnings() -> [String] { (scene.ask(0, .status) as StatusReply?)?.warnings.map(\.code) ?? [] }
+    #expect(warnings().contains(ErrorCode.operatorKeyUnsaved.rawValue))
+    try scene.succeed(0, "backup", "schedule", "04:30", scene.folder + "/daily")
+    try scene.expect(.cannotWrite, 0, "backup", scene.folder + "/passphrase")
+    #expect(warnings().contains(ErrorCode.dailyBackupFailed.rawValue))
+    let made = try scene.succeed(0, "backup", scene.folder + "/my backups", "--plain")
+    try scene.succeed(0, "backup", "schedule", "off")
+    try scene.succeed(0, "backup", "key-saved")
+    #expect(!warnings().contains { $0.hasPrefix("M43") })
+    try scene.succeed(2, "backup", "verify", made.token)
+    return made.token
+  }
+}

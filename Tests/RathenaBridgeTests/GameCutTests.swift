@@ -1,0 +1,151 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+@Suite struct GameCutTests {
+  private let player = Made.player(1)
+  private let reign = BridgeRig.reign
+  private var rig = BridgeRig()
+
+  init() { start() }
+
+  private mutating func start() {
+    rig.startMapServer()
+    rig.receive(.extended(stream: 1, isLogged: true))
+    rig.enter(player, group: 0)
+    _ = takeWritten()
+  }
+
+  /// What has gone to the char-server since the last call.
+  private mutating func takeWritten() -> [UInt8] {
+    rig.effects.actions.removeAll { if case .write = $0 { true } else { false } }
+    rig.bridge.settle(into: &rig.effects)
+    return rig.effects.actions.flatMap { action -> [UInt8] in
+      if case .write(_, let bytes) = action { Array(rig.effects.bytes(of: bytes)) } else { [] }
+    }
+  }
+
+  private mutating func confirm() { rig.down([0x24, 0x2b]) }
+
+  /// Fires only the cut's timers, so that the char-server gets no keepalive.
+  private mutating func wait(milliseconds: UInt64) {
+    rig.mesh.now.monotonic += Nanoseconds.milliseconds(milliseconds)
+    for deadline in rig.effects.deadlines where deadline.timer.kind == 103 { rig.handle(.deadline(deadline.timer)) }
+  }
+
+  private mutating func beginAndAwaitTheOrder() {
+    rig.handle(.beginCut(7))
+    confirm()
+    _ = rig.effects.takeToHosts()
+    wait(milliseconds: 300)
+  }
+
+  private mutating func makeReady() {
+    beginAndAwaitTheOrder()
+    rig.receive(.marker(stream: 1, cut: 7, hasRecords: true))
+    confirm()
+  }
+
+  private var events: [CutEvent] {
+    rig.bridge.events.compactMap { if case .cut(7, let event) = $0 { event } else { nil } }
+  }
+  private var ready: (shards: [ShardID], hasMail: Bool)? {
+    for case .ready(let shards, let hasMail) in events { return (shards, hasMail) }
+    return nil
+  }
+  private var outcome: Result<[Reign], CutFailure>? {
+    guard case .ended(let result)? = events.last else { return nil }
+    return result.map { $0.shards.map(\.reign) }
+  }
+
+  @Test mutating func theCutIsReadyOnceTheCharServerHasEverySaveBeforeTheMarker() {
+    beginAndAwaitTheOrder()
+    #expect(rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.mark(stream: 1, cut: 7).encoded()])
+    let save = Made.save(player, value: 77)
+    _ = takeWritten()
+    rig.up(save)
+    #expect(takeWritten().isEmpty, "the save is merged")
+    rig.receive(.marker(stream: 1, cut: 7, hasRecords: true))
+    #expect(takeWritten() == save + [0x23, 0x2b] && ready == nil)
+    confirm()
+    #expect(ready?.shards == [reign.shard] && ready?.hasMail == false)
+    rig.handle(.endCut(7))
+    #expect(outcome == .success([reign]))
+    #expect(rig.effects.takeToHosts().last == CharLinkMessage.FromBridge.endCut(7).encoded())
+  }
+
+  @Test(arguments: ["save", "crash", "link"])
+  mutating func aShardThatDoesNotStandStillIsLeftOut(event: String) {
+    makeReady()
+    switch event {
+    case "save": rig.up(Made.save(player, value: 5))
+    case "crash": rig.receive(.gone(reign.shard, reign.epoch))
+    default: rig.handle(.linkDown(BridgeRig.owner))
+    }
+    rig.handle(.endCut(7))
+    #expect(outcome == .success([]))
+  }
+
+  @Test mutating func aSilentHostDelaysTheCutByThreeSeconds() {
+    beginAndAwaitTheOrder()
+    rig.receive(.marker(stream: 1, cut: 6, hasRecords: true))
+    wait(milliseconds: 2_999)
+    confirm()
+    #expect(ready == nil)
+    wait(milliseconds: 1)
+    rig.receive(.marker(stream: 1, cut: 7, hasRecords: true))
+    confirm()
+    #expect(ready?.shards == [])
+  }
+
+  @Test mutating func anOlderHostGetsNoMessageOfACut() {
+    rig = BridgeRig { $0.admit(2, .host, class: 0, revision: .health) }
+    start()
+    beginAndAwaitTheOrder()
+    confirm()
+    rig.handle(.endCut(7))
+    #expect(outcome == .success([]) && rig.effects.takeToHosts().isEmpty)
+  }
+
+  @Test mutating func aCallerThatNeverEndsTheCutHoldsTheHostsForLessThanTheirOwnLimit() {
+    makeReady()
+    wait(milliseconds: CutLimits.bridge / 1_000_000 - 300)
+    #expect(outcome == .failure(.tooSlow) && CutLimits.bridge < CutLimits.host)
+    #expect(rig.effects.takeToHosts().last == CharLinkMessage.FromBridge.endCut(7).encoded())
+  }
+
+  @Test mutating func theLossOfTheCharServerEndsTheCut() {
+    makeReady()
+    rig.charServer(.closed)
+    #expect(outcome == .failure(.unlinked))
+  }
+
+  @Test mutating func anAttachmentThatNoSaveHoldsIsReported() {
+    rig.down(
+      written(100) {
+        $0.command(Command.attachment)
+        $0.u16(100)
+        for field in [player.character, 7, 729] { $0.u32(field) }
+        $0.zeros(84)
+      })
+    makeReady()
+    #expect(ready?.hasMail == true)
+  }
+
+  @Test mutating func aRestoredBridgeBeginsWithTheVariablesOfTheCut() throws {
+    rig.receive(.relay(stream: 1, RelayMessage(topic: 64, .variable, target: Array("$prize".utf8), body: [8, 1])))
+    let variables = rig.bridge.multiplexer.sharedVariables(after: 0)
+    makeReady()
+    rig.handle(.endCut(7))
+    guard case .ended(.success(let content))? = events.last else { throw CutFailure.tooSlow }
+    var game = SavedGame()
+    game.variables = content.variables
+    let restored = BridgeRig(freshStart: try game.bytes.withUnsafeBytes { try SavedGame($0) })
+    #expect(variables.count == 1 && restored.bridge.multiplexer.sharedVariables(after: 0) == variables)
+    #expect(
+      restored.effects.writes.contains { $0.key == Array("@var/$prize".utf8) && $0.value == variables[0].encoded })
+  }
+}

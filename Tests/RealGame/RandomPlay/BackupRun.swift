@@ -1,0 +1,108 @@
+import Control
+import Glibc
+import MeshLab
+import RathenaProtocol
+import Wire
+
+/// Backs the game up while a crowd plays, and counts what each backup holds. Then all machines are wiped, and the last
+/// backup is restored and played on.
+struct BackupRun {
+  static let content: SceneContent = SceneContent(
+    script: "prontera,150,150,0\tscript\tBackupMemory\t-1,{\nend;\n}",
+    verbs: [
+      "backup_note": """
+      $backup_kept = 11; $@backup_passing = 22; set getvariableofnpc(.own, "BackupMemory"), 33;
+      monster "prontera", 150, 152, "Kept", \(monster), 1;
+      """,
+      "backup_recall": #"return $backup_kept + " " + $@backup_passing + " " + getvariableofnpc(.own, "BackupMemory");"#,
+    ], monsters: [SceneContent.monster(monster)])
+
+  private static let monster: Int = 3_990
+  private static let backups: (quick: Int, full: Int) = (4, 30)
+
+  let game: Game
+  let economy: Economy
+  /// What the players own.
+  let expected: Economy.Holdings
+  private var mesh: Mesh { game.mesh }
+
+  /// Returns whether the game was restored.
+  func play(chance: inout Chance) throws -> Bool {
+    let folder = mesh.home.machine.folder + "/../backups"
+    var last: BackupReply?
+    game.test("backup") {
+      try withWitness { try $0.ask("backup_note") }
+      let crowd = try Crowd(economy, server: game.meshed.server, chance: &chance)
+      defer { _ = try? crowd.dismiss() }
+      try crowd.awaitActions(3, on: game.loop)
+      if game.options.isFull { try awaitDailyBackup(in: folder) }
+      let replies: [BackupReply] = try (0..<(game.options.isFull ? BackupRun.backups.full : BackupRun.backups.quick))
+        .map { _ in try mesh.home.control(json: ["backup", folder]) }
+      last = replies.last
+      func span(_ values: [Double]) -> String { "\((values.min() ?? 0).shown) to \((values.max() ?? 0).shown) s" }
+      Report.write(
+        "figure: in \(replies.count) backups, saves waited \(span(replies.compactMap(\.holdSeconds))), and tables were "
+          + "locked for \(span(replies.compactMap(\.lockSeconds)))")
+      for reply in replies { try require(count(in: reply.path), "the backup \(reply.path)") }
+    }
+    guard let last, game.wants("restore") else { return false }
+    game.test("restore") {
+      let start = LabClock.now
+      try mesh.restore(last.path)
+      Report.write("figure: the game was restored in \(Int(LabClock.now - start)) s")
+      try require(economy.count(), "the restored game")
+      try withWitness { witness in
+        let (variables, monster) = try (witness.ask("backup_recall"), witness.ask("find prontera \(BackupRun.monster)"))
+        guard variables == "11 22 33", monster != "0" else {
+          throw LabError("restored \(variables), monster \(monster)")
+        }
+      }
+      try mesh.invite(mesh.hosts[1])
+      try mesh.settle()
+    }
+    return true
+  }
+
+  private func withWitness(_ body: (GameClient) throws -> Void) throws {
+    let poor = Stage.Character(place: .prontera, statements: { "UPDATE `char` SET zeny = 0 WHERE char_id = \($0)" })
+    defer { game.meshed.dismissAll() }
+    try body(game.meshed.newPlayer(poor))
+  }
+
+  private func awaitDailyBackup(in folder: String) throws {
+    var (soon, local) = (time(nil) + 70, tm())
+    localtime_r(&soon, &local)
+    try mesh.home.control(["backup", "schedule", DrillScreen.time(Int(local.tm_hour * 60 + local.tm_min)), folder])
+    var status = BackupStatusReply()
+    try game.loop.wait(for: "the daily backup", upTo: 300, every: 1) {
+      status = try mesh.home.ask(.service(BackupStatusRequest()))
+      return status.lastAttempt != nil
+    }
+    if let problem = status.lastAttempt?.problem { throw LabError("the daily backup: \(problem)") }
+  }
+
+  private func require(_ count: Economy.Count, _ subject: String) throws {
+    let total = count.total
+    let wrong = Set(total.keys).union(expected.keys).sorted().filter { total[$0] ?? 0 != expected[$0] ?? 0 }.map {
+      "\(total[$0] ?? 0) instead of \(expected[$0] ?? 0) of \($0) (\(count.whereabouts(of: $0)))"
+    }
+    guard wrong.isEmpty else { throw LabError("\(subject) has \(wrong.prefix(5).joined(separator: "; "))") }
+  }
+
+  /// Loads the dump into a spare database, and reads the ground items from the records.
+  private func count(in backup: String) throws -> Economy.Count {
+    let (rathena, dump) = (game.single.rathena, game.single.rathena.machine.folder + "/audit.sql")
+    let script = #"gzip -dc "$1/database-1.sql.gz" | sed '/^USE /d; /^CREATE DATABASE /d' >"$2""#
+    try Command.demand(["sh", "-c", script, "sh", backup, dump], folder: rathena.machine.folder)
+    try rathena.query("CREATE OR REPLACE DATABASE audit")
+    try rathena.query("source \(dump)", in: "audit")
+    var count = try Economy.Count { try rathena.query($0, in: "audit") }
+    let saved = try Files.bytes(backup + "/map-state").withUnsafeBytes { try SavedGame($0) }
+    for record in saved.shards.flatMap(\.records) where record.key.type == .groundItem {
+      let item = try RecordFields(bytes: record.value ?? []).message(1).numbers
+      let (kind, amount) = (Int(item[1] ?? 0), Int(item[2] ?? 0))
+      if Economy.kinds.contains(kind) { count.places["the ground", default: [:]][kind, default: 0] += amount }
+    }
+    return count
+  }
+}
