@@ -54,14 +54,30 @@ extension NodeTests.SetupTests {
   private func makeBackup(_ scene: SetupScene) throws -> String {
     func warnings() -> [String] { (scene.ask(0, .status) as StatusReply?)?.warnings.map(\.code) ?? [] }
     #expect(warnings().contains(ErrorCode.operatorKeyUnsaved.rawValue))
-    try scene.succeed(0, "backup", "schedule", "04:30", scene.folder + "/daily")
+    #expect(try scene.run(scene.command(0, ["backup", "list"])).errors.contains("neither a command nor a folder"))
+    func schedule(inSeconds delay: Int) throws {
+      var (moment, local) = (time(nil) + delay, tm())
+      localtime_r(&moment, &local)
+      let minute = DrillScreen.time(Int(local.tm_hour * 60 + local.tm_min))
+      try scene.succeed(0, "backup", "schedule", minute, scene.folder + "/my backups", "--keep", "1")
+    }
+    try schedule(inSeconds: 7_200)
     try scene.expect(.cannotWrite, 0, "backup", scene.folder + "/passphrase")
     #expect(warnings().contains(ErrorCode.dailyBackupFailed.rawValue))
-    let made = try scene.succeed(0, "backup", scene.folder + "/my backups", "--plain")
-    try scene.succeed(0, "backup", "schedule", "off")
+    let first = try scene.succeed(0, "backup", scene.folder + "/my backups", "--plain").token
     try scene.succeed(0, "backup", "key-saved")
     #expect(!warnings().contains { $0.hasPrefix("M43") })
-    try scene.succeed(2, "backup", "verify", made.token)
-    return made.token
+
+    // The minute begins in 15 to 75 s.
+    try schedule(inSeconds: 75)
+    var last: BackupResult?
+    _ = LabClock.wait(upTo: 180, every: 0.5) {
+      last = (scene.ask(0, .service(BackupStatusRequest())) as BackupStatusReply?)?.lastAttempt
+      return last != nil && last?.path != first
+    }
+    let daily = try #require(last?.path, "\(last?.problem ?? "")")
+    #expect(daily != first && !FileManager.default.fileExists(atPath: first))
+    try scene.succeed(2, "backup", "verify", daily)
+    return daily
   }
 }

@@ -91,7 +91,7 @@ extension BackupManifest.File {
     self.init(name: name, size: total, checksum: Digest(of: hash).hex, stamp: nil)
   }
 
-  fileprivate static func open(_ path: String) throws(Fault) -> Int32 {
+  static func open(_ path: String) throws(Fault) -> Int32 {
     // O_NONBLOCK: opening a pipe must not wait for its other end.
     let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { throw unreadable(path) }

@@ -34,6 +34,8 @@ package final class DatabaseDump {
     guard let program = Tool.find(["mariadb-dump", "mysqldump"]) else {
       throw Fault(.backupFailed, ["reason": "mariadb-dump is missing; install the package mariadb-client"])
     }
+    // The program would pass over a file that it cannot read.
+    if let clientOptions { close(try BackupManifest.File.open(clientOptions)) }
     let tables: [[String?]]
     do throws(DatabaseFailure) {
       let connection = try database.logins[0].connect()
@@ -117,9 +119,11 @@ package final class DatabaseDump {
     let server = login.server
     // rAthena accepts any certificate, and reaches `localhost` through the socket whatever the port is.
     let header = "[client]\nloose-skip-ssl-verify-server-cert\nport=\(server.port)\n"
+    // MySQL's program would otherwise write replication positions, which another server refuses.
+    let footer = "[mysqldump]\nloose-set-gtid-purged=OFF\n" + (other.map { "!include \($0)\n" } ?? "")
     let socket = server.host == "localhost" ? "protocol=socket\n" : ""
     return Array((header + socket).utf8) + line("host", server.host.utf8) + line("user", server.user.utf8)
-      + line("password", login.password) + Array((other.map { "!include \($0)\n" } ?? "").utf8)
+      + line("password", login.password) + Array(footer.utf8)
   }
 
   /// Fails for settings that the game does not use.

@@ -9,7 +9,6 @@ package struct DatabaseLoad {
   private let backup: Backup
   private let client: [String]
   private let hasOptions: Bool
-  private let scratch: TemporaryFolder
 
   /// - Parameter clientOptions: an option file with the administrator's account. Without one, the client logs in as
   ///   this process's user, which for root works on Debian's MariaDB.
@@ -18,7 +17,6 @@ package struct DatabaseLoad {
       throw Fault(.restoreBlocked, ["reason": "the program mariadb is missing; install the package mariadb-client"])
     }
     (self.backup, hasOptions) = (backup, clientOptions != nil)
-    scratch = try Account.root.run { () throws(Fault) in try TemporaryFolder() }
     client =
       [program] + (clientOptions.map { ["--defaults-extra-file=" + $0] } ?? [])
       + ["--batch", "--skip-column-names", "--binary-mode", "--max-allowed-packet=1G", "--connect-timeout=10"]
@@ -59,10 +57,9 @@ package struct DatabaseLoad {
     for database in backup.manifest.databases {
       // The first file creates the database.
       for (index, name) in database.files.enumerated() {
-        let input = try backup.open(name)
-        defer { close(input) }
         let words = client(at: database) + (index == 0 ? [] : ["--database=" + database.name])
-        try run(["sh", "-c", #"gzip --decompress | "$@""#, "sh"] + words, input: input)
+        _ = try run(["sh", "-c", #"gzip --decompress | "$@""#, "sh"] + words) { _ throws(Fault) in try backup.open(name)
+        }
       }
     }
     for database in databases {
@@ -123,22 +120,23 @@ package struct DatabaseLoad {
     client + (database.wasOnThisMachine ? [] : ["--host=" + database.host, "--port=\(database.port)"])
   }
 
-  /// Returns the output.
   private func administer(_ statements: String, at database: BackupManifest.Database) throws(Fault) -> String {
-    try Account.root.run { () throws(Fault) in
-      let file = scratch.path + "/statements.sql"
-      try PrivateFile.replace(file, with: Array((statements + ";\n").utf8))
-      let input = open(file, O_RDONLY | O_CLOEXEC)
-      defer { close(input) }
-      unlink(file)
-      try run(client(at: database), input: input)
-      return String(decoding: try TreePath.content("log", in: scratch.path, limit: 1 << 20) ?? [], as: UTF8.self)
+    try run(client(at: database)) { scratch throws(Fault) in
+      try PrivateFile.replace(scratch + "/statements.sql", with: Array((statements + ";\n").utf8))
+      return try BackupManifest.File.open(scratch + "/statements.sql")
     }
   }
 
-  private func run(_ words: [String], input: Int32) throws(Fault) {
+  /// Returns the output.
+  ///
+  /// - Parameter openInput: gets a private folder, and returns a descriptor.
+  private func run(_ words: [String], openInput: (String) throws(Fault) -> Int32) throws(Fault) -> String {
     try Account.root.run { () throws(Fault) in
+      let scratch = try TemporaryFolder()
+      let input = try openInput(scratch.path)
+      defer { withExtendedLifetime(scratch) { _ = close(input) } }
       try Tool.start(words, input: input, log: scratch.path + "/log").finish(within: Tool.timeLimit)
+      return String(decoding: try TreePath.content("log", in: scratch.path, limit: 1 << 20) ?? [], as: UTF8.self)
     }
   }
 }

@@ -25,6 +25,9 @@ enum Misspelling {
         distance(near, word) <= max(1, near.count / 3)
       {
         text += "  = help: did you mean `\(path) \(near)`?\n"
+      } else if level == BackupCommand.self {
+        // The word is the folder of its default command.
+        return nil
       } else {
         text += "  = help: \(path) --help\n"
       }

@@ -1,5 +1,4 @@
 import Control
-import Glibc
 import MeshLab
 import RathenaProtocol
 import Wire
@@ -31,11 +30,12 @@ struct BackupRun {
     let folder = mesh.home.machine.folder + "/../backups"
     var last: BackupReply?
     game.test("backup") {
+      // Records then come from home and from another host.
+      for (town, host) in zip(economy.towns, mesh.hosts.prefix(2)) { try mesh.move(town.shard, to: host) }
       try withWitness { try $0.ask("backup_note") }
       let crowd = try Crowd(economy, server: game.meshed.server, chance: &chance)
       defer { _ = try? crowd.dismiss() }
       try crowd.awaitActions(3, on: game.loop)
-      if game.options.isFull { try awaitDailyBackup(in: folder) }
       let replies: [BackupReply] = try (0..<(game.options.isFull ? BackupRun.backups.full : BackupRun.backups.quick))
         .map { _ in try mesh.home.control(json: ["backup", folder]) }
       last = replies.last
@@ -67,18 +67,6 @@ struct BackupRun {
     let poor = Stage.Character(place: .prontera, statements: { "UPDATE `char` SET zeny = 0 WHERE char_id = \($0)" })
     defer { game.meshed.dismissAll() }
     try body(game.meshed.newPlayer(poor))
-  }
-
-  private func awaitDailyBackup(in folder: String) throws {
-    var (soon, local) = (time(nil) + 70, tm())
-    localtime_r(&soon, &local)
-    try mesh.home.control(["backup", "schedule", DrillScreen.time(Int(local.tm_hour * 60 + local.tm_min)), folder])
-    var status = BackupStatusReply()
-    try game.loop.wait(for: "the daily backup", upTo: 300, every: 1) {
-      status = try mesh.home.ask(.service(BackupStatusRequest()))
-      return status.lastAttempt != nil
-    }
-    if let problem = status.lastAttempt?.problem { throw LabError("the daily backup: \(problem)") }
   }
 
   private func require(_ count: Economy.Count, _ subject: String) throws {

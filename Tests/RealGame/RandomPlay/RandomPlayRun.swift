@@ -27,6 +27,7 @@ final class RandomPlayRun {
   private var expected: Economy.Holdings
   private var actions: [Couple.Action: Int] = [:]
   private var failures: [Couple.Action: String] = [:]
+  private var hasPlayedRound: Bool = false
 
   init(_ game: Game) throws {
     (self.game, economy, chance) = (game, try Economy(game), Chance(seed: game.options.seed))
@@ -43,6 +44,7 @@ final class RandomPlayRun {
     if try BackupRun(game: game, economy: economy, expected: expected).play(chance: &chance) {
       try playRound("restore.play", faults: [])
     }
+    guard hasPlayedRound else { return }
     Report.write(
       "figure: " + Couple.Action.allCases.map { "\($0.rawValue) \(actions[$0] ?? 0)" }.joined(separator: ", "))
     let missing = Couple.Action.allCases.filter {
@@ -99,6 +101,7 @@ final class RandomPlayRun {
       problems.append("\(error)")
     }
     let summary = try crowd.dismiss()
+    hasPlayedRound = true
     actions.merge(summary.actions, uniquingKeysWith: +)
     failures.merge(summary.failures) { _, newer in newer }
     Report.note("\(name): \(summary.actions.values.reduce(0, +)) actions have succeeded")

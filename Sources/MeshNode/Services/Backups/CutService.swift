@@ -11,7 +11,7 @@ import WorldData
 final class CutService: Service {
   private enum Phase {
     case beginning(ControlConnection)
-    case ready
+    case ready(ControlConnection)
     case ending(ControlConnection, collects: Bool)
     case collecting(ControlConnection, RecordCollection)
     case writing
@@ -54,10 +54,14 @@ final class CutService: Service {
   }
 
   func tick(_ count: UInt64) {
-    guard case .collecting(let connection, let collection) = phase else { return }
-    guard connection.isOpen else { return phase = nil }
-    collection.tick()
-    finishCollecting()
+    switch phase {
+    case .ready(let connection) where !connection.isOpen: gather(.rathena(.endCut(cut)))
+    case .collecting(let connection, _) where !connection.isOpen: phase = nil
+    case .collecting(_, let collection):
+      collection.tick()
+      finishCollecting()
+    default: break
+    }
   }
 
   private var worldShards: [WorldShard] { activeWorld()?.world.shards ?? [] }
@@ -67,7 +71,7 @@ final class CutService: Service {
     switch (event, phase) {
     case (.began, _): hold.start = loop.now.monotonic
     case (.ready(let shards, let hasMailInFlight), .beginning(let connection)):
-      phase = .ready
+      phase = .ready(connection)
       let isComplete = !hasMailInFlight && worldShards.allSatisfy { shards.contains($0.id) }
       connection.send(CutReply(cut: cut, isComplete: isComplete).line())
     case (.ended(.failure(let failure)), .beginning(let connection)),

@@ -77,6 +77,14 @@ struct BackupRunCommand: ParsableCommand {
   @Argument(help: "The backup becomes a new folder in this one.")
   var folder: String
 
+  /// This is the default command, so it also gets a mistyped one.
+  func validate() throws {
+    guard folder.contains("/") || PrivateFile.exists(folder) else {
+      let name = folder.printable(limit: 40)
+      throw ValidationError("`\(name)` is neither a command nor a folder. For a new folder, write ./\(name).")
+    }
+  }
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       func tellNode(path: String?, problem: String?) throws(Fault) {
