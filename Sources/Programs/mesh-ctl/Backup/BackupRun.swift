@@ -59,6 +59,9 @@ struct BackupRun {
 
     var reply = backup.reply
     (reply.holdSeconds, reply.lockSeconds, reply.notes) = (snapshot.state.holdSeconds, snapshot.lockSeconds, notes)
+    if !snapshot.isComplete, reply.problem == nil {
+      reply.notes.append("note: a mail was under way at each attempt, so its content may be missing")
+    }
     if snapshot.lockSeconds ?? 0 > BackupRun.longLock {
       reply.notes.append("note: logins waited for that lock, which InnoDB tables would not need")
     }

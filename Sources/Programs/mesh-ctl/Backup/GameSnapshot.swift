@@ -6,9 +6,9 @@ import KeyStore
 /// The game's tables and the map state as of one cut (`docs/internals/backups.md`).
 struct GameSnapshot {
   /// The last attempt accepts a missing shard, because the database matters more.
-  private static let attempts: Int = 4
-  /// Seconds between attempts. A failover ends within the three pauses.
-  private static let pause: UInt32 = 5
+  private static let attempts: Int = 8
+  /// Seconds between attempts. A failover ends within all of them.
+  private static let pause: UInt32 = 2
   /// Above the node's own limits.
   private static let (cutTime, viewTime, collectionTime): (Duration, Duration, Duration) = (
     .seconds(60), .seconds(10), .seconds(3_600)
@@ -19,6 +19,8 @@ struct GameSnapshot {
   let mapState: [UInt8]
   /// `nil` if no table was locked.
   let lockSeconds: Double?
+  /// False if a shard is missing, or a mail was under way.
+  let isComplete: Bool
 
   /// The dumps have copied the game's tables when this returns.
   init(_ dumps: [DatabaseDump], _ console: Console) throws(Fault) {
@@ -45,7 +47,7 @@ struct GameSnapshot {
     let (start, incomplete) = (
       ContinuousClock.now, Fault(.backupFailed, ["reason": "a shard did not take part, or a mail was under way"])
     )
-    at = console.now
+    (at, isComplete) = (console.now, cut.isComplete)
     do throws(Fault) {
       guard cut.isComplete || mayLackShards else { throw incomplete }
       try GameSnapshot.fixViews(of: dumps)
