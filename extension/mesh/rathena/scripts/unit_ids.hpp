@@ -79,6 +79,16 @@ class MonsterIds {
     return is_own && map->index < UnitId::most_maps ? map : nullptr;
   }
 
+  static std::vector<int32> monsters_on(const map_data& map) {
+    std::vector<int32> ids;
+    const auto collect = [](block_list* monster, va_list arguments) -> int32 {
+      va_arg(arguments, std::vector<int32>*)->push_back(monster->id);
+      return 0;
+    };
+    map_foreachinmap(collect, map.m, BL_MOB, &ids);
+    return ids;
+  }
+
   /// Clients and skills must not learn rAthena's id, so the monster appears and casts only after the change.
   static int32 summon(std::string_view command, ScriptCommand original, script_state* st) {
     map_data* map = map_of(command, st);
@@ -87,6 +97,7 @@ class MonsterIds {
     // The rate also scales the skills of a new clone, which has none for its appearance.
     const auto rate = battle_config.mob_skill_rate;
     if (command != "clone") battle_config.mob_skill_rate = 0;
+    const std::vector<int32> residents = monsters_on(*map);
     const int32 before = npc_get_new_npc_id();
     const int32 result = original(st);
     const int32 after = npc_get_new_npc_id();
@@ -94,7 +105,10 @@ class MonsterIds {
     map->users += users;
     std::map<int32, int32> ids;
     for (int32 id = before + 1; id < after; ++id) {
-      if (mob_data* monster = map_id2md(id)) ids[id] = renumber(*monster, *map);
+      mob_data* monster = map_id2md(id);
+      // rAthena skips the ids that restored monsters have kept, so the range may also hold older monsters.
+      if (monster == nullptr || block(*monster).m != map->m || block(*monster).prev == nullptr) continue;
+      if (std::find(residents.begin(), residents.end(), id) == residents.end()) ids[id] = renumber(*monster, *map);
     }
     if (ids.empty()) return result;
     const auto current = [&ids](int64 id) { return id < INT32_MAX && ids.count(id) > 0 ? ids.at(id) : id; };
