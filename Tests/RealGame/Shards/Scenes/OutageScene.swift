@@ -4,7 +4,7 @@ import MeshLab
 
 /// Sessions and forwarded calls while a shard moves, fails or is away. The single map-server is never disturbed.
 final class OutageScene: ShardScene {
-  private static let dummy: Int = 31_951
+  private static let (dummy, veteran, passer): (Int, Int, Int) = (31_951, 31_952, 31_953)
   /// Seconds in which a question to a shard that is away must be answered.
   private static let answerLimit: Double = 5
   /// Calls that must arrive before, between and after the kills.
@@ -22,6 +22,7 @@ final class OutageScene: ShardScene {
         end;
       OnRing:
         dispbottom "timer rang";
+      OnCrowd:
         end;
       }
       -\tscript\tParityEarlyCaller\t-1,{
@@ -68,7 +69,17 @@ final class OutageScene: ShardScene {
       return .@all ? .@doubles : -1;
       """,
       "monsters": #"return mobcount(getarg(0), "all");"#,
-    ], monsters: [SceneContent.monster(dummy)], files: ["conf/motd.txt": "\n\(welcome)\n"])
+      // Unlike the script command, this one leaves rAthena's own id to the monster.
+      "plain_monster": #"atcommand "@monster " + getarg(0);"#,
+      "crowds": """
+      for (.@i = atoi(getarg(0)); .@i > 0; .@i--) {
+        monster "prtg_cas01", 0, 0, "Crowd", \(dummy), 1000, "ParityOutage::OnCrowd";
+        killmonster "prtg_cas01", "ParityOutage::OnCrowd";
+      }
+      """,
+      "fire": #"getmapxy .@map$, .@x, .@y; unitskillusepos atoi(getarg(0)), "AM_DEMONSTRATION", 1, .@x, .@y, -9;"#,
+      "dismiss": "unitkill atoi(getarg(0));",
+    ], monsters: [dummy, veteran, passer].map { SceneContent.monster($0) }, files: ["conf/motd.txt": "\n\(welcome)\n"])
   private static let welcome: String = "Welcome before the outage"
 
   private static func called(_ number: Int, on map: String) -> String {
@@ -102,6 +113,7 @@ final class OutageScene: ShardScene {
       session("kill-session", "`@` variables, a timer, `@autoloot` and a channel after a failover") {
         try $0.killMapServer(of: "geffen")
       },
+      ShardRow("monster-id", "a monster's id and ground skill after a failover and large summons", play: OutageScene.id),
       ShardRow("twice", "numbered calls while the sender and then the receiver are killed", play: OutageScene.stream),
       ShardRow("held", "calls to a shard that has lost its map-server and its standby", play: OutageScene.held),
       ShardRow("mapreg", "a `$` variable reaches the operator's table while the operator's host serves no shard") {
@@ -133,6 +145,12 @@ final class OutageScene: ShardScene {
     try cast.pause()
   }
 
+  /// A pinned shard returns to its host, and a command that is typed during that move is lost.
+  private static func awaitPinnedHost(of shard: String, _ cast: ShardCast) throws {
+    guard let mesh = cast.mesh, let pinned = try mesh.shards().first(where: { $0.name == shard })?.pinned else { return }
+    try mesh.wait(for: "\(shard) to return") { mesh.serving(shard)?.name == pinned.name }
+  }
+
   private func login(_ name: String, _ title: String, action: @escaping (Mesh) throws -> Void) -> ShardRow {
     ShardRow(name, title) { cast in
       let bob = try cast.player("Bob", at: .geffen)
@@ -159,6 +177,31 @@ final class OutageScene: ShardScene {
     }
   }
 
+  /// A restored monster keeps its id, even if the successor's id counter has not reached that id yet.
+  private static func id(_ cast: ShardCast) throws -> String {
+    try awaitPinnedHost(of: "geffen", cast)
+    let bob = try cast.player("Bob", at: .geffen)
+    func find(_ kind: Int) throws -> Int { try cast.stage.monster(kind, on: bob.map, askedBy: bob) }
+    try cast.ask(bob, "crowds 3")
+    try cast.ask(bob, "plain_monster \(veteran)")
+    let id = try find(veteran)
+    try cast.pause(2)
+    try disturb(bob, cast) { try $0.killMapServer(of: "geffen") }
+    if let mesh = cast.mesh, let successor = mesh.serving("geffen") { try mesh.pin("geffen", to: successor) }
+    _ = try bob.insist("entries")
+    try cast.ask(bob, "plain_monster \(passer)")
+    let counter = try find(passer)
+    guard cast.mesh == nil || counter < id else { throw LabError("the successor's id counter has passed the monster") }
+    try cast.ask(bob, "fire \(id)")
+    try cast.pause()
+    try cast.ask(bob, "crowds \(max(0, id - counter) / 1_000 + 1)")
+    // The fire looks up its caster once a second.
+    try cast.pause(1.5)
+    let current = try find(veteran)
+    for monster in [current, counter] { try cast.ask(bob, "dismiss \(monster)") }
+    return current == id ? "kept" : "changed"
+  }
+
   /// Each call spawns a monster and makes an announcement. A failover may lose calls, but must not repeat one.
   private static func stream(_ cast: ShardCast) throws -> String {
     let (ann, bob) = (try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen))
@@ -180,10 +223,7 @@ final class OutageScene: ShardScene {
       try disturb(player, cast) { try $0.killMapServer(of: shard) }
       try awaitCalls()
       _ = try ann.insist("stopcalls")
-      // A pinned shard returns to its host, and a command that is typed during that move is lost.
-      if let mesh = cast.mesh, let pinned = try mesh.shards().first(where: { $0.name == shard })?.pinned {
-        try mesh.wait(for: "\(shard) to return") { mesh.serving(shard)?.name == pinned.name }
-      }
+      try awaitPinnedHost(of: shard, cast)
       _ = try player.insist("entries")
       try cast.pause()
     }
