@@ -105,6 +105,22 @@ import Wire
     #expect(world.violations == [])
   }
 
+  /// Entries arrive without a pause, but ever later. If that holds for all members, the narrow line is the owner's.
+  @Test(arguments: [([4], 2), ([3, 4], 3)] as [([Int], Int)])
+  func aMemberThatFallsBehindTheOthersIsDropped(narrow: [Int], members: Int) {
+    let world = TestWorld.settled(4, list: [2, 3, 4])
+    let (start, hosts) = (world.time, narrow.map(world.host))
+    world.delay = { [unowned world] in $0.replica != nil && hosts.contains($0.to) ? (world.time - start) / 2 : 0 }
+    var last: UInt64 = 0
+    for number in 0..<150 {
+      last = world.write(2, "k\(number)", "1", .normal)
+      world.run(100)
+    }
+    #expect(world.view(2)?.rec?.record.members.count == members)
+    #expect(world.isAcknowledged(last) == (members == 2))
+    #expect(world.violations == [])
+  }
+
   /// A machine under load: its disk takes a second, and everything gets there.
   @Test func aMemberWithASlowDiskStays() {
     let world = TestWorld.settled(4, list: [2, 3, 4])

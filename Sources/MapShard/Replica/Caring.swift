@@ -46,6 +46,12 @@ extension ShardHost {
       let late = max(progress.durableAt, progress.memberSince) &+ settings.outDurable
       end = min(end ?? late, late)
     }
+    // A member on a narrow line makes progress, but delays every write more and more. It is compared with the other
+    // members, because the narrow line may be this host's own.
+    if progress.match ?? 0 < progress.goal {
+      let late = max(progress.goalAt, progress.memberSince) &+ settings.outDurable
+      end = min(end ?? late, late)
+    }
     return end
   }
 

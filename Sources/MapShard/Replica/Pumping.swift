@@ -21,11 +21,16 @@ extension ShardHost {
       replicas[index].wake(at: due)
       return
     }
+    let furthest = replicas[index].others.reduce(0) { max($0, $1.isMember ? $1.match ?? 0 : 0) }
     // What is sent now counts from now.
     for place in replicas[index].others.indices {
       let progress = replicas[index].others[place]
       if progress.match == replicas[index].batched { replicas[index].others[place].progressAt = now }
       if progress.durable >= mustBeDurable(index) { replicas[index].others[place].durableAt = now }
+      if progress.match ?? 0 >= progress.goal {
+        replicas[index].others[place].goal = furthest
+        replicas[index].others[place].goalAt = now
+      }
     }
     logBatch(index, &effects)
   }

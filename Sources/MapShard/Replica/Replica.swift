@@ -131,6 +131,9 @@ struct Progress: Hashable, Sendable {
   var progressAt: UInt64
   /// More became durable there, or everything was that had to be.
   var durableAt: UInt64
+  /// What the fastest member had at `goalAt`. Both are renewed once this follower has as much.
+  var goal: UInt64 = 0
+  var goalAt: UInt64 = 0
   /// The commit that it was told last.
   var commitTold: UInt64 = 0
   var commitDue: UInt64?
