@@ -314,6 +314,7 @@ struct UpstreamTests {
     rig.up(one, Rig.reign(1), [UInt8](hex: "4030 0400"))
     while let place = rig.deadlines.firstIndex(where: { $0.timer.kind == 2 }) {
       rig.handle(.deadline(rig.deadlines.remove(at: place).timer))
+      if rig.commandsUp.last == Command.keepalive { rig.down([0x24, 0x2b]) }
     }
     let saves = rig.upstream.filter { $0.command == Command.saveCharacter }
     #expect(saves == (1...20).map { Made.save(Made.player($0)) } + [last])

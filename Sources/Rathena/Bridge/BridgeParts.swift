@@ -61,7 +61,10 @@ struct BridgeParts {
     } else {
       backend.upstream.endRound(of: reign, &step)
     }
-    return backend.upstream.submit(frame, stream: stream, reign: reign, shards: backend.shards, &step) ? nil : .noRoom
+    let overtakes = backend.upstream.overtakesBacklog(frame, presence)
+    let isKept = backend.upstream.submit(
+      frame, stream: stream, reign: reign, shards: backend.shards, overtakes: overtakes, &step)
+    return isKept ? nil : .noRoom
   }
 
   /// Ends the rounds that are due, or whose saves may wait no longer.

@@ -140,6 +140,9 @@ extension Multiplexer {
     backend.upstream.backlog
   }
 
+  /// Nanoseconds that the char-server needs to save one character, while that is slow.
+  package func slowSaveTime(at time: UInt64) -> UInt64? { backend.upstream.slowSaveTime(at: time) }
+
   /// When the char-server has said something last, monotonic.
   package var charServerHeard: UInt64? { backend.upstream.lastHeard }
 

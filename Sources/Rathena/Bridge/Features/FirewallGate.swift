@@ -165,9 +165,9 @@ struct FirewallGate {
     let isOnline = (player?.account).map {
       sessions.presence.row(account: $0) != nil || sessions.door(of: $0) != nil || backend.upstream.isEntering($0)
     }
+    let isPastBacklog = !backend.upstream.hasBacklog || player.map(backend.upstream.mayOvertakeBacklog) == true
     return CharacterEditor.Situation(
-      isLinkIdle: backend.shards.isActive && backend.upstream.isReady && !backend.upstream.hasBacklog,
-      isOnline: isOnline ?? false)
+      isLinkIdle: backend.shards.isActive && backend.upstream.isReady && isPastBacklog, isOnline: isOnline ?? false)
   }
 
   private mutating func carryOut(

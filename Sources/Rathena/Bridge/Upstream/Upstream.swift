@@ -46,6 +46,7 @@ struct Upstream {
     /// Delayed saves have joined the backlog since the last `flush`.
     var needsFlush: Bool = false
     var provesAfterBacklog: Bool = false
+    var pace: BacklogPace = BacklogPace()
     var sync: Sync = .none
     var newGuilds: NewGuilds = NewGuilds()
   }
@@ -85,6 +86,11 @@ struct Upstream {
 
   /// The char-server has handled everything from before the last `sync`.
   var isSynced: Bool { if case .asked(let request) = link.sync { expected.settled >= request } else { false } }
+
+  func slowSaveTime(at time: UInt64) -> UInt64? { link.pace.slowSaveTime(at: time) }
+
+  /// Whether the backlog only waits for its next slice, and has nothing that changes this player.
+  func mayOvertakeBacklog(_ player: PlayerKey) -> Bool { link.pace.isPacing && !waiting.changes(player) }
 
   func isNeighbour(_ address: LinkAddress?) -> Bool { neighbours.contains { $0.address == address } }
   func isUnproven(_ kind: SaveKind) -> Bool { waiting.contains(kind) || sent.contains(kind) }
@@ -161,7 +167,7 @@ struct Upstream {
   /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
   /// So the connection is reset unless the char-server answers.
   mutating func stopServing(_ step: inout Step) {
-    (merger, scratch) = (SaveMerger(), ScratchVariable())
+    (merger, scratch, link.pace) = (SaveMerger(), ScratchVariable(), BacklogPace())
     waiting.removeAll()
     sent.removeAll()
     entryQuestions = EntryQuestions()
@@ -263,7 +269,8 @@ struct Upstream {
 
   /// Also ends those whose time is up. The proof follows at once, so that a successor has few saves to hand in.
   mutating func endRounds(_ step: inout Step, where isOver: (SaveMerger.Source) -> Bool) {
-    merger.endRounds { [time = step.time] source, end in time >= end || isOver(source) }
+    let admitsRound = link.pace.admitsRound(at: step.time)
+    merger.endRounds { [time = step.time] source, end in time >= end && admitsRound || isOver(source) }
     if queueReleased(&step) { link.provesAfterBacklog = true }
   }
 
@@ -297,21 +304,36 @@ struct Upstream {
 
   /// Sends a frame, or keeps it while the char-server is away. A frame that may not wait is dropped then. False when
   /// there is no room to keep it. `stream` is nil for a save that was left of an earlier reign.
-  mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, shards: ShardTable, _ step: inout Step) -> Bool
-  {
+  mutating func submit(
+    _ frame: Frame, stream: StreamID?, reign: Reign, shards: ShardTable, overtakes: Bool = false, _ step: inout Step
+  ) -> Bool {
     if scratch.isRepeatedDeletion(frame) {
       step.counters.droppedUnneeded &+= 1
-    } else if isReady, waiting.isEmpty, hasRoomToSend, link.newGuilds.proof(awaitedBy: frame) == nil {
+    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, link.newGuilds.proof(awaitedBy: frame) == nil {
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
       if !link.newGuilds.isEmpty { link.needsFlush = true }
-      if !needsFlush { step.counters.keptAway &+= 1 }
+      if !needsFlush, !link.pace.isPacing { step.counters.keptAway &+= 1 }
     } else {
       step.counters.droppedAway &+= 1
     }
     scratch.note(frame)
     return true
+  }
+
+  /// A login takes several questions in a row, and each would otherwise wait for all other players' saves.
+  func overtakesBacklog(_ frame: Frame, _ presence: Presence) -> Bool {
+    guard link.pace.isPacing else { return false }
+    let player: PlayerKey? =
+      if frame.command == Command.authRequest {
+        try? AuthRequestFrame(frame).player
+      } else if EntryQuestion.all.contains(frame.command) {
+        (try? frame.subject()).flatMap { presence.row(of: $0)?.player }
+      } else {
+        nil
+      }
+    return player.map(mayOvertakeBacklog) ?? false
   }
 
   private mutating func enqueue(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> Bool {
@@ -328,13 +350,14 @@ struct Upstream {
     link.needsFlush = false
     guard isReady else { return }
     var size = 0
-    while size < settings.flushSlice, hasRoomToSend, awaitedProof(step.dialect) == nil,
+    while size < settings.flushSlice, hasRoomToSend, link.pace.hasRoom, awaitedProof(step.dialect) == nil,
       let entry = waiting.popFirst()
     {
       size += entry.frame.frameSize
       try? entry.frame.unpacked(table: step.dialect.toCharServer) { frame in
         guard isStillMeant(frame, from: entry.stream.flatMap { servers[$0] }, presence: presence) else { return }
         pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
+        if frame.command == Command.saveCharacter { link.pace.noteSave() }
         if let player = returnedPlayer(after: frame, presence: presence) { setOnline(player, &step) }
       }
       for reign in entry.reigns { acknowledge(reign, shards: shards, &step) }
@@ -345,6 +368,11 @@ struct Upstream {
       link.provesAfterBacklog = false
       step.wakesDoors = true
       step.effects.calledAnew += shards.callFullHosts()
+      if let rest = link.pace.finish(at: step.time) { step.schedule(.round, after: rest) }
+    } else if !link.pace.hasRoom {
+      guard link.pace.needsProof else { return }
+      ping(&step)
+      link.pace.awaitProof(expected.asked, at: step.time)
     } else if let proof = awaitedProof(step.dialect) {
       if proof > expected.asked { ping(&step) }
     } else if hasRoomToSend {
@@ -486,6 +514,7 @@ struct Upstream {
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
     entryQuestions.end { [settled = expected.settled] in $0.request > settled }
     if link.newGuilds.end(provenBy: expected.settled), hasBacklog { link.needsFlush = true }
+    if link.pace.noteAnswers(through: expected.settled, at: step.time) { link.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
     while let entry = sent.popFirst(provenBy: expected.settled) {

@@ -17,6 +17,8 @@ struct WaitingFrames {
     fileprivate let character: UInt32?
     /// The same of a pet's or a homunculus' save, which names no character.
     fileprivate let account: UInt32?
+    /// The account that this frame saves or sets offline, if the frame names it.
+    fileprivate let changedAccount: UInt32?
     /// Wall time since when it waits.
     let at: UInt64
     fileprivate let save: SaveKind?
@@ -54,6 +56,11 @@ struct WaitingFrames {
 
   func contains(_ kind: SaveKind) -> Bool { newest[kind] != nil }
 
+  /// Whether a frame would change what a load of this player finds.
+  func changes(_ player: PlayerKey) -> Bool {
+    entries.contains { $0?.changedAccount == player.account || $0?.character == player.character }
+  }
+
   var isEmpty: Bool { count == 0 }
 
   /// Wall time since when the first one waits.
@@ -72,10 +79,12 @@ struct WaitingFrames {
       old != nil || limit == .max || count < WaitingFrames.countLimit
     else { return false }
     let ids = SaveKind.isKept(frame.command) ? try? frame.subject() : nil
+    let changedAccount = frame.command == Command.characterOffline ? try? frame.subject().account : ids?.account
     append(
       Entry(
         frame: packed, stream: stream, reigns: reigns, character: ids?.character,
-        account: ids?.character == nil ? ids?.account : nil, at: wall, save: kind, proof: proof))
+        account: ids?.character == nil ? ids?.account : nil, changedAccount: changedAccount, at: wall, save: kind,
+        proof: proof))
     return true
   }
 
