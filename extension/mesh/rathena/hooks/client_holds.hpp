@@ -88,8 +88,9 @@ class ClientHolds {
   }
 
   static int32 parse(int32 fd) {
-    if (is_held(fd)) return hold(fd);
     const std::size_t before = RFIFOREST(fd);
+    // Every round parses every session. A look at each idle player would cost more than the round itself.
+    if ((before > 0 || session[fd]->flag.eof) && is_held(fd)) return hold(fd);
     parsing_ = fd;
     const int32 result = stock_parse_(fd);
     parsing_ = 0;

@@ -76,6 +76,8 @@ class Presence : public Module {
   static constexpr t_tick longest_confirmation = 35000;
   static constexpr t_tick standing_interval = 1000;
   static constexpr t_tick walking_interval = 5000;
+  /// A hunter walks in short stretches. A shorter pause is part of the walk.
+  static constexpr t_tick longest_pause = 1500;
   /// A move of more cells is sent at once.
   static constexpr unsigned far = 30;
 
@@ -83,6 +85,7 @@ class Presence : public Module {
     std::uint64_t state = 0;
     std::pair<int16, int16> place;
     t_tick time = 0;
+    t_tick walks_until = 0;
   };
 
   static std::uint64_t state_of(map_session_data& sd) {
@@ -97,8 +100,9 @@ class Presence : public Module {
   void update(map_session_data& sd) {
     if (!relay.is_ready()) return;
     Sent& sent = sent_[sd.status.char_id];
-    const Sent now{state_of(sd), {block(sd).x, block(sd).y}, gettick()};
-    const t_tick interval = sd.ud.walktimer != INVALID_TIMER ? walking_interval : standing_interval;
+    if (sd.ud.walktimer != INVALID_TIMER) sent.walks_until = gettick() + longest_pause;
+    const Sent now{state_of(sd), {block(sd).x, block(sd).y}, gettick(), sent.walks_until};
+    const t_tick interval = now.time < sent.walks_until ? walking_interval : standing_interval;
     const bool is_far = distance(now.place.first - sent.place.first, now.place.second - sent.place.second) > far;
     const bool has_moved = now.place != sent.place && (is_far || now.time - sent.time >= interval);
     if (now.state == sent.state && !has_moved) return;
