@@ -124,7 +124,7 @@ final class Shell {
       node.endTurn(now: loop.now, into: &effects)
       swap(&turn, &effects)
     }
-    spare = turn
+    spare = consume turn
     if links.mustTellDrained {
       loop.schedule(Deadline(at: 0, timer: Wire.Timer(room: ShellTimer.room, kind: ShellTimer.linkNews)))
     }

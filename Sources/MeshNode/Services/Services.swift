@@ -56,7 +56,7 @@ final class Services {
       ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall, crashes]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      BackupService(shell),
+      BackupService(shell), BottleneckService(shell),
     ]
     routes = ControlDesk.Routes(
       status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),

@@ -23,14 +23,17 @@ extension Loop {
           }
         }, found)
     }
-    return streams.compactMap { stream in
-      var quality = uvshim_tcp_quality()
-      guard stream.listener?.local?.port == port,
-        uvshim_read_tcp_quality(uvshim_file_descriptor(stream.base), &quality) == 0
-      else { return nil }
-      return StreamQuality(
-        roundTripMicroseconds: quality.round_trip_microseconds, segmentsSent: quality.segments_sent,
-        segmentsResent: quality.segments_resent)
-    }
+    return streams.compactMap { $0.listener?.local?.port == port ? $0.quality : nil }
+  }
+}
+
+extension Stream {
+  /// `nil` unless this is an open TCP connection. Takes one system call.
+  package var quality: StreamQuality? {
+    var quality = uvshim_tcp_quality()
+    guard isOpen, uvshim_read_tcp_quality(uvshim_file_descriptor(base), &quality) == 0 else { return nil }
+    return StreamQuality(
+      roundTripMicroseconds: quality.round_trip_microseconds, segmentsSent: quality.segments_sent,
+      segmentsResent: quality.segments_resent)
   }
 }

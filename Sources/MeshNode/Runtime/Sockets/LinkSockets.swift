@@ -47,6 +47,7 @@ final class LinkSockets {
   private(set) var mustTellDrained: Bool = false
   /// Half of what the channel has under way at most (`StreamLimits.inFlight`).
   private static let tellAt = 64 << 10
+  private var sentAtLastLook: [ConnectionID: UInt64] = [:]
   /// Of the speed test, of which there is one at a time.
   private var lastMeasure: (connection: ConnectionID, bytes: UInt64, at: UInt64)?
 
@@ -65,6 +66,19 @@ final class LinkSockets {
   /// Bytes in both directions of each open connection.
   var traffic: [(peer: Endpoint, bytes: UInt64)] {
     streams.values.compactMap { stream in stream.peer.map { ($0, stream.bytesReceived &+ stream.bytesSent) } }
+  }
+
+  /// The kernel's round trip in nanoseconds, by address without a port. Only connections that have been written to since
+  /// the last call count, because the others' measurements may be old.
+  func takeRoundTrips() -> [Endpoint: UInt64] {
+    let earlier = sentAtLastLook
+    sentAtLastLook = streams.mapValues(\.bytesSent)
+    var roundTrips: [Endpoint: UInt64] = [:]
+    for (connection, stream) in streams where stream.bytesSent != earlier[connection] {
+      guard let address = stream.peer?.withPort(0), let quality = stream.quality else { continue }
+      roundTrips[address] = max(roundTrips[address] ?? 0, 1_000 * UInt64(quality.roundTripMicroseconds))
+    }
+    return roundTrips
   }
 
   func perform(_ action: ChannelEffects.ConnectionAction, _ buffer: MessageBuffer) {

@@ -19,6 +19,8 @@ final class StoreDisk {
   private let lanes: [Lane]
   private let spaceLane: Lane
   private(set) var jobs: UInt64 = 0
+  private var writeBeganAt: UInt64?
+  private var longestWrite: UInt64 = 0
   var path: String { folders[0].path }
 
   init(_ loop: Loop, _ path: String) {
@@ -30,6 +32,7 @@ final class StoreDisk {
 
   func run(_ job: DiskJob) {
     jobs &+= 1
+    if job.lane == .log { writeBeganAt = SystemClock.monotonic }
     let files = folders[Int(job.lane.rawValue)]
     let begun = lanes[Int(job.lane.rawValue)].run({ files.perform(job) }) { [weak self] outcome in
       guard let self, let outcome else { return }  // the loop is closing: nothing more becomes durable
@@ -47,7 +50,16 @@ final class StoreDisk {
     }
   }
 
+  /// Nanoseconds of the longest write to the log since the last call. A write that has not ended counts too.
+  func takeLongestWrite() -> UInt64 {
+    defer { longestWrite = 0 }
+    return max(longestWrite, writeBeganAt.map { SystemClock.monotonic &- $0 } ?? 0)
+  }
+
   private func ended(_ job: DiskJob, _ outcome: Result<[[UInt8]], DiskFailure>) {
+    if job.lane == .log, let start = writeBeganAt.take() {
+      longestWrite = max(longestWrite, SystemClock.monotonic &- start)
+    }
     switch outcome {
     case .success(let reads): client?.storeDid(.done(job.lane, job.number, reads: reads))
     case .failure(let failure): client?.storeDid(.failed(job.lane, job.number, failure))
