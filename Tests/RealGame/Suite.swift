@@ -131,6 +131,11 @@ struct Suite {
       } play: { game in
         try ShardRun(game).play([CustomScriptScene.self])
       },
+      Suite("overload", .quick) { _ in
+        OverloadTests.plan
+      } play: { game in
+        try OverloadTests(game).play()
+      },
       Suite("shops", .quick) { _ in
         ShopSurvival.plan(hosts: [0, 1], shards: true)
       } play: { game in
@@ -220,6 +225,11 @@ struct Suite {
         SaveFigures.plan
       } play: { game in
         try SaveFigures.measure(in: game)
+      },
+      Suite("hunt-figures", .benchmark) { _ in
+        Hunters.plan
+      } play: { game in
+        try HuntFigures(game).measure()
       },
       Suite("shard-figures", .benchmark) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])

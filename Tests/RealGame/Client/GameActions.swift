@@ -6,7 +6,9 @@ extension GameClient {
   func tellClan(_ words: String) { send(GamePacket(variable: 0x098d, .line("\(name) : \(words)"))) }
 
   func use(item: Int) throws { send(GamePacket(0x0439, .u16(try slot(of: item)), .u32(account))) }
-  func use(skill: Int, level: Int = 1) { send(GamePacket(0x0438, .u16(level), .u16(skill), .u32(account))) }
+  func use(skill: Int, level: Int = 1, on target: Int? = nil) {
+    send(GamePacket(0x0438, .u16(level), .u16(skill), .u32(target ?? account)))
+  }
   func raise(skill: Int) { send(GamePacket(0x0112, .u16(skill))) }
 
   func attack(_ unit: Int) { send(GamePacket(0x0437, .u32(unit), .u8(0))) }

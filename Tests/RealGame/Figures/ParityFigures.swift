@@ -67,18 +67,9 @@ struct ParityFigures {
     Report.note("measuring traffic with \(stage.players.count) players ...")
     // Logins and map changes cause saves of their own.
     try stage.loop.run(for: 8)
-    let (before, start) = (bytesBetweenHosts(), LabClock.now)
+    let (before, start) = (GameNetwork.bytes(between: game.mesh), LabClock.now)
     try stage.loop.run(for: seconds)
-    return Double(bytesBetweenHosts() - before) / (LabClock.now - start)
-  }
-
-  /// What all hosts have sent, less what has reached the players. Gossip and Ethernet headers count too.
-  private func bytesBetweenHosts() -> Int {
-    let rows = Files.text("/proc/net/dev").split(separator: "\n").map { $0.split { $0 == " " || $0 == ":" } }
-    func received(by devices: [String]) -> Int {
-      rows.filter { devices.contains(String($0[0])) }.compactMap { Int($0[1]) }.reduce(0, +)
-    }
-    return received(by: game.mesh.hosts.map { GameNetwork.port(of: $0.name) }) - received(by: [GameNetwork.switchName])
+    return Double(GameNetwork.bytes(between: game.mesh) - before) / (LabClock.now - start)
   }
 
   // MARK: Failover

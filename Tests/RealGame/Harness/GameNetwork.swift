@@ -40,6 +40,15 @@ final class GameNetwork {
 
   static func port(of machine: String) -> String { "to-" + machine }
 
+  /// What all hosts on a switch have sent, less what has reached the players. Gossip and Ethernet headers count too.
+  static func bytes(between mesh: Mesh) -> Int {
+    let rows = Files.text("/proc/net/dev").split(separator: "\n").map { $0.split { $0 == " " || $0 == ":" } }
+    func received(by devices: [String]) -> Int {
+      rows.filter { devices.contains(String($0[0])) }.compactMap { Int($0[1]) }.reduce(0, +)
+    }
+    return received(by: mesh.hosts.map { port(of: $0.name) }) - received(by: [switchName])
+  }
+
   /// Each login comes from another address, as real players do. The servers limit how often one address may connect.
   static func nextPlayerAddress() -> UInt32 {
     playerRange + 256 + logins.add(1, ordering: .relaxed).newValue % 65_000

@@ -86,10 +86,16 @@ final class Stage {
 
   /// Logs in a character that no scene has used.
   func newPlayer(_ character: Character) throws -> GameClient {
+    let client = try newOfflinePlayer(character)
+    try client.logIn()
+    return client
+  }
+
+  /// The caller logs this player in.
+  func newOfflinePlayer(_ character: Character) throws -> GameClient {
     let client = loop.addClient(user: try newAccount(character), server: server)
     if let address = character.sourceAddress ?? sourceAddress { client.sourceAddress = { address } }
     players.append(client)
-    try client.logIn()
     return client
   }
 

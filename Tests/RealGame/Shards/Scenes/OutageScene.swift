@@ -113,7 +113,8 @@ final class OutageScene: ShardScene {
       session("kill-session", "`@` variables, a timer, `@autoloot` and a channel after a failover") {
         try $0.killMapServer(of: "geffen")
       },
-      ShardRow("monster-id", "a monster's id and ground skill after a failover and large summons", play: OutageScene.id),
+      ShardRow(
+        "monster-id", "a monster's id and ground skill after a failover and large summons", play: OutageScene.id),
       ShardRow("twice", "numbered calls while the sender and then the receiver are killed", play: OutageScene.stream),
       ShardRow("held", "calls to a shard that has lost its map-server and its standby", play: OutageScene.held),
       ShardRow("mapreg", "a `$` variable reaches the operator's table while the operator's host serves no shard") {
@@ -147,7 +148,9 @@ final class OutageScene: ShardScene {
 
   /// A pinned shard returns to its host, and a command that is typed during that move is lost.
   private static func awaitPinnedHost(of shard: String, _ cast: ShardCast) throws {
-    guard let mesh = cast.mesh, let pinned = try mesh.shards().first(where: { $0.name == shard })?.pinned else { return }
+    guard let mesh = cast.mesh, let pinned = try mesh.shards().first(where: { $0.name == shard })?.pinned else {
+      return
+    }
     try mesh.wait(for: "\(shard) to return") { mesh.serving(shard)?.name == pinned.name }
   }
 

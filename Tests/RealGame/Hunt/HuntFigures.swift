@@ -1,0 +1,182 @@
+import Control
+import Glibc
+import MeshLab
+
+/// What a hunting crowd costs on the mesh and on the single map-server. Needs an otherwise idle machine.
+final class HuntFigures {
+  private struct Sample {
+    let title: String
+    let players: Int
+    let loads: [ProcessLoads.Load]
+    let statements: Double
+    let bytes: Double
+    let pings: [Double]
+    let logins: [Double]
+
+    var share: Double { loads.map(\.share).reduce(0, +) }
+  }
+
+  private static let standardCounts: [Int] = [100, 500, 1_000, 2_000]
+  /// The crowd whose re-entry is measured.
+  private static let failoverCount: Int = 500
+  /// rAthena's default event loop takes 1,024 descriptors.
+  private static let mostSelected: Int = 1_000
+  private static let warmUp: Double = 8
+  /// Loads below this share of a core get no line of their own.
+  private static let smallLoad: Double = 0.005
+
+  private let game: Game
+  private let counts: [Int]
+  /// Of each sample. Merged saves are written at least once a minute.
+  private let seconds: Double
+
+  init(_ game: Game) throws {
+    self.game = game
+    counts = Set(try HuntFigures.numbers(in: "MESH_HUNT_PLAYERS") ?? HuntFigures.standardCounts).sorted()
+    seconds = Double(try HuntFigures.numbers(in: "MESH_HUNT_SECONDS")?.first ?? 60)
+  }
+
+  private static func numbers(in variable: String) throws -> [Int]? {
+    try getenv(variable).map { String(cString: $0) }?.split(separator: ",").map { word in
+      guard let number = Int(word), (1...5_000).contains(number) else {
+        throw LabError("\(variable) takes numbers from 1 to 5000, and has '\(word)'")
+      }
+      return number
+    }
+  }
+
+  func measure() throws {
+    try Hunters.spread(over: game.mesh)
+    var references: [String: Sample] = [:]
+    let single = game.single.rathena.machine
+    try sample(game.single, counts: countsOfSingleServer(), on: [single]) { references[$0.title] = $0 }
+    try single.powerOff()
+    try sample(game.meshed, counts: counts, on: game.mesh.hosts.map(\.machine)) {
+      HuntFigures.show($0, beside: references[$0.title])
+    }
+  }
+
+  private func countsOfSingleServer() -> [Int] {
+    let hasEpoll = Files.text(game.options.tree + "/src/common/Makefile").contains("-DSOCKET_EPOLL")
+    let possible = counts.filter { hasEpoll || $0 <= HuntFigures.mostSelected }
+    if possible != counts {
+      Report.write("figure: this tree is built without epoll, so one map-server holds only about 1,000 players")
+    }
+    return possible
+  }
+
+  private func sample(_ stage: Stage, counts: [Int], on machines: [Machine], _ use: (Sample) -> Void) throws {
+    let hunters = Hunters(stage)
+    defer { stage.dismissAll() }
+    for count in counts {
+      Report.note("logging in \(count) players ...")
+      // The last logins meet the load of the whole crowd.
+      try hunters.grow(to: max(hunters.players.count, count - 20))
+      hunters.workload = .loot
+      let logins = try hunters.grow(to: count)
+      for workload in Hunters.Workload.allCases {
+        hunters.workload = workload
+        try stage.loop.run(for: HuntFigures.warmUp)
+        let title = "\(count) players, \(workload)"
+        Report.note("measuring \(title) on the \(stage.mesh == nil ? "single map-server" : "mesh") ...")
+        use(try sample(hunters, title: title, on: machines, logins: logins))
+      }
+      hunters.workload = .loot
+      if stage.mesh != nil, count == HuntFigures.failoverCount { Figure.note(try failovers(of: hunters)) }
+      hunters.workload = nil
+    }
+  }
+
+  private func sample(_ hunters: Hunters, title: String, on machines: [Machine], logins: [Double]) throws -> Sample {
+    func counters() throws -> (statements: Double, bytes: Double) {
+      let row = try hunters.stage.rathena.query("SHOW GLOBAL STATUS LIKE 'Questions'").joined()
+      guard let count = row.split(separator: "\t").last.flatMap({ Double($0) }) else {
+        throw LabError("the database does not count its statements")
+      }
+      return (count, Double(hunters.stage.mesh.map(GameNetwork.bytes(between:)) ?? 0))
+    }
+    let (processes, before, start) = (ProcessLoads(on: machines), try counters(), LabClock.now)
+    hunters.forgetPings()
+    try game.loop.run(for: seconds)
+    let (pings, loads, after, span) = (hunters.takePings(), processes.read(), try counters(), LabClock.now - start)
+    try hunters.requireConnected()
+    if let home = hunters.stage.mesh?.home {
+      Report.note("status: \((try home.ask(.status) as StatusReply).warnings.map(\.sentence))")
+    }
+    return Sample(
+      title: title, players: hunters.players.count, loads: loads,
+      statements: (after.statements - before.statements) / span,
+      bytes: (after.bytes - before.bytes) / span, pings: pings, logins: logins)
+  }
+
+  /// The whole crowd loses its map-servers, and then its host. The players stay at the other hosts' doors.
+  private func failovers(of hunters: Hunters) throws -> [Figure] {
+    let (mesh, victim) = (game.mesh, game.mesh.hosts[2])
+    let shards = Hunters.shardFields.map { $0[0] }
+    func seconds(after strike: () throws -> Void, of players: [GameClient]) throws -> Double {
+      let (loads, start) = (players.map(\.loads), LabClock.now)
+      try strike()
+      try game.loop.wait(for: "the hunters' return", upTo: 120) { zip(players, loads).allSatisfy { $0.loads > $1 } }
+      return LabClock.now - start
+    }
+    Report.note("killing all map-servers with hunters ...")
+    for shard in shards { try mesh.unpin(shard) }
+    let processes = try shards.map(mesh.mapServer)
+    let crash = try seconds(after: { for process in processes { kill(process, SIGKILL) } }, of: hunters.players)
+    try mesh.settle()
+    for shard in shards { try mesh.move(shard, to: victim) }
+    try mesh.settle()
+    try game.loop.run(for: Mesh.failoverPause)
+    Report.note("killing the host of all hunters' shards ...")
+    let lost = Set(try mesh.players().filter { $0.door?.name == victim.name }.map { Int($0.account) })
+    let others = hunters.players.filter { !lost.contains($0.account) }
+    let death = try seconds(after: victim.machine.powerOff, of: others)
+    try mesh.boot(victim)
+    try Hunters.spread(over: mesh)
+    for player in hunters.players where lost.contains(player.account) { player.disconnect() }
+    try hunters.stage.reconnect()
+    return [
+      Figure(
+        what: "\(hunters.players.count) players play again after their map-servers' crash", measured: crash, unit: "s"),
+      Figure(
+        what: "\(others.count) players at other doors play again after their host's death", measured: death, unit: "s"),
+    ]
+  }
+
+  private static func show(_ mesh: Sample, beside single: Sample?) {
+    let title = mesh.title
+    func row(_ what: String, _ unit: String, _ figure: (Sample) -> Double) -> Figure {
+      Figure(
+        what: "\(title): \(what)", measured: figure(mesh), unit: unit, reference: "single map-server",
+        referenceMeasured: single.map(figure))
+    }
+    func milliseconds(_ values: [Double], at percent: Int) -> Double {
+      values.isEmpty ? .nan : 1_000 * values.sorted()[values.count * percent / 100]
+    }
+    let programs = Set((mesh.loads + (single?.loads ?? [])).map(\.program)).sorted().flatMap { program in
+      func total(_ sample: Sample, _ value: (ProcessLoads.Load) -> Double) -> Double {
+        sample.loads.filter { $0.program == program }.map(value).reduce(0, +)
+      }
+      return [
+        row("CPU time of every \(program)", "% of a core") { 100 * total($0, \.share) },
+        row("memory of every \(program)", "MB") { total($0, \.megabytes) },
+      ]
+    }
+    Figure.note(
+      [
+        row("CPU time of all processes", "% of a core") { 100 * $0.share },
+        row("CPU time of the busiest process", "% of a core") { 100 * ($0.loads.first?.share ?? 0) },
+        row("SQL statements at home", "/s", \.statements),
+        Figure(what: "\(title): between hosts, per player", measured: mesh.bytes / Double(mesh.players), unit: "B/s"),
+        row("median ping", "ms") { milliseconds($0.pings, at: 50) },
+        row("99th percentile of pings", "ms") { milliseconds($0.pings, at: 99) },
+        row("median login", "ms") { milliseconds($0.logins, at: 50) },
+      ] + programs)
+    if let single {
+      Report.write("figure: \(title): the mesh takes \((mesh.share / single.share).shown) × the CPU time")
+    }
+    for load in mesh.loads where load.share >= smallLoad {
+      Report.write("figure: \(title): \(load.name): \((100 * load.share).shown) % of a core, \(Int(load.megabytes)) MB")
+    }
+  }
+}
