@@ -15,6 +15,14 @@ import Testing
     #expect(!TreeStamp(of: [path], readSince: start).isCurrent)
   }
 
+  @Test func aFoldersStampNoticesANewFile() {
+    usleep(30_000)
+    let stamp = TreeStamp(of: [folder.path], readSince: SystemClock.wall)
+    #expect(stamp.isCurrent)
+    folder.write("new.txt", "new")
+    #expect(!stamp.isCurrent)
+  }
+
   @Test(arguments: [true, false]) func aLaterChangeIsNoticed(isRemoval: Bool) {
     folder.write("a.txt", "old")
     usleep(30_000)

@@ -66,7 +66,7 @@ final class MapServerService: Service {
       if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
     }
     if count % MapServerService.treePeriod == 0, shell.node.worlds.store.active?.world.tree != nil {
-      supervisor?.readTree()
+      supervisor?.lookAtTree()
     }
     supervisor?.watchLoading()
     if supervisor?.outdatedCount ?? 0 > 0 { lookForStandbys() }

@@ -25,7 +25,13 @@ final class MapServerTree: Sendable {
     var reading: Reading
     var readAt: UInt64
     var stamp: TreeStamp
+    /// Of the folders that hold those files, and of the folders above them. A new file changes it.
+    var folderStamp: TreeStamp
+    var root: String
   }
+
+  /// A file in a folder that had no files of the game shows only in a whole reading.
+  private static let longestTrust: UInt64 = Nanoseconds.seconds(600)
 
   /// `supervisor.rathena_dir`
   private let workspace: String
@@ -70,9 +76,23 @@ final class MapServerTree: Sendable {
     let start = SystemClock.wall
     let files = try readFiles()
     let reading = Reading(files: files, maps: try MapServerTree.maps(root))
-    let stamp = TreeStamp(of: files.compared.files.map { "\(root)/\($0.path)" }, readSince: start)
-    state.withLock { $0 = State(reading: reading, readAt: now, stamp: stamp) }
+    let paths = files.compared.files.map { "/\($0.path)" }
+    let folders = Set(paths.flatMap { path in path.utf8.indices.filter { path.utf8[$0] == 0x2f }.map { path[..<$0] } })
+    let stamp = TreeStamp(of: paths.map { root + $0 }, readSince: start)
+    let folderStamp = TreeStamp(of: folders.map { root + $0 }, readSince: start)
+    state.withLock { $0 = State(reading: reading, readAt: now, stamp: stamp, folderStamp: folderStamp, root: root) }
     return reading
+  }
+
+  /// For the regular look at the tree. A reading takes 0.2 s of CPU time, and the stamps a small part of that.
+  func readUnlessUntouched() throws(Fault) {
+    if let known = state.withLock({ $0 }), known.root == root,
+      SystemClock.monotonic &- known.readAt < MapServerTree.longestTrust, known.stamp.isCurrent,
+      known.folderStamp.isCurrent
+    {
+      return
+    }
+    _ = try read()
   }
 
   /// The files of the last reading, which is repeated if one of them has been written since.

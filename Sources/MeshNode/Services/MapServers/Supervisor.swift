@@ -441,6 +441,12 @@ package final class Supervisor {
     measureBuild()
   }
 
+  /// The same as `readTree`, for a tree that is probably unchanged.
+  func lookAtTree() {
+    preparing.run({ [tree] in _ = try? tree.readUnlessUntouched() }) { [weak self] _ in self?.tellTree() }
+    measureBuild()
+  }
+
   /// After its files have changed.
   func rereadTree(then done: @escaping () -> Void = {}) {
     let hasBegun = preparing.run({ [tree] in _ = try? tree.read(afresh: true) }) { [weak self] _ in
