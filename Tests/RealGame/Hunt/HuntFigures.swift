@@ -82,7 +82,7 @@ final class HuntFigures {
         use(try sample(hunters, title: title, on: machines, logins: logins))
       }
       hunters.workload = .loot
-      if stage.mesh != nil, count == HuntFigures.failoverCount { Figure.note(try failovers(of: hunters)) }
+      if stage.mesh != nil, count == HuntFigures.failoverCount { try measureFailovers(of: hunters) }
       hunters.workload = nil
     }
   }
@@ -109,38 +109,33 @@ final class HuntFigures {
       bytes: (after.bytes - before.bytes) / span, pings: pings, logins: logins)
   }
 
-  /// The whole crowd loses its map-servers, and then its host. The players stay at the other hosts' doors.
-  private func failovers(of hunters: Hunters) throws -> [Figure] {
+  /// The fields lose their map-servers, and then their host. Players at that host's door have to log in again.
+  private func measureFailovers(of hunters: Hunters) throws {
     let (mesh, victim) = (game.mesh, game.mesh.hosts[2])
     let shards = Hunters.shardFields.map { $0[0] }
-    func seconds(after strike: () throws -> Void, of players: [GameClient]) throws -> Double {
+    func measure(after what: String, without lost: Set<Int> = [], strike: () throws -> Void) throws {
+      // Some hunters have walked through a portal into the fifth shard.
+      let players = hunters.players.filter { Hunters.fields.contains($0.map) && !lost.contains($0.account) }
       let (loads, start) = (players.map(\.loads), LabClock.now)
       try strike()
       try game.loop.wait(for: "the hunters' return", upTo: 120) { zip(players, loads).allSatisfy { $0.loads > $1 } }
-      return LabClock.now - start
+      Figure.note([
+        Figure(what: "\(players.count) players are back after \(what)", measured: LabClock.now - start, unit: "s")
+      ])
     }
-    Report.note("killing all map-servers with hunters ...")
     for shard in shards { try mesh.unpin(shard) }
     let processes = try shards.map(mesh.mapServer)
-    let crash = try seconds(after: { for process in processes { kill(process, SIGKILL) } }, of: hunters.players)
+    try measure(after: "a crash of four map-servers") { for process in processes { kill(process, SIGKILL) } }
     try mesh.settle()
     for shard in shards { try mesh.move(shard, to: victim) }
     try mesh.settle()
     try game.loop.run(for: Mesh.failoverPause)
-    Report.note("killing the host of all hunters' shards ...")
     let lost = Set(try mesh.players().filter { $0.door?.name == victim.name }.map { Int($0.account) })
-    let others = hunters.players.filter { !lost.contains($0.account) }
-    let death = try seconds(after: victim.machine.powerOff, of: others)
+    try measure(after: "the death of their shards' host", without: lost, strike: victim.machine.powerOff)
     try mesh.boot(victim)
     try Hunters.spread(over: mesh)
     for player in hunters.players where lost.contains(player.account) { player.disconnect() }
     try hunters.stage.reconnect()
-    return [
-      Figure(
-        what: "\(hunters.players.count) players play again after their map-servers' crash", measured: crash, unit: "s"),
-      Figure(
-        what: "\(others.count) players at other doors play again after their host's death", measured: death, unit: "s"),
-    ]
   }
 
   private static func show(_ mesh: Sample, beside single: Sample?) {

@@ -18,7 +18,7 @@ final class Hunters {
   static let loot: Int = 39_700
   private static let stacks: Range<Int> = loot..<loot + 50
   private static let (potion, bash): (Int, Int) = (501, 5)
-  private static let fields: [String] = shardFields.flatMap(\.self)
+  static let fields: [String] = shardFields.flatMap(\.self)
   /// Seconds between the pings of one field.
   private static let pingInterval: Double = 0.25
 
@@ -128,7 +128,7 @@ final class Hunters {
     }
     guard now >= nextPingAt else { return }
     nextPingAt = now + Hunters.pingInterval
-    for number in pingsSentAt.indices where pingsSentAt[number] == nil && number < crowd.count {
+    for number in pingsSentAt.indices where pingsSentAt[number] == nil && crowd[number].isOnMapServer {
       crowd[number].discardInbox()
       crowd[number].send(GamePacket(0x0360, .u32(0)))
       (pingsSentAt[number], loadsAtPing[number]) = (now, crowd[number].loads)
@@ -137,6 +137,7 @@ final class Hunters {
 
   private func act(_ number: Int, as workload: Workload, inRound round: Int) {
     let player = crowd[number]
+    guard player.isOnMapServer else { return }
     let (x, y) = player.view.cell
     player.discardInbox()
     switch workload {
