@@ -41,17 +41,18 @@ let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
 
 /// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
 let folders: [String: [String]] = [
-  "Sources/Core": ["Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore"],
+  "Sources/Core": ["Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore", "HomeFailover"],
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
     "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring", "Dashboard",
     "HostReports",
-    "Summary", "GameSQL", "Backups",
+    "Summary", "GameSQL", "Backups", "HomeHost",
   ],
   "Sources/System": ["EventLoop", "Database"] + systemLibraries.map(\.module),
   "Sources/Demo": ["StandIn", "StandInLoop", "MeshLab"],
   "Sources/Programs": [
     "mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-sql", "mesh-standin", "mesh-summary",
+    "mesh-home",
   ],
   "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames"],
   "Tests/Benchmarks": ["mesh-bench", "CFlood"],
@@ -103,6 +104,7 @@ let package = Package(
     .executable(name: "mesh-sandbox", targets: ["mesh-sandbox"]),
     .executable(name: "mesh-logs", targets: ["mesh-logs"]),
     .executable(name: "mesh-sql", targets: ["mesh-sql"]),
+    .executable(name: "mesh-home", targets: ["mesh-home"]),
     .executable(name: "mesh-ctl", targets: ["mesh-ctl"]),
     .executable(name: "mesh-sim", targets: ["mesh-sim"]),
     .executable(name: "mesh-summary", targets: ["mesh-summary"]),
@@ -153,14 +155,18 @@ let package = Package(
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
-    shell("Backups", ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles"]),
+    shell("Backups", ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost"]),
+    room("HomeFailover", ["Wire", deque]),
+    shell(
+      "HomeHost",
+      ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup"]),
     room("GameSQL", ["Wire"]),
     room("HostReports", ["Control"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     shell(
       "MeshNode",
       [
-        "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch",
+        "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
@@ -202,7 +208,13 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "Dashboard",
-        "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups",
+        "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database",
+      ]),
+    program(
+      "mesh-home",
+      [
+        "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "EventLoop", "Wire",
+        deque,
       ]),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
     program("mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire"]),
@@ -215,7 +227,7 @@ let package = Package(
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "ScriptPermits", "Control", "RathenaTree", "Monitoring", "Enrolment",
-        "Backups",
+        "Backups", "HomeFailover", "HomeHost",
       ]),
     room("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     .target(name: "CFlood"),
@@ -276,6 +288,9 @@ let package = Package(
     tests("HostReportsTests", ["HostReports", "Control"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "RathenaTree", "Wire"]),
     tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
+    tests(
+      "HomeFailoverTests",
+      ["HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
     tests("MonitoringTests", ["Monitoring", "Control", "Wire"]),
     tests("EnrolmentTests", ["Enrolment", "SecureChannel", "KeyStore", "Configuration", "Control", "MeshLab", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),
@@ -310,7 +325,7 @@ let chosenTests = Context.environment["MESH_TESTS"]?.split(separator: " ").map(S
 if let chosen = isSanitized ? ["WireTests", "EventLoopTests", "SecureChannelTests", "GossipTests"] : chosenTests {
   var wanted = Set(chosen)
   // The node starts these programs.
-  if wanted.contains("mesh-node") { wanted.formUnion(["mesh-sandbox", "mesh-logs", "mesh-sql"]) }
+  if wanted.contains("mesh-node") { wanted.formUnion(["mesh-sandbox", "mesh-logs", "mesh-sql", "mesh-home"]) }
   var count = 0
   while wanted.count > count {
     count = wanted.count

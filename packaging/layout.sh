@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The files of a release. Sourced, in the source folder, by bootstrap/package and bootstrap/install.
 
-release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-sandbox mesh-standin)
+release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-home mesh-sandbox mesh-standin)
 
 # Makes Package.swift link the C libraries' archives. A missing one fails now, and not after the compilation.
 link_statically() {
@@ -48,6 +48,7 @@ copy_release() {
     # Only a program that loads Swift's runtime needs the path of the toolchain.
     if [[ $(readelf -d "$2/bin/$program") != *libswift* ]]; then chrpath --delete "$2/bin/$program"; fi
   done
+  cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sockets.so" Sources/Programs/mesh-sockets/sockets.c
   [ ! -f "$1/.commit" ] || cp "$1/.commit" "$2/bin/"
   cp -r bootstrap/conf/{p2p_athena.conf,import-tmpl} "$2/conf/"
   cp -r bootstrap/{rathena,npc,sql} "$2/bootstrap/"

@@ -38,15 +38,23 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "HostReports": ["Control"],
-  "Backups": ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "Glibc"],
+  "Backups": ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost", "Glibc"],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "GameSQL": ["Wire"],
+  "HomeFailover": ["Wire", "DequeModule"],
+  "HomeHost": [
+    "Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", "Glibc",
+  ],
+  "mesh-home": [
+    "ArgumentParser", "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "RathenaTree",
+    "EventLoop", "Wire", "DequeModule", "Glibc",
+  ],
   "mesh-sql": [
     "ArgumentParser", "GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", "Glibc", "Synchronization",
   ],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
   "MeshNode": [
-    "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch",
+    "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",
@@ -70,13 +78,14 @@ private let allowedImports: [String: Set<String>] = [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
     "Monitoring", "Dashboard",
-    "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups",
+    "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database",
   ],
   "Fuzz": [
     "GameLogs", "GameSQL", "GameFiles", "HostReports",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment", "Backups",
+    "HomeFailover", "HomeHost",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "Glibc", "Synchronization"],
   "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],
@@ -94,6 +103,7 @@ private let allowedImports: [String: Set<String>] = [
 private let cores = [
   "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "ScriptAnalysis", "Monitoring",
   "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge", "GameSQL", "ScriptPermits",
+  "HomeFailover",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",

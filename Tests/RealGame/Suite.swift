@@ -58,6 +58,7 @@ struct Suite {
           game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
       },
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
+      Suite("home", .quick, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playOnce),
       Suite("bad-days", .quick) { _ in
         GamePlan(
           shards: ShardLayout.single,
@@ -151,6 +152,7 @@ struct Suite {
       } play: { game in
         try WorkspaceTests(game)?.playLong()
       },
+      Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan
       } play: { game in

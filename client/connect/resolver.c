@@ -1,10 +1,22 @@
 #include "connect/resolver.h"
 
+#include <stdio.h>
+#include <string.h>
+
+#include "connect/settings.h"
 #include "io/net.h"
 
 static void look_up(void *context) {
   Resolver *resolver = context;
-  resolver->found.count = mc_net_resolve(resolver->name, resolver->found.list, SERVER_ADDRESS_LIMIT);
+  Addresses *found = &resolver->found;
+  found->count = 0;
+  for (const char *next = resolver->name; *next && found->count < SERVER_ADDRESS_LIMIT;) {
+    char name[HOST_NAME_LIMIT];
+    size_t length = strcspn(next, ",");
+    snprintf(name, sizeof name, "%.*s", (int)length, next);
+    found->count += mc_net_resolve(name, found->list + found->count, SERVER_ADDRESS_LIMIT - found->count);
+    next += length + (next[length] == ',');
+  }
   for (size_t i = 0; i < resolver->found.count; i++) resolver->found.list[i].port = resolver->port;
   resolver->is_done = true;
 }

@@ -14,7 +14,7 @@ typedef struct {
 } Addresses;
 
 typedef struct {
-  const char *name;
+  const char *name; /* One name, or several with commas between them */
   uint16_t port;
   Addresses known; /* Kept when a later lookup fails */
   Addresses found; /* The thread's, until is_done */

@@ -24,23 +24,39 @@ MC_PRINTF(2) static bool refuse(Settings *settings, const char *format, ...) {
   return false;
 }
 
-static bool set_server(Settings *settings, const char *value) {
-  size_t length = strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
-  uint16_t port = 0;
+/* Appends one name of the list. Returns false if it is no name, or does not fit. */
+static bool add_server_name(char names[HOST_NAME_LIMIT], const char *name, size_t length) {
+  char text[HOST_NAME_LIMIT + 2];
   MeshAddress address;
-  bool is_numeric = strspn(value, "0123456789.") >= length;
-  if (length >= HOST_NAME_LIMIT || value[length] != ':' || !mc_parse_port(value + length + 1, &port) || port == 0 ||
-      (is_numeric && !mesh_address_parse(value, &address))) {
+  if (length == 0 || length >= HOST_NAME_LIMIT) return false;
+  snprintf(text, sizeof text, "%.*s:1", (int)length, name);
+  if (strspn(text, "0123456789.") < length) {
+    text[length] = '\0';
+  } else {
+    if (!mesh_address_parse(text, &address)) return false;
+    /* The system's resolver would read leading zeros as octal. */
+    snprintf(text, sizeof text, "%u.%u.%u.%u", address.ip[0], address.ip[1], address.ip[2], address.ip[3]);
+  }
+  size_t used = strlen(names);
+  return (size_t)snprintf(names + used, HOST_NAME_LIMIT - used, "%s%s", used ? "," : "", text) < HOST_NAME_LIMIT - used;
+}
+
+static bool set_server(Settings *settings, const char *value) {
+  char names[HOST_NAME_LIMIT] = "";
+  const char *at = value;
+  uint16_t port = 0;
+  bool is_valid;
+  for (;; at += 1 + strspn(at + 1, " ")) {
+    size_t length = strspn(at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
+    is_valid = add_server_name(names, at, length);
+    at += length;
+    if (!is_valid || *at != ',') break;
+  }
+  if (!is_valid || *at != ':' || !mc_parse_port(at + 1, &port) || port == 0) {
     return refuse(settings, "server is '%.100s', but must be a name or an IPv4 address and a port, such as "
                             "play.example.org:6900", value);
   }
-  /* The system's resolver would read leading zeros as octal. */
-  if (is_numeric) {
-    snprintf(settings->server_name, HOST_NAME_LIMIT, "%u.%u.%u.%u", address.ip[0], address.ip[1], address.ip[2],
-             address.ip[3]);
-  } else {
-    snprintf(settings->server_name, HOST_NAME_LIMIT, "%.*s", (int)length, value);
-  }
+  memcpy(settings->server_name, names, sizeof names);
   settings->server_port = port;
   return true;
 }

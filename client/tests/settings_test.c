@@ -27,6 +27,12 @@ TEST(reads_settings_as_people_save_them) {
   CHECK(!strcmp(settings.cache_dir, "//host/share"));
 }
 
+TEST(reads_several_servers_with_one_port) {
+  CHECK(parse(TEXT("server: 192.0.2.01, play.example.org,192.0.2.3:6901")));
+  CHECK(!strcmp(settings.server_name, "192.0.2.1,play.example.org,192.0.2.3") && settings.server_port == 6901);
+  CHECK(refuses(TEXT("server: a,:1"), "and a port") && refuses(TEXT("server: a:1,b:1"), "and a port"));
+}
+
 TEST(reads_utf16_of_both_orders) {
   static const uint16_t text[] = u"\ufeffgame_dir: /\u00e9\ub77c\U0001f600\r\n";
   for (size_t form = 0; form < 4; form++) {

@@ -24,6 +24,7 @@ enum : std::uint16_t {
   save_guild_storage = 0x3019,
   load_guild = 0x3031,
   load_castles = 0x3040,
+  take_attachment = 0x304a,
   save_quests = 0x3061,
   save_items = 0x308b,
   variables = 0x3804,

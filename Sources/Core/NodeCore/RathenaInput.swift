@@ -74,6 +74,11 @@ package enum RathenaInput {
   case endCut(UInt64)
   case checkDatabase
   case database(DatabaseState)
+  /// See `MultiplexerInput.storedMail`.
+  case storedMail([MailStamp])
+  /// For the shell of another home host; at most `CharLinkMessage.requestLimit` bytes. Dropped without a link, and lost
+  /// with one.
+  case toHome(HostID, [UInt8])
   /// Answers a `fetch` action. Nil: there is no such object.
   case fetched(PlainConnectionID, ClientObject, [UInt8]?)
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,
@@ -93,6 +98,8 @@ package enum RathenaEvent: Sendable {
   /// The count of messages refused for lack of a role has reached a power of two. The host sent the latest.
   case missingRole(HostID, Roles, count: UInt64)
   case reply(topic: UInt8, [UInt8])
+  /// From a class 0 host with the roles `bridge` and `home`, or an answer to one.
+  case fromHome(HostID, [UInt8])
   /// This bridge has closed the game.
   case gameClosed(by: HostID)
 }

@@ -162,6 +162,11 @@ package struct RathenaRoles {
     case .endCut(let id): tellBridge(.endCut(id), mesh, &effects)
     case .checkDatabase: tellBridge(.checkDatabase, mesh, &effects)
     case .database(let state): tellBridge(.database(state), mesh, &effects)
+    case .storedMail(let stamps): tellBridge(.storedMail(stamps), mesh, &effects)
+    case .toHome(let host, let body):
+      precondition(body.count <= CharLinkMessage.requestLimit)
+      if !mesh.isLinked(to: host) { effects.commands.append(.wantLink(host, true, forPlayers: false)) }
+      if mesh.host(host).revision >= .homes { body.withUnsafeBytes { effects.send(.home($0), toPeer: host) } }
     case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
@@ -411,6 +416,12 @@ package struct RathenaRoles {
       if CharLinkMessage.isOfBridge(bytes) { return receive(try .init(bytes), from: host, mesh, &effects) }
       switch try CharLinkMessage.FromHost(bytes) {
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
+      case .home(let body):
+        let (sender, own) = (mesh.host(host), mesh.host(mesh.ownHost))
+        guard sender.trustClass == 0, own.trustClass == 0,
+          [sender, own].contains(where: { $0.roles.contains([.bridge, .home]) })
+        else { return countRefusal(host, .home) }
+        events.append(.fromHome(host, [UInt8](body)))
       case .open(let stream, let shard, let epoch, _) where !admitsServer(shard, host, epoch, mesh):
         effects.send(.close(stream: stream, isOutdated: false), to: host)
       default: tellBridge(.message(bytes, from: host), mesh, &effects)

@@ -91,6 +91,7 @@ struct Eligibility {
   func mayHold(_ host: PlacementHost, _ kind: PlacementShard.Kind, toMaps: Unfit, toBridge: Unfit) -> Bool {
     switch kind {
     case .maps: toMaps.isDisjoint(with: .holdsNothing)
+    case .bridge where rules.hasHomeFailover && !host.roles.contains(.bridge): false
     case .bridge: toBridge.isEmpty || (host.trustClass <= 1 && toMaps.isDisjoint(with: .holdsNothing))
     }
   }

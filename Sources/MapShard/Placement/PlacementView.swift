@@ -67,6 +67,8 @@ package struct PlacementRules: Hashable, Sendable {
   package var requirements = Requirements()
   /// `auto_distribute`; false: only pins, orders, drains and deaths move shards.
   package var movesByItself = true
+  /// Three hosts can be home. Only bridges then hold `@bridge`, so that no takeover needs a second move.
+  package var hasHomeFailover: Bool = false
 
   /// What a host needs to own shards. One that has less may hold copies.
   package struct Requirements: Hashable, Sendable {

@@ -27,6 +27,13 @@ package struct Configured {
   }
 }
 
+extension RunOptions {
+  var nodeDirectory: String {
+    let environment = ["MESH_DIR": ServiceNotice.environmentValue("MESH_DIR") ?? ""]
+    return NodeSetup.namedDirectory(folder, configuration: configuration, environment: environment) ?? NodeFolder.standard
+  }
+}
+
 extension Settings {
   var nodeFolder: NodeFolder {
     NodeFolder(keys: node.keysDirectory, data: node.dataDirectory, controlSocket: node.controlSocketPath)

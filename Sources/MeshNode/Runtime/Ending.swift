@@ -13,11 +13,13 @@ import Wire
 enum Outcome {
   /// It left, or was told to stop.
   case left
+  /// It left, and starts again with new settings.
+  case restarting
   case failed(Fault)
 
   var exitCode: ExitCode {
     switch self {
-    case .left: .ok
+    case .left, .restarting: .ok
     case .failed(let fault): fault.nodeExitCode
     }
   }
@@ -72,11 +74,17 @@ extension Shell {
     if ending.phase == .running { leave() } else { end(.left) }
   }
 
+  func restart() {
+    guard ending.phase == .running else { return }
+    ending.outcome = .restarting
+    leave()
+  }
+
   func leave() {
     guard ending.phase == .running else { return }
     ending.phase = .leaving
     tell(Announcement(name: .nodeLeaving, level: .notice, subject: identity.host, text: "leaving the mesh"))
-    output.notice.stopping("leaving")
+    if case .restarting = ending.outcome { output.notice.status("restarting") } else { output.notice.stopping("leaving") }
     if rathena != nil { handle(.rathena(.closeDoor)) }
     closeDoor()
   }

@@ -68,7 +68,9 @@ extension Shell {
 
   func host(named text: String) throws(Fault) -> HostID {
     if let id = HostID(text), identity.roster.certificate(of: id) != nil { return id }
-    let found = identity.roster.hosts.filter { name(of: $0) == text }
+    var found = identity.roster.hosts.filter { name(of: $0) == text }
+    // A replacement may have the name of a revoked host.
+    if found.count > 1 { found.removeAll { identity.roster.revocation(of: $0) != nil } }
     guard let host = found.first, found.count == 1 else {
       throw Fault(.hostUnknown, ["name": text.printable(limit: 40)])
     }

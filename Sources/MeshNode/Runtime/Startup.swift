@@ -33,21 +33,29 @@ package enum Startup {
       log.warning("\(warning.text)", metadata: ["event": "config.warning", "code": "\(warning.code.rawValue)"])
     }
     do throws(Fault) {
-      try Hardened.process(log)
-      let lock = try DataLock(folder: settings.node.dataDirectory)
-      defer { lock.release() }
-      let database = try PrivateDatabase(settings, log: log)
-      defer { database?.stop() }
-      var parts = try assemble(settings, options)
-      parts.database = database
-      return live(parts, begin: begin)
+      let outcome = try run(settings, options, log, begin: begin)
+      guard case .restarting = outcome else { return outcome.exitCode }
+      // The process stays the same, so a service manager notices nothing.
+      execv(ProgramFolder.path + "/mesh-node", CommandLine.unsafeArgv)
+      throw Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(String(cString: strerror(errno)))"])
     } catch {
       tell(error, settings.node.logFormat, log)
       return error.nodeExitCode
     }
   }
 
-  private static func live(_ parts: ShellParts, begin: UInt64) -> ExitCode {
+  private static func run(_ settings: Settings, _ options: RunOptions, _ log: Logger, begin: UInt64) throws(Fault) -> Outcome {
+    try Hardened.process(log)
+    let lock = try DataLock(folder: settings.node.dataDirectory)
+    defer { lock.release() }
+    let database = try PrivateDatabase(settings, log: log)
+    defer { database?.stop() }
+    var parts = try assemble(settings, options)
+    parts.database = database
+    return live(parts, begin: begin)
+  }
+
+  private static func live(_ parts: ShellParts, begin: UInt64) -> Outcome {
     let shell = Shell(parts)
     var outcome: Outcome
     do throws(Fault) {
@@ -66,7 +74,7 @@ package enum Startup {
         "the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
     }
     if case .failed(let fault) = outcome { tell(fault, parts.settings.node.logFormat, shell.output.log) }
-    return outcome.exitCode
+    return outcome
   }
 
   /// Why the process ends: in the form that people read, or as one line of a log that machines read.

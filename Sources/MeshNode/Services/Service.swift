@@ -20,6 +20,8 @@ protocol Service: AnyObject {
   var warnings: [Warning] { get }
   /// After `shell.settings` has changed.
   func reloaded()
+  /// After `RathenaHost.homeRole` has changed.
+  func homeRoleChanged(from before: HomeRole)
   /// The node is closing.
   func stop()
 }
@@ -31,6 +33,7 @@ extension Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? { nil }
   var warnings: [Warning] { [] }
   func reloaded() {}
+  func homeRoleChanged(from before: HomeRole) {}
   func stop() {}
 }
 

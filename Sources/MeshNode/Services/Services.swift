@@ -45,6 +45,7 @@ final class Services {
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
     let extensions = ExtensionReports(shell, mapServers: mapServers)
 
+    let home = try HomeService(shell)
     // The order matters twice. An event is announced before its consequences are. And `deploy` reports which
     // map-servers are outdated, so `mapServers` must have seen a new world before it.
     all = [
@@ -53,10 +54,10 @@ final class Services {
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
-      ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall, crashes]),
+      ShopUploader(shell), ShopPublisher(shell), HealthService(shell, sources: [sql, mapServers, firewall, crashes, home]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      BackupService(shell), BottleneckService(shell),
+      BackupService(shell), BottleneckService(shell), home, HomeEnrolment(shell, home: home),
     ]
     routes = ControlDesk.Routes(
       status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),
@@ -66,6 +67,8 @@ final class Services {
     doctor.status = routes.status
     control = ControlDesk(shell, routes, services: all)
     (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
+    routes.status.home = { home.status }
+    home.roleChanged = { [unowned self] before in for service in all { service.homeRoleChanged(from: before) } }
   }
 
   private static func supervisor(_ parts: ShellParts) throws(Fault) -> Supervisor? {

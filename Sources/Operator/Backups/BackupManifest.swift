@@ -98,3 +98,8 @@ package enum BackupPart: String, Sendable {
 
   static let required: [BackupPart] = [.tree, .releases, .records, .world, .mapState]
 }
+
+extension BackupManifest {
+  /// The databases come from the mesh's own MariaDB server, and the tree's settings name that server.
+  package var hasFailover: Bool { settings["p2p_settings.home.rathena_dir"].map { $0 != "\"\"" && $0 != "" } ?? false }
+}

@@ -11,7 +11,7 @@ package import RathenaTree
 package final class DatabaseDump {
   /// With `--verbose`, the program prints this once it has its locks or its transaction.
   private static let firstTableLine: [UInt8] = Array("Retrieving table structure".utf8)
-  private static let commonOptions: [String] = [
+  static let commonOptions: [String] = [
     // Names are often in another encoding than their column claims.
     "--default-character-set=binary", "--hex-blob", "--no-tablespaces", "--max-allowed-packet=1G",
   ]
@@ -109,7 +109,7 @@ package final class DatabaseDump {
   }
 
   /// A file keeps the password out of the list of processes.
-  private static func options(for login: GameDatabase.Login, including other: String?) -> [UInt8] {
+  static func options(for login: GameDatabase.Login, including other: String?) -> [UInt8] {
     func line(_ key: String, _ value: some Sequence<UInt8>) -> [UInt8] {
       let escaped = value.flatMap {
         $0 == UInt8(ascii: "\\") || $0 == UInt8(ascii: "\"") ? [UInt8(ascii: "\\"), $0] : [$0]
@@ -127,7 +127,7 @@ package final class DatabaseDump {
   }
 
   /// Fails for settings that the game does not use.
-  private static func account(of login: GameDatabase.Login) throws(DatabaseFailure) -> BackupManifest.Account {
+  static func account(of login: GameDatabase.Login) throws(DatabaseFailure) -> BackupManifest.Account {
     let connection = try login.connect()
     defer { connection.close() }
     let name = try connection.rows("SELECT CURRENT_USER()").first?[0] ?? ""

@@ -99,9 +99,10 @@ package struct DatabaseLoad {
 
   private func entry(for database: GameDatabase) -> BackupManifest.Database? {
     let server = database.server
-    return backup.manifest.databases.first {
-      ($0.host, $0.port, $0.name) == (server.host, server.port, server.database)
-    }
+    let namesakes = backup.manifest.databases.filter { $0.name == server.database }
+    // With failover of home, the backup comes from the mesh's own server.
+    return namesakes.first { ($0.host, $0.port) == (server.host, server.port) }
+      ?? namesakes.first { backup.manifest.hasFailover && $0.wasOnThisMachine && database.isOnThisMachine }
   }
 
   private func tableCount(_ login: GameDatabase.Login) throws(DatabaseFailure) -> Int {

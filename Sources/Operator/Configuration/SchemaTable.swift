@@ -9,6 +9,7 @@ extension Schema {
     (root + ".node", "Files and logs of this node"),
     (root + ".bridge", "The node beside the char-server"),
     (root + ".supervisor", "Map-servers on this host"),
+    (root + ".home", "Failover of home; `mesh-ctl home enable` sets these on all three hosts"),
     (root + ".firewall", "Limits on what hosts may create; read by bridges"),
     (root + ".clients", "Checks of game clients; read by doors and bridges"),
   ]
@@ -270,6 +271,20 @@ extension Schema {
     Setting(
       "supervisor.sandbox_sockets", \.supervisor.sandboxSockets, .paths(atMost: 64), .restart,
       "Further Unix sockets, or folders with sockets, that sandboxed map-servers may connect to. MariaDB's socket is allowed automatically. Before Landlock 9, any entry allows all Unix sockets."
+    ),
+
+    // MARK: Home
+    Setting(
+      "home.rathena_dir", \.home.rathenaDirectory, pathOrNone, .restart,
+      "The tree from which this host runs the login-server, the char-server and the web-server while it is home, and which `mesh-ctl deploy` reads. Empty: this host takes no part in a failover."
+    ),
+    Setting(
+      "home.first_port", \.home.firstPort, .number(.count, 1_024...65_000), .restart,
+      "The first of seven ports on 127.0.0.1. It is this host's copy of the database, and the next one leads websites to the primary. It cannot change while failover is enabled."
+    ),
+    Setting(
+      "home.hook", \.home.hook, pathOrNone, .live,
+      "A program that home runs after a takeover, and when a home host fails or returns, for example to update DNS. A relative path counts from `home.rathena_dir`. Empty: none."
     ),
 
     // MARK: Firewall

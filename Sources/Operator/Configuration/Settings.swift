@@ -14,6 +14,7 @@ package struct Settings: Sendable {
   package var node = Node()
   package var bridge = Bridge()
   package var supervisor = Supervisor()
+  package var home: HomeOptions = HomeOptions()
   package var firewall: FirewallOptions = FirewallOptions()
   package var clients: ClientOptions = ClientOptions()
 

@@ -6,9 +6,15 @@ package protocol SQLMachine: AnyObject {
   func randomNumber() -> UInt64
   /// A session with the database that this host's tree names. It connects at its first job.
   func openSession(isLog: Bool) -> any SQLSession
+  /// The same with the operator's database, at home. That is another one only if home has failover.
+  func openOperatorSession(isLog: Bool) -> any SQLSession
   /// Whether the process waits for input, or is gone.
   func isAsleep(_ process: Int32) -> Bool
   func tell(_ report: ProxyReport)
+}
+
+extension SQLMachine {
+  package func openOperatorSession(isLog: Bool) -> any SQLSession { openSession(isLog: isLog) }
 }
 
 package protocol SQLSession: AnyObject {

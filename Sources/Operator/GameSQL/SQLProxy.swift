@@ -36,6 +36,10 @@ package final class SQLProxy {
     case .fromBridge(let packet): bridge.received(packet)
     case .fromHost(let host, let isTrusted, let packet):
       if isHome { hosts.received(packet, from: host, isTrusted: isTrusted) }
+    case .isHome(let isHome):
+      home.hasOperatorDatabase = isHome
+      // The stream leads to the earlier home.
+      if isHome { bridge.reset() }
     case .verdict(let id, let verdict): hosts.judged(id, verdict)
     case .pause(let milliseconds): scheduler.pause(for: UInt64(milliseconds))
     }

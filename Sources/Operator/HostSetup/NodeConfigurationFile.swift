@@ -37,6 +37,11 @@ package struct NodeConfigurationFile {
 
   package mutating func set(_ key: String, text: String) { set(key, NodeSetup.quoted(text)) }
 
+  /// - Parameter prefix: a key, or a section with its dot.
+  package mutating func remove(_ prefix: String) {
+    values = values.filter { !$0.key.hasPrefix(NodeConfigurationFile.root + prefix) }
+  }
+
   /// Switches off the bridge, the map-servers and their database.
   package mutating func removeGame() {
     set("bridge.enable", "no")

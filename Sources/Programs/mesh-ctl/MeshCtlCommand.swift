@@ -27,7 +27,7 @@ struct MeshCtlCommand: ParsableCommand {
       PlayersCommand.self, WhoCommand.self, PlayerCommand.self, DrillCommand.self, FirewallCommand.self,
       CharCommand.self, ClientsCommand.self, DashboardCommand.self, RatingsCommand.self, SQLCommand.self,
       SetupCommand.self, InviteCommand.self, JoinCommand.self, DeployCommand.self, BackupCommand.self,
-      RestoreCommand.self, NetworkCommand.self,
+      RestoreCommand.self, HomeCommand.self, NetworkCommand.self,
       InitCommand.self, AdmitCommand.self, AcceptCommand.self, RenewCommand.self, RevokeCommand.self, LeaveCommand.self,
       ReloadCommand.self, AuditCommand.self,
       KeyCommand.self, WorldCommand.self, RathenaCommand.self, ConfigCommand.self, ExplainCommand.self,

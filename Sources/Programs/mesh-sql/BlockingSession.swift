@@ -6,6 +6,8 @@ import RathenaTree
 struct HostTree: Sendable {
   let root: String
   let interConfiguration: String
+  /// For a port of the tree, the one to use instead.
+  var detours: [UInt16: UInt16] = [:]
 
   /// Reads the configuration each time, so a changed password needs no restart.
   func databases() throws(Fault) -> MapServerDatabases {
@@ -82,7 +84,7 @@ final class BlockingSession {
   }
 
   private func connect(collation: UInt8) throws(DatabaseFailure) -> MariaDBConnection {
-    try databases().connect(isLog: isLog, collation: collation)
+    try databases().connect(isLog: isLog, collation: collation, detours: tree.detours)
   }
 
   private func databases() throws(DatabaseFailure) -> MapServerDatabases {

@@ -25,6 +25,15 @@ struct MeshSQLCommand: ParsableCommand {
   @Flag(help: "This host's database is the operator's.")
   var home: Bool = false
 
+  @Option(help: ArgumentHelp("With failover of home, the tree that names the operator's database.", valueName: "folder"))
+  var operatorTree: String?
+
+  @Option(help: ArgumentHelp("The port of this host's replica in that tree.", valueName: "port"))
+  var replicaPort: UInt16 = 0
+
+  @Option(help: ArgumentHelp("The port to use instead, which leads to the primary.", valueName: "port"))
+  var primaryPort: UInt16 = 0
+
   @Flag(help: "This host has trust class 1 or 2.")
   var volunteer: Bool = false
 
@@ -35,8 +44,9 @@ struct MeshSQLCommand: ParsableCommand {
     }
     // A service manager may signal all processes at once, and the map-servers still have to save.
     signal(SIGTERM, SIG_IGN)
-    let shell = try ProxyShell(
-      HostTree(root: rathena, interConfiguration: interConfig), isHome: home, isVolunteer: volunteer)
+    let own = HostTree(root: rathena, interConfiguration: interConfig)
+    let replicated = operatorTree.map { HostTree(root: $0, interConfiguration: "", detours: [replicaPort: primaryPort]) }
+    let shell = try ProxyShell(own, operatorTree: replicated ?? own, isHome: home, isVolunteer: volunteer)
     try shell.run(ProxyPorts(mysql: mysqlPort, scripts: scriptPort))
     // A thread may still be inside the client library, whose exit handlers must not run then.
     _exit(0)

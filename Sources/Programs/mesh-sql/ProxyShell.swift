@@ -12,6 +12,7 @@ final class ProxyShell {
 
   private let loop: Loop
   private let tree: HostTree
+  private let operatorTree: HostTree
   private let isHome: Bool
   private let isVolunteer: Bool
   private let threads: SessionThreads
@@ -22,10 +23,10 @@ final class ProxyShell {
   private var tickAt: UInt64 = .max
   private var endAt: UInt64?
 
-  init(_ tree: HostTree, isHome: Bool, isVolunteer: Bool) throws {
-    (self.tree, self.isHome, self.isVolunteer) = (tree, isHome, isVolunteer)
+  init(_ tree: HostTree, operatorTree: HostTree, isHome: Bool, isVolunteer: Bool) throws {
+    (self.tree, self.operatorTree, self.isHome, self.isVolunteer) = (tree, operatorTree, isHome, isVolunteer)
     loop = try Loop()
-    threads = try SessionThreads(loop, tree)
+    threads = try SessionThreads(loop)
   }
 
   /// Returns when the node has gone.
@@ -58,7 +59,8 @@ extension ProxyShell: SQLMachine {
   var now: UInt64 { loop.now.monotonic / 1_000_000 }
 
   func randomNumber() -> UInt64 { .random(in: 1 ... .max) }
-  func openSession(isLog: Bool) -> any SQLSession { threads.open(isLog: isLog) }
+  func openSession(isLog: Bool) -> any SQLSession { threads.open(tree, isLog: isLog) }
+  func openOperatorSession(isLog: Bool) -> any SQLSession { threads.open(operatorTree, isLog: isLog) }
 
   func isAsleep(_ process: Int32) -> Bool {
     let file = open("/proc/\(process)/stat", O_RDONLY | O_CLOEXEC)

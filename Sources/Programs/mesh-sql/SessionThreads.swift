@@ -13,13 +13,16 @@ final class SessionThreads {
   private final class Session: SQLSession {
     private unowned let threads: SessionThreads
     private let isLog: Bool
+    private let tree: HostTree
     private var worker: Worker?
 
-    init(_ threads: SessionThreads, isLog: Bool) { (self.threads, self.isLog) = (threads, isLog) }
+    init(_ threads: SessionThreads, _ tree: HostTree, isLog: Bool) {
+      (self.threads, self.tree, self.isLog) = (threads, tree, isLog)
+    }
 
     func run(_ job: SQLJob, done: @escaping (SQLOutcome) -> Void) {
       let finish = threads.expect(done)
-      if worker == nil { worker = Worker(threads.tree, isLog: isLog) }
+      if worker == nil { worker = Worker(tree, isLog: isLog) }
       guard let worker else { return finish(.unreachable("mesh-sql cannot start another thread")) }
       worker.add { finish($0.run(job)) }
     }
@@ -27,14 +30,12 @@ final class SessionThreads {
     func close() { worker.take()?.add(nil) }
   }
 
-  private let tree: HostTree
   private let outcomes: Outcomes = Outcomes()
   private var wakeup: Wakeup?
   private var waiting: [UInt64: (SQLOutcome) -> Void] = [:]
   private var lastNumber: UInt64 = 0
 
-  init(_ loop: Loop, _ tree: HostTree) throws {
-    self.tree = tree
+  init(_ loop: Loop) throws {
     wakeup = try loop.wakeup { [unowned self] in
       for (number, outcome) in outcomes.list.withLock({ exchange(&$0, with: []) }) {
         waiting.removeValue(forKey: number)?(outcome)
@@ -44,7 +45,7 @@ final class SessionThreads {
 
   var isIdle: Bool { waiting.isEmpty }
 
-  func open(isLog: Bool) -> any SQLSession { Session(self, isLog: isLog) }
+  func open(_ tree: HostTree, isLog: Bool) -> any SQLSession { Session(self, tree, isLog: isLog) }
 
   /// Any thread may call the result.
   private func expect(_ done: @escaping (SQLOutcome) -> Void) -> @Sendable (SQLOutcome) -> Void {

@@ -33,6 +33,8 @@ package enum BridgeInput {
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.
   case database(DatabaseState)
+  /// See `MultiplexerInput.storedMail`.
+  case storedMail([MailStamp])
   case probeServers
   /// See `GameCut`. The number must be new.
   case beginCut(UInt64)
@@ -188,6 +190,7 @@ package struct Bridge {
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
     case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .probeServers: run(.probeServers, mesh, &effects)
+    case .storedMail(let stamps): run(.storedMail(stamps), mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
     case .database(let state): deliver(charServer.endCheck(with: state, &effects), mesh, &effects)
     case .beginCut(let id):
@@ -424,7 +427,7 @@ package struct Bridge {
     _ message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Bool {
     switch message {
-    case .begin, .close, .door(_, .closed), .prepare, .hello: return true
+    case .begin, .close, .door(_, .closed), .prepare, .hello, .home: return true
     case .chosen:
       if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
       effects.commands.append(.report(host.id))
@@ -543,7 +546,7 @@ package struct Bridge {
       // A bridge of the first release chooses among all doors, and does not say which.
       let mayBeExposed = sender.revision < .trust && mesh.hosts(withRole: .door).contains { $0.trustClass != 0 }
       run(.chosen(player, map, isExposed: isExposed || mayBeExposed), mesh, &effects)
-    case .prepare, .hello, .offer, .clients, .request, .update: break  // handled earlier
+    case .prepare, .hello, .home, .offer, .clients, .request, .update: break  // handled earlier
     }
   }
 

@@ -111,7 +111,7 @@ struct CharServerFrames {
   private mutating func receive(
     _ frame: Frame, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    if probe.takes(frame) { return }
+    if parts.backend.upstream.takes(ownAnswer: frame, &step) || probe.takes(frame) { return }
     if parts.gate.takes(answer: frame, &parts.sessions, &parts.backend, &step) { return }
     // A frame that the operator's build has added names no known receiver.
     let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)

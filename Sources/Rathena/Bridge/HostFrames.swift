@@ -71,7 +71,10 @@ struct HostFrames {
     var refusal: FrameRefusal? = .malformed
     if let frame {
       // A repeated save does no harm, but a repeated mail would duplicate its attachments.
-      let mayRepeat = !SaveKind.isKept(frame.command) && !parts.backend.shards.isWitnessed(sequence, of: reign)
+      // With a replicated database, `StoredMail` leaves out what has arrived before.
+      let mayRepeat =
+        !SaveKind.isKept(frame.command) && !parts.backend.shards.isWitnessed(sequence, of: reign)
+        && !parts.settings.isDatabaseReplicated
       refusal = handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &parts, &step)
     }
     if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }

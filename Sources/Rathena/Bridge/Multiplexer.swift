@@ -106,6 +106,9 @@ package struct Multiplexer {
     case .upstreamClosed: charServer.closeUpstream(&parts, &step)
     case .probeServers: if isLinked, isActive { charServer.probeServers(&step) }
     case .databaseMayHaveRestarted: parts.backend.upstream.doubtDatabaseConnections()
+    case .storedMail(let stamps):
+      parts.backend.upstream.noteStored(mail: stamps, at: step.now.wall)
+      parts.attachments = UnsavedAttachments()
     case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &parts, &step)
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):

@@ -81,6 +81,9 @@ package enum MultiplexerInput {
   case upstreamClosed
   /// Follows `upstreamOpened`. The char-server may not have noticed that its connection to the database is lost.
   case databaseMayHaveRestarted
+  /// With a replicated database, before the first answer on each link: the newest mail that the database has. Attachments
+  /// that no map-server has acknowledged are back in their mails by now.
+  case storedMail([MailStamp])
   /// Once a second. See `ServerProbe`.
   case probeServers
   /// The link must end. The char-server may have sent these last bytes while its database accepted no writes.

@@ -9,6 +9,8 @@ package struct MultiplexerSettings: Sendable {
   package var policy: PolicySettings = PolicySettings()
   /// False: players keep the door of their login, whatever the latency.
   package var prefersNearDoors: Bool = true
+  /// Home has failover, so another database can take over and lack every write that has had no answer.
+  package var isDatabaseReplicated: Bool = false
   /// Random bytes with which doors authenticate their clients' tickets. Nil: doors issue none.
   package var ticketKey: [UInt8]?
   /// What the char-server is told; the same for all bridges.

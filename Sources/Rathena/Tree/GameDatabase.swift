@@ -8,15 +8,17 @@ package struct GameDatabase {
     package let server: MariaDBServer
     package let password: [UInt8]
 
-    package func connect() throws(DatabaseFailure) -> MariaDBConnection {
+    package func connect(answerSeconds: UInt32? = nil) throws(DatabaseFailure) -> MariaDBConnection {
       try password.withUnsafeBytes { password in
-        Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: password, allowsSocket: true) }
+        Result { () throws(DatabaseFailure) in
+          try MariaDBConnection(server, password: password, allowsSocket: true, answerSeconds: answerSeconds)
+        }
       }.get()
     }
   }
 
   /// The prefixes of rAthena's settings. The first account of a database is the one that may usually do most.
-  private static let prefixes: [String] = [
+  package static let prefixes: [String] = [
     "char_server", "login_server", "map_server", "ipban_db", "web_server", "log_db",
   ]
   /// A game may leave these settings wrong, because it does not use the feature.
@@ -27,6 +29,8 @@ package struct GameDatabase {
 
   /// One for each user; never empty.
   package private(set) var logins: [Login]
+  /// The prefixes of the settings that name this database, such as `char_server`.
+  package private(set) var users: [String]
   package let isOptional: Bool
   /// Tables with these names hold only logs.
   package let logTables: Set<String>
@@ -47,9 +51,11 @@ package struct GameDatabase {
       let login = Login(
         server: MariaDBServer(settings, prefix: prefix), password: settings[prefix + "_pw"]?.bytes ?? [])
       guard let index = all.firstIndex(where: { $0.isSame(as: login.server) }) else {
-        all.append(GameDatabase(logins: [login], isOptional: optionalPrefixes.contains(prefix), logTables: logTables))
+        let isOptional = optionalPrefixes.contains(prefix)
+        all.append(GameDatabase(logins: [login], users: [prefix], isOptional: isOptional, logTables: logTables))
         continue
       }
+      all[index].users.append(prefix)
       if !all[index].logins.contains(where: { $0.server.user == login.server.user }) { all[index].logins.append(login) }
     }
     return all

@@ -14,6 +14,8 @@ package struct ImportPlan: Sendable {
     /// Between the servers; and the file that it stands in.
     package var password: (text: String, file: String)?
     package var database: Database?
+    /// Further lines of the inter configuration. A key without a value is taken out.
+    package var interSettings: [(key: String, value: String?)] = []
     /// An NPC script that map-servers are to load.
     package var script: String?
     /// The value of `supervisor.inter_config`.
@@ -78,6 +80,7 @@ package struct ImportPlan: Sendable {
         try home(wishes, bridgeWasElsewhere: bridgeWasElsewhere, &charFile)
       }
       if let database = wishes.database { try use(database, wishes.interConfiguration, &interFile) }
+      for (key, value) in wishes.interSettings { interFile.set(key, value) }
       if let script = wishes.script { mapFile.set("npc", script) }
     }
     let servers: [(ImportFile, String, ConfigurationDialect)] = [

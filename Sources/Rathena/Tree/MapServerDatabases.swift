@@ -42,13 +42,17 @@ package struct MapServerDatabases {
   }
 
   /// - Parameter collation: the one that the map-server's client library asks for.
-  package func connect(isLog: Bool, collation: UInt8) throws(DatabaseFailure) -> MariaDBConnection {
+  /// - Parameter detours: for a port of the tree, the one to use instead.
+  package func connect(isLog: Bool, collation: UInt8, detours: [UInt16: UInt16] = [:]) throws(DatabaseFailure)
+    -> MariaDBConnection
+  {
     let prefix = isLog ? "log_db" : "map_server"
+    var server = MariaDBServer(inter, prefix: prefix)
+    server.port = detours[server.port] ?? server.port
     return try (inter[prefix + "_pw"]?.bytes ?? []).withUnsafeBytes { password in
       Result { () throws(DatabaseFailure) in
         try MariaDBConnection(
-          MariaDBServer(inter, prefix: prefix), password: password, allowsSocket: true, collation: collation,
-          answerSeconds: 600)
+          server, password: password, allowsSocket: true, collation: collation, answerSeconds: 600)
       }
     }.get()
   }

@@ -29,7 +29,7 @@ final class GameClient {
   /// When a packet last arrived.
   private(set) var heardAt: Double = 0
   /// Gives the local IPv4 address for a login; 0 leaves the choice to the kernel.
-  var sourceAddress: () -> UInt32 = GameNetwork.nextPlayerAddress
+  var sourceAddress: (() -> UInt32)?
 
   private let server: GameServer
   private let user: String
@@ -92,8 +92,8 @@ final class GameClient {
   }
 
   private func authenticate() throws {
-    (inbox, source) = ([], sourceAddress())
-    try connect(to: server.login)
+    (inbox, source) = ([], sourceAddress?() ?? server.sourceAddress ?? GameNetwork.nextPlayerAddress())
+    try connect(to: LinkAddress(ipv4: server.doors?.any ?? server.login.ipv4, port: server.login.port))
     send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
     let accepted = try take("the login-server's answer") { $0 }
     if accepted.id != 0x0ac4, accepted.u8(at: 2) == GameClient.stillOnline,

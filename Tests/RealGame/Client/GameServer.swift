@@ -1,5 +1,14 @@
 import Glibc
 import RathenaProtocol
+import Synchronization
+
+/// The hosts at which a login succeeds at present, with failover of home.
+final class LoginDoors: Sendable {
+  private let addresses: Mutex<[String]> = Mutex([])
+
+  func set(_ hosts: [String]) { addresses.withLock { $0 = hosts } }
+  var any: UInt32? { addresses.withLock { $0.randomElement() }.map { UInt32(bigEndian: inet_addr($0)) } }
+}
 
 /// Where clients log in, and how to split what they receive.
 struct GameServer {
@@ -9,6 +18,12 @@ struct GameServer {
   var staysOnHost: Bool = false
   /// Records what clients send to map-servers.
   var sentPackets: SentPackets?
+  /// Replace the address of `login`, unless there are none.
+  var doors: LoginDoors?
+  /// For clients that name none. 0 lets the system choose.
+  var sourceAddress: UInt32?
+  /// After so many failed actions in a row, a player logs in again.
+  var failuresBeforeLogin: Int = 8
 
   /// - Parameter host: an IPv4 address.
   init(host: String, port: UInt16, packets: FrameTable) {

@@ -133,7 +133,7 @@ final class Game {
   private func newErrors() -> [Consoles.Line] {
     ordinaryErrors.formUnion(consoles.read(Rathena.Server.allCases.map(single.rathena.log)).map(\.pattern))
     var seen = ordinaryErrors
-    let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap(\.consoles)
+    let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap { $0.consoles + $0.homeConsoles }
     return consoles.read(files).filter { line in
       let pattern = line.pattern
       // A standby that is stopped while it loads leaves an incomplete line.

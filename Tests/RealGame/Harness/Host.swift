@@ -24,6 +24,8 @@ final class Host {
   /// The output files of all map-servers that have run here.
   var consoles: [String] { Files.names(in: nodeFolder + "/data/map-servers").map(console) }
 
+  /// Of the login-server and the char-server, if this host has taken over as home.
+  var homeConsoles: [String] { ["login", "char"].map { "\(nodeFolder)/home-rathena/log/\($0)-server.log" } }
   func console(of shard: String) -> String { "\(nodeFolder)/data/map-servers/\(shard)/output" }
 
   /// A serving map-server or a standby.
@@ -64,6 +66,16 @@ final class Host {
       throw LabError("unexpected output of mesh-ctl \(arguments[0]): \(output.prefix(300))")
     }
     return answer
+  }
+
+  /// On a home host, with an option file of its folder `data/home`.
+  func query(_ statements: String, account: String, in name: String = Rathena.databaseName) throws -> [Substring] {
+    let words = [
+      "mariadb", "--defaults-file=\(nodeFolder)/data/home/\(account)", "--batch", "--skip-column-names",
+      "--database=\(name)", "--execute=\(statements)",
+    ]
+    return try Command.run(machine.command(words, in: directory), folder: machine.folder)
+      .demand(String(statements.prefix(200))).split(separator: "\n")
   }
 
   /// Asks the control socket.

@@ -16,6 +16,10 @@ final class Mesh {
   let rathena: Rathena
   /// Home is first.
   private(set) var hosts: [Host]
+  /// From `home enable` on, rAthena's servers and the database may run on any host.
+  var hasFailover: Bool = false
+  /// With failover, the host that was home at the last look.
+  var activeHome: Host? { didSet { rathena.replicatedAt = activeHome } }
   private let plan: GamePlan
   private let release: String
   private let loop: GameLoop
@@ -26,8 +30,8 @@ final class Mesh {
     try Files.append("a passphrase for an hour\n", to: passphraseFile)
   }
 
-  var home: Host { hosts[0] }
-  private var passphraseFile: String { home.machine.folder + "/passphrase" }
+  var home: Host { activeHome ?? hosts[0] }
+  private var passphraseFile: String { hosts[0].machine.folder + "/passphrase" }
   var passphrase: [String] { ["--passphrase-file", passphraseFile] }
   private var settings: [String] { plan.settings.flatMap { ["--set", $0] } }
 
@@ -50,22 +54,23 @@ final class Mesh {
     return host
   }
 
-  func invite(_ host: Host) throws {
+  /// - Parameter key: the options that unlock the operator key, if it is not in home's folder.
+  func invite(_ host: Host, key: [String]? = nil) throws {
     let number = 3_000_000 + (hosts.firstIndex { $0 === host } ?? 0)
     let terms = host.trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(number)"]
-    let invitation: InviteReply = try home.control(json: ["invite"] + terms + passphrase)
+    let invitation: InviteReply = try home.control(json: ["invite"] + terms + (key ?? passphrase))
     try host.control(["join", invitation.token, "--name", host.name, "--yes"] + settings)
   }
 
   /// Wipes every machine, and restores the backup on home's.
-  func restore(_ backup: String) throws {
+  func restore(_ backup: String, options: [String]? = nil) throws {
     for host in hosts { try host.machine.powerOff() }
     for host in hosts {
       try Command.demand(["rm", "-r", host.nodeFolder], folder: host.machine.folder)
       try host.machine.reconnect()
     }
     let administrator = try rathena.wipe()
-    try home.control(["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + passphrase)
+    try home.control(["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase))
   }
 
   /// Returns how the command ended, because some deploys must fail.

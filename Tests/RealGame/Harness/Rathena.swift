@@ -13,7 +13,7 @@ final class Rathena {
 
   static let password: String = "secret"
   static let (loginPort, charPort, mapPort): (UInt16, UInt16, UInt16) = (6_900, 6_121, 5_121)
-  private static let databaseName: String = "ragnarok"
+  static let databaseName: String = "ragnarok"
   /// The servers' account has rights only on that database, as operators set it up.
   private static let user: String = "game"
   /// The last one is for an operator's own tables.
@@ -26,6 +26,8 @@ final class Rathena {
 
   let machine: Machine
   let tree: GameTree
+  /// With failover of home, the host whose SQL port `query` uses.
+  var replicatedAt: Host?
   private var database: LabDatabase
   private let loop: GameLoop
 
@@ -112,7 +114,7 @@ final class Rathena {
   /// After a power loss: removes the tree, and starts an empty database server. Returns its administrator's option file.
   func wipe() throws -> String {
     let (folder, port) = (database.folder, database.port)
-    try Command.demand(["rm", "-r", tree.root, folder], folder: machine.folder)
+    try Command.demand(["rm", "-rf", tree.root, folder], folder: machine.folder)
     try Files.makeFolder(folder)
     database = try machine.visit { try LabDatabase(folder: folder, port: port) }
     try Files.append(
@@ -124,7 +126,8 @@ final class Rathena {
   /// Each row is one line, with tabs between its columns. Any thread may call this.
   @discardableResult
   func query(_ statements: String, in name: String = Rathena.databaseName) throws -> [Substring] {
-    try Command.run(client(statements, in: name), folder: machine.folder).demand(String(statements.prefix(200)))
+    if let replicatedAt { return try replicatedAt.query(statements, account: "admin.cnf", in: name) }
+    return try Command.run(client(statements, in: name), folder: machine.folder).demand(String(statements.prefix(200)))
       .split(separator: "\n")
   }
 

@@ -34,6 +34,7 @@ final class Stage {
   let sentPackets: SentPackets = SentPackets()
   /// For characters that name none. 0 lets the system choose.
   var sourceAddress: UInt32?
+  var loginDoors: LoginDoors?
   /// Counts the disturbances from 1.
   var round: Int = 0
   var disturbance: Disturbance = .move
@@ -56,7 +57,7 @@ final class Stage {
 
   var server: GameServer {
     var server = GameServer(host: rathena.machine.address, port: Rathena.loginPort, packets: packets)
-    server.sentPackets = sentPackets
+    (server.sentPackets, server.doors, server.sourceAddress) = (sentPackets, loginDoors, sourceAddress)
     return server
   }
 
@@ -94,7 +95,7 @@ final class Stage {
   /// The caller logs this player in.
   func newOfflinePlayer(_ character: Character) throws -> GameClient {
     let client = loop.addClient(user: try newAccount(character), server: server)
-    if let address = character.sourceAddress ?? sourceAddress { client.sourceAddress = { address } }
+    if let address = character.sourceAddress { client.sourceAddress = { address } }
     players.append(client)
     return client
   }

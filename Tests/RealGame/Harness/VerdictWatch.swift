@@ -47,6 +47,11 @@ final class VerdictWatch {
   }
 
   private func missingServers() -> [String] {
+    guard !mesh.hasFailover else {
+      return ["login-server", "char-server"].filter { name in
+        !runs(name) { mesh.hosts.flatMap { $0.machine.processes(named: name) }.first { state(of: $0) != "T" } }
+      }.map { "no \($0) runs" }
+    }
     let servers = [Rathena.Server.login, .char].filter { server in
       !runs(server.rawValue) { mesh.rathena.process(of: server) }
     }
@@ -69,7 +74,7 @@ final class VerdictWatch {
   }
 
   private func runs(_ name: String, find: () -> pid_t?) -> Bool {
-    if processes[name].flatMap(state) == nil { processes[name] = find() }
+    if processes[name].flatMap(state) ?? "T" == "T" { processes[name] = find() }
     return processes[name].flatMap(state).map { $0 != "T" } ?? false
   }
 

@@ -64,9 +64,8 @@ struct BackupRun {
   }
 
   private func withWitness(_ body: (GameClient) throws -> Void) throws {
-    let poor = Stage.Character(place: .prontera, statements: { "UPDATE `char` SET zeny = 0 WHERE char_id = \($0)" })
     defer { game.meshed.dismissAll() }
-    try body(game.meshed.newPlayer(poor))
+    try body(game.meshed.newPlayer(.poor(at: .prontera)))
   }
 
   private func require(_ count: Economy.Count, _ subject: String) throws {

@@ -34,6 +34,7 @@ final class Couple {
   private let players: [GameClient]
   private let towns: [Stage.Place]
   private let everyone: [String]
+  private let failuresBeforeLogin: Int
   private var chance: Chance
   private var lastJourney: Double = -.infinity
   private var lastMail: Double = -.infinity
@@ -42,6 +43,7 @@ final class Couple {
   init(users: [String], server: GameServer, towns: [Stage.Place], everyone: [String], seed: UInt64) {
     (self.towns, self.everyone, chance) = (towns, everyone, Chance(seed: seed))
     players = users.map { [loop] in loop.addClient(user: $0, server: server) }
+    failuresBeforeLogin = server.failuresBeforeLogin
     loop.patience = Couple.patience
   }
 
@@ -83,7 +85,7 @@ final class Couple {
     failuresInARow += 1
     for player in players {
       for id in [0x00ed, 0x0193, 0x012e, 0x0a03] { player.send(GamePacket(id)) }
-      if failuresInARow % 8 == 0 { player.disconnect() }
+      if failuresInARow % failuresBeforeLogin == 0 { player.disconnect() }
     }
   }
 

@@ -94,10 +94,7 @@ struct Economy {
           place: towns[player / 2 % towns.count].place, skills: [Economy.pushcart, Economy.vending],
           items: Dictionary(uniqueKeysWithValues: own), statements: { Economy.membership(of: player, id: $0) }))
     }
-    auditors = try towns.map { town in
-      try game.meshed.newAccount(
-        .init(place: town.place, statements: { "UPDATE `char` SET zeny = 0 WHERE char_id = \($0)" }))
-    }
+    auditors = try towns.map { try game.meshed.newAccount(.poor(at: $0.place)) }
   }
 
   /// Every member may use the guild's storage.

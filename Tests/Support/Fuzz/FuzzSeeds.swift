@@ -55,6 +55,7 @@ package enum FuzzSeeds {
     case .relay: return RelayFuzz.seeds
     case .homeSettings: return HomeSettingsFuzz.seeds
     case .hostReports: return HostReportsFuzz.seeds
+    case .homeFailover: return HomeFailoverFuzz.seeds
     case .backups: return BackupsFuzz.seeds
     case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds

@@ -13,6 +13,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case backups
   case gameFiles = "game-files"
   case homeSettings = "home-settings"
+  case homeFailover = "home-failover"
   case hostReports = "host-reports"
   case datagram
   case handshake
@@ -68,6 +69,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .revocation: fuzzRevocation(bytes)
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
+    case .homeFailover: HomeFailoverFuzz.run(bytes)
     case .backups: BackupsFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
     case .homeSettings: HomeSettingsFuzz.run(bytes)

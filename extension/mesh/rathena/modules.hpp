@@ -19,6 +19,7 @@
 // Players and shops
 #include "players/character_saves.hpp"
 #include "players/early_clients.hpp"
+#include "players/mail_receipts.hpp"
 #include "players/players.hpp"
 #include "state/shops.hpp"
 
@@ -67,6 +68,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   auto& players = static_cast<Players&>(*modules.emplace_back(std::make_unique<Players>()));
   modules.push_back(std::make_unique<Shops>());
   modules.push_back(std::make_unique<EarlyClients>());
+  modules.push_back(std::make_unique<MailReceipts>());
 
   // Guild storage. Its checkpoint must follow that of the characters.
   auto& storages = static_cast<GuildStorages&>(*modules.emplace_back(std::make_unique<GuildStorages>()));

@@ -45,10 +45,16 @@ extension Node {
     }
     countOnThoseWhoJustCameBack(&hosts, for: world.rules.replicationFactor)
     var placed = world.shards.map { placementShard($0, now: now) }
+    var rules = world.rules
+    rules.hasHomeFailover = certified.admitted.count { certified.certified($0)?.roles.contains([.bridge, .home]) == true } >= 3
+    // Each move of home restarts the login-server and the char-server.
+    for index in placed.indices where rules.hasHomeFailover && placed[index].kind == .bridge {
+      placed[index].pin = placed[index].pin ?? shards.newestRecord(of: placed[index].id)?.owner.host
+    }
     let cores = Dictionary(hosts.map { ($0.id, $0.resources.cores) }) { first, _ in first }
     FailoverRest.apply(to: &placed, cores: cores) { stewardship.reigns[$0]?.followsFailover == true }
     var view = StewardView(
-      placement: PlacementView(salt: world.salt, rules: world.rules, hosts: hosts, shards: placed),
+      placement: PlacementView(salt: world.salt, rules: rules, hosts: hosts, shards: placed),
       admittedHolders: holders)
     view.residence = stewardship.residence
     return view

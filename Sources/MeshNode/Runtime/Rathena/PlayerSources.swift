@@ -9,14 +9,15 @@ import Wire
 /// `rathena check` reports that. A server reads its rules once at start, so they are read here when it links.
 struct PlayerSources {
   private let root: String
+  private let charServerRoot: String
   private var doesCharServerAllow: Bool = false
   private var doesMapServerAllow: [ShardID: Bool] = [:]
 
   /// - Parameter root: of this host's rAthena tree; empty without one.
-  init(root: String) { self.root = root }
+  init(root: String, charServerRoot: String) { (self.root, self.charServerRoot) = (root, charServerRoot) }
 
-  mutating func noteCharServerLink() { doesCharServerAllow = doesTreeAllow }
-  mutating func noteLinked(_ shard: ShardID) { doesMapServerAllow[shard] = doesTreeAllow }
+  mutating func noteCharServerLink() { doesCharServerAllow = doesAllow(charServerRoot) }
+  mutating func noteLinked(_ shard: ShardID) { doesMapServerAllow[shard] = doesAllow(root) }
 
   func source(_ alias: AddressAlias?, for shard: ShardID) -> Endpoint? {
     doesMapServerAllow[shard] == true ? alias?.endpoint : nil
@@ -28,5 +29,5 @@ struct PlayerSources {
     return alias?.endpoint
   }
 
-  private var doesTreeAllow: Bool { !root.isEmpty && TreeFiles.allowsLoopbackRange(root) }
+  private func doesAllow(_ root: String) -> Bool { !root.isEmpty && TreeFiles.allowsLoopbackRange(root) }
 }

@@ -13,6 +13,14 @@ import SecureChannel
 import Wire
 import WorldData
 
+/// What one of the three home hosts is at present.
+enum HomeRole {
+  case replica
+  /// It owns `@bridge`, and its database or its servers are not ready yet.
+  case takingOver
+  case serving
+}
+
 /// The shell's side of the rAthena beside this node: its sockets, and what the configuration says of them.
 final class RathenaHost {
   let sockets: PlainSockets
@@ -25,6 +33,10 @@ final class RathenaHost {
   private let lookup: NameLookup
   var sources: PlayerSources
   let hasOperatorDatabase: Bool
+  /// Nil without failover of home.
+  var homeRole: HomeRole?
+  /// With failover, the char door's clients go there instead of to `charServer`.
+  private let charClientPort: UInt16?
   /// The file that has ordered a fresh start, until it is removed.
   private var freshStartFile: String?
   var notes: BridgeNotes
@@ -38,6 +50,7 @@ final class RathenaHost {
     let runsMapServers = !settings.supervisor.rathenaDirectory.isEmpty && roles.contains(.host)
     let isDoor = roles.contains(.door)
     guard isBridge || runsMapServers || isDoor else { return nil }
+    let hasFailover = isBridge && settings.home.isEnabled && roles.contains(.home)
     let sockets = PlainSockets(loop)
     var duties = RathenaDuties()
     duties.runsMapServers = runsMapServers
@@ -54,6 +67,7 @@ final class RathenaHost {
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
+      duties.bridge?.isDatabaseReplicated = hasFailover
       duties.bridge?.policy = PolicySettings(settings.bridge)
       duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
       duties.bridge?.ticketKey = RathenaHost.secret(from: entropy)
@@ -81,8 +95,10 @@ final class RathenaHost {
     hasOperatorDatabase = certificate.trustClass == 0 && roles.contains(.home)
     self.sockets = sockets
     self.duties = duties
-    charServer = settings.bridge.charServer
-    sources = PlayerSources(root: settings.supervisor.rathenaDirectory)
+    let ports = settings.home.ports
+    (homeRole, charClientPort) = hasFailover ? (.replica, ports.charClients) : (nil, nil)
+    charServer = hasFailover ? HostAndPort(host: "127.0.0.1", port: ports.bridgeLink) : settings.bridge.charServer
+    sources = PlayerSources(root: settings.supervisor.rathenaDirectory, charServerRoot: settings.operatorTree)
     lookup = loop.nameLookup()
     notes = BridgeNotes(at: SystemClock.wall)
   }
@@ -156,6 +172,7 @@ final class RathenaHost {
         connection, to: endpoint, from: sources.source(alias, forCharServerAt: endpoint),
         backlog: PlainSockets.charServerBacklog)
     }
+    if let charClientPort, alias != nil { return open(.loopback(port: charClientPort)) }
     if let endpoint = Endpoint(address: charServer.host, port: charServer.port) { return open(endpoint) }
     do throws(UVError) {
       try lookup.lookUp(charServer.host, port: charServer.port) { open((try? $0.get())?.first(where: \.isIPv4)) }

@@ -87,6 +87,7 @@ struct RathenaAnnouncer {
         text:
           "saves and notes of the bridge that no shard's log has taken since the node began: \(count); they do not outlive this host"
       )
+    case .fromHome: nil
     case .gameClosed(let host):
       Announcement(
         name: EventName(rawValue: "game.closed"), level: .notice, subject: host,

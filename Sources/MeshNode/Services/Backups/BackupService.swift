@@ -20,7 +20,9 @@ final class BackupService: Service {
   }
 
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
-  private var isHome: Bool { shell.rathena?.duties.bridge != nil && !settings.supervisor.rathenaDirectory.isEmpty }
+  private var isHome: Bool {
+    shell.rathena?.duties.bridge != nil && !settings.operatorTree.isEmpty && shell.rathena?.homeRole != .replica
+  }
 
   private var isOperatorKeySaved: Bool? {
     let folder = settings.nodeFolder
@@ -61,13 +63,16 @@ final class BackupService: Service {
   }
 
   var warnings: [Warning] {
-    guard isHome else { return [] }
+    guard isHome || shell.rathena?.homeRole != nil else { return [] }
     let faults: [Fault?] = [
       isOperatorKeySaved == false ? Fault(.operatorKeyUnsaved) : nil,
-      book.problem(at: now).map { Fault(.dailyBackupFailed, ["problem": $0]) }, file.fault,
+      (isHome ? book.problem(at: now) : nil).map { Fault(.dailyBackupFailed, ["problem": $0]) }, file.fault,
     ]
     return faults.compactMap(\.self).map { Warning($0, subject: hostName(identity.host)) }
   }
+
+  /// A replica's schedule is a copy of the earlier home's.
+  func homeRoleChanged(from before: HomeRole) { if before == .replica { start() } }
 
   func stop() { child.take()?.close() }
 

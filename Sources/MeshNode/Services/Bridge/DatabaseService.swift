@@ -17,7 +17,7 @@ final class DatabaseService: Service {
   private static let searchPeriod: UInt64 = 30
 
   unowned let shell: Shell
-  /// Only on a bridge with the operator's tree.
+  /// Only on a bridge with the operator's tree. With failover of home, `mesh-home` holds the answers instead.
   private var helper: LogHelper?
   /// Of the last database that has passed a check. The file keeps it for a node that starts during an outage.
   private var knownAddress: String?
@@ -33,7 +33,9 @@ final class DatabaseService: Service {
     addressFile = shell.settings.node.dataDirectory + "/checked-database"
     disk = shell.loop.lane(waiting: 4)
     let tree = shell.settings.supervisor.rathenaDirectory
-    guard let rathena = shell.rathena, rathena.duties.bridge != nil, rathena.hasOperatorDatabase, !tree.isEmpty else {
+    guard let rathena = shell.rathena, rathena.duties.bridge != nil, rathena.hasOperatorDatabase, !tree.isEmpty,
+      rathena.homeRole == nil
+    else {
       return
     }
     helper = LogHelper(

@@ -11,7 +11,7 @@ import Wire
 final class FirewallService: Service {
   unowned let shell: Shell
   /// At a bridge only.
-  private let desk: FirewallDesk?
+  private var desk: FirewallDesk?
 
   init(_ shell: Shell) throws(Fault) {
     self.shell = shell
@@ -27,7 +27,18 @@ final class FirewallService: Service {
     if case .rathena(.bridge(.firewall(let effect))) = event { desk?.follow(effect) }
   }
 
-  var warnings: [Warning] { desk?.warnings ?? [] }
+  /// A replica's files are copies of the earlier home's.
+  func homeRoleChanged(from before: HomeRole) {
+    guard before == .replica else { return }
+    do throws(Fault) {
+      desk = try FirewallDesk(loop, folder: settings.node.dataDirectory)
+      start()
+    } catch {
+      shell.end(.failed(error))
+    }
+  }
+
+  var warnings: [Warning] { shell.rathena?.homeRole == .replica ? [] : desk?.warnings ?? [] }
 
   /// `ended` gets the fault, if any.
   func answer(_ request: FirewallRequest, for connection: ControlConnection, ended: @escaping (Fault?) -> Void)
@@ -45,11 +56,11 @@ final class FirewallService: Service {
       }
       if isLate, let line { connection.send(line) }
     }
-    if let desk {
+    if let desk, shell.rathena?.homeRole != .replica {
       desk.answer(request, done: finish)
     } else {
       let bridge = shell.node.rathena.bridge.map { "; run the command on \(name(of: $0))" } ?? ""
-      finish(.failure(Fault(.firewallRefused, ["reason": "this host is not a bridge" + bridge])))
+      finish(.failure(Fault(.firewallRefused, ["reason": "this host is not \(desk == nil ? "a bridge" : "home")" + bridge])))
     }
     isLate = true
     return line.map(ControlAnswer.line) ?? .later

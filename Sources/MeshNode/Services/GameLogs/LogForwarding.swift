@@ -30,12 +30,13 @@ final class LogForwarding {
     _ loop: Loop, _ settings: Settings, own: HostID, runsMapServers: Bool, isBridge: Bool, node: any LogForwardingNode
   ) {
     (self.node, self.own) = (node, own)
-    let (tree, bridge) = (settings.supervisor.rathenaDirectory, settings.bridge)
+    let (tree, bridge, supervisor) = (settings.operatorTree, settings.bridge, settings.supervisor)
     func helper(_ inter: String, _ options: [String]) -> LogHelper {
       LogHelper(loop, tree: tree, inter: inter, options)
     }
-    let source = helper(
-      settings.supervisor.interConfiguration, settings.supervisor.databasePort == 0 ? [] : ["--adapt"])
+    let source = LogHelper(
+      loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration,
+      supervisor.databasePort == 0 ? [] : ["--adapt"])
     uploader =
       runsMapServers
       ? LogUploader(loop, source) { [unowned node] in node.sendLogUpload($0) }

@@ -8,13 +8,16 @@ import Wire
 struct HomeReader: Sendable {
   private let own: HostID
   private let zoneName: String
+  /// A takeover must not change the game's clock.
+  private let keepsZone: Bool
   private let root: String
   private let proxy: HostAndPort?
 
   init(own: HostID, _ settings: Settings) {
     let configured = settings.bridge.timeZone
     zoneName = configured.isEmpty ? TimeZoneLookup.name(forVariable: TimeZoneLookup.variable("TZ")) : configured
-    (self.own, root, proxy) = (own, settings.supervisor.rathenaDirectory, settings.bridge.proxy)
+    (self.own, root, proxy) = (own, settings.operatorTree, settings.bridge.proxy)
+    keepsZone = settings.home.isEnabled && configured.isEmpty
   }
 
   /// A part that cannot be read keeps its earlier value, and adds a problem.
@@ -23,7 +26,7 @@ struct HomeReader: Sendable {
   func read(after earlier: HomeSettings?, resolvesNames: Bool) -> (settings: HomeSettings, problems: [String]) {
     var (settings, problems) = (earlier ?? HomeSettings(origin: own, timeZone: .utc), [String]())
     settings.origin = own
-    if let zone = TimeZoneLookup.zone(named: zoneName) {
+    if let zone = (keepsZone ? earlier?.timeZone : nil) ?? TimeZoneLookup.zone(named: zoneName) {
       settings.timeZone = zone
     } else {
       problems.append(

@@ -62,6 +62,9 @@ final class HomeSettingsHost {
     for host in due { send(host, bytes) }
   }
 
+  /// This host has become home.
+  func takeOver(_ settings: Settings) { reader = HomeReader(own: own, settings) }
+
   func received(_ bytes: [UInt8]) {
     guard !isAppointed, let settings = bytes.withUnsafeBytes({ try? HomeSettings($0) }),
       settings.origin != own || reader == nil

@@ -60,6 +60,7 @@ final class SiteService: Service {
   }
 
   func reloaded() { applyClientRules() }
+  func homeRoleChanged(from before: HomeRole) { if shell.rathena?.homeRole == .serving { home?.takeOver(settings) } }
 
   func stop() { doorPorts?.close() }
 

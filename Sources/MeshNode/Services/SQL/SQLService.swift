@@ -43,12 +43,20 @@ final class SQLService: Service {
 
   func start() {
     let (supervisor, isTrusted) = (settings.supervisor, identity.certificate.trustClass == 0)
-    guard let rathena = shell.rathena, !supervisor.rathenaDirectory.isEmpty else { return }
-    var arguments = ["--rathena=\(supervisor.rathenaDirectory)"]
+    guard let rathena = shell.rathena, !settings.operatorTree.isEmpty else { return }
+    var arguments = ["--rathena=\(supervisor.rathenaDirectory.isEmpty ? settings.operatorTree : supervisor.rathenaDirectory)"]
     if !supervisor.interConfiguration.isEmpty { arguments.append("--inter-config=\(supervisor.interConfiguration)") }
     // A mesh that was set up by hand may have no host with the role home.
     let isMainBridge = isTrusted && rathena.duties.bridge != nil && settings.bridge.logConfiguration.isEmpty
-    if rathena.hasOperatorDatabase || isMainBridge, supervisor.databasePort == 0 { arguments.append("--home") }
+    if rathena.homeRole != nil {
+      let ports = settings.home.ports
+      arguments += [
+        "--home", "--operator-tree=\(settings.operatorTree)", "--replica-port=\(ports.database)",
+        "--primary-port=\(ports.sqlDoor)",
+      ]
+    } else if rathena.hasOperatorDatabase || isMainBridge, supervisor.databasePort == 0 {
+      arguments.append("--home")
+    }
     if !isTrusted { arguments.append("--volunteer") }
     process = ProxyProcess(loop, arguments: arguments) { [unowned self] in hear($0) }
     keepProcess()
@@ -78,6 +86,10 @@ final class SQLService: Service {
     let host = hostName(identity.host)
     return (processFault.map { [Warning($0, subject: host)] } ?? [])
       + troubles.sorted { $0.key < $1.key }.map { Warning($1.fault, subject: host, since: $1.since) }
+  }
+
+  func homeRoleChanged(from before: HomeRole) {
+    if before == .replica || shell.rathena?.homeRole == .replica { sendHomeRole() }
   }
 
   func stop() { process.take()?.stop() }
@@ -120,8 +132,11 @@ final class SQLService: Service {
 
   private func keepProcess() {
     guard let process, process.startIfMissing() else { return }
+    sendHomeRole()
     for user in users.values { process.send(.user(user)) }
   }
+
+  private func sendHomeRole() { if let role = shell.rathena?.homeRole { process?.send(.isHome(role != .replica)) } }
 
   private func hear(_ report: ProxyReport) {
     switch report {

@@ -15,9 +15,9 @@ final class ShopHelper {
   private var pausedUntil: UInt64 = 0
   private var problems: Int = 0
 
-  init(_ shell: Shell, inter: String, option: String) {
+  init(_ shell: Shell, tree: String, inter: String, option: String) {
     self.shell = shell
-    helper = LogHelper(shell.loop, tree: shell.settings.supervisor.rathenaDirectory, inter: inter, [option])
+    helper = LogHelper(shell.loop, tree: tree, inter: inter, [option])
   }
 
   var isReady: Bool { !helper.isBusy && shell.loop.now.monotonic >= pausedUntil }

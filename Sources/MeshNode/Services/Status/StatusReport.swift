@@ -12,6 +12,7 @@ import Wire
 /// How this host and the mesh are, as seen from here.
 final class StatusService: Service {
   unowned let shell: Shell
+  var home: () -> HomeStatus? = { nil }
   private let placement: PlacementService
   private let worlds: WorldWarnings
   private let extensions: ExtensionReports
@@ -55,6 +56,7 @@ final class StatusService: Service {
       own: ownHost(now: now), shards: shards,
       warnings: known + (health?.warnings(besides: known, hosts: hostName, shards: name(of:)) ?? []))
     reply.play = play?.counts
+    reply.home = home()
     reply.extensions = extensions.entries
     reply.own.commit = ProductVersion.commit
     return reply

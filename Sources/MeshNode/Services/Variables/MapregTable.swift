@@ -16,10 +16,8 @@ final class MapregTable {
   private var pausedUntil: UInt64 = 0
   private var warnedAt: UInt64?
 
-  init(_ loop: Loop, _ settings: Settings, own: HostID, options: [String], node: any VariableSyncNode) {
-    (self.loop, self.own, self.node) = (loop, own, node)
-    let supervisor = settings.supervisor
-    helper = LogHelper(loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration, options)
+  init(_ loop: Loop, _ helper: LogHelper, own: HostID, node: any VariableSyncNode) {
+    (self.loop, self.helper, self.own, self.node) = (loop, helper, own, node)
   }
 
   /// No answer is outstanding, and nothing has failed recently.

@@ -24,7 +24,9 @@ final class VariableService: Service {
 
   func start() {
     guard let rathena = shell.rathena, mapServers.runsAny else { return }
-    sync = VariableSync(loop, settings, own: identity.host, isOperators: rathena.hasOperatorDatabase, node: self)
+    // With failover of home, each map-server has a private database.
+    let isOperators = rathena.hasOperatorDatabase && rathena.homeRole == nil
+    sync = VariableSync(loop, settings, own: identity.host, isOperators: isOperators, node: self)
   }
 
   func tick(_ count: UInt64) {
@@ -44,6 +46,7 @@ final class VariableService: Service {
     }
   }
 
+  func homeRoleChanged(from before: HomeRole) { sync?.stop() }
   func stop() { sync?.stop() }
 }
 
@@ -57,10 +60,13 @@ extension VariableService: VariableSyncNode {
   }
 
   func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
-    shell.rathena?.hasOperatorDatabase == true ? shell.node.rathena.sharedVariables(after: version) : []
+    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.homeRole ?? .serving == .serving else { return [] }
+    return shell.node.rathena.sharedVariables(after: version)
   }
 
-  var servesWithExtension: Bool { shell.node.rathena.links.contains { $0.isOwner && $0.extensionState == .active } }
+  var servesWithExtension: Bool {
+    shell.rathena?.homeRole == nil && shell.node.rathena.links.contains { $0.isOwner && $0.extensionState == .active }
+  }
 
   var needsCourier: Bool {
     let owned = shell.node.rathena.links.filter(\.isOwner).map(\.reign.shard)

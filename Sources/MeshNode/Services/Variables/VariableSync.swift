@@ -42,8 +42,10 @@ final class VariableSync {
   init(_ loop: Loop, _ settings: Settings, own: HostID, isOperators: Bool, node: any VariableSyncNode) {
     (self.loop, self.node) = (loop, node)
     let options = ["--variables"] + (isOperators ? ["--operators"] : [])
-    table = MapregTable(loop, settings, own: own, options: options, node: node)
-    mirror = MapregMirror(MapregTable(loop, settings, own: own, options: ["--write-mapreg"], node: node), node: node)
+    let (tree, inter) = (settings.supervisor.rathenaDirectory, settings.supervisor.interConfiguration)
+    table = MapregTable(loop, LogHelper(loop, tree: tree, inter: inter, options), own: own, node: node)
+    let writer = LogHelper(loop, tree: settings.operatorTree, inter: settings.home.isEnabled ? "" : inter, ["--write-mapreg"])
+    mirror = MapregMirror(MapregTable(loop, writer, own: own, node: node), node: node)
   }
 
   /// Once a second.

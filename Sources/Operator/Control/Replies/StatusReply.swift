@@ -15,6 +15,8 @@ package struct StatusReply: Reply, Hashable {
   package var play: PlayCounts?
   /// `nil` unless players are connected to this host's door.
   package var connections: PlayerConnections?
+  /// `nil` unless this host is one of the three that can be home.
+  package var home: HomeStatus?
   /// Worst first, then by code, then by subject.
   package var warnings: [Warning]
 

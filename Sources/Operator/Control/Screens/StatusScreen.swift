@@ -6,6 +6,7 @@ package enum StatusScreen {
     text += hostsLine(reply.hosts, terminal)
     if let shards = reply.shards { text += shardLines(shards, terminal) }
     if let extensions = reply.extensions { text += terminal.field("extension", extensionParts(extensions)) }
+    if let home = reply.home { text += terminal.field("home", home.parts) }
     text += terminal.field("view", [viewPart(reply.view)])
     let own = reply.own
     text += terminal.field(
@@ -59,7 +60,8 @@ package enum StatusScreen {
     }
     let warnings = reply.warnings.map { "warning\t\($0.code)\t\($0.sentence.printable())\t\($0.command.printable())\n" }
     let ownExtension = reply.extensions?.first { $0.host.id == own.id }.map { [("extension", $0.state.rawValue)] }
-    let added: [(String, String)] = (ownExtension ?? []) + (reply.play?.plain ?? [])
+    let home = reply.home.map { [("home", $0.primary?.shown ?? "-")] }
+    let added: [(String, String)] = (ownExtension ?? []) + (reply.play?.plain ?? []) + (home ?? [])
     return (pairs + (shards ?? []) + added).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
   }
 

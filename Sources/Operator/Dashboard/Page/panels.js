@@ -22,7 +22,7 @@ const tile = (name, value, note, level) =>
   html("div", { class: level }, html("dt", {}, name), html("dd", {}, html("strong", {}, value), muted(note)));
 
 /** @param {Overview} overview */
-function showTiles({ hosts, shards, play, bridge }) {
+function showTiles({ hosts, shards, play, bridge, home }) {
   const tiles = [];
   if (hosts) {
     const all = hosts.alive + hosts.suspect + hosts.dead;
@@ -42,6 +42,15 @@ function showTiles({ hosts, shards, play, bridge }) {
         play ? `${play.shards_with_standby} with a standby` : "shards", shards.shards_full < shards.shards && "degraded"));
   }
   if (bridge) tiles.push(tile("Bridge", HEALTH_WORDS[bridge.health], bridge.sentence, bridge.health !== "ok" && bridge.health));
+  if (home) {
+    const primary = home.hosts.find(entry => entry.role === "primary");
+    const others = home.hosts.filter(entry => entry !== primary);
+    const replicas = others.filter(entry => entry.role === "replica").length;
+    const notes = others.map(({ host, role, lag_seconds }) =>
+      `${format.hostName(host)}: ${role}${lag_seconds === undefined ? "" : `, lag ${format.duration(lag_seconds)}`}`);
+    tiles.push(tile("Home", primary ? format.hostName(primary.host) : "None", notes.join("; "),
+      replicas === 0 ? "unhealthy" : replicas < others.length && "degraded"));
+  }
   show("tiles", ...tiles);
 }
 

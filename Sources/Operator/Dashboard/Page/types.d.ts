@@ -22,6 +22,7 @@ interface Overview {
     doors: { host: HostName; players: number }[];
   };
   connections?: PlayerConnections;
+  home?: { hosts: { host: HostName; role: string; lag_seconds?: number }[] };
 }
 
 interface HostLoad { cpu?: number; memory?: number; rtt?: number; traffic?: number }

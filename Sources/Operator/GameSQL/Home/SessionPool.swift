@@ -34,7 +34,7 @@ final class SessionPool {
       return entry
     }
     if entries.count == limit, let oldest = free.min(by: { $0.usedAt < $1.usedAt }) { giveBack(oldest, closes: true) }
-    let entry = Entry(machine.openSession(isLog: request.isLog), for: request)
+    let entry = Entry(machine.openOperatorSession(isLog: request.isLog), for: request)
     entry.isTaken = true
     entries.append(entry)
     return entry

@@ -36,6 +36,8 @@ package enum ProxyOrder: Equatable {
   case verdict(id: UInt64, Result<SQLStatement, SQLRefusal>)
   /// For a backup, scripts that can wait get no new turn for so long. 0 ends the pause.
   case pause(milliseconds: UInt32)
+  /// Only with failover of home: whether this host is the serving bridge, and so grants the turns.
+  case isHome(Bool)
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try bytes.decoded { reader throws(WireError) in
@@ -52,6 +54,7 @@ package enum ProxyOrder: Equatable {
       case 5: return try .verdict(id: reader.u64(), .success(reader.statement()))
       case 6: return try .verdict(id: reader.u64(), .failure(SQLRefusal(reader.restAsText())))
       case 7: return .pause(milliseconds: try reader.u32())
+      case 8: return .isHome(try reader.u8() == 1)
       default: throw .invalid
       }
     }
@@ -87,6 +90,7 @@ package enum ProxyOrder: Equatable {
     case .pause(let milliseconds):
       bytes = [7]
       bytes.put(milliseconds)
+    case .isHome(let isHome): bytes = [8, isHome ? 1 : 0]
     }
     return bytes
   }

@@ -51,7 +51,7 @@ final class BridgeStream {
 
   private func flush() { for packet in stream.takePackets() { machine.tell(.toBridge(packet.bytes)) } }
 
-  private func reset() {
+  func reset() {
     (stream, roundTrips) = (BridgeStream.newStream(machine), [])
     broke()
     beat()

@@ -22,7 +22,7 @@ final class HomeClient {
   /// The tree names a database on another machine. That counts as the operator's until a bridge offers its own.
   var hasRemoteDatabase: Bool = false
   /// This host's own database is the operator's, so it needs the bridge only to take turns with other hosts.
-  private let hasOperatorDatabase: Bool
+  var hasOperatorDatabase: Bool
   private unowned let machine: any SQLMachine
   private let bridge: BridgeStream
   private let scheduler: TurnScheduler

@@ -12,6 +12,7 @@ package struct Overview: Encodable, Hashable, Sendable {
   let play: PlayCounts?
   let connections: PlayerConnections?
   let bridge: Verdict?
+  let home: HomeStatus?
 
   package init(_ monitor: Monitor) {
     let status = monitor.observation?.status
@@ -24,6 +25,7 @@ package struct Overview: Encodable, Hashable, Sendable {
     play = status?.play
     connections = status?.connections
     bridge = monitor.observation?.bridge?.verdict
+    home = status?.home
   }
 }
 
@@ -85,7 +87,8 @@ package struct PublicStatus: Encodable, Sendable {
   }
 
   private static let outages: [ErrorCode] = [
-    .bridgeSilent, .charServerDown, .loginServerDown, .databaseUnwritable, .shardDown, .doorsClosed,
+    .bridgeSilent, .charServerDown, .loginServerDown, .databaseUnwritable, .shardDown, .doorsClosed, .noHome,
+    .homeWithoutReplica,
   ]
 
   let schema: String = "mesh.public-status/1"

@@ -10,6 +10,7 @@ package struct MeshMetrics {
     addVerdict(monitor)
     addMesh(monitor.observation?.status, ring: monitor.details.ring)
     addNode(monitor.observation?.status)
+    addHome(monitor.observation?.status.home)
     addHosts(monitor.observation?.members.members ?? [])
     addShards(monitor.shards, monitor.failoverCounts)
     addBridge(monitor.observation?.bridge, monitor.details.firewall)
@@ -69,6 +70,20 @@ package struct MeshMetrics {
     out.gauge("mesh_door_rtt_median_seconds", "The median round trip of this door's players.", door?.rttMedianSeconds)
     out.gauge("mesh_door_rtt_high_seconds", "The 95th percentile of those round trips.", door?.rttHighSeconds)
     out.gauge("mesh_door_resent_ratio", "The share of TCP segments resent to this door's players.", door?.resentRatio)
+  }
+
+  private mutating func addHome(_ home: HomeStatus?) {
+    let hosts = home?.hosts ?? []
+    func label(_ entry: HomeStatus.Host) -> (String, String) { ("host", entry.host.shown) }
+    out.gauge(
+      "mesh_home_role", "Always 1; the labels name a home host and its role.",
+      hosts.map { ([label($0), ("role", $0.role.rawValue)], 1) })
+    out.gauge("mesh_home_term", "Rises with each takeover of home.", home.map { Double($0.term) })
+    out.gauge(
+      "mesh_home_replica_lag_seconds", "The age of the oldest write that a replica lacks.",
+      hosts.map { ([label($0)], $0.lagSeconds) })
+    out.gauge(
+      "mesh_home_replica_lag_writes", "The transactions that a replica lacks.", hosts.map { ([label($0)], $0.lagWrites?.metric) })
   }
 
   private mutating func addHosts(_ members: [MemberReport]) {

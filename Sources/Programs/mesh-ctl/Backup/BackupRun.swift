@@ -30,11 +30,10 @@ struct BackupRun {
   init(_ options: BackupOptions, _ console: Console) throws(Fault) {
     (self.options, self.console, setup) = (options, console, try console.setup())
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
-    let supervisor = setup.settings.supervisor
-    guard files.isSource, !supervisor.rathenaDirectory.isEmpty, supervisor.receives != .everything else {
+    guard files.isSource, setup.settings.hasOperatorTree else {
       throw Fault(.backupFailed, ["reason": "this host is not home, or is not the serving bridge"])
     }
-    (root, keyring) = try (PrivateFile.whole(supervisor.rathenaDirectory), Keyring(console))
+    (root, keyring) = try (PrivateFile.whole(setup.settings.operatorTree), Keyring(console))
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock(or: .backupFailed)

@@ -48,7 +48,7 @@ struct HomeRestore: SetupPlan {
       throw Fault(.backupUnusable, ["folder": backup.folder, "reason": "this release cannot read its world"])
     }
     (self.backup, world) = (backup, document.world)
-    settings = RestoredSettings(manifest.settings, besides: node.settings)
+    settings = RestoredSettings(manifest, besides: node.settings)
     account = try node.account(for: PrivateFile.exists(root) ? root : nil)
     databases = try Account.root.run { () throws(Fault) in
       try DatabaseLoad(backup, clientOptions: command.clientOptions.map(PrivateFile.whole))
@@ -88,6 +88,7 @@ struct HomeRestore: SetupPlan {
     notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
     notes.append("On each earlier host, stop the node and move its data folder away before it joins again.")
     notes.append("Set your pins, drills and daily backup again.")
+    if backup.manifest.hasFailover { notes.append("This is a single home. Repeat `mesh-ctl home enable` when hosts have joined.") }
     return (result, setupNotes + notes)
   }
 
@@ -172,6 +173,7 @@ struct HomeRestore: SetupPlan {
       try PrivateFile.makeFolder(folder)
       try Archive.unpack(part, of: backup, into: folder, log: node.directory + "/restore.log")
     }
+    if backup.manifest.hasFailover { try DatabaseMove.restoreTree(root) }
     try databases.requireUnused(by: GameDatabase.all(of: root))
     try note(.loading)
   }
@@ -179,6 +181,7 @@ struct HomeRestore: SetupPlan {
   private func loadDatabases() throws(Fault) {
     console.say("loading the database ...")
     try databases.load(for: GameDatabase.all(of: root))
+    if backup.manifest.hasFailover { try DatabaseMove(root: root).removeTraces() }
     // Home's tables of these shards list shops that may have closed long ago.
     let outdated = backup.manifest.shards.filter { $0.state != .saved && !$0.wasAtHome }.map(\.id)
     let transfer = try ShopTransfer(of: root)

@@ -1,3 +1,4 @@
+import Backups
 import Configuration
 import Control
 import HostSetup
@@ -11,6 +12,8 @@ struct RestoredSettings {
     "node.data_dir", "node.keys_dir", "node.control_socket", "supervisor.rathena_dir", "bridge.enable",
     "bridge.passwd_file", "bridge.char_door", "bridge.map_door", "network.bootstrap_peers",
   ]
+  /// A restored home has no failover.
+  private static let failover: [String] = ["home.", "supervisor.receive", "supervisor.database_port"]
   private static let files: Set<String> = [
     "supervisor.inter_config", "bridge.log_config", "bridge.database_password_file",
   ]
@@ -19,12 +22,13 @@ struct RestoredSettings {
   private(set) var warnings: [String] = []
 
   /// - Parameter own: this machine's settings. A value that they have already stays in the file that has set it.
-  init(_ settings: [String: String], besides own: Settings) {
-    for (path, value) in settings.sorted(by: <) {
+  init(_ manifest: BackupManifest, besides own: Settings) {
+    for (path, value) in manifest.settings.sorted(by: <) {
       let (key, text) = (String(path.trimmingPrefix("p2p_settings.")), String(value.filter { $0 != "\"" }))
       // `security_level` would change those of the section `security`.
       let isNeeded = Schema.setting(key)?.text(in: own) != value || key.hasPrefix("security.")
       guard isNeeded, !RestoredSettings.renewed.contains(key) else { continue }
+      if manifest.hasFailover, RestoredSettings.failover.contains(where: key.hasPrefix) { continue }
       if let reason = RestoredSettings.obstacle(to: key, text) {
         warnings.append("warning: left out the setting \(key): \(value), because \(reason)".printable(limit: 400))
       } else {

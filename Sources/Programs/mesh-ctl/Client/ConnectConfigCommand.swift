@@ -4,6 +4,7 @@ import Control
 import KeyStore
 import RathenaTree
 import SecureChannel
+import Wire
 import WorldData
 
 struct ConnectConfigCommand: ParsableCommand {
@@ -30,23 +31,35 @@ struct ConnectConfigCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let network = try Keyring(console).files.network()
       let settings = try console.setup().settings
-      let (host, port) = (try host(settings), try port(settings))
+      let (host, port) = (try host(settings, console), try port(settings))
       if host == "localhost" || IPv4Range.number(host).map({ $0 >> 24 == 127 }) == true {
         console.say("warning: players on other machines cannot reach \(host); see --server")
       }
+      let hosts = [host] + (server == nil && settings.home.isEnabled ? try otherHomes(console) : [])
       let reply = ConnectConfigReply(
-        network: network.name, server: "\(host):\(port)", operatorKeys: network.operators.map(\.bytes.hex))
+        network: network.name, server: "\(hosts.joined(separator: ",")):\(port)", operatorKeys: network.operators.map(\.bytes.hex))
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.text, ends: false)
       return .ok
     }
   }
 
-  private func host(_ settings: Settings) throws(Fault) -> String {
+  /// The addresses of the other two login doors.
+  private func otherHomes(_ console: Console) throws(Fault) -> [String] {
+    let (ids, reply): ([String], MembersReply) = try (console.homeStatus().home?.hosts.map(\.host.id) ?? [], console.connect().ask(.members))
+    return reply.members.filter { !$0.isSelf && ids.contains($0.id) }.compactMap { $0.address.flatMap { Endpoint($0) } }.filter(\.isIPv4)
+      .map(\.addressText)
+  }
+
+  private func host(_ settings: Settings, _ console: Console) throws(Fault) -> String {
     if let server { return server.host }
     guard settings.bridge.isEnabled else { throw unknown("this host is not home") }
     var name = settings.network.advertised?.host
-    if name == nil, !settings.supervisor.rathenaDirectory.isEmpty {
-      name = try CharServerSettings(of: settings.supervisor.rathenaDirectory).publicAddress
+    // A copied tree has the first home's char_ip.
+    if name == nil, settings.home.isEnabled {
+      name = Endpoint((try console.connect().ask(.status) as StatusReply).own.address)?.addressText
+    }
+    if name == nil, !settings.operatorTree.isEmpty {
+      name = try CharServerSettings(of: settings.operatorTree).publicAddress
     }
     guard let name else { throw unknown("neither network.advertise nor rAthena's char_ip names a public address") }
     guard PublicAddressArgument(argument: name) != nil else {
@@ -57,7 +70,7 @@ struct ConnectConfigCommand: ParsableCommand {
 
   private func port(_ settings: Settings) throws(Fault) -> UInt16 {
     if let port = server?.port { return port }
-    let root = settings.supervisor.rathenaDirectory
+    let root = settings.operatorTree
     guard settings.bridge.isEnabled, !root.isEmpty else { throw unknown("only home's rAthena tree has its port") }
     let port = try LoginServerSettings(of: root).port
     guard port != 0 else { throw unknown("rAthena's login_port is not a port") }

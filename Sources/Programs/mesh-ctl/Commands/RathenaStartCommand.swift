@@ -21,6 +21,7 @@ struct RathenaStartCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let settings = try console.setup().settings
+      guard !settings.home.isEnabled else { return try askNode(console) }
       let folder = settings.supervisor.rathenaDirectory
       guard settings.bridge.isEnabled, !folder.isEmpty else { throw refusal("works only at home, after `setup`") }
       let root = try Account.root.run { () throws(Fault) in try PrivateFile.whole(folder) }
@@ -34,6 +35,16 @@ struct RathenaStartCommand: ParsableCommand {
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
       return .ok
     }
+  }
+
+  /// With failover of home, the node runs the servers.
+  private func askNode(_ console: Console) throws(Fault) -> Control.ExitCode {
+    if restart { let _: HomeReply = try console.connect().ask(.service(HomeRestartRequest())) }
+    let reply = SetupReply(
+      applied: restart, plan: restart ? ["restart rAthena's servers"] : [],
+      result: restart ? "the node restarts rAthena's servers" : "the node runs these servers; add --restart if one hangs")
+    console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
+    return .ok
   }
 
   private func start(_ servers: GameServers) throws(Fault) -> [GameServers.Server] {

@@ -69,7 +69,8 @@ struct RevokeCommand: ParsableCommand {
   private func resolve(_ client: ControlClient) throws(Fault) -> (HostKey, name: String) {
     if let key = HostKey(host) { return (key, key.hostID.description) }
     let reply: CertificatesReply = try client.ask(.certificates(of: [host]))
-    let found = reply.certificates.compactMap { $0.parsed }
+    let current = reply.certificates.filter { $0.state != .revoked }
+    let found = (current.isEmpty ? reply.certificates : current).compactMap { $0.parsed }
     guard let certificate = found.first else { throw Fault(.hostUnknown, ["name": host.printable(limit: 40)]) }
     guard found.count == 1 else {
       throw Fault(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Configuration
 import Control
 import Enrolment
 
@@ -62,6 +63,11 @@ struct SetupCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let node = try LocalNode(command: "setup", console)
+      guard !node.settings.home.isEnabled else {
+        throw Fault(
+          .setupBlocked, ["reason": "this host takes part in a failover of home", "command": "setup"],
+          notes: ["`mesh-ctl deploy` publishes changes. For anything else, run `mesh-ctl home undo` first."])
+      }
       let plan: any SetupPlan = undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes, node, console)
       return try plan.run(order, command: "setup", console)
     }

@@ -23,15 +23,15 @@ struct Deploy {
 
   init(_ command: DeployCommand, _ console: Console) throws(Fault) {
     (self.command, self.console) = (command, console)
-    let settings = try console.setup().settings.supervisor
+    let settings = try console.setup().settings
     Interruption.report("nothing was deployed, and the game is unchanged", console)
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
-    guard files.isSource, !settings.rathenaDirectory.isEmpty, settings.receives != .everything else {
+    guard files.isSource, settings.hasOperatorTree else {
       throw Fault(
         .deployBlocked, ["reason": "this host is not home, or is not the serving bridge"],
         notes: ["`mesh-ctl bridge status` names the serving bridge."])
     }
-    (root, inter) = (try PrivateFile.whole(settings.rathenaDirectory), settings.interConfiguration)
+    (root, inter) = (try PrivateFile.whole(settings.operatorTree), settings.supervisor.interConfiguration)
     keyring = try Keyring(console)
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)

@@ -49,6 +49,8 @@ struct Upstream {
     var pace: BacklogPace = BacklogPace()
     var sync: Sync = .none
     var newGuilds: NewGuilds = NewGuilds()
+    var guildWrites: GuildWrites = GuildWrites()
+    var loginWrites: LoginWrites = LoginWrites()
   }
 
   private struct Asker {
@@ -65,6 +67,7 @@ struct Upstream {
   private var expected: ExpectedAnswers = ExpectedAnswers()
   private var merger: SaveMerger = SaveMerger()
   private var scratch: ScratchVariable = ScratchVariable()
+  private var storedMail: StoredMail = StoredMail()
   private var waiting: WaitingFrames = WaitingFrames()
   private var sent: WaitingFrames = WaitingFrames()
   private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
@@ -137,6 +140,8 @@ struct Upstream {
     return true
   }
 
+  mutating func noteStored(mail stamps: [MailStamp], at wall: UInt64) { storedMail = StoredMail(stamps, at: wall) }
+
   mutating func doubtDatabaseConnections() { link.doubtsDatabaseConnections = true }
 
   /// After the database's restart, the first statement of the char-server and of the login-server can fail, and neither
@@ -154,7 +159,7 @@ struct Upstream {
   mutating func isAlive(after timer: MultiplexerTimer, isActive: Bool, _ step: inout Step) -> Bool {
     switch timer {
     case .keepalive:
-      guard step.time &- link.lastHeard < settings.silence else { return false }
+      guard step.time &- (link.loginWrites.oldest ?? link.lastHeard) < settings.silence else { return false }
       if isReady { ping(&step) }
       step.schedule(.keepalive, after: settings.keepalive, token: link.life)
     case .proof: prove(&step)
@@ -307,9 +312,10 @@ struct Upstream {
   mutating func submit(
     _ frame: Frame, stream: StreamID?, reign: Reign, shards: ShardTable, overtakes: Bool = false, _ step: inout Step
   ) -> Bool {
-    if scratch.isRepeatedDeletion(frame) {
+    if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && StoredMail.isEscrowMark(frame) {
       step.counters.droppedUnneeded &+= 1
     } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, link.newGuilds.proof(awaitedBy: frame) == nil {
+      if stream == nil, storedMail.takes(frame, madeAt: step.now.wall, layout: step.dialect.mail) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
@@ -356,6 +362,8 @@ struct Upstream {
       size += entry.frame.frameSize
       try? entry.frame.unpacked(table: step.dialect.toCharServer) { frame in
         guard isStillMeant(frame, from: entry.stream.flatMap { servers[$0] }, presence: presence) else { return }
+        let mayRepeat = entry.stream == nil || entry.proof != nil
+        if mayRepeat, storedMail.takes(frame, madeAt: entry.at, layout: step.dialect.mail) { return }
         pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
         if frame.command == Command.saveCharacter { link.pace.noteSave() }
         if let player = returnedPlayer(after: frame, presence: presence) { setOnline(player, &step) }
@@ -410,7 +418,12 @@ struct Upstream {
     send(frame, stream: stream, reign: reigns[0], &step)
     link.newGuilds.note(sent: frame, proof: expected.asked + 1)
     if let stream { entryQuestions.note(frame, of: Asker(stream: stream, request: next)) }
-    guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) else { return }
+    if settings.isDatabaseReplicated {
+      link.guildWrites.follow(frame, &step)
+      link.loginWrites.follow(frame, provenBy: next, &step)
+    }
+    let isRepeatableMail = settings.isDatabaseReplicated && frame.command == Command.sendMail
+    guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || isRepeatableMail else { return }
     let handled = sentThrough(reigns[0], shards) ?? 0
     if sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
     // A final save is a request itself. Other saves are proven by the next request.
@@ -472,6 +485,12 @@ struct Upstream {
 
   // MARK: Answers
 
+  /// True if the frame only answers what this type has added to the map-servers' frames.
+  mutating func takes(ownAnswer frame: Frame, _ step: inout Step) -> Bool {
+    settings.isDatabaseReplicated
+      && (link.loginWrites.takes(frame) || link.guildWrites.takes(frame, layout: step.dialect.guild))
+  }
+
   mutating func endQuestion(answeredBy frame: Frame) { entryQuestions.end(by: frame) }
 
   /// Puts the id of a new guild into the saves that its founder has made since the request.
@@ -517,7 +536,7 @@ struct Upstream {
     if link.pace.noteAnswers(through: expected.settled, at: step.time) { link.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
-    while let entry = sent.popFirst(provenBy: expected.settled) {
+    while let entry = sent.popFirst(provenBy: link.loginWrites.limit(expected.settled)) {
       proven[entry.reign] = max(proven[entry.reign] ?? 0, entry.proof?.handled ?? 0)
       for reign in entry.reigns.dropFirst() { proven[reign] = proven[reign] ?? 0 }
     }

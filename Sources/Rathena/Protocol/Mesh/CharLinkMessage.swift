@@ -46,6 +46,8 @@ package enum CharLinkMessage {
     case relay(stream: UInt32, RelayMessage)
     /// Answers `mark`, behind everything that the map-server has said before. `hasRecords`: its records are set aside.
     case marker(stream: UInt32, cut: UInt64, hasRecords: Bool)
+    /// To the shell of another home host instead of the bridge. Needs `LinkRevision.homes`.
+    case home(UnsafeRawBufferPointer)
   }
 
   package enum FromBridge: MeshMessage {
@@ -116,6 +118,7 @@ package enum CharLinkMessage {
     case extended = 17
     case relay = 18
     case marker = 19
+    case home = 20
     case frameDown = 0x41
     case taken = 0x42
     case closeDown = 0x43
@@ -150,6 +153,8 @@ package enum CharLinkMessage {
     switch message.first.flatMap(Kind.init) {
     case .frame: offset = 21
     case .frameDown: offset = 5
+    // Logins and websites' statements travel in these.
+    case .home: return true
     default: return false
     }
     guard message.count >= offset + 2 else { return false }
@@ -190,7 +195,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let health: LinkRevision = LinkRevision(rawValue: 11)
   /// Adds the markers of a cut for a backup.
   package static let cuts: LinkRevision = LinkRevision(rawValue: 12)
-  package static let current: LinkRevision = cuts
+  /// Adds the messages between home hosts.
+  package static let homes: LinkRevision = LinkRevision(rawValue: 13)
+  package static let current: LinkRevision = homes
 
   package let rawValue: UInt16
 
@@ -244,6 +251,7 @@ extension CharLinkMessage.FromHost {
     case .relay: self = try .relay(stream: reader.u32(), RelayMessage(from: &reader))
     case .extended: self = try .extended(stream: reader.u32(), isLogged: reader.u8() != 0)
     case .marker: self = try .marker(stream: reader.u32(), cut: reader.u64(), hasRecords: reader.u8() != 0)
+    case .home: self = try .home(reader.requestBody())
     default: throw .invalid
     }
     try reader.expectEnd()
@@ -253,7 +261,7 @@ extension CharLinkMessage.FromHost {
     switch self {
     case .offer(let offer): 1 + offer.size
     case .clients(let report): 1 + report.sizeLimit
-    case .frame(_, _, _, let body), .left(_, _, _, let body), .request(_, let body):
+    case .frame(_, _, _, let body), .left(_, _, _, let body), .request(_, let body), .home(let body):
       CharLinkMessage.fieldsLimit + body.count
     case .relay(_, let message): CharLinkMessage.fieldsLimit + message.size
     case .door: CharLinkMessage.fieldsLimit + DoorReport.sizeLimit
@@ -326,6 +334,9 @@ extension CharLinkMessage.FromHost {
       writer.start(.marker, stream)
       writer.u64(cut)
       writer.u8(hasRecords ? 1 : 0)
+    case .home(let body):
+      writer.start(.home)
+      writer.append(body)
     }
   }
 }

@@ -1,0 +1,114 @@
+import Configuration
+import Control
+import EventLoop
+import HomeHost
+import HostSetup
+import KeyStore
+import Logging
+import NodeCore
+import RathenaProtocol
+import SecureChannel
+import Wire
+
+/// Makes a running class 0 host a home host when `mesh-ctl home enable` asks, and a plain host again when its certificate
+/// loses the roles. Both restart the node.
+final class HomeEnrolment: Service {
+  private static let roles: Roles = [.bridge, .home]
+  private static let answerLimit: UInt64 = Nanoseconds.seconds(20)
+
+  unowned let shell: Shell
+  private let home: HomeService
+  private let lane: Lane
+  private var waiting: [HostID: (connection: ControlConnection, until: UInt64)] = [:]
+  private var hasTriedToLeave: Bool = false
+
+  init(_ shell: Shell, home: HomeService) { (self.shell, self.home, lane) = (shell, home, shell.loop.lane(waiting: 4)) }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? HomeSurveyRequest else { return nil }
+    let host = try shell.host(named: request.name)
+    let charter = request.offers ? try HomeFolder(dataFolder: settings.node.dataDirectory).charter(isOffered: true) : nil
+    giveUp(on: host)
+    waiting[host] = (connection, loop.now.monotonic + HomeEnrolment.answerLimit)
+    gather(.rathena(.toHome(host, [HomeTopic.survey.rawValue] + (charter?.bytes ?? []))))
+    return .later
+  }
+
+  func follow(_ event: NodeEvent) {
+    guard case .rathena(.fromHome(let host, let bytes)) = event else { return }
+    switch bytes.first.flatMap(HomeTopic.init) {
+    case .survey where identity.roster.certificate(of: host)?.roles.contains(HomeEnrolment.roles) == true:
+      survey(for: host, offer: bytes.count > 1 ? Array(bytes.dropFirst()) : nil)
+    case .surveyReply:
+      guard let reply = JSONLine.decode(HomeSurveyReply.self, from: bytes.dropFirst()) else { return }
+      waiting.removeValue(forKey: host)?.connection.send(reply.line())
+    default: break
+    }
+  }
+
+  func tick(_ count: UInt64) {
+    for (host, entry) in waiting where loop.now.monotonic >= entry.until { giveUp(on: host) }
+    guard settings.home.isEnabled, !hasRoles, !hasTriedToLeave, !shell.ending.hasBegun else { return }
+    hasTriedToLeave = true
+    do throws(Fault) {
+      try HomeMembership.leave(settings, configurationFile())
+      restart(because: "this host is no longer a home host")
+    } catch {
+      announce(.error, "this host is no longer a home host, but its settings cannot be changed: \(error.sentence)")
+    }
+  }
+
+  private var hasRoles: Bool { identity.certificate.roles.contains(HomeEnrolment.roles) }
+
+  private func giveUp(on host: HostID) {
+    let reason = "\(name(of: host)) does not answer; it must run this release, with class 0"
+    waiting.removeValue(forKey: host)?.connection.send(Fault(.failoverBlocked, ["reason": reason]).line())
+  }
+
+  private func configurationFile() throws(Fault) -> NodeConfigurationFile {
+    try NodeConfigurationFile(
+      directory: PrivateFile.whole(shell.options.nodeDirectory), configuration: shell.options.loaded?.files.first,
+      isNamed: shell.options.configuration != nil)
+  }
+
+  private func survey(for asker: HostID, offer: [UInt8]?) {
+    guard !shell.ending.hasBegun else { return }
+    lane.run({ [folder = settings.node.dataDirectory] in ReplicaServer.survey(dataFolder: folder) }) { [weak self] reply in
+      guard let self, var reply, !shell.ending.hasBegun else { return }
+      reply.charter = home.charter?.stamp
+      if settings.supervisor.databasePort == 0, !settings.supervisor.rathenaDirectory.isEmpty {
+        reply.problems.append("has map-servers without a private database; set the host up with `mesh-ctl join`")
+      }
+      var hasJoined = false
+      do throws(Fault) {
+        if let offer, reply.problems.isEmpty { hasJoined = try adopt(offer) }
+      } catch {
+        reply.problems.append(error.sentence)
+      }
+      gather(.rathena(.toHome(asker, [HomeTopic.surveyReply.rawValue] + JSONLine.encode(reply))))
+      if hasJoined { restart(because: "this host becomes a home host") }
+    }
+  }
+
+  /// False if the node runs with this charter already, or has not received its roles yet. The asker repeats the offer.
+  private func adopt(_ offer: [UInt8]) throws(Fault) -> Bool {
+    guard let charter = HomeCharter(offer), charter.hostIDs.contains(identity.host) else {
+      throw Fault(.failoverBlocked, ["reason": "this release cannot read the offer"])
+    }
+    guard charter.stamp != home.charter?.stamp, hasRoles else { return false }
+    if home.charter == nil, let obstacle = HomeMembership.charDoorObstacle(port: charter.charPort) {
+      throw Fault(.failoverBlocked, ["reason": "\(identity.name) \(obstacle)"])
+    }
+    try HomeMembership.join(charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile())
+    return true
+  }
+
+  private func restart(because reason: String) {
+    announce(.notice, reason + "; the node restarts")
+    shell.restart()
+  }
+
+  private func announce(_ level: Logger.Level, _ text: String) {
+    tell(Announcement(name: EventName(rawValue: "home.membership"), level: level, subject: identity.host, text: text))
+  }
+}

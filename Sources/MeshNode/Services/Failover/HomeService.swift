@@ -1,0 +1,198 @@
+import Configuration
+import Control
+import EventLoop
+import HomeFailover
+import HomeHost
+import KeyStore
+import Logging
+import MapShard
+import NodeCore
+import RathenaBridge
+import RathenaProtocol
+import SecureChannel
+import Wire
+
+/// On a home host: runs `mesh-home`, tells it who owns `@bridge`, carries its packets, and lets the bridge link only while
+/// this host's database is the primary.
+final class HomeService: Service {
+  /// Seconds without a status, after which this host gives `@bridge` away, and after which it restarts `mesh-home`.
+  private static let (handOverLimit, hangLimit): (Int, Int) = (5, 20)
+
+  unowned let shell: Shell
+  /// After a change of `RathenaHost.homeRole`.
+  var roleChanged: (_ before: HomeRole) -> Void = { _ in }
+  /// Nil unless this host takes part.
+  private(set) var charter: HomeCharter?
+  private var process: HomeProcess?
+  private let hook: HomeHook
+  private var ownedEpoch: Epoch?
+  private var areServersReady: Bool = false
+  private var reported: HomeStatus?
+  private var failure: String?
+  private var (silentSeconds, lonelySeconds): (Int, Int) = (0, 0)
+
+  init(_ shell: Shell) throws(Fault) {
+    (self.shell, hook) = (shell, HomeHook(shell))
+    guard shell.rathena?.homeRole != nil else { return }
+    let folder = HomeFolder(dataFolder: shell.settings.node.dataDirectory)
+    charter = try folder.charter()
+    guard charter != nil else {
+      throw Fault(.failoverBlocked, ["reason": "home.rathena_dir is set, but \(folder.charterFile) is missing"])
+    }
+  }
+
+  /// Nil unless this host takes part.
+  var status: HomeStatus? {
+    guard let charter else { return nil }
+    let hosts = charter.hosts.map { HomeStatus.Host(host: $0, role: .waiting, canServe: false) }
+    var status = reported ?? HomeStatus(hosts: hosts, term: 0, sqlPort: settings.home.ports.sqlDoor, problems: [])
+    status.problems += failure.map { [$0] } ?? []
+    return status
+  }
+
+  var warnings: [Warning] { status?.warnings(own: hostName(identity.host)) ?? [] }
+
+  func start() {
+    guard charter != nil else { return }
+    process = HomeProcess(loop) { [unowned self] in
+      hear($0)
+    } failed: { [unowned self] reason in
+      if failure != reason { announce("failed", .error, reason) }
+      (failure, reported, areServersReady) = (reason, nil, false)
+      reviewRole()
+    }
+    gather(.rathena(.database(.unwritable)))
+    keepProcess()
+  }
+
+  func tick(_ count: UInt64) {
+    guard let process, shell.ending.phase != .closing else { return }
+    silentSeconds += 1
+    if silentSeconds % HomeService.hangLimit == 0, process.isRunning { process.fail("mesh-home does not answer") }
+    if silentSeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() { move(to: next, .mapServer) }
+    // A replaced host that returns has its roles for a while, but the others ignore it.
+    let isAlone = shell.rathena?.homeRole == .takingOver && reported?.hosts.count { $0.role == .away } == 2
+    lonelySeconds = isAlone ? lonelySeconds + 1 : 0
+    if lonelySeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() { move(to: next, .mapServer) }
+    keepProcess()
+    sendOwner()
+    if shell.rathena?.homeRole == .serving, let status { hook.report(status) }
+  }
+
+  func follow(_ event: NodeEvent) {
+    guard let process else { return }
+    switch event {
+    case .shard(.acting(.bridge, let epoch)): own(epoch)
+    case .shard(.lost(.bridge, _, _)), .shard(.held(.bridge, _, .released)): own(nil)
+    case .channel(.linkDown(let host)): process.send(.linkDown(host))
+    case .rathena(.fromHome(let host, let bytes)) where bytes.first == HomeTopic.packet.rawValue:
+      process.send(.packet(from: host, Array(bytes.dropFirst())))
+    default: break
+    }
+  }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    switch request {
+    case is HomeStatusRequest: break
+    case let request as HomeMoveRequest: try beginMove(to: shell.host(named: request.name))
+    case is HomeRestartRequest:
+      try requireHome()
+      process?.send(.restartServers)
+    default: return nil
+    }
+    let isServing = shell.rathena?.homeRole == .serving && shell.node.rathena.multiplexer?.isLinked == true
+    return .line(HomeReply(at: Timestamp(nanoseconds: loop.now.wall), home: status, isServing: isServing, warnings: warnings).line())
+  }
+
+  func stop() {
+    process.take()?.stop()
+    hook.stop()
+  }
+
+  // MARK: The role
+
+  /// The other home hosts that could take `@bridge` now.
+  private var otherMembers: [HostID] {
+    let members = shell.node.shards.newestRecord(of: .bridge)?.members.map(\.host) ?? []
+    return (charter?.hostIDs ?? []).filter { $0 != identity.host && members.contains($0) && memberState(of: $0) == .alive }
+  }
+
+  private func own(_ epoch: Epoch?) {
+    ownedEpoch = epoch
+    sendOwner()
+    reviewRole()
+  }
+
+  private func sendOwner() {
+    let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : settings.bridge.charDoor?.host ?? ""
+    process?.send(.owner(epoch: ownedEpoch?.rawValue, address: address))
+  }
+
+  private func reviewRole() {
+    let role: HomeRole = ownedEpoch == nil ? .replica : areServersReady ? .serving : .takingOver
+    guard let rathena = shell.rathena, let before = rathena.homeRole, role != before else { return }
+    rathena.homeRole = role
+    gather(.rathena(.database(role == .serving ? .unknown : .unwritable)))
+    if role == .serving { announce("serving", .notice, "this host is home") }
+    roleChanged(before)
+  }
+
+  private func requireHome() throws(Fault) {
+    guard ownedEpoch == nil else { return }
+    let reason =
+      charter == nil
+      ? "this host takes no part in a failover" : "run this command at home, which is \(status?.primary?.shown ?? "nobody just now")"
+    throw Fault(.failoverBlocked, ["reason": reason])
+  }
+
+  private func beginMove(to host: HostID) throws(Fault) {
+    try requireHome()
+    guard host != identity.host else { return }
+    let entry = status?.hosts.first { HostID($0.host.id) == host }
+    guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5, otherMembers.contains(host) else {
+      throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) is no current replica that can run rAthena's servers"])
+    }
+    move(to: host, .order)
+  }
+
+  private func move(to host: HostID, _ reason: ChangeReason) {
+    if ownedEpoch != nil { gather(.command(.shards(.move(.bridge, to: host, reason: reason, plan: 0, request: 0)))) }
+  }
+
+  // MARK: The process
+
+  private func keepProcess() {
+    guard let process, !process.isRunning else { return }
+    let (node, folder) = (settings.node, HomeFolder(dataFolder: settings.node.dataDirectory))
+    var zone: [String] = []
+    do throws(Fault) {
+      if let stored = HomeFiles.load(from: node.dataDirectory) { zone = [try HomeFiles.variable(for: stored.timeZone, in: folder.path)] }
+    } catch {
+      return process.fail(error.sentence)
+    }
+    process.start(
+      zone + [
+        ProgramFolder.path + "/mesh-home", "--host=\(identity.host)", "--dir=\(shell.options.nodeDirectory)",
+        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--rathena=\(settings.home.rathenaDirectory)",
+        "--first-port=\(settings.home.firstPort)",
+      ])
+  }
+
+  private func hear(_ note: HomeNote) {
+    switch note {
+    case .packet(let host, let bytes): gather(.rathena(.toHome(host, [HomeTopic.packet.rawValue] + bytes)))
+    case .serving(let isReady):
+      areServersReady = isReady
+      reviewRole()
+    case .storedMail(let list):
+      gather(.rathena(.storedMail(list.map { MailStamp(sender: $0.sender, receiver: $0.receiver, time: $0.time) })))
+    case .handOver(let host): if otherMembers.contains(host) { move(to: host, .mapServer) }
+    case .status(let json): (reported, failure, silentSeconds) = (JSONLine.decode(HomeStatus.self, from: json), nil, 0)
+    case .event(let isProblem, let text): announce(isProblem ? "problem" : "database", isProblem ? .warning : .notice, text)
+    }
+  }
+
+  private func announce(_ name: String, _ level: Logger.Level, _ text: String) {
+    tell(Announcement(name: EventName(rawValue: "home." + name), level: level, subject: identity.host, text: text.printable(limit: 600)))
+  }
+}

@@ -1,0 +1,128 @@
+package import Database
+package import HomeFailover
+import RathenaTree
+
+/// What a primary does in the game's own tables. All methods block.
+///
+/// The char-server deletes an attachment before its answer is confirmed. So the extension sets the variable `mesh_mail`
+/// before it asks, upon which a trigger copies the attachment to an escrow table. It sets the variable again with the save
+/// that has the attachment, and the trigger then deletes both. The index is the mail, and the value names the parts: 1 zeny,
+/// 2 items, and 4 for the receipt.
+package struct GameTables {
+  package static let triggers: [String] = ["mesh_escrow_marks", "mesh_escrow_returns"]
+  /// More than can be under way.
+  private static let storedMailLimit: Int = 4_096
+  /// A host that sends no receipts could otherwise get its attachments again at any later takeover.
+  private static let escrowSeconds: Int = 600
+  private static let (escrow, items): (String, String) = (
+    ReplicaServer.schema + ".escrow", ReplicaServer.schema + ".escrow_items"
+  )
+
+  private let game: HomeGame
+  private let connection: any DatabaseConnection
+
+  package init(_ game: HomeGame, on connection: any DatabaseConnection) { (self.game, self.connection) = (game, connection) }
+
+  /// While no link of the bridge is open: puts unacknowledged attachments back, and returns the newest mail.
+  package func reconcileMail() throws(DatabaseFailure) -> [HomeNote.Mail] {
+    let (escrow, items) = (GameTables.escrow, GameTables.items)
+    let known = try connection.rows("SHOW TABLES FROM \(ReplicaServer.schema)").compactMap { $0[0] }
+    let kept = known.contains("escrow_items") ? try columns(of: items) : []
+    if !kept.isEmpty {
+      let names = kept.filter(try columns(of: game.attachments).contains)
+      try connection.begin()
+      try connection.execute(
+        "UPDATE \(game.mail) m JOIN \(escrow) e ON e.mail_id = m.id AND e.part = 1 SET m.zeny = e.zeny")
+      try connection.execute(
+        """
+        INSERT IGNORE INTO \(game.attachments) (\(names.joined(separator: ", ")))
+        SELECT \(names.map { "i." + $0 }.joined(separator: ", ")) FROM \(items) i
+        JOIN \(escrow) e ON e.mail_id = i.id AND e.part = 2 JOIN \(game.mail) m ON m.id = i.id
+        """)
+      for table in [escrow, items] { try connection.execute("DELETE FROM \(table)") }
+      try connection.execute("COMMIT")
+    }
+    let installed = try connection.rows("SHOW TRIGGERS FROM \(game.characterDatabase)").compactMap { $0[0] }
+    if try kept != columns(of: game.attachments) || !GameTables.triggers.allSatisfy(installed.contains) {
+      try installEscrow()
+    }
+    let query = "SELECT send_id, dest_id, time FROM \(game.mail) ORDER BY id DESC LIMIT \(GameTables.storedMailLimit)"
+    return try connection.rows(query).map { row in
+      let numbers = row.map { UInt32(truncatingIfNeeded: $0.flatMap { Int64($0) } ?? 0) }
+      return HomeNote.Mail(sender: numbers[0], receiver: numbers[1], time: numbers[2])
+    }
+  }
+
+  package func expireEscrow() throws(DatabaseFailure) {
+    let (escrow, items) = (GameTables.escrow, GameTables.items)
+    try connection.execute("DELETE FROM \(escrow) WHERE taken_at < NOW() - INTERVAL \(GameTables.escrowSeconds) SECOND")
+    try connection.execute("DELETE FROM \(items) WHERE id NOT IN (SELECT mail_id FROM \(escrow) WHERE part = 2)")
+  }
+
+  /// The login-server clears all web tokens when it starts, although the players stay in the game.
+  package func keepWebTokens() throws(DatabaseFailure) {
+    guard try columns(of: game.accounts).contains("`web_auth_token_enabled`") else { return }
+    try connection.execute(
+      """
+      CREATE OR REPLACE TEMPORARY TABLE \(ReplicaServer.schema).tokens
+      SELECT account_id, web_auth_token FROM \(game.accounts) WHERE web_auth_token_enabled
+      """)
+  }
+
+  /// On the same connection, before anybody can log in.
+  package func restoreWebTokens() throws(DatabaseFailure) {
+    guard try columns(of: game.accounts).contains("`web_auth_token_enabled`") else { return }
+    try connection.execute(
+      """
+      UPDATE \(game.accounts) a JOIN \(ReplicaServer.schema).tokens t USING (account_id)
+      SET a.web_auth_token = t.web_auth_token, a.web_auth_token_enabled = 1
+      """)
+  }
+
+  /// For a database that goes on without failover.
+  package func removeEscrow() throws(DatabaseFailure) {
+    for name in GameTables.triggers { try connection.execute("DROP TRIGGER IF EXISTS \(game.characterDatabase).\(name)") }
+  }
+
+  private func installEscrow() throws(DatabaseFailure) {
+    let (escrow, items, mail, attachments) = (GameTables.escrow, GameTables.items, game.mail, game.attachments)
+    try connection.execute(
+      """
+      CREATE TABLE IF NOT EXISTS \(escrow) (mail_id BIGINT UNSIGNED, part TINYINT UNSIGNED, char_id INT UNSIGNED,
+      zeny BIGINT UNSIGNED, taken_at TIMESTAMP, PRIMARY KEY (mail_id, part))
+      """)
+    try connection.execute("CREATE OR REPLACE TABLE \(items) LIKE \(attachments)")
+    try connection.execute(
+      """
+      CREATE OR REPLACE TRIGGER \(game.characterDatabase).\(GameTables.triggers[0]) AFTER INSERT ON \(game.variables)
+      FOR EACH ROW IF NEW.`key` = 'mesh_mail' THEN
+        IF EXISTS (SELECT 1 FROM \(mail) WHERE id = NEW.`index` AND dest_id = NEW.char_id) THEN
+          IF NEW.value & 4 THEN
+            UPDATE \(mail) SET zeny = 0 WHERE id = NEW.`index` AND NEW.value & 1;
+            DELETE FROM \(attachments) WHERE id = NEW.`index` AND NEW.value & 2;
+            DELETE FROM \(escrow) WHERE mail_id = NEW.`index` AND part & NEW.value;
+          ELSE
+            REPLACE INTO \(escrow) SELECT id, 1, dest_id, zeny, NOW() FROM \(mail)
+              WHERE id = NEW.`index` AND zeny > 0 AND NEW.value & 1;
+            REPLACE INTO \(escrow) SELECT DISTINCT id, 2, NEW.char_id, 0, NOW() FROM \(attachments)
+              WHERE id = NEW.`index` AND NEW.value & 2;
+            REPLACE INTO \(items) SELECT * FROM \(attachments) WHERE id = NEW.`index` AND NEW.value & 2;
+          END IF;
+        END IF;
+      END IF
+      """)
+    // The bridge has mailed the attachment of a player who had left.
+    try connection.execute(
+      """
+      CREATE OR REPLACE TRIGGER \(game.characterDatabase).\(GameTables.triggers[1]) AFTER INSERT ON \(mail)
+      FOR EACH ROW IF NEW.send_id = 0 AND NEW.send_name = 'Post office' THEN
+        DELETE FROM \(escrow) WHERE char_id = NEW.dest_id;
+      END IF
+      """)
+  }
+
+  /// Quoted.
+  private func columns(of table: String) throws(DatabaseFailure) -> [String] {
+    try connection.rows("SHOW COLUMNS FROM \(table)").compactMap { $0[0].map(Quoting.sqlName) }
+  }
+}

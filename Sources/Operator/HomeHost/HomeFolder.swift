@@ -1,0 +1,82 @@
+package import Control
+import Glibc
+package import HomeFailover
+import KeyStore
+import Wire
+
+/// The files of a home host. All methods block.
+///
+/// ```
+/// data/home/          0700
+///   charter           offered: the next one, while `mesh-ctl home enable` hands it out
+///   promise           the newest term that this host has voted in
+///   database/         MariaDB's files; incoming/ is a clone under way, and previous/ the files that the last one replaced
+///   admin.cnf         the operator's account, at the port that leads to the primary
+///   server.cnf        optional: the operator's own settings for MariaDB
+///   logs/HOST/        copies of the earlier homes' logs
+///   database.log  clone.log  copy.log
+/// ```
+package struct HomeFolder: Sendable {
+  package let dataFolder: String
+  package let path: String
+
+  package init(dataFolder: String) { (self.dataFolder, path) = (dataFolder, dataFolder + "/home") }
+
+  /// The copy of the operator's tree on a host that was not home at first.
+  package static func copiedTree(inNodeFolder directory: String) -> String { directory + "/home-rathena" }
+
+  package var charterFile: String { path + "/charter" }
+  package var offeredCharterFile: String { path + "/offered" }
+  package var linkPasswordFile: String { path + "/char-link" }
+  package var adminOptionsFile: String { path + "/admin.cnf" }
+  package var databaseLog: String { path + "/database.log" }
+  /// Exists once the copy of the tree is complete.
+  package var treeMark: String { path + "/tree-copied" }
+  package var hasDatabase: Bool { PrivateFile.exists(path + "/database") }
+  private var promiseFile: String { path + "/promise" }
+
+  package func charter(isOffered: Bool = false) throws(Fault) -> HomeCharter? {
+    let file = isOffered ? offeredCharterFile : charterFile
+    return try PrivateFile.read(file, limit: HomeCharter.sizeLimit) { bytes throws(Fault) in
+      guard let charter = HomeCharter(Array(bytes)) else {
+        throw Fault(.fileDamaged, ["file": file, "reason": "this release cannot read it"], at: file)
+      }
+      return charter
+    }
+  }
+
+  package func store(_ charter: HomeCharter, isOffered: Bool = false) throws(Fault) {
+    try PrivateFile.makeFolder(path)
+    try PrivateFile.replace(isOffered ? offeredCharterFile : charterFile, with: charter.bytes)
+  }
+
+  package func promise() throws(Fault) -> Promise? {
+    try PrivateFile.read(promiseFile, limit: 64) { bytes throws(Fault) in
+      guard let promise = try? Promise(Array(bytes)) else {
+        throw Fault(.fileDamaged, ["file": promiseFile, "reason": "it is no promise"], at: promiseFile)
+      }
+      return promise
+    }
+  }
+
+  package func store(_ promise: Promise) throws(Fault) { try PrivateFile.replace(promiseFile, with: promise.bytes) }
+
+  /// Makes this host one without a database and a promise. The database's files stay as `previous`.
+  package func setDatabaseAside() throws(Fault) {
+    try PrivateFile.makeFolder(path)
+    try run("if [ -e database ]; then rm -rf previous && mv database previous; fi; rm -f promise tree-copied")
+  }
+
+  /// Waits until no `mesh-home` uses the folder, which may still be stopping its database. Returns the lock's descriptor.
+  package func lock() -> Int32 {
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+    flock(descriptor, LOCK_EX)
+    return descriptor
+  }
+
+  /// Runs a shell script in the folder. Its output goes to the database's log.
+  package func run(_ script: String, _ arguments: [String] = []) throws(Fault) {
+    try Subprocess(["bash", "-o", "pipefail", "-c", script, "bash"] + arguments, in: path, output: .log(databaseLog))
+      .finish(within: .seconds(12 * 3_600))
+  }
+}

@@ -1,0 +1,81 @@
+package import Configuration
+package import Control
+import Database
+import Glibc
+import KeyStore
+import RathenaTree
+
+/// What a home host must know of the operator's tree. Reading it blocks.
+package struct HomeGame: Sendable {
+  /// Where a door listens for one of rAthena's servers.
+  package struct PublicPort: Hashable, Sendable {
+    package let port: UInt16
+    /// The server has listened on loopback only, for example behind a reverse proxy.
+    package let isLocal: Bool
+  }
+
+  /// The bit of `console_silent` that hides SQL errors.
+  private static let errorBit: Int = 16
+
+  package let login: PublicPort
+  /// Nil without a web-server.
+  package let web: PublicPort?
+  package let charPort: UInt16
+  /// Quoted, with their databases.
+  let (accounts, characters, variables, mail, attachments): (String, String, String, String, String)
+  let characterDatabase: String
+  private let charSilence: Int
+
+  /// - Parameter ports: nil skips the check that the tree uses the replicated database.
+  package init(root: String, ports: HomePorts?) throws(Fault) {
+    let databases = try GameDatabase.all(of: root)
+    func database(of prefix: String) throws(Fault) -> String {
+      guard let server = databases.first(where: { $0.users.contains(prefix) })?.server,
+        server.port == ports?.database ?? server.port
+      else {
+        let reason = "\(prefix)_port in \(root)/conf does not name the replicated database; repeat `mesh-ctl home enable`"
+        throw Fault(.failoverBlocked, ["reason": reason])
+      }
+      return Quoting.sqlName(server.database)
+    }
+    func settings(_ server: String, _ dialect: ConfigurationDialect = .plain) throws(Fault) -> ServerConfiguration {
+      try ServerConfiguration("conf/\(server)_athena.conf", of: root, dialect: dialect)
+    }
+    func publicPort(_ settings: ServerConfiguration, _ key: String, usual: UInt16) -> PublicPort {
+      PublicPort(
+        port: settings[key].map { UInt16(truncatingIfNeeded: strtol($0.value, nil, 10)) } ?? usual,
+        isLocal: ["127.", "localhost"].contains { settings["bind_ip"]?.value.hasPrefix($0) == true })
+    }
+    let (inter, loginSettings, game) = try (settings("inter"), settings("login"), database(of: "char_server"))
+    func table(_ key: String, _ usual: String) -> String { game + "." + Quoting.sqlName(inter[key]?.value ?? usual) }
+    let accountTable = (loginSettings["login_server_account_db"] ?? inter["login_server_account_db"])?.value ?? "login"
+    accounts = try database(of: "login_server") + "." + Quoting.sqlName(accountTable)
+    (characterDatabase, characters) = (game, table("char_db", "char"))
+    (variables, mail) = (table("char_reg_num_table", "char_reg_num"), table("mail_db", "mail"))
+    attachments = table("mail_attachment_db", "mail_attachments")
+    login = publicPort(loginSettings, "login_port", usual: 6_900)
+    let hasWeb = ["web-server", "conf/web_athena.conf"].allSatisfy { PrivateFile.exists("\(root)/\($0)") }
+    web = hasWeb ? publicPort(try settings("web"), "web_port", usual: 8_888) : nil
+    charPort = try CharServerSettings(of: root).port
+    charSilence = strtol(try settings("char", .char)["console_silent"]?.value ?? "0", nil, 10)
+  }
+
+  /// The tables whose absence stops a website.
+  package var keyTables: [String] { [accounts, characters] }
+
+  /// For `--char-config`. The short autosave writes guilds' experience within about a second.
+  ///
+  /// - Parameter address: nil keeps the tree's `char_ip`.
+  package func charSettings(address: String?, ports: HomePorts) -> String {
+    """
+    // Written by mesh-home at each start of the char-server: what is changed here is lost.
+    import: conf/char_athena.conf
+    login_ip: 127.0.0.1
+    login_port: \(ports.loginServer)
+    autosave_time: 1
+    console: off
+    console_silent: \(charSilence & ~HomeGame.errorBit)
+
+    """ + (address.map { "char_ip: \($0)\n" } ?? "")
+  }
+}

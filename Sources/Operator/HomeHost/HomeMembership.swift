@@ -1,0 +1,75 @@
+package import Configuration
+package import Control
+import Glibc
+package import HostSetup
+import KeyStore
+import RathenaTree
+import Wire
+
+/// Changes a node's settings when its host becomes a home host, or stops being one. The node must restart afterwards.
+package enum HomeMembership {
+  /// Each host has its own value of these.
+  private static let ownKeys: [String] = [
+    "bridge.enable", "bridge.char_door", "bridge.passwd_file", "bridge.time_zone", "bridge.log_config",
+    "bridge.database", "bridge.proxy", "home.rathena_dir",
+  ]
+
+  /// Home's settings that the other two hosts need, for a charter.
+  package static func sharedSettings(_ settings: Settings) -> [String] {
+    Schema.settings.compactMap { setting in
+      let (key, value) = (String(setting.path.trimmingPrefix("p2p_settings.")), setting.text(in: settings))
+      guard HomeCharter.sections.contains(where: key.hasPrefix), !ownKeys.contains(where: key.hasPrefix),
+        value != setting.text(in: Settings())
+      else { return nil }
+      // Another machine does not have this address.
+      let door = key == "bridge.map_door" ? settings.bridge.mapDoor.map { "\"0.0.0.0:\($0.port)\"" } : nil
+      return "\(key)=\(door ?? value)"
+    }
+  }
+
+  /// Why this host's char door could not listen.
+  package static func charDoorObstacle(port: UInt16) -> String? {
+    guard let address = ThisMachine.outgoingAddress()?.addressText else { return "has no IPv4 address" }
+    let isTaken = [address, "127.0.0.1"].contains { Reachability.failure(host: $0, port: port) == nil }
+    return isTaken ? "has another program on the char-server's port \(port)" : nil
+  }
+
+  /// - Parameter directory: the node's folder, as an absolute path.
+  package static func join(
+    _ charter: HomeCharter, in directory: String, _ settings: Settings, _ file: NodeConfigurationFile
+  ) throws(Fault) {
+    let folder = HomeFolder(dataFolder: try PrivateFile.whole(settings.node.dataDirectory))
+    guard let address = settings.bridge.charDoor?.host ?? ThisMachine.outgoingAddress()?.addressText else {
+      throw Fault(.failoverBlocked, ["reason": "this machine has no IPv4 address"])
+    }
+    if try folder.charter()?.database != charter.database {
+      guard !settings.home.isEnabled else {
+        throw Fault(.failoverBlocked, ["reason": "this host still has another game's failover"])
+      }
+      try folder.setDatabaseAside()
+    }
+    try PrivateFile.replace(folder.linkPasswordFile, with: Array((charter.linkPassword + "\n").utf8))
+    var file = file
+    for key in sharedSettings(settings) { file.remove(String(key.prefix { $0 != "=" })) }
+    file.keep(options: charter.settings)
+    file.set("bridge.enable", "yes")
+    file.set("bridge.char_door", text: "\(address):\(charter.charPort)")
+    file.set("bridge.passwd_file", text: folder.linkPasswordFile)
+    if !settings.home.isEnabled { file.set("home.rathena_dir", text: HomeFolder.copiedTree(inNodeFolder: directory)) }
+    try folder.store(charter)
+    try file.write()
+  }
+
+  /// The database's files stay.
+  package static func leave(_ settings: Settings, _ file: NodeConfigurationFile) throws(Fault) {
+    var file = file
+    for section in HomeCharter.sections { file.remove(section) }
+    try file.write()
+    let folder = HomeFolder(dataFolder: settings.node.dataDirectory)
+    for path in [folder.charterFile, folder.linkPasswordFile] { unlink(path) }
+    // These copies of the operator's renewals would give hosts their old roles again.
+    guard !PrivateFile.exists(settings.node.keysDirectory + "/operator") else { return }
+    let renewals = settings.node.keysDirectory + "/renewals"
+    for name in (try? FolderWalk.names(in: renewals)) ?? [] { unlink("\(renewals)/\(name)") }
+  }
+}

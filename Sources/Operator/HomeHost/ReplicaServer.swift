@@ -1,0 +1,140 @@
+package import Configuration
+package import Control
+package import Database
+import Glibc
+import KeyStore
+import RathenaTree
+package import Wire
+
+/// How a home host's MariaDB server is made, started and reached. Paths count from the `HomeFolder`.
+package struct ReplicaServer: Sendable {
+  /// The mesh's own tables.
+  package static let schema: String = "mesh_home"
+  static let user: String = "mesh-home"
+  /// The operator's account. Unlike the mesh's own, its sessions end with each term.
+  static let adminUser: String = "mesh-admin"
+  /// A game may depend on these, so they are taken from the operator's server.
+  package static let copiedVariables: [String] = [
+    "sql_mode", "character_set_server", "collation_server", "lower_case_table_names", "max_allowed_packet",
+    "innodb_buffer_pool_size", "default_time_zone",
+  ]
+  /// The programs that a home host needs, with their Debian packages.
+  private static let programs: KeyValuePairs<String, String> = [
+    PrivateTables.serverProgram: "mariadb-server-core", "/usr/bin/mariadb-dump": "mariadb-client",
+    "/usr/bin/mariadb-backup": "mariadb-backup", "/usr/bin/mbstream": "mariadb-backup", "/usr/bin/rsync": "rsync",
+  ]
+
+  package let folder: HomeFolder
+  package let charter: HomeCharter
+  package let ports: HomePorts
+  /// MariaDB's `server_id`.
+  package let id: UInt32
+
+  package init(_ folder: HomeFolder, _ charter: HomeCharter, ports: HomePorts, host: HostID) {
+    (self.folder, self.charter, self.ports) = (folder, charter, ports)
+    id = max(2, UInt32(truncatingIfNeeded: host.rawValue))
+  }
+
+  /// Loaded into the login-server and the web-server; see `Sources/Programs/mesh-sockets`.
+  package static var socketLibrary: String { ProgramFolder.path + "/mesh-sockets.so" }
+
+  /// What this machine has and lacks. It blocks.
+  package static func survey(dataFolder: String) -> HomeSurveyReply {
+    var reply = HomeSurveyReply()
+    let packages = Set(programs.filter { !PrivateFile.exists($0.key) }.map(\.value)).sorted()
+    if !packages.isEmpty { reply.problems.append("needs:  apt-get install \(packages.joined(separator: " "))") }
+    for path in [ProgramFolder.path + "/mesh-home", socketLibrary] where !PrivateFile.exists(path) {
+      reply.problems.append("lacks \(path); install the mesh again")
+    }
+    var disk = statvfs()
+    if statvfs(dataFolder, &disk) == 0 { reply.freeBytes = UInt64(disk.f_bavail) * UInt64(disk.f_frsize) }
+    reply.mariadb = packages.isEmpty ? try? series() : nil
+    return reply
+  }
+
+  private static func series() throws(Fault) -> String? {
+    let scratch = try TemporaryFolder()
+    try Subprocess([PrivateTables.serverProgram, "--no-defaults", "--version"], output: .log(scratch.path + "/version"))
+      .finish(within: .seconds(10))
+    let text = String(decoding: try TreePath.content("version", in: scratch.path, limit: 4_096) ?? [], as: UTF8.self)
+    return text.split(separator: " ").drop { $0 != "Ver" }.dropFirst().first?.split(separator: ".").prefix(2)
+      .joined(separator: ".")
+  }
+
+  private var commonOptions: [String] {
+    let own = folder.path + "/server.cnf"
+    return [PrivateFile.exists(own) ? "--defaults-file=server.cnf" : "--no-defaults"]
+      + (geteuid() == 0 ? ["--user=root"] : [])
+      // The command line would override the operator's file.
+      + charter.serverOptions.filter { !PrivateFile.exists(own) || !$0.hasPrefix("--innodb_buffer_pool_size=") }
+  }
+
+  /// The command line of the server. A replicating one always starts read-only, and without a source.
+  package func words(replicates: Bool) -> [String] {
+    let replication = [
+      "--read-only", "--skip-slave-start", "--server-id=\(id)", "--log-bin=binlog", "--relay-log=relay",
+      "--log-slave-updates", "--gtid-strict-mode", "--binlog-format=ROW", "--binlog-row-image=MINIMAL",
+      "--binlog-annotate-row-events=0", "--sync-binlog=0", "--binlog-expire-logs-seconds=21600",
+      "--max-binlog-size=128M", "--log-bin-trust-function-creators", "--slave-net-timeout=10",
+    ]
+    return [PrivateTables.serverProgram] + commonOptions + [
+      "--datadir=./database", "--tmpdir=../tmp", "--socket=./socket", "--pid-file=server.pid",
+      "--bind-address=127.0.0.1", "--port=\(ports.database)", "--local-infile=0", "--max-connections=1000",
+      // Only InnoDB keeps a replica's tables and its position together in a crash.
+      "--enforce-storage-engine=InnoDB", "--innodb-strict-mode=0", "--innodb-flush-log-at-trx-commit=2",
+      // rAthena repeats no statement, and with MyISAM none fails for a lock.
+      "--transaction-isolation=READ-COMMITTED", "--innodb-lock-wait-timeout=86400",
+      "--idle-write-transaction-timeout=60",
+    ] + (replicates ? replication : [])
+  }
+
+  /// - Parameter seconds: for each answer.
+  package func connect(within seconds: UInt32) throws(DatabaseFailure) -> MariaDBConnection {
+    let server = MariaDBServer(
+      host: "127.0.0.1", port: ports.database, database: ReplicaServer.schema, user: ReplicaServer.user)
+    return try Array(charter.password.utf8).withUnsafeBytes { password in
+      Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: password, answerSeconds: seconds) }
+    }.get()
+  }
+
+  /// `own.cnf` for the mesh's tools, and the operator's file.
+  package func writeClientOptions() throws(Fault) {
+    for (file, user, port) in [
+      (folder.path + "/own.cnf", ReplicaServer.user, ports.database),
+      (folder.adminOptionsFile, ReplicaServer.adminUser, ports.sqlDoor),
+    ] {
+      let text = "[client]\nhost=127.0.0.1\nport=\(port)\nuser=\(user)\npassword=\(charter.password)\nloose-skip-ssl\n"
+      try PrivateFile.replace(file, with: Array(text.utf8))
+    }
+    try PrivateFile.makeFolder(folder.path + "/tmp")
+  }
+
+  /// Makes an empty database with the mesh's accounts and tables, and runs `body` while its server does not replicate.
+  package func create(_ body: () throws(Fault) -> Void) throws(Fault) {
+    try folder.setDatabaseAside()
+    let options = ["--datadir=./database", "--tmpdir=.", "--skip-test-db"]
+    try folder.run(#""$@""#, [PrivateTables.installProgram] + commonOptions + options)
+    let accounts = [ReplicaServer.user, ReplicaServer.adminUser].map {
+      "GRANT ALL ON *.* TO '\($0)'@'127.0.0.1' IDENTIFIED BY '\(charter.password)' WITH GRANT OPTION;"
+    }
+    let tables = ["CREATE DATABASE \(ReplicaServer.schema);"] + ReplicaSession.tables.map { $0 + ";" }
+    let file = folder.path + "/first.sql"
+    try PrivateFile.replace(file, with: Array((accounts + tables + [""]).joined(separator: "\n").utf8))
+    defer { unlink(file) }
+    try runAlone(options: ["--init-file=../first.sql"], body)
+  }
+
+  /// Runs `body` while the server runs without the node.
+  package func runAlone(options: [String] = [], _ body: () throws(Fault) -> Void) throws(Fault) {
+    try writeClientOptions()
+    let server = try Subprocess(
+      ["setpriv", "--pdeathsig", "TERM"] + words(replicates: false) + options, in: folder.path,
+      output: .log(folder.databaseLog), isDetached: true)
+    defer { server.stop(within: .seconds(600)) }
+    let hasAnswered = Polling.wait(upTo: .seconds(600), every: .milliseconds(100)) {
+      server.status != nil || (try? connect(within: 5).close()) != nil
+    }
+    guard hasAnswered, server.status == nil else { throw server.failure(hasAnswered ? nil : "does not answer") }
+    try body()
+  }
+}

@@ -1,0 +1,133 @@
+import ArgumentParser
+import Control
+import KeyStore
+
+struct HomeCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "home", abstract: "Let three hosts share the role of home, and show or move that role.",
+    discussion: """
+        mesh-ctl home
+        mesh-ctl home enable prt-1 pay-1
+        mesh-ctl home move prt-1
+      Home runs the database, the login-server and the char-server. With failover, two more hosts replicate the database, \
+      and one of them takes over when home is lost.
+      """,
+    subcommands: [HomeStatusCommand.self, HomeEnableCommand.self, HomeMoveCommand.self, HomeUndoCommand.self],
+    defaultSubcommand: HomeStatusCommand.self)
+}
+
+struct HomeStatusCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "status", abstract: "Show the primary, the replicas and their lag.",
+    discussion: """
+        mesh-ctl home status --watch
+      Run it on one of the three home hosts. Exits with 3 if a host could not take over, and with 4 while logins wait.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+
+  func run() throws {
+    try Console.run(global, canWatch: true) { console throws(Fault) in
+      try console.repeating { () throws(Fault) in
+        let reply = try console.homeStatus()
+        console.show(home: reply)
+        return reply.health.exitCode
+      }
+    }
+  }
+}
+
+struct HomeEnableCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "enable", abstract: "Make two more class 0 hosts able to be home, or replace one of them.",
+    discussion: """
+        mesh-ctl home enable prt-1 pay-1
+      Run it at home. Shows a plan and asks once. Backs the game up, copies the database into a MariaDB server that the \
+      node runs, and clones it to the two hosts. The command can be repeated, also after an interruption, or with a new \
+      host in place of a lost one. Needs the operator key.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+  @OptionGroup var operatorOptions: OperatorOptions
+
+  @Argument(help: ArgumentHelp("The two other hosts, by name or id.", valueName: "host"))
+  var hosts: [String]
+
+  @Option(name: .long, help: ArgumentHelp("Where the backup goes (default: backups in the node's folder).", valueName: "folder"))
+  var backup: String?
+
+  func validate() throws { guard hosts.count == 2 else { throw ValidationError("Name two hosts besides this one.") } }
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      try HomeEnabling(self, LocalNode(command: "home enable", console), console).run(order, command: "home enable", console)
+    }
+  }
+}
+
+struct HomeMoveCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "move", abstract: "Make another home host the primary, for example before maintenance.",
+    discussion: """
+        mesh-ctl home move prt-1
+      Run it at home. Players in the game stay there. Logins and map changes between shards wait for some seconds.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+
+  @Argument(help: ArgumentHelp("A replica, by name or id.", valueName: "host"))
+  var host: String
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      var reply = try console.homeStatus()
+      func hasArrived() -> Bool {
+        reply.home?.primary.map { $0.name == host || $0.id == host } == true
+          && reply.home?.hosts.contains { $0.role == .replica } == true
+      }
+      if !hasArrived(), try order.confirm("Plan: make \(host.printable(limit: 40)) home.", command: "home move", console) {
+        reply = try console.connect().ask(.service(HomeMoveRequest(to: host)))
+        let isMoved = Polling.wait(upTo: .seconds(60), every: .milliseconds(200)) {
+          reply = (try? console.homeStatus()) ?? reply
+          return hasArrived()
+        }
+        guard isMoved else {
+          throw Fault(.failoverBlocked, ["reason": "the move has not ended within a minute"], evidence: reply.warnings.map(\.sentence))
+        }
+      }
+      console.show(home: reply)
+      return .ok
+    }
+  }
+}
+
+struct HomeUndoCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "undo", abstract: "Return to a single home with your own database server.",
+    discussion: """
+        mesh-ctl home undo
+      Run it on the machine on which you ran `home enable`, while that machine is home. Shows a plan and asks once. Copies \
+      the game's present data back. Players are disconnected once. The command can be repeated. Needs the operator key.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+  @OptionGroup var operatorOptions: OperatorOptions
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      try HomeUndoing(operatorOptions, LocalNode(command: "home undo", console), console).run(order, command: "home undo", console)
+    }
+  }
+}
+
+extension Console {
+  func homeStatus() throws(Fault) -> HomeReply { try connect().ask(.service(HomeStatusRequest())) }
+
+  fileprivate func show(home reply: HomeReply) {
+    let screen = HomeScreen(reply, for: terminal)
+    show(reply, text: screen.text, plain: screen.plain(header: wantsHeader), verdict: screen.verdict)
+  }
+}

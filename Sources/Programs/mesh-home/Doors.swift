@@ -1,0 +1,135 @@
+import Configuration
+import Database
+import EventLoop
+import HomeFailover
+import HomeHost
+import Wire
+
+/// The ports that lead to home's servers. At the primary, all replies wait for the gate; elsewhere, a tunnel leads there.
+final class Doors {
+  /// Where connections go at present.
+  enum Route {
+    case nowhere, here
+    case there(HostID, term: UInt32)
+  }
+
+  private final class Port: ListenerClient {
+    private let take: (SocketConduit, _ address: UInt32) -> Void
+
+    init(_ take: @escaping (SocketConduit, UInt32) -> Void) { self.take = take }
+
+    func accepted(_ stream: EventLoop.Stream, by listener: Listener) -> (any StreamClient)? {
+      let conduit = SocketConduit(accepted: stream)
+      take(conduit, stream.peer?.ipv4 ?? 0)
+      return conduit
+    }
+
+    func acceptFailed(_ error: UVError, by listener: Listener) {}
+  }
+
+  private static let connectionLimit: Int = 4_096
+  /// From there, `mesh-sockets.so` expects the player's address first.
+  private static let doorSource: UInt32 = 0x7f00_0002
+
+  var route: () -> Route = { .nowhere }
+  /// The host from which this one replicates.
+  var source: (host: HostID, term: UInt32)?
+  private let around: Surroundings
+  private let tunnels: Tunnels
+  private let servers: ServerRunner
+  private let gate: HeldReplies
+  private var listeners: [String: (Endpoint, Listener)] = [:]
+  private let (toDatabase, toServers, bridgeLink, toOthers, replication): (SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup) =
+    (SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup())
+  /// The bridge's connection that waits for its predecessor to end.
+  private var nextLink: SocketConduit?
+
+  init(_ around: Surroundings, _ tunnels: Tunnels, _ servers: ServerRunner, gate: HeldReplies) {
+    (self.around, self.tunnels, self.servers, self.gate) = (around, tunnels, servers, gate)
+  }
+
+  /// Opens the ports that are not open yet.
+  func listen(for game: HomeGame?) {
+    let ports = around.site.ports
+    func publicAddress(_ port: HomeGame.PublicPort?) -> Endpoint? {
+      port.map { $0.isLocal ? .loopback(port: $0.port) : Endpoint(ipv4: 0, port: $0.port) }
+    }
+    keep("SQL", at: .loopback(port: ports.sqlDoor)) { [unowned self] in lead($0, to: .sql, from: $1) }
+    keep("the bridge", at: .loopback(port: ports.bridgeLink)) { [unowned self] client, _ in link(client) }
+    keep("the char door", at: .loopback(port: ports.charClients)) { [unowned self] client, alias in
+      let server = servers.readyGame.flatMap { SocketConduit(around.loop, port: $0.charPort, from: alias) }
+      toServers.join(client, server, gate: gate)
+    }
+    keep("replication", at: .loopback(port: ports.source)) { [unowned self] client, _ in
+      replication.join(client, source.flatMap { tunnels.open(.replication, at: $0.host, term: $0.term) })
+    }
+    guard let game else { return }
+    keep("logins", at: publicAddress(game.login)) { [unowned self] in lead($0, to: .login, from: $1) }
+    keep("the web-server", at: publicAddress(game.web)) { [unowned self] in lead($0, to: .web, from: $1) }
+  }
+
+  /// For a tunnel of another host.
+  func serve(_ client: any Conduit, _ service: TunnelService, from address: UInt32) {
+    let (loop, ports) = (around.loop, around.site.ports)
+    switch (service, route()) {
+    case (.replication, _): toOthers.join(client, SocketConduit(loop, port: ports.database))
+    case (.clone, .here): toOthers.join(client, Cloning.sender(around))
+    case (.files, .here): toOthers.join(client, FileMirror.sender(around))
+    case (.sql, .here): toDatabase.join(client, SocketConduit(loop, port: ports.database), gate: gate)
+    case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.readyGame != nil:
+      let server = SocketConduit(loop, port: service == .login ? ports.loginServer : ports.webServer, from: Doors.doorSource)
+      server?.write(withUnsafeBytes(of: address.bigEndian, Array.init))
+      toServers.join(client, server, gate: gate)
+    default: client.reset()
+    }
+  }
+
+  func serversStopped() {
+    nextLink.take()?.reset()
+    toServers.reset()
+    bridgeLink.reset()
+  }
+
+  /// When the database changes its role.
+  func resetDatabase() {
+    source = nil
+    for group in [toDatabase, replication] { group.reset() }
+  }
+
+  private func lead(_ client: SocketConduit, to service: TunnelService, from address: UInt32) {
+    guard case .there(let host, let term) = route() else { return serve(client, service, from: address) }
+    toOthers.join(client, tunnels.open(service, at: host, term: term, address: address))
+  }
+
+  /// The char-server must have finished with the previous link before its mail is counted.
+  private func link(_ client: SocketConduit) {
+    nextLink?.reset()
+    (nextLink, client.isPaused) = (client, true)
+    bridgeLink.dropClients()
+    connectLink(client)
+  }
+
+  private func connectLink(_ client: SocketConduit) {
+    guard client === nextLink else { return }
+    guard let game = servers.readyGame else { return nextLink.take()?.reset() ?? () }
+    guard bridgeLink.isEmpty else { return around.after(20) { [unowned self] in connectLink(client) } }
+    servers.useTables(of: game, { tables throws(DatabaseFailure) in try tables.reconcileMail() }) { [unowned self] mail in
+      guard client === nextLink else { return }
+      nextLink = nil
+      around.tell(.storedMail(mail))
+      bridgeLink.join(client, SocketConduit(around.loop, port: game.charPort), gate: gate, awaitsServer: true)
+    }
+  }
+
+  private func keep(_ purpose: String, at endpoint: Endpoint?, _ take: @escaping (SocketConduit, UInt32) -> Void) {
+    guard listeners[purpose]?.0 != endpoint else { return }
+    listeners.removeValue(forKey: purpose)?.1.close()
+    guard let endpoint else { return }
+    do throws(UVError) {
+      listeners[purpose] = (endpoint, try around.loop.listen(on: endpoint, limit: Doors.connectionLimit, client: Port(take)))
+      around.setProblem(of: "port for " + purpose, nil)
+    } catch {
+      around.setProblem(of: "port for " + purpose, "cannot listen on \(endpoint) for \(purpose): \(error.message)")
+    }
+  }
+}

@@ -1,0 +1,21 @@
+import Configuration
+import Control
+import HomeHost
+import Wire
+
+/// Where this host's files and ports are. All paths are absolute.
+struct HomeSite: Sendable {
+  let own: HostID
+  let server: ReplicaServer
+  let nodeFolder: String
+  let keysFolder: String
+  let tree: String
+
+  var folder: HomeFolder { server.folder }
+  var ports: HomePorts { server.ports }
+  var others: [HostID] { server.charter.hostIDs.filter { $0 != own } }
+  /// The tree is the mesh's copy, and not one that the operator has made.
+  var hasCopiedTree: Bool { tree == HomeFolder.copiedTree(inNodeFolder: nodeFolder) }
+
+  func name(of host: HostID) -> String { server.charter.hosts.first { HostID($0.id) == host }?.shown ?? "\(host)" }
+}

@@ -1,0 +1,78 @@
+import EventLoop
+import Glibc
+import HomeHost
+import KeyStore
+import Wire
+
+/// One of rAthena's servers. Its output is appended to `log/NAME.log` in the tree.
+final class ServerProcess: StreamClient {
+  /// The larger file becomes `NAME.log.1` at a start.
+  private static let logLimit: Int = 64 << 20
+  /// SQL errors after which a server answers as if it had written.
+  private static let lostWrites: [String] = [
+    "Deadlock found", "Lock wait timeout", "is full", "gone away", "Lost connection", "read-only", "Can't connect",
+    "was killed",
+  ]
+
+  private let log: Int32
+  private let lostWrite: (String) -> Void
+  private var child: Child?
+  private var line: [UInt8] = []
+
+  /// - Parameter port: moves the server's listener there.
+  init(
+    _ name: String, _ arguments: [String] = [], port: UInt16?, _ around: Surroundings,
+    lostWrite: @escaping (String) -> Void, exited: @escaping (ChildExit) -> Void
+  ) throws(UVError) {
+    let (folder, path) = (around.site.tree + "/log", "\(around.site.tree)/log/\(name).log")
+    mkdir(folder, 0o755)
+    var file = stat()
+    if stat(path, &file) == 0, file.st_size > ServerProcess.logLimit { rename(path, path + ".1") }
+    (log, self.lostWrite) = (open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600), lostWrite)
+    // The loader would cut a path at a space, so it gets a descriptor's.
+    let script = port.map { #"exec 9<"$0"; LD_PRELOAD=/proc/self/fd/9 MESH_LISTEN_PORT=\#($0) "# } ?? ""
+    var plan = ChildPlan("sh", ["-c", script + #"exec "$@" 2>&1"#, ReplicaServer.socketLibrary, "./" + name] + arguments)
+    (plan.directory, plan.output) = (around.site.tree, .piped)
+    child = try around.loop.spawn(plan, pipes: self) { _, exit in exited(exit) }
+  }
+
+  deinit { if log >= 0 { close(log) } }
+
+  var isRunning: Bool { child?.exit == nil }
+
+  func signal(_ number: Int32) { try? child?.kill(signal: number) }
+
+  func received(_ bytes: UnsafeRawBufferPointer, on stream: EventLoop.Stream) {
+    _ = write(log, bytes.baseAddress, bytes.count)
+    let lines = (line + bytes).split(separator: 0x0a, omittingEmptySubsequences: false)
+    line = Array(lines[lines.count - 1].suffix(1_024))
+    for line in lines.dropLast() where line.prefix(40).contains("DB error - ".utf8) {
+      let text = String(decoding: line, as: UTF8.self)
+      if ServerProcess.lostWrites.contains(where: { text.contains($0) }) { lostWrite(text) }
+    }
+  }
+
+  func ended(_ stream: EventLoop.Stream) { stream.close() }
+  func closed(_ stream: EventLoop.Stream, _ error: UVError?) {}
+}
+
+/// Reads the kernel's table of TCP sockets, because a probe would count against rAthena's limit on connections. It blocks.
+enum LocalSockets {
+  enum State: String {
+    case established = "01"
+    case listening = "0A"
+  }
+
+  static func has(_ state: State, port: UInt16) -> Bool {
+    guard let file = fopen("/proc/net/tcp", "re") else { return false }
+    defer { fclose(file) }
+    let hex = String(Int(port) + 0x10000, radix: 16, uppercase: true).dropFirst()
+    var row = [CChar](repeating: 0, count: 256)
+    while let text = fgets(&row, Int32(row.count), file) {
+      guard strstr(text, ":\(hex) ") != nil else { continue }
+      let fields = String(decoding: row.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self).split(separator: " ")
+      if fields.count > 3, fields[1].hasSuffix(hex), fields[3] == state.rawValue { return true }
+    }
+    return false
+  }
+}

@@ -1,0 +1,79 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// With failover of home, the bridge repeats what the next primary may lack, and nothing that it has.
+@Suite struct ReplicatedDatabaseTests {
+  private let player: Person = .visitor
+
+  private func stage(isReplicated: Bool = true) -> Rig {
+    var rig = Rig.trustStage(class: 0) { $0.isDatabaseReplicated = isReplicated }
+    rig.login(player)
+    rig.down(player.guild())
+    rig.forget()
+    return rig
+  }
+
+  private func variable(_ name: String) -> [UInt8] {
+    written(100) {
+      $0.command(Command.saveRegistry)
+      $0.u16(UInt16(14 + name.utf8.count + 15))
+      for id in [player.account, player.character] { $0.u32(id) }
+      $0.u16(1)
+      $0.append([UInt8(name.utf8.count + 1)] + name.utf8 + [0, 0, 0, 0, 0, 0])
+      $0.u64(3)
+    }
+  }
+
+  private func takeOver(_ rig: inout Rig, storedMail: [MailStamp] = []) {
+    rig.handle(.upstreamClosed)
+    rig.forget()
+    rig.handle(.storedMail(storedMail))
+    rig.connect()
+  }
+
+  private func answerKeepalives(_ rig: inout Rig) {
+    rig.pass(Nanoseconds.seconds(2))
+    for _ in rig.upstream.filter({ $0.command == Command.keepalive }) { rig.down([0x24, 0x2b]) }
+  }
+
+  @Test(arguments: [true, false])
+  func anUnansweredMailIsRepeatedUnlessTheDatabaseHasIt(isStored: Bool) {
+    var rig = stage()
+    let mail = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77], text: [16: player.name])
+    rig.send(mail)
+    takeOver(&rig, storedMail: [MailStamp(sender: player.character, receiver: 5, time: isStored ? 77 : 76)])
+    #expect(rig.upstream.count { $0.command == Command.sendMail } == (isStored ? 0 : 1))
+  }
+
+  @Test(arguments: [true, false])
+  func onlyAReplicatedDatabaseGetsTheMarksOfAttachments(isReplicated: Bool) {
+    var rig = stage(isReplicated: isReplicated)
+    rig.send(variable("mesh_mail"))
+    #expect(rig.upstream.contains(variable("mesh_mail")) == isReplicated)
+  }
+
+  @Test func aGuildsChangeIsFollowedByItsNoticeWhoseEchoNobodyGets() throws {
+    var rig = stage()
+    rig.send(Made.frame(0x303c, [2: player.things, 6: 10_000, 10: player.account]))
+    let notice = try #require(rig.upstream.last { $0.command == 0x303e })
+    #expect(notice.firstRange(of: "Secret plan".utf8) != nil)
+    rig.forget()
+    rig.down([0x3e, 0x38] + notice.dropFirst(2))
+    #expect(!rig.downstream.values.joined().contains { $0.command == 0x383e })
+  }
+
+  @Test(arguments: [true, false])
+  func aLoginVariableIsRepeatedUntilTheLoginServerHasAnswered(hasAnswered: Bool) {
+    var rig = stage()
+    rig.send(variable("##CASH"))
+    #expect(rig.upstream.contains { $0.command == Command.askRegistry })
+    if hasAnswered { rig.down(Made.registry(PlayerKey(account: 0, character: 1), scope: 1, isText: false)) }
+    answerKeepalives(&rig)
+    takeOver(&rig)
+    #expect(rig.upstream.contains(variable("##CASH")) != hasAnswered)
+  }
+}

@@ -1,0 +1,171 @@
+import Control
+import Glibc
+import MeshLab
+import Wire
+
+/// Fifty players trade, mail and use storages, and three run SQL scripts, while home fails. The hosts are 40 ms apart.
+final class HomeFaultRun {
+  static var plan: GamePlan { DatabaseSuite.plan(with: [Economy.content, Scribes.content]) }
+  /// What map-servers and the char-server correctly report while home is away.
+  private static let symptoms: [String] = [
+    "buildin_warp: moving player", "map server change failed", "is marked as crashed", "query_sql",
+  ]
+
+  private let game: Game
+  private let homes: ThreeHomes
+  private let economy: Economy
+  private let scribes: Scribes
+  private var chance: Chance
+  private var expected: Economy.Holdings
+  private var actions: [Couple.Action: Int] = [:]
+  private var loginTimes: [ThreeHomes.Fault: [Double]] = [:]
+
+  private init(_ game: Game) throws {
+    (self.game, homes, economy, chance) = (game, try ThreeHomes(game), try Economy(game), Chance(seed: game.options.seed))
+    scribes = try Scribes(game.meshed, places: economy.towns.map(\.place))
+    expected = try economy.count().total
+  }
+
+  private var mesh: Mesh { game.mesh }
+
+  /// Each fault once, and the operator's commands.
+  static func playOnce(_ game: Game) throws { try fromAfar(game) { try $0.playCommands() } }
+
+  /// Each fault ten times, and a restore.
+  static func playLong(_ game: Game) throws { try fromAfar(game) { try $0.playRounds(10) } }
+
+  private static func fromAfar(_ game: Game, _ play: (HomeFaultRun) throws -> Void) throws {
+    for stage in game.stages { stage.sourceAddress = 0 }
+    try game.network.addMachine("players").visit {
+      let run = try HomeFaultRun(game)
+      try run.round("enable") { _ in try run.homes.enable() }
+      try play(run)
+      let counts = Couple.Action.allCases.map { "\($0.rawValue) \(run.actions[$0] ?? 0)" }
+      Report.write("figure: \(counts.joined(separator: ", ")), confirmed script writes \(run.scribes.confirmedCount)")
+      for (fault, times) in run.loginTimes.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+        Report.write("figure: a new player was in the game after \(fault.rawValue) in \(times.sorted().map(\.shown).joined(separator: ", ")) s")
+      }
+    }
+  }
+
+  private func playCommands() throws {
+    let first = mesh.home
+    game.test("gate") {
+      let (gated, direct) = try homes.writeTimes()
+      Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
+      guard gated >= DatabaseSuite.roundTrip * 1_000 else { throw LabError("replies do not wait for a replica") }
+    }
+    try round("move") { _ in try moveWhileWatched() }
+    game.test("deploy") { try deployElsewhere() }
+    for fault in ThreeHomes.Fault.allCases where game.wants(fault.rawValue) {
+      // `undo` needs the first home's disk.
+      if fault == .destroy, mesh.home === first { try homes.move(to: homes.replicas[0]) }
+      try round(fault.rawValue) { try suffer(fault, $0) }
+    }
+    guard game.wants("undo") else { return }
+    if mesh.home !== first { try homes.move(to: first) }
+    try round("undo") { _ in
+      try homes.undo()
+      try mesh.settle()
+    }
+  }
+
+  private func playRounds(_ count: Int) throws {
+    for number in 1...count where game.wants("round-\(number)") {
+      try round("round-\(number)") { crowd in
+        for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
+      }
+    }
+    guard game.wants("restore") else { return }
+    let backup: BackupReply = try mesh.home.control(json: ["backup", mesh.hosts[0].machine.folder + "/../backups"])
+    homes.forget()
+    try mesh.restore(backup.path, options: homes.key + ["--address", mesh.home.machine.address])
+    try round("restore") { _ in }
+  }
+
+  // MARK: Steps
+
+  private func moveWhileWatched() throws {
+    let watchers = try game.meshed.newPlayers(economy.towns.map { .poor(at: $0.place) })
+    defer { game.meshed.dismissAll() }
+    let start = LabClock.now
+    try homes.move(to: homes.replicas[0])
+    Report.write("figure: home has moved in \((LabClock.now - start).shown) s")
+    try homes.awaitWhole()
+    for watcher in watchers { _ = try watcher.insist("random_guild") }
+    // A database that was sealed in time needs no clone.
+    guard !Files.exists(mesh.hosts[0].nodeFolder + "/data/home/previous") else { throw LabError("the old home has cloned") }
+  }
+
+  private func deployElsewhere() throws {
+    let home = mesh.home
+    guard home !== mesh.hosts[0] else { throw Inapplicable(reason: "home has not moved") }
+    let script = "function\tscript\tHomeDeployed\t{ return 1; }\n"
+    try Files.append(script, to: home.nodeFolder + "/home-rathena/npc/home-deployed.txt")
+    try Files.append("\nnpc: npc/home-deployed.txt\n", to: home.nodeFolder + "/home-rathena/npc/scripts_custom.conf")
+    try home.control(["deploy", "--yes"] + homes.key)
+    try home.control(["backup", home.machine.folder + "/backups"])
+    try game.loop.wait(for: "the script in the first home's tree", upTo: 120, every: 1) {
+      Files.text(mesh.rathena.tree.root + "/npc/home-deployed.txt") == script
+    }
+    try mesh.settle()
+  }
+
+  private func suffer(_ fault: ThreeHomes.Fault, _ crowd: Crowd) throws {
+    let (survivors, user) = (fault == .power ? mesh.hosts : homes.replicas, try game.meshed.newAccount(.poor(at: .prontera)))
+    try game.loop.run(for: 3 * chance.unit())
+    Report.note("\(fault.rawValue) at \(mesh.home.name)")
+    let start = LabClock.now
+    let repair = try homes.strike(fault)
+    try homes.awaitHome(among: survivors)
+    Report.note("\(mesh.home.name) is home after \((LabClock.now - start).shown) s")
+    let newcomer = game.loop.addClient(user: user, server: game.meshed.server)
+    defer { game.loop.remove(newcomer) }
+    try game.loop.wait(for: "the login of a new player", upTo: 240, every: 0.3) { (try? newcomer.logIn()) != nil }
+    loginTimes[fault, default: []].append(LabClock.now - start)
+    try game.loop.run(for: 3 * chance.unit())
+    try repair()
+    try homes.awaitWhole()
+    Report.note("the mesh is whole")
+    try crowd.awaitActions(1, on: game.loop)
+  }
+
+  /// Lets everybody play during `body`, and then counts everything.
+  private func round(_ name: String, _ body: (Crowd) throws -> Void) throws {
+    var server = game.meshed.server
+    (server.doors, server.failuresBeforeLogin) = (homes.doors, 2)
+    let crowd = try Crowd(economy, server: server, chance: &chance)
+    try scribes.begin(at: server)
+    var failure: (any Error)?
+    do {
+      try crowd.awaitActions(2, on: game.loop)
+      try body(crowd)
+      let written = scribes.confirmedCount
+      try crowd.awaitActions(2, on: game.loop)
+      try game.loop.wait(for: "more script writes", upTo: 120) { scribes.confirmedCount > written }
+    } catch {
+      failure = error
+    }
+    actions.merge(try crowd.dismiss().actions, uniquingKeysWith: +)
+    try scribes.dismiss()
+    if let failure { throw LabError("\(name), seed \(game.options.seed): \(failure)") }
+    let problems = try audit() + scribes.problems(in: mesh.rathena)
+    let difference = mesh.activeHome == nil ? nil : try homes.databaseDifference()
+    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: HomeFaultRun.symptoms)
+  }
+
+  private func audit() throws -> [String] {
+    var count = try economy.count()
+    // The last saves may be under way.
+    let end = LabClock.now + 20
+    while count.total != expected, LabClock.now < end {
+      try game.loop.run(for: 2)
+      count = try economy.count()
+    }
+    let total = count.total
+    defer { expected = total }
+    return Set(total.keys).union(expected.keys).sorted().filter { total[$0] ?? 0 != expected[$0] ?? 0 }.map { key in
+      "\(total[key] ?? 0) instead of \(expected[key] ?? 0) of \(key == Economy.zeny ? "zeny" : "item \(key)") (\(count.whereabouts(of: key)))"
+    }
+  }
+}

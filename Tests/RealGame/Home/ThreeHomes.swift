@@ -1,0 +1,156 @@
+import Control
+import Glibc
+import MeshLab
+import RathenaProtocol
+
+/// Steers a mesh with failover of home as an operator does, and strikes it.
+final class ThreeHomes {
+  enum Fault: String, CaseIterable {
+    /// Home's processes are killed, and its disk is deleted. The runbook then replaces it.
+    case destroy
+    case cut, freeze
+    /// Of all three hosts.
+    case power
+  }
+
+  let doors: LoginDoors = LoginDoors()
+  private let game: Game
+  /// As from a backup.
+  private let keyFile: String
+
+  init(_ game: Game) throws {
+    (self.game, keyFile) = (game, game.mesh.home.machine.folder + "/operator-key")
+    try Command.demand(["cp", "-p", game.mesh.home.nodeFolder + "/keys/operator", keyFile], folder: game.mesh.home.machine.folder)
+  }
+
+  private var mesh: Mesh { game.mesh }
+  var key: [String] { ["--operator-key", keyFile] + mesh.passphrase }
+  var replicas: [Host] { mesh.hosts.filter { $0 !== mesh.home } }
+
+  func enable() throws {
+    mesh.hasFailover = true
+    try mesh.home.control(["home", "enable", "--yes"] + replicas.map(\.name) + key)
+    game.meshed.loginDoors = doors
+    setLiving(mesh.hosts)
+    try awaitWhole()
+  }
+
+  func undo() throws {
+    try mesh.home.control(["home", "undo", "--yes"] + key)
+    forget()
+  }
+
+  /// The game has a single home again.
+  func forget() {
+    (mesh.activeHome, game.meshed.loginDoors) = (nil, nil)
+    setLiving([])
+  }
+
+  func move(to host: Host) throws {
+    try mesh.home.control(["home", "move", host.name, "--yes"])
+    try awaitHome(among: [host])
+  }
+
+  // MARK: Waiting
+
+  private func status(at host: Host) -> HomeReply? {
+    try? ControlClient(socket: host.nodeFolder + "/data/control.sock", timeout: .seconds(2)).ask(
+      .service(HomeStatusRequest()), for: HomeReply.self)
+  }
+
+  func awaitHome(among hosts: [Host]) throws {
+    try game.loop.wait(for: "a home (\(hosts.map { status(at: $0)?.warnings.map(\.sentence) ?? [] }))", upTo: 180, every: 0.1) {
+      guard let home = hosts.first(where: { status(at: $0)?.isServing == true }) else { return false }
+      mesh.activeHome = home
+      return true
+    }
+  }
+
+  /// Until each host could take over, and each shard has its replicas.
+  func awaitWhole() throws {
+    try awaitHome(among: mesh.hosts)
+    func obstacles() -> [String] { mesh.hosts.flatMap { status(at: $0)?.warnings.map(\.sentence) ?? ["\($0.name) is silent"] } }
+    try game.loop.wait(for: "three fit hosts (\(obstacles()))", upTo: 240, every: 0.3) { obstacles().isEmpty }
+    try awaitHome(among: mesh.hosts)
+    try mesh.settle()
+  }
+
+  // MARK: Faults
+
+  /// Returns the function that repairs the damage.
+  func strike(_ fault: Fault) throws -> () throws -> Void {
+    let (old, others) = (mesh.home, replicas)
+    setLiving(fault == .power ? mesh.hosts : others)
+    switch fault {
+    case .destroy:
+      try old.machine.powerOff()
+      let tree = old === mesh.hosts[0] ? [mesh.rathena.tree.root] : []
+      try Command.demand(["rm", "-rf", old.nodeFolder] + tree, folder: old.machine.folder)
+      return { try self.replace(old) }
+    case .cut:
+      try old.machine.cut()
+      return { try self.rejoin(old.machine.reconnect) }
+    case .freeze:
+      let processes = old.machine.processes()
+      for process in processes { kill(process, SIGSTOP) }
+      return { self.rejoin { for process in processes { kill(process, SIGCONT) } } }
+    case .power:
+      for host in mesh.hosts { try host.machine.cut() }
+      for host in mesh.hosts { try host.machine.powerOff() }
+      for host in mesh.hosts {
+        try host.machine.reconnect()
+        try host.startNode()
+      }
+      return {}
+    }
+  }
+
+  private func rejoin(_ action: () throws -> Void) rethrows {
+    try action()
+    setLiving(mesh.hosts)
+  }
+
+  /// docs/runbooks/home-lost.md
+  private func replace(_ lost: Host) throws {
+    try mesh.home.control(["revoke", lost.name, "--reason", "retired", "--confirm", lost.name] + key)
+    try lost.machine.reconnect()
+    try mesh.invite(lost, key: key)
+    try enable()
+  }
+
+  /// `mesh-connect` races the addresses, so it finds a living host.
+  private func setLiving(_ hosts: [Host]) { doors.set(hosts.map(\.machine.address)) }
+
+  // MARK: Databases
+
+  /// Compares all tables of the three databases. Nobody may play meanwhile.
+  func databaseDifference() throws -> String? {
+    let listing = """
+      SELECT CONCAT('`', table_schema, '`.`', table_name, '`') FROM information_schema.tables
+      WHERE table_schema IN ('ragnarok', 'mesh_home') AND table_name != 'progress' AND table_type = 'BASE TABLE'
+      """
+    let statement = "CHECKSUM TABLE " + (try mesh.rathena.query(listing)).joined(separator: ", ")
+    var difference: String?
+    try? game.loop.wait(for: "equal databases", upTo: 30, every: 1) {
+      difference = "the databases cannot be read"
+      let sums = try mesh.hosts.map { Set(try $0.query(statement, account: "own.cnf")) }
+      let odd = sums.reduce(Set<Substring>()) { $0.union($1) }.filter { sum in !sums.allSatisfy { $0.contains(sum) } }
+      difference = odd.isEmpty ? nil : "the databases differ in \(odd.sorted().prefix(6))"
+      return odd.isEmpty
+    }
+    return difference
+  }
+
+  /// Milliseconds for each of many writes in a row: through home's SQL port, and directly.
+  func writeTimes() throws -> (gated: Double, direct: Double) {
+    let count = 100
+    try mesh.rathena.query("CREATE OR REPLACE TABLE home_timing (number INT)")
+    func time(_ account: String) throws -> Double {
+      let writes = (0..<count).map { "INSERT INTO home_timing VALUES (\($0));" }.joined()
+      let script = "SET @start = SYSDATE(6); \(writes) SELECT TIMESTAMPDIFF(MICROSECOND, @start, SYSDATE(6))"
+      guard let total = Double(try mesh.home.query(script, account: account).joined()) else { throw LabError("no time") }
+      return total / 1_000 / Double(count + 1)
+    }
+    return try (time("admin.cnf"), time("own.cnf"))
+  }
+}
