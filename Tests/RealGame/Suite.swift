@@ -233,6 +233,7 @@ struct Suite {
       } play: { game in
         try HuntFigures(game).measure()
       },
+      Suite("home-figures", .benchmark, plan: { _ in Hunters.plan }, play: HomeFigures.measure),
       Suite("shard-figures", .benchmark) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])
       } play: { game in

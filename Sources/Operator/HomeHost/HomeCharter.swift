@@ -4,8 +4,10 @@ package import Wire
 /// What the three home hosts have in common. `mesh-ctl home enable` makes it, and home's node hands it to the other two.
 package struct HomeCharter: Codable, Hashable, Sendable {
   package static let sizeLimit: Int = 128 << 10
-  /// The sections whose settings a charter carries.
-  package static let sections: [String] = ["bridge.", "firewall.", "home."]
+  /// The settings that only home hosts have.
+  package static let homeSections: [String] = ["bridge.", "firewall.", "home."]
+  /// What a charter carries: those, and the ones that `deploy` and `invite` sign.
+  package static let sections: [String] = homeSections + ["host_requirements.", "map_settings.", "security.certificate_lifetime"]
 
   package var format: Int = 1
   /// Of the replicated database. A host discards the copy of another one.

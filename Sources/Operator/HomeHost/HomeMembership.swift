@@ -63,7 +63,7 @@ package enum HomeMembership {
   /// The database's files stay.
   package static func leave(_ settings: Settings, _ file: NodeConfigurationFile) throws(Fault) {
     var file = file
-    for section in HomeCharter.sections { file.remove(section) }
+    for section in HomeCharter.homeSections { file.remove(section) }
     try file.write()
     let folder = HomeFolder(dataFolder: settings.node.dataDirectory)
     for path in [folder.charterFile, folder.linkPasswordFile] { unlink(path) }

@@ -8,8 +8,8 @@ import Wire
 /// Replaces this host's database with a copy that `mariadb-backup` takes of the running primary.
 final class Cloning {
   private static let sending: String = """
-    nice mariadb-backup --defaults-file=own.cnf --backup --stream=xbstream --datadir="$PWD/database" \
-    --target-dir="$PWD/tmp" --tmpdir="$PWD/tmp" 2>clone-source.log | nice gzip -1 >&0
+    exec >&0; nice mariadb-backup --defaults-file=own.cnf --backup --stream=xbstream --datadir="$PWD/database" \
+    --target-dir="$PWD/tmp" --tmpdir="$PWD/tmp" 2>clone-source.log | nice gzip -1
     """
   /// The position is the last file of the stream, so an incomplete copy fails.
   private static let receiving: String = """

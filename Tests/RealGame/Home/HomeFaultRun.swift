@@ -8,7 +8,7 @@ final class HomeFaultRun {
   static var plan: GamePlan { DatabaseSuite.plan(with: [Economy.content, Scribes.content]) }
   /// What map-servers and the char-server correctly report while home is away.
   private static let symptoms: [String] = [
-    "buildin_warp: moving player", "map server change failed", "is marked as crashed", "query_sql",
+    "buildin_warp: moving player", "map server change failed", "has disconnected", "whose SQL may have run",
   ]
 
   private let game: Game
@@ -71,7 +71,7 @@ final class HomeFaultRun {
   }
 
   private func playRounds(_ count: Int) throws {
-    for number in 1...count where game.wants("round-\(number)") {
+    for number in 0..<count where game.wants("round-\(number)") {
       try round("round-\(number)") { crowd in
         for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
       }

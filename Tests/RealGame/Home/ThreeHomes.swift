@@ -84,8 +84,6 @@ final class ThreeHomes {
     switch fault {
     case .destroy:
       try old.machine.powerOff()
-      let tree = old === mesh.hosts[0] ? [mesh.rathena.tree.root] : []
-      try Command.demand(["rm", "-rf", old.nodeFolder] + tree, folder: old.machine.folder)
       return { try self.replace(old) }
     case .cut:
       try old.machine.cut()
@@ -112,6 +110,9 @@ final class ThreeHomes {
 
   /// docs/runbooks/home-lost.md
   private func replace(_ lost: Host) throws {
+    // Not before the takeover, whose time this would add to.
+    let tree = lost === mesh.hosts[0] ? [mesh.rathena.tree.root] : []
+    try Command.demand(["rm", "-rf", lost.nodeFolder] + tree, folder: lost.machine.folder)
     try mesh.home.control(["revoke", lost.name, "--reason", "retired", "--confirm", lost.name] + key)
     try lost.machine.reconnect()
     try mesh.invite(lost, key: key)

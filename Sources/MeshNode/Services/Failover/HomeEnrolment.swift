@@ -11,7 +11,7 @@ import SecureChannel
 import Wire
 
 /// Makes a running class 0 host a home host when `mesh-ctl home enable` asks, and a plain host again when its certificate
-/// loses the roles. Both restart the node.
+/// loses the roles. The node restarts if that changes its settings.
 final class HomeEnrolment: Service {
   private static let roles: Roles = [.bridge, .home]
   private static let answerLimit: UInt64 = Nanoseconds.seconds(20)
@@ -30,7 +30,11 @@ final class HomeEnrolment: Service {
     let charter = request.offers ? try HomeFolder(dataFolder: settings.node.dataDirectory).charter(isOffered: true) : nil
     giveUp(on: host)
     waiting[host] = (connection, loop.now.monotonic + HomeEnrolment.answerLimit)
-    gather(.rathena(.toHome(host, [HomeTopic.survey.rawValue] + (charter?.bytes ?? []))))
+    if host == identity.host {
+      survey(for: host, offer: charter?.bytes)
+    } else {
+      gather(.rathena(.toHome(host, [HomeTopic.survey.rawValue] + (charter?.bytes ?? []))))
+    }
     return .later
   }
 
@@ -81,21 +85,28 @@ final class HomeEnrolment: Service {
       }
       var hasJoined = false
       do throws(Fault) {
-        if let offer, reply.problems.isEmpty { hasJoined = try adopt(offer) }
+        if let offer, reply.problems.isEmpty { hasJoined = try adopt(offer, isOwn: asker == identity.host) }
       } catch {
         reply.problems.append(error.sentence)
       }
+      guard asker != identity.host else { return waiting.removeValue(forKey: asker)?.connection.send(reply.line()) ?? () }
       gather(.rathena(.toHome(asker, [HomeTopic.surveyReply.rawValue] + JSONLine.encode(reply))))
       if hasJoined { restart(because: "this host becomes a home host") }
     }
   }
 
-  /// False if the node runs with this charter already, or has not received its roles yet. The asker repeats the offer.
-  private func adopt(_ offer: [UInt8]) throws(Fault) -> Bool {
+  /// Returns whether the node must restart. Does nothing until this host has its roles; the asker repeats the offer.
+  private func adopt(_ offer: [UInt8], isOwn: Bool) throws(Fault) -> Bool {
     guard let charter = HomeCharter(offer), charter.hostIDs.contains(identity.host) else {
       throw Fault(.failoverBlocked, ["reason": "this release cannot read the offer"])
     }
     guard charter.stamp != home.charter?.stamp, hasRoles else { return false }
+    if home.charter?.database == charter.database, HomeMembership.sharedSettings(settings) == charter.settings {
+      try HomeFolder(dataFolder: settings.node.dataDirectory).store(charter)
+      home.adopt(charter)
+      return false
+    }
+    guard !isOwn else { throw Fault(.failoverBlocked, ["reason": "restart this node, so that it reads its changed settings"]) }
     if home.charter == nil, let obstacle = HomeMembership.charDoorObstacle(port: charter.charPort) {
       throw Fault(.failoverBlocked, ["reason": "\(identity.name) \(obstacle)"])
     }

@@ -10,6 +10,8 @@ final class HomeProcess: StreamClient {
   private let hear: (HomeNote) -> Void
   private let failed: (String) -> Void
   private var child: Child?
+  /// Earlier processes that are still stopping their database.
+  private var ending: [Child] = []
   private var notes: SizedFrames = SizedFrames(limit: HomeOrder.sizeLimit)
 
   init(_ loop: Loop, hear: @escaping (HomeNote) -> Void, failed: @escaping (String) -> Void) {
@@ -38,9 +40,18 @@ final class HomeProcess: StreamClient {
     if child?.input?.write(SizedFrames.framed(order.bytes)) == .refused { fail("mesh-home does not read") }
   }
 
+  func close() {
+    for child in ending + (child.map { [$0] } ?? []) {
+      child.input?.close()
+      child.close()
+    }
+    (child, ending) = (nil, [])
+  }
+
   func stop() {
     child?.input?.close()
-    child.take()?.close()
+    ending = ending.filter(\.isOpen) + (child.map { [$0] } ?? [])
+    (child, notes) = (nil, SizedFrames(limit: HomeOrder.sizeLimit))
   }
 
   func fail(_ reason: String) {

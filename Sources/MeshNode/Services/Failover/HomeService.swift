@@ -105,8 +105,17 @@ final class HomeService: Service {
   }
 
   func stop() {
-    process.take()?.stop()
+    process.take()?.close()
     hook.stop()
+  }
+
+  /// Goes on with other hosts, whose charter is on disk.
+  func adopt(_ charter: HomeCharter) {
+    (self.charter, reported, areServersReady, silentSeconds) = (charter, nil, false, 0)
+    process?.stop()
+    reviewRole()
+    keepProcess()
+    sendOwner()
   }
 
   // MARK: The role

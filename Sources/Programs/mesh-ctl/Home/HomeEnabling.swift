@@ -51,9 +51,9 @@ struct HomeEnabling: SetupPlan {
     if voters != nil { steps.append("Make \(own.name), \(names) the voters") }
     steps += replaced.map { "Take the roles bridge and home from \($0.name)" }
     if isNew {
-      steps.append("Give \(names) the roles bridge and home, and restart their nodes one after the other")
+      steps.append("Give \(names) the roles bridge and home. A node that gets new roles or settings restarts")
       steps.append("Copy rAthena's folder to them, with all its passwords, and keep the copies current")
-      steps += conversion?.steps ?? ["Restart this node. Logins and saves wait meanwhile"]
+      steps += conversion?.steps ?? ["Restart the databases and rAthena's servers. Logins and saves wait for some seconds"]
     }
     self.steps = steps + ["Wait until \(names) have cloned the database"]
   }
@@ -125,13 +125,12 @@ struct HomeEnabling: SetupPlan {
     // The present replica goes last, because home answers nobody without it.
     let present = try folder.charter()?.hostIDs ?? []
     for host in others.filter({ !present.contains($0.hostID) }) + others.filter({ present.contains($0.hostID) }) {
-      try peers.awaitRestart(of: host, stamp: charter.stamp)
+      try peers.awaitCharter(at: host, stamp: charter.stamp)
     }
     if let conversion {
       try conversion.apply(charter)
-    } else if try folder.charter()?.stamp != charter.stamp {
-      try folder.store(charter)
-      try node.service.start(afterChangesTo: [folder.charterFile])
+    } else {
+      try peers.awaitCharter(at: keyring.files.certificate(), stamp: charter.stamp)
     }
     unlink(folder.offeredCharterFile)
     try awaitReplicas()

@@ -53,15 +53,15 @@ struct HomePeers {
   }
 
   /// Returns when the host's node runs with the offered charter of this stamp, or with none for nil.
-  func awaitRestart(of host: Certificate, stamp: UInt64?) throws(Fault) {
-    console.say("waiting for the node of \(host.name) to restart ...")
+  func awaitCharter(at host: Certificate, stamp: UInt64?) throws(Fault) {
+    console.say("waiting for the node of \(host.name) ...")
     var reply: HomeSurveyReply?
     let isDone = Polling.wait(upTo: HomePeers.restartTime, every: .milliseconds(500)) {
       reply = try? survey(host, offers: stamp != nil)
       return reply.map { $0.charter == stamp || stamp != nil && !$0.problems.isEmpty } ?? false
     }
     if stamp != nil, let problem = reply?.problems.first { throw HomePeers.blocked("\(host.name): \(problem.printable(limit: 300))") }
-    guard isDone else { throw HomePeers.blocked("\(host.name) has not restarted; see its node's log, and repeat the command") }
+    guard isDone else { throw HomePeers.blocked("\(host.name) has not changed; see its node's log, and repeat the command") }
   }
 
   /// Nil if these are the voters already.

@@ -70,7 +70,7 @@ struct HomeUndoing: SetupPlan {
       }
       for host in others { try peers.certify(host.certificate, asHome: false, by: signer) }
     }
-    for host in others where host.isAlive { try peers.awaitRestart(of: host.certificate, stamp: nil) }
+    for host in others where host.isAlive { try peers.awaitCharter(at: host.certificate, stamp: nil) }
   }
 
   /// Shops stay in the list of players, so this waits until the list is steady.

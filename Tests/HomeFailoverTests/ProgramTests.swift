@@ -1,0 +1,170 @@
+import Configuration
+import Control
+import Database
+import Foundation
+import HomeFailover
+import HomeHost
+import KeyStore
+import MeshLab
+import ProcessLaunch
+import Synchronization
+import Testing
+import Wire
+
+/// Stands in for the three nodes: it passes the packets on, and keeps each host's status.
+private final class Relay: Sendable {
+  let sockets = Mutex([HostID: Int32]())
+  let statuses = Mutex([HostID: HomeStatus]())
+
+  func send(_ order: HomeOrder, to host: HostID) {
+    let bytes = SizedFrames.framed(order.bytes)
+    sockets.withLock { if let socket = $0[host] { _ = Glibc.send(socket, bytes, bytes.count, Int32(MSG_NOSIGNAL)) } }
+  }
+
+  func serve(_ host: HostID, on socket: Int32) {
+    sockets.withLock { $0[host] = socket }
+    Thread.detachNewThread { [self] in
+      var (frames, buffer) = (SizedFrames(limit: HomeOrder.sizeLimit), [UInt8](repeating: 0, count: 1 << 16))
+      while case let count = read(socket, &buffer, buffer.count), count > 0 {
+        for frame in (try? frames.append(buffer[..<count])) ?? [] {
+          switch try? HomeNote(frame) {
+          case .packet(let peer, let bytes): send(.packet(from: host, bytes), to: peer)
+          case .status(let json): statuses.withLock { $0[host] = JSONLine.decode(HomeStatus.self, from: json) }
+          default: break
+          }
+        }
+      }
+      sockets.withLock { if $0[host] == socket { $0[host] = nil } }
+      close(socket)
+    }
+  }
+}
+
+@Suite("Three mesh-home processes with real MariaDB servers", .enabled(if: LabDatabase.isInstalled))
+final class HomeProgramTests {
+  private let folder: String
+  private let hosts = (1...3).map { HostID(rawValue: $0) }
+  private let relay = Relay()
+  private let charter: HomeCharter
+  private let firstPort: UInt16
+  private var processes: [Int: Int32] = [:]
+
+  init() throws {
+    folder = try Lab.scratchFolder()
+    firstPort = UInt16(9_000 + 30 * Int.random(in: 0..<30))
+    charter = HomeCharter(
+      database: 1, stamp: 2, hosts: hosts.map { HostName(id: $0.description, name: nil) }, password: "secret",
+      linkPassword: "link", charPort: 6_121, serverOptions: ["--innodb_buffer_pool_size=32M"], runsEvents: false)
+    for number in 0..<3 { try install(number) }
+    try server(0).create { () throws(Fault) in
+      try server(0).folder.run(
+        #"mariadb --defaults-file=own.cnf -e "$1""#,
+        ["CREATE DATABASE ragnarok; USE ragnarok; CREATE TABLE login (account_id INT); CREATE TABLE notes (number INT)"])
+    }
+  }
+
+  deinit {
+    for number in processes.keys { crash(number) }
+    Lab.removeScratch(folder)
+  }
+
+  private func server(_ number: Int) -> ReplicaServer {
+    let ports = HomePorts(first: firstPort + UInt16(10 * number))
+    return ReplicaServer(HomeFolder(dataFolder: "\(folder)/\(number)/data"), charter, ports: ports, host: hosts[number])
+  }
+
+  /// The servers never become ready. All trees' files have the same sizes and times, so that no copy replaces them.
+  private func install(_ number: Int) throws {
+    let (root, port) = ("\(folder)/\(number)", server(number).ports.database)
+    let program = "#!/bin/sh\n[ \"$1\" = --version ] || exec sleep 600\n"
+    let inter = ["login_server", "char_server"].map { "\($0)_ip: 127.0.0.1\n\($0)_port: \(port)\n\($0)_db: ragnarok\n" }
+    let files = [
+      "tree/login-server": program, "tree/char-server": program, "tree/conf/inter_athena.conf": inter.joined(),
+      "tree/conf/login_athena.conf": "import: conf/inter_athena.conf\nbind_ip: 127.0.0.1\nlogin_port: \(port + 9)\n",
+      "tree/conf/char_athena.conf": "", "tree/conf/map_athena.conf": "", "tree/log/old.log": "", "keys/identity": "\(number)",
+      "data/firewall/incidents.log": String(repeating: "x", count: 3 - number),
+    ]
+    for (path, text) in files {
+      let file = URL(fileURLWithPath: "\(root)/\(path)")
+      try FileManager.default.createDirectory(
+        at: file.deletingLastPathComponent(), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      try text.write(to: file, atomically: false, encoding: .utf8)
+      try FileManager.default.setAttributes(
+        [.posixPermissions: 0o700, .modificationDate: Date(timeIntervalSince1970: 1e9)], ofItemAtPath: file.path)
+    }
+    try server(number).folder.store(charter)
+  }
+
+  private func start(_ number: Int) throws {
+    var pair: [Int32] = [-1, -1]
+    try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &pair) == 0)
+    let programs = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent().path
+    let root = "\(folder)/\(number)"
+    var launch = Launch([
+      programs + "/mesh-home", "--host=\(hosts[number])", "--dir=\(root)", "--data=\(root)/data", "--keys=\(root)/keys",
+      "--rathena=\(root)/tree", "--first-port=\(server(number).ports.database)",
+    ])
+    launch.input = .descriptor(pair[1])
+    processes[number] = try launch.start()
+    close(pair[1])
+    relay.serve(hosts[number], on: pair[0])
+  }
+
+  private func crash(_ number: Int) {
+    guard let process = processes.removeValue(forKey: number) else { return }
+    kill(process, SIGKILL)
+    waitpid(process, nil, 0)
+  }
+
+  private func awaitRoles(_ roles: [HomeStatus.Role], seenBy number: Int) throws {
+    func status() -> HomeStatus? { relay.statuses.withLock { $0[hosts[number]] } }
+    try #require(LabClock.wait(upTo: 240) { status()?.hosts.map(\.role) == roles }, "\(relay.statuses.withLock { $0 })")
+  }
+
+  private func connect(to port: UInt16, answerSeconds: UInt32 = 60) throws -> MariaDBConnection {
+    try Array(charter.password.utf8).withUnsafeBytes {
+      try MariaDBConnection(
+        MariaDBServer(host: "127.0.0.1", port: port, database: "ragnarok", user: "mesh-admin"), password: $0,
+        answerSeconds: answerSeconds)
+    }
+  }
+
+  private func run(_ statement: String, through number: Int) throws {
+    let connection = try connect(to: server(number).ports.sqlDoor)
+    defer { connection.close() }
+    try connection.execute(statement)
+  }
+
+  private func notes(at number: Int) -> [String] {
+    guard let connection = try? connect(to: server(number).ports.database) else { return [] }
+    defer { connection.close() }
+    return ((try? connection.rows("SELECT number FROM notes ORDER BY number")) ?? []).compactMap { $0[0] }
+  }
+
+  @Test func aTakeoverKeepsTheConfirmedWritesAndDropsTheOthers() throws {
+    for number in 0..<3 { try start(number) }
+    relay.send(.owner(epoch: 1, address: ""), to: hosts[0])
+    try awaitRoles([.primary, .replica, .replica], seenBy: 2)
+    try run("INSERT INTO notes VALUES (1)", through: 2)
+    #expect(notes(at: 1) == ["1"] || notes(at: 2) == ["1"])
+    #expect(LabClock.wait(upTo: 120) { PrivateFile.exists(server(1).folder.treeMark) })
+    #expect(try String(contentsOfFile: "\(folder)/1/data/firewall/incidents.log", encoding: .utf8) == "xxx")
+    #expect(try String(contentsOfFile: "\(folder)/1/keys/identity", encoding: .utf8) == "1")
+
+    // Without a replica, a write gets no answer.
+    let lonely = try connect(to: server(0).ports.sqlDoor, answerSeconds: 5)
+    defer { lonely.close() }
+    for number in [1, 2] { crash(number) }
+    #expect(throws: DatabaseFailure.self) { try lonely.execute("INSERT INTO notes VALUES (2)") }
+    #expect(LabClock.wait(upTo: 60) { notes(at: 0) == ["1", "2"] })
+
+    crash(0)
+    for number in [1, 2] { try start(number) }
+    relay.send(.owner(epoch: 2, address: ""), to: hosts[1])
+    try awaitRoles([.away, .primary, .replica], seenBy: 1)
+    try run("INSERT INTO notes VALUES (3)", through: 1)
+    try start(0)
+    try awaitRoles([.replica, .primary, .replica], seenBy: 1)
+    #expect(LabClock.wait(upTo: 60) { (0..<3).allSatisfy { notes(at: $0) == ["1", "3"] } })
+  }
+}
