@@ -138,7 +138,9 @@ final class FailoverSimulation {
     case .serve: host.isServing = true
     case .stopServing: (host.isServing, host.tickets) = (false, [])
     case .measure:
-      task(host, after: some(1..<4)) { [self] in feed(host, .measured(host.database?.position.sequence(in: host.term) ?? 0)) }
+      task(host, after: some(1..<4)) { [self] in
+        feed(host, .measured(host.database?.position.sequence(in: host.term) ?? 0))
+      }
     case .flush(let sequence):
       task(host, after: chance.happens(0.2) ? some(100..<900) : some(1..<20)) { [self] in
         host.database?.record(sequence)
@@ -173,7 +175,9 @@ final class FailoverSimulation {
       guard let start = known ?? host.database?.replicationPosition else { return }
       var position = start
       if reaches(host, source, promise), let theirs = source.database {
-        guard let missing = theirs.writes(after: start) else { return feed(host, .replicationStopped(isDiverged: true)) }
+        guard let missing = theirs.writes(after: start) else {
+          return feed(host, .replicationStopped(isDiverged: true))
+        }
         for write in missing {
           host.database?.append(write)
           position = position.advanced(to: write.sequence, in: write.term, server: 1)

@@ -27,7 +27,9 @@ struct ModelDatabase {
     position = position.advanced(to: write.sequence, in: write.term, server: 1)
   }
 
-  mutating func write(_ id: Int?, in term: UInt32) { append(Write(id: id, term: term, sequence: position.sequence(in: term) + 1)) }
+  mutating func write(_ id: Int?, in term: UInt32) {
+    append(Write(id: id, term: term, sequence: position.sequence(in: term) + 1))
+  }
   mutating func flush() { durable = writes.count }
 
   mutating func record(_ sequence: UInt64) {

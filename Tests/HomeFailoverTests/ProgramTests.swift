@@ -59,7 +59,8 @@ final class HomeProgramTests {
     try server(0).create { () throws(Fault) in
       try server(0).folder.run(
         #"mariadb --defaults-file=own.cnf -e "$1""#,
-        ["CREATE DATABASE ragnarok; USE ragnarok; CREATE TABLE login (account_id INT); CREATE TABLE notes (number INT)"])
+        ["CREATE DATABASE ragnarok; USE ragnarok; CREATE TABLE login (account_id INT); CREATE TABLE notes (number INT)"]
+      )
     }
   }
 
@@ -81,7 +82,8 @@ final class HomeProgramTests {
     let files = [
       "tree/login-server": program, "tree/char-server": program, "tree/conf/inter_athena.conf": inter.joined(),
       "tree/conf/login_athena.conf": "import: conf/inter_athena.conf\nbind_ip: 127.0.0.1\nlogin_port: \(port + 9)\n",
-      "tree/conf/char_athena.conf": "", "tree/conf/map_athena.conf": "", "tree/log/old.log": "", "keys/identity": "\(number)",
+      "tree/conf/char_athena.conf": "", "tree/conf/map_athena.conf": "", "tree/log/old.log": "",
+      "keys/identity": "\(number)",
       "data/firewall/incidents.log": String(repeating: "x", count: 3 - number),
     ]
     for (path, text) in files {

@@ -43,7 +43,8 @@ import Wire
   @Test(arguments: [true, false])
   func anUnansweredMailIsRepeatedUnlessTheDatabaseHasIt(isStored: Bool) {
     var rig = stage()
-    let mail = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77], text: [16: player.name])
+    let mail = Made.frame(
+      Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77], text: [16: player.name])
     rig.send(mail)
     takeOver(&rig, storedMail: [MailStamp(sender: player.character, receiver: 5, time: isStored ? 77 : 76)])
     #expect(rig.upstream.count { $0.command == Command.sendMail } == (isStored ? 0 : 1))

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "../mesh/item_news.hpp"
+#include "../mesh/mail_mark.hpp"
 #include "../mesh/message.hpp"
 #include "../mesh/minutes.hpp"
 #include "../mesh/paid_requests.hpp"
@@ -174,4 +175,10 @@ TEST(a_player_key_depends_on_the_login_but_reveals_only_eight_bits) {
   for (std::uint32_t login = 0; login < 5000; ++login) keys.insert(player_key(2000001, 150001, login));
   CHECK(keys.size() == 256);
   CHECK(keys.count(player_key(2000001, 150002, 1)) == 0 && keys.count(player_key(2000002, 150001, 1)) == 0);
+}
+
+TEST(a_mail_mark_sets_a_variable_and_deletes_it) {
+  const std::string variable = "\x0amesh_mail\0\x07\0\0\0"s;
+  CHECK(MailMark{1, 2, 7, MailMark::received | MailMark::zeny}.frame() ==
+        "\x04\x30\x36\0\1\0\0\0\2\0\0\0\2\0"s + variable + "\0\5\0\0\0\0\0\0\0"s + variable + "\1");
 }

@@ -121,7 +121,9 @@ package struct HomeReplica {
     return peer.report.state
   }
 
-  private mutating func hear(_ report: ReplicaReport, from host: HostID, _ now: UInt64, _ effects: inout [ReplicaEffect]) {
+  private mutating func hear(
+    _ report: ReplicaReport, from host: HostID, _ now: UInt64, _ effects: inout [ReplicaEffect]
+  ) {
     guard others.contains(host) else { return }
     peers[host] = (report, now)
     guard let theirs = report.promise else { return }
@@ -180,7 +182,9 @@ package struct HomeReplica {
     case (.applied(let position), .following(let followed, let goal, _)):
       mode = .following(followed, goal: goal, applied: position)
     case (.replicationStopped(let isDiverged), .following(let followed, _, _)):
-      if followed == promise { (hasReplicationFailed, retryAt) = (isDiverged, isDiverged ? 0 : now + HomeReplica.retryPause) }
+      if followed == promise {
+        (hasReplicationFailed, retryAt) = (isDiverged, isDiverged ? 0 : now + HomeReplica.retryPause)
+      }
       mode = .unsealed
     case (.cloneEnded(let hasSucceeded), _):
       (isCloning, retryAt) = (false, hasSucceeded ? 0 : now + 5 * HomeReplica.retryPause)
@@ -211,12 +215,15 @@ package struct HomeReplica {
     if let claim { lead(claim, now, &effects) } else if promise.owner != own { follow(promise, now, &effects) }
   }
 
-  private mutating func lead(_ claim: (promise: Promise, since: UInt64), _ now: UInt64, _ effects: inout [ReplicaEffect]) {
+  private mutating func lead(
+    _ claim: (promise: Promise, since: UInt64), _ now: UInt64, _ effects: inout [ReplicaEffect]
+  ) {
     var reports = peers.mapValues(\.report).filter { $0.value.promise == claim.promise }
     reports[own] = report
     switch mode {
     case .primary:
-      guard !canServe, let next = others.first(where: { reports[$0]?.canServe == true && reports[$0]?.isFollowing == true })
+      guard !canServe,
+        let next = others.first(where: { reports[$0]?.canServe == true && reports[$0]?.isFollowing == true })
       else { return }
       return handOver(to: next, now, &effects)
     case .promoting: return
@@ -230,7 +237,9 @@ package struct HomeReplica {
     default: break
     }
     let present = others.filter { host in peers[host].map { now - $0.heardAt <= HomeReplica.presence } ?? false }
-    if now - claim.since < HomeReplica.lastVoteWait, (present + [own]).contains(where: { reports[$0]?.hasVoted != true }) {
+    if now - claim.since < HomeReplica.lastVoteWait,
+      (present + [own]).contains(where: { reports[$0]?.hasVoted != true })
+    {
       return
     }
     // The vote of a host that has gone since cannot be replicated from, or handed over to.
@@ -253,7 +262,9 @@ package struct HomeReplica {
   }
 
   private mutating func follow(_ promise: Promise, _ now: UInt64, _ effects: inout [ReplicaEffect]) {
-    guard case .primary(let base, _)? = state(of: promise.owner, heardWithin: HomeReplica.silenceLimit, now) else { return }
+    guard case .primary(let base, _)? = state(of: promise.owner, heardWithin: HomeReplica.silenceLimit, now) else {
+      return
+    }
     switch mode {
     case .sealed(let log):
       let isPrefix = log.position.without(promise.term).isPrefix(of: base) || bugs.breaks(.followsWhenDiverged)

@@ -63,7 +63,9 @@ package enum HomeNote: Hashable, Sendable {
       case 2: return .serving(try reader.flag())
       case 3:
         var list: [Mail] = []
-        while !reader.isAtEnd { list.append(try Mail(sender: reader.u32(), receiver: reader.u32(), time: reader.u32())) }
+        while !reader.isAtEnd {
+          list.append(try Mail(sender: reader.u32(), receiver: reader.u32(), time: reader.u32()))
+        }
         return .storedMail(list)
       case 4: return .handOver(try reader.hostID())
       case 5: return .status(try reader.rest())

@@ -13,7 +13,9 @@ package struct ReplicaLag {
   package mutating func note(_ sequence: UInt64, in term: UInt32, at now: UInt64) {
     if term != self.term { (self.term, samples) = (term, []) }
     guard sequence > samples.last?.sequence ?? 0 else { return }
-    if samples.count == ReplicaLag.sampleLimit { samples = Deque(samples.enumerated().filter { $0.0 % 2 == 0 }.map(\.1)) }
+    if samples.count == ReplicaLag.sampleLimit {
+      samples = Deque(samples.enumerated().filter { $0.0 % 2 == 0 }.map(\.1))
+    }
     samples.append((sequence, now))
   }
 

@@ -8,7 +8,9 @@ package struct Promise: Hashable, Sendable {
   package let term: UInt32
   package let owner: HostID
 
-  package init(epoch: UInt64, term: UInt32, owner: HostID) { (self.epoch, self.term, self.owner) = (epoch, term, owner) }
+  package init(epoch: UInt64, term: UInt32, owner: HostID) {
+    (self.epoch, self.term, self.owner) = (epoch, term, owner)
+  }
 }
 
 /// The content of a database that takes no writes.

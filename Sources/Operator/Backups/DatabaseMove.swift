@@ -36,7 +36,8 @@ package struct DatabaseMove {
   package init(root: String) throws(Fault) {
     let all = try GameDatabase.all(of: root)
     if let far = all.first(where: { !$0.isOnThisMachine && !$0.isOptional }) {
-      let reason = "the database \(far.server.database.printable()) is on another machine, \(far.server.host.printable())"
+      let reason =
+        "the database \(far.server.database.printable()) is on another machine, \(far.server.host.printable())"
       throw Fault(.failoverBlocked, ["reason": reason], notes: DatabaseMove.importAdvice)
     }
     staying = all.filter { !$0.isOnThisMachine }
@@ -49,7 +50,8 @@ package struct DatabaseMove {
 
   /// Points rAthena to the replicated database.
   package func pointTree(_ root: String, to port: UInt16) throws(Fault) {
-    try DatabaseMove.edit(root, databases.flatMap(\.users).flatMap { [($0 + "_ip", "127.0.0.1"), ($0 + "_port", "\(port)")] })
+    try DatabaseMove.edit(
+      root, databases.flatMap(\.users).flatMap { [($0 + "_ip", "127.0.0.1"), ($0 + "_port", "\(port)")] })
   }
 
   /// Points rAthena to the operator's own server again.
@@ -69,7 +71,8 @@ package struct DatabaseMove {
     for database in databases {
       let version = try rows("SELECT VERSION()", in: database)[0][0]
       guard version.contains("MariaDB") else {
-        let reason = "the database server is MySQL \(version.printable(limit: 40)), whose replication differs from MariaDB's"
+        let reason =
+          "the database server is MySQL \(version.printable(limit: 40)), whose replication differs from MariaDB's"
         throw Fault(.failoverBlocked, ["reason": reason], notes: DatabaseMove.importAdvice)
       }
       let query = """
@@ -84,7 +87,9 @@ package struct DatabaseMove {
     for name in ReplicaServer.copiedVariables {
       var value = try rows("SELECT @@GLOBAL.\(name.trimmingPrefix("default_"))", in: databases[0])[0][0]
       // A script's MyISAM table is to become InnoDB instead of failing.
-      if name == "sql_mode" { value = value.split(separator: ",").filter { $0 != "NO_ENGINE_SUBSTITUTION" }.joined(separator: ",") }
+      if name == "sql_mode" {
+        value = value.split(separator: ",").filter { $0 != "NO_ENGINE_SUBSTITUTION" }.joined(separator: ",")
+      }
       // A named zone needs tables that the new server lacks. It gets the game's zone instead.
       if name != "default_time_zone" || value.first == "+" || value.first == "-" {
         facts.serverOptions.append("--\(name)=\(value)")
@@ -160,7 +165,9 @@ package struct DatabaseMove {
   }
 
   /// - Parameters source, target: option files. `game.cnf` names the operator's server.
-  private func pipe(_ database: GameDatabase, from source: String, to target: String, through filter: String, in folder: HomeFolder)
+  private func pipe(
+    _ database: GameDatabase, from source: String, to target: String, through filter: String, in folder: HomeFolder
+  )
     throws(Fault)
   {
     let file = folder.path + "/game.cnf"
@@ -184,7 +191,8 @@ package struct DatabaseMove {
     }
     for (query, count) in counts where try rows(query, in: database) != [[count]] {
       throw Fault(
-        .failoverBlocked, ["reason": "the database has changed during the copy"], evidence: [query.printable(limit: 200)],
+        .failoverBlocked, ["reason": "the database has changed during the copy"],
+        evidence: [query.printable(limit: 200)],
         notes: ["Stop your websites and other programs that write to it, and repeat the command."])
     }
   }
@@ -221,19 +229,23 @@ package struct DatabaseMove {
     try session({ () throws(DatabaseFailure) in try database.logins[0].connect(answerSeconds: 3_600) }, body)
   }
 
-  private func administer(_ server: ReplicaServer, _ body: (MariaDBConnection) throws(DatabaseFailure) -> Void) throws(Fault) {
+  private func administer(_ server: ReplicaServer, _ body: (MariaDBConnection) throws(DatabaseFailure) -> Void)
+    throws(Fault)
+  {
     try session({ () throws(DatabaseFailure) in try server.connect(within: 3_600) }, body)
   }
 
   private func session<Value>(
-    _ connect: () throws(DatabaseFailure) -> MariaDBConnection, _ body: (MariaDBConnection) throws(DatabaseFailure) -> Value
+    _ connect: () throws(DatabaseFailure) -> MariaDBConnection,
+    _ body: (MariaDBConnection) throws(DatabaseFailure) -> Value
   ) throws(Fault) -> Value {
     do throws(DatabaseFailure) {
       let connection = try connect()
       defer { connection.close() }
       return try body(connection)
     } catch {
-      throw Fault(.failoverBlocked, ["reason": "a statement has failed"], evidence: [error.description.printable(limit: 400)])
+      throw Fault(
+        .failoverBlocked, ["reason": "a statement has failed"], evidence: [error.description.printable(limit: 400)])
     }
   }
 }

@@ -21,7 +21,9 @@ package struct GameTables {
   private let game: HomeGame
   private let connection: any DatabaseConnection
 
-  package init(_ game: HomeGame, on connection: any DatabaseConnection) { (self.game, self.connection) = (game, connection) }
+  package init(_ game: HomeGame, on connection: any DatabaseConnection) {
+    (self.game, self.connection) = (game, connection)
+  }
 
   /// While no link of the bridge is open: puts unacknowledged attachments back, and returns the newest mail.
   package func reconcileMail() throws(DatabaseFailure) -> [HomeNote.Mail] {
@@ -81,7 +83,9 @@ package struct GameTables {
 
   /// For a database that goes on without failover.
   package func removeEscrow() throws(DatabaseFailure) {
-    for name in GameTables.triggers { try connection.execute("DROP TRIGGER IF EXISTS \(game.characterDatabase).\(name)") }
+    for name in GameTables.triggers {
+      try connection.execute("DROP TRIGGER IF EXISTS \(game.characterDatabase).\(name)")
+    }
   }
 
   private func installEscrow() throws(DatabaseFailure) {

@@ -7,7 +7,8 @@ package struct HomeCharter: Codable, Hashable, Sendable {
   /// The settings that only home hosts have.
   package static let homeSections: [String] = ["bridge.", "firewall.", "home."]
   /// What a charter carries: those, and the ones that `deploy` and `invite` sign.
-  package static let sections: [String] = homeSections + ["host_requirements.", "map_settings.", "security.certificate_lifetime"]
+  package static let sections: [String] =
+    homeSections + ["host_requirements.", "map_settings.", "security.certificate_lifetime"]
 
   package var format: Int = 1
   /// Of the replicated database. A host discards the copy of another one.

@@ -33,7 +33,8 @@ package struct HomeGame: Sendable {
       guard let server = databases.first(where: { $0.users.contains(prefix) })?.server,
         server.port == ports?.database ?? server.port
       else {
-        let reason = "\(prefix)_port in \(root)/conf does not name the replicated database; repeat `mesh-ctl home enable`"
+        let reason =
+          "\(prefix)_port in \(root)/conf does not name the replicated database; repeat `mesh-ctl home enable`"
         throw Fault(.failoverBlocked, ["reason": reason])
       }
       return Quoting.sqlName(server.database)

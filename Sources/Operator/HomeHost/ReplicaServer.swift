@@ -54,8 +54,10 @@ package struct ReplicaServer: Sendable {
 
   private static func series() throws(Fault) -> String? {
     let scratch = try TemporaryFolder()
-    try Subprocess([PrivateTables.serverProgram, "--no-defaults", "--version"], output: .log(scratch.path + "/version"))
-      .finish(within: .seconds(10))
+    try Subprocess(
+      [PrivateTables.serverProgram, "--no-defaults", "--version"], output: .log(scratch.path + "/version")
+    )
+    .finish(within: .seconds(10))
     let text = String(decoding: try TreePath.content("version", in: scratch.path, limit: 4_096) ?? [], as: UTF8.self)
     return text.split(separator: " ").drop { $0 != "Ver" }.dropFirst().first?.split(separator: ".").prefix(2)
       .joined(separator: ".")

@@ -114,7 +114,9 @@ package struct ReplicaSession {
   /// The primary's newest sequence.
   package func end(of term: UInt32, base: LogPosition) throws(DatabaseFailure) -> UInt64 {
     let written = try position("gtid_binlog_pos")
-    guard written.without(term) == base else { throw DatabaseFailure("a session has written with another gtid_domain_id") }
+    guard written.without(term) == base else {
+      throw DatabaseFailure("a session has written with another gtid_domain_id")
+    }
     return written.sequence(in: term)
   }
 

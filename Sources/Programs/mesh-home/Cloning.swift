@@ -34,11 +34,14 @@ final class Cloning {
 
   var receivedBytes: UInt64? { transfer?.source.received }
 
-  static func sender(_ around: Surroundings) -> (any Conduit)? { SocketConduit(around, script: sending, log: "clone.log") }
+  static func sender(_ around: Surroundings) -> (any Conduit)? {
+    SocketConduit(around, script: sending, log: "clone.log")
+  }
 
   func begin(from source: Tunnel?) {
     guard let source,
-      let receiver = SocketConduit(around, script: Cloning.receiving, log: "clone.log", exited: { [unowned self] in received($0) })
+      let receiver = SocketConduit(
+        around, script: Cloning.receiving, log: "clone.log", exited: { [unowned self] in received($0) })
     else {
       source?.reset()
       return received(false)
@@ -60,7 +63,8 @@ final class Cloning {
     }
     database.stop(signal: SIGKILL) { [unowned self] in
       disk.run({ (try? folder.run(Cloning.swapping)) != nil }) { [unowned self] isSwapped in
-        around.setProblem(of: "clone", isSwapped == true ? nil : "the copy cannot replace the database; see \(folder.databaseLog)")
+        around.setProblem(
+          of: "clone", isSwapped == true ? nil : "the copy cannot replace the database; see \(folder.databaseLog)")
         if isSwapped == true { around.log("the copy of the database is complete") }
         report(.databaseDown)
         report(.cloneEnded(hasSucceeded: isSwapped == true))

@@ -46,7 +46,10 @@ final class SocketConduit: Conduit, StreamClient {
   }
 
   /// To the standard input of a shell script in home's folder, which is a socket. The script's messages go to the log file.
-  init?(_ around: Surroundings, script: String, _ arguments: [String] = [], log: String, exited: @escaping (Bool) -> Void = { _ in }) {
+  init?(
+    _ around: Surroundings, script: String, _ arguments: [String] = [], log: String,
+    exited: @escaping (Bool) -> Void = { _ in }
+  ) {
     var plan = ChildPlan("bash", ["-o", "pipefail", "-c", "exec >>\(log) 2>&1; " + script, "bash"] + arguments)
     (plan.directory, plan.input) = (around.site.folder.path, .piped)
     child = try? around.loop.spawn(plan, pipes: self) { _, exit in exited(exit == .code(0)) }

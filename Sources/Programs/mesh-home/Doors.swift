@@ -39,8 +39,9 @@ final class Doors {
   private let servers: ServerRunner
   private let gate: HeldReplies
   private var listeners: [String: (Endpoint, Listener)] = [:]
-  private let (toDatabase, toServers, bridgeLink, toOthers, replication): (SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup) =
-    (SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup())
+  private let (toDatabase, toServers, bridgeLink, toOthers, replication):
+    (SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup) =
+      (SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup())
   /// The bridge's connection that waits for its predecessor to end.
   private var nextLink: SocketConduit?
 
@@ -77,7 +78,8 @@ final class Doors {
     case (.files, .here): toOthers.join(client, FileMirror.sender(around))
     case (.sql, .here): toDatabase.join(client, SocketConduit(loop, port: ports.database), gate: gate)
     case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.readyGame != nil:
-      let server = SocketConduit(loop, port: service == .login ? ports.loginServer : ports.webServer, from: Doors.doorSource)
+      let server = SocketConduit(
+        loop, port: service == .login ? ports.loginServer : ports.webServer, from: Doors.doorSource)
       server?.write(withUnsafeBytes(of: address.bigEndian, Array.init))
       toServers.join(client, server, gate: gate)
     default: client.reset()
@@ -113,7 +115,8 @@ final class Doors {
     guard client === nextLink else { return }
     guard let game = servers.readyGame else { return nextLink.take()?.reset() ?? () }
     guard bridgeLink.isEmpty else { return around.after(20) { [unowned self] in connectLink(client) } }
-    servers.useTables(of: game, { tables throws(DatabaseFailure) in try tables.reconcileMail() }) { [unowned self] mail in
+    servers.useTables(of: game, { tables throws(DatabaseFailure) in try tables.reconcileMail() }) {
+      [unowned self] mail in
       guard client === nextLink else { return }
       nextLink = nil
       around.tell(.storedMail(mail))
@@ -126,7 +129,9 @@ final class Doors {
     listeners.removeValue(forKey: purpose)?.1.close()
     guard let endpoint else { return }
     do throws(UVError) {
-      listeners[purpose] = (endpoint, try around.loop.listen(on: endpoint, limit: Doors.connectionLimit, client: Port(take)))
+      listeners[purpose] = (
+        endpoint, try around.loop.listen(on: endpoint, limit: Doors.connectionLimit, client: Port(take))
+      )
       around.setProblem(of: "port for " + purpose, nil)
     } catch {
       around.setProblem(of: "port for " + purpose, "cannot listen on \(endpoint) for \(purpose): \(error.message)")

@@ -35,17 +35,24 @@ final class FileMirror {
 
   /// Writes rsync's settings for the other hosts' copies. They reach no key.
   static func prepare(_ site: HomeSite) throws(Fault) {
-    let modules: [(name: String, path: String, filter: String)] = [
-      ("tree", site.tree, ""), ("renewals", site.keysFolder, "+ /renewals/*** - *"), ("worlds", site.nodeFolder, "+ /*.world - *"),
-      (
-        "data", site.folder.dataFolder,
-        "+ /firewall/*** + /backups.json + /build-cache/*** + /game-files/ + /game-files/*.release + /game-files/objects/*** - *"
-      ),
+    let inside = [site.nodeFolder, site.keysFolder, site.folder.dataFolder].filter { $0.hasPrefix(site.tree + "/") }
+    // A space would end the pattern.
+    let ownFolders = inside.map { "- " + $0.dropFirst(site.tree.count).replacing(" ", with: "?") }
+    let records = [
+      "firewall/***", "backups.json", "build-cache/***", "game-files/", "game-files/*.release",
+      "game-files/objects/***",
     ]
-    let head = "use chroot = no\nread only = yes\nmunge symlinks = no\nreverse lookup = no\nlog file = /dev/null\n"
-    let text =
-      head + (geteuid() == 0 ? "uid = 0\ngid = 0\n" : "")
-      + modules.map { "[\($0.name)]\npath = \($0.path.replacing("%", with: "%%"))\nfilter = \($0.filter)\n" }.joined()
+    let modules: [(name: String, path: String, filter: [String])] = [
+      ("renewals", site.keysFolder, ["+ /renewals/***", "- *"]), ("worlds", site.nodeFolder, ["+ /*.world", "- *"]),
+      ("data", site.folder.dataFolder, records.map { "+ /" + $0 } + ["- *"]), ("tree", site.tree, ownFolders),
+    ]
+    var text = "use chroot = no\nread only = yes\nmunge symlinks = no\nreverse lookup = no\nlog file = /dev/null\n"
+    if geteuid() == 0 { text += "uid = 0\ngid = 0\n" }
+    for (name, path, filter) in modules {
+      text += "[\(name)]\npath = \(path.replacing("%", with: "%%"))\nfilter = \(filter.joined(separator: " "))\n"
+    }
+    // Only for the tree, whose links may lead out of it. Older versions of rsync follow them without this setting.
+    text += "insecure links = yes\n"
     try PrivateFile.replace(site.folder.path + "/rsyncd.conf", with: Array(text.utf8))
   }
 
@@ -77,7 +84,9 @@ final class FileMirror {
     return [
       firewall, Job(source: "tree/", target: site.tree, options: treeOptions),
       Job(source: "data/", target: data, options: ["--update", "--exclude=/firewall"]),
-      Job(source: "renewals/", target: site.keysFolder, options: ["--update"] + (isSigner ? ["--existing"] : ["--delete", "--include=/renewals/***", "--exclude=*"])),
+      Job(
+        source: "renewals/", target: site.keysFolder,
+        options: ["--update"] + (isSigner ? ["--existing"] : ["--delete", "--include=/renewals/***", "--exclude=*"])),
       Job(source: "worlds/", target: site.nodeFolder, options: ["--update", "--no-perms", "--omit-dir-times"]),
       Job(source: "tree/log/", target: "\(site.folder.path)/logs/\(host)", options: ["--delete"]),
     ]
@@ -85,9 +94,11 @@ final class FileMirror {
 
   private func copy(_ jobs: ArraySlice<Job>, from host: HostID, term: UInt32) {
     guard let job = jobs.first else { return finish(problem: nil) }
-    let failure = "copying \(job.source) from \(around.site.name(of: host)) has failed; see \(around.site.folder.path)/copy.log"
+    let failure =
+      "copying \(job.source) from \(around.site.name(of: host)) has failed; see \(around.site.folder.path)/copy.log"
     let words = job.options + ["rsync://home/" + job.source, job.target + "/"]
-    let receiver = SocketConduit(around, script: FileMirror.receiving, words, log: "copy.log") { [unowned self] isCopied in
+    let receiver = SocketConduit(around, script: FileMirror.receiving, words, log: "copy.log") {
+      [unowned self] isCopied in
       splices.reset()
       if isCopied { copy(jobs.dropFirst(), from: host, term: term) } else { finish(problem: failure) }
     }

@@ -35,7 +35,9 @@ final class HomeShell {
     around = Surroundings(site, loop)
     (gate, tunnels, database) = (HeldReplies(), Tunnels(around), DatabaseRunner(around))
     (cloning, servers) = (Cloning(around, database), ServerRunner(around, control: database.control))
-    (doors, mirror, fitness) = (Doors(around, tunnels, servers, gate: gate), FileMirror(around, tunnels), TreeFitness(around))
+    (doors, mirror, fitness) = (
+      Doors(around, tunnels, servers, gate: gate), FileMirror(around, tunnels), TreeFitness(around)
+    )
   }
 
   /// Returns when the node has gone.
@@ -145,7 +147,8 @@ final class HomeShell {
     case .owner(let epoch, let address):
       servers.address = address.isEmpty ? nil : address
       feed(.owner(epoch: epoch))
-    case .packet(let host, let bytes): if let report = tunnels.receive(bytes, from: host) { feed(.report(report, from: host)) }
+    case .packet(let host, let bytes):
+      if let report = tunnels.receive(bytes, from: host) { feed(.report(report, from: host)) }
     case .linkDown(let host): tunnels.reset(to: host)
     case .restartServers: servers.restart()
     }

@@ -31,7 +31,8 @@ final class ServerProcess: StreamClient {
     (log, self.lostWrite) = (open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600), lostWrite)
     // The loader would cut a path at a space, so it gets a descriptor's.
     let script = port.map { #"exec 9<"$0"; LD_PRELOAD=/proc/self/fd/9 MESH_LISTEN_PORT=\#($0) "# } ?? ""
-    var plan = ChildPlan("sh", ["-c", script + #"exec "$@" 2>&1"#, ReplicaServer.socketLibrary, "./" + name] + arguments)
+    var plan = ChildPlan(
+      "sh", ["-c", script + #"exec "$@" 2>&1"#, ReplicaServer.socketLibrary, "./" + name] + arguments)
     (plan.directory, plan.output) = (around.site.tree, .piped)
     child = try around.loop.spawn(plan, pipes: self) { _, exit in exited(exit) }
   }
@@ -70,7 +71,8 @@ enum LocalSockets {
     var row = [CChar](repeating: 0, count: 256)
     while let text = fgets(&row, Int32(row.count), file) {
       guard strstr(text, ":\(hex) ") != nil else { continue }
-      let fields = String(decoding: row.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self).split(separator: " ")
+      let fields = String(decoding: row.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self).split(
+        separator: " ")
       if fields.count > 3, fields[1].hasSuffix(hex), fields[3] == state.rawValue { return true }
     }
     return false

@@ -132,7 +132,9 @@ final class ServerRunner {
       around.after(40) { [unowned self] in
         guard run == self.run else { return }
         if isThere == true { return next() }
-        guard around.now - since < ServerRunner.startLimit else { return fail("the \(name) does not start; \(hint(name))") }
+        guard around.now - since < ServerRunner.startLimit else {
+          return fail("the \(name) does not start; \(hint(name))")
+        }
         awaitSocket(state, port, of: name, since: since, then: next)
       }
     }

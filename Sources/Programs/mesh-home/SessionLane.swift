@@ -22,7 +22,8 @@ final class SessionLane {
     _ job: @escaping @Sendable (ReplicaSession) throws(DatabaseFailure) -> Value,
     then done: @escaping (Result<Value, DatabaseFailure>) -> Void
   ) {
-    let work: @Sendable () throws(DatabaseFailure) -> Value = { [slot, server, answerSeconds] () throws(DatabaseFailure) in
+    let work: @Sendable () throws(DatabaseFailure) -> Value = {
+      [slot, server, answerSeconds] () throws(DatabaseFailure) in
       if let session = slot.session { return try job(session) }
       let session = try ReplicaSession(server, answerSeconds: answerSeconds)
       slot.session = session

@@ -35,7 +35,9 @@ final class Splice {
 
   /// - Parameter gate: delays the server's bytes, and its end.
   /// - Parameter awaitsServer: after the client is gone, the splice lasts until the server has closed too.
-  init(_ client: any Conduit, _ server: any Conduit, gate: HeldReplies?, awaitsServer: Bool, ended: @escaping () -> Void) {
+  init(
+    _ client: any Conduit, _ server: any Conduit, gate: HeldReplies?, awaitsServer: Bool, ended: @escaping () -> Void
+  ) {
     (self.client, self.server, self.gate, self.awaitsServer, self.ended) = (client, server, gate, awaitsServer, ended)
     client.receive = { [weak self] in self?.fromClient($0) }
     server.receive = { [weak self] in self?.fromServer($0) }

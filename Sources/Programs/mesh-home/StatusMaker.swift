@@ -19,7 +19,9 @@ struct StatusMaker {
   func status(_ core: HomeReplica, _ around: Surroundings, clonedBytes: UInt64?) -> HomeStatus {
     let (site, now) = (around.site, around.now)
     let hosts = zip(site.server.charter.hosts, site.server.charter.hostIDs).map { name, host in
-      guard let report = report(of: host, core, site, now) else { return HomeStatus.Host(host: name, role: .away, canServe: false) }
+      guard let report = report(of: host, core, site, now) else {
+        return HomeStatus.Host(host: name, role: .away, canServe: false)
+      }
       var entry = HomeStatus.Host(host: name, role: .waiting, canServe: report.canServe)
       switch report.state {
       case .primary where report.promise == core.promise: entry.role = .primary
@@ -37,6 +39,7 @@ struct StatusMaker {
   }
 
   private func report(of host: HostID, _ core: HomeReplica, _ site: HomeSite, _ now: UInt64) -> ReplicaReport? {
-    host == site.own ? core.report : core.peers[host].flatMap { now - $0.heardAt <= HomeReplica.silenceLimit ? $0.report : nil }
+    host == site.own
+      ? core.report : core.peers[host].flatMap { now - $0.heardAt <= HomeReplica.silenceLimit ? $0.report : nil }
   }
 }

@@ -18,7 +18,8 @@ final class Tunnels {
   init(_ around: Surroundings) { self.around = around }
 
   func send(_ body: HomePacket.Body, to host: HostID) {
-    around.tell(.packet(to: host, HomePacket(charter: around.site.server.charter.stamp, instance: instance, body).bytes))
+    around.tell(
+      .packet(to: host, HomePacket(charter: around.site.server.charter.stamp, instance: instance, body).bytes))
   }
 
   func open(_ service: TunnelService, at host: HostID, term: UInt32, address: UInt32 = 0) -> Tunnel? {
@@ -34,7 +35,9 @@ final class Tunnels {
     guard around.site.others.contains(host), let packet = try? HomePacket(bytes),
       packet.charter == around.site.server.charter.stamp
     else { return nil }
-    if peerInstances.updateValue(packet.instance, forKey: host) ?? packet.instance != packet.instance { reset(to: host) }
+    if peerInstances.updateValue(packet.instance, forKey: host) ?? packet.instance != packet.instance {
+      reset(to: host)
+    }
     switch packet.body {
     case .report(let report): return report
     case .open(let number, let service, let term, let address):
@@ -42,7 +45,11 @@ final class Tunnels {
       send(.credit(tunnel: number, 0), to: host)
       accept(tunnel, service, term, address)
     case .data(let number, let offset, let bytes):
-      if let tunnel = open[host]?[number] { tunnel.take(bytes, at: offset) } else { send(.reset(tunnel: number), to: host) }
+      if let tunnel = open[host]?[number] {
+        tunnel.take(bytes, at: offset)
+      } else {
+        send(.reset(tunnel: number), to: host)
+      }
     case .end(let number, let offset): open[host]?[number]?.take(nil, at: offset)
     case .credit(let number, let count): open[host]?[number]?.take(credit: Int(count))
     case .reset(let number): open[host]?[number]?.close()
@@ -78,7 +85,9 @@ final class Tunnel: Conduit {
   private var owed: Int = 0
   private var (isEnding, hasSentEnd, isFinishing): (Bool, Bool, Bool) = (false, false, false)
 
-  fileprivate init(_ number: UInt64, window: Int, send: @escaping (HomePacket.Body) -> Void, closed: @escaping () -> Void) {
+  fileprivate init(
+    _ number: UInt64, window: Int, send: @escaping (HomePacket.Body) -> Void, closed: @escaping () -> Void
+  ) {
     (self.number, self.window, self.send, self.closed, credit) = (number, window, send, closed, window)
   }
 

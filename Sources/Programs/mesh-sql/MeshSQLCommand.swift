@@ -25,7 +25,8 @@ struct MeshSQLCommand: ParsableCommand {
   @Flag(help: "This host's database is the operator's.")
   var home: Bool = false
 
-  @Option(help: ArgumentHelp("With failover of home, the tree that names the operator's database.", valueName: "folder"))
+  @Option(
+    help: ArgumentHelp("With failover of home, the tree that names the operator's database.", valueName: "folder"))
   var operatorTree: String?
 
   @Option(help: ArgumentHelp("The port of this host's replica in that tree.", valueName: "port"))
@@ -45,7 +46,9 @@ struct MeshSQLCommand: ParsableCommand {
     // A service manager may signal all processes at once, and the map-servers still have to save.
     signal(SIGTERM, SIG_IGN)
     let own = HostTree(root: rathena, interConfiguration: interConfig)
-    let replicated = operatorTree.map { HostTree(root: $0, interConfiguration: "", detours: [replicaPort: primaryPort]) }
+    let replicated = operatorTree.map {
+      HostTree(root: $0, interConfiguration: "", detours: [replicaPort: primaryPort])
+    }
     let shell = try ProxyShell(own, operatorTree: replicated ?? own, isHome: home, isVolunteer: volunteer)
     try shell.run(ProxyPorts(mysql: mysqlPort, scripts: scriptPort))
     // A thread may still be inside the client library, whose exit handlers must not run then.

@@ -70,7 +70,8 @@ final class Mesh {
       try host.machine.reconnect()
     }
     let administrator = try rathena.wipe()
-    try home.control(["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase))
+    try home.control(
+      ["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase))
   }
 
   /// Returns how the command ended, because some deploys must fail.

@@ -8,7 +8,8 @@ final class HomeFaultRun {
   static var plan: GamePlan { DatabaseSuite.plan(with: [Economy.content, Scribes.content]) }
   /// What map-servers and the char-server correctly report while home is away.
   private static let symptoms: [String] = [
-    "buildin_warp: moving player", "map server change failed", "has disconnected", "whose SQL may have run",
+    "buildin_warp: moving player", "map server change failed", "has disconnected",
+    "Ended a script of 'Parity', whose SQL",
   ]
 
   private let game: Game
@@ -21,14 +22,16 @@ final class HomeFaultRun {
   private var loginTimes: [ThreeHomes.Fault: [Double]] = [:]
 
   private init(_ game: Game) throws {
-    (self.game, homes, economy, chance) = (game, try ThreeHomes(game), try Economy(game), Chance(seed: game.options.seed))
+    (self.game, homes, economy, chance) = (
+      game, try ThreeHomes(game), try Economy(game), Chance(seed: game.options.seed)
+    )
     scribes = try Scribes(game.meshed, places: economy.towns.map(\.place))
     expected = try economy.count().total
   }
 
   private var mesh: Mesh { game.mesh }
 
-  /// Each fault once, and the operator's commands.
+  /// The operator's commands, a cut and a power loss.
   static func playOnce(_ game: Game) throws { try fromAfar(game) { try $0.playCommands() } }
 
   /// Each fault ten times, and a restore.
@@ -43,7 +46,9 @@ final class HomeFaultRun {
       let counts = Couple.Action.allCases.map { "\($0.rawValue) \(run.actions[$0] ?? 0)" }
       Report.write("figure: \(counts.joined(separator: ", ")), confirmed script writes \(run.scribes.confirmedCount)")
       for (fault, times) in run.loginTimes.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-        Report.write("figure: a new player was in the game after \(fault.rawValue) in \(times.sorted().map(\.shown).joined(separator: ", ")) s")
+        Report.write(
+          "figure: a new player was in the game after \(fault.rawValue) in \(times.sorted().map(\.shown).joined(separator: ", ")) s"
+        )
       }
     }
   }
@@ -55,12 +60,10 @@ final class HomeFaultRun {
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
       guard gated >= DatabaseSuite.roundTrip * 1_000 else { throw LabError("replies do not wait for a replica") }
     }
-    try round("move") { _ in try moveWhileWatched() }
+    if game.wants("move") { try round("move") { _ in try moveWhileWatched() } }
     game.test("deploy") { try deployElsewhere() }
-    for fault in ThreeHomes.Fault.allCases where game.wants(fault.rawValue) {
-      // `undo` needs the first home's disk.
-      if fault == .destroy, mesh.home === first { try homes.move(to: homes.replicas[0]) }
-      try round(fault.rawValue) { try suffer(fault, $0) }
+    if game.wants("faults") {
+      try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
     }
     guard game.wants("undo") else { return }
     if mesh.home !== first { try homes.move(to: first) }
@@ -94,7 +97,9 @@ final class HomeFaultRun {
     try homes.awaitWhole()
     for watcher in watchers { _ = try watcher.insist("random_guild") }
     // A database that was sealed in time needs no clone.
-    guard !Files.exists(mesh.hosts[0].nodeFolder + "/data/home/previous") else { throw LabError("the old home has cloned") }
+    guard !Files.exists(mesh.hosts[0].nodeFolder + "/data/home/previous") else {
+      throw LabError("the old home has cloned")
+    }
   }
 
   private func deployElsewhere() throws {
@@ -112,7 +117,9 @@ final class HomeFaultRun {
   }
 
   private func suffer(_ fault: ThreeHomes.Fault, _ crowd: Crowd) throws {
-    let (survivors, user) = (fault == .power ? mesh.hosts : homes.replicas, try game.meshed.newAccount(.poor(at: .prontera)))
+    let (survivors, user) = (
+      fault == .power ? mesh.hosts : homes.replicas, try game.meshed.newAccount(.poor(at: .prontera))
+    )
     try game.loop.run(for: 3 * chance.unit())
     Report.note("\(fault.rawValue) at \(mesh.home.name)")
     let start = LabClock.now

@@ -11,7 +11,8 @@ final class Scribes {
 
   static let content: SceneContent = SceneContent(
     verbs: [
-      "home_write": #"if (query_sql("INSERT INTO home_writes VALUES (" + atoi(getarg(0)) + ")") >= 0) return getarg(0);"#
+      "home_write":
+        #"if (query_sql("INSERT INTO home_writes VALUES (" + atoi(getarg(0)) + ")") >= 0) return getarg(0);"#
     ], files: ["sql-files/real-game.sql": "\nCREATE TABLE home_writes (number INT) ENGINE = MyISAM;\n"])
 
   private let shared: Shared = Shared()
@@ -38,7 +39,9 @@ final class Scribes {
   func problems(in rathena: Rathena) throws -> [String] {
     let rows = try rathena.query("SELECT number FROM home_writes").compactMap { Int($0) }
     let counts = Dictionary(rows.map { ($0, 1) }, uniquingKeysWith: +)
-    let (lost, repeated) = (shared.confirmed.withLock { $0 }.filter { counts[$0] == nil }, counts.filter { $1 > 1 }.keys)
+    let (lost, repeated) = (
+      shared.confirmed.withLock { $0 }.filter { counts[$0] == nil }, counts.filter { $1 > 1 }.keys
+    )
     return (lost.isEmpty ? [] : ["the confirmed writes \(lost.prefix(5)) are lost"])
       + (repeated.isEmpty ? [] : ["the writes \(repeated.sorted().prefix(5)) are there twice"])
   }

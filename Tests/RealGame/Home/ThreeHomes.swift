@@ -20,7 +20,8 @@ final class ThreeHomes {
 
   init(_ game: Game) throws {
     (self.game, keyFile) = (game, game.mesh.home.machine.folder + "/operator-key")
-    try Command.demand(["cp", "-p", game.mesh.home.nodeFolder + "/keys/operator", keyFile], folder: game.mesh.home.machine.folder)
+    try Command.demand(
+      ["cp", "-p", game.mesh.home.nodeFolder + "/keys/operator", keyFile], folder: game.mesh.home.machine.folder)
   }
 
   private var mesh: Mesh { game.mesh }
@@ -59,7 +60,9 @@ final class ThreeHomes {
   }
 
   func awaitHome(among hosts: [Host]) throws {
-    try game.loop.wait(for: "a home (\(hosts.map { status(at: $0)?.warnings.map(\.sentence) ?? [] }))", upTo: 180, every: 0.1) {
+    try game.loop.wait(
+      for: "a home (\(hosts.map { status(at: $0)?.warnings.map(\.sentence) ?? [] }))", upTo: 180, every: 0.1
+    ) {
       guard let home = hosts.first(where: { status(at: $0)?.isServing == true }) else { return false }
       mesh.activeHome = home
       return true
@@ -69,7 +72,9 @@ final class ThreeHomes {
   /// Until each host could take over, and each shard has its replicas.
   func awaitWhole() throws {
     try awaitHome(among: mesh.hosts)
-    func obstacles() -> [String] { mesh.hosts.flatMap { status(at: $0)?.warnings.map(\.sentence) ?? ["\($0.name) is silent"] } }
+    func obstacles() -> [String] {
+      mesh.hosts.flatMap { status(at: $0)?.warnings.map(\.sentence) ?? ["\($0.name) is silent"] }
+    }
     try game.loop.wait(for: "three fit hosts (\(obstacles()))", upTo: 240, every: 0.3) { obstacles().isEmpty }
     try awaitHome(among: mesh.hosts)
     try mesh.settle()
@@ -149,7 +154,9 @@ final class ThreeHomes {
     func time(_ account: String) throws -> Double {
       let writes = (0..<count).map { "INSERT INTO home_timing VALUES (\($0));" }.joined()
       let script = "SET @start = SYSDATE(6); \(writes) SELECT TIMESTAMPDIFF(MICROSECOND, @start, SYSDATE(6))"
-      guard let total = Double(try mesh.home.query(script, account: account).joined()) else { throw LabError("no time") }
+      guard let total = Double(try mesh.home.query(script, account: account).joined()) else {
+        throw LabError("no time")
+      }
       return total / 1_000 / Double(count + 1)
     }
     return try (time("admin.cnf"), time("own.cnf"))

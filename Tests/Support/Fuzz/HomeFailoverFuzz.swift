@@ -8,7 +8,9 @@ enum HomeFailoverFuzz {
 
   static var seeds: [[UInt8]] {
     let (promise, position) = (Promise(epoch: 3, term: 4, owner: other), LogPosition("1-7-20,2-9-3") ?? LogPosition())
-    let states: [ReplicaReport.State] = [.sealed(SealedLog(position, isExact: true)), .primary(base: position, sequence: 5)]
+    let states: [ReplicaReport.State] = [
+      .sealed(SealedLog(position, isExact: true)), .primary(base: position, sequence: 5),
+    ]
     let bodies: [HomePacket.Body] =
       states.map { .report(ReplicaReport(promise: promise, state: $0, canServe: true)) }
       + [.open(tunnel: 1, .sql, term: 4, address: 5), .data(tunnel: 1, offset: 0, [1, 2])]
@@ -34,7 +36,8 @@ enum HomeFailoverFuzz {
     guard case .report(let report) = packet.body else { return }
     var core = HomeReplica(own: own, others: [other, HostID(rawValue: 3)], promise: nil)
     let inputs: [ReplicaInput] = [
-      .databaseUp, .sealed(SealedLog(LogPosition(), isExact: true)), .report(report, from: other), .owner(epoch: 3), .tick,
+      .databaseUp, .sealed(SealedLog(LogPosition(), isExact: true)), .report(report, from: other), .owner(epoch: 3),
+      .tick,
     ]
     for input in inputs { keep(core.handle(input, now: 0).count) }
   }

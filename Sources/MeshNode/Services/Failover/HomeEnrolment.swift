@@ -19,7 +19,7 @@ final class HomeEnrolment: Service {
   unowned let shell: Shell
   private let home: HomeService
   private let lane: Lane
-  private var waiting: [HostID: (connection: ControlConnection, until: UInt64)] = [:]
+  private var waiting: [HostID: (connection: ControlConnection, offer: [UInt8]?, until: UInt64)] = [:]
   private var hasTriedToLeave: Bool = false
 
   init(_ shell: Shell, home: HomeService) { (self.shell, self.home, lane) = (shell, home, shell.loop.lane(waiting: 4)) }
@@ -27,14 +27,11 @@ final class HomeEnrolment: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard let request = request as? HomeSurveyRequest else { return nil }
     let host = try shell.host(named: request.name)
-    let charter = request.offers ? try HomeFolder(dataFolder: settings.node.dataDirectory).charter(isOffered: true) : nil
+    let charter =
+      request.offers ? try HomeFolder(dataFolder: settings.node.dataDirectory).charter(isOffered: true) : nil
     giveUp(on: host)
-    waiting[host] = (connection, loop.now.monotonic + HomeEnrolment.answerLimit)
-    if host == identity.host {
-      survey(for: host, offer: charter?.bytes)
-    } else {
-      gather(.rathena(.toHome(host, [HomeTopic.survey.rawValue] + (charter?.bytes ?? []))))
-    }
+    waiting[host] = (connection, charter?.bytes, loop.now.monotonic + HomeEnrolment.answerLimit)
+    ask(host, offer: charter?.bytes)
     return .later
   }
 
@@ -51,7 +48,10 @@ final class HomeEnrolment: Service {
   }
 
   func tick(_ count: UInt64) {
-    for (host, entry) in waiting where loop.now.monotonic >= entry.until { giveUp(on: host) }
+    // A question is lost while the host restarts.
+    for (host, entry) in waiting where count % 2 == 0 {
+      if loop.now.monotonic < entry.until { ask(host, offer: entry.offer) } else { giveUp(on: host) }
+    }
     guard settings.home.isEnabled, !hasRoles, !hasTriedToLeave, !shell.ending.hasBegun else { return }
     hasTriedToLeave = true
     do throws(Fault) {
@@ -63,6 +63,11 @@ final class HomeEnrolment: Service {
   }
 
   private var hasRoles: Bool { identity.certificate.roles.contains(HomeEnrolment.roles) }
+
+  private func ask(_ host: HostID, offer: [UInt8]?) {
+    guard host != identity.host else { return survey(for: host, offer: offer) }
+    gather(.rathena(.toHome(host, [HomeTopic.survey.rawValue] + (offer ?? []))))
+  }
 
   private func giveUp(on host: HostID) {
     let reason = "\(name(of: host)) does not answer; it must run this release, with class 0"
@@ -77,7 +82,8 @@ final class HomeEnrolment: Service {
 
   private func survey(for asker: HostID, offer: [UInt8]?) {
     guard !shell.ending.hasBegun else { return }
-    lane.run({ [folder = settings.node.dataDirectory] in ReplicaServer.survey(dataFolder: folder) }) { [weak self] reply in
+    lane.run({ [folder = settings.node.dataDirectory] in ReplicaServer.survey(dataFolder: folder) }) {
+      [weak self] reply in
       guard let self, var reply, !shell.ending.hasBegun else { return }
       reply.charter = home.charter?.stamp
       if settings.supervisor.databasePort == 0, !settings.supervisor.rathenaDirectory.isEmpty {
@@ -89,7 +95,9 @@ final class HomeEnrolment: Service {
       } catch {
         reply.problems.append(error.sentence)
       }
-      guard asker != identity.host else { return waiting.removeValue(forKey: asker)?.connection.send(reply.line()) ?? () }
+      guard asker != identity.host else {
+        return waiting.removeValue(forKey: asker)?.connection.send(reply.line()) ?? ()
+      }
       gather(.rathena(.toHome(asker, [HomeTopic.surveyReply.rawValue] + JSONLine.encode(reply))))
       if hasJoined { restart(because: "this host becomes a home host") }
     }
@@ -106,7 +114,9 @@ final class HomeEnrolment: Service {
       home.adopt(charter)
       return false
     }
-    guard !isOwn else { throw Fault(.failoverBlocked, ["reason": "restart this node, so that it reads its changed settings"]) }
+    guard !isOwn else {
+      throw Fault(.failoverBlocked, ["reason": "restart this node, so that it reads its changed settings"])
+    }
     if home.charter == nil, let obstacle = HomeMembership.charDoorObstacle(port: charter.charPort) {
       throw Fault(.failoverBlocked, ["reason": "\(identity.name) \(obstacle)"])
     }

@@ -44,7 +44,8 @@ final class HomeHook {
 
   private func address(of host: HostName) -> String? {
     let id = HostID(host.id)
-    return (id == shell.identity.host ? shell.ownAddress : shell.memberViews.first { $0.host == id }?.endpoint)?.addressText
+    return (id == shell.identity.host ? shell.ownAddress : shell.memberViews.first { $0.host == id }?.endpoint)?
+      .addressText
   }
 
   private func ended(problem: String?) {

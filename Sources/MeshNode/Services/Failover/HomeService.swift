@@ -69,11 +69,15 @@ final class HomeService: Service {
     guard let process, shell.ending.phase != .closing else { return }
     silentSeconds += 1
     if silentSeconds % HomeService.hangLimit == 0, process.isRunning { process.fail("mesh-home does not answer") }
-    if silentSeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() { move(to: next, .mapServer) }
+    if silentSeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
+      move(to: next, .mapServer)
+    }
     // A replaced host that returns has its roles for a while, but the others ignore it.
     let isAlone = shell.rathena?.homeRole == .takingOver && reported?.hosts.count { $0.role == .away } == 2
     lonelySeconds = isAlone ? lonelySeconds + 1 : 0
-    if lonelySeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() { move(to: next, .mapServer) }
+    if lonelySeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
+      move(to: next, .mapServer)
+    }
     keepProcess()
     sendOwner()
     if shell.rathena?.homeRole == .serving, let status { hook.report(status) }
@@ -101,7 +105,9 @@ final class HomeService: Service {
     default: return nil
     }
     let isServing = shell.rathena?.homeRole == .serving && shell.node.rathena.multiplexer?.isLinked == true
-    return .line(HomeReply(at: Timestamp(nanoseconds: loop.now.wall), home: status, isServing: isServing, warnings: warnings).line())
+    return .line(
+      HomeReply(at: Timestamp(nanoseconds: loop.now.wall), home: status, isServing: isServing, warnings: warnings)
+        .line())
   }
 
   func stop() {
@@ -123,7 +129,9 @@ final class HomeService: Service {
   /// The other home hosts that could take `@bridge` now.
   private var otherMembers: [HostID] {
     let members = shell.node.shards.newestRecord(of: .bridge)?.members.map(\.host) ?? []
-    return (charter?.hostIDs ?? []).filter { $0 != identity.host && members.contains($0) && memberState(of: $0) == .alive }
+    return (charter?.hostIDs ?? []).filter {
+      $0 != identity.host && members.contains($0) && memberState(of: $0) == .alive
+    }
   }
 
   private func own(_ epoch: Epoch?) {
@@ -150,7 +158,8 @@ final class HomeService: Service {
     guard ownedEpoch == nil else { return }
     let reason =
       charter == nil
-      ? "this host takes no part in a failover" : "run this command at home, which is \(status?.primary?.shown ?? "nobody just now")"
+      ? "this host takes no part in a failover"
+      : "run this command at home, which is \(status?.primary?.shown ?? "nobody just now")"
     throw Fault(.failoverBlocked, ["reason": reason])
   }
 
@@ -158,8 +167,10 @@ final class HomeService: Service {
     try requireHome()
     guard host != identity.host else { return }
     let entry = status?.hosts.first { HostID($0.host.id) == host }
-    guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5, otherMembers.contains(host) else {
-      throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) is no current replica that can run rAthena's servers"])
+    guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5, otherMembers.contains(host)
+    else {
+      throw Fault(
+        .failoverBlocked, ["reason": "\(name(of: host)) is no current replica that can run rAthena's servers"])
     }
     move(to: host, .order)
   }
@@ -175,7 +186,9 @@ final class HomeService: Service {
     let (node, folder) = (settings.node, HomeFolder(dataFolder: settings.node.dataDirectory))
     var zone: [String] = []
     do throws(Fault) {
-      if let stored = HomeFiles.load(from: node.dataDirectory) { zone = [try HomeFiles.variable(for: stored.timeZone, in: folder.path)] }
+      if let stored = HomeFiles.load(from: node.dataDirectory) {
+        zone = [try HomeFiles.variable(for: stored.timeZone, in: folder.path)]
+      }
     } catch {
       return process.fail(error.sentence)
     }
@@ -197,11 +210,15 @@ final class HomeService: Service {
       gather(.rathena(.storedMail(list.map { MailStamp(sender: $0.sender, receiver: $0.receiver, time: $0.time) })))
     case .handOver(let host): if otherMembers.contains(host) { move(to: host, .mapServer) }
     case .status(let json): (reported, failure, silentSeconds) = (JSONLine.decode(HomeStatus.self, from: json), nil, 0)
-    case .event(let isProblem, let text): announce(isProblem ? "problem" : "database", isProblem ? .warning : .notice, text)
+    case .event(let isProblem, let text):
+      announce(isProblem ? "problem" : "database", isProblem ? .warning : .notice, text)
     }
   }
 
   private func announce(_ name: String, _ level: Logger.Level, _ text: String) {
-    tell(Announcement(name: EventName(rawValue: "home." + name), level: level, subject: identity.host, text: text.printable(limit: 600)))
+    tell(
+      Announcement(
+        name: EventName(rawValue: "home." + name), level: level, subject: identity.host,
+        text: text.printable(limit: 600)))
   }
 }

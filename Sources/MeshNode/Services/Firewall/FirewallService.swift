@@ -60,7 +60,8 @@ final class FirewallService: Service {
       desk.answer(request, done: finish)
     } else {
       let bridge = shell.node.rathena.bridge.map { "; run the command on \(name(of: $0))" } ?? ""
-      finish(.failure(Fault(.firewallRefused, ["reason": "this host is not \(desk == nil ? "a bridge" : "home")" + bridge])))
+      finish(
+        .failure(Fault(.firewallRefused, ["reason": "this host is not \(desk == nil ? "a bridge" : "home")" + bridge])))
     }
     isLate = true
     return line.map(ControlAnswer.line) ?? .later

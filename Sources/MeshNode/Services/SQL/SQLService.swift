@@ -44,7 +44,9 @@ final class SQLService: Service {
   func start() {
     let (supervisor, isTrusted) = (settings.supervisor, identity.certificate.trustClass == 0)
     guard let rathena = shell.rathena, !settings.operatorTree.isEmpty else { return }
-    var arguments = ["--rathena=\(supervisor.rathenaDirectory.isEmpty ? settings.operatorTree : supervisor.rathenaDirectory)"]
+    var arguments = [
+      "--rathena=\(supervisor.rathenaDirectory.isEmpty ? settings.operatorTree : supervisor.rathenaDirectory)"
+    ]
     if !supervisor.interConfiguration.isEmpty { arguments.append("--inter-config=\(supervisor.interConfiguration)") }
     // A mesh that was set up by hand may have no host with the role home.
     let isMainBridge = isTrusted && rathena.duties.bridge != nil && settings.bridge.logConfiguration.isEmpty

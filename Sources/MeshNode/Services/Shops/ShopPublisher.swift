@@ -26,14 +26,18 @@ final class ShopPublisher: Service {
     guard let rathena = shell.rathena, rathena.duties.bridge != nil else { return }
     let (hasTree, file) = (!settings.operatorTree.isEmpty, settings.bridge.logConfiguration)
     guard hasTree || !file.isEmpty else { return }
-    helper = ShopHelper(shell, tree: settings.operatorTree, inter: hasTree && rathena.hasOperatorDatabase ? "" : file, option: "--write-shops")
+    helper = ShopHelper(
+      shell, tree: settings.operatorTree, inter: hasTree && rathena.hasOperatorDatabase ? "" : file,
+      option: "--write-shops")
   }
 
   func tick(_ count: UInt64) {
     guard let helper else { return }
     helper.tick()
     reporters = []
-    guard shell.node.rathena.isActive, shell.rathena?.homeRole ?? .serving == .serving, let presence = shell.node.rathena.multiplexer?.presence else {
+    guard shell.node.rathena.isActive, shell.rathena?.homeRole ?? .serving == .serving,
+      let presence = shell.node.rathena.multiplexer?.presence
+    else {
       board = nil
       return helper.stop()
     }

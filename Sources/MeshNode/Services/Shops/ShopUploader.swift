@@ -20,7 +20,9 @@ final class ShopUploader: Service {
 
   func start() {
     guard shell.rathena?.duties.runsMapServers == true else { return }
-    helper = ShopHelper(shell, tree: settings.supervisor.rathenaDirectory, inter: settings.supervisor.interConfiguration, option: "--read-shops")
+    helper = ShopHelper(
+      shell, tree: settings.supervisor.rathenaDirectory, inter: settings.supervisor.interConfiguration,
+      option: "--read-shops")
   }
 
   func tick(_ count: UInt64) {

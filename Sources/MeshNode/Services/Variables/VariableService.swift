@@ -60,7 +60,9 @@ extension VariableService: VariableSyncNode {
   }
 
   func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
-    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.homeRole ?? .serving == .serving else { return [] }
+    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.homeRole ?? .serving == .serving else {
+      return []
+    }
     return shell.node.rathena.sharedVariables(after: version)
   }
 

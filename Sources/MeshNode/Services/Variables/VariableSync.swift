@@ -44,7 +44,8 @@ final class VariableSync {
     let options = ["--variables"] + (isOperators ? ["--operators"] : [])
     let (tree, inter) = (settings.supervisor.rathenaDirectory, settings.supervisor.interConfiguration)
     table = MapregTable(loop, LogHelper(loop, tree: tree, inter: inter, options), own: own, node: node)
-    let writer = LogHelper(loop, tree: settings.operatorTree, inter: settings.home.isEnabled ? "" : inter, ["--write-mapreg"])
+    let writer = LogHelper(
+      loop, tree: settings.operatorTree, inter: settings.home.isEnabled ? "" : inter, ["--write-mapreg"])
     mirror = MapregMirror(MapregTable(loop, writer, own: own, node: node), node: node)
   }
 

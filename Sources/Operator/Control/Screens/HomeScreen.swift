@@ -7,7 +7,8 @@ package struct HomeScreen {
 
   package var verdict: String {
     guard let home = reply.home else {
-      let sentence = reply.warnings.first?.sentence ?? "this host takes no part in a failover; see `mesh-ctl home enable`"
+      let sentence =
+        reply.warnings.first?.sentence ?? "this host takes no part in a failover; see `mesh-ctl home enable`"
       return terminal.verdict("home", reply.health, sentence)
     }
     let replicas = Plural.of(home.hosts.count { $0.role == .replica }, "replica")
@@ -18,7 +19,8 @@ package struct HomeScreen {
   package var text: String {
     guard let home = reply.home else { return verdict }
     return verdict + "\n" + table.text(for: terminal) + "\nSQL for websites: 127.0.0.1:\(home.sqlPort)\n"
-      + (reply.warnings.isEmpty ? "" : "\n") + reply.warnings.map { WarningLines.text($0, at: reply.at, terminal) }.joined()
+      + (reply.warnings.isEmpty ? "" : "\n")
+      + reply.warnings.map { WarningLines.text($0, at: reply.at, terminal) }.joined()
   }
 
   /// Tab-separated, with the columns of the table.

@@ -83,7 +83,8 @@ package struct MeshMetrics {
       "mesh_home_replica_lag_seconds", "The age of the oldest write that a replica lacks.",
       hosts.map { ([label($0)], $0.lagSeconds) })
     out.gauge(
-      "mesh_home_replica_lag_writes", "The transactions that a replica lacks.", hosts.map { ([label($0)], $0.lagWrites?.metric) })
+      "mesh_home_replica_lag_writes", "The transactions that a replica lacks.",
+      hosts.map { ([label($0)], $0.lagWrites?.metric) })
   }
 
   private mutating func addHosts(_ members: [MemberReport]) {

@@ -88,7 +88,9 @@ struct HomeRestore: SetupPlan {
     notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
     notes.append("On each earlier host, stop the node and move its data folder away before it joins again.")
     notes.append("Set your pins, drills and daily backup again.")
-    if backup.manifest.hasFailover { notes.append("This is a single home. Repeat `mesh-ctl home enable` when hosts have joined.") }
+    if backup.manifest.hasFailover {
+      notes.append("This is a single home. Repeat `mesh-ctl home enable` when hosts have joined.")
+    }
     return (result, setupNotes + notes)
   }
 

@@ -37,7 +37,8 @@ struct ConnectConfigCommand: ParsableCommand {
       }
       let hosts = [host] + (server == nil && settings.home.isEnabled ? try otherHomes(console) : [])
       let reply = ConnectConfigReply(
-        network: network.name, server: "\(hosts.joined(separator: ",")):\(port)", operatorKeys: network.operators.map(\.bytes.hex))
+        network: network.name, server: "\(hosts.joined(separator: ",")):\(port)",
+        operatorKeys: network.operators.map(\.bytes.hex))
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.text, ends: false)
       return .ok
     }
@@ -45,8 +46,11 @@ struct ConnectConfigCommand: ParsableCommand {
 
   /// The addresses of the other two login doors.
   private func otherHomes(_ console: Console) throws(Fault) -> [String] {
-    let (ids, reply): ([String], MembersReply) = try (console.homeStatus().home?.hosts.map(\.host.id) ?? [], console.connect().ask(.members))
-    return reply.members.filter { !$0.isSelf && ids.contains($0.id) }.compactMap { $0.address.flatMap { Endpoint($0) } }.filter(\.isIPv4)
+    let (ids, reply): ([String], MembersReply) = try (
+      console.homeStatus().home?.hosts.map(\.host.id) ?? [], console.connect().ask(.members)
+    )
+    return reply.members.filter { !$0.isSelf && ids.contains($0.id) }.compactMap { $0.address.flatMap { Endpoint($0) } }
+      .filter(\.isIPv4)
       .map(\.addressText)
   }
 

@@ -42,7 +42,8 @@ struct RathenaStartCommand: ParsableCommand {
     if restart { let _: HomeReply = try console.connect().ask(.service(HomeRestartRequest())) }
     let reply = SetupReply(
       applied: restart, plan: restart ? ["restart rAthena's servers"] : [],
-      result: restart ? "the node restarts rAthena's servers" : "the node runs these servers; add --restart if one hangs")
+      result: restart
+        ? "the node restarts rAthena's servers" : "the node runs these servers; add --restart if one hangs")
     console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
     return .ok
   }

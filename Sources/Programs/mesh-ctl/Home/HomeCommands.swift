@@ -54,14 +54,17 @@ struct HomeEnableCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("The two other hosts, by name or id.", valueName: "host"))
   var hosts: [String]
 
-  @Option(name: .long, help: ArgumentHelp("Where the backup goes (default: backups in the node's folder).", valueName: "folder"))
+  @Option(
+    name: .long,
+    help: ArgumentHelp("Where the backup goes (default: backups in the node's folder).", valueName: "folder"))
   var backup: String?
 
   func validate() throws { guard hosts.count == 2 else { throw ValidationError("Name two hosts besides this one.") } }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      try HomeEnabling(self, LocalNode(command: "home enable", console), console).run(order, command: "home enable", console)
+      try HomeEnabling(self, LocalNode(command: "home enable", console), console).run(
+        order, command: "home enable", console)
     }
   }
 }
@@ -87,14 +90,18 @@ struct HomeMoveCommand: ParsableCommand {
         reply.home?.primary.map { $0.name == host || $0.id == host } == true
           && reply.home?.hosts.contains { $0.role == .replica } == true
       }
-      if !hasArrived(), try order.confirm("Plan: make \(host.printable(limit: 40)) home.", command: "home move", console) {
+      if !hasArrived(),
+        try order.confirm("Plan: make \(host.printable(limit: 40)) home.", command: "home move", console)
+      {
         reply = try console.connect().ask(.service(HomeMoveRequest(to: host)))
         let isMoved = Polling.wait(upTo: .seconds(60), every: .milliseconds(200)) {
           reply = (try? console.homeStatus()) ?? reply
           return hasArrived()
         }
         guard isMoved else {
-          throw Fault(.failoverBlocked, ["reason": "the move has not ended within a minute"], evidence: reply.warnings.map(\.sentence))
+          throw Fault(
+            .failoverBlocked, ["reason": "the move has not ended within a minute"],
+            evidence: reply.warnings.map(\.sentence))
         }
       }
       console.show(home: reply)
@@ -118,7 +125,8 @@ struct HomeUndoCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      try HomeUndoing(operatorOptions, LocalNode(command: "home undo", console), console).run(order, command: "home undo", console)
+      try HomeUndoing(operatorOptions, LocalNode(command: "home undo", console), console).run(
+        order, command: "home undo", console)
     }
   }
 }

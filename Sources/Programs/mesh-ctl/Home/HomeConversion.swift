@@ -33,7 +33,8 @@ struct HomeConversion {
       needsExtension: true, newPassword: RathenaWriteCommand.newPassword())
   }
 
-  private static func check(_ root: String, _ servers: GameServers, _ node: LocalNode, _ console: Console) throws(Fault) {
+  private static func check(_ root: String, _ servers: GameServers, _ node: LocalNode, _ console: Console) throws(Fault)
+  {
     let again = ["Run `mesh-ctl setup --extension` first."]
     guard try CharServerSettings(of: root).managedPassword != nil, node.settings.supervisor.interConfiguration.isEmpty,
       node.settings.supervisor.databasePort == 0, Set(servers.installed).isSuperset(of: [.login, .char])
@@ -46,11 +47,14 @@ struct HomeConversion {
       throw HomePeers.blocked("\(root) has changes that are not deployed", notes: ["Run `mesh-ctl deploy` first."])
     }
     if let unit = try servers.services().first {
-      throw HomePeers.blocked("systemd runs rAthena (\(unit.printable()))", notes: ["Disable that unit, and run `mesh-ctl rathena start`."])
+      throw HomePeers.blocked(
+        "systemd runs rAthena (\(unit.printable()))", notes: ["Disable that unit, and run `mesh-ctl rathena start`."])
     }
     let first = node.settings.home.ports.database
-    for port in first..<first + UInt16(HomePorts.count) where Reachability.failure(host: "127.0.0.1", port: port) == nil {
-      throw HomePeers.blocked("another program has the port \(port)", notes: ["Choose another range with --set home.first_port=PORT."])
+    for port in first..<first + UInt16(HomePorts.count) where Reachability.failure(host: "127.0.0.1", port: port) == nil
+    {
+      throw HomePeers.blocked(
+        "another program has the port \(port)", notes: ["Choose another range with --set home.first_port=PORT."])
     }
   }
 
@@ -63,12 +67,17 @@ struct HomeConversion {
       "In your own MariaDB server, add \(DatabaseMove.oldSuffix) to the names of the account and character tables. "
         + "Websites stop working until you change their database port to \(ports.sqlDoor)",
       "Point rAthena to the new server, in conf/import/inter_conf.txt",
-    ] + move.staying.map { "Leave \($0.server.database) on \($0.server.host), which all three hosts must be able to reach" }
+    ]
+      + move.staying.map {
+        "Leave \($0.server.database) on \($0.server.host), which all three hosts must be able to reach"
+      }
       + mapTree.steps + ["Start the node, which runs login-server, char-server and web-server from now on"]
   }
 
   func newCharter() throws(Fault) -> HomeCharter {
-    let password = try (RathenaWriteCommand.newPassword() + RathenaWriteCommand.newPassword()).filter { $0.isLetter || $0.isNumber }
+    let password = try (RathenaWriteCommand.newPassword() + RathenaWriteCommand.newPassword()).filter {
+      $0.isLetter || $0.isNumber
+    }
     let charServer = try CharServerSettings(of: root)
     return HomeCharter(
       database: .random(in: 1 ... .max >> 11), stamp: 0, hosts: [], password: password,
@@ -77,7 +86,9 @@ struct HomeConversion {
   }
 
   func apply(_ charter: HomeCharter) throws(Fault) {
-    let (folder, ports) = (HomeFolder(dataFolder: try PrivateFile.whole(node.settings.node.dataDirectory)), node.settings.home.ports)
+    let (folder, ports) = (
+      HomeFolder(dataFolder: try PrivateFile.whole(node.settings.node.dataDirectory)), node.settings.home.ports
+    )
     let server = ReplicaServer(folder, charter, ports: ports, host: try node.keyring.files.certificate().hostID)
     console.say("stopping the node and rAthena's servers ...")
     try LocalNode.uninterrupted { () throws(Fault) in
@@ -106,7 +117,8 @@ struct HomeConversion {
       try move.setRetired(false)
       for server in servers.initiallyRunning where server != .map { try servers.start(server) }
       try node.start(with: node.configuration)
-      fault.notes.append("The game runs with your own database, as before. Repeat the command, or run `mesh-ctl home undo`.")
+      fault.notes.append(
+        "The game runs with your own database, as before. Repeat the command, or run `mesh-ctl home undo`.")
     } catch {
       fault.notes.append("Returning to your own database has failed too: \(error.sentence)")
     }

@@ -35,7 +35,8 @@ struct HomeEnabling: SetupPlan {
     folder = HomeFolder(dataFolder: try PrivateFile.whole(node.settings.node.dataDirectory))
     let own = try node.keyring.files.certificate()
     let isSource = (try console.connect().ask(.service(GameFilesRequest())) as GameFilesReply).isSource
-    guard node.settings.hasOperatorTree, isSource || !node.settings.home.isEnabled && node.settings.bridge.isEnabled else {
+    guard node.settings.hasOperatorTree, isSource || !node.settings.home.isEnabled && node.settings.bridge.isEnabled
+    else {
       throw HomePeers.blocked("this host is not home")
     }
     let others = try HomeEnabling.find(command.hosts, besides: own, peers)
@@ -53,14 +54,17 @@ struct HomeEnabling: SetupPlan {
     if isNew {
       steps.append("Give \(names) the roles bridge and home. A node that gets new roles or settings restarts")
       steps.append("Copy rAthena's folder to them, with all its passwords, and keep the copies current")
-      steps += conversion?.steps ?? ["Restart the databases and rAthena's servers. Logins and saves wait for some seconds"]
+      steps +=
+        conversion?.steps ?? ["Restart the databases and rAthena's servers. Logins and saves wait for some seconds"]
     }
     self.steps = steps + ["Wait until \(names) have cloned the database"]
   }
 
   // MARK: Checks
 
-  private static func find(_ names: [String], besides own: Certificate, _ peers: HomePeers) throws(Fault) -> [Certificate] {
+  private static func find(_ names: [String], besides own: Certificate, _ peers: HomePeers) throws(Fault)
+    -> [Certificate]
+  {
     let known = try peers.certificates()
     let hosts = try names.map { name throws(Fault) in
       let found = known.filter { $0.certificate.name == name || $0.certificate.hostID.description == name }
@@ -71,16 +75,22 @@ struct HomeEnabling: SetupPlan {
       }
       return host
     }
-    guard Set(([own] + hosts).map(\.hostID)).count == 3 else { throw HomePeers.blocked("name two different hosts besides this one") }
+    guard Set(([own] + hosts).map(\.hostID)).count == 3 else {
+      throw HomePeers.blocked("name two different hosts besides this one")
+    }
     return hosts
   }
 
-  private static func checkMachines(_ others: [Certificate], bytes: UInt64, _ folder: HomeFolder, _ peers: HomePeers) throws(Fault) {
+  private static func checkMachines(_ others: [Certificate], bytes: UInt64, _ folder: HomeFolder, _ peers: HomePeers)
+    throws(Fault)
+  {
     let own = ReplicaServer.survey(dataFolder: folder.dataFolder)
     // InnoDB needs more room than MyISAM, and a clone exists beside the files that it replaces.
     let needed = 6 * bytes + (1 << 30)
     var problems: [String] = []
-    for (name, survey) in [("this machine", own)] + (try others.map { host throws(Fault) in (host.name, try peers.survey(host)) }) {
+    for (name, survey) in [("this machine", own)]
+      + (try others.map { host throws(Fault) in (host.name, try peers.survey(host)) })
+    {
       problems += survey.problems.map { "\(name) \($0.printable(limit: 300))" }
       if let series = survey.mariadb, let ours = own.mariadb, series != ours {
         problems.append("\(name) has MariaDB \(series.printable(limit: 20)) instead of \(ours)")
@@ -92,7 +102,9 @@ struct HomeEnabling: SetupPlan {
   }
 
   /// An interrupted run has left its charter, which the other hosts may have adopted.
-  private static func charter(for hosts: [Certificate], _ conversion: HomeConversion?, _ folder: HomeFolder, _ settings: Settings)
+  private static func charter(
+    for hosts: [Certificate], _ conversion: HomeConversion?, _ folder: HomeFolder, _ settings: Settings
+  )
     throws(Fault) -> HomeCharter
   {
     let (running, offered) = try (conversion == nil ? folder.charter() : nil, folder.charter(isOffered: true))
@@ -102,7 +114,9 @@ struct HomeEnabling: SetupPlan {
     }
     let (ids, shared) = (Set(hosts.map(\.hostID)), HomeMembership.sharedSettings(settings))
     // Two new hosts could elect a database without the confirmed writes.
-    guard ids.subtracting(running?.hostIDs ?? Array(ids)).count <= 1 else { throw HomePeers.blocked("replace one host at a time") }
+    guard ids.subtracting(running?.hostIDs ?? Array(ids)).count <= 1 else {
+      throw HomePeers.blocked("replace one host at a time")
+    }
     if Set(charter.hostIDs) != ids || charter.settings != shared {
       (charter.hosts, charter.settings, charter.stamp) = (hosts.map(\.shown), shared, .random(in: 1 ... .max >> 11))
     }
@@ -113,7 +127,9 @@ struct HomeEnabling: SetupPlan {
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
     let (keyring, network) = (node.keyring, try node.keyring.files.network())
-    var signer: OperatorSigner? = try keyring.withOperator(command.operatorOptions, of: network, command: "home enable", console) { $0 }
+    var signer: OperatorSigner? = try keyring.withOperator(
+      command.operatorOptions, of: network, command: "home enable", console
+    ) { $0 }
     if conversion != nil { try backUp() }
     try folder.store(charter, isOffered: true)
     if let signer {
@@ -165,7 +181,8 @@ struct HomeEnabling: SetupPlan {
     }
     guard !isComplete(reply) else { return }
     throw Fault(
-      .failoverBlocked, ["reason": "the three hosts are not ready yet"], evidence: reply?.warnings.map(\.sentence) ?? [],
+      .failoverBlocked, ["reason": "the three hosts are not ready yet"],
+      evidence: reply?.warnings.map(\.sentence) ?? [],
       notes: ["The nodes keep trying. `mesh-ctl home status` on each host shows its problem."])
   }
 
@@ -178,7 +195,8 @@ struct HomeEnabling: SetupPlan {
     let settings = try console.setup().settings
     let game = try HomeGame(root: settings.operatorTree, ports: settings.home.ports)
     let ports = [game.login.port, game.charPort] + (game.web.map { [$0.port] } ?? [])
-    let isKeySaved = !node.keyring.files.hasOperatorKey || PrivateFile.exists(node.keyring.files.folder.operatorKeySaved)
+    let isKeySaved =
+      !node.keyring.files.hasOperatorKey || PrivateFile.exists(node.keyring.files.folder.operatorKeySaved)
     return [
       "Websites and tools: use the database at 127.0.0.1:\(settings.home.ports.sqlDoor), on any of the three hosts. "
         + "Your own account is in \(folder.adminOptionsFile).",
@@ -186,6 +204,7 @@ struct HomeEnabling: SetupPlan {
       "On the other two hosts, open the TCP ports \(ports.map { "\($0)" }.joined(separator: ", ")) for players.",
       "Give players all three addresses: in clientinfo.xml, and with a new `mesh-ctl connect-config`.",
     ] + replaced.map { "If \($0.name) is lost for good:  mesh-ctl revoke \($0.hostID)" }
-      + (isKeySaved ? [] : ["warning: the operator key is only on this machine; `mesh-ctl backup` to another disk saves it"])
+      + (isKeySaved
+        ? [] : ["warning: the operator key is only on this machine; `mesh-ctl backup` to another disk saves it"])
   }
 }

@@ -17,7 +17,9 @@ struct HomePeers {
 
   init(_ node: LocalNode, _ console: Console) { (self.node, self.console) = (node, console) }
 
-  static func blocked(_ reason: String, notes: [String] = []) -> Fault { Fault(.failoverBlocked, ["reason": reason], notes: notes) }
+  static func blocked(_ reason: String, notes: [String] = []) -> Fault {
+    Fault(.failoverBlocked, ["reason": reason], notes: notes)
+  }
 
   /// Of all hosts that are neither revoked nor unknown.
   func certificates() throws(Fault) -> [(certificate: Certificate, isAlive: Bool)] {
@@ -34,7 +36,8 @@ struct HomePeers {
   }
 
   func survey(_ host: Certificate, offers: Bool = false) throws(Fault) -> HomeSurveyReply {
-    try console.connect(timeout: .seconds(30)).ask(.service(HomeSurveyRequest(of: host.hostID.description, offers: offers)))
+    try console.connect(timeout: .seconds(30)).ask(
+      .service(HomeSurveyRequest(of: host.hostID.description, offers: offers)))
   }
 
   /// Gives or takes the roles of a home host. A host that is away gets its certificate when it returns.
@@ -60,14 +63,22 @@ struct HomePeers {
       reply = try? survey(host, offers: stamp != nil)
       return reply.map { $0.charter == stamp || stamp != nil && !$0.problems.isEmpty } ?? false
     }
-    if stamp != nil, let problem = reply?.problems.first { throw HomePeers.blocked("\(host.name): \(problem.printable(limit: 300))") }
-    guard isDone else { throw HomePeers.blocked("\(host.name) has not changed; see its node's log, and repeat the command") }
+    if stamp != nil, let problem = reply?.problems.first {
+      throw HomePeers.blocked("\(host.name): \(problem.printable(limit: 300))")
+    }
+    guard isDone else {
+      throw HomePeers.blocked("\(host.name) has not changed; see its node's log, and repeat the command")
+    }
   }
 
   /// Nil if these are the voters already.
   func voterChange(to hosts: [Certificate]) throws(Fault) -> VoterSetDescription? {
-    let (before, ids): (VotersReply, [String]) = (try console.connect().ask(.word(.voters)), hosts.map(\.hostID.description))
-    guard Set(before.voters.map(\.host.id)) != Set(ids) || before.voters.contains(where: { $0.state == .lost }) else { return nil }
+    let (before, ids): (VotersReply, [String]) = (
+      try console.connect().ask(.word(.voters)), hosts.map(\.hostID.description)
+    )
+    guard Set(before.voters.map(\.host.id)) != Set(ids) || before.voters.contains(where: { $0.state == .lost }) else {
+      return nil
+    }
     guard let command = try? VotersSetCommand.parse(ids) else { preconditionFailure("three ids are valid voters") }
     return try command.next(before, (console.connect().ask(.members) as MembersReply).members)
   }

@@ -26,7 +26,9 @@ struct HomeUndoing: SetupPlan {
     guard settings.hasOperatorTree, settings.operatorTree != HomeFolder.copiedTree(inNodeFolder: node.directory) else {
       throw HomePeers.blocked(
         "your own database server is not on this machine",
-        notes: ["Run the command where you ran `home enable`. If that machine is lost, `backup` and `restore` make a single home."])
+        notes: [
+          "Run the command where you ran `home enable`. If that machine is lost, `backup` and `restore` make a single home."
+        ])
     }
     if settings.home.isEnabled, !isResuming, try !console.homeStatus().isServing {
       throw HomePeers.blocked("this host is not home at present", notes: ["Use `mesh-ctl home move` first."])
@@ -63,7 +65,8 @@ struct HomeUndoing: SetupPlan {
   }
 
   private func dismissOthers() throws(Fault) {
-    try node.keyring.withOperator(options, of: node.keyring.files.network(), command: "home undo", console) { signer throws(Fault) in
+    try node.keyring.withOperator(options, of: node.keyring.files.network(), command: "home undo", console) {
+      signer throws(Fault) in
       if node.settings.home.isEnabled, !PrivateFile.exists(HomeUndoing.mark(in: folder)) {
         try closeGame()
         try PrivateFile.replace(HomeUndoing.mark(in: folder), with: [])
