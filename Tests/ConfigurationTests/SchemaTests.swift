@@ -59,7 +59,7 @@ import Testing
     ("supervisor.warm_standby", ["3"]),
     ("supervisor.sandbox", ["required", "off"]), ("supervisor.sandbox_read", ["[/opt/a, b]"]),
     ("supervisor.sandbox_write", ["/var/log/a"]), ("supervisor.sandbox_sockets", ["/run/a"]),
-    ("supervisor.receive", ["rules", "everything"]),
+    ("supervisor.receive", ["rules", "everything"]), ("home.first_port", ["20000"]),
     ("bridge.log_config", ["conf/logs.conf"]), ("bridge.log_rows_per_day", ["0", "100000000"]),
     ("clients.allow", ["[192.0.2.7, 2001:db8::/32]", "[]"]), ("clients.players_per_address", ["1"]),
     ("clients.packet_rate", ["10000"]), ("clients.on_flood", ["log"]), ("clients.on_kind_rate", ["throttle"]),

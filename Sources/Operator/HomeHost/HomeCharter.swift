@@ -49,7 +49,7 @@ package struct HomeCharter: Codable, Hashable, Sendable {
 
   /// The password goes into SQL and option files, and each setting becomes a line of a file.
   private var isValid: Bool {
-    format == 1 && hosts.count == 3 && Set(hostIDs).count == 3 && !password.isEmpty
+    format == 1 && hosts.count == 3 && Set(hostIDs.map(ReplicaServer.id)).count == 3 && !password.isEmpty
       && password.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
       && serverOptions.allSatisfy { option in ReplicaServer.copiedVariables.contains { option.hasPrefix("--\($0)=") } }
       && settings.allSatisfy { line in

@@ -32,8 +32,11 @@ package struct ReplicaServer: Sendable {
 
   package init(_ folder: HomeFolder, _ charter: HomeCharter, ports: HomePorts, host: HostID) {
     (self.folder, self.charter, self.ports) = (folder, charter, ports)
-    id = max(2, UInt32(truncatingIfNeeded: host.rawValue))
+    id = ReplicaServer.id(of: host)
   }
+
+  /// Never MariaDB's default. A replica silently skips the writes of a server with its own id.
+  static func id(of host: HostID) -> UInt32 { UInt32(truncatingIfNeeded: host.rawValue) | 1 << 31 }
 
   /// Loaded into the login-server and the web-server; see `Sources/Programs/mesh-sockets`.
   package static var socketLibrary: String { ProgramFolder.path + "/mesh-sockets.so" }

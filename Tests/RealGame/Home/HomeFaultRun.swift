@@ -5,10 +5,20 @@ import Wire
 
 /// Fifty players trade, mail and use storages, and three run SQL scripts, while home fails. The hosts are 40 ms apart.
 final class HomeFaultRun {
-  static var plan: GamePlan { DatabaseSuite.plan(with: [Economy.content, Scribes.content]) }
+  static var plan: GamePlan {
+    var plan = DatabaseSuite.plan(with: [Economy.content, Scribes.content])
+    plan.settings = ["home.hook=hook.sh"]
+    plan.edit = { tree in
+      try tree.append("#!/bin/sh\necho \"$MESH_HOME $MESH_HOME_ADDRESS\" >>log/hook.log\n", to: "hook.sh")
+      chmod(tree.root + "/hook.sh", 0o755)
+    }
+    return plan
+  }
+
   /// What map-servers and the char-server correctly report while home is away.
   private static let symptoms: [String] = [
-    "buildin_warp: moving player", "map server change failed", "has disconnected",
+    "buildin_warp: moving player", "map server change failed", "has disconnected", "Connection to Login Server lost",
+    "the node did not get the final state", "accept failed (error 103",
     "Ended a script of 'Parity', whose SQL",
   ]
 
@@ -31,10 +41,10 @@ final class HomeFaultRun {
 
   private var mesh: Mesh { game.mesh }
 
-  /// The operator's commands, a cut and a power loss.
+  /// The operator's commands, a cut, a power loss and a restore.
   static func playOnce(_ game: Game) throws { try fromAfar(game) { try $0.playCommands() } }
 
-  /// Each fault ten times, and a restore.
+  /// Each fault ten times.
   static func playLong(_ game: Game) throws { try fromAfar(game) { try $0.playRounds(10) } }
 
   private static func fromAfar(_ game: Game, _ play: (HomeFaultRun) throws -> Void) throws {
@@ -65,12 +75,16 @@ final class HomeFaultRun {
     if game.wants("faults") {
       try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
     }
-    guard game.wants("undo") else { return }
-    if mesh.home !== first { try homes.move(to: first) }
-    try round("undo") { _ in
-      try homes.undo()
-      try mesh.settle()
+    let backup: BackupReply = try mesh.home.control(json: ["backup", first.machine.folder + "/../backups"])
+    if game.wants("undo") {
+      if mesh.home !== first { try homes.move(to: first) }
+      try round("undo") { _ in try homes.undo() }
     }
+    guard game.wants("restore") else { return }
+    homes.forget()
+    try mesh.restore(backup.path, options: homes.key + ["--address", first.machine.address])
+    scribes.forget()
+    try round("restore") { _ in }
   }
 
   private func playRounds(_ count: Int) throws {
@@ -79,11 +93,6 @@ final class HomeFaultRun {
         for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
       }
     }
-    guard game.wants("restore") else { return }
-    let backup: BackupReply = try mesh.home.control(json: ["backup", mesh.hosts[0].machine.folder + "/../backups"])
-    homes.forget()
-    try mesh.restore(backup.path, options: homes.key + ["--address", mesh.home.machine.address])
-    try round("restore") { _ in }
   }
 
   // MARK: Steps
@@ -96,6 +105,8 @@ final class HomeFaultRun {
     Report.write("figure: home has moved in \((LabClock.now - start).shown) s")
     try homes.awaitWhole()
     for watcher in watchers { _ = try watcher.insist("random_guild") }
+    let (home, hookLog) = (mesh.home, mesh.home.nodeFolder + "/home-rathena/log/hook.log")
+    try game.loop.wait(for: "the hook") { Files.text(hookLog).hasSuffix("\(home.name) \(home.machine.address)\n") }
     // A database that was sealed in time needs no clone.
     guard !Files.exists(mesh.hosts[0].nodeFolder + "/data/home/previous") else {
       throw LabError("the old home has cloned")
@@ -109,7 +120,6 @@ final class HomeFaultRun {
     try Files.append(script, to: home.nodeFolder + "/home-rathena/npc/home-deployed.txt")
     try Files.append("\nnpc: npc/home-deployed.txt\n", to: home.nodeFolder + "/home-rathena/npc/scripts_custom.conf")
     try home.control(["deploy", "--yes"] + homes.key)
-    try home.control(["backup", home.machine.folder + "/backups"])
     try game.loop.wait(for: "the script in the first home's tree", upTo: 120, every: 1) {
       Files.text(mesh.rathena.tree.root + "/npc/home-deployed.txt") == script
     }

@@ -17,6 +17,7 @@ final class Scribes {
 
   private let shared: Shared = Shared()
   private let users: [String]
+  private var forgotten: Int = 0
   private var jobs: [LabJob<Void>] = []
 
   init(_ stage: Stage, places: [Stage.Place]) throws { users = try places.map { try stage.newAccount(.poor(at: $0)) } }
@@ -36,11 +37,14 @@ final class Scribes {
     jobs = []
   }
 
+  /// After a restore, which lacks the latest writes.
+  func forget() { forgotten = confirmedCount }
+
   func problems(in rathena: Rathena) throws -> [String] {
     let rows = try rathena.query("SELECT number FROM home_writes").compactMap { Int($0) }
     let counts = Dictionary(rows.map { ($0, 1) }, uniquingKeysWith: +)
     let (lost, repeated) = (
-      shared.confirmed.withLock { $0 }.filter { counts[$0] == nil }, counts.filter { $1 > 1 }.keys
+      shared.confirmed.withLock { $0.dropFirst(forgotten) }.filter { counts[$0] == nil }, counts.filter { $1 > 1 }.keys
     )
     return (lost.isEmpty ? [] : ["the confirmed writes \(lost.prefix(5)) are lost"])
       + (repeated.isEmpty ? [] : ["the writes \(repeated.sorted().prefix(5)) are there twice"])

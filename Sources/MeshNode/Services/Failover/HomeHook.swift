@@ -31,8 +31,10 @@ final class HomeHook {
     ]
     guard variables != reported else { return }
     (reported, endsAt) = (variables, now + Nanoseconds.seconds(HomeHook.runLimit))
+    var plan = ChildPlan("/usr/bin/env", variables + [program.hasPrefix("/") ? program : "./" + program])
+    plan.directory = shell.settings.home.rathenaDirectory
     do throws(UVError) {
-      child = try shell.loop.spawn(ChildPlan("/usr/bin/env", variables + [program])) { [weak self] _, exit in
+      child = try shell.loop.spawn(plan) { [weak self] _, exit in
         self?.ended(problem: exit == .code(0) ? nil : "has failed (\(exit))")
       }
     } catch {
