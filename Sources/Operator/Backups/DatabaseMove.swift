@@ -17,6 +17,8 @@ package struct DatabaseMove {
 
   /// Added to the names of the key tables that stay behind, so that no website goes on with old rows.
   package static let oldSuffix: String = "_before_failover"
+  /// In the `HomeFolder`: the option file for the operator's own server, which the tree no longer names.
+  private static let ownServerFile: String = "operator.cnf"
   private static let importAdvice: [String] = [
     "Replication needs a MariaDB server that the node runs. To bring the game there:",
     "1. Install mariadb-server on this machine, and stop the game.",
@@ -102,6 +104,9 @@ package struct DatabaseMove {
   /// Creates the replicated database. The operator's own stays as it is.
   package func copy(into server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
     let accounts = try accountStatements()
+    try PrivateFile.replace(
+      "\(server.folder.path)/\(DatabaseMove.ownServerFile)",
+      with: DatabaseDump.options(for: databases[0].logins[0], including: nil))
     try server.create { () throws(Fault) in
       for database in databases {
         progress("copying the database \(database.server.database.printable()) ...")
@@ -125,6 +130,17 @@ package struct DatabaseMove {
         try connection.execute("DROP TABLE IF EXISTS \(to)")
         try connection.execute("RENAME TABLE \(from) TO \(to)")
       }
+    }
+  }
+
+  /// Before anything is stopped for `copyBack`.
+  package static func requireOwnServer(_ folder: HomeFolder) throws(Fault) {
+    do throws(Fault) {
+      try folder.run("mariadb --defaults-file=\(ownServerFile) --connect-timeout=10 --execute='DO 1'")
+    } catch {
+      throw Fault(
+        .failoverBlocked, ["reason": "your own MariaDB server does not accept rAthena's account"],
+        evidence: error.evidence.suffix(1), notes: ["Start that server, and repeat the command."])
     }
   }
 

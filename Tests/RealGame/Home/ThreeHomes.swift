@@ -37,6 +37,12 @@ final class ThreeHomes {
   }
 
   func undo() throws {
+    // After a power loss, nothing has started the operator's own server.
+    if mesh.rathena.databaseProcess == nil {
+      let refusal = try mesh.home.run(["home", "undo", "--yes"] + key).errors
+      guard refusal.contains("Start that server") else { throw LabError("`home undo` did not refuse: \(refusal)") }
+      try mesh.rathena.startDatabase()
+    }
     try mesh.home.control(["home", "undo", "--yes"] + key)
     forget()
   }

@@ -33,6 +33,7 @@ struct HomeUndoing: SetupPlan {
     if settings.home.isEnabled, !isResuming, try !console.homeStatus().isServing {
       throw HomePeers.blocked("this host is not home at present", notes: ["Use `mesh-ctl home move` first."])
     }
+    if settings.home.isEnabled { try DatabaseMove.requireOwnServer(folder) }
     others = isResuming && node.service.status == nil ? [] : try peers.holders()
     let leaving = others.map { "Take the roles bridge and home from \($0.certificate.name), and restart its node" }
     steps =
