@@ -14,6 +14,7 @@ package struct ImportPlan: Sendable {
     /// Between the servers; and the file that it stands in.
     package var password: (text: String, file: String)?
     package var database: Database?
+    package var mapAddress: String?
     /// Further lines of the inter configuration. A key without a value is taken out.
     package var interSettings: [(key: String, value: String?)] = []
     /// An NPC script that map-servers are to load.
@@ -81,6 +82,7 @@ package struct ImportPlan: Sendable {
       }
       if let database = wishes.database { try use(database, wishes.interConfiguration, &interFile) }
       for (key, value) in wishes.interSettings { interFile.set(key, value) }
+      if let address = wishes.mapAddress { mapFile.set("map_ip", address) }
       if let script = wishes.script { mapFile.set("npc", script) }
     }
     let servers: [(ImportFile, String, ConfigurationDialect)] = [

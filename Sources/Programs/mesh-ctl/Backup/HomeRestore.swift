@@ -78,6 +78,7 @@ struct HomeRestore: SetupPlan {
       try unpack()
       try loadDatabases()
       notes += try foundNetwork(signer)
+      try replaceAddress()
       try note(.starting)
     }
     console.forgetSetup()
@@ -216,6 +217,14 @@ struct HomeRestore: SetupPlan {
     let installer = ReleaseInstaller(
       store, root: root, interConfiguration: configured.supervisor.interConfiguration, includesProgram: true)
     return try installer.restore(deployed).map { ["Edits that were not deployed are in \($0)."] } ?? []
+  }
+
+  /// `setup` would take the earlier home's address for that of a proxy.
+  private func replaceAddress() throws(Fault) {
+    guard let address = command.address?.text, try console.setup().settings.bridge.proxy == nil else { return }
+    var wishes = ImportPlan.Wishes()
+    (wishes.charAddress, wishes.mapAddress) = (address, address)
+    try ImportPlan(wishes, root: root).write()
   }
 
   /// Players' clients refuse a world that is older than one that they have seen, so the version passes every deploy that

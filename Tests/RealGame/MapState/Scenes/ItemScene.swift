@@ -26,7 +26,9 @@ final class ItemScene: ParityScene {
         + @inventorylist_option_value1[.@i] + " " + @inventorylist_option_id2[.@i] + ":"
         + @inventorylist_option_value2[.@i] + ", id " + @inventorylist_uniqueid$[.@i];
       """,
-      "tidy": #"cleanmap "geffen"; if (countitem(\#(dagger))) delitem \#(dagger), countitem(\#(dagger));"#,
+      // A round that one server has skipped must not change the next round's counts.
+      "tidy": #"cleanmap "geffen"; "#
+        + [dagger, loot].map { "if (countitem(\($0))) delitem \($0), countitem(\($0));" }.joined(),
       "summon": #"monster "geffen", \#(place.x), \#(place.y), "Looted", \#(boss), 1; return $@mobid[0];"#,
     ],
     items: [
