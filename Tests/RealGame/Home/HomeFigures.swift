@@ -1,3 +1,4 @@
+import Control
 import MeshLab
 
 /// How long logins and crossings wait when home is destroyed under a hunting crowd, and what other players notice.
@@ -9,14 +10,14 @@ enum HomeFigures {
     try homes.enable()
     try Hunters.spread(over: game.mesh)
     let (second, third) = (Stage.Place(Hunters.shardFields[1][0], 0, 0), Stage.Place(Hunters.shardFields[2][0], 0, 0))
-    let (watcher, traveller) = try (stage.newPlayer(.poor(at: second)), stage.newPlayer(.poor(at: second)))
+    let (watcher, traveller) = try (bystander(at: second, in: game), bystander(at: second, in: game))
     let newcomer = try stage.newOfflinePlayer(.poor(at: third))
     try hunters.grow(to: crowdSize)
     hunters.workload = .loot
     let longestPing = pings(of: watcher, in: game.loop)
     try game.loop.run(for: 15)
     let usual = longestPing()
-    game.test("destroy", tolerating: ["buildin_warp: moving player", "map server change failed"]) {
+    game.test("destroy", tolerating: ["buildin_warp: moving player", "map server change failed", "has disconnected"]) {
       let (survivors, start) = (homes.replicas, LabClock.now)
       _ = try homes.strike(.destroy)
       var crossedAt: Double?
@@ -29,13 +30,26 @@ enum HomeFigures {
       let linked = LabClock.now - start
       try game.loop.wait(for: "a login", upTo: 120, every: 0.2) { (try? newcomer.logIn()) != nil }
       let entered = LabClock.now - start
-      try game.loop.wait(for: "the crossing", upTo: 120) { crossedAt != nil }
+      try game.loop.wait(for: "the crossing (linked \(linked), login \(entered), \(traveller.isConnected))", upTo: 30) {
+        crossedAt != nil
+      }
       try game.loop.run(for: 5)
       Report.write(
         "figure: with \(crowdSize) hunters, the bridge was linked after \(linked.shown) s, a crossing done after "
           + "\(((crossedAt ?? start) - start).shown) s, and a login after \(entered.shown) s; the longest ping on another "
           + "host was \(longestPing().shown) s, and \(usual.shown) s before")
     }
+  }
+
+  /// A player at another door than home's.
+  private static func bystander(at place: Stage.Place, in game: Game) throws -> GameClient {
+    for _ in 0..<20 {
+      let player = try game.meshed.newPlayer(.poor(at: place))
+      let door = try game.mesh.players().first { Int($0.account) == player.account }?.door?.name
+      Report.note("a player is at the door of \(door ?? "no host")")
+      if door != nil, door != game.mesh.home.name { return player }
+    }
+    throw LabError("all players get home's door")
   }
 
   /// The result returns the longest round trip since its last call.
