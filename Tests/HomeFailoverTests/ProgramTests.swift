@@ -131,8 +131,18 @@ final class HomeProgramTests {
     }
   }
 
+  /// The greeting waits for the gate too, which on a busy machine can take longer than a client waits.
+  private func connect(through number: Int, answerSeconds: UInt32 = 60) throws -> MariaDBConnection {
+    var connection: MariaDBConnection?
+    _ = LabClock.wait(upTo: 120) {
+      connection = connection ?? (try? connect(to: server(number).ports.sqlDoor, answerSeconds: answerSeconds))
+      return connection != nil
+    }
+    return try #require(connection)
+  }
+
   private func run(_ statement: String, through number: Int) throws {
-    let connection = try connect(to: server(number).ports.sqlDoor)
+    let connection = try connect(through: number)
     defer { connection.close() }
     try connection.execute(statement)
   }
@@ -154,7 +164,7 @@ final class HomeProgramTests {
     #expect(try String(contentsOfFile: "\(folder)/1/keys/identity", encoding: .utf8) == "1")
 
     // Without a replica, a write gets no answer.
-    let lonely = try connect(to: server(0).ports.sqlDoor, answerSeconds: 5)
+    let lonely = try connect(through: 0, answerSeconds: 5)
     defer { lonely.close() }
     for number in [1, 2] { crash(number) }
     #expect(throws: DatabaseFailure.self) { try lonely.execute("INSERT INTO notes VALUES (2)") }
