@@ -121,10 +121,8 @@ package struct DatabaseMove {
 
   /// Renames the key tables of the operator's own database, or gives them their names back.
   package func setRetired(_ isRetired: Bool) throws(Fault) {
-    for (table, prefix) in zip(game.keyTables, ["login_server", "char_server"]) {
-      guard let database = databases.first(where: { $0.users.contains(prefix) }) else { continue }
-      let old = table.dropLast() + DatabaseMove.oldSuffix + "`"
-      let (from, to) = isRetired ? (table, String(old)) : (String(old), table)
+    for (database, table, old) in keyTables {
+      let (from, to) = isRetired ? (table, old) : (old, table)
       try use(database) { connection throws(DatabaseFailure) in
         guard (try? connection.rows("SELECT 1 FROM \(from) LIMIT 0")) != nil else { return }
         try connection.execute("DROP TABLE IF EXISTS \(to)")
@@ -159,10 +157,9 @@ package struct DatabaseMove {
         try compareCounts(of: database, with: server)
       }
     }
-    for (table, prefix) in zip(game.keyTables, ["login_server", "char_server"]) {
-      guard let database = databases.first(where: { $0.users.contains(prefix) }) else { continue }
+    for (database, _, old) in keyTables {
       try use(database) { connection throws(DatabaseFailure) in
-        try connection.execute("DROP TABLE IF EXISTS \(table.dropLast())\(DatabaseMove.oldSuffix)`")
+        try connection.execute("DROP TABLE IF EXISTS \(old)")
       }
     }
     try removeTraces()
@@ -177,6 +174,13 @@ package struct DatabaseMove {
         if database.users.contains("char_server") { try GameTables(game, on: connection).removeEscrow() }
         for table in tables { try connection.execute("ALTER TABLE \(Quoting.sqlName(table)) ENGINE = MyISAM") }
       }
+    }
+  }
+
+  /// With their quoted names, and the names that they have during failover.
+  private var keyTables: [(database: GameDatabase, table: String, old: String)] {
+    zip(game.keyTables, ["login_server", "char_server"]).compactMap { table, prefix in
+      databases.first { $0.users.contains(prefix) }.map { ($0, table, "\(table.dropLast())\(DatabaseMove.oldSuffix)`") }
     }
   }
 

@@ -4,6 +4,10 @@ package import Wire
 /// What the three home hosts have in common. `mesh-ctl home enable` makes it, and home's node hands it to the other two.
 package struct HomeCharter: Codable, Hashable, Sendable {
   package static let sizeLimit: Int = 128 << 10
+  /// In the certificate of a home host.
+  package static let roles: Roles = [.bridge, .home]
+  /// What `home enable` adds to the first home's settings, and a single home does not have.
+  package static let firstHomeKeys: [String] = ["home.", "supervisor.receive", "supervisor.database_port"]
   /// The settings that only home hosts have.
   package static let homeSections: [String] = ["bridge.", "firewall.", "home."]
   /// What a charter carries: those, and the ones that `deploy` and `invite` sign.

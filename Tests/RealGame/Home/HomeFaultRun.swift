@@ -172,13 +172,7 @@ final class HomeFaultRun {
   }
 
   private func audit() throws -> [String] {
-    var count = try economy.count()
-    // The last saves may be under way.
-    let end = LabClock.now + 20
-    while count.total != expected, LabClock.now < end {
-      try game.loop.run(for: 2)
-      count = try economy.count()
-    }
+    let count = try economy.count(expecting: expected)
     let total = count.total
     defer { expected = total }
     return Set(total.keys).union(expected.keys).sorted().filter { total[$0] ?? 0 != expected[$0] ?? 0 }.map { key in

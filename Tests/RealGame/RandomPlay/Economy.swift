@@ -13,6 +13,8 @@ struct Economy {
   /// With many kinds, a duplicate and a loss hardly ever cancel out.
   static let kinds: Range<Int> = 39_000..<39_200
   private static let amountOfEachKind: Int = 6
+  /// In seconds.
+  private static let savingTime: Double = 20
   private static let guildSize: Int = 10
   private static let (pushcart, vending, guildStorage): (Int, Int, Int) = (39, 41, 10_016)
   /// `GSTORAGE_NO_STORAGE`
@@ -147,6 +149,17 @@ struct Economy {
     func whereabouts(of key: Int) -> String {
       places.compactMap { place, holdings in holdings[key].map { "\(place) \($0)" } }.sorted().joined(separator: ", ")
     }
+  }
+
+  /// Repeats a wrong count for a while, because the last saves may be under way.
+  func count(expecting expected: Holdings) throws -> Count {
+    var latest = try count()
+    let end = LabClock.now + Economy.savingTime
+    while latest.total != expected, LabClock.now < end {
+      try game.loop.run(for: 2)
+      latest = try count()
+    }
+    return latest
   }
 
   /// The players must have left.

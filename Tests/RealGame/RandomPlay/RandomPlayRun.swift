@@ -10,8 +10,6 @@ final class RandomPlayRun {
 
   static var plan: GamePlan { GamePlan(contents: [Economy.content, Saboteur.content, BackupRun.content]) }
 
-  /// Seconds for which a wrong count is repeated, because the last saves may be under way.
-  private static let savingTime: Double = 20
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
   /// A warp fails while its shard has no successor or the char-server is away. MariaDB repairs its tables
@@ -136,12 +134,7 @@ final class RandomPlayRun {
 
   /// The next round starts from what this one has left, so that each fault is blamed only for its own damage.
   private func audit(atRisk: Economy.Holdings) throws -> [String] {
-    var count = try economy.count()
-    let end = LabClock.now + RandomPlayRun.savingTime
-    while count.total != expected, LabClock.now < end {
-      try game.loop.run(for: 2)
-      count = try economy.count()
-    }
+    let count = try economy.count(expecting: expected)
     let total = count.total
     defer { expected = total }
     return Set(total.keys).union(expected.keys).sorted().compactMap { key in

@@ -35,6 +35,8 @@ final class RathenaHost {
   let hasOperatorDatabase: Bool
   /// Nil without failover of home.
   var homeRole: HomeRole?
+  /// False on a home host whose database is not the primary yet.
+  var isDatabaseWritable: Bool { homeRole ?? .serving == .serving }
   /// With failover, the char door's clients go there instead of to `charServer`.
   private let charClientPort: UInt16?
   /// The file that has ordered a fresh start, until it is removed.

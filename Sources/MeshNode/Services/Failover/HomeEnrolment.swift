@@ -13,7 +13,6 @@ import Wire
 /// Makes a running class 0 host a home host when `mesh-ctl home enable` asks, and a plain host again when its certificate
 /// loses the roles. The node restarts if that changes its settings.
 final class HomeEnrolment: Service {
-  private static let roles: Roles = [.bridge, .home]
   private static let answerLimit: UInt64 = Nanoseconds.seconds(20)
 
   unowned let shell: Shell
@@ -38,7 +37,7 @@ final class HomeEnrolment: Service {
   func follow(_ event: NodeEvent) {
     guard case .rathena(.fromHome(let host, let bytes)) = event else { return }
     switch bytes.first.flatMap(HomeTopic.init) {
-    case .survey where identity.roster.certificate(of: host)?.roles.contains(HomeEnrolment.roles) == true:
+    case .survey where identity.roster.certificate(of: host)?.roles.contains(HomeCharter.roles) == true:
       survey(for: host, offer: bytes.count > 1 ? Array(bytes.dropFirst()) : nil)
     case .surveyReply:
       guard let reply = JSONLine.decode(HomeSurveyReply.self, from: bytes.dropFirst()) else { return }
@@ -62,7 +61,7 @@ final class HomeEnrolment: Service {
     }
   }
 
-  private var hasRoles: Bool { identity.certificate.roles.contains(HomeEnrolment.roles) }
+  private var hasRoles: Bool { identity.certificate.roles.contains(HomeCharter.roles) }
 
   private func ask(_ host: HostID, offer: [UInt8]?) {
     guard host != identity.host else { return survey(for: host, offer: offer) }

@@ -69,13 +69,10 @@ final class HomeService: Service {
     guard let process, shell.ending.phase != .closing else { return }
     silentSeconds += 1
     if silentSeconds % HomeService.hangLimit == 0, process.isRunning { process.fail("mesh-home does not answer") }
-    if silentSeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
-      move(to: next, .mapServer)
-    }
     // A replaced host that returns has its roles for a while, but the others ignore it.
     let isAlone = shell.rathena?.homeRole == .takingOver && reported?.hosts.count { $0.role == .away } == 2
     lonelySeconds = isAlone ? lonelySeconds + 1 : 0
-    if lonelySeconds >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
+    if max(silentSeconds, lonelySeconds) >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
       move(to: next, .mapServer)
     }
     keepProcess()

@@ -31,9 +31,6 @@ final class LogForwarding {
   ) {
     (self.node, self.own) = (node, own)
     let (tree, bridge, supervisor) = (settings.operatorTree, settings.bridge, settings.supervisor)
-    func helper(_ inter: String, _ options: [String]) -> LogHelper {
-      LogHelper(loop, tree: tree, inter: inter, options)
-    }
     let source = LogHelper(
       loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration,
       supervisor.databasePort == 0 ? [] : ["--adapt"])
@@ -49,7 +46,9 @@ final class LogForwarding {
     collector =
       isBridge
       ? LogCollector(
-        loop, own: own, collects ? helper(bridge.logConfiguration, ["--collect=\(bridge.logRowsPerDay)"]) : nil,
+        loop, own: own,
+        collects
+          ? LogHelper(loop, tree: tree, inter: bridge.logConfiguration, ["--collect=\(bridge.logRowsPerDay)"]) : nil,
         refusal: refusal
       ) { [unowned node] in node.sendLogReceipt($1, to: $0) } : nil
   }

@@ -35,7 +35,7 @@ final class ShopPublisher: Service {
     guard let helper else { return }
     helper.tick()
     reporters = []
-    guard shell.node.rathena.isActive, shell.rathena?.homeRole ?? .serving == .serving,
+    guard shell.node.rathena.isActive, shell.rathena?.isDatabaseWritable == true,
       let presence = shell.node.rathena.multiplexer?.presence
     else {
       board = nil

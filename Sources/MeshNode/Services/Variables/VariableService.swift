@@ -60,7 +60,7 @@ extension VariableService: VariableSyncNode {
   }
 
   func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
-    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.homeRole ?? .serving == .serving else {
+    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.isDatabaseWritable else {
       return []
     }
     return shell.node.rathena.sharedVariables(after: version)

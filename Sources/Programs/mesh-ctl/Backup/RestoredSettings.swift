@@ -1,6 +1,7 @@
 import Backups
 import Configuration
 import Control
+import HomeHost
 import HostSetup
 import KeyStore
 import RathenaTree
@@ -12,8 +13,6 @@ struct RestoredSettings {
     "node.data_dir", "node.keys_dir", "node.control_socket", "supervisor.rathena_dir", "bridge.enable",
     "bridge.passwd_file", "bridge.char_door", "bridge.map_door", "network.bootstrap_peers",
   ]
-  /// A restored home has no failover.
-  private static let failover: [String] = ["home.", "supervisor.receive", "supervisor.database_port"]
   private static let files: Set<String> = [
     "supervisor.inter_config", "bridge.log_config", "bridge.database_password_file",
   ]
@@ -28,7 +27,7 @@ struct RestoredSettings {
       // `security_level` would change those of the section `security`.
       let isNeeded = Schema.setting(key)?.text(in: own) != value || key.hasPrefix("security.")
       guard isNeeded, !RestoredSettings.renewed.contains(key) else { continue }
-      if manifest.hasFailover, RestoredSettings.failover.contains(where: key.hasPrefix) { continue }
+      if manifest.hasFailover, HomeCharter.firstHomeKeys.contains(where: key.hasPrefix) { continue }
       if let reason = RestoredSettings.obstacle(to: key, text) {
         warnings.append("warning: left out the setting \(key): \(value), because \(reason)".printable(limit: 400))
       } else {

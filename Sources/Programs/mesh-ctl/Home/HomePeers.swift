@@ -8,7 +8,6 @@ import Wire
 
 /// What `home enable` and `home undo` do to the other hosts, through this host's node.
 struct HomePeers {
-  private static let roles: Roles = [.bridge, .home]
   /// A node moves its players and shards away before it restarts.
   private static let restartTime: Duration = .seconds(300)
 
@@ -32,7 +31,9 @@ struct HomePeers {
   /// The other hosts that have the roles of a home host.
   func holders() throws(Fault) -> [(certificate: Certificate, isAlive: Bool)] {
     let own = try node.keyring.files.certificate().hostID
-    return try certificates().filter { $0.certificate.hostID != own && $0.certificate.roles.contains(HomePeers.roles) }
+    return try certificates().filter {
+      $0.certificate.hostID != own && $0.certificate.roles.contains(HomeCharter.roles)
+    }
   }
 
   func survey(_ host: Certificate, offers: Bool = false) throws(Fault) -> HomeSurveyReply {
@@ -42,13 +43,13 @@ struct HomePeers {
 
   /// Gives or takes the roles of a home host. A host that is away gets its certificate when it returns.
   func certify(_ host: Certificate, asHome: Bool, by signer: OperatorSigner) throws(Fault) {
-    guard host.roles.contains(HomePeers.roles) != asHome else { return }
+    guard host.roles.contains(HomeCharter.roles) != asHome else { return }
     let network = try node.keyring.files.network()
     guard (try? Keyring.verify(host, of: network, at: Timestamp(seconds: host.notAfter))) != nil else {
       throw HomePeers.blocked("the certificate of \(host.name) is not the operator's")
     }
     var draft = CertificateDraft(renewing: host, lifetime: try console.certificateLifetime(nil))
-    draft.roles = asHome ? host.roles.union(HomePeers.roles) : host.roles.subtracting(HomePeers.roles)
+    draft.roles = asHome ? host.roles.union(HomeCharter.roles) : host.roles.subtracting(HomeCharter.roles)
     // Of two certificates, the one that begins later counts.
     _ = Polling.wait(upTo: .seconds(2)) { console.now.seconds > host.notBefore }
     let signed = try node.keyring.sign(draft, of: network, by: signer, limited: false, now: console.now)

@@ -100,7 +100,7 @@ struct HomeUndoing: SetupPlan {
       from: ReplicaServer(folder, charter, ports: ports, host: node.keyring.files.certificate().hostID)
     ) { console.say($0) }
     var configuration = node.configuration
-    for key in ["home.", "supervisor.receive", "supervisor.database_port"] { configuration.remove(key) }
+    for key in HomeCharter.firstHomeKeys { configuration.remove(key) }
     configuration.set("supervisor.rathena_dir", text: root)
     try configuration.write()
     let servers = try GameServers(root: root)
