@@ -201,6 +201,29 @@ struct LeftSaveTests {
     return (rig, outbox)
   }
 
+  @Test(arguments: [false, true])
+  func aNewBridgeTakesSavesOfAPlayerWhoWasSentOnWithoutTheCharServer(isOwnerDead: Bool) {
+    var (rig, outbox) = stage()
+    let bytes = Made.save(player, value: 1)
+    rig.handle(.active(false))
+    rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(2), state: .crossing)]))
+    rig.handle(.restoreHolder(character: player.character, old))
+    rig.handle(.active(true))
+    if isOwnerDead {
+      outbox.frame(bytes, old, 10)
+      var successor = succeed(&rig, outbox, as: next)
+      rig.forget()
+      successor.handle(.bridgeOpened)
+      carry(&successor, &rig)
+    } else {
+      rig.start(1, stream: StreamID(11), owner: false)
+      rig.handle(.caughtUp(old))
+      rig.forget()
+      rig.up(StreamID(11), old, bytes)
+    }
+    #expect(rig.upstream.contains(bytes) && rig.journal.isEmpty)
+  }
+
   @Test("nor by a bridge that began anew meanwhile, as long as somebody may have one")
   func neverOvertakenAfterRestart() {
     var (rig, outbox) = stageWithLaterHolder()

@@ -32,6 +32,9 @@ struct PresenceFence {
     let ids = try rule.subject.ids(in: frame)
     guard let stream = sender.stream else { return admitsRecovered(ids) }
     let row = presence.row(of: ids)
+    if rule.isSave, let row, awaitsHolder(of: row, ids), holder(of: row.player.character) == sender.reign {
+      return true
+    }
     if rule.subject.place == .notElsewhere {
       // Scripts and the server itself use these accounts.
       if ids.account == 0 || ids.account == .max { return true }
@@ -56,6 +59,10 @@ struct PresenceFence {
     scene.sessions.holders.holder(of: character).map(scene.backend.shards.reignToday)
   }
 
+  private func awaitsHolder(of row: PresenceRow, _ ids: PlayerIDs) -> Bool {
+    ids.names(row.player) && scene.sessions.awaitsHolder(of: row, scene.backend.upstream)
+  }
+
   private func admitsRecovered(_ ids: PlayerIDs) -> Bool {
     let (row, reign) = (presence.row(of: ids), sender.reign)
     // Pets are saved by account.
@@ -65,6 +72,7 @@ struct PresenceFence {
     }
     // A player who is entering has been given the data from before this save.
     guard let row else { return !(ids.account.map { scene.backend.upstream.isEntering($0) } ?? false) }
+    if awaitsHolder(of: row, ids) { return true }
     return row.reign.shard == reign.shard && row.reign.host == reign.host && row.player.character == character
   }
 }

@@ -10,7 +10,7 @@ struct LastHolders {
 
   private var newer: [UInt32: Reign] = [:]
   private var older: [UInt32: Reign] = [:]
-  /// Who has gone while saves from before could still come.
+  /// Characters that have left a map-server whose saves could still come.
   private(set) var kept: Set<UInt32> = []
 
   func holder(of character: UInt32) -> Reign? { newer[character] ?? older[character] }
@@ -34,8 +34,9 @@ struct LastHolders {
     return true
   }
 
-  mutating func takeKept() -> [UInt32] {
-    defer { kept = [] }
-    return kept.sorted()
+  mutating func takeKept(where isSettled: (UInt32) -> Bool) -> [UInt32] {
+    let settled = kept.filter(isSettled)
+    kept.subtract(settled)
+    return settled.sorted()
   }
 }

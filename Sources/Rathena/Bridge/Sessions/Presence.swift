@@ -23,6 +23,8 @@ package struct PresenceRow: Hashable, Sendable {
     self.state = state
   }
 
+  var isBetweenServers: Bool { state == .crossing || state == .atDoor }
+
   func with(_ state: State) -> PresenceRow { PresenceRow(player: player, reign: reign, state: state) }
 }
 

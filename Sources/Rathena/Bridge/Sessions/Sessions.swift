@@ -112,13 +112,7 @@ struct Sessions {
     departures.note(row, at: step.time)
     step.effects.presence.append(.removed(account: account))
     // The next bridge would take an old save for the newest.
-    if backend.shards.oweSaves, let reign = holders.holder(of: row.player.character) {
-      if holders.keep(row.player.character) {
-        step.effects.presence.append(.holder(character: row.player.character, reign))
-      } else {
-        step.hitLimit(.players)
-      }
-    }
+    if backend.shards.oweSaves { keepHolder(of: row.player.character, &step) }
     doors.touched.append(account)
     forgetLogin(account, &backend, &step)
   }
@@ -151,9 +145,22 @@ struct Sessions {
     step.effects.presence.append(.holder(character: character, reign))
   }
 
+  private mutating func keepHolder(of character: UInt32, _ step: inout Step) {
+    guard let reign = holders.holder(of: character) else { return }
+    guard holders.keep(character) else { return step.hitLimit(.players) }
+    step.effects.presence.append(.holder(character: character, reign))
+  }
+
+  /// Whether the saves of a player between two map-servers may still be with the last holder only.
+  func awaitsHolder(of row: PresenceRow, _ upstream: Upstream) -> Bool {
+    row.isBetweenServers && holders.kept.contains(row.player.character) && !upstream.isEntering(row.player.account)
+  }
+
   mutating func releaseHolders(shards: ShardTable, _ step: inout Step) {
     guard shards.isActive, !holders.kept.isEmpty, !shards.oweSaves else { return }
-    for character in holders.takeKept() { step.effects.presence.append(.holder(character: character, nil)) }
+    for character in holders.takeKept(where: { [presence] in presence.row(character: $0)?.isBetweenServers != true }) {
+      step.effects.presence.append(.holder(character: character, nil))
+    }
   }
 
   // MARK: Shards
@@ -591,6 +598,8 @@ struct Sessions {
     guard backend.upstream.isReady else {
       step.counters.vouched &+= 1
       vouched[login.player.key.account] = place
+      // The next host gets the unwritten saves only when the player enters.
+      keepHolder(of: login.player.key.character, &step)
       doors.update(door) { $0.isOnHisWay = true }
       return route(login.player.key, to: reign, map: place.map, door, &step)
     }
