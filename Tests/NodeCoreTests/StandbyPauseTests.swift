@@ -1,4 +1,5 @@
 import NodeCore
+import RathenaProtocol
 import Testing
 import Wire
 
@@ -23,6 +24,15 @@ import Wire
 
   @Test func thePauseBeginsWithTheSuspicionAndAgainWithTheSuccessor() {
     #expect(pauses(players: 500, [(1, nil), (3, second), (12, second), (13, second)]) == [true, true, true, false])
+  }
+
+  @Test func aNewBridgeCountsThePlayersOfAllShards() {
+    var pause = StandbyPause()
+    _ = pause.isActive(owners: [town: first, .bridge: first], now: 0) { _ in 0 }
+    let states = [1, 10, 11].map { time in
+      pause.isActive(owners: [town: first, .bridge: second], now: Nanoseconds.seconds(time)) { $0 == town ? 500 : 0 }
+    }
+    #expect(states == [true, true, false])
   }
 
   @Test func aFewPlayersPostponeNothing() { #expect(pauses(players: 49, [(1, second)]) == [false]) }

@@ -1,9 +1,10 @@
+import RathenaProtocol
 package import Wire
 
 /// Postpones new standbys while a crowd re-enters after a change of owner.
 ///
 /// Loading a map-server takes a core for seconds. In a small mesh the hosts that would load one are home and the new owner,
-/// and every re-entry waits for both.
+/// and every re-entry waits for both. A change of the bridge concerns all players, whose unconfirmed saves are written first.
 package struct StandbyPause {
   /// Fewer players are back before a map-server has started.
   private static let crowd: Int = 50
@@ -22,7 +23,9 @@ package struct StandbyPause {
   ///   - now: monotonic time.
   ///   - players: the players of a shard, as last reported.
   package mutating func isActive(owners current: [ShardID: HostID], now: UInt64, players: (ShardID) -> Int) -> Bool {
-    let moving = Set(owners.keys).union(current.keys).filter { owners[$0] != current[$0] }.map(players).reduce(0, +)
+    let shards = Set(owners.keys).union(current.keys)
+    let hasBridgeChanged = owners[.bridge] != current[.bridge]
+    let moving = shards.filter { hasBridgeChanged || owners[$0] != current[$0] }.map(players).reduce(0, +)
     owners = current
     if moving >= StandbyPause.crowd {
       end = max(end, now &+ min(UInt64(moving) * StandbyPause.perPlayer, StandbyPause.longest))
