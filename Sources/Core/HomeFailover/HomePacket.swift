@@ -33,7 +33,7 @@ package struct HomePacket: Hashable, Sendable {
   }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try bytes.decoded { reader throws(WireError) in
+    self = try bytes.decodedWhole { reader throws(WireError) in
       try HomePacket(charter: reader.u64(), instance: reader.u64(), HomePacket.body(&reader))
     }
   }
@@ -45,7 +45,7 @@ package struct HomePacket: Hashable, Sendable {
       let tunnel = try reader.u64()
       guard let service = TunnelService(rawValue: try reader.u8()) else { throw .invalid }
       return try .open(tunnel: tunnel, service, term: reader.u32(), address: reader.u32())
-    case 3: return try .data(tunnel: reader.u64(), offset: reader.u64(), reader.rest())
+    case 3: return try .data(tunnel: reader.u64(), offset: reader.u64(), reader.restAsBytes())
     case 4: return try .credit(tunnel: reader.u64(), reader.u32())
     case 5: return try .end(tunnel: reader.u64(), offset: reader.u64())
     case 6: return .reset(tunnel: try reader.u64())
@@ -70,7 +70,7 @@ package struct HomePacket: Hashable, Sendable {
 
 extension Promise {
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try bytes.decoded { reader throws(WireError) in try Promise(from: &reader) }
+    self = try bytes.decodedWhole { reader throws(WireError) in try Promise(from: &reader) }
   }
 
   fileprivate init(from reader: inout Reader) throws(WireError) {

@@ -12,10 +12,10 @@ package enum HomeOrder: Hashable, Sendable {
   case restartServers
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try bytes.decoded { reader throws(WireError) in
+    self = try bytes.decodedWhole { reader throws(WireError) in
       switch try reader.u8() {
-      case 1: return try .owner(epoch: reader.flag() ? reader.u64() : nil, address: reader.text())
-      case 2: return try .packet(from: reader.hostID(), reader.rest())
+      case 1: return try .owner(epoch: reader.flag() ? reader.u64() : nil, address: reader.restAsText())
+      case 2: return try .packet(from: reader.hostID(), reader.restAsBytes())
       case 3: return .linkDown(try reader.hostID())
       case 4: return .restartServers
       default: throw .invalid
@@ -57,9 +57,9 @@ package enum HomeNote: Hashable, Sendable {
   case event(isProblem: Bool, String)
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try bytes.decoded { reader throws(WireError) in
+    self = try bytes.decodedWhole { reader throws(WireError) in
       switch try reader.u8() {
-      case 1: return try .packet(to: reader.hostID(), reader.rest())
+      case 1: return try .packet(to: reader.hostID(), reader.restAsBytes())
       case 2: return .serving(try reader.flag())
       case 3:
         var list: [Mail] = []
@@ -68,8 +68,8 @@ package enum HomeNote: Hashable, Sendable {
         }
         return .storedMail(list)
       case 4: return .handOver(try reader.hostID())
-      case 5: return .status(try reader.rest())
-      case 6: return try .event(isProblem: reader.flag(), reader.text())
+      case 5: return .status(try reader.restAsBytes())
+      case 6: return try .event(isProblem: reader.flag(), reader.restAsText())
       default: throw .invalid
       }
     }

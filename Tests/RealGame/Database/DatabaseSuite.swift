@@ -35,8 +35,7 @@ enum DatabaseSuite {
   }
 
   private static func fromAfar(_ game: Game, _ play: () throws -> Void) throws {
-    for stage in game.stages { stage.sourceAddress = 0 }
-    try game.network.addMachine("players").visit {
+    try game.playFromAfar {
       try pinTowns(game)
       try play()
     }

@@ -82,6 +82,12 @@ final class Game {
     }
   }
 
+  /// Runs `body` with the players on a machine of their own, as far away as the hosts are from each other.
+  func playFromAfar(_ body: () throws -> Void) throws {
+    for stage in stages { stage.sourceAddress = 0 }
+    try network.addMachine("players").visit(body)
+  }
+
   /// After the suite's last test.
   func finish() { record("end", problems: []) }
 

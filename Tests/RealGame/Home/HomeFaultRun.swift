@@ -48,8 +48,7 @@ final class HomeFaultRun {
   static func playLong(_ game: Game) throws { try fromAfar(game) { try $0.playRounds(10) } }
 
   private static func fromAfar(_ game: Game, _ play: (HomeFaultRun) throws -> Void) throws {
-    for stage in game.stages { stage.sourceAddress = 0 }
-    try game.network.addMachine("players").visit {
+    try game.playFromAfar {
       let run = try HomeFaultRun(game)
       try run.round("enable") { _ in try run.homes.enable() }
       try play(run)
@@ -173,10 +172,7 @@ final class HomeFaultRun {
 
   private func audit() throws -> [String] {
     let count = try economy.count(expecting: expected)
-    let total = count.total
-    defer { expected = total }
-    return Set(total.keys).union(expected.keys).sorted().filter { total[$0] ?? 0 != expected[$0] ?? 0 }.map { key in
-      "\(total[key] ?? 0) instead of \(expected[key] ?? 0) of \(key == Economy.zeny ? "zeny" : "item \(key)") (\(count.whereabouts(of: key)))"
-    }
+    defer { expected = count.total }
+    return count.differences(from: expected)
   }
 }

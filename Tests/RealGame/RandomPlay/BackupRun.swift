@@ -69,10 +69,7 @@ struct BackupRun {
   }
 
   private func require(_ count: Economy.Count, _ subject: String) throws {
-    let total = count.total
-    let wrong = Set(total.keys).union(expected.keys).sorted().filter { total[$0] ?? 0 != expected[$0] ?? 0 }.map {
-      "\(total[$0] ?? 0) instead of \(expected[$0] ?? 0) of \($0) (\(count.whereabouts(of: $0)))"
-    }
+    let wrong = count.differences(from: expected)
     guard wrong.isEmpty else { throw LabError("\(subject) has \(wrong.prefix(5).joined(separator: "; "))") }
   }
 

@@ -146,6 +146,14 @@ struct Economy {
 
     var total: Holdings { places.values.reduce([:]) { $0.merging($1, uniquingKeysWith: +) } }
 
+    func differences(from expected: Holdings) -> [String] {
+      let total = total
+      return Set(total.keys).union(expected.keys).sorted().filter { total[$0] ?? 0 != expected[$0] ?? 0 }.map { key in
+        let subject = key == Economy.zeny ? "zeny" : "item \(key)"
+        return "\(total[key] ?? 0) instead of \(expected[key] ?? 0) of \(subject) (\(whereabouts(of: key)))"
+      }
+    }
+
     func whereabouts(of key: Int) -> String {
       places.compactMap { place, holdings in holdings[key].map { "\(place) \($0)" } }.sorted().joined(separator: ", ")
     }

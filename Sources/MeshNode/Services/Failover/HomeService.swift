@@ -23,7 +23,7 @@ final class HomeService: Service {
   var roleChanged: (_ before: HomeRole) -> Void = { _ in }
   /// Nil unless this host takes part.
   private(set) var charter: HomeCharter?
-  private var process: HomeProcess?
+  private var process: FramedChild<HomeNote>?
   private let hook: HomeHook
   private var ownedEpoch: Epoch?
   private var areServersReady: Bool = false
@@ -54,9 +54,9 @@ final class HomeService: Service {
 
   func start() {
     guard charter != nil else { return }
-    process = HomeProcess(loop) { [unowned self] in
-      hear($0)
-    } failed: { [unowned self] reason in
+    process = FramedChild(loop, name: "mesh-home", sizeLimit: HomeOrder.sizeLimit) { try HomeNote($0) }
+    process?.hear = { [unowned self] in hear($0) }
+    process?.failed = { [unowned self] reason in
       if failure != reason { announce("failed", .error, reason) }
       (failure, reported, areServersReady) = (reason, nil, false)
       reviewRole()
@@ -85,9 +85,9 @@ final class HomeService: Service {
     switch event {
     case .shard(.acting(.bridge, let epoch)): own(epoch)
     case .shard(.lost(.bridge, _, _)), .shard(.held(.bridge, _, .released)): own(nil)
-    case .channel(.linkDown(let host)): process.send(.linkDown(host))
+    case .channel(.linkDown(let host)): send(.linkDown(host))
     case .rathena(.fromHome(let host, let bytes)) where bytes.first == HomeTopic.packet.rawValue:
-      process.send(.packet(from: host, Array(bytes.dropFirst())))
+      send(.packet(from: host, Array(bytes.dropFirst())))
     default: break
     }
   }
@@ -98,7 +98,7 @@ final class HomeService: Service {
     case let request as HomeMoveRequest: try beginMove(to: shell.host(named: request.name))
     case is HomeRestartRequest:
       try requireHome()
-      process?.send(.restartServers)
+      send(.restartServers)
     default: return nil
     }
     let isServing = shell.rathena?.homeRole == .serving && shell.node.rathena.multiplexer?.isLinked == true
@@ -139,7 +139,7 @@ final class HomeService: Service {
 
   private func sendOwner() {
     let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : settings.bridge.charDoor?.host ?? ""
-    process?.send(.owner(epoch: ownedEpoch?.rawValue, address: address))
+    send(.owner(epoch: ownedEpoch?.rawValue, address: address))
   }
 
   private func reviewRole() {
@@ -190,12 +190,15 @@ final class HomeService: Service {
       return process.fail(error.sentence)
     }
     process.start(
+      "/usr/bin/env",
       zone + [
         ProgramFolder.path + "/mesh-home", "--host=\(identity.host)", "--dir=\(shell.options.nodeDirectory)",
         "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--rathena=\(settings.home.rathenaDirectory)",
         "--first-port=\(settings.home.firstPort)",
       ])
   }
+
+  private func send(_ order: HomeOrder) { process?.send(order.bytes) }
 
   private func hear(_ note: HomeNote) {
     switch note {

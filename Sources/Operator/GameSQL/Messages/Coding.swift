@@ -1,11 +1,6 @@
 import Wire
 
 extension [UInt8] {
-  /// Little-endian.
-  mutating func put<Value: FixedWidthInteger>(_ values: Value...) {
-    for value in values { Swift.withUnsafeBytes(of: value.littleEndian) { self += $0 } }
-  }
-
   mutating func put(sized bytes: some Collection<UInt8>) {
     put(UInt32(bytes.count))
     self += bytes
@@ -27,19 +22,10 @@ extension [UInt8] {
     self += [settings.collation, UInt8(settings.statements.count)]
     for statement in settings.statements { put(sized: statement) }
   }
-
-  func decoded<Value>(_ read: (inout Reader) throws(WireError) -> Value) throws(WireError) -> Value {
-    try withUnsafeBytes { bytes in
-      var reader = Reader(bytes)
-      return Result { () throws(WireError) in try read(&reader) }
-    }.get()
-  }
 }
 
 extension Reader {
   mutating func sized() throws(WireError) -> [UInt8] { Array(try take(Int(try u32()))) }
-  mutating func rest() throws(WireError) -> [UInt8] { Array(try take(remaining)) }
-  mutating func restAsText() throws(WireError) -> String { String(decoding: try take(remaining), as: UTF8.self) }
 
   mutating func flags() throws(WireError) -> [Bool] {
     let byte = try u8()

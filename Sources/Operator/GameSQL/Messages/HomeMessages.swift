@@ -90,7 +90,7 @@ package struct FromHome: Equatable {
       switch kind {
       case 0: return FromHome(id: id, nil)
       case 1: return FromHome(id: id, .done(try SQLResult(&reader)))
-      case 2: return FromHome(id: id, try .error(code: reader.u16(), message: reader.rest()))
+      case 2: return FromHome(id: id, try .error(code: reader.u16(), message: reader.restAsBytes()))
       case 3: return FromHome(id: id, .unreachable(try reader.restAsText()))
       case 4, 5: return FromHome(id: id, .failed(try reader.restAsText(), mayHaveRun: kind == 5))
       default: throw .invalid

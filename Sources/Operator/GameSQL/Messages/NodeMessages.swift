@@ -49,8 +49,8 @@ package enum ProxyOrder: Equatable {
         user.settings = settings
         return .user(user)
       case 2: return .userEnded(try reader.u64())
-      case 3: return .fromBridge(try reader.rest())
-      case 4: return try .fromHost(reader.hostID(), isTrusted: reader.u8() == 1, reader.rest())
+      case 3: return .fromBridge(try reader.restAsBytes())
+      case 4: return try .fromHost(reader.hostID(), isTrusted: reader.u8() == 1, reader.restAsBytes())
       case 5: return try .verdict(id: reader.u64(), .success(reader.statement()))
       case 6: return try .verdict(id: reader.u64(), .failure(SQLRefusal(reader.restAsText())))
       case 7: return .pause(milliseconds: try reader.u32())
@@ -122,11 +122,11 @@ package enum ProxyReport: Equatable {
     self = try bytes.decoded { reader throws(WireError) in
       switch try reader.u8() {
       case 1: return try .listening(ProxyPorts(mysql: reader.u16(), scripts: reader.u16()))
-      case 2: return .toBridge(try reader.rest())
-      case 3: return try .toHost(reader.hostID(), reader.rest())
+      case 2: return .toBridge(try reader.restAsBytes())
+      case 3: return try .toHost(reader.hostID(), reader.restAsBytes())
       case 4:
         return try .check(
-          id: reader.u64(), reader.hostID(), reader.shardID(), isLog: reader.u8() == 1, text: reader.rest())
+          id: reader.u64(), reader.hostID(), reader.shardID(), isLog: reader.u8() == 1, text: reader.restAsBytes())
       case 5: return try .activity(server: reader.u64(), statements: reader.u32(), hasBlocked: reader.u8() == 1)
       case 6: return try .problem(reader.shardID(), reader.restAsText())
       case 7: return try .settings(server: reader.u64(), reader.settings())

@@ -22,7 +22,7 @@ package struct StreamPacket: Equatable {
       var packet = StreamPacket()
       (packet.sender, packet.receiver, packet.offset) = try (reader.u64(), reader.u64(), reader.u64())
       (packet.acknowledged, packet.stamp) = try (reader.u64(), reader.u64())
-      (packet.hasGap, packet.payload) = try (reader.flags()[0], reader.rest())
+      (packet.hasGap, packet.payload) = try (reader.flags()[0], reader.restAsBytes())
       return packet
     }
   }

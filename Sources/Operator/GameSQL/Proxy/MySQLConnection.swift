@@ -63,7 +63,7 @@ final class MySQLConnection: SQLSocketHandler {
     tracksSession = try reader.u32() & MySQLReply.sessionTracking != 0
     var settings = SessionSettings()
     settings.collation = try reader.take(28)[4]
-    guard let (account, isLog) = accounts.account(named: Array(try reader.rest().prefix { $0 != 0 })) else {
+    guard let (account, isLog) = accounts.account(named: Array(try reader.restAsBytes().prefix { $0 != 0 })) else {
       return end("this port is only for the node's map-servers")
     }
     login = (account, account.server.open(isLog ? .log : .code, isLog: isLog, settings: settings))
@@ -78,9 +78,9 @@ final class MySQLConnection: SQLSocketHandler {
     switch Command(rawValue: code) {
     case .quit: end(nil)
     case .ping, .resetStatement: reply { $0.ok() }
-    case .query: query(try reader.rest())
+    case .query: query(try reader.restAsBytes())
     case .prepare:
-      let statement = PreparedStatement(try reader.rest())
+      let statement = PreparedStatement(try reader.restAsBytes())
       guard prepared.count < MySQLConnection.preparedLimit, let count = UInt16(exactly: statement.parameterCount) else {
         return reply { $0.error("too many prepared statements or parameters") }
       }

@@ -1,3 +1,5 @@
+import Wire
+
 /// The packets of one answer in MySQL's client protocol. Every column is text, which client libraries convert.
 struct MySQLReply {
   static let packetLimit: Int = 0xff_ffff

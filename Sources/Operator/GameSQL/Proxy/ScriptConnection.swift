@@ -38,7 +38,7 @@ final class ScriptConnection: SQLSocketHandler {
   private func obey(_ reader: inout Reader) throws(WireError) {
     switch (try reader.u8(), account) {
     case (1, nil):
-      account = accounts.account(token: try reader.rest())
+      account = accounts.account(token: try reader.restAsBytes())
       if account == nil { throw .invalid }
     case (2, let account?):
       if account.turn.isLingering { account.turn.end() }
@@ -62,7 +62,7 @@ final class ScriptConnection: SQLSocketHandler {
     let turn = turns[number] ?? server.newTurn()
     turns[number] = turn
     let query = ProxiedServer.Query(
-      statement: SQLStatement(try reader.rest()), turn: turn, blocks: blocks, isLast: isLast, npc: npc)
+      statement: SQLStatement(try reader.restAsBytes()), turn: turn, blocks: blocks, isLast: isLast, npc: npc)
     server.run(query, on: channel) { [self] outcome in
       if outcome != nil, isLast { turns[number] = nil }
       if outcome != nil || !hasWarned && !blocks { send(outcome, for: id) }
