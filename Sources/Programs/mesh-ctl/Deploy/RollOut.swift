@@ -29,7 +29,8 @@ struct RollOut {
       }
       let now = ContinuousClock.now
       for host in behind {
-        let problem = host == reply.hosts[0] && host.problem == nil ? try ownObstacle() : host.problem
+        // With failover, home receives its files like other hosts, and its tree differs until they are installed.
+        let problem = host == reply.hosts[0] && !host.receives ? try ownObstacle() : host.problem
         troubled[host.host.id] = problem == nil ? nil : troubled[host.host.id] ?? now
         if let problem, let since = troubled[host.host.id], now - since >= RollOut.problemPatience {
           throw failure("\(host.host.shown) cannot follow", evidence: [problem.printable(limit: 400)])
