@@ -2,7 +2,11 @@
 
 extension [UInt8] {
   /// Little-endian.
-  public mutating func put<Value: FixedWidthInteger>(_ values: Value...) { self += little(values) }
+  public mutating func put<Value: FixedWidthInteger>(_ values: Value...) { put(contentsOf: values) }
+
+  fileprivate mutating func put<Value: FixedWidthInteger>(contentsOf values: [Value]) {
+    for value in values { Swift.withUnsafeBytes(of: value.littleEndian) { self += $0 } }
+  }
 
   public func decoded<Value>(_ read: (inout Reader) throws(WireError) -> Value) throws(WireError) -> Value {
     try withUnsafeBytes { bytes in
@@ -13,11 +17,9 @@ extension [UInt8] {
 }
 
 /// Little-endian.
-public func little<Value: FixedWidthInteger>(_ values: Value...) -> [UInt8] { little(values) }
-
-private func little<Value: FixedWidthInteger>(_ values: [Value]) -> [UInt8] {
+public func little<Value: FixedWidthInteger>(_ values: Value...) -> [UInt8] {
   var bytes: [UInt8] = []
-  for value in values { withUnsafeBytes(of: value.littleEndian) { bytes += $0 } }
+  bytes.put(contentsOf: values)
   return bytes
 }
 

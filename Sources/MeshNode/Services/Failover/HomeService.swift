@@ -81,7 +81,7 @@ final class HomeService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    guard let process else { return }
+    guard process != nil else { return }
     switch event {
     case .shard(.acting(.bridge, let epoch)): own(epoch)
     case .shard(.lost(.bridge, _, _)), .shard(.held(.bridge, _, .released)): own(nil)

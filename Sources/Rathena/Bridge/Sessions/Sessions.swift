@@ -47,7 +47,7 @@ struct Sessions {
   /// The last bridge's request for an entry can reach the char-server after this bridge has named the player. The
   /// char-server then sees a second login. A real second login is refused either way, and its next try kicks the player.
   func mayHaveLateEntry(_ row: PresenceRow, at time: UInt64) -> Bool {
-    hasInherited && (row.state == .crossing || row.state == .atDoor) && time < activeSince &+ Nanoseconds.seconds(1)
+    hasInherited && row.isBetweenServers && time < activeSince &+ Nanoseconds.seconds(1)
   }
 
   mutating func noteInheritance() { hasInherited = true }
@@ -396,7 +396,7 @@ struct Sessions {
 
   /// A repeated 2b05, whose answer was lost with a link: a player who has arrived nowhere is still at that map-server.
   mutating func takeBack(_ account: UInt32, to reign: Reign, _ backend: Backend, _ step: inout Step) {
-    guard let row = presence.row(account: account), row.reign != reign, row.state == .crossing || row.state == .atDoor,
+    guard let row = presence.row(account: account), row.reign != reign, row.isBetweenServers,
       holders.holder(of: row.player.character).map(backend.shards.reignToday) == reign,
       !backend.upstream.isEntering(account)
     else { return }
