@@ -25,6 +25,7 @@ enum : std::uint16_t {
   load_guild = 0x3031,
   load_castles = 0x3040,
   take_attachment = 0x304a,
+  send_mail = 0x304d,
   save_quests = 0x3061,
   save_items = 0x308b,
   variables = 0x3804,

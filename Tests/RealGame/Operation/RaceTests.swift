@@ -7,6 +7,12 @@ struct RaceTests {
   static let content: SceneContent = SceneContent(verbs: [
     // Changes what only a periodic or final save contains.
     "bleed": "heal -1, 0;",
+    // Keeps the map-server busy for some milliseconds, and then ends the player's session in the same round.
+    "quit": """
+    freeloop 1;
+    for (.@end = gettimetick(0) + atoi(getarg(0)); gettimetick(0) < .@end;) .@rounds++;
+    atcommand "@kick " + strcharinfo(0);
+    """,
     "conquer": "setcastledata getarg(0), CD_GUILD_ID, getcharid(2);",
     "owner": "return getcastledata(getarg(0), CD_GUILD_ID);",
     // More records than a successor reads in two rounds of its loop.
@@ -20,10 +26,9 @@ struct RaceTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    test("stop.attachment", stopDuringCollection) {
-      "INSERT INTO mail SET id = 1, dest_id = \($0), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2, "
-        + "zeny = \(RaceTests.gift)"
-    }
+    test("stop.attachment", stopDuringCollection) { RaceTests.mail(1, to: $0) }
+    test("leave.request", leaveWithTheRequest) { RaceTests.mail(100, to: $0) }
+    test("leave.attachment", leaveBeforeTheAttachment) { RaceTests.mail(200, to: $0) }
     test("selection.save", saveOnTheWayToSelection) {
       "UPDATE `char` SET char_id = \(RaceTests.roundID) WHERE char_id = \($0)"
     }
@@ -31,6 +36,11 @@ struct RaceTests {
     test("restore.castle", restoreWithoutGuild) { RaceTests.guild(2, ledBy: $0) }
     test("entry.leave", leaveBeforeTheInventory) { _ in "" }
     test("deploy.slow-standby", deployWithSlowStandby) { _ in "" }
+  }
+
+  private static func mail(_ id: Int, to receiver: Int) -> String {
+    "INSERT INTO mail SET id = \(id), dest_id = \(receiver), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2, "
+      + "zeny = \(RaceTests.gift)"
   }
 
   private static func guild(_ id: Int, ledBy master: Int) -> String {
@@ -53,7 +63,6 @@ struct RaceTests {
   /// The map-server is told to stop while the char-server's answer waits in its socket.
   private func stopDuringCollection(_ player: GameClient) throws {
     try player.openMailbox(containing: 1)
-    func zenyInMail() throws -> Int { try number("SELECT COALESCE(SUM(zeny), 0) FROM mail") }
     guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
     let mapServer = try mesh.mapServer(of: try mesh.shard(of: player.map))
 
@@ -65,15 +74,61 @@ struct RaceTests {
       for _ in 0..<2 { try player.ask("bleed") }
       kill(mapServer, SIGSTOP)
       kill(charServer, SIGCONT)
-      try game.loop.wait(for: "the char-server to hand the zeny over", every: 0.1) { try zenyInMail() == 0 }
+      try game.loop.wait(for: "the char-server to hand the zeny over", every: 0.1) { try zenyInMail(of: player) == 0 }
       try game.loop.run(for: 0.5)
       kill(mapServer, SIGTERM)
     }
     var total = 0
     try game.loop.wait(for: "the gift; player and mailbox have \(total) zeny", every: 1) {
-      total = try (Int(player.insist("zeny")) ?? 0) + zenyInMail()
+      total = try (Int(player.insist("zeny")) ?? 0) + zenyInMail(of: player)
       return total == Stage.startingZeny + RaceTests.gift
     }
+  }
+
+  /// The player asks for an attachment and leaves in one round of the map-server.
+  private func leaveWithTheRequest(_ player: GameClient) throws {
+    try player.openMailbox(containing: 100)
+    let mapServer = try mesh.mapServer(of: try mesh.shard(of: player.map))
+    do {
+      defer { kill(mapServer, SIGCONT) }
+      kill(mapServer, SIGSTOP)
+      player.send(GamePacket(0x09f1, .u64(100), .u8(0)))
+      player.say("@parity quit quit 0")
+      try game.loop.run(for: 0.5)
+    }
+    try expectOneGift(of: player)
+  }
+
+  /// The node passes the attachment on while the map-server is busy, and the player leaves before the map-server reads it.
+  private func leaveBeforeTheAttachment(_ player: GameClient) throws {
+    try player.openMailbox(containing: 200)
+    guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
+    do {
+      defer { kill(charServer, SIGCONT) }
+      kill(charServer, SIGSTOP)
+      player.send(GamePacket(0x09f1, .u64(200), .u8(0)))
+      for _ in 0..<2 { try player.ask("bleed") }
+      player.say("@parity quit quit 1500")
+      try game.loop.run(for: 0.3)
+    }
+    try expectOneGift(of: player)
+  }
+
+  /// After the logout, exactly one gift must be in the mailbox or with the character.
+  private func expectOneGift(of player: GameClient) throws {
+    let character = "FROM `char` WHERE char_id = \(player.character)"
+    try game.loop.wait(for: "the logout", every: 0.2) { try number("SELECT online \(character)") == 0 }
+    // The char-server may still be about to delete the attachment.
+    try game.loop.run(for: 1)
+    var total = 0
+    try game.loop.wait(for: "the gift; character and mailbox have \(total) zeny", every: 0.5) {
+      total = try number("SELECT zeny \(character)") + zenyInMail(of: player)
+      return total == Stage.startingZeny + RaceTests.gift
+    }
+  }
+
+  private func zenyInMail(of player: GameClient) throws -> Int {
+    try number("SELECT COALESCE(SUM(zeny), 0) FROM mail WHERE dest_id = \(player.character)")
   }
 
   /// The character changes after the char-server has begun to expect the client.
