@@ -141,6 +141,19 @@ TEST(a_request_without_an_answer_delays_no_later_stop) {
   CHECK(!requests.awaits_answer(40001));
 }
 
+TEST(a_crossing_waits_only_for_its_own_recent_requests) {
+  PaidRequests requests;
+  requests.asked(OwnedFrame{{0x80, 0x30, 7, 0, 0, 0}}, 10);
+  requests.asked(OwnedFrame{{0x70, 0x30, 12, 0, 0, 0, 0, 0, 9, 0, 0, 0}}, 20);
+  CHECK(requests.awaits_answer_for(7, 1, 0));
+  CHECK(requests.awaits_answer_for(1, 9, 0));
+  CHECK(!requests.awaits_answer_for(9, 7, 0));
+  CHECK(!requests.awaits_answer_for(7, 1, 10));
+  requests.answered(OwnedFrame{{0x70, 0x38}});
+  CHECK(!requests.awaits_answer_for(1, 9, 0));
+  CHECK(requests.awaits_answer_for(7, 1, 0));
+}
+
 TEST(each_minute_is_due_once) {
   using Minutes = std::vector<std::int64_t>;
   CHECK(due_minutes(0, 1000) == Minutes{1000});

@@ -56,6 +56,14 @@ struct CharacterScenes {
     try stage.expect(row, is: "")
   }
 
+  /// One script asks the char-server for an egg and a mercenary, and warps the player to another shard.
+  func partingGifts() throws {
+    let owner = try stage.newPlayer()
+    try stage.expect(owner, toReach: "geffen") { owner.say("@parity gifts play_farewell") }
+    try stage.expect(1, of: CharacterScenes.poringEgg, heldBy: owner)
+    try stage.expect(owner, "mercenary", is: 6_017)
+  }
+
   func quests() throws {
     let player = try stage.newPlayer()
     let quest = "SELECT state FROM quest WHERE char_id = \(player.character) AND quest_id = 1001"

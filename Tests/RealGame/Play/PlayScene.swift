@@ -4,6 +4,7 @@ enum PlayScene: String, CaseIterable {
   case guildStorage = "guild-storage"
   case bank, castle, pet, homunculus, mercenary, clan, friends, marriage, quests
   case bonusScript = "bonus-script"
+  case partingGifts = "parting-gifts"
   case whispers, sessions, gm, autotrade
   case equipment, smithing, crafting, enchanting, grading, boxes, inventory, cart, announcement
   case auction, stores, roulette, attendance
@@ -50,6 +51,7 @@ enum PlayScene: String, CaseIterable {
     case .pet: try character.pet()
     case .homunculus: try character.homunculus()
     case .mercenary: try character.mercenary()
+    case .partingGifts: try character.partingGifts()
     case .quests: try character.quests()
     case .bonusScript: try character.bonusScript()
     case .sessions: try character.sessions()

@@ -21,6 +21,7 @@ enum PlayScript {
       "play_guildexp": "guildgetexp atoi(getarg(0));",
       "play_cart": "setcart 1;",
       "play_egg": "makepet 1002;",
+      "play_farewell": #"makepet 1002; mercenary_create 6017, 1800000; warp "geffen", 119, 40;"#,
       "play_incubator": "bpet;",
       "play_takeegg": "delitem 9001, 1;",
       "play_hire": "mercenary_create 6017, 1800000;",

@@ -198,7 +198,7 @@ class Runtime : private Link::Listener {
       if (frame.command() != command::user_count && frame.command() != command::keepalive_answer) postpone_timers();
       questions_.answered(frame);
     }
-    paid_requests_.answered(frame);
+    paid_requests.answered(frame);
     for (auto& module : modules_) module->before_frame(frame);
     link_.deliver(frame);
     for (auto& module : modules_) module->after_frame(frame);
@@ -208,7 +208,7 @@ class Runtime : private Link::Listener {
     if (!playing()) questions_.asked(frame);
     for (auto& module : modules_) module->sent_frame(frame);
     if (frame.size() == 0) return;
-    paid_requests_.asked(frame, gettick());
+    paid_requests.asked(frame, gettick());
     const std::string_view bytes(reinterpret_cast<const char*>(frame.data()), frame.size());
     if (playing() && frame.carries_value() && !can_checkpoint()) return hold(bytes);
     needs_checkpoint_ |= frame.carries_value();
@@ -404,7 +404,7 @@ class Runtime : private Link::Listener {
   /// An answer that arrived after the final saves would be lost. Clients are not read, so they make no new requests.
   void await_paid_answers() {
     const Budget budget(longest_wait_for_answers);
-    while (can_checkpoint() && paid_requests_.awaits_answer(gettick_nocache()) && !budget.spent()) {
+    while (can_checkpoint() && paid_requests.awaits_answer(gettick_nocache()) && !budget.spent()) {
       commit();
       link_.flush();
       link_.receive();
@@ -432,7 +432,6 @@ class Runtime : private Link::Listener {
   t_tick next_reports_ = 0;
   std::optional<t_tick> stop_requested_at_;
   t_tick next_extra_play_note_ = 0;
-  PaidRequests paid_requests_;
 
   StartUpQuestions questions_;
   t_tick start_up_deadline_ = 0;

@@ -3,6 +3,7 @@
 
 #include <cstring>
 
+#include "../../paid_requests.hpp"
 #include "remote_maps.hpp"
 #include "../sql/suspended_runs.hpp"
 
@@ -26,7 +27,8 @@ class Crossings : public Module {
             block(sd).m,
             sd.state.warping != 0,
             false,
-            false};
+            false,
+            gettick()};
     add_timer(gettick(), &on_timer, sd.status.account_id, 0);
     return true;
   }
@@ -46,6 +48,11 @@ class Crossings : public Module {
   /// During the crossing itself.
   static bool wants_free_cell() { return checks_cell_; }
   static bool is_pending(const map_session_data& sd) { return pending_.count(sd.status.account_id) > 0; }
+
+  /// rAthena drops an answer such as a pet's egg if its player has left the process.
+  static bool awaits_paid_answer(const map_session_data& sd) {
+    return paid_requests.awaits_answer_for(sd.status.account_id, sd.status.char_id, gettick() - longest_paid_wait);
+  }
 
   /// A script may have taken a fee for a warp, which needs a timer and then the char-server's answer.
   bool wants_more_play() override {
@@ -97,6 +104,7 @@ class Crossings : public Module {
   static constexpr t_tick poll_interval = 5;
   static constexpr t_tick longest_extra_play = 1000;
   static constexpr t_tick answer_time = 200;
+  static constexpr t_tick longest_paid_wait = 3000;
 
   struct Pending {
     std::uint32_t character;
@@ -108,6 +116,7 @@ class Crossings : public Module {
     bool was_warping;
     bool checks_cell;
     bool ignores_ban;
+    t_tick ordered_at;
   };
 
   static int32 answer_for_destination(ScriptCommand original, script_state* st) {
@@ -131,7 +140,9 @@ class Crossings : public Module {
     map_session_data* sd = map_id2sd(account);
     const bool is_superseded = sd == nullptr || sd->status.char_id != warp.character || block(*sd).m != warp.origin ||
                                (sd->state.warping && !warp.was_warping);
-    if (!is_superseded && suspended_runs.holds(account)) {
+    // The limit keeps a player from escaping a warp by making ever new requests.
+    const bool may_wait = gettick() - warp.ordered_at < longest_paid_wait;
+    if (!is_superseded && (suspended_runs.holds(account) || (may_wait && awaits_paid_answer(*sd)))) {
       add_timer(gettick() + poll_interval, &on_timer, account, 0);
       return 0;
     }

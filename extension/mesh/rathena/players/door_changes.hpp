@@ -24,10 +24,13 @@ class DoorChanges : public Module {
 
   /// `QuietEntries` takes back the notices of a logout at the end of the timers.
   void before_timers(std::int64_t now) override {
-    while (allowance_ > 0 && !requests_.empty()) {
-      const auto request = requests_.extract(requests_.begin());
-      map_session_data* sd = map_charid2sd(request.key());
-      if (sd == nullptr || !can_cross(*sd) || (!request.mapped() && is_busy(*sd, now))) continue;
+    for (auto next = requests_.begin(); allowance_ > 0 && next != requests_.end();) {
+      const auto request = next++;
+      const bool is_urgent = request->second;
+      map_session_data* sd = map_charid2sd(request->first);
+      if (sd != nullptr && Crossings::awaits_paid_answer(*sd)) continue;
+      requests_.erase(request);
+      if (sd == nullptr || !can_cross(*sd) || (!is_urgent && is_busy(*sd, now))) continue;
       --allowance_;
       cross(*sd);
     }
