@@ -30,7 +30,9 @@ final class Game {
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
-      try tree.add([.common] + plan.contents)
+      let contents = [.common] + plan.contents
+      if !plan.hasWholeWorld { try SmallWorld(for: contents, shards: plan.shards).apply(to: tree) }
+      try tree.add(contents)
       try plan.edit(tree)
       return try Rathena(tree, on: machine, loop: loop)
     }

@@ -6,6 +6,8 @@ struct GamePlan {
   var shards: String?
   /// Added to the tree on both servers, besides `SceneContent.common`.
   var contents: [SceneContent] = []
+  /// If false, the servers load only the maps and stock scripts that `contents` and `shards` name.
+  var hasWholeWorld: Bool = false
   /// Further changes to both trees.
   var edit: (GameTree) throws -> Void = { _ in }
   /// `key=value`, for `setup` and `join`.

@@ -1,5 +1,9 @@
 /// What a scene needs in the rAthena tree.
 struct SceneContent {
+  /// Besides those of `common` and of the suite's shard file.
+  var maps: [String] = []
+  /// Parts of the paths of the tree's own scripts, such as `mobs/fields/`.
+  var stockScripts: [String] = []
   /// NPCs and spawn lines.
   var script: String = ""
   /// Script functions that `Stage.ask` calls. They get up to three strings, and return a number or a string.
@@ -30,6 +34,7 @@ struct SceneContent {
   }
 
   static let common: SceneContent = SceneContent(
+    maps: ShardLayout.townNames + ["izlude"], stockScripts: ["Global_Functions", "mapflag/"],
     script: """
       -\tscript\tParity\t-1,{
       OnInit:
