@@ -35,7 +35,6 @@ struct SuiteCommand: ParsableCommand {
 
   @Argument var name: String
   @Option var folder: String
-  @Flag(help: "Let `setup` build the extension.") var builds: Bool = false
   @OptionGroup var options: RunOptions
 
   func run() throws {
@@ -45,7 +44,7 @@ struct SuiteCommand: ParsableCommand {
     let report = Report(suite: name)
     var step = "start"
     do {
-      let game = try Game(suite.plan(options), options: options, report: report, builds: builds, folder: folder)
+      let game = try Game(suite.plan(options), options: options, report: report, folder: folder)
       try game.start()
       game.record(step, problems: [])
       step = "end"

@@ -26,13 +26,15 @@ struct Suite {
 
   private static let volunteers: [Int] = [1, 1]
 
-  /// `Runner` prefers earlier ones. The first one builds the extension, and those that take longest follow.
+  /// `Runner` starts them in this order, so those that take longest come first.
   static var all: [Suite] { quick + long + benchmarks }
 
   private static var quick: [Suite] {
     [
       Suite("quickstart", .quick) { _ in
-        GamePlan(contents: [Tour.content, DeployTests.content, WorkspaceTests.content])
+        GamePlan(
+          contents: [Tour.content, DeployTests.content, WorkspaceTests.content], hasWholeWorld: true,
+          buildsExtension: true)
       } play: { game in
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
@@ -127,7 +129,8 @@ struct Suite {
       },
       Suite("custom-scripts", .quick) { options in
         GamePlan(
-          shards: options.isFull ? ShardLayout.twelve : nil, contents: [CustomScriptScene.content],
+          shards: options.isFull ? ShardLayout.twelve : ShardLayout.towns, contents: [CustomScriptScene.content],
+          hasWholeWorld: options.isFull,
           settings: options.isFull ? [GamePlan.withoutStandbys] : [])
       } play: { game in
         try ShardRun(game).play([CustomScriptScene.self])
@@ -164,7 +167,8 @@ struct Suite {
         try DuplicationRun.play(in: game)
       },
       Suite("database-spread", .full) { _ in
-        GamePlan(contents: [QueryTests.content], network: .internet(roundTrip: DatabaseSuite.roundTrip))
+        GamePlan(
+          contents: [QueryTests.content], hasWholeWorld: true, network: .internet(roundTrip: DatabaseSuite.roundTrip))
       } play: { game in
         QueryTests(game: game).checkSpread()
       },

@@ -18,7 +18,7 @@ final class CrawlRun {
 
   static var plan: GamePlan {
     GamePlan(
-      contents: [CrawlTarget.content, OptionalScriptScene.content, HuntingScene.content, content],
+      contents: [CrawlTarget.content, OptionalScriptScene.content, HuntingScene.content, content], hasWholeWorld: true,
       edit: { try CustomScripts(of: $0).switchOn() })
   }
 

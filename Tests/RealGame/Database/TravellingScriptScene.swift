@@ -9,6 +9,7 @@ final class TravellingScriptScene: ShardScene {
 
   static let name: String = "travelling"
   static let content: SceneContent = SceneContent(
+    maps: [arena],
     script: """
       prontera,1,5,4\tscript\tTravelNap\t-1,{
         end;

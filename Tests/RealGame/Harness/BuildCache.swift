@@ -1,17 +1,18 @@
 import Glibc
 import MeshLab
+import RathenaTree
 
-/// Keeps the sources and the map-server that `setup --extension` has built, so that only one suite has to compile.
+/// The given tree's sources and map-server with the extension. All suites share them.
 struct BuildCache {
   /// What a build changes or needs.
   static let sources: [String] = ["src", "3rdparty"]
 
   let folder: String
-  private let parent: String
+  private let options: RunOptions
 
   init(_ options: RunOptions) throws {
-    parent = options.cache
-    try Files.makeFolder(parent)
+    self.options = options
+    try Files.makeFolder(options.cache)
     func checksum(_ script: String) throws -> Substring {
       try Command.demand(
         ["sh", "-c", "{ \(script); } | sha256sum", "sh", options.tree, options.release], folder: options.cache
@@ -20,20 +21,38 @@ struct BuildCache {
     }
     let tree = try checksum(#"echo "$1""#)
     let build = try checksum(#"cat "$1/map-server"; cd "$2" && find extension -type f | sort | xargs sha256sum"#)
-    folder = "\(parent)/tree-\(tree)/\(build)"
+    folder = "\(options.cache)/tree-\(tree)/\(build)"
   }
 
-  var isReady: Bool { Files.exists(folder) }
+  /// With this, `setup --extension` in the quickstart finds the compiler's results from `build`, and measurements of the
+  /// tree are made only once.
+  func shareWithChildProcesses() {
+    let path = getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
+    setenv("PATH", "/usr/lib/ccache:" + path, 1)
+    setenv("XDG_CACHE_HOME", options.cache, 1)
+    // `setup` dates the hook files in the present.
+    setenv("CCACHE_SLOPPINESS", "include_file_ctime,include_file_mtime", 1)
+    setenv("CCACHE_MAXSIZE", "500M", 1)
+  }
 
-  /// Also removes builds of the same tree that are older than a day.
-  func store(from root: String) throws {
-    guard !isReady else { return }
+  /// Returns false if the build was there. Also removes builds of the same tree that are older than a day.
+  func build() throws -> Bool {
+    guard !Files.exists(folder) else { return false }
+    let root = folder + ".new"
+    try Command.demand(["rm", "-rf", root], folder: options.cache)
+    _ = try GameTree(copying: options.tree, sources: .copied, to: root)
+    try Command.demand(
+      [options.release + "/bin/mesh-ctl", "rathena", "write", root, "--extension", "--yes", "--no-compile-check"],
+      folder: options.cache)
+    _ = try Command.run(["sh", "-c", RebuildCommand.text(for: root)], folder: options.cache, within: 3_600) {
+      LabClock.pause(0.2)
+    }.demand("the build of the extension")
     let script = """
-      to=$1; shift; mkdir -p "${to%/*}" && new=$(mktemp -d "$to.XXXXXX") && cp -a "$@" "$new" || exit
-      mv -T "$new" "$to" || rm -r "$new"
+      new=$1 to=$2; shift 2; mkdir "$new/kept" && (cd "$new" && mv "$@" kept) && mv -T "$new/kept" "$to" && rm -r "$new" &&
       find "${to%/*}" -mindepth 1 -maxdepth 1 -mtime +0 -exec rm -r {} +
       """
-    let parts = (BuildCache.sources + ["map-server"]).map { "\(root)/\($0)" }
-    try Command.demand(["sh", "-c", script, "sh", folder] + parts, folder: parent)
+    try Command.demand(
+      ["sh", "-c", script, "sh", root, folder] + BuildCache.sources + ["map-server"], folder: options.cache)
+    return true
   }
 }

@@ -18,15 +18,13 @@ final class Game {
   let verdicts: VerdictWatch
   private let plan: GamePlan
   private let report: Report
-  private let cache: BuildCache
   private var consoles: Consoles = Consoles()
   /// The patterns of the single map-server's errors.
   private var ordinaryErrors: Set<String> = []
 
   /// Installs both servers, but starts none.
-  init(_ plan: GamePlan, options: RunOptions, report: Report, builds: Bool, folder: String) throws {
+  init(_ plan: GamePlan, options: RunOptions, report: Report, folder: String) throws {
     (self.plan, self.options, self.report) = (plan, options, report)
-    cache = try BuildCache(options)
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
@@ -37,13 +35,13 @@ final class Game {
       return try Rathena(tree, on: machine, loop: loop)
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
-    let sources: GameTree.Sources = builds || plan.release != nil ? .copied : .built(cache)
+    let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try BuildCache(options))
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
     // The node would measure the same build again in every suite.
-    if !builds, let measurements = BuildProbe.userCacheFolder {
+    if !plan.buildsExtension, let measurements = BuildProbe.userCacheFolder {
       try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
       try Command.demand(["cp", "-a", measurements, mesh.home.nodeFolder + "/data/build-cache"], folder: folder)
     }
@@ -69,7 +67,6 @@ final class Game {
   func startMesh() throws {
     Report.note("the single map-server runs")
     try mesh.setUp()
-    if plan.release == nil { try cache.store(from: mesh.rathena.tree.root) }
     Report.note("home runs on the mesh")
     for trustClass in plan.hosts {
       try mesh.join(network.addMachine("host\(mesh.hosts.count + 1)"), trustClass: trustClass)

@@ -17,7 +17,9 @@ struct GamePlan {
   var startsPlain: Bool = false
   /// If false, only the single map-server's side runs, and nothing needs the extension.
   var hasMesh: Bool = true
-  /// The hosts begin with this release instead of the one under test, and home compiles its extension.
+  /// Home's tree lacks the extension, so that `setup` installs and builds it.
+  var buildsExtension: Bool = false
+  /// The hosts begin with this release instead of the one under test.
   var release: String?
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"

@@ -7,11 +7,12 @@ struct GameTree {
     case none
     /// A copy, in which `setup` builds the extension.
     case copied
-    /// The result of an earlier `setup --extension`.
+    /// The extension is installed and built already.
     case built(BuildCache)
   }
 
   static let scriptPath: String = "npc/added.txt"
+  private static let longestHeader: Int = 32 << 10
 
   let root: String
 
@@ -54,6 +55,13 @@ struct GameTree {
   }
 
   func replaceAddedScript(with text: String) throws { try replace(GameTree.scriptPath, with: text + "\n") }
+
+  /// Keeps the database's header. A tree may lack the file.
+  func removeEntries(of path: String) throws {
+    let start = Files.bytes("\(root)/\(path)").prefix(GameTree.longestHeader)
+    guard let body = start.firstRange(of: "\nBody:".utf8) else { return }
+    try Files.replace("\(root)/\(path)", with: Array(start[...body.lowerBound]))
+  }
 
   /// Puts the entries at the start of the body, because a footer may follow it.
   private func addEntries(_ entries: [String], to path: String) throws {

@@ -1,5 +1,7 @@
 import Glibc
 import MeshLab
+import RathenaTree
+import WorldData
 
 /// Runs suites side by side, each in a process with network, mount and process namespaces of its own.
 struct Runner {
@@ -17,35 +19,22 @@ struct Runner {
   private let jobLimit: Int
   private let logs: String
   private let cache: BuildCache
-  /// The suites with the automatic layout.
-  private let large: Set<String>
 
   init(_ options: RunOptions, jobs: Int, logs: String) throws {
     (self.options, jobLimit, self.logs) = (options, jobs, logs)
     try Files.makeFolder(logs)
     cache = try BuildCache(options)
-    large = Set(Suite.all.filter { $0.plan(options).hasMesh && $0.plan(options).shards == nil }.map(\.name))
   }
 
   /// Returns whether everything passed.
   func run() throws -> Bool {
     var waiting = Suite.all.filter { $0.isSelected(by: options) }.map(\.name)
     let coverage = CoverageReport(logs: logs, suites: waiting, tree: options.tree)
+    try prepare()
     var jobs: [Job] = []
     var hasPassed = true
-    // A whole run always lets `setup` build, because that is a part of the quickstart.
-    if !cache.isReady || options.only.isEmpty {
-      let first = waiting.firstIndex { name in Suite.all.contains { $0.name == name && $0.plan(options).hasMesh } }
-      jobs = [try start(waiting.remove(at: first ?? 0), builds: true)]
-    }
     while !jobs.isEmpty || !waiting.isEmpty {
-      guard cache.isReady || !jobs.isEmpty else {
-        Report.write("failed: \(waiting.joined(separator: ", ")): not run, because `setup` has not built the extension")
-        return false
-      }
-      while cache.isReady, jobs.count < jobLimit, let next = choose(from: waiting, beside: jobs) {
-        jobs.append(try start(waiting.remove(at: next), builds: false))
-      }
+      while jobs.count < jobLimit, !waiting.isEmpty { jobs.append(try start(waiting.removeFirst())) }
       LabClock.pause(0.5)
       for index in jobs.indices.reversed() {
         let hasEnded = !jobs[index].process.isRunning
@@ -56,25 +45,30 @@ struct Runner {
     return try (options.only.isEmpty ? coverage.judge() : true) && hasPassed
   }
 
-  /// A large suite loads many map-servers in its first minutes, and three such suites starve two cores.
-  /// They take a third of the jobs while other suites wait, and two thirds at most.
-  private func choose(from waiting: [String], beside jobs: [Job]) -> Int? {
-    let running = jobs.count { large.contains($0.suite) }
-    if running * 3 < jobLimit { return waiting.firstIndex(where: large.contains) ?? waiting.indices.first }
-    return waiting.firstIndex { !large.contains($0) } ?? (running * 3 < jobLimit * 2 ? waiting.indices.first : nil)
+  /// Compiles the extension and measures the tree side by side. Each uses one core for most of its time.
+  private func prepare() throws {
+    let start = LabClock.now
+    cache.shareWithChildProcesses()
+    let measuring = try LabJob { [tree = options.tree] in try BuildProbe(root: tree).measure().profile }
+    let hasBuilt = try cache.build()
+    guard let profile = try measuring.finish() else {
+      throw LabError("the build of \(options.tree) cannot be measured")
+    }
+    Report.write("tree: \(profile.isRenewal ? "renewal" : "pre-renewal")")
+    if hasBuilt { Report.write("time: compiling \(Int(LabClock.now - start)) s") }
   }
 
-  private func start(_ suite: String, builds: Bool) throws -> Job {
+  private func start(_ suite: String) throws -> Job {
     let (folder, log) = (try Lab.scratchFolder(), "\(logs)/\(suite).log")
     unlink(log)
     // The shell is process 1 and collects the servers that have ended. Linux can share CPU time by session, and each
     // server has one. Without a session of their own, the clients of all suites together would get one server's share.
     let words =
       [
-        "XDG_CACHE_HOME=\(options.cache)", "setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork",
+        "setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork",
         "--mount-proc", "--kill-child", "bash", "-c", #"mount -t tmpfs none /run && setsid "$@"; exit $?"#, "bash",
         CommandLine.arguments[0], "suite", suite, "--folder", folder,
-      ] + (builds ? ["--builds"] : []) + options.arguments
+      ] + options.arguments
     Report.write("\(suite): starting in \(folder)")
     let process = try LabProcess(name: suite, executable: "/usr/bin/env", arguments: words, logPath: log)
     return Job(suite: suite, process: process, folder: folder)
@@ -101,9 +95,8 @@ struct Runner {
       CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
     let keeps = options.keep || !hasPassed
     if !keeps { Lab.removeScratch(job.folder) }
-    Report.write(
-      "\(job.suite): ended after \(Int(LabClock.now - job.start)) s"
-        + (keeps ? "; its machines are in \(job.folder)" : ""))
+    if keeps { Report.write("\(job.suite): its machines are in \(job.folder)") }
+    Report.write("time: \(job.suite) \(Int(LabClock.now - job.start)) s")
     return hasPassed
   }
 }

@@ -1,5 +1,11 @@
 /// Reduces a tree to the maps and stock scripts that some scenes name, so that a map-server loads quickly.
 struct SmallWorld {
+  /// Large, and no scene uses a stock entry of theirs.
+  private static let unusedDatabases: [String] = [
+    "item_combos", "item_enchant", "item_group_db", "item_packages", "item_reform", "laphine_synthesis",
+    "laphine_upgrade", "map_drops",
+  ]
+
   private let maps: [String]
   private let scripts: [String]
 
@@ -14,6 +20,9 @@ struct SmallWorld {
   /// Before the scenes add their own files.
   func apply(to tree: GameTree) throws {
     try tree.append("\ndelmap: all\n" + maps.map { "map: \($0)\n" }.joined(), to: "conf/import/map_conf.txt")
+    for path in SmallWorld.unusedDatabases.flatMap({ ["db/re/\($0).yml", "db/pre-re/\($0).yml"] }) {
+      try tree.removeEntries(of: path)
+    }
     for folder in ["npc", "npc/re", "npc/pre-re"] {
       for name in Files.names(in: "\(tree.root)/\(folder)") where name.hasSuffix(".conf") {
         let lines = tree.text(of: "\(folder)/\(name)").split(whereSeparator: \.isNewline).filter { line in

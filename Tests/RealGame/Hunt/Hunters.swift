@@ -23,6 +23,7 @@ final class Hunters {
   private static let pingInterval: Double = 0.25
 
   static let content: SceneContent = SceneContent(
+    maps: fields, stockScripts: ["mobs/fields/prontera", "mobs/fields/geffen"],
     verbs: ["gain": "getexp 10, 10; getitem \(loot), 1;"],
     items: stacks.map { "{Id: \($0), AegisName: Hunt_\($0), Name: Loot \($0), Type: Etc}" })
 

@@ -27,6 +27,7 @@ struct CrashTests {
 
     """
   static let content: SceneContent = SceneContent(
+    maps: ["prt_fild08"],
     verbs: [
       "loadbug": "load_bug = atoi(getarg(0));", "loopbug": #"donpcevent "LoopBug::OnStart";"#,
       "loopruns": #"$@loop_bug = 0; donpcevent "LoopBug::OnProbe"; return $@loop_bug;"#,

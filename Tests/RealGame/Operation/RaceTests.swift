@@ -4,20 +4,23 @@ import MeshLab
 
 /// Events that rarely meet in ordinary play. The tests hold processes to make them meet.
 struct RaceTests {
-  static let content: SceneContent = SceneContent(verbs: [
-    // Changes what only a periodic or final save contains.
-    "bleed": "heal -1, 0;",
-    // Keeps the map-server busy for some milliseconds, and then ends the player's session in the same round.
-    "quit": """
-    freeloop 1;
-    for (.@end = gettimetick(0) + atoi(getarg(0)); gettimetick(0) < .@end;) .@rounds++;
-    atcommand "@kick " + strcharinfo(0);
-    """,
-    "conquer": "setcastledata getarg(0), CD_GUILD_ID, getcharid(2);",
-    "owner": "return getcastledata(getarg(0), CD_GUILD_ID);",
-    // More records than a successor reads in two rounds of its loop.
-    "hoard": #"for (.@i = 0; .@i < 3000; .@i++) $@hoard$[.@i] = sprintf("%0240d", .@i);"#,
-  ])
+  static let content: SceneContent = SceneContent(
+    maps: ["prtg_cas01", "prtg_cas02", "prt_gld"],
+    stockScripts: ["guild/agit_main", "guild/prtg_cas01", "guild/prtg_cas02"],
+    verbs: [
+      // Changes what only a periodic or final save contains.
+      "bleed": "heal -1, 0;",
+      // Keeps the map-server busy for some milliseconds, and then ends the player's session in the same round.
+      "quit": """
+      freeloop 1;
+      for (.@end = gettimetick(0) + atoi(getarg(0)); gettimetick(0) < .@end;) .@rounds++;
+      atcommand "@kick " + strcharinfo(0);
+      """,
+      "conquer": "setcastledata getarg(0), CD_GUILD_ID, getcharid(2);",
+      "owner": "return getcastledata(getarg(0), CD_GUILD_ID);",
+      // More records than a successor reads in two rounds of its loop.
+      "hoard": #"for (.@i = 0; .@i < 3000; .@i++) $@hoard$[.@i] = sprintf("%0240d", .@i);"#,
+    ])
   private static let gift: Int = 5_000
   /// The char-server treats the multiples of 256 differently.
   private static let roundID: Int = 256_000

@@ -53,12 +53,7 @@ final class ShopSurvival {
       ])
     return GamePlan(
       hosts: hosts, shards: shards ? names.map { "shard \($0): \($0)\n" }.joined() : ShardLayout.single,
-      contents: [content],
-      edit: { tree in
-        // Each map-server is started four times.
-        try tree.append("\ndelmap: all\n" + names.map { "map: \($0)\n" }.joined(), to: "conf/import/map_conf.txt")
-        for mode in ["re", "pre-re"] { try tree.replace("npc/\(mode)/scripts_main.conf", with: "") }
-      }, startsPlain: true)
+      contents: [content], startsPlain: true)
   }
 
   private let game: Game

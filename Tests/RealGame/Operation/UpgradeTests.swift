@@ -9,7 +9,9 @@ struct UpgradeTests {
   ])
 
   static func plan(_ options: RunOptions) -> GamePlan {
-    GamePlan(shards: ShardLayout.single, contents: [content], startsPlain: true, release: options.earlierRelease)
+    GamePlan(
+      shards: ShardLayout.single, contents: [content], startsPlain: true, buildsExtension: true,
+      release: options.earlierRelease)
   }
 
   let game: Game

@@ -26,6 +26,7 @@ enum ActionScript {
   static let worldName: String = "rAthena"
 
   static let content: SceneContent = SceneContent(
+    maps: ["1@tower", "guild_vs5"],
     script: script, verbs: verbs, items: items + stockEquipment, monsters: [SceneContent.monster(dummy)],
     entries: entries,
     files: [

@@ -5,6 +5,7 @@ enum PlayScript {
   static let achievement: Int = 290_002
 
   static let content: SceneContent = SceneContent(
+    maps: ["prtg_cas01", "prt_gld"], stockScripts: ["guild/agit_main", "guild/prtg_cas01"],
     verbs: [
       "play_party": "return strcharinfo(1);",
       "play_guild": "return strcharinfo(2);",

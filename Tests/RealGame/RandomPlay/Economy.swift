@@ -19,13 +19,10 @@ struct Economy {
   private static let (pushcart, vending, guildStorage): (Int, Int, Int) = (39, 41, 10_016)
   /// `GSTORAGE_NO_STORAGE`
   static let noGuildStorage: String = "4"
-  private static let townNames: [String] = [
-    "prontera", "geffen", "payon", "morocc", "alberta", "aldebaran", "yuno", "comodo", "einbroch", "lighthalzen",
-    "rachel",
-    "hugel", "veins", "amatsu", "gonryun", "louyang", "ayothaya", "umbala", "xmas", "moscovia", "brasilis",
-  ]
+  private static let townNames: [String] = ShardLayout.townNames + ["morocc"]
 
   static let content: SceneContent = SceneContent(
+    maps: townNames,
     verbs: [
       // WHERE N: the first kind from the Nth on that the inventory or the cart holds, and its amount.
       "random_goods": """
@@ -58,8 +55,6 @@ struct Economy {
         }
       """,
     ], items: kinds.map(SceneContent.item),
-    // Wild Rose lives in most towns. No script command can count what a monster has picked up.
-    monsters: ["{Id: 1261, Modes: {Looter: false}}"],
     files: [
       "conf/import/battle_conf.txt":
         "\nmail_zeny_fee: 0\nmail_attachment_price: 0\nmail_daily_count: 0\nflooritem_lifetime: 36000000\n"

@@ -8,7 +8,9 @@ import Wire
 final class RandomPlayRun {
   private typealias Strike = (fault: Saboteur.Fault, time: Double)
 
-  static var plan: GamePlan { GamePlan(contents: [Economy.content, Saboteur.content, BackupRun.content]) }
+  static var plan: GamePlan {
+    GamePlan(shards: ShardLayout.towns, contents: [Economy.content, Saboteur.content, BackupRun.content])
+  }
 
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1

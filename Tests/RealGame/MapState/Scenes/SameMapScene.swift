@@ -10,6 +10,7 @@ final class SameMapScene: ParityScene {
   static let disturbances: Set<Disturbance> = Disturbance.keepingSessions
   static var content: SceneContent {
     var content = CarriedScene.content
+    content.maps += ["pvp_y_1-1"]
     content.script += """
 
       geffen\tmapflag\tloadevent

@@ -7,6 +7,7 @@ final class SessionScene: ParityScene {
   static let name: String = "session"
   static let disturbances: Set<Disturbance> = Disturbance.ofDoors
   static let content: SceneContent = SceneContent(
+    maps: ["bat_a01"],
     script: """
       bat_a01\tmapflag\tbattleground
       -\tscript\tParityDoors\t-1,{

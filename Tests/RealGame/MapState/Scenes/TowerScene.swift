@@ -8,6 +8,7 @@ final class TowerScene: ParityScene {
   static let name: String = "tower"
   static let disturbances: Set<Disturbance> = Set(Disturbance.allCases)
   static let content: SceneContent = SceneContent(
+    maps: ["e_tower"] + (1...6).map { "\($0)@tower" }, stockScripts: ["EndlessTower"],
     verbs: [
       "tower": #"return instance_mapname("1@tower", instance_id(IM_PARTY));"#,
       "enter": #"warp callfunc("Parity_tower"), atoi(getarg(0)), atoi(getarg(1));"#,

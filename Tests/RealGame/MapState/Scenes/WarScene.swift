@@ -8,6 +8,7 @@ final class WarScene: ParityScene {
 
   static let name: String = "war"
   static let content: SceneContent = SceneContent(
+    maps: [castle, "prt_gld"], stockScripts: ["guild/agit_main", "guild/prtg_cas01"],
     verbs: [
       "claim": #"agitstart; doevent "Agit#\#(castle)::OnAgitBreak";"#,
       // What the castle's steward does after his dialogue.

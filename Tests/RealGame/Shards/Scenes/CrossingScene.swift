@@ -4,6 +4,7 @@ import MeshLab
 final class CrossingScene: ShardScene {
   static let name: String = "crossing"
   static let content: SceneContent = SceneContent(
+    maps: ["pvp_y_room"],
     script: """
       -\tscript\tParitySession\t-1,{
       OnPCLoginEvent:

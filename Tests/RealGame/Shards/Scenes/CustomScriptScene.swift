@@ -11,6 +11,8 @@ final class CustomScriptScene: ShardScene {
 
   static let name: String = "custom"
   static let content: SceneContent = SceneContent(
+    maps: ["prtg_cas01", "payg_cas01", "prt_gld", "pay_gld", "morocc"],
+    stockScripts: ["guild/agit_main", "guild/prtg_cas01", "guild/payg_cas01"],
     verbs: [
       // The controller's menu cannot end a session later than 23:00.
       "allday": "$WOE_CONTROL[0] = gettime(DT_DAYOFWEEK); $WOE_CONTROL[2] = 24;",

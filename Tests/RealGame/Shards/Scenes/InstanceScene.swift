@@ -8,6 +8,7 @@ final class InstanceScene: ShardScene {
 
   static let name: String = "instances"
   static let content: SceneContent = SceneContent(
+    maps: [template],
     script: """
       \(template),80,74,4\tscript\tParityWarden\t-1,{
         end;
