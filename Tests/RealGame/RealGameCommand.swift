@@ -35,13 +35,14 @@ struct SuiteCommand: ParsableCommand {
 
   @Argument var name: String
   @Option var folder: String
+  @Option var kind: TreeKind
   @OptionGroup var options: RunOptions
 
   func run() throws {
     guard let suite = Suite.all.first(where: { $0.name == name }), getppid() == 1 else {
       throw ValidationError("only `run` may start a suite")
     }
-    let report = Report(suite: name)
+    let report = Report(suite: name, tree: kind)
     var step = "start"
     do {
       let game = try Game(suite.plan(options), options: options, report: report, folder: folder)

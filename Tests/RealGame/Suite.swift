@@ -75,6 +75,7 @@ struct Suite {
         GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
       } play: { game in
         RaceTests(game: game).play()
+        LateAnswerTests(game: game).play()
       },
       Suite("map-state", .quick) { _ in
         // By default, hosts of class 1 see only aliases of players' addresses.
@@ -93,7 +94,7 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
       } play: { game in
         PlayerFieldTests(game: game).check()
-        try pinTowns(game)
+        try game.mesh.pinTowns()
         try ShardRun(game).play(ShardRun.townScenes)
         GuildStorageScene.playStrayMember(in: game)
         PermitScene.expectNoRefusal(in: game)
@@ -217,20 +218,10 @@ struct Suite {
 
   private static var benchmarks: [Suite] {
     [
-      Suite("state-figures", .benchmark) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.single)
-      } play: { game in
-        try ParityFigures.measure(in: game)
-      },
       Suite("deploy-figures", .benchmark) { _ in
         WorkspaceTests.plan
       } play: { game in
         try WorkspaceTests(game)?.measure()
-      },
-      Suite("save-figures", .benchmark) { _ in
-        SaveFigures.plan
-      } play: { game in
-        try SaveFigures.measure(in: game)
       },
       Suite("hunt-figures", .benchmark) { _ in
         Hunters.plan
@@ -241,14 +232,9 @@ struct Suite {
       Suite("shard-figures", .benchmark) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])
       } play: { game in
-        try pinTowns(game)
+        try game.mesh.pinTowns()
         try ShardFigures.measure(in: game)
       },
     ]
-  }
-
-  /// Prontera is on home. Geffen and Payon are on one other host each.
-  private static func pinTowns(_ game: Game) throws {
-    for (town, host) in zip(ShardLayout.townNames, game.mesh.hosts) { try game.mesh.pin(town, to: host) }
   }
 }

@@ -13,6 +13,9 @@ final class GameLoop {
   /// Seconds until a wait fails, by default.
   static let patience: Double = 45
 
+  /// Seconds from which a wait is noted, so that the log shows where a suite's time goes.
+  private static let longWait: Double = 4
+
   var patience: Double = GameLoop.patience
   private let thread: pthread_t = pthread_self()
   private var clients: [GameClient] = []
@@ -49,6 +52,11 @@ final class GameLoop {
     until isDone: () throws -> Bool
   ) throws {
     let end = LabClock.now + (seconds ?? patience)
+    let start = LabClock.now
+    defer {
+      let time = LabClock.now - start
+      if time >= GameLoop.longWait { Report.note("waited \(Int(time)) s for \(what().prefix(200))") }
+    }
     while try !isDone() {
       guard LabClock.now < end else { throw LabError("timed out waiting for \(what())") }
       try run(for: interval)

@@ -3,6 +3,7 @@ import Control
 /// Writes down which frames and client packets a suite has seen, with the class of the host that ran the map-server.
 final class CoverageRecorder {
   static let clientDatePrefix: String = "client "
+  static let (allowedPrefix, printedPrefix): (String, String) = ("allowed ", "printed ")
 
   private let mesh: Mesh
   private let sentPackets: SentPackets
@@ -20,14 +21,20 @@ final class CoverageRecorder {
   }
 
   /// Called after each test, because a node's counts end with it. Hosts that are down add nothing.
-  func harvest() throws {
-    let lines = (frames() + packets()).filter { written.insert($0).inserted }
-    try Files.append(lines.map { $0 + "\n" }.joined(), to: file)
+  func harvest() throws { try write(frames() + packets()) }
+
+  /// The console lines that a test has allowed, and those among them that a server has printed.
+  func note(allowed: [KnownLine], printed: [KnownLine]) throws {
+    try write(
+      allowed.map { CoverageRecorder.allowedPrefix + $0.pattern }
+        + printed.map { CoverageRecorder.printedPrefix + $0.pattern })
   }
 
   /// The scene fails on the single map-server too.
-  func noteUnplayable(_ scene: PlayScene) throws {
-    try Files.append(CoverageRecorder.line(forUnplayable: scene) + "\n", to: file)
+  func noteUnplayable(_ scene: PlayScene) throws { try write([CoverageRecorder.line(forUnplayable: scene)]) }
+
+  private func write(_ lines: [String]) throws {
+    try Files.append(lines.filter { written.insert($0).inserted }.map { $0 + "\n" }.joined(), to: file)
   }
 
   private func frames() -> [String] {

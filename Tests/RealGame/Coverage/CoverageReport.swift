@@ -2,7 +2,8 @@ import ArgumentParser
 import MeshLab
 import RathenaProtocol
 
-/// Merges what the suites have seen, and lists each frame and client action that a class of hosts never saw.
+/// Merges what the suites have seen, and lists each frame and client action that a class of hosts never saw, and
+/// each tolerated console line that no server printed.
 struct CoverageReport {
   private struct Entry {
     /// As in `CoverageReasons`.
@@ -34,7 +35,15 @@ struct CoverageReport {
     ] {
       report.record(kind, problems: gaps(in: entries, kind, seen: lines, reasons: reasons.merging(own) { $1 }))
     }
+    report.record("console-lines", problems: needlessTolerances(in: lines))
     return !report.hasFailed
+  }
+
+  private func needlessTolerances(in lines: Set<String>) -> [String] {
+    lines.filter { $0.hasPrefix(CoverageRecorder.allowedPrefix) }.sorted()
+      .map { $0.dropFirst(CoverageRecorder.allowedPrefix.count) }
+      .filter { !lines.contains(CoverageRecorder.printedPrefix + $0) }
+      .map { "no test has caused the tolerated line `\($0)`" }
   }
 
   private var frames: [Entry] {

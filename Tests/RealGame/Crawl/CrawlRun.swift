@@ -211,9 +211,7 @@ final class CrawlRun {
   private func provokeErrors() throws {
     let random = verdicts.filter { $0.value == .random }.keys.map { Visitors.Visit(target: $0, isPatient: false) }
     for _ in 0..<CrawlRun.repeats {
-      var isNeeded = false
-      game.ifMeshHasErrors { isNeeded = true }
-      guard isNeeded else { return }
+      guard game.meshHasErrors else { return }
       for first in stride(from: 0, to: random.count, by: Visitors.batchLimit) {
         _ = try visitors.send(Array(random.dropFirst(first).prefix(Visitors.batchLimit)), to: [game.single])
       }

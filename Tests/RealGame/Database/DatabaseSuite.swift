@@ -30,20 +30,14 @@ enum DatabaseSuite {
   }
 
   static func playOutages(_ game: Game) throws {
-    let tests = DatabaseOutageTests(game: game, places: [.prontera, .geffen, .payon]) { try pinTowns(game) }
+    let tests = DatabaseOutageTests(game: game, places: [.prontera, .geffen, .payon])
     try fromAfar(game, tests.play)
   }
 
   private static func fromAfar(_ game: Game, _ play: () throws -> Void) throws {
     try game.playFromAfar {
-      try pinTowns(game)
+      try game.mesh.pinTowns()
       try play()
     }
-  }
-
-  /// Prontera is on home. Geffen and Payon are on one other host each.
-  static func pinTowns(_ game: Game) throws {
-    for (town, host) in zip(ShardLayout.townNames, game.mesh.hosts) { try game.mesh.pin(town, to: host) }
-    try game.mesh.settle()
   }
 }

@@ -23,7 +23,7 @@ struct QueryCrashTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    game.test("query.crashes", tolerating: ["athena-mesh"]) {
+    game.test("query.crashes", tolerating: [.sqlUnanswered]) {
       defer { game.meshed.dismissAll() }
       let players = try game.meshed.newPlayers([Stage.Place.prontera, .geffen, .payon].map { .init(place: $0) })
       var (round, isPlaying, votes, prizes) = (0, true, [Int](), [Int]())
@@ -52,7 +52,7 @@ struct QueryCrashTests {
       // A crash between the write and the payment loses the prize, as on a single map-server.
       guard (claimed - crashes...claimed).contains(paid) else { throw LabError("\(claimed) prizes paid \(paid) zeny") }
       Report.note("\(votes.count) confirmed votes; \(paid) of \(claimed) prizes paid; \(crashes) crashes")
-      try DatabaseSuite.pinTowns(game)
+      try game.mesh.pinTowns()
     }
   }
 

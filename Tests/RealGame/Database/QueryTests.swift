@@ -77,8 +77,6 @@ struct QueryTests {
     "sql_log": #"query_logsql "SELECT COUNT(*) > 0 FROM loginlog", .@has; return .@has;"#,
   ]
   private static var towns: [Stage.Character] { [Stage.Place.prontera, .geffen, .payon].map { .init(place: $0) } }
-  /// What a script without an answer leaves on the console.
-  private static let endedScript: [String] = ["athena-mesh", "DB error"]
 
   let game: Game
   private var mesh: Mesh { game.mesh }
@@ -118,15 +116,15 @@ struct QueryTests {
     }
     test("query.ping") { try measurePing(beside: $0[1]) }
     test("query.locked", lockedTable)
-    test("query.silent", tolerating: QueryTests.endedScript + Consoles.bridgeRestart, silentDatabase)
-    test("query.proxy-restart", tolerating: QueryTests.endedScript) { players in
+    test("query.silent", tolerating: [.sqlUnanswered, .bridgeLost], silentDatabase)
+    test("query.proxy-restart", tolerating: [.sqlUnanswered]) { players in
       for process in mesh.hosts.flatMap({ $0.machine.processes(named: "mesh-sql") }) { kill(process, SIGKILL) }
       for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
     }
   }
 
   /// No map-server may be replaced meanwhile.
-  private func test(_ name: String, tolerating lines: [String] = [], _ body: ([GameClient]) throws -> Void) {
+  private func test(_ name: String, tolerating lines: [KnownLine] = [], _ body: ([GameClient]) throws -> Void) {
     game.test(name, tolerating: lines) {
       defer { for stage in game.stages { stage.dismissAll() } }
       func processes() throws -> String { "\(try ShardLayout.townNames.map(mesh.mapServer))" }

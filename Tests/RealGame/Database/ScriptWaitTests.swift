@@ -193,8 +193,7 @@ struct ScriptWaitTests {
     for list in try rounds() { try expect("the rounds after a move", list, Array(1...list.count)) }
     try waiting(for: "wait_notes", after: {}) { try mesh.killMapServer(of: "geffen") }
     for list in try rounds() { try expect("the rounds after a crash", list, Set(list).sorted()) }
-    try mesh.settle()
-    try DatabaseSuite.pinTowns(game)
+    try mesh.pinTowns()
   }
 
   private func test(_ name: String, _ body: (GameClient, GameClient) throws -> Void) {

@@ -33,7 +33,7 @@ struct VolunteerScene {
   private var checks: PlayChecks { PlayChecks(game.meshed) }
 
   func play() {
-    game.test("volunteer", tolerating: ["matches no call site", "is not on this shard"]) {
+    game.test("volunteer", expecting: [.sqlWithoutCallSite, .sqlAboutAbsentPlayer]) {
       game.meshed.dismissAll()
       defer { game.meshed.dismissAll() }
       try checks.query(

@@ -34,12 +34,14 @@ struct WebsiteTests {
   let game: Game
 
   func play() throws {
-    let lostLink = ["Connection to", "has disconnected", "make_connection", "marked as crashed"]
+    let lostLink: [KnownLine] = [
+      .bridgeLost, .charServerLost, .loginServerLost, .linkLost, .connectionRefused, .tableCrashed,
+    ]
     for (name, scene) in [("logs", logs), ("mapreg", variables), ("shops", shops)] {
       game.test("website." + name, tolerating: lostLink, scene)
       for stage in game.stages { stage.dismissAll() }
     }
-    try DatabaseSuite.pinTowns(game)
+    try game.mesh.pinTowns()
   }
 
   /// Waits until both servers answer with the same `count` rows.

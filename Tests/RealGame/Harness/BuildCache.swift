@@ -44,9 +44,12 @@ struct BuildCache {
     try Command.demand(
       [options.release + "/bin/mesh-ctl", "rathena", "write", root, "--extension", "--yes", "--no-compile-check"],
       folder: options.cache)
+    // Otherwise all suites would measure the changed sources at once.
+    let measuring = try LabJob { _ = try BuildProbe(root: root).measure() }
     _ = try Command.run(["sh", "-c", RebuildCommand.text(for: root)], folder: options.cache, within: 3_600) {
       LabClock.pause(0.2)
     }.demand("the build of the extension")
+    try measuring.finish()
     let script = """
       new=$1 to=$2; shift 2; mkdir "$new/kept" && (cd "$new" && mv "$@" kept) && mv -T "$new/kept" "$to" && rm -r "$new" &&
       find "${to%/*}" -mindepth 1 -maxdepth 1 -mtime +0 -exec rm -r {} +

@@ -22,20 +22,6 @@ struct Consoles {
     }
   }
 
-  /// The char-server loses the bridge. The next bridge repeats unconfirmed saves, and the char-server refuses a second
-  /// copy of a cooldown.
-  static let bridgeRestart: [String] = ["Map-server #0 has disconnected", "-5014' for key 'PRIMARY'"]
-
-  /// Plain rAthena prints these too when a player leaves before the char-server has answered, which is a matter of timing.
-  private static let lateAnswers: [String] = [
-    "intif_parse_Mail_inboxreceived: char not found", "intif_parse_Mail_delete: char not found",
-    "chrif_load_scdata: Player of AID", "chrif_bsdata_received: Player with CID",
-    "intif_parse_StorageReceived: No player online", "chrif_skillcooldown_load: Player of AID",
-    // The char-server's timer returns old mail whether or not its receiver is on a map.
-    "intif_parse_Mail_return: char not found",
-    // The char-server refuses the save of an inventory or cart that had not been loaded yet.
-    ", type: 0).",
-  ]
   /// A script's syntax error follows an empty error line.
   private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error", "script error on"]
   /// rAthena reports these as a warning or a status.
@@ -79,7 +65,7 @@ struct Consoles {
       }
       return nil
     }
-    if let found = find(levels) { return find(lateAnswers) == nil ? found : nil }
+    if let found = find(levels) { return found }
     return find(closedLinks) == nil ? nil : strchr(line, Int32(UInt8(ascii: "["))) ?? line
   }
 }

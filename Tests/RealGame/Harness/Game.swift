@@ -18,9 +18,7 @@ final class Game {
   let verdicts: VerdictWatch
   private let plan: GamePlan
   private let report: Report
-  private var consoles: Consoles = Consoles()
-  /// The patterns of the single map-server's errors.
-  private var ordinaryErrors: Set<String> = []
+  private let complaints: Complaints
 
   /// Installs both servers, but starts none.
   init(_ plan: GamePlan, options: RunOptions, report: Report, folder: String) throws {
@@ -40,6 +38,7 @@ final class Game {
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
+    complaints = Complaints(of: mesh, beside: reference)
     // The node would measure the same build again in every suite.
     if !plan.buildsExtension, let measurements = BuildProbe.userCacheFolder {
       try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
@@ -96,54 +95,49 @@ final class Game {
   func wants(_ name: String) -> Bool { options.wants("\(report.suite)/\(name)") }
 
   /// Runs `body` if the test is wanted. An error fails the test, and later tests still run.
-  /// - Parameter tolerated: see `record`.
-  func test(_ name: String, tolerating tolerated: [String] = [], _ body: () throws -> Void) {
+  func test(
+    _ name: String, expecting expected: [KnownLine] = [], tolerating tolerated: [KnownLine] = [],
+    _ body: () throws -> Void
+  ) {
     guard wants(name) else { return }
     do {
       try body()
-      record(name, problems: [], tolerating: tolerated)
+      record(name, problems: [], expecting: expected, tolerating: tolerated)
     } catch let error as Inapplicable {
       skip(name, because: error.reason)
     } catch {
-      record(name, problems: ["\(error)"], tolerating: tolerated)
+      record(name, problems: ["\(error)"], tolerating: expected + tolerated)
     }
   }
 
-  /// The test also fails for each error that the mesh's servers have printed since the last test, and the single server never.
-  /// - Parameter tolerated: parts of lines that are the correct response to the test's own disturbance.
-  func record(_ name: String, problems: [String], tolerating tolerated: [String] = []) {
-    var problems = problems + verdicts.takeProblems()
-    do { try coverage.harvest() } catch { problems.append("coverage was not recorded: \(error)") }
-    let errors = newErrors().filter { line in !tolerated.contains { line.text.contains($0) } }
-    let places = errors.prefix(8).map {
-      "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)"
+  /// The test also fails for each other error that the mesh's servers have printed since the last test, and the single
+  /// server never.
+  func record(
+    _ name: String, problems: [String], expecting expected: [KnownLine] = [], tolerating tolerated: [KnownLine] = []
+  ) {
+    report.record(name, problems: problems + sideEffects(expecting: expected, tolerating: tolerated))
+  }
+
+  /// For a test that this tree cannot play on a single map-server either. The mesh must have done no harm meanwhile.
+  func skip(_ name: String, because cause: String) {
+    let problems = sideEffects(expecting: [], tolerating: [])
+    if problems.isEmpty { report.skip(name, because: cause) } else { report.record(name, problems: [cause] + problems) }
+  }
+
+  /// Whether the mesh has printed an error since the last test that the single map-server has not printed so far.
+  var meshHasErrors: Bool { complaints.hasUnknownErrors }
+
+  private func sideEffects(expecting expected: [KnownLine], tolerating tolerated: [KnownLine]) -> [String] {
+    // A server may notice a disturbance after the players have recovered from it. `take` reports what is still missing.
+    try? loop.wait(for: "the expected lines", upTo: 20, every: 0.2) { complaints.contain(expected) }
+    let found = complaints.take(expecting: expected, tolerating: tolerated)
+    do {
+      try coverage.note(allowed: found.allowed, printed: found.printed)
+      try coverage.harvest()
+    } catch {
+      return ["coverage was not recorded: \(error)"]
     }
-    report.record(name, problems: problems + places + (errors.count > 8 ? ["\(errors.count - 8) more errors"] : []))
-  }
-
-  /// Only for a test that this tree cannot play on a single map-server either.
-  func skip(_ name: String, because reason: String) {
-    _ = newErrors()
-    report.skip(name, because: reason)
-  }
-
-  /// Lets `body` give the single map-server a chance to print the same errors, if the mesh has new ones.
-  func ifMeshHasErrors(_ body: () -> Void) {
-    let before = consoles
-    defer { consoles = before }
-    if !newErrors().isEmpty { body() }
-  }
-
-  /// One line for each pattern.
-  private func newErrors() -> [Consoles.Line] {
-    ordinaryErrors.formUnion(consoles.read(Rathena.Server.allCases.map(single.rathena.log)).map(\.pattern))
-    var seen = ordinaryErrors
-    let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap { $0.consoles + $0.homeConsoles }
-    return consoles.read(files).filter { line in
-      let pattern = line.pattern
-      // A standby that is stopped while it loads leaves an incomplete line.
-      return seen.insert(pattern).inserted && !ordinaryErrors.contains { $0.utf8.starts(with: pattern.utf8) }
-    }
+    return verdicts.takeProblems() + found.problems
   }
 }
 

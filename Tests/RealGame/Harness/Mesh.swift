@@ -98,6 +98,12 @@ final class Mesh {
     try wait(for: "\(shard) to move to \(host.name)") { serving(shard) === host }
   }
 
+  /// Prontera is on home. Geffen and Payon are on one other host each.
+  func pinTowns() throws {
+    for (town, host) in zip(ShardLayout.townNames, hosts) { try order(["pin", town, host.name, "--yes"]) }
+    try settle()
+  }
+
   func unpin(_ shard: String) throws { try order(["unpin", shard]) }
 
   /// Leaves no pin, so the shard does not return after a later failover.
@@ -125,6 +131,15 @@ final class Mesh {
 
   func killMapServer(of shard: String) throws { kill(try mapServer(of: shard), SIGKILL) }
 
+  /// Kills the standbys too, and returns once the bridge has noticed.
+  func killAllMapServers(of shard: String) throws {
+    let epoch = servers.first { $0.shard == shard && $0.state == .serving }?.epoch
+    for process in mapServers(of: shard) { kill(process, SIGKILL) }
+    try wait(for: "the bridge to notice", every: 0.05) {
+      !servers.contains { $0.shard == shard && $0.state == .serving && $0.epoch == epoch }
+    }
+  }
+
   /// Starts what an operator starts at boot, after `Machine.powerOff`.
   func boot(_ host: Host) throws {
     try host.machine.reconnect()
@@ -137,7 +152,7 @@ final class Mesh {
 
   /// Stops the shard's map-server and its standby while `body` runs.
   func whileFrozen<Value>(_ shard: String, _ body: () throws -> Value) throws -> Value {
-    let processes = hosts.compactMap { $0.mapServer(of: shard) }
+    let processes = mapServers(of: shard)
     for process in processes { kill(process, SIGSTOP) }
     defer { for process in processes { kill(process, SIGCONT) } }
     return try body()
@@ -179,6 +194,9 @@ final class Mesh {
     return process
   }
 
+  /// The serving process and the standbys.
+  func mapServers(of shard: String) -> [pid_t] { hosts.compactMap { $0.mapServer(of: shard) } }
+
   func players() throws -> [PlayerReport] {
     (try home.ask(.bridge(.players(on: nil, after: 0))) as PlayersReply).players
   }
@@ -186,12 +204,13 @@ final class Mesh {
 
   // MARK: Waiting
 
-  /// Waits until every shard has its replicas, a map-server and a standby, and no other map-server is loading.
+  /// Waits until every shard has its replicas, a map-server and a standby, and no other map-server is loading. A pinned
+  /// shard must be back on its host, because a command that a player types during that move is lost.
   func settle() throws { try wait(for: "a settled mesh") { unready().isEmpty } }
 
-  func wait(for what: String, until isDone: () throws -> Bool) throws {
+  func wait(for what: String, every interval: Double = 0.25, until isDone: () throws -> Bool) throws {
     try loop.wait(
-      for: "\(what) (\(unready().joined(separator: "; ")))", upTo: Mesh.loadingLimit, every: 0.5, until: isDone)
+      for: "\(what) (\(unready().joined(separator: "; ")))", upTo: Mesh.loadingLimit, every: interval, until: isDone)
   }
 
   private func unready() -> [String] {
@@ -203,6 +222,12 @@ final class Mesh {
     for state in [BridgeReply.MapServer.State.serving] + (running.count > 1 && plan.hasStandbys ? [.standby] : []) {
       let found = servers.filter { $0.state == state }.map(\.shard)
       lines += shards.filter { !found.contains($0.name) }.map { "\($0.name) has no \(state) map-server" }
+    }
+    for shard in shards {
+      guard let pinned = shard.pinned?.name, running.contains(where: { $0.name == pinned }),
+        !servers.contains(where: { $0.shard == shard.name && $0.state == .serving && $0.host.name == pinned })
+      else { continue }
+      lines.append("\(shard.name) is not at \(pinned) yet")
     }
     guard lines.isEmpty else { return lines }
     // Only an owner knows which replicas are current.

@@ -1,18 +1,19 @@
 import Glibc
 import MeshLab
 
-/// Prints one line for each test of a suite, and applies the list of expected failures.
+/// Prints one line for each test of a suite, and applies the lists of expected failures and of skips.
 final class Report {
   private static let start: Double = LabClock.now
   /// Seconds from which a test's time is noted.
   private static let slowTest: Double = 10
 
   let suite: String
+  private let tree: TreeKind?
   private(set) var hasFailed: Bool = false
   private var lastResultAt: Double = LabClock.now
 
-  init(suite: String) {
-    self.suite = suite
+  init(suite: String, tree: TreeKind? = nil) {
+    (self.suite, self.tree) = (suite, tree)
     _ = Report.start
   }
 
@@ -28,6 +29,7 @@ final class Report {
   func record(_ name: String, problems: [String]) {
     let expected = ExpectedFailure.all.first { $0.test == "\(suite)/\(name)" }
     switch (expected, problems.isEmpty) {
+    case (nil, true) where listedSkip(of: name) != nil: fail(name, "it passes now; remove it from ListedSkip.all")
     case (nil, true): write("passed", name, nil)
     case (.some, true): fail(name, "it passes now; remove it from ExpectedFailure.all")
     case (let expected?, false) where problems.allSatisfy(expected.explains):
@@ -36,7 +38,17 @@ final class Report {
     }
   }
 
-  func skip(_ name: String, because reason: String) { write("skipped", name, reason) }
+  /// The test could not be played.
+  func skip(_ name: String, because cause: String) {
+    guard let listed = listedSkip(of: name) else {
+      return fail(name, "\(cause); ListedSkip.all does not name the test for this kind of tree")
+    }
+    write("skipped", name, "\(listed.reason) (\(cause))")
+  }
+
+  private func listedSkip(of name: String) -> ListedSkip? {
+    ListedSkip.all.first { $0.tree == tree && name.hasPrefix($0.tests) }
+  }
 
   private func fail(_ name: String, _ cause: String) {
     hasFailed = true

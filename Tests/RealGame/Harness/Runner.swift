@@ -30,11 +30,11 @@ struct Runner {
   func run() throws -> Bool {
     var waiting = Suite.all.filter { $0.isSelected(by: options) }.map(\.name)
     let coverage = CoverageReport(logs: logs, suites: waiting, tree: options.tree)
-    try prepare()
+    let kind = try prepare()
     var jobs: [Job] = []
     var hasPassed = true
     while !jobs.isEmpty || !waiting.isEmpty {
-      while jobs.count < jobLimit, !waiting.isEmpty { jobs.append(try start(waiting.removeFirst())) }
+      while jobs.count < jobLimit, !waiting.isEmpty { jobs.append(try start(waiting.removeFirst(), on: kind)) }
       LabClock.pause(0.5)
       for index in jobs.indices.reversed() {
         let hasEnded = !jobs[index].process.isRunning
@@ -46,7 +46,7 @@ struct Runner {
   }
 
   /// Compiles the extension and measures the tree side by side. Each uses one core for most of its time.
-  private func prepare() throws {
+  private func prepare() throws -> TreeKind {
     let start = LabClock.now
     cache.shareWithChildProcesses()
     let measuring = try LabJob { [tree = options.tree] in try BuildProbe(root: tree).measure().profile }
@@ -54,11 +54,13 @@ struct Runner {
     guard let profile = try measuring.finish() else {
       throw LabError("the build of \(options.tree) cannot be measured")
     }
-    Report.write("tree: \(profile.isRenewal ? "renewal" : "pre-renewal")")
+    let kind = try TreeKind(of: options.tree, isRenewal: profile.isRenewal, folder: logs)
+    Report.write("tree: \(kind.rawValue)")
     if hasBuilt { Report.write("time: compiling \(Int(LabClock.now - start)) s") }
+    return kind
   }
 
-  private func start(_ suite: String) throws -> Job {
+  private func start(_ suite: String, on kind: TreeKind) throws -> Job {
     let (folder, log) = (try Lab.scratchFolder(), "\(logs)/\(suite).log")
     unlink(log)
     // The shell is process 1 and collects the servers that have ended. Linux can share CPU time by session, and each
@@ -67,7 +69,7 @@ struct Runner {
       [
         "setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork",
         "--mount-proc", "--kill-child", "bash", "-c", #"mount -t tmpfs none /run && setsid "$@"; exit $?"#, "bash",
-        CommandLine.arguments[0], "suite", suite, "--folder", folder,
+        CommandLine.arguments[0], "suite", suite, "--folder", folder, "--kind", kind.rawValue,
       ] + options.arguments
     Report.write("\(suite): starting in \(folder)")
     let process = try LabProcess(name: suite, executable: "/usr/bin/env", arguments: words, logPath: log)

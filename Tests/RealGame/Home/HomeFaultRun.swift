@@ -16,10 +16,8 @@ final class HomeFaultRun {
   }
 
   /// What map-servers and the char-server correctly report while home is away.
-  private static let symptoms: [String] = [
-    "buildin_warp: moving player", "map server change failed", "has disconnected", "Connection to Login Server lost",
-    "the node did not get the final state", "accept failed (error 103",
-    "Ended a script of 'Parity', whose SQL",
+  private static let symptoms: [KnownLine] = [
+    .warpFailed, .crossingRefused, .bridgeLost, .charServerLost, .loginServerLost, .finalStateUnsent, .sqlUnanswered,
   ]
 
   private let game: Game
@@ -69,7 +67,7 @@ final class HomeFaultRun {
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
       guard gated >= DatabaseSuite.roundTrip * 1_000 else { throw LabError("replies do not wait for a replica") }
     }
-    if game.wants("move") { try round("move") { _ in try moveWhileWatched() } }
+    if game.wants("move") || game.wants("deploy") { try round("move") { _ in try moveWhileWatched() } }
     game.test("deploy") { try deployElsewhere() }
     if game.wants("faults") {
       try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
@@ -114,7 +112,6 @@ final class HomeFaultRun {
 
   private func deployElsewhere() throws {
     let home = mesh.home
-    guard home !== mesh.hosts[0] else { throw Inapplicable(reason: "home has not moved") }
     let script = "function\tscript\tHomeDeployed\t{ return 1; }\n"
     try Files.append(script, to: home.nodeFolder + "/home-rathena/npc/home-deployed.txt")
     try Files.append("\nnpc: npc/home-deployed.txt\n", to: home.nodeFolder + "/home-rathena/npc/scripts_custom.conf")

@@ -17,7 +17,7 @@ enum HomeFigures {
     let longestPing = pings(of: watcher, in: game.loop)
     try game.loop.run(for: 15)
     let usual = longestPing()
-    game.test("destroy", tolerating: ["buildin_warp: moving player", "map server change failed", "has disconnected"]) {
+    game.test("destroy", tolerating: [.warpFailed, .crossingRefused, .bridgeLost]) {
       let (survivors, start) = (homes.replicas, LabClock.now)
       _ = try homes.strike(.destroy)
       var crossedAt: Double?

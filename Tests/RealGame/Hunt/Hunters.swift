@@ -27,9 +27,10 @@ final class Hunters {
     verbs: ["gain": "getexp 10, 10; getitem \(loot), 1;"],
     items: stacks.map { "{Id: \($0), AegisName: Hunt_\($0), Name: Loot \($0), Type: Etc}" })
 
+  /// For benchmarks, whose map-servers must carry the load of a real world.
   static var plan: GamePlan {
     let shards = shardFields.map { "shard \($0[0]): \($0.joined(separator: " "))\n" }
-    return GamePlan(shards: shards.joined() + "auto 1\n", contents: [content])
+    return GamePlan(shards: shards.joined() + "auto 1\n", contents: [content], hasWholeWorld: true)
   }
 
   /// Pins the fields' shards: one at home, one at the second host, and two at the third.
@@ -151,8 +152,24 @@ final class Hunters {
       if let prey, round % 3 == 0 {
         player.use(skill: Hunters.bash, on: prey.id)
       } else {
-        ParityFigures.act(player, &chance)
+        roam(player)
       }
     }
+  }
+
+  /// Picks up loot, attacks a monster in view, or takes a few steps.
+  private func roam(_ player: GameClient) {
+    let (x, y) = player.view.cell
+    func distance(_ otherX: Int, _ otherY: Int) -> Int { max(abs(otherX - x), abs(otherY - y)) }
+    if let loot = player.view.groundItems.values.min(by: { distance($0.x, $0.y) < distance($1.x, $1.y) }),
+      chance.below(2) == 0
+    {
+      return distance(loot.x, loot.y) <= 1 ? player.reach(for: loot) : player.walk(x: loot.x, y: loot.y)
+    }
+    let monsters = player.view.units.values.filter(\.isMonster)
+    if let prey = monsters.min(by: { distance($0.x, $0.y) < distance($1.x, $1.y) }), chance.below(3) != 0 {
+      return distance(prey.x, prey.y) <= 1 ? player.attack(prey.id) : player.walk(x: prey.x, y: prey.y)
+    }
+    player.walk(x: x - 6 + chance.below(13), y: y - 6 + chance.below(13))
   }
 }

@@ -57,8 +57,8 @@ struct OverloadTests {
     let reloads = zip(crowd, loads).count { $0.loads != $1 }
     let problems = [
       (longest > OverloadTests.longestPing, "a ping took \(longest.shown) s"),
-      // A few hunters walk through portals. A lost map-server or link affects at least a whole door.
-      (reloads > crowd.count / 4, "\(reloads) players had to load their map again"),
+      // The fields have no portals, so only a re-entry makes a player load a map.
+      (reloads > 0, "\(reloads) players had to enter again"),
       (self.epochs() != epochs, "a shard has changed its owner"),
       (growth > OverloadTests.mostGrowth, "a node has grown by \(Int(growth)) MB"),
       (!codes.contains(OverloadTests.code(for: slowdown)), "`status` has only the warnings \(codes)"),

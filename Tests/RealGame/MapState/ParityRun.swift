@@ -126,7 +126,7 @@ final class ParityRun {
     }
     game.record(
       "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [],
-      tolerating: disturbance == .restart ? Consoles.bridgeRestart : [])
+      tolerating: disturbance == .restart ? [.bridgeLost, .cooldownRepeated] : [])
     try loop.run(for: ParityRun.entryTime)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }

@@ -42,8 +42,7 @@ final class NetworkScenes {
 
   func play(_ scenes: [NetworkScene]) throws {
     for scene in scenes {
-      // A host that has lost a shard while cut off stops that map-server, and must not take its state any more.
-      game.test(scene.rawValue, tolerating: scene == .cutHome ? ["the node did not get the final state"] : []) {
+      game.test(scene.rawValue, tolerating: scene == .cutHome ? [.finalStateUnsent] : []) {
         try mesh.settle()
         if !players.arePresent { try players.logIn(on: game.meshed) }
         let faults = try play(scene).filter { !$0.holds }.map(\.fault)

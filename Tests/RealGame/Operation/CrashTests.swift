@@ -35,13 +35,12 @@ struct CrashTests {
       "summoned": #"return mobcount("prt_fild08", "LoopBug::OnProbe");"#,
       "complain": #"for (.@i = 0; .@i < 3; .@i++) errormes "a <b>complaint</b>";"#,
     ], files: [path: script, "conf/import/map_conf.txt": "\nnpc: \(path)\n"])
-  private static let crashNotices: [String] = ["crash signal", "has crashed"]
 
   let game: Game
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    game.test("crashes.console", tolerating: ["complaint"], readConsole)
+    game.test("crashes.console", expecting: [.complaint], readConsole)
     contain("character", cause: "SIGFPE", line: 2) { try keepOut(bug: 1, awaitMeasure: $0) }
     contain("script", cause: "SIGFPE", line: 9, suspend)
     guard game.options.isFull else { return }
@@ -75,7 +74,7 @@ struct CrashTests {
 
   /// - Parameter scene: causes the crashes, and then calls its argument to wait for the measure.
   private func contain(_ name: String, cause: String, line: Int, _ scene: (() throws -> CrashMeasure) throws -> Void) {
-    game.test("crashes." + name, tolerating: CrashTests.crashNotices) {
+    game.test("crashes." + name, expecting: cause == "hang" ? [] : [.crashSignal, .crashSave]) {
       defer {
         game.meshed.dismissAll()
         try? liftAll()
@@ -112,7 +111,7 @@ struct CrashTests {
   private func awaitColdStart() throws {
     let shard = try mesh.shard(of: "prontera")
     func setNiceness(_ value: Int) {
-      for process in mesh.hosts.compactMap({ $0.mapServer(of: shard) }) {
+      for process in mesh.mapServers(of: shard) {
         // The file exists if Linux shares CPU time by session.
         guard let file = fopen("/proc/\(process)/autogroup", "we") else { continue }
         fputs("\(value)", file)

@@ -9,15 +9,13 @@ struct DatabaseOutageTests {
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
   private static let apple: Int = 512
-  /// Plain rAthena reports each failed statement too, and cannot start without its database, as home's standby after the
-  /// node's restart. The bridge closes its link on purpose.
-  private static let symptoms: [String] = ["DB error", "Failed to save", "Couldn't connect with", "has disconnected"]
+  private static let symptoms: [KnownLine] = [
+    .databaseReadOnly, .databaseUnreachable, .startWithoutDatabase, .bridgeLost,
+  ]
 
   let game: Game
   /// Each has one player.
   var places: [Stage.Place] = [.prontera]
-  /// Waits until pinned shards are back on their hosts. A move would drop the mail scene's commands.
-  var awaitPins: () throws -> Void = {}
   private var mesh: Mesh { game.mesh }
 
   func play() {
@@ -74,7 +72,7 @@ struct DatabaseOutageTests {
   /// The char-server's refusal is waiting for the check that finds the outage.
   private func refusedMail() throws {
     defer { cleanUp() }
-    try awaitPins()
+    try mesh.settle()
     let apple = DatabaseOutageTests.apple
     let players = try game.meshed.newPlayers([.init(place: .prontera, items: [apple: 3]), .init(place: .prontera)])
     guard let check = mesh.home.machine.processes(named: "mesh-logs", with: "--check-writes").first else {

@@ -10,11 +10,11 @@ struct RaceTests {
     verbs: [
       // Changes what only a periodic or final save contains.
       "bleed": "heal -1, 0;",
-      // Keeps the map-server busy for some milliseconds, and then ends the player's session in the same round.
+      // MILLISECONDS [CHARACTER]: keeps the map-server busy, and then ends a session in the same round.
       "quit": """
       freeloop 1;
       for (.@end = gettimetick(0) + atoi(getarg(0)); gettimetick(0) < .@end;) .@rounds++;
-      atcommand "@kick " + strcharinfo(0);
+      atcommand "@kick " + (getarg(1) == "" ? strcharinfo(0) : getarg(1));
       """,
       "conquer": "setcastledata getarg(0), CD_GUILD_ID, getcharid(2);",
       "owner": "return getcastledata(getarg(0), CD_GUILD_ID);",
@@ -88,7 +88,7 @@ struct RaceTests {
     }
   }
 
-  /// The player asks for an attachment and leaves in one round of the map-server.
+  /// The player asks for an attachment and leaves in one round of the map-server, so the attachment must stay in its mail.
   private func leaveWithTheRequest(_ player: GameClient) throws {
     try player.openMailbox(containing: 100)
     let mapServer = try mesh.mapServer(of: try mesh.shard(of: player.map))
@@ -100,6 +100,10 @@ struct RaceTests {
       try game.loop.run(for: 0.5)
     }
     try expectOneGift(of: player)
+    // Without this check, the second copy that the mesh mails after a late answer would let the test pass.
+    guard try number("SELECT zeny FROM mail WHERE id = 100") == RaceTests.gift else {
+      throw LabError("the map-server has asked for the attachment of a player who had left")
+    }
   }
 
   /// The node passes the attachment on while the map-server is busy, and the player leaves before the map-server reads it.
@@ -244,7 +248,7 @@ struct RaceTests {
   /// The standby takes longer to load the new files than the 30 s after which the serving map-server is due.
   private func deployWithSlowStandby(_ player: GameClient) throws {
     let shard = try mesh.shard(of: player.map)
-    func processes() -> Set<pid_t> { Set(mesh.hosts.compactMap { $0.mapServer(of: shard) }) }
+    func processes() -> Set<pid_t> { Set(mesh.mapServers(of: shard)) }
     let (serving, old) = (try mesh.mapServer(of: shard), processes())
     var (heldUntil, isOver, hasServed): (Double?, Bool, Bool) = (nil, false, false)
     defer { isOver = true }

@@ -22,16 +22,12 @@ final class ShopSurvival {
   /// Jellopy, which buying stores may buy, and Apple.
   private static let (item, goods): (Int, Int) = (909, 512)
   private static let stock: Int = 50
-  /// What a killed or stopped server's peers print, on plain rAthena too.
-  private static let lostLinks: [String] = [
-    "Connection to", "has disconnected", "make_connection", "marked as crashed",
+  private static let lostLinks: [KnownLine] = [
+    .bridgeLost, .charServerLost, .loginServerLost, .linkLost, .connectionRefused, .tableCrashed,
   ]
-  /// The shutdown stops the database at the same time as rAthena's own servers.
-  private static let lostDatabase: [String] = ["Can't connect to server", "Lost connection to server", "has gone away"]
 
   /// - Parameter shards: whether each town has its own.
   static func plan(hosts: [Int], shards: Bool) -> GamePlan {
-    let names = towns.map(\.map)
     let content = SceneContent(
       script: towns.map { "\($0.map),\($0.x - 2),\($0.y),4\tmarketshop\tMarket#\($0.map)\t83,\(goods):100:\(stock)" }
         .joined(separator: "\n"),
@@ -52,7 +48,7 @@ final class ShopSurvival {
           + ["direction", "head_direction", "sit"].map { "feature.autotrade_\($0): -1\n" }.joined()
       ])
     return GamePlan(
-      hosts: hosts, shards: shards ? names.map { "shard \($0): \($0)\n" }.joined() : ShardLayout.single,
+      hosts: hosts, shards: shards ? "shard prontera: prontera\nauto 1\n" : ShardLayout.single,
       contents: [content], startsPlain: true)
   }
 
@@ -106,7 +102,7 @@ final class ShopSurvival {
     }
     game.record(
       name, problems: [],
-      tolerating: ShopSurvival.lostLinks + (name == "reboot.shutdown" ? ShopSurvival.lostDatabase : []))
+      tolerating: ShopSurvival.lostLinks + (name == "reboot.shutdown" ? [.databaseUnreachable] : []))
   }
 
   // MARK: The operator

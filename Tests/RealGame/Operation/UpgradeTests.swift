@@ -19,11 +19,7 @@ struct UpgradeTests {
 
   func play() throws {
     guard game.options.earlierRelease != nil else { throw LabError("this suite needs --earlier-release") }
-    do {
-      try game.startMesh()
-    } catch let error where "\(error)".contains("src/custom/mesh") || "\(error)".contains("custom/mesh/") {
-      return game.skip("nodes", because: "the extension of version 0.1.0 does not compile on this tree")
-    }
+    try game.startMesh()
     var count = 0
     /// A new player, because the node under the last one's door may have stopped.
     func countOn() throws {
@@ -34,8 +30,7 @@ struct UpgradeTests {
       guard answer == "\(count)" else { throw LabError("the script counts \(answer) instead of \(count)") }
     }
 
-    // The bridge restarts, and a node of 0.1.0 mixes the lines of a map-server's errors with its other output.
-    game.test("nodes", tolerating: ["has disconnected", "[Error]"]) {
+    game.test("nodes", expecting: [.bridgeLost]) {
       try countOn()
       for host in mesh.hosts.reversed() {
         try host.upgrade(to: game.options.release)

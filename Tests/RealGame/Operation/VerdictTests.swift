@@ -4,7 +4,9 @@ import MeshLab
 
 /// What `status` on all hosts, `doctor` and the dashboard say during each outage, and whether the command that they name helps.
 struct VerdictTests {
-  private static let lostLinks: [String] = ["Connection to", "has disconnected", "make_connection"]
+  private static let lostLinks: [KnownLine] = [
+    .bridgeLost, .charServerLost, .loginServerLost, .linkLost, .connectionRefused,
+  ]
   private static let dashboard: String = "127.0.0.1:8711"
 
   let game: Game

@@ -122,7 +122,7 @@ struct WorkspaceTests {
         let (program, loads) = (tree.root + "/map-server", players[0].loads)
         guard rename(program, program + ".away") == 0 else { throw LabError("cannot rename \(program)") }
         defer { rename(program + ".away", program) }
-        for process in mesh.hosts.reversed().compactMap({ $0.mapServer(of: shard) }) { kill(process, SIGKILL) }
+        for process in mesh.mapServers(of: shard).reversed() { kill(process, SIGKILL) }
         try mesh.wait(for: "the player's return") { players[0].loads > loads }
         try mesh.move(shard, to: mesh.home)
         try mesh.settle()
@@ -144,7 +144,7 @@ struct WorkspaceTests {
         }
       }
     }
-    game.test("workspace.linked-files", tolerating: ["cannot be reloaded in place"]) {
+    game.test("workspace.linked-files") {
       let (player, loads) = (players[0], players[0].loads)
       try tree.replace(WorkspaceTests.stallPath, with: WorkspaceTests.stall(1))
       _ = try mesh.deploy(["--no-trial"]).demand("mesh-ctl deploy")
@@ -164,7 +164,7 @@ struct WorkspaceTests {
       let program = host.nodeFolder + "/rathena/map-server"
       chmod(program, 0o600)
       defer { chmod(program, 0o755) }
-      for process in mesh.hosts.compactMap({ $0.mapServer(of: shard) }) { kill(process, SIGKILL) }
+      for process in mesh.mapServers(of: shard) { kill(process, SIGKILL) }
       let shards = try mesh.shards().map(\.name)
       try mesh.wait(for: "all shards to leave \(host.name)") {
         shards.allSatisfy { mesh.serving($0).map { $0 !== host } == true }

@@ -14,11 +14,7 @@ final class RandomPlayRun {
 
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
-  /// A warp fails while its shard has no successor or the char-server is away. MariaDB repairs its tables
-  /// after a power loss.
-  private static let crashSymptoms: [String] = [
-    "buildin_warp: moving player", "map server change failed", "is marked as crashed",
-  ]
+  private static let crashSymptoms: [KnownLine] = [.warpFailed, .crossingRefused, .tableCrashed]
 
   private let game: Game
   private let economy: Economy
@@ -66,12 +62,7 @@ final class RandomPlayRun {
   }
 
   private func playOn(until end: Double) throws {
-    var resources: ResourceLog
-    do {
-      resources = ResourceLog(game.mesh, spared: try saboteur.spare())
-    } catch let error as Inapplicable {
-      return game.skip("resources", because: error.reason)
-    }
+    var resources = ResourceLog(game.mesh, spared: try saboteur.spare())
     while LabClock.now < end || resources.count < ResourceLog.leastSamples {
       let faults = (0...chance.below(3)).map { _ in Saboteur.Fault.allCases[chance.below(Saboteur.Fault.allCases.count)]
       }
@@ -79,7 +70,7 @@ final class RandomPlayRun {
       try resources.sample()
     }
     game.record("resources", problems: resources.growth())
-    guard RandomPlayRun.chosenLength == nil else { return game.skip("log-expiry", because: "play was shortened") }
+    guard RandomPlayRun.chosenLength == nil else { return Report.note("shortened play has no test `log-expiry`") }
     game.test("log-expiry") { [resources] in
       try game.loop.wait(for: "a log segment to be an hour old", upTo: 1_800, every: 5) { resources.isSegmentDue }
       if let path = resources.keptSegment { throw LabError("the store has kept \(path) for over an hour") }

@@ -58,7 +58,7 @@ struct PermitScene {
   }
 
   func play() {
-    game.test("permits.unsigned", tolerating: ["does not take it over", "PermitRogue"]) {
+    game.test("permits.unsigned") {
       try PlayRun(game: game).placeTowns()
       defer { game.meshed.dismissAll() }
       let checks = PlayChecks(game.meshed)

@@ -11,7 +11,7 @@ extension ShardCast {
       try meanwhile()
       return try observe()
     }
-    let (hosts, loads) = (shards.map(mesh.serving), players.map(\.loads))
+    let loads = players.map(\.loads)
     for process in try shards.map(mesh.mapServer) { kill(process, SIGKILL) }
     try meanwhile()
     try stage.loop.wait(for: "the players' return", upTo: Mesh.loadingLimit) {
@@ -19,7 +19,7 @@ extension ShardCast {
     }
     try pause()
     let observation = Result(catching: observe)
-    try mesh.wait(for: "the shards' return") { zip(shards, hosts).allSatisfy { mesh.serving($0) === $1 } }
+    try mesh.settle()
     return try observation.get()
   }
 }

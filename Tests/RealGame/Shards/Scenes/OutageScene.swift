@@ -146,14 +146,6 @@ final class OutageScene: ShardScene {
     try cast.pause()
   }
 
-  /// A pinned shard returns to its host, and a command that is typed during that move is lost.
-  private static func awaitPinnedHost(of shard: String, _ cast: ShardCast) throws {
-    guard let mesh = cast.mesh, let pinned = try mesh.shards().first(where: { $0.name == shard })?.pinned else {
-      return
-    }
-    try mesh.wait(for: "\(shard) to return") { mesh.serving(shard)?.name == pinned.name }
-  }
-
   private func login(_ name: String, _ title: String, action: @escaping (Mesh) throws -> Void) -> ShardRow {
     ShardRow(name, title) { cast in
       let bob = try cast.player("Bob", at: .geffen)
@@ -182,7 +174,7 @@ final class OutageScene: ShardScene {
 
   /// A restored monster keeps its id, even if the successor's id counter has not reached that id yet.
   private static func id(_ cast: ShardCast) throws -> String {
-    try awaitPinnedHost(of: "geffen", cast)
+    try cast.mesh?.settle()
     let bob = try cast.player("Bob", at: .geffen)
     func find(_ kind: Int) throws -> Int { try cast.stage.monster(kind, on: bob.map, askedBy: bob) }
     try cast.ask(bob, "crowds 3")
@@ -226,7 +218,7 @@ final class OutageScene: ShardScene {
       try disturb(player, cast) { try $0.killMapServer(of: shard) }
       try awaitCalls()
       _ = try ann.insist("stopcalls")
-      try awaitPinnedHost(of: shard, cast)
+      try cast.mesh?.settle()
       _ = try player.insist("entries")
       try cast.pause()
     }
@@ -242,8 +234,7 @@ final class OutageScene: ShardScene {
     return try cast.change(of: "called", askedBy: ann) {
       if let mesh = cast.mesh {
         try mesh.settle()
-        for process in mesh.hosts.compactMap({ $0.mapServer(of: "geffen") }) { kill(process, SIGKILL) }
-        try mesh.wait(for: "the bridge to notice") { mesh.serving("geffen") == nil }
+        try mesh.killAllMapServers(of: "geffen")
         try cast.pause()
       }
       try cast.ask(ann, "calltwice")

@@ -1,4 +1,3 @@
-import Glibc
 import MeshLab
 
 /// What scripts and GMs change for the whole game: battle flags, drops, item data, day and night.
@@ -172,11 +171,8 @@ final class SettingsScene: ShardScene {
   private static func happyHour(_ cast: ShardCast) throws -> String {
     let players = try townsfolk(cast)
     try cast.mesh?.settle()
-    let (draw, geffen) = (try agreed("draw", by: players, cast), cast.mesh?.serving("geffen"))
-    if let mesh = cast.mesh {
-      for process in mesh.hosts.compactMap({ $0.mapServer(of: "geffen") }) { kill(process, SIGKILL) }
-      try mesh.wait(for: "the bridge to notice") { mesh.serving("geffen") == nil }
-    }
+    let draw = try agreed("draw", by: players, cast)
+    try cast.mesh?.killAllMapServers(of: "geffen")
     for verb in ["happyhour", "festival"] { try cast.ask(players[0], verb) }
     try cast.pause(1)
     let present = [players[0], players[2]]
@@ -184,7 +180,6 @@ final class SettingsScene: ShardScene {
     let after = try cast.afterFailover(of: ["prontera"], awaiting: [players[0]]) {
       try agreed("settings", by: present, cast)
     }
-    try cast.mesh?.wait(for: "Geffen's return") { cast.mesh?.serving("geffen") === geffen }
     try cast.mesh?.settle()
     let last = try state(of: players, cast)
     let rest = try

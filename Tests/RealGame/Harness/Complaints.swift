@@ -1,0 +1,62 @@
+/// Judges the errors that the mesh's servers print, by those of the single map-server and by a test's known lines.
+final class Complaints {
+  struct Findings {
+    let allowed: [KnownLine]
+    let printed: [KnownLine]
+    let problems: [String]
+  }
+
+  private static let mostShown: Int = 8
+
+  private let mesh: Mesh
+  private let single: Rathena
+  private var consoles: Consoles = Consoles()
+  /// The patterns of the single map-server's errors.
+  private var ordinary: Set<String> = []
+  /// The mesh's lines since the last test, by pattern.
+  private var recent: [String: Consoles.Line] = [:]
+
+  init(of mesh: Mesh, beside single: Rathena) { (self.mesh, self.single) = (mesh, single) }
+
+  var hasUnknownErrors: Bool {
+    read()
+    return !errors(besides: KnownLine.lateAnswers).isEmpty
+  }
+
+  func contain(_ lines: [KnownLine]) -> Bool {
+    guard !lines.isEmpty else { return true }
+    read()
+    return lines.allSatisfy(wasPrinted)
+  }
+
+  /// Ends a test.
+  func take(expecting expected: [KnownLine], tolerating tolerated: [KnownLine]) -> Findings {
+    read()
+    defer { recent = [:] }
+    let allowed = expected + tolerated + KnownLine.lateAnswers
+    let (printed, errors) = (allowed.filter(wasPrinted), errors(besides: allowed))
+    for line in printed { Report.note("known line `\(line.pattern)`: \(line.reason)") }
+    let shown = errors.prefix(Complaints.mostShown).map {
+      "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)"
+    }
+    let more = errors.count > shown.count ? ["\(errors.count - shown.count) more errors"] : []
+    let missing = expected.filter { !printed.contains($0) }.map { "no server has printed the expected `\($0.pattern)`" }
+    return Findings(allowed: allowed, printed: printed, problems: shown + more + missing)
+  }
+
+  private func wasPrinted(_ line: KnownLine) -> Bool { recent.values.contains { line.matches($0.text) } }
+
+  private func errors(besides allowed: [KnownLine]) -> [Consoles.Line] {
+    recent.values.filter { line in
+      // A standby that is stopped while it loads leaves an incomplete line.
+      !ordinary.contains(line.pattern) && !allowed.contains { $0.matches(line.text) }
+        && !ordinary.contains { $0.utf8.starts(with: line.pattern.utf8) }
+    }.sorted { ($0.file, $0.text) < ($1.file, $1.text) }
+  }
+
+  private func read() {
+    ordinary.formUnion(consoles.read(Rathena.Server.allCases.map(single.log)).map(\.pattern))
+    let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap { $0.consoles + $0.homeConsoles }
+    for line in consoles.read(files) { recent[line.pattern] = line }
+  }
+}
