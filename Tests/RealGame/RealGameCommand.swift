@@ -8,7 +8,7 @@ struct RealGameCommand: ParsableCommand {
     commandName: "mesh-real-game",
     abstract: "Play on a mesh and on a single map-server of a real rAthena, and compare.",
     discussion:
-      "`bootstrap/test --rathena DIR` runs this. It needs root for namespaces, and about 6 GB of memory for each job.",
+      "`bootstrap/test --rathena DIR` runs this. It needs root for namespaces, and about 12 GB of memory.",
     subcommands: [RunCommand.self, SuiteCommand.self, CoverageCommand.self], defaultSubcommand: RunCommand.self)
 }
 
@@ -16,7 +16,7 @@ struct RunCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(commandName: "run", abstract: "Run the suites.")
 
   @OptionGroup var options: RunOptions
-  @Option(help: "Suites that run at the same time.") var jobs: Int = 3
+  @Option(help: "The most suites that run at the same time.") var jobs: Int = 8
   @Option(help: "The folder for each suite's output.") var logs: String
 
   func validate() throws {

@@ -53,12 +53,11 @@ final class GameLoop {
   ) throws {
     let end = LabClock.now + (seconds ?? patience)
     let start = LabClock.now
-    defer {
-      let time = LabClock.now - start
-      if time >= GameLoop.longWait { Report.note("waited \(Int(time)) s for \(what().prefix(200))") }
-    }
+    var subject: String?
+    defer { if let subject { Report.note("waited \(Int(LabClock.now - start)) s for \(subject.prefix(200))") } }
     while try !isDone() {
       guard LabClock.now < end else { throw LabError("timed out waiting for \(what())") }
+      if subject == nil, LabClock.now > start + GameLoop.longWait { subject = what() }
       try run(for: interval)
     }
   }

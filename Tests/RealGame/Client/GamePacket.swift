@@ -1,3 +1,5 @@
+import Glibc
+
 /// One packet between a game client and a server, including its two-byte id.
 struct GamePacket {
   enum Field {
@@ -67,9 +69,23 @@ struct GamePacket {
 
   /// The zero-terminated text that follows the first occurrence of `marker`.
   func text(after marker: String) -> String? {
-    bytes.firstRange(of: marker.utf8).map {
-      String(decoding: bytes[$0.upperBound...].prefix { $0 != 0 }, as: UTF8.self)
+    // Every wait calls this for every packet, and Swift's own search is slow.
+    let size = marker.utf8.count
+    let end: Int? = marker.withCString { marker in
+      bytes.withUnsafeBytes { bytes in
+        guard let start = bytes.baseAddress else { return nil }
+        var offset = 0
+        while offset + size <= bytes.count,
+          let found = memchr(start + offset, Int32(marker[0]), bytes.count - size - offset + 1)
+        {
+          offset = UnsafeRawPointer(found) - start
+          if memcmp(found, marker, size) == 0 { return offset + size }
+          offset += 1
+        }
+        return nil
+      }
     }
+    return end.map { String(decoding: bytes[$0...].prefix { $0 != 0 }, as: UTF8.self) }
   }
 
   private func number(at offset: Int, size: Int) -> Int {

@@ -116,16 +116,19 @@ struct QueryTests {
     }
     test("query.ping") { try measurePing(beside: $0[1]) }
     test("query.locked", lockedTable)
-    test("query.silent", tolerating: [.sqlUnanswered, .bridgeLost], silentDatabase)
-    test("query.proxy-restart", tolerating: [.sqlUnanswered]) { players in
+    test("query.silent", expecting: [.sqlUnanswered], tolerating: [.bridgeLost], silentDatabase)
+    test("query.proxy-restart", tolerating: [.sqlProxyLost]) { players in
       for process in mesh.hosts.flatMap({ $0.machine.processes(named: "mesh-sql") }) { kill(process, SIGKILL) }
       for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
     }
   }
 
   /// No map-server may be replaced meanwhile.
-  private func test(_ name: String, tolerating lines: [KnownLine] = [], _ body: ([GameClient]) throws -> Void) {
-    game.test(name, tolerating: lines) {
+  private func test(
+    _ name: String, expecting expected: [KnownLine] = [], tolerating lines: [KnownLine] = [],
+    _ body: ([GameClient]) throws -> Void
+  ) {
+    game.test(name, expecting: expected, tolerating: lines) {
       defer { for stage in game.stages { stage.dismissAll() } }
       func processes() throws -> String { "\(try ShardLayout.townNames.map(mesh.mapServer))" }
       let before = try processes()

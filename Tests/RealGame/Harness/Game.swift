@@ -23,11 +23,14 @@ final class Game {
   /// Installs both servers, but starts none.
   init(_ plan: GamePlan, options: RunOptions, report: Report, folder: String) throws {
     (self.plan, self.options, self.report) = (plan, options, report)
+    let profile = try options.measureTree()
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
       let contents = [.common] + plan.contents
-      if !plan.hasWholeWorld { try SmallWorld(for: contents, shards: plan.shards).apply(to: tree) }
+      if !plan.hasWholeWorld {
+        try SmallWorld(for: contents, shards: plan.shards).apply(to: tree, isRenewal: profile.isRenewal)
+      }
       try tree.add(contents)
       try plan.edit(tree)
       return try Rathena(tree, on: machine, loop: loop)
@@ -43,9 +46,6 @@ final class Game {
     if !plan.buildsExtension, let measurements = BuildProbe.userCacheFolder {
       try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
       try Command.demand(["cp", "-a", measurements, mesh.home.nodeFolder + "/data/build-cache"], folder: folder)
-    }
-    guard let profile = try BuildProbe(root: home.tree.root).measure().profile else {
-      throw LabError("the build of \(options.tree) cannot be measured")
     }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)

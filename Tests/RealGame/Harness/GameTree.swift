@@ -12,7 +12,6 @@ struct GameTree {
   }
 
   static let scriptPath: String = "npc/added.txt"
-  private static let longestHeader: Int = 32 << 10
 
   let root: String
 
@@ -56,11 +55,17 @@ struct GameTree {
 
   func replaceAddedScript(with text: String) throws { try replace(GameTree.scriptPath, with: text + "\n") }
 
-  /// Keeps the database's header. A tree may lack the file.
-  func removeEntries(of path: String) throws {
-    let start = Files.bytes("\(root)/\(path)").prefix(GameTree.longestHeader)
-    guard let body = start.firstRange(of: "\nBody:".utf8) else { return }
-    try Files.replace("\(root)/\(path)", with: Array(start[...body.lowerBound]))
+  /// Removes all other entries of a database, also those that have no id. A tree may lack the file.
+  func keepEntries(of path: String, withIDs ids: [ClosedRange<Int>]) throws {
+    guard Files.exists("\(root)/\(path)") else { return }
+    let isWanted = (ids.map { "$3 + 0 >= \($0.lowerBound) && $3 + 0 <= \($0.upperBound)" } + ["0"]).joined(
+      separator: " || ")
+    let program = """
+      /^Body:/ { isLeftOut = \(ids.isEmpty ? 1 : 0) } /^Footer:/ { isLeftOut = 0 }
+      /^  - / { isLeftOut = !($2 == "Id:" && (\(isWanted))) } !isLeftOut
+      """
+    let script = #"awk "$1" "$2" >"$2.new" && mv "$2.new" "$2""#
+    try Command.demand(["sh", "-c", script, "sh", program, "\(root)/\(path)"], folder: root)
   }
 
   /// Puts the entries at the start of the body, because a footer may follow it.

@@ -1,4 +1,7 @@
 import ArgumentParser
+import MeshLab
+import RathenaTree
+import WorldData
 
 /// What the runner and each suite's process are told.
 struct RunOptions: ParsableArguments {
@@ -25,6 +28,14 @@ struct RunOptions: ParsableArguments {
     for name in only where !Suite.all.contains(where: { $0.name == name.prefix { $0 != "/" } }) {
       throw ValidationError("\(name) is in none of the suites \(Suite.all.map(\.name).joined(separator: ", "))")
     }
+  }
+
+  /// Compiles for some seconds at the first call for a tree.
+  func measureTree() throws -> BuildProfile {
+    guard let profile = try BuildProbe(root: tree).measure().profile else {
+      throw LabError("the build of \(tree) cannot be measured")
+    }
+    return profile
   }
 
   /// - Parameter name: of a test with its suite, or the start of such names.

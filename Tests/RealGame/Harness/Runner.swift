@@ -1,6 +1,5 @@
 import Glibc
 import MeshLab
-import RathenaTree
 import WorldData
 
 /// Runs suites side by side, each in a process with network, mount and process namespaces of its own.
@@ -33,8 +32,12 @@ struct Runner {
     let kind = try prepare()
     var jobs: [Job] = []
     var hasPassed = true
+    var processor = ProcessorWatch()
     while !jobs.isEmpty || !waiting.isEmpty {
-      while jobs.count < jobLimit, !waiting.isEmpty { jobs.append(try start(waiting.removeFirst(), on: kind)) }
+      if !waiting.isEmpty, jobs.isEmpty || jobs.count < jobLimit && processor.hasRoom() {
+        jobs.append(try start(waiting.removeFirst(), on: kind))
+        processor = ProcessorWatch()
+      }
       LabClock.pause(0.5)
       for index in jobs.indices.reversed() {
         let hasEnded = !jobs[index].process.isRunning
@@ -49,11 +52,9 @@ struct Runner {
   private func prepare() throws -> TreeKind {
     let start = LabClock.now
     cache.shareWithChildProcesses()
-    let measuring = try LabJob { [tree = options.tree] in try BuildProbe(root: tree).measure().profile }
+    let measuring = try LabJob(options.measureTree)
     let hasBuilt = try cache.build()
-    guard let profile = try measuring.finish() else {
-      throw LabError("the build of \(options.tree) cannot be measured")
-    }
+    let profile = try measuring.finish()
     let kind = try TreeKind(of: options.tree, isRenewal: profile.isRenewal, folder: logs)
     Report.write("tree: \(kind.rawValue)")
     if hasBuilt { Report.write("time: compiling \(Int(LabClock.now - start)) s") }
@@ -96,7 +97,7 @@ struct Runner {
     try Files.replace(
       CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
     let keeps = options.keep || !hasPassed
-    if !keeps { Lab.removeScratch(job.folder) }
+    if !keeps { try Command.demand(["rm", "-rf", job.folder], folder: logs) }
     if keeps { Report.write("\(job.suite): its machines are in \(job.folder)") }
     Report.write("time: \(job.suite) \(Int(LabClock.now - job.start)) s")
     return hasPassed

@@ -1,9 +1,15 @@
-/// Reduces a tree to the maps and stock scripts that some scenes name, so that a map-server loads quickly.
+/// Reduces a tree to the maps and stock scripts that some scenes name, and to the common items and monsters. A map-server
+/// then loads in a second, and hosts have few files to fetch.
 struct SmallWorld {
-  /// Large, and no scene uses a stock entry of theirs.
-  private static let unusedDatabases: [String] = [
-    "item_combos", "item_enchant", "item_group_db", "item_packages", "item_reform", "laphine_synthesis",
-    "laphine_upgrade", "map_drops",
+  /// The stock entries that stay, by database. Scenes add their own entries.
+  private static let entries: [String: [ClosedRange<Int>]] = [
+    "item_db_usable": items, "item_db_etc": items, "item_db_equip": [1_101...2_999, 5_001...5_200, 9_001...10_099],
+    "mob_db": [1_001...1_799], "item_combos": [], "item_enchant": [], "item_group_db": [], "item_packages": [],
+    "item_reform": [], "laphine_synthesis": [], "laphine_upgrade": [], "map_drops": [],
+  ]
+  /// The classic items, and what the roulette, the WoE controller, airships and refining use.
+  private static let items: [ClosedRange<Int>] = [
+    501...7_999, 12_000...12_899, 14_001...14_001, 22_777...22_777, 25_464...25_464, 1_000_325...1_000_371,
   ]
 
   private let maps: [String]
@@ -18,12 +24,11 @@ struct SmallWorld {
   }
 
   /// Before the scenes add their own files.
-  func apply(to tree: GameTree) throws {
+  func apply(to tree: GameTree, isRenewal: Bool) throws {
+    let (mode, otherMode) = isRenewal ? ("re", "pre-re") : ("pre-re", "re")
     try tree.append("\ndelmap: all\n" + maps.map { "map: \($0)\n" }.joined(), to: "conf/import/map_conf.txt")
-    for path in SmallWorld.unusedDatabases.flatMap({ ["db/re/\($0).yml", "db/pre-re/\($0).yml"] }) {
-      try tree.removeEntries(of: path)
-    }
-    for folder in ["npc", "npc/re", "npc/pre-re"] {
+    for (name, ids) in SmallWorld.entries { try tree.keepEntries(of: "db/\(mode)/\(name).yml", withIDs: ids) }
+    for folder in ["npc", "npc/" + mode] {
       for name in Files.names(in: "\(tree.root)/\(folder)") where name.hasSuffix(".conf") {
         let lines = tree.text(of: "\(folder)/\(name)").split(whereSeparator: \.isNewline).filter { line in
           line.hasPrefix("import:") || line.hasPrefix("npc:") && scripts.contains { line.contains($0) }
@@ -31,5 +36,8 @@ struct SmallWorld {
         try tree.replace("\(folder)/\(name)", with: lines.map { $0 + "\n" }.joined())
       }
     }
+    let unused = ["-name", "*.txt"] + (scripts + ["npc/custom/"]).flatMap { ["!", "-path", "*\($0)*"] }
+    try Command.demand(["find", tree.root + "/npc"] + unused + ["-delete"], folder: tree.root)
+    try Command.demand(["rm", "-rf", "\(tree.root)/db/\(otherMode)"], folder: tree.root)
   }
 }

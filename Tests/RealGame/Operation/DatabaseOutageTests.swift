@@ -9,9 +9,6 @@ struct DatabaseOutageTests {
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
   private static let apple: Int = 512
-  private static let symptoms: [KnownLine] = [
-    .databaseReadOnly, .databaseUnreachable, .startWithoutDatabase, .bridgeLost,
-  ]
 
   let game: Game
   /// Each has one player.
@@ -19,7 +16,8 @@ struct DatabaseOutageTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    test("database.stopped") { players in
+    // Home's standby cannot start after the node's restart.
+    test("database.stopped", expecting: .databaseUnreachable, tolerating: [.startWithoutDatabase]) { players in
       try mesh.rathena.stopDatabase()
       let end = LabClock.now + (game.options.isFull ? 60 : 0)
       try winAndLeave(players)
@@ -31,7 +29,7 @@ struct DatabaseOutageTests {
       try awaitWarning()
       try mesh.rathena.startDatabase()
     }
-    test("database.read-only") { players in
+    test("database.read-only", expecting: .databaseReadOnly) { players in
       try mesh.rathena.query("SET GLOBAL read_only = 1")
       try winAndLeave(players)
       try awaitWarning()
@@ -42,18 +40,22 @@ struct DatabaseOutageTests {
       try mesh.rathena.query("SET GLOBAL read_only = 0")
     }
     // The char-server makes no query during this outage, so it does not notice it.
-    test("database.restart") { players in
+    test("database.restart", expecting: .databaseUnreachable) { players in
       try game.loop.run(for: 2)
       try mesh.rathena.stopDatabase()
       try awaitWarning()
       try winAndLeave(players)
       try mesh.rathena.startDatabase()
     }
-    game.test("database.mail", tolerating: DatabaseOutageTests.symptoms, refusedMail)
+    game.test("database.mail", expecting: [.databaseReadOnly, .bridgeLost], refusedMail)
   }
 
-  private func test(_ name: String, _ outage: ([GameClient]) throws -> Void) {
-    game.test(name, tolerating: DatabaseOutageTests.symptoms) {
+  /// The bridge closes its link to the char-server on purpose.
+  private func test(
+    _ name: String, expecting line: KnownLine, tolerating others: [KnownLine] = [],
+    _ outage: ([GameClient]) throws -> Void
+  ) {
+    game.test(name, expecting: [line, .bridgeLost], tolerating: others) {
       defer { cleanUp() }
       try mesh.settle()
       let players = try game.meshed.newPlayers(places.map { .init(place: $0) })

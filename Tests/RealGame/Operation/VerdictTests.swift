@@ -4,9 +4,6 @@ import MeshLab
 
 /// What `status` on all hosts, `doctor` and the dashboard say during each outage, and whether the command that they name helps.
 struct VerdictTests {
-  private static let lostLinks: [KnownLine] = [
-    .bridgeLost, .charServerLost, .loginServerLost, .linkLost, .connectionRefused,
-  ]
   private static let dashboard: String = "127.0.0.1:8711"
 
   let game: Game
@@ -23,8 +20,8 @@ struct VerdictTests {
     }
 
     test("players", players: game.options.isFull ? 100 : 9) { try awaitHealthz("ok\n200") }
-    test("char-server") { try killAndCure(.char, .charServerDown) }
-    test("login-server") { try killAndCure(.login, .loginServerDown) }
+    test("char-server", expecting: [.charServerLost]) { try killAndCure(.char, .charServerDown) }
+    test("login-server", expecting: [.loginServerLost]) { try killAndCure(.login, .loginServerDown) }
     test("char-server-hangs") { try freeze(mesh.rathena.process(of: .char), .charServerDown) }
     test("login-server-hangs") { try freeze(mesh.rathena.process(of: .login), .loginServerDown) }
     test("database-hangs") { try freeze(mesh.rathena.databaseProcess, .databaseUnwritable) }
@@ -32,8 +29,8 @@ struct VerdictTests {
   }
 
   /// Before and after the fault, all hosts say OK and count the players. OK must mean that the next login succeeds.
-  private func test(_ name: String, players: Int = 1, _ fault: () throws -> Void) {
-    game.test("status." + name, tolerating: VerdictTests.lostLinks) {
+  private func test(_ name: String, players: Int = 1, expecting lines: [KnownLine] = [], _ fault: () throws -> Void) {
+    game.test("status." + name, expecting: lines) {
       defer { game.meshed.dismissAll() }
       try mesh.settle()
       _ = try game.meshed.newPlayers(Array(repeating: .init(place: .prontera), count: players))
