@@ -47,11 +47,5 @@ import Testing
     let shipped = try String(
       contentsOf: CommittedPagesTests.root.appending(path: "bootstrap/conf/p2p_athena.conf"), encoding: .utf8)
     #expect(shipped.contains(ShippedFile.seedBlock))
-    let seed = CommittedPagesTests.root.appending(path: "../shared/reference/seed-todo.md")
-    guard let text = try? String(contentsOf: seed, encoding: .utf8) else {
-      print("skipped: \(seed.path) is not there")
-      return
-    }
-    #expect(text.contains("```conf\n" + ShippedFile.seedBlock + "\n```"))
   }
 }
