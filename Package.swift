@@ -55,7 +55,7 @@ let folders: [String: [String]] = [
     "mesh-home",
   ],
   "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames"],
-  "Tests/Benchmarks": ["mesh-bench", "CFlood"],
+  "Tests/Benchmarks": ["mesh-bench"],
 ]
 
 /// - Parameter level: optimisation in the test build. -Osize compiles faster; modules whose heap allocations are counted
@@ -230,15 +230,9 @@ let package = Package(
         "Backups", "HomeFailover", "HomeHost",
       ]),
     room("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
-    .target(name: "CFlood"),
     program(
       "mesh-bench",
-      [
-        "MeshLab", "MeshNode", "MapShard", "ShardSim", "CFlood", "AllocationCounter", "Wire", "EventLoop",
-        "SecureChannel", "Gossip", "NodeCore", "Control",
-        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "StandIn", "StandInLoop",
-        "GeneratedFrames",
-      ]),
+      ["MeshLab", "Wire", "EventLoop", "Control", "RathenaProtocol", "StandIn", "StandInLoop", "GeneratedFrames"]),
     // The stage of bootstrap/test that plays on a real rAthena.
     program(
       "mesh-real-game",

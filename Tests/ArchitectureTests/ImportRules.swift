@@ -90,10 +90,8 @@ private let allowedImports: [String: Set<String>] = [
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "Glibc", "Synchronization"],
   "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],
   "mesh-bench": [
-    "GeneratedFrames",
-    "ArgumentParser", "MeshLab", "MeshNode", "MapShard", "ShardSim", "Wire", "EventLoop", "SecureChannel", "Gossip",
-    "NodeCore", "Control", "FoundationEssentials", "Glibc", "CFlood", "AllocationCounter",
-    "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "StandIn", "StandInLoop",
+    "ArgumentParser", "GeneratedFrames", "MeshLab", "Wire", "EventLoop", "Control", "FoundationEssentials", "Glibc",
+    "RathenaProtocol", "StandIn", "StandInLoop",
   ],
   "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
   "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "Wire", "Gossip", "Glibc", "FoundationEssentials"],

@@ -8,11 +8,9 @@ struct BenchRow: Encodable {
   var referenceMeasured: Double?
   /// The target of DESIGN 12.
   var budget: Double?
-  /// The target is a floor, not a ceiling.
-  var isFloor = false
 
   /// `nil` without a target.
-  var isMet: Bool? { budget.map { isFloor ? measured >= $0 : measured <= $0 } }
+  var isMet: Bool? { budget.map { measured <= $0 } }
 }
 
 /// The one table that `bootstrap/bench` prints.
@@ -30,7 +28,7 @@ enum BenchTable {
         cells += ["", ""]
       }
       if let budget = row.budget, let isMet = row.isMet {
-        cells += ["\(row.isFloor ? "≥" : "≤") \(figure(budget)) \(row.unit)", isMet ? "yes" : "**no**"]
+        cells += ["≤ \(figure(budget)) \(row.unit)", isMet ? "yes" : "**no**"]
       } else {
         cells += ["", ""]
       }
