@@ -555,6 +555,6 @@ package struct MapServerLinks {
   /// The link of the map-server that waits for the saves of its reign to go first.
   private func resending(_ reign: Reign) -> (id: PlainConnectionID, number: UInt32)? {
     entries.filter { $0.value.link.reign == reign && $0.value.link.isResending }
-      .max { $0.value.process < $1.value.process }.map { ($0.key, $0.value.number) }
+      .max { ($0.value.process, $0.key) < ($1.value.process, $1.key) }.map { ($0.key, $0.value.number) }
   }
 }

@@ -359,7 +359,7 @@ extension Simulation {
       }
       if server.isPlaying(account: account) { return fail(.nobodyLeft, "player \(index) is online for ever") }
     }
-    for part in game.parts.values {
+    for part in game.parts.values.sorted(by: { $0.number < $1.number }) {
       if let server = part.part as? StockMapServer, !server.playing.isEmpty {
         return fail(
           .nobodyLeft, "process \(part.number) still has \(server.playing.keys.sorted())", machine: part.machine)
