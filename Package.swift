@@ -293,7 +293,7 @@ let package = Package(
       "MeshSimTests",
       [
         "MeshSim", "ShardSim", "NodeCore", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
-        "MapShard", "Gossip", "Wire",
+        "MapShard", "Gossip", "Wire", "mesh-sim",
       ]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released"]),

@@ -88,5 +88,8 @@ struct ScriptedChannel: PeerChannel {
   func linkRoom(_ channel: LinkChannel, to host: HostID) -> Int { script.linkRoom }
   func life(of host: HostID) -> Life? { script.lives[host] }
   func key(of host: HostID) -> HostKey? { script.keys[host] }
+  func sealed(_ bytes: [UInt8], for host: HostID) -> [UInt8]? {
+    SodiumEntropy().flatMap { key(of: host)?.seal(bytes, entropy: $0) }
+  }
   func opened(_ sealed: [UInt8]) -> [UInt8]? { script.identity?.open(sealed) }
 }

@@ -26,6 +26,9 @@ package protocol PeerChannel {
   /// The public keys of a host, from its certificate or from an introduction.
   func key(of host: HostID) -> HostKey?
 
+  /// Bytes that only `host` can open; `nil` while its key is unknown.
+  func sealed(_ bytes: [UInt8], for host: HostID) -> [UInt8]?
+
   /// What somebody has sealed with this host's key; `nil` for anything else.
   func opened(_ sealed: [UInt8]) -> [UInt8]?
 

@@ -489,7 +489,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
     return found.items.map { ($0.key, $0.value) }
   }
 
-  func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { node.pointee.channel.key(of: host)?.seal(bytes) }
+  func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { node.pointee.channel.sealed(bytes, for: host) }
   func unseal(_ bytes: [UInt8]) -> [UInt8]? { node.pointee.channel.opened(bytes) }
   func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool {
     message.withUnsafeBytes { SigningKeyPair.verify(signature, $0, publicKey: key) }

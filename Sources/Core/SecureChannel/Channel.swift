@@ -175,6 +175,9 @@ package struct Channel {
     return peers[peer].key
   }
 
+  /// Bytes that only `host` can open; `nil` while its key is unknown.
+  package func sealed(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { key(of: host)?.seal(bytes, entropy: entropy) }
+
   /// What somebody has sealed with this host's key; `nil` for anything else.
   package func opened(_ sealed: [UInt8]) -> [UInt8]? { identity.open(sealed) }
 

@@ -1,14 +1,27 @@
 import CSodium
 import Hashing
+package import Wire
 
 // Bytes that lie at other hosts and that only one host can read: libsodium's sealed boxes (X25519, XSalsa20-Poly1305).
 
 extension HostKey {
-  /// 48 bytes more than what is sealed; `nil` for a key that libsodium refuses. The box has a key of its own, which
-  /// libsodium draws from the system: simulations seal nothing.
-  package func seal(_ bytes: [UInt8]) -> [UInt8]? {
-    var sealed = [UInt8](repeating: 0, count: bytes.count + crypto_box_sealbytes())
-    return crypto_box_seal(&sealed, bytes, UInt64(bytes.count), exchange) == 0 ? sealed : nil
+  /// 48 bytes more than what is sealed; `nil` for a key that libsodium refuses.
+  ///
+  /// This is the construction of `crypto_box_seal`, which cannot be called here: it draws the box's ephemeral key from the
+  /// system, so a simulation could not be repeated.
+  package func seal(_ bytes: [UInt8], entropy: any Entropy) -> [UInt8]? {
+    withTemporaryBytes(crypto_box_secretkeybytes()) { privateKey -> [UInt8]? in
+      entropy.fill(privateKey)
+      var publicKey = [UInt8](repeating: 0, count: crypto_box_publickeybytes())
+      guard crypto_scalarmult_base(&publicKey, privateKey.octets) == 0 else { return nil }
+      let (keys, nonceSize) = (publicKey + exchange, crypto_box_noncebytes())
+      var nonce = [UInt8](repeating: 0, count: nonceSize)
+      var box = [UInt8](repeating: 0, count: bytes.count + crypto_box_macbytes())
+      guard crypto_generichash(&nonce, nonceSize, keys, UInt64(keys.count), nil, 0) == 0,
+        crypto_box_easy(&box, bytes, UInt64(bytes.count), nonce, exchange, privateKey.octets) == 0
+      else { return nil }
+      return publicKey + box
+    }
   }
 }
 

@@ -106,6 +106,7 @@ package struct ChannelModel: PeerChannel {
   }
 
   /// Hosts of the model have no keys of their own.
+  package func sealed(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { nil }
   package func opened(_ sealed: [UInt8]) -> [UInt8]? { nil }
 
   /// The model has no links, so nothing that belongs to a life runs over it.

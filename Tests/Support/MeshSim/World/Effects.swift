@@ -100,6 +100,8 @@ extension Simulation {
     case .write(let id, let message):
       guard let stream = process.streams[id], let side = streams.side(of: machine, id: id, in: stream) else { return }
       let bytes = Array(effects.buffer.bytes(of: message))
+      // A sealed chunk ends with a tag over its content, so its last bytes show any difference.
+      trace.absorb(bytes.suffix(8).reduce(0) { $0 << 8 | UInt64($1) })
       streams.write(bytes, on: stream, side: side, network: &network, now: time)
     case .close(let id, let reset):
       guard let stream = process.streams.removeValue(forKey: id),

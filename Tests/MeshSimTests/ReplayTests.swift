@@ -1,0 +1,33 @@
+import Foundation
+import TestTier
+import Testing
+
+/// A seed must give the same run in another process, where hash seeds, addresses and the system's random numbers differ.
+@Suite struct ReplayTests {
+  private static let shortWorlds: [String] = ["mesh", "disks", "lies", "copies", "gossip", "shards", "economy"]
+  /// One run takes 2 to 11 s of CPU time. `economy` runs the same cores.
+  private static let longWorlds: [String] = ["game", "breaks", "moves", "crowd"]
+
+  @Test(arguments: tier(quick: shortWorlds, full: shortWorlds + longWorlds))
+  func twoProcessesAgree(world: String) throws {
+    for seed in 1...tier(quick: 1, full: 3) {
+      let (first, second) = (try summary(of: world, seed: seed), try summary(of: world, seed: seed))
+      #expect(first == second, "mesh-sim soak --world \(world) --seeds 1 --first-seed \(seed)")
+    }
+  }
+
+  /// The line with the number of events and the trace hash. A run that violates an invariant prints it too.
+  private func summary(of world: String, seed: Int) throws -> String {
+    let (process, output) = (Process(), Pipe())
+    process.executableURL = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
+      .appending(path: "mesh-sim")
+    process.arguments = ["soak", "--world", world, "--seeds", "1", "--first-seed", "\(seed)"]
+    // SWIFT_DETERMINISTIC_HASHING would hide a dependence on the order of a dictionary.
+    process.environment = [:]
+    (process.standardOutput, process.standardError) = (output, output)
+    try process.run()
+    let text = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
+    process.waitUntilExit()
+    return try #require(text.components(separatedBy: "\n").first { $0.contains("trace hash") }, "\(text)")
+  }
+}
