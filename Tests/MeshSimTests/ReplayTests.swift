@@ -4,11 +4,11 @@ import Testing
 
 /// A seed must give the same run in another process, where hash seeds, addresses and the system's random numbers differ.
 @Suite struct ReplayTests {
-  private static let shortWorlds: [String] = ["mesh", "disks", "lies", "copies", "gossip", "shards", "economy"]
-  /// One run takes 2 to 11 s of CPU time. `economy` runs the same cores.
-  private static let longWorlds: [String] = ["game", "breaks", "moves", "crowd"]
+  private static let quickWorlds: [String] = ["mesh", "gossip", "shards", "economy", "breaks", "moves"]
+  /// These run the same cores as the others.
+  private static let moreWorlds: [String] = ["disks", "lies", "copies", "game", "crowd"]
 
-  @Test(arguments: tier(quick: shortWorlds, full: shortWorlds + longWorlds))
+  @Test(arguments: tier(quick: quickWorlds, full: quickWorlds + moreWorlds))
   func twoProcessesAgree(world: String) throws {
     for seed in 1...tier(quick: 1, full: 3) {
       let (first, second) = (try summary(of: world, seed: seed), try summary(of: world, seed: seed))

@@ -55,15 +55,9 @@ struct GameTree {
 
   func replaceAddedScript(with text: String) throws { try replace(GameTree.scriptPath, with: text + "\n") }
 
-  /// Removes all other entries of a database, also those that have no id. A tree may lack the file.
-  func keepEntries(of path: String, withIDs ids: [ClosedRange<Int>]) throws {
+  /// Keeps the lines that an awk program prints. A tree may lack the file.
+  func filter(_ path: String, through program: String) throws {
     guard Files.exists("\(root)/\(path)") else { return }
-    let isWanted = (ids.map { "$3 + 0 >= \($0.lowerBound) && $3 + 0 <= \($0.upperBound)" } + ["0"]).joined(
-      separator: " || ")
-    let program = """
-      /^Body:/ { isLeftOut = \(ids.isEmpty ? 1 : 0) } /^Footer:/ { isLeftOut = 0 }
-      /^  - / { isLeftOut = !($2 == "Id:" && (\(isWanted))) } !isLeftOut
-      """
     let script = #"awk "$1" "$2" >"$2.new" && mv "$2.new" "$2""#
     try Command.demand(["sh", "-c", script, "sh", program, "\(root)/\(path)"], folder: root)
   }

@@ -4,13 +4,14 @@ struct SmallWorld {
   /// The stock entries that stay, by database. Scenes add their own entries.
   private static let entries: [String: [ClosedRange<Int>]] = [
     "item_db_usable": items, "item_db_etc": items, "item_db_equip": [1_101...2_999, 5_001...5_200, 9_001...10_099],
-    "mob_db": [1_001...1_799], "item_combos": [], "item_enchant": [], "item_group_db": [], "item_packages": [],
+    "mob_db": monsters, "item_combos": [], "item_enchant": [], "item_group_db": [], "item_packages": [],
     "item_reform": [], "laphine_synthesis": [], "laphine_upgrade": [], "map_drops": [],
   ]
   /// The classic items, and what the roulette, the WoE controller, airships and refining use.
   private static let items: [ClosedRange<Int>] = [
     501...7_999, 12_000...12_899, 14_001...14_001, 22_777...22_777, 25_464...25_464, 1_000_325...1_000_371,
   ]
+  private static let monsters: [ClosedRange<Int>] = [1_001...1_799]
 
   private let maps: [String]
   private let scripts: [String]
@@ -27,7 +28,7 @@ struct SmallWorld {
   func apply(to tree: GameTree, isRenewal: Bool) throws {
     let (mode, otherMode) = isRenewal ? ("re", "pre-re") : ("pre-re", "re")
     try tree.append("\ndelmap: all\n" + maps.map { "map: \($0)\n" }.joined(), to: "conf/import/map_conf.txt")
-    for (name, ids) in SmallWorld.entries { try tree.keepEntries(of: "db/\(mode)/\(name).yml", withIDs: ids) }
+    try SmallWorld.reduceDatabases(of: tree, in: "db/" + mode)
     for folder in ["npc", "npc/" + mode] {
       for name in Files.names(in: "\(tree.root)/\(folder)") where name.hasSuffix(".conf") {
         let lines = tree.text(of: "\(folder)/\(name)").split(whereSeparator: \.isNewline).filter { line in
@@ -38,6 +39,24 @@ struct SmallWorld {
     }
     let unused = ["-name", "*.txt"] + (scripts + ["npc/custom/"]).flatMap { ["!", "-path", "*\($0)*"] }
     try Command.demand(["find", tree.root + "/npc"] + unused + ["-delete"], folder: tree.root)
-    try Command.demand(["rm", "-rf", "\(tree.root)/db/\(otherMode)"], folder: tree.root)
+    try Command.demand(["rm", "-rf", "\(tree.root)/db/\(otherMode)", tree.root + "/db/import-tmpl"], folder: tree.root)
+  }
+
+  private static func reduceDatabases(of tree: GameTree, in folder: String) throws {
+    func condition(_ field: String, isIn ranges: [ClosedRange<Int>]) -> String {
+      (ranges.map { "\(field) + 0 >= \($0.lowerBound) && \(field) + 0 <= \($0.upperBound)" } + ["0"]).joined(
+        separator: " || ")
+    }
+    for (name, ids) in entries {
+      try tree.filter(
+        "\(folder)/\(name).yml",
+        through: """
+          /^Body:/ { isLeftOut = \(ids.isEmpty ? 1 : 0) } /^Footer:/ { isLeftOut = 0 }
+          /^  - / { isLeftOut = !($2 == "Id:" && (\(condition("$3", isIn: ids)))) } !isLeftOut
+          """)
+    }
+    try tree.filter(folder + "/mob_skill_db.txt", through: condition("$0", isIn: monsters))
+    // Megabytes of examples.
+    try tree.filter("db/import/job_stats.yml", through: "!/^#/")
   }
 }
