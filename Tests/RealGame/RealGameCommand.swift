@@ -29,7 +29,7 @@ struct RunCommand: ParsableCommand {
   }
 }
 
-/// One suite, in the namespaces that `Runner` has made for it.
+/// One group of suites, in the namespaces that `Runner` has made for it.
 struct SuiteCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(commandName: "suite", shouldDisplay: false)
 
@@ -39,23 +39,34 @@ struct SuiteCommand: ParsableCommand {
   @OptionGroup var options: RunOptions
 
   func run() throws {
-    guard let suite = Suite.all.first(where: { $0.name == name }), getppid() == 1 else {
+    guard let group = SuiteGroup.selected(by: options).first(where: { $0.name == name }), getppid() == 1 else {
       throw ValidationError("only `run` may start a suite")
     }
-    let report = Report(suite: name, tree: kind)
-    var step = "start"
-    do {
-      let game = try Game(suite.plan(options), options: options, report: report, folder: folder)
-      try game.start()
-      game.record(step, problems: [])
-      step = "end"
-      try suite.play(game)
-      game.finish()
-    } catch {
-      report.record(step, problems: ["\(error)"])
+    var (game, hasFailed): (Game?, Bool) = (nil, false)
+    for suite in group.suites {
+      let (report, start) = (Report(suite: suite.name, tree: kind), LabClock.now)
+      var step = "start"
+      do {
+        let current = try game ?? startGame(group.plan(options), report: report)
+        (game, current.report, step) = (current, report, "end")
+        try suite.play(current)
+        current.finish()
+      } catch {
+        report.record(step, problems: ["\(error)"])
+      }
+      Report.write("time: \(suite.name) \(Int(LabClock.now - start)) s")
+      hasFailed = hasFailed || report.hasFailed
+      if game == nil { break }
     }
     Report.note("done")
     // The end of the namespaces stops all servers.
-    Glibc.exit(report.hasFailed ? 1 : 0)
+    Glibc.exit(hasFailed ? 1 : 0)
+  }
+
+  private func startGame(_ plan: GamePlan, report: Report) throws -> Game {
+    let game = try Game(plan, options: options, report: report, folder: folder)
+    try game.start()
+    game.record("start", problems: [])
+    return game
   }
 }

@@ -1,6 +1,6 @@
 import Control
 
-/// Tests that share one game. Suites run side by side.
+/// Tests that belong together, and the game that they need.
 struct Suite {
   enum Tier {
     case quick

@@ -92,7 +92,8 @@ struct CoverageCommand: ParsableCommand {
   @Option(help: "The folder with their output.") var logs: String
 
   func run() throws {
-    guard try CoverageReport(logs: logs, suites: Suite.all.map(\.name), tree: tree).judge() else {
+    let suites = Files.names(in: logs).filter { $0.hasSuffix(".coverage") }.map { String($0.prefix { $0 != "." }) }
+    guard try CoverageReport(logs: logs, suites: suites, tree: tree).judge() else {
       throw ExitCode.failure
     }
   }

@@ -16,8 +16,9 @@ final class Game {
   let single: Stage
   let coverage: CoverageRecorder
   let verdicts: VerdictWatch
+  /// Of the suite that is playing.
+  var report: Report
   private let plan: GamePlan
-  private let report: Report
   private let complaints: Complaints
 
   /// Installs both servers, but starts none.

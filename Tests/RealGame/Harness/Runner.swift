@@ -2,13 +2,12 @@ import Glibc
 import MeshLab
 import WorldData
 
-/// Runs suites side by side, each in a process with network, mount and process namespaces of its own.
+/// Runs groups of suites side by side, each in a process with network, mount and process namespaces of its own.
 struct Runner {
   private struct Job {
     let suite: String
     let process: LabProcess
     let folder: String
-    let start: Double = LabClock.now
     /// Bytes of its output that are printed.
     var shown: Int = 0
     var hasReportedFailure: Bool = false
@@ -27,7 +26,7 @@ struct Runner {
 
   /// Returns whether everything passed.
   func run() throws -> Bool {
-    var waiting = Suite.all.filter { $0.isSelected(by: options) }.map(\.name)
+    var waiting = SuiteGroup.selected(by: options).map(\.name)
     let coverage = CoverageReport(logs: logs, suites: waiting, tree: options.tree)
     let kind = try prepare()
     var jobs: [Job] = []
@@ -83,7 +82,7 @@ struct Runner {
     guard let end = bytes.lastIndex(of: UInt8(ascii: "\n")) else { return }
     job.shown += end + 1
     for line in String(decoding: bytes[..<end], as: UTF8.self).split(separator: "\n")
-    where ["passed: ", "failed: ", "skipped: ", "expected: ", "figure: "].contains(where: line.hasPrefix) {
+    where ["passed: ", "failed: ", "skipped: ", "expected: ", "figure: ", "time: "].contains(where: line.hasPrefix) {
       if line.hasPrefix("failed: ") { job.hasReportedFailure = true }
       Report.write(String(line))
     }
@@ -99,7 +98,6 @@ struct Runner {
     let keeps = options.keep || !hasPassed
     if !keeps { try Command.demand(["rm", "-rf", job.folder], folder: logs) }
     if keeps { Report.write("\(job.suite): its machines are in \(job.folder)") }
-    Report.write("time: \(job.suite) \(Int(LabClock.now - job.start)) s")
     return hasPassed
   }
 }
