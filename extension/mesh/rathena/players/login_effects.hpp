@@ -9,7 +9,7 @@ class LoginEffects {
  public:
   /// Call after the entry frame. The effects of `EquipScript` are kept only if the status changes are.
   void withhold(const map_session_data& sd, bool has_statuses) {
-    due_[sd.status.account_id] = inbox | rates | rentals | (has_statuses ? equipment : 0);
+    due_[sd.status.account_id] = has_statuses ? inbox | rates | rentals | equipment : inbox | rates | rentals;
   }
 
   void forget(std::uint32_t account) { due_.erase(account); }

@@ -131,7 +131,7 @@ class InstanceCommands {
       for (const int32 number : {x, y, character, id}) call.arguments.push_back(Argument::of(number));
       return InstanceRequests::ask(st, id, Destination::character(character), call,
                                    [](script_state* woken, const Reader* reply) {
-                                     const auto result = reply ? InstanceRequests::result_in(*reply).number : IE_OTHER;
+                                     const auto result = reply ? InstanceRequests::result_in(*reply).number : int64{IE_OTHER};
                                      return give(woken, Argument::of(result));
                                    });
     }
