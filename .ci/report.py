@@ -82,7 +82,7 @@ def read_step(logs: Path, step: str, status: int) -> Results:
             results.failed.append(f"{step}: no test ran")
         results.failed += [f"unjustified skip: {skip}" for skip in results.skipped if not may_skip(skip, step)]
         results.skipped = [skip for skip in results.skipped if may_skip(skip, step)]
-    elif step in ("extension", "client", "client-fuzz", "dashboard", "package", "real-game"):
+    elif step in ("extension", "extension-rathena", "client", "client-fuzz", "dashboard", "package", "real-game"):
         lines = (logs / f"{step}.log").read_text(errors="replace").splitlines()
         results.passed = sum(line.startswith("passed: ") for line in lines)
         results.failed = [line.removeprefix("failed: ") for line in lines if line.startswith("failed: ")]
@@ -102,6 +102,11 @@ def print_compile_times(log: Path) -> None:
         print(f"{milliseconds:>7} ms  {os.path.relpath(place)}  {function}")
 
 
+def print_suite_times(log: Path) -> None:
+    for suite, seconds in re.findall(r"^time: (\S+) (\S+) s$", log.read_text(errors="replace"), re.MULTILINE):
+        print(f"  {suite:<25} {seconds:>5} s")
+
+
 def main(logs: Path, seconds: str) -> int:
     total = Results()
     if (logs / "build.log").exists():
@@ -111,6 +116,8 @@ def main(logs: Path, seconds: str) -> int:
         step, status, elapsed, cpu = line.split()
         results = read_step(logs, step, int(status))
         print(f"{step:<20} {'FAILED' if results.failed else 'ok':<6} {elapsed:>5} s  ({cpu} s user CPU)")
+        if step == "real-game":
+            print_suite_times(logs / "real-game.log")
         total.passed += results.passed
         total.failed += results.failed
         total.skipped += results.skipped

@@ -1,0 +1,202 @@
+"""What a change to a path can affect, for `bootstrap/test --changed`. The longest matching prefix decides.
+
+Every change selects `lint`. A file of a Swift module also selects `build` and the test modules that import or launch
+it (swift_graph.py), so `modules` lists only the tests that read the file. A path without a row selects everything.
+"""
+
+from dataclasses import dataclass
+
+ALL: str = "*"
+# The part of the stage `extension` that needs a tree.
+TREE_LINT: str = "extension-rathena"
+
+
+@dataclass(frozen=True)
+class Row:
+    """Each field is a list of names, separated by spaces. `paths` are prefixes within `folder`."""
+
+    folder: str
+    paths: str
+    suites: str = ""
+    stages: str = ""
+    modules: str = ""
+
+    @property
+    def prefixes(self) -> list[str]:
+        return [self.folder + path for path in self.paths.split()] or [self.folder]
+
+
+def extension(paths: str, suites: str, modules: str = "", folder: str = "extension/mesh/") -> Row:
+    return Row(folder, paths, ALL if suites == ALL else f"bench {suites}", f"extension {TREE_LINT}", modules)
+
+
+def layer(folder: str, paths: str, suites: str) -> Row:
+    return extension(paths, suites, folder=f"extension/mesh/rathena/{folder}")
+
+
+def page(paths: str, suites: str = "", stages: str = "", modules: str = "") -> Row:
+    """ControlTests parses the `mesh-ctl` examples of every page."""
+    return Row("docs/", paths, suites, stages, f"ControlTests {modules}")
+
+
+def scenes(paths: str, suites: str) -> Row:
+    return Row("Tests/RealGame/", paths, suites)
+
+
+# The suites that play the same kind of thing.
+PLAY: str = "volunteers own-hosts"
+FAILOVER: str = "quickstart map-state random-play network overload"
+PARITY: str = "map-state doors static-monsters"
+SHARD_ROWS: str = "shards crawl database own-hosts custom-scripts"
+DEPLOY: str = "quickstart map-state races"
+
+# fmt: off
+TABLE: list[Row] = [
+    # Tools and packages
+    Row("", "Package.swift bootstrap/test bootstrap/requirements Sources/System/C", ALL, ALL, ALL),
+    Row("", ".ci/ .gitignore .swift-format CONTRIBUTING.md README.md SECURITY.md"),
+    Row("bootstrap/", "lint bench fuzz install run"),
+    Row(".ci/", "extension_lint.py clang-tidy.yml", stages=TREE_LINT),
+    Row("", "CHANGELOG.md LICENSE Tests/Package/ packaging/debian/", stages="package"),
+    Row("", "packaging/layout.sh bootstrap/package bootstrap/rathena bootstrap/npc/", "quickstart", "package"),
+    Row("bootstrap/conf/", "", "quickstart", "package", "ConfigurationTests"),
+    Row("bootstrap/sql/", "", modules="SummaryTests"),
+    Row("", "Tests/Dashboard/ bootstrap/monitoring/", stages="dashboard"),
+    Row("client/", "", "mesh-connect", "client package", "NodeTests"),
+    Row("client/", "test example/", stages="client"),
+
+    # Documentation
+    page(""),
+    page("manual/quickstart.md manual/deploy.md manual/operate.md", "quickstart"),
+    page("reference/player-fields.md", "shards"),
+    page("reference/monitoring.md", stages="dashboard"),
+    page("reference/across-shards.md", modules="ScriptAnalysisTests"),
+    page("reference/configuration.md", modules="ConfigurationTests"),
+    page("reference/frames.md", modules="RathenaBridgeTests"),
+    page("reference/sql.md", modules="SummaryTests"),
+
+    # The extension: what all its modules use
+    Row("extension/tests/", "", stages="extension"),
+    extension("", ALL, "ControlTests", folder="extension/hooks/"),
+    extension("version.hpp", ALL, "ControlTests"),
+    extension("codec.hpp frame.hpp hook.hpp key.hpp message.hpp module.hpp store.hpp text.hpp", ALL),
+    layer("", "hooks/ atcommand_access.hpp extension.hpp modules.hpp runtime.hpp script_access.hpp", ALL),
+    # Its pure headers
+    extension("commands.inc", "shards crawl", "ScriptAnalysisTests"),
+    extension("topics.inc", "shards", "RathenaProtocolTests"),
+    extension("call.hpp command_line.hpp command_table.hpp command_uses.hpp directory.hpp echo.hpp far_sources.hpp "
+              "held_calls.hpp instance_list.hpp npc_index.hpp relay topics.hpp unit_id.hpp written_text.hpp "
+              "data_change.hpp world_changes.hpp shared_values.hpp storage_loans.hpp", "shards"),
+    extension("cell_edits.hpp ledger.hpp renames.hpp war.hpp", "map-state"),
+    extension("event_kind.hpp minutes.hpp", "map-state shards"),
+    extension("call_site.hpp dialogue_page.hpp player_key.hpp seating.hpp", "map-state doors"),
+    extension("fingerprint.hpp roster.hpp", "map-state doors random-play"),
+    extension("item_news.hpp mail_mark.hpp paid_requests.hpp", "races random-play bad-days"),
+    extension("start_up.hpp progress_notes.hpp", "map-state races"),
+    extension("crash_notes.hpp mapped_file.hpp measures.hpp program_symbols.hpp script_lines.hpp", "bad-days"),
+    extension("layout_guard.hpp reports.hpp", "quickstart bad-days"),
+    extension("reload_request.hpp script_changes.hpp", "quickstart map-state"),
+    extension("sql_", "database bad-days"),
+    extension("replication_marks.hpp script_outlook.hpp variable_", "database shards"),
+    # Its modules
+    layer("", "shard_modules.hpp world/", "shards"),
+    layer("crashes/", "", "bad-days"),
+    layer("dialogues/", "", "map-state doors crawl"),
+    layer("players/", "", "shards doors map-state"),
+    layer("players/", "character_saves.hpp", "races random-play database"),
+    layer("players/", "mail_receipts.hpp", "races random-play bad-days"),
+    layer("players/", "early_clients.hpp", "races map-state"),
+    layer("players/", "crossings.hpp door_changes.hpp", "shards doors races"),
+    layer("players/", "bound_items.hpp guild_storage stray_members.hpp", "shards volunteers"),
+    layer("players/", "battleground_ channel friend invitations.hpp name_requests.hpp party_roster.hpp "
+          "player_lists.hpp presence.hpp private_airship.hpp proxy_player.hpp queue_arena.hpp recall_skills.hpp "
+          "shop_search.hpp whispers.hpp", "shards volunteers"),
+    layer("scripts/", "", "shards custom-scripts"),
+    layer("scripts/", "ambient_timer.hpp clock_events.hpp compiled_script.hpp promotion_events.hpp script_stack.hpp "
+          "script_values.hpp scripts.hpp waiting_scripts.hpp", "map-state shards"),
+    layer("scripts/", "deployed_scripts.hpp file_reload.hpp linked_files.hpp reload script_files.hpp",
+          "quickstart map-state"),
+    layer("scripts/", "script_moves.hpp script_waits.hpp travelling_script.hpp", "shards database"),
+    layer("scripts/", "standby_sql.hpp", "bad-days database"),
+    layer("scripts/", "warp_guard.hpp", "shards volunteers"),
+    layer("sql/", "", "database shards"),
+    layer("state/", "", "map-state"),
+    layer("state/", "castle_owners.hpp", "map-state races"),
+    layer("state/", "daylight.hpp instance npc_directory.hpp places.hpp renumbered_monsters.hpp scoped_variables.hpp "
+          "shared_", "map-state shards"),
+    layer("state/", "global_variables.hpp variable_table.hpp", "map-state shards shops"),
+    layer("state/", "markets.hpp shop", "map-state doors shops"),
+
+    # Swift: what every game runs through
+    Row("Sources/", "UVShim/ System/EventLoop/ System/Process/ Core/Wire/ Core/Hashing/ Core/NodeCore/ Core/WorldData/ "
+        "Rathena/Protocol/ Rathena/MapHost/ MeshNode/Runtime/ Programs/mesh-node/", ALL),
+    Row("Sources/", "Demo/MeshLab/ Operator/Control/ Operator/Configuration/", ALL, "dashboard package"),
+    Row("Sources/Operator/Control/ProductVersion.swift", "", "quickstart", "client package"),
+    # The mesh
+    Row("Sources/", "Gossip/ Core/SecureChannel/", "quickstart network home bad-days"),
+    Row("Sources/", "MapShard/ Core/NodeCore/Stewardship/ MeshNode/Services/Shards/ MeshNode/Services/Rating/",
+        f"{FAILOVER} races shards home"),
+    Row("Sources/", "Core/NodeCore/Health/ MeshNode/Services/Status/ MeshNode/Services/Doctor/ "
+        "MeshNode/Services/Announcements/ Operator/Control/Screens/", "quickstart bad-days overload", "dashboard"),
+    # The game's roles
+    Row("Sources/Rathena/Bridge/", "", f"{PLAY} shards races doors bad-days random-play shops database home"),
+    Row("Sources/", "Rathena/Door/ MeshNode/Services/Clients/", f"{PLAY} doors map-state shards races network"),
+    Row("Sources/", "Rathena/Firewall/ MeshNode/Services/Firewall/", "volunteers map-state shards"),
+    Row("Sources/", "Core/ScriptPermits/ Rathena/ScriptAnalysis/", "quickstart volunteers shards database crawl"),
+    Row("Sources/", "Rathena/Tree/ Operator/HostSetup/ Operator/Enrolment/ Operator/KeyStore/ Programs/mesh-ctl/Setup/",
+        "quickstart shops home volunteers random-play", "package"),
+    # Services
+    Row("Sources/MeshNode/Services/", "", ALL),
+    Row("Sources/Programs/mesh-ctl/", "", "quickstart bad-days volunteers doors database", "dashboard package"),
+    Row("Sources/", "Operator/GameSQL/ Programs/mesh-sql/ MeshNode/Services/SQL/", "database bad-days home"),
+    Row("Sources/", "Operator/GameFiles/ Programs/mesh-ctl/Deploy/ MeshNode/Services/Deploy/ MeshNode/Services/Worlds/",
+        f"{DEPLOY} deploys"),
+    Row("Sources/", "Operator/Backups/ Programs/mesh-ctl/Backup/ MeshNode/Services/Backups/", "random-play home"),
+    Row("Sources/", "Core/HomeFailover/ Operator/HomeHost/ Programs/mesh-home/ Programs/mesh-sockets/ "
+        "Programs/mesh-ctl/Home/ MeshNode/Services/Failover/", "home"),
+    Row("Sources/", "Operator/GameLogs/ Programs/mesh-logs/ MeshNode/Services/GameLogs/ MeshNode/Services/Shops/ "
+        "MeshNode/Services/Variables/", "database shops bad-days"),
+    Row("Sources/System/Database/", "", "database shops bad-days home random-play"),
+    Row("Sources/", "Operator/HostReports/ MeshNode/Services/Crashes/", "bad-days"),
+    Row("Sources/", "Programs/mesh-sandbox/ MeshNode/Services/Drills/", "quickstart"),
+    Row("Sources/", "Operator/Monitoring/ Operator/Dashboard/", "bad-days", "dashboard"),
+    Row("Sources/", "Operator/Summary/ Programs/mesh-summary/ MeshNode/Services/Summary/ Programs/mesh-sim/"),
+    Row("Sources/", "Demo/StandIn Programs/mesh-standin/", stages="dashboard package"),
+    Row("Tests/", "Support/ Benchmarks/"),
+    Row("Tests/Support/GeneratedFrames/", "", "generated-frames"),
+
+    # The real-game stage. A file that the scenes of several folders use has a row of its own.
+    scenes("Harness/ Client/ Coverage/ Suite.swift RealGameCommand.swift ExpectedFailure.swift Shards/ShardLayout.swift "
+           "Shards/ShardCast.swift MapState/ParityRow.swift", ALL),
+    scenes("Bench/", "bench"),
+    scenes("Crawl/", "crawl"),
+    scenes("Database/", "database database-spread database-outages"),
+    scenes("Database/DatabaseSuite.swift", "database database-spread database-outages home"),
+    scenes("Duplication/", "duplication"),
+    scenes("Fields/", "generated-frames"),
+    scenes("Figures/", "quickstart bad-days database overload"),
+    scenes("Home/", "home home-faults"),
+    scenes("Hunt/", "overload"),
+    scenes("MapState/", PARITY),
+    scenes("MapState/Disturber.swift", f"{PARITY} crawl duplication"),
+    scenes("Network/", "network fixed-doors mesh-connect"),
+    scenes("Operation/", "quickstart bad-days map-state"),
+    scenes("Operation/DeployTests Operation/ManualExamples Operation/Tour Operation/WorkspaceTests", "quickstart deploys"),
+    scenes("Operation/CrashTests Operation/DatabaseOutageTests Operation/VerdictTests", "bad-days database-outages"),
+    scenes("Operation/DialogueDeployTests Operation/VolunteerDialogueTests", "map-state"),
+    scenes("Operation/RaceTests", "races"),
+    scenes("Operation/ShopSurvival", "shops shops-alone shops-stock"),
+    scenes("Operation/UpgradeTests", "upgrade"),
+    scenes("Play/", PLAY),
+    scenes("Play/PlayChecks.swift", f"{PLAY} database shards generated-frames"),
+    scenes("Players/", "shards"),
+    scenes("RandomPlay/", "random-play home database"),
+    scenes("Shards/", f"{SHARD_ROWS} quickstart doors"),
+    scenes("Shards/PermitScene.swift", "shards volunteers"),
+    scenes("Shards/Scenes/", "shards"),
+    scenes("Shards/Scenes/CarriedScene.swift", "shards map-state doors"),
+    scenes("Shards/Scenes/CustomScriptScene.swift", "custom-scripts"),
+    scenes("Shards/Scenes/DoorScene.swift", "own-hosts"),
+    scenes("Shards/Scenes/HuntingScene.swift Shards/Scenes/OptionalScriptScene.swift", "crawl"),
+]
+# fmt: on
