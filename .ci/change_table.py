@@ -46,7 +46,7 @@ def scenes(paths: str, suites: str) -> Row:
 # The suites that play the same kind of thing.
 PLAY: str = "volunteers own-hosts"
 FAILOVER: str = "quickstart map-state random-play network overload"
-PARITY: str = "map-state doors static-monsters"
+PARITY: str = "map-state doors bench static-monsters"
 SHARD_ROWS: str = "shards crawl database own-hosts custom-scripts"
 DEPLOY: str = "quickstart map-state races"
 
@@ -166,7 +166,7 @@ TABLE: list[Row] = [
     Row("Tests/Support/GeneratedFrames/", "", "generated-frames"),
 
     # The real-game stage. A file that the scenes of several folders use has a row of its own.
-    scenes("Harness/ Client/ Coverage/ Suite.swift RealGameCommand.swift ExpectedFailure.swift Shards/ShardLayout.swift "
+    scenes("Harness/ Client/ Coverage/ Expectations/ Suite.swift RealGameCommand.swift Shards/ShardLayout.swift "
            "Shards/ShardCast.swift MapState/ParityRow.swift", ALL),
     scenes("Bench/", "bench"),
     scenes("Crawl/", "crawl"),
@@ -184,7 +184,7 @@ TABLE: list[Row] = [
     scenes("Operation/DeployTests Operation/ManualExamples Operation/Tour Operation/WorkspaceTests", "quickstart deploys"),
     scenes("Operation/CrashTests Operation/DatabaseOutageTests Operation/VerdictTests", "bad-days database-outages"),
     scenes("Operation/DialogueDeployTests Operation/VolunteerDialogueTests", "map-state"),
-    scenes("Operation/RaceTests", "races"),
+    scenes("Operation/RaceTests Operation/LateAnswerTests", "races"),
     scenes("Operation/ShopSurvival", "shops shops-alone shops-stock"),
     scenes("Operation/UpgradeTests", "upgrade"),
     scenes("Play/", PLAY),
@@ -194,7 +194,7 @@ TABLE: list[Row] = [
     scenes("Shards/", f"{SHARD_ROWS} quickstart doors"),
     scenes("Shards/PermitScene.swift", "shards volunteers"),
     scenes("Shards/Scenes/", "shards"),
-    scenes("Shards/Scenes/CarriedScene.swift", "shards map-state doors"),
+    scenes("Shards/Scenes/CarriedScene.swift", "shards map-state doors bench"),
     scenes("Shards/Scenes/CustomScriptScene.swift", "custom-scripts"),
     scenes("Shards/Scenes/DoorScene.swift", "own-hosts"),
     scenes("Shards/Scenes/HuntingScene.swift Shards/Scenes/OptionalScriptScene.swift", "crawl"),

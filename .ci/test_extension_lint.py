@@ -48,14 +48,15 @@ class ExtensionLint(unittest.TestCase):
         self.assertIn("error: 'from_tree' was not declared", self.problems())
         tree = {str(file.relative_to(self.root)): file for file in self.root.glob("tree/**/*") if file.is_file()}
         expected = {name: text for name, text in FILES.items() if name.startswith("tree/")}
-        self.assertEqual({name: file.read_text() for name, file in tree.items()}, expected | {"tree/library/library.hpp": ""})
+        expected["tree/library/library.hpp"] = ""
+        self.assertEqual({name: file.read_text() for name, file in tree.items()}, expected)
 
     def test_the_newest_build_decides(self) -> None:
         tree, view, target = self.root / "tree", self.root / "view", extension_lint.CMAKE_TARGET
         self.write("tree/build/CMakeCache.txt", "")
         for name, text, define in [
             (f"{target}/flags.make", f"CXX_DEFINES = -DA\nCXX_INCLUDES = -I{tree}/src\nCXX_FLAGS = -O2\n", "A"),
-            ("build.ninja", f"build {target}/atcommand.cpp.o: CXX\n  FLAGS = -DB\n  INCLUDES = -I../src\n\n  FLAGS = -DC", "B"),
+            ("build.ninja", f"build {target}/atcommand.cpp.o: CXX\n  FLAGS = -DB -I../src\n\n  FLAGS = -DC", "B"),
         ]:
             for file in tree.rglob("*"):
                 os.utime(file, (0, 0))
