@@ -96,7 +96,7 @@ class RemoteMaps : public Module {
     }
     std::sort(restricted.begin(), restricted.end());
     Writer value;
-    for (int16 id = 0; id < map_num; ++id) {
+    for (int32 id = 0; id < map_num; ++id) {
       map_data& local = *map_getmapdata(id);
       if (local.cell == nullptr || local.instance_id != 0) continue;
       Writer rules;

@@ -79,7 +79,7 @@ class MonsterTracker {
 
   /// Records everything for the first time.
   void start() {
-    for (int16 map = 0; map < map_num; ++map) {
+    for (int32 map = 0; map < map_num; ++map) {
       if (map_getmapdata(map)->cell != nullptr) area_of(map);
     }
     discover();

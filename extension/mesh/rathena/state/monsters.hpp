@@ -57,7 +57,7 @@ class Monsters : public Module {
   void before_reload() override { restorer_.drop_summons(); }
 
   void after_reload() override {
-    for (int16 map = 0; map < map_num; ++map) tracker_.note_activity(map);
+    for (int32 map = 0; map < map_num; ++map) tracker_.note_activity(map);
     // OnInit has run again, so its monsters count as start-up monsters.
     for (int32 id : tracker_.discover()) {
       if (const mob_data* monster = map_id2md(id); monster->spawn == nullptr) spawners_.note(*monster, true);

@@ -26,7 +26,7 @@ class Spawners {
     }
 
     Writer maps;
-    for (int16 index = 0; index < map_num; ++index) {
+    for (int32 index = 0; index < map_num; ++index) {
       const map_data& map = *map_getmapdata(index);
       if (map.cell == nullptr || map.instance_id != 0) continue;
       maps.element(1, map.name);
