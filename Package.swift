@@ -163,7 +163,7 @@ let package = Package(
     room("GameSQL", ["Wire"]),
     room("HostReports", ["Control"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
-    shell(
+    room(
       "MeshNode",
       [
         "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",

@@ -42,9 +42,7 @@ struct Suite {
         try WorkspaceTests(game)?.playQuick()
         ManualExamples(game: game).check()
       },
-      Suite("crawl", .quick) { _ in
-        CrawlRun.plan
-      } play: { game in
+      Suite("crawl", .quick, plan: CrawlRun.plan) { game in
         try ShardRun(game).play([OptionalScriptScene.self, HuntingScene.self])
         try CrawlRun(game).play()
       },

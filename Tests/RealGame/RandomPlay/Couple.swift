@@ -35,13 +35,15 @@ final class Couple {
   private let towns: [Stage.Place]
   private let everyone: [String]
   private let failuresBeforeLogin: Int
+  /// The mean of the seconds between two actions.
+  private let pause: Double
   private var chance: Chance
   private var lastJourney: Double = -.infinity
   private var lastMail: Double = -.infinity
   private var failuresInARow: Int = 0
 
-  init(users: [String], server: GameServer, towns: [Stage.Place], everyone: [String], seed: UInt64) {
-    (self.towns, self.everyone, chance) = (towns, everyone, Chance(seed: seed))
+  init(users: [String], server: GameServer, towns: [Stage.Place], everyone: [String], pause: Double, seed: UInt64) {
+    (self.towns, self.everyone, self.pause, chance) = (towns, everyone, pause, Chance(seed: seed))
     players = users.map { [loop] in loop.addClient(user: $0, server: server) }
     failuresBeforeLogin = server.failuresBeforeLogin
     loop.patience = Couple.patience
@@ -54,7 +56,7 @@ final class Couple {
     let action = Action.allCases[chance.below(Action.allCases.count)]
     let first = chance.below(2)
     do {
-      try loop.run(for: 0.1 + 0.6 * chance.unit())
+      try loop.run(for: pause * (0.25 + 1.5 * chance.unit()))
       for player in players where !player.isConnected { try logIn(player) }
       for player in players { player.discardInbox() }
       guard try perform(action, by: players[first], with: players[1 - first]) else { return nil }

@@ -20,12 +20,12 @@ final class Crowd {
   private var jobs: [LabJob<Summary>] = []
 
   init(_ economy: Economy, server: GameServer, chance: inout Chance) throws {
-    let (towns, names) = (economy.towns.map(\.place), try economy.names())
+    let (towns, names, pause) = (economy.towns.map(\.place), try economy.names(), economy.pause)
     for index in 0..<Economy.playerCount / 2 {
       let (users, seed) = (Array(economy.users[2 * index...2 * index + 1]), chance.next())
       jobs.append(
         try LabJob { [shared] in
-          let couple = Couple(users: users, server: server, towns: towns, everyone: names, seed: seed)
+          let couple = Couple(users: users, server: server, towns: towns, everyone: names, pause: pause, seed: seed)
           var actions: [Couple.Action: Int] = [:]
           while shared.isWanted.load(ordering: .relaxed) {
             guard let action = couple.act() else { continue }

@@ -94,6 +94,9 @@ struct Economy {
     auditors = try towns.map { try game.meshed.newAccount(.poor(at: $0.place)) }
   }
 
+  /// Seconds between a couple's actions. The faster pace takes a whole core.
+  var pause: Double { game.options.isFull ? 0.4 : 1 }
+
   /// Every member may use the guild's storage.
   private static func membership(of player: Int, id: Int) -> String {
     let (guild, isMaster) = (1 + player / guildSize, player % guildSize == 0)
