@@ -166,7 +166,7 @@ TABLE: list[Row] = [
     Row("Tests/Support/GeneratedFrames/", "", "generated-frames"),
 
     # The real-game stage. A file that the scenes of several folders use has a row of its own.
-    scenes("Harness/ Client/ Coverage/ Expectations/ Suite.swift RealGameCommand.swift Shards/ShardLayout.swift "
+    scenes("Harness/ Client/ Coverage/ Expectations/ Suite RealGameCommand.swift Shards/ShardLayout.swift "
            "Shards/ShardCast.swift MapState/ParityRow.swift", ALL),
     scenes("Bench/", "bench"),
     scenes("Crawl/", "crawl"),
@@ -184,6 +184,7 @@ TABLE: list[Row] = [
     scenes("Operation/DeployTests Operation/ManualExamples Operation/Tour Operation/WorkspaceTests", "quickstart deploys"),
     scenes("Operation/CrashTests Operation/DatabaseOutageTests Operation/VerdictTests", "bad-days database-outages"),
     scenes("Operation/DialogueDeployTests Operation/VolunteerDialogueTests", "map-state"),
+    scenes("Operation/LostShardTests", "own-hosts"),
     scenes("Operation/RaceTests Operation/LateAnswerTests", "races"),
     scenes("Operation/ShopSurvival", "shops shops-alone shops-stock"),
     scenes("Operation/UpgradeTests", "upgrade"),

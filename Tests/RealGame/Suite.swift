@@ -116,6 +116,7 @@ struct Suite {
           shards: ShardLayout.towns,
           contents: [PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content])
       } play: { game in
+        LostShardTests(game: game).play()
         try PlayRun(game: game).play()
         guard game.wants(DoorScene.name) else { return }
         for shard in try game.mesh.shards() { try game.mesh.pin(shard.name, to: game.mesh.home) }

@@ -23,7 +23,7 @@ struct QueryCrashTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    game.test("query.crashes", tolerating: [.sqlUnanswered]) {
+    game.test("query.crashes") {
       defer { game.meshed.dismissAll() }
       let players = try game.meshed.newPlayers([Stage.Place.prontera, .geffen, .payon].map { .init(place: $0) })
       var (round, isPlaying, votes, prizes) = (0, true, [Int](), [Int]())

@@ -117,6 +117,7 @@ struct QueryTests {
     test("query.ping") { try measurePing(beside: $0[1]) }
     test("query.locked", lockedTable)
     test("query.silent", expecting: [.sqlUnanswered], tolerating: [.bridgeLost], silentDatabase)
+    test("query.proxy-lost", expecting: [.sqlProxyLost, .sqlHomeLost], lostProxy)
     test("query.proxy-restart", tolerating: [.sqlProxyLost]) { players in
       for process in mesh.hosts.flatMap({ $0.machine.processes(named: "mesh-sql") }) { kill(process, SIGKILL) }
       for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
@@ -171,6 +172,20 @@ struct QueryTests {
     holder()
     for player in players { _ = try player.hear("locked=") }
     try expect("the rows", wanted: "3", value("SELECT COUNT(*) FROM query_locked WHERE n = 1"))
+  }
+
+  /// Home's proxy ends while a script on each host waits for its write.
+  private func lostProxy(_ players: [GameClient]) throws {
+    let others = try game.meshed.newPlayers(QueryTests.towns)
+    let unlock = try mesh.rathena.lock("query_locked WRITE")
+    defer { unlock() }
+    for player in players { player.say("@parity lost sql_write 3") }
+    for other in others { try expect("another table", wanted: "1", other.ask("sql_log")) }
+    for process in mesh.home.machine.processes(named: "mesh-sql") { kill(process, SIGKILL) }
+    unlock()
+    for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
+    let rest = players.flatMap { $0.takeAll { $0.text(after: "lost=") } }
+    try expect("the rest of the scripts", wanted: "", rest.joined())
   }
 
   private func silentDatabase(_ players: [GameClient]) throws {

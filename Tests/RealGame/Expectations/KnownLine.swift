@@ -43,10 +43,8 @@ extension KnownLine {
     #"\[Error\]: athena-mesh: the node did not get the final state\."#,
     because: "a host that has lost a shard while cut off stops that map-server, and must not take its state any more")
   static let warpFailed: Self = Self(
-    #"\[Error\]: buildin_warp: moving player '[^']+' to "\w+",\d+,\d+ failed\."#,
-    because: "a warp fails while its shard has no map-server")
-  static let crossingRefused: Self = Self(
-    #"\[Error\]: map server change failed\."#, because: "the bridge refuses a crossing to a shard without a map-server")
+    #"\[Error\]: (buildin_warp: moving player '[^']+' to "\w+",\d+,\d+ failed|map server change failed)\."#,
+    because: "a warp fails while its shard has no map-server, and the wording depends on who notices that first")
 }
 
 // MARK: The database
@@ -81,6 +79,8 @@ extension KnownLine {
   static let sqlProxyLost: Self = Self(
     endedScript + "(may have run: the node's SQL proxy has closed the connection"
       + "|did not run: the node's SQL proxy cannot be reached)", because: needsResult)
+  static let sqlHomeLost: Self = Self(
+    endedScript + "may have run: the connection to home was lost", because: needsResult)
   static let sqlWithoutCallSite: Self = Self(
     endedScript + "did not run: the statement matches no call site of this shard",
     because: "the scene's script builds a statement that the operator has not approved")

@@ -125,6 +125,10 @@ final class Game {
     if problems.isEmpty { report.skip(name, because: cause) } else { report.record(name, problems: [cause] + problems) }
   }
 
+  func awaitLine(_ line: KnownLine) throws {
+    try loop.wait(for: "the line `\(line.pattern)`", every: 0.2) { complaints.contain([line]) }
+  }
+
   /// Whether the mesh has printed an error since the last test that the single map-server has not printed so far.
   var meshHasErrors: Bool { complaints.hasUnknownErrors }
 

@@ -83,6 +83,12 @@ final class Host {
     try ControlClient(socket: nodeFolder + "/data/control.sock", timeout: .seconds(20)).ask(request)
   }
 
+  /// How many frames with this command the node has exchanged with its map-servers.
+  func frameCount(of command: String) throws -> UInt64 {
+    let counts = (try ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }
+    return counts.map { $0.fromServers + $0.toServers } ?? 0
+  }
+
   /// As the operator's unit does at boot.
   func startNode() throws {
     try machine.launch([directory + "/bin/mesh-node"], in: directory, log: nodeLog)

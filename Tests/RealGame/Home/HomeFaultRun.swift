@@ -17,7 +17,7 @@ final class HomeFaultRun {
 
   /// What map-servers and the char-server correctly report while home is away.
   private static let symptoms: [KnownLine] = [
-    .warpFailed, .crossingRefused, .bridgeLost, .charServerLost, .loginServerLost, .finalStateUnsent, .sqlUnanswered,
+    .warpFailed, .bridgeLost, .charServerLost, .loginServerLost, .finalStateUnsent, .sqlHomeLost,
   ]
 
   private let game: Game

@@ -6,9 +6,12 @@ import MeshLab
 struct DatabaseOutageTests {
   static let content: SceneContent = SceneContent(verbs: [
     "win": "Zeny += 1; getitem \(apple), 1; prizes += 1; #prizes += 1; ##prizes += 1;",
+    "learn": "skill atoi(getarg(0)), 1;",
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
   private static let apple: Int = 512
+  /// Full Throttle, which has a long cooldown.
+  private static let skill: Int = 5_014
 
   let game: Game
   /// Each has one player.
@@ -16,8 +19,10 @@ struct DatabaseOutageTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    // Home's standby cannot start after the node's restart.
-    test("database.stopped", expecting: .databaseUnreachable, tolerating: [.startWithoutDatabase]) { players in
+    test("database.stopped", expecting: [.databaseUnreachable, .startWithoutDatabase]) { players in
+      // Home's new node then tries to start a map-server without the database.
+      try mesh.pin(mesh.shard(of: "prontera"), to: mesh.home)
+      try game.meshed.awaitAnswers()
       try mesh.rathena.stopDatabase()
       let end = LabClock.now + (game.options.isFull ? 60 : 0)
       try winAndLeave(players)
@@ -27,9 +32,11 @@ struct DatabaseOutageTests {
       try Host.stopNodes(of: [mesh.home])
       try mesh.home.startNode()
       try awaitWarning()
+      try game.awaitLine(.startWithoutDatabase)
       try mesh.rathena.startDatabase()
+      if places.count == 1 { try mesh.unpin(mesh.shard(of: "prontera")) }
     }
-    test("database.read-only", expecting: .databaseReadOnly) { players in
+    test("database.read-only", expecting: [.databaseReadOnly]) { players in
       try mesh.rathena.query("SET GLOBAL read_only = 1")
       try winAndLeave(players)
       try awaitWarning()
@@ -40,22 +47,20 @@ struct DatabaseOutageTests {
       try mesh.rathena.query("SET GLOBAL read_only = 0")
     }
     // The char-server makes no query during this outage, so it does not notice it.
-    test("database.restart", expecting: .databaseUnreachable) { players in
+    test("database.restart", expecting: [.databaseUnreachable]) { players in
       try game.loop.run(for: 2)
       try mesh.rathena.stopDatabase()
       try awaitWarning()
       try winAndLeave(players)
       try mesh.rathena.startDatabase()
     }
+    test("database.repeated-save", expecting: [.cooldownRepeated], repeatSave)
     game.test("database.mail", expecting: [.databaseReadOnly, .bridgeLost], refusedMail)
   }
 
   /// The bridge closes its link to the char-server on purpose.
-  private func test(
-    _ name: String, expecting line: KnownLine, tolerating others: [KnownLine] = [],
-    _ outage: ([GameClient]) throws -> Void
-  ) {
-    game.test(name, expecting: [line, .bridgeLost], tolerating: others) {
+  private func test(_ name: String, expecting lines: [KnownLine], _ outage: ([GameClient]) throws -> Void) {
+    game.test(name, expecting: lines + [.bridgeLost]) {
       defer { cleanUp() }
       try mesh.settle()
       let players = try game.meshed.newPlayers(places.map { .init(place: $0) })
@@ -71,15 +76,36 @@ struct DatabaseOutageTests {
     }
   }
 
+  /// The bridge ends after the char-server has written the final saves, and before a check has confirmed them.
+  private func repeatSave(_ players: [GameClient]) throws {
+    let cooldown = "FROM skillcooldown WHERE char_id = \(players[0].character)"
+    try players[0].ask("learn \(DatabaseOutageTests.skill)")
+    players[0].use(skill: DatabaseOutageTests.skill)
+    try players[0].receive(0x043d)
+    kill(try writeCheck(), SIGSTOP)
+    try winAndLeave(players)
+    try game.loop.wait(for: "the saved cooldown", every: 0.1) {
+      try !mesh.rathena.query("SELECT 1 " + cooldown).isEmpty
+    }
+    for process in [try writeCheck()] + [mesh.home.node].compactMap(\.self) { kill(process, SIGKILL) }
+    try game.loop.wait(for: "the end of home's node", every: 0.1) { mesh.home.node == nil }
+    try mesh.home.startNode()
+  }
+
+  private func writeCheck() throws -> pid_t {
+    guard let check = mesh.home.machine.processes(named: "mesh-logs", with: "--check-writes").first else {
+      throw LabError("home does not check its database")
+    }
+    return check
+  }
+
   /// The char-server's refusal is waiting for the check that finds the outage.
   private func refusedMail() throws {
     defer { cleanUp() }
     try mesh.settle()
     let apple = DatabaseOutageTests.apple
     let players = try game.meshed.newPlayers([.init(place: .prontera, items: [apple: 3]), .init(place: .prontera)])
-    guard let check = mesh.home.machine.processes(named: "mesh-logs", with: "--check-writes").first else {
-      throw LabError("home does not check its database")
-    }
+    let check = try writeCheck()
     defer { kill(check, SIGCONT) }
     let mail = try players[0].writeMail("Apples", to: players[1].name, zeny: 0, item: apple, amount: 2)
     kill(check, SIGSTOP)

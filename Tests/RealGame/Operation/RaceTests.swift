@@ -159,11 +159,13 @@ struct RaceTests {
       try resume(charServer, until: "2afd", "the entry", at: host)
       // The node pings every 3 s.
       try game.loop.run(for: 3.2)
-      let (entries, loads) = (try count("2b26", at: host), player.loads)
+      let (entries, loads) = (try host.frameCount(of: "2b26"), player.loads)
       try resume(successor, until: "388a", "the player's items", at: host)
       try game.loop.wait(for: "the player's return") { player.loads > loads }
       // A door brings a frozen player back after a while, by another entry.
-      guard try count("2b26", at: host) == entries else { throw LabError("the player froze, and had to enter again") }
+      guard try host.frameCount(of: "2b26") == entries else {
+        throw LabError("the player froze, and had to enter again")
+      }
     }
   }
 
@@ -267,17 +269,12 @@ struct RaceTests {
     guard !processes().contains(serving) else { throw LabError("the deploy has not replaced the map-server") }
   }
 
-  private func count(_ command: String, at host: Host) throws -> UInt64 {
-    let counts = (try host.ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }
-    return counts.map { $0.fromServers + $0.toServers } ?? 0
-  }
-
   private func resume(_ process: pid_t, until command: String, _ meaning: String, times: UInt64 = 1, at host: Host)
     throws
   {
-    let goal = try count(command, at: host) + times
+    let goal = try host.frameCount(of: command) + times
     kill(process, SIGCONT)
-    try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try count(command, at: host) >= goal }
+    try game.loop.wait(for: "\(meaning) at \(host.name)", every: 0.05) { try host.frameCount(of: command) >= goal }
   }
 
   private func number(_ query: String) throws -> Int {

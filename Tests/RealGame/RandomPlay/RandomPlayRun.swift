@@ -14,7 +14,7 @@ final class RandomPlayRun {
 
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
-  private static let crashSymptoms: [KnownLine] = [.warpFailed, .crossingRefused, .tableCrashed]
+  private static let crashSymptoms: [KnownLine] = [.warpFailed, .tableCrashed]
 
   private let game: Game
   private let economy: Economy
