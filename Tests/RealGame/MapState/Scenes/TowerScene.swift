@@ -79,7 +79,9 @@ final class TowerScene: ParityScene {
   func prepare() throws {
     if let leader = party.first { try stage.ask(leader, "abandon") }
     for member in party { stage.dismiss(member) }
-    party = try stage.newPlayers(Array(repeating: .init(place: .init("e_tower", 79, 105)), count: 2))
+    // In pre-renewal, a login on e_tower leads to the save point, because the map has the flag `nosave`.
+    party = try stage.newPlayers(Array(repeating: .init(place: .init("prontera", 156, 270)), count: 2))
+    for member in party { try stage.warp(member, to: .init("e_tower", 79, 105)) }
     try party[0].createParty("Climbers \(stage.round)")
     try party[0].inviteToParty(party[1])
     try stage.loop.run(for: 0.5)
