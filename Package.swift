@@ -75,11 +75,11 @@ func shell(_ name: String, _ dependencies: [Target.Dependency], path: String? = 
   .target(name: name, dependencies: dependencies, path: path, swiftSettings: strict + plantedBugs)
 }
 
-func program(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil) -> Target {
+func program(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil, exclude: [String] = []) -> Target {
   .executableTarget(
     name: name,
     dependencies: dependencies + [.product(name: "ArgumentParser", package: "swift-argument-parser")],
-    path: path, swiftSettings: strict, linkerSettings: archives)
+    path: path, exclude: exclude, swiftSettings: strict, linkerSettings: archives)
 }
 
 /// Tests are built without optimisation also where what they test is optimised: that takes a quarter of the time.
@@ -236,8 +236,11 @@ let package = Package(
     // The stage of bootstrap/test that plays on a real rAthena.
     program(
       "mesh-real-game",
-      ["MeshLab", "Control", "RathenaProtocol", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData", "GeneratedFrames"],
-      path: "Tests/RealGame"),
+      [
+        "MeshLab", "Control", "RathenaProtocol", "RathenaMapHost", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData",
+        "GeneratedFrames",
+      ],
+      path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c"]),
 
     .target(name: "TestTier", swiftSettings: strict),
     tests("ArchitectureTests", []),

@@ -77,6 +77,7 @@ struct Suite {
         RaceTests(game: game).play()
         LateAnswerTests(game: game).play()
       },
+      Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
       Suite("map-state", .quick) { _ in
         // By default, hosts of class 1 see only aliases of players' addresses.
         GamePlan(

@@ -256,14 +256,24 @@ final class GameClient {
   func serve(isReadable: Bool) throws {
     guard let current = connection, current.isOpen else { return }
     current.flush()
-    for packet in isReadable ? try current.receive() : [] where connection === current {
-      heardAt = LabClock.now
-      try follow(packet)
-      track(packet)
-      view.apply(packet, at: LabClock.now)
-      inbox.append(packet)
-    }
+    for packet in isReadable ? try current.receive() : [] where connection === current { try handle(packet) }
     if isOnMapServer, LabClock.now > lastSent + GameClient.keepalive { send(GamePacket(0x0360, .u32(0))) }
+  }
+
+  /// Acts as if the map-server had sent the player to the same place on another one.
+  func redirect(to address: LinkAddress) throws {
+    try handle(
+      GamePacket(
+        0x0ac7, .text(map + ".gat", size: 16), .u16(view.cell.x), .u16(view.cell.y),
+        .u32(Int(address.ipv4.byteSwapped)), .u16(Int(address.port))))
+  }
+
+  private func handle(_ packet: GamePacket) throws {
+    heardAt = LabClock.now
+    try follow(packet)
+    track(packet)
+    view.apply(packet, at: loop.gameTime)
+    inbox.append(packet)
   }
 
   private func follow(_ packet: GamePacket) throws {

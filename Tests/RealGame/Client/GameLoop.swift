@@ -1,6 +1,13 @@
 import Glibc
 import MeshLab
 
+/// Something with sockets of its own, which a `GameLoop` serves beside its clients.
+protocol LoopGuest: AnyObject {
+  var interests: [pollfd] { get }
+  /// Called in every round. It must not wait.
+  func serve()
+}
+
 /// Runs scripted clients. While a script waits for one client, all others stay responsive.
 ///
 /// The clients belong to the thread that has made the loop. On another thread, a wait only sleeps.
@@ -17,9 +24,15 @@ final class GameLoop {
   private static let longWait: Double = 4
 
   var patience: Double = GameLoop.patience
+  var guest: (any LoopGuest)?
+  /// Set if the map-servers' clock can be stepped.
+  var clock: SteppedClock?
   private let thread: pthread_t = pthread_self()
   private var clients: [GameClient] = []
   private var routines: [Routine] = []
+
+  /// Seconds on the map-servers' clock, from an arbitrary start.
+  var gameTime: Double { LabClock.now + (clock?.lead ?? 0) }
 
   /// The client is not logged in yet. It plays the account's first character.
   func addClient(user: String, server: GameServer) -> GameClient {
@@ -34,13 +47,13 @@ final class GameLoop {
     clients.removeAll { $0 === client }
   }
 
-  /// Calls `step` about once per `interval` during all later waits, until it returns false or throws. It must not wait.
-  /// Its error ends the current wait.
+  /// Calls `step` about once per `interval` of game time during all later waits, until it returns false or throws.
+  /// It must not wait. Its error ends the current wait.
   func repeating(every interval: Double, _ step: @escaping () throws -> Bool) {
-    var next = LabClock.now
-    let routine = Routine {
-      guard LabClock.now >= next else { return true }
-      next = LabClock.now + interval
+    var next = gameTime
+    let routine = Routine { [unowned self] in
+      guard gameTime >= next else { return true }
+      next = gameTime + interval
       return try step()
     }
     routines.append(routine)
@@ -62,13 +75,30 @@ final class GameLoop {
     }
   }
 
+  /// Lets at least so much game time pass. A clock that can be stepped makes that quick.
+  func elapse(_ seconds: Double) throws {
+    guard let clock else { return try run(for: seconds) }
+    let end = clock.lead + seconds
+    while clock.lead < end { try clock.step() }
+  }
+
+  /// Lets game time pass until a timer of the game has had its effect.
+  func elapse(upTo seconds: Double, for what: String, until isDone: () -> Bool) throws {
+    let end = gameTime + seconds
+    while !isDone() {
+      guard gameTime < end else { throw LabError("timed out waiting for \(what)") }
+      try clock?.step() ?? run(for: 0)
+    }
+  }
+
   /// Serves all clients at least once.
   func run(for seconds: Double) throws {
     guard pthread_equal(thread, pthread_self()) != 0 else { return LabClock.pause(max(0.02, seconds)) }
     let end = LabClock.now + seconds
     repeat {
-      var sockets = clients.map(\.interest)
+      var sockets = clients.map(\.interest) + (guest?.interests ?? [])
       poll(&sockets, nfds_t(sockets.count), 20)
+      guest?.serve()
       for (client, socket) in zip(clients, sockets) { try client.serve(isReadable: socket.revents != 0) }
       for _ in routines.indices {
         let routine = routines.removeFirst()

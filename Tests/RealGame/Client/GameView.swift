@@ -1,4 +1,4 @@
-/// What a client shows, as far as packets have told it. Times are those of `LabClock`.
+/// What a client shows, as far as packets have told it. Times are those of `GameLoop.gameTime`.
 struct GameView {
   struct Unit {
     let id: Int

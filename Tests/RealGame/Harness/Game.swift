@@ -58,7 +58,7 @@ final class Game {
   var stages: [Stage] { [single, meshed] }
 
   func start() throws {
-    try single.rathena.start()
+    if plan.startsSingle { try single.rathena.start() }
     guard plan.hasMesh else { return }
     if plan.startsPlain { try mesh.rathena.start() } else { try startMesh() }
   }

@@ -17,6 +17,8 @@ struct GamePlan {
   var startsPlain: Bool = false
   /// If false, only the single map-server's side runs, and nothing needs the extension.
   var hasMesh: Bool = true
+  /// If false, the suite starts the single map-server's side itself.
+  var startsSingle: Bool = true
   /// Home's tree lacks the extension, so that `setup` installs and builds it.
   var buildsExtension: Bool = false
   /// The hosts begin with this release instead of the one under test.

@@ -75,13 +75,14 @@ final class Rathena {
     return machine.processes(named: server.rawValue).first { !meshed.contains($0) }
   }
 
-  func start(_ servers: [Server] = Server.allCases) throws {
+  /// - Parameter environment: `NAME=value`.
+  func start(_ servers: [Server] = Server.allCases, environment: [String] = []) throws {
     for server in servers {
       func size() -> Int { Int(Files.status(log(of: server))?.st_size ?? 0) }
       let known = size()
       var read = known
       try machine.launch(
-        ["env", Rathena.sanitizerOptions, "./" + server.rawValue], in: tree.root, log: log(of: server))
+        ["env", Rathena.sanitizerOptions] + environment + ["./" + server.rawValue], in: tree.root, log: log(of: server))
       try loop.wait(for: "the \(server.rawValue) of \(machine.name)", upTo: Mesh.loadingLimit, every: 0.5) {
         // The line may have been incomplete at the last look.
         let (start, end) = (max(known, read - 100), size())

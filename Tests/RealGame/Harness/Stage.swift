@@ -40,7 +40,7 @@ final class Stage {
   var disturbance: Disturbance = .move
   /// Whether a row, such as `dialogue.next`, will be read after this disturbance.
   var wantsRow: (String) -> Bool = { _ in true }
-  /// When the players were back after the last disturbance. An earlier event says nothing about restored state.
+  /// The game time at which the players were back after the last disturbance. An earlier event says nothing about restored state.
   var resumedAt: Double = 0
   /// Those who should be connected.
   private(set) var players: [GameClient] = []
@@ -163,7 +163,7 @@ final class Stage {
 
   /// Waits for an event that a timer causes, and returns the seconds from `start` to it.
   func seconds(from start: Double, upTo limit: Double, to what: String, _ time: () -> Double?) throws -> Double {
-    try loop.wait(for: what, upTo: start + limit - LabClock.now) { time().map { $0 > start } ?? false }
+    try loop.elapse(upTo: start + limit - loop.gameTime, for: what) { time().map { $0 > start } ?? false }
     let end = time() ?? start
     guard end > resumedAt else {
       throw LabError("\(what) came after \((end - start).shown) s, before the players were back")

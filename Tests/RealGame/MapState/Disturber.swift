@@ -3,7 +3,7 @@ import Glibc
 import MeshLab
 
 /// Causes each `Disturbance` on a mesh of three hosts. It hits all shards at once, and never home.
-final class Disturber {
+final class Disturber: ParityDisturber {
   private let mesh: Mesh
   /// Placement distrusts a host for a while after its return.
   private var lastKilled: Host?
@@ -62,6 +62,10 @@ final class Disturber {
       let processes = try shards.map(mesh.mapServer)
       return { try self.close(door, by: disturbance, mapServers: processes) }
     }
+  }
+
+  func diagnose(_ players: [GameClient]) throws -> [String] {
+    try (players.map { ["player", "\($0.account)"] } + [["bridge", "frames"]]).map { try mesh.home.run($0).output }
   }
 
   private func gatherPlayers(at door: Host) throws {

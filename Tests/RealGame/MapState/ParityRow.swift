@@ -19,6 +19,8 @@ enum Disturbance: String, CaseIterable {
   /// These are played on a mesh of their own, in which every host is a door.
   static let ofDoors: Set<Disturbance> = [.drainDoor, .stopDoor, .drainOwner, .killDrained]
   static let ofShards: Set<Disturbance> = Set(allCases).subtracting(ofDoors)
+  /// These need no second host. On the bench, a move is the planned stop and a restore.
+  static let ofBench: Set<Disturbance> = [.kill, .move]
   /// Over within seconds, so that a short timer is still running afterwards.
   static let brief: Set<Disturbance> = [.move, .kill, .killHost]
   static let keepingSessions: Set<Disturbance> = brief.union([.newWorld]).union(ofDoors)

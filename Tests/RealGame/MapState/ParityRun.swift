@@ -1,6 +1,6 @@
 import MeshLab
 
-/// Plays scenes in lockstep on a single map-server and on the mesh, so that the same time passes on both.
+/// Plays scenes in lockstep on a single map-server and on the mesh or the bench, so that the same time passes on both.
 final class ParityRun {
   /// A scene on both servers, the single map-server's first.
   private struct Pair {
@@ -26,11 +26,12 @@ final class ParityRun {
   private static let entryTime: Double = 0.5
 
   private let game: Game
-  private let mesh: Disturber
+  private let disturber: any ParityDisturber
   private let stages: [Stage]
   private let loop: GameLoop
   private let editedScript: String
   private let quietTime: Double
+  private let playsRow: (ParityRow, Disturbance) -> Bool
   private var pairs: [Pair]
 
   /// Those of `allScenes` that have rows for these disturbances.
@@ -38,9 +39,14 @@ final class ParityRun {
     allScenes.filter { !$0.disturbances.isDisjoint(with: disturbances) }
   }
 
-  /// - Parameter quietTime: seconds between the last change and a disturbance, except for `ParityScene.interrupt`.
+  /// - Parameters:
+  ///   - disturber: by default that of the game's mesh.
+  ///   - quietTime: seconds between the last change and a disturbance, except for `ParityScene.interrupt`.
+  ///   - playsRow: leaves out rows that another suite plays.
   static func play(
-    _ scenes: [any ParityScene.Type], through disturbances: Set<Disturbance>, in game: Game, quietTime: Double = 2
+    _ scenes: [any ParityScene.Type], through disturbances: Set<Disturbance>,
+    by disturber: (any ParityDisturber)? = nil, in game: Game, quietTime: Double = 2,
+    where playsRow: @escaping (ParityRow, Disturbance) -> Bool = { _, _ in true }
   ) throws {
     let wanted = Disturbance.allCases.filter { disturbances.contains($0) && game.wants($0.rawValue + ".") }
     guard !wanted.isEmpty else { return }
@@ -48,29 +54,35 @@ final class ParityRun {
       game.loop.patience = GameLoop.patience
       for stage in game.stages { stage.dismissAll() }
     }
-    let run = try ParityRun(scenes, in: game, quietTime: quietTime) { scene in
+    let run = try ParityRun(
+      scenes, by: disturber ?? Disturber(game.mesh), in: game, quietTime: quietTime, playsRow: playsRow
+    ) { scene in
       wanted.contains { game.wants("\($0.rawValue).\(scene).") }
     }
     for disturbance in wanted { try run.play(disturbance) }
   }
 
-  private init(_ scenes: [any ParityScene.Type], in game: Game, quietTime: Double, isWanted: (String) -> Bool) throws {
-    (self.game, mesh, stages, loop) = (game, Disturber(game.mesh), game.stages, game.loop)
-    self.quietTime = quietTime
+  private init(
+    _ scenes: [any ParityScene.Type], by disturber: any ParityDisturber, in game: Game, quietTime: Double,
+    playsRow: @escaping (ParityRow, Disturbance) -> Bool, isWanted: (String) -> Bool
+  ) throws {
+    (self.game, self.disturber, stages, loop) = (game, disturber, game.stages, game.loop)
+    (self.quietTime, self.playsRow) = (quietTime, playsRow)
     pairs = scenes.filter { isWanted($0.name) }.map { Pair(name: $0.name, scenes: game.stages.map($0.init)) }
     editedScript = SceneContent.script(
       of: [WorldScene.editedContent, .common] + scenes.filter { $0 != WorldScene.self }.map { $0.content })
-    try mesh.settle()
+    try disturber.settle()
     step("setting up") { try $0.setUp() }
     loop.patience = ParityRun.patience
   }
 
   private func play(_ disturbance: Disturbance) throws {
     try settle()
+    let wanted = wantedRows(after: disturbance)
     for stage in stages {
       stage.round += 1
       stage.disturbance = disturbance
-      stage.wantsRow = { [unowned game] in game.wants("\(disturbance.rawValue).\($0)") }
+      stage.wantsRow = { wanted.contains($0) }
       try stage.reconnect()
     }
     let movesPlayers = Disturbance.ofDoors.contains(disturbance)
@@ -81,17 +93,26 @@ final class ParityRun {
     step("preparing") { try $0.prepare() }
     // On an overloaded machine, a host may have lost its copy or its standby meanwhile.
     try settle()
-    let disturb = try mesh.plan(disturbance, editedScript: editedScript)
+    let disturb = try disturber.plan(disturbance, editedScript: editedScript)
     if movesPlayers { try stages[1].awaitAnswers() }
     for observe in try begin(disturbance, disturb) { observe().record(in: game) }
     step("tidying up") { try $0.tidyUp() }
+  }
+
+  /// Each with its scene's name.
+  private func wantedRows(after disturbance: Disturbance) -> Set<String> {
+    let names = pairs.flatMap { pair in
+      pair.scenes[0].rows.filter { $0.disturbances.contains(disturbance) && playsRow($0, disturbance) }
+        .map { "\(pair.name).\($0.name)" }
+    }
+    return Set(names.filter { game.wants("\(disturbance.rawValue).\($0)") })
   }
 
   /// A move makes the players load their map again, and rAthena drops what they type meanwhile.
   private func settle() throws {
     let players = stages[1].players
     let loads = players.map(\.loads)
-    guard try mesh.settle() else { return }
+    guard try disturber.settle() else { return }
     try awaitReturn(of: players, after: loads)
     try loop.run(for: ParityRun.entryTime)
   }
@@ -107,7 +128,7 @@ final class ParityRun {
     -> [() -> ParityResult]
   {
     step("starting timers") { try $0.startTimers() }
-    try loop.run(for: quietTime)
+    try loop.elapse(quietTime)
     let observations = pairs.flatMap { begin($0, disturbance) }
     step(disturbance.rawValue) { try $0.interrupt() }
     let players = stages[1].players
@@ -115,19 +136,16 @@ final class ParityRun {
     try disturb()
     if disturbance == .restart { try stages[1].reconnect() }
     try awaitReturn(of: players, after: loads)
-    for stage in stages { stage.resumedAt = LabClock.now }
+    for stage in stages { stage.resumedAt = loop.gameTime }
     let wait = LabClock.now - start
     Report.note("the players are back after \(wait.shown) s")
     // Otherwise the rows with short timers would fail on the single map-server too, and only be skipped.
     let isLate = Disturbance.brief.contains(disturbance) && wait > ParityRun.patience
-    if isLate {
-      for player in players { Report.note(try game.mesh.home.run(["player", "\(player.account)"]).output) }
-      Report.note(try game.mesh.home.run(["bridge", "frames"]).output)
-    }
+    if isLate { try disturber.diagnose(players).forEach(Report.note) }
     game.record(
       "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [],
       tolerating: disturbance == .restart ? [.bridgeLost, .cooldownRepeated] : [])
-    try loop.run(for: ParityRun.entryTime)
+    try loop.elapse(ParityRun.entryTime)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }
 
@@ -136,7 +154,7 @@ final class ParityRun {
   {
     zip(pair.scenes[0].rows, pair.scenes[1].rows).compactMap { row, meshRow in
       let name = "\(disturbance.rawValue).\(pair.name).\(row.name)"
-      guard row.disturbances.contains(disturbance), game.wants(name) else { return nil }
+      guard stages[0].wantsRow("\(pair.name).\(row.name)") else { return nil }
       let single = pair.failure.single.map { reason in { .failure(reason) } } ?? row.begin(isReference: true)
       let meshed = pair.failure.mesh.map { reason in { .failure(reason) } } ?? meshRow.begin(isReference: false)
       return (

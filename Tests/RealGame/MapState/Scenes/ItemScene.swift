@@ -106,7 +106,7 @@ final class ItemScene: ParityScene {
 
   /// A new world takes longer to arrive than an item lasts. Stops with the map change, so that only restored items count.
   private func keepDropping() throws {
-    let (slot, loads, start) = (try owner.slot(of: ItemScene.stack), owner.loads, LabClock.now)
+    let (slot, loads, start) = (try owner.slot(of: ItemScene.stack), owner.loads, stage.loop.gameTime)
     stage.loop.repeating(every: 25) { [self] in
       guard owner.loads == loads, stage.resumedAt < start else { return false }
       owner.send(GamePacket(0x0363, .u16(slot), .u16(17)))
@@ -125,7 +125,7 @@ final class ItemScene: ParityScene {
 
   private func recoverDagger() throws -> String {
     // Under load, a restart can take longer than the item lasts on any server.
-    let age = LabClock.now - (owner.view.drops[ItemScene.dagger] ?? 0)
+    let age = stage.loop.gameTime - (owner.view.drops[ItemScene.dagger] ?? 0)
     guard age < 58 else { throw LabError("the disturbance outlasted the item (\(age.shown) s)") }
     owner.discardInbox()
     try owner.pickUp(ItemScene.dagger)

@@ -110,16 +110,19 @@ final class MonsterScene: ParityScene {
     try stage.ask(fighter, "call \(stage.round)")
     try kill(MonsterScene.slow)
     try hunter.see("the tomb") { $0.unit(kind: MonsterScene.tomb) }
-    guard Disturbance.brief.contains(stage.disturbance) else { return }
+    guard timesRespawns else { return }
     for kind in [MonsterScene.quick, MonsterScene.quickBoss] {
       try fighter.see("monster \(kind)") { $0.unit(kind: kind) }
     }
   }
 
   func startTimers() throws {
-    guard Disturbance.brief.contains(stage.disturbance) else { return }
+    guard timesRespawns else { return }
     for kind in [MonsterScene.quick, MonsterScene.quickBoss] { try kill(kind) }
   }
+
+  /// Only these rows wait until the two monsters are back for the next round.
+  private var timesRespawns: Bool { stage.wantsRow("monsters.respawn") || stage.wantsRow("monsters.boss-respawn") }
 
   private func kill(_ kind: Int) throws {
     try stage.kill(try stage.monster(kind, on: "prontera", askedBy: fighter), by: fighter)
@@ -130,13 +133,13 @@ final class MonsterScene: ParityScene {
     return Double(try stage.number(ranger, "cell \(id) \(axis)"))
   }
 
-  /// In minutes of `LabClock`.
+  /// In minutes of game time.
   private func respawnTime() throws -> Double {
     hunter.discardInbox()
     try stage.ask(hunter, "mirror")
     let mirror = try hunter.receive(0x0293)
     guard mirror.u8(at: 2) == 3 else { throw LabError("the boss is \(mirror.u8(at: 2) == 0 ? "missing" : "alive")") }
-    return Double(mirror.u16(at: 11) * 60 + mirror.u16(at: 13)) + LabClock.now / 60
+    return Double(mirror.u16(at: 11) * 60 + mirror.u16(at: 13)) + stage.loop.gameTime / 60
   }
 
   private func readTomb() throws -> String {

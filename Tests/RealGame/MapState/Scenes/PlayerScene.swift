@@ -54,7 +54,8 @@ final class PlayerScene: ParityScene {
       ParityRow("statuses", "status changes, started and ended", .text { [self] in try stage.ask(player, "statuses") }),
       ParityRow(
         "status-time", "shift of a status change's end", after: Disturbance.keepingSessions,
-        .steady(tolerance: 2, unit: "s") { [self] in Double(try stage.number(player, "blessing")) / 1_000 + LabClock.now
+        .steady(tolerance: 2, unit: "s") { [self] in
+          Double(try stage.number(player, "blessing")) / 1_000 + stage.loop.gameTime
         }),
       ParityRow("bonus", "maximum HP with a bonus script", .text { [self] in try stage.ask(player, "health") }),
       ParityRow(

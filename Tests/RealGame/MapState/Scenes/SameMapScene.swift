@@ -64,7 +64,7 @@ final class SameMapScene: ParityScene {
       ParityRow(
         "idle", "shift of the time from which `checkidle` counts", after: Disturbance.brief,
         .steady(tolerance: 1.9, unit: "s") { [self] in
-          LabClock.now - Double(try stage.number(neighbour, "sameidle \(resident.name)"))
+          stage.loop.gameTime - Double(try stage.number(neighbour, "sameidle \(resident.name)"))
         }),
       row("events", "`OnPCLoadMapEvent`, `OnTouch` and `OnTouch_` of two players") { [self] in
         try [resident, neighbour].map { try stage.ask($0, "sameevents") }.joined(separator: "; ")

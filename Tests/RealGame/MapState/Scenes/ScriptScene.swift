@@ -149,7 +149,8 @@ final class ScriptScene: ParityScene {
       ParityRow("market", "market stock before a purchase", .text(buyAtMarket)),
       ParityRow(
         "npc-timer", "shift of a running NPC timer",
-        .steady(tolerance: 1.5, unit: "s") { [self] in Double(try stage.number(player, "clock")) / 1_000 - LabClock.now
+        .steady(tolerance: 1.5, unit: "s") { [self] in
+          Double(try stage.number(player, "clock")) / 1_000 - stage.loop.gameTime
         }),
       ParityRow(
         "timer-label", "an OnTimer label runs after", after: Disturbance.brief, waits: true,
@@ -175,9 +176,11 @@ final class ScriptScene: ParityScene {
     _ = try buyAtMarket()
   }
 
+  /// Timers that no row waits for could end just as the next round starts them again, on one server only.
   func startTimers() throws {
+    guard rows.contains(where: { $0.waits && stage.wantsRow("scripts.\($0.name)") }) else { return }
     try stage.ask(player, "starttimers \(stage.round)")
-    timersStarted = LabClock.now
+    timersStarted = stage.loop.gameTime
   }
 
   /// Enters the map anew, because a client that stayed on it was told about the changes in other packets.
@@ -206,7 +209,7 @@ final class ScriptScene: ParityScene {
 
   /// Asks once the timers are due.
   private func later(_ verb: String) throws -> String {
-    try stage.loop.run(for: timersStarted + 32 - LabClock.now)
+    try stage.loop.elapse(timersStarted + 32 - stage.loop.gameTime)
     return try stage.ask(player, verb)
   }
 }

@@ -54,7 +54,7 @@ final class Talker {
     case 0x0142: client.send(GamePacket(0x0143, .u32(npc), .u32(7)))
     case 0x01d4: client.send(GamePacket(variable: 0x01d5, .u32(npc), .line("it's me")))
     case 0x02f0:
-      try loop.run(for: max(0, barEnd - LabClock.now))
+      try loop.elapse(max(0, barEnd - loop.gameTime))
       client.send(GamePacket(0x02f1))
     case 0x00c4: client.send(GamePacket(0x00c5, .u32(npc), .u8(0)))
     case 0x00c6, 0x0b77:
@@ -84,7 +84,7 @@ final class Talker {
     for packet in client.takeAll({ $0 }) {
       window.apply(packet)
       // A bar that is shown again ends within a second of the first.
-      if packet.id == 0x02f0 { barEnd = LabClock.now + Double(packet.u32(at: 6)) + 0.1 }
+      if packet.id == 0x02f0 { barEnd = loop.gameTime + Double(packet.u32(at: 6)) + 0.1 }
       if let message = packet.text(after: "told: ") { messages.append(message) }
     }
   }

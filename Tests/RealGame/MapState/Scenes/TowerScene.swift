@@ -101,13 +101,15 @@ final class TowerScene: ParityScene {
     if stage.disturbance == .restart { _ = try step(party[0], onto: "52 354") }
     party[0].discardInbox()
     try stage.ask(party[0], "clear 0")
+    // The tower's script waits that long.
+    try stage.loop.elapse(5)
     try party[0].hear("All Monsters on the \(floor) Level have been defeated")
   }
 
   /// Puts the player on a cell of the tower, and returns where the player is once a gate there has had its effect.
   private func step(_ client: GameClient, onto cell: String) throws -> String {
     try client.awaitMap { client.say("@parity enter enter \(cell)") }
-    try stage.loop.run(for: 1)
+    try stage.loop.elapse(1)
     return try stage.ask(client, "floor")
   }
 

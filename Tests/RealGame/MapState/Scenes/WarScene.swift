@@ -79,7 +79,7 @@ final class WarScene: ParityScene {
     let full = try stage.number(attacker, "hp \(emperium)")
     try stage.loop.wait(for: "a hit on the Emperium") {
       attacker.attack(emperium)
-      try stage.loop.run(for: 1)
+      try stage.loop.elapse(1)
       return try stage.number(attacker, "hp \(emperium)") < full
     }
   }

@@ -1,0 +1,141 @@
+import Glibc
+import MeshLab
+import RathenaProtocol
+import RathenaTree
+import WorldData
+
+/// Runs home's tree with the extension under a scripted node instead of a mesh. Its players are `Game.meshed`.
+final class Bench: ParityDisturber {
+  /// Far from all scenes.
+  private static let witnessPlace: Stage.Place = Stage.Place("prontera", 156, 300)
+
+  let node: ScriptedNode
+  private let game: Game
+  private let clock: SteppedClock
+  /// The first one serves, and the others are standbys.
+  private var mapServers: [BenchMapServer] = []
+  private var started: Int = 0
+
+  /// Starts the servers of both sides.
+  /// - Parameter standbys: how often the map-server will be replaced.
+  init(_ game: Game, standbys: Int) throws {
+    let home = game.mesh.rathena
+    guard let profile = try BuildProbe(root: home.tree.root).measure().profile else {
+      throw LabError("the build cannot be measured")
+    }
+    try home.start([.login, .char])
+    // Until then, the char-server closes every connection.
+    try game.loop.wait(for: "the char-server to reach the login-server", every: 0.1) {
+      Files.text(home.log(of: .char)).contains("Connected to login-server")
+    }
+    self.game = game
+    clock = try SteppedClock(folder: home.machine.folder)
+    node = try ScriptedNode(
+      on: home.machine,
+      dialect: LinkDialect(toCharServer: profile.toCharServer, toMapServer: profile.toMapServer, layout: profile.layout)
+    )
+    (game.loop.guest, game.loop.clock) = (node, clock)
+    try game.loop.wait(for: "the char-server to accept the node \(node.takeProblems())") { node.charServer.isLoggedIn }
+    try startMapServer()
+    try game.single.rathena.start([.login, .char])
+    try game.single.rathena.start([.map], environment: clock.environment)
+    _ = try admitNext()
+    // They load while the scenes are set up.
+    for _ in 0..<standbys { try startMapServer() }
+    clock.witnesses = try game.stages.map { try $0.newPlayer(.init(place: Bench.witnessPlace)) }
+  }
+
+  /// Runs `action`, and returns the first batch from then on that matches.
+  func batch(after action: () throws -> Void, where matches: @escaping (MapServerLink.Batch) -> Bool) throws
+    -> MapServerLink.Batch
+  {
+    var found: MapServerLink.Batch?
+    node.onBatch = { if found == nil, matches($0) { found = $0 } }
+    defer { node.onBatch = { _ in } }
+    try action()
+    while true {
+      if let found { return found }
+      try game.loop.wait(for: "a matching batch") { found != nil }
+    }
+  }
+
+  /// Ends the map-server with the signal, restores the records in a standby, and brings the players there.
+  func replaceMapServer(signal: Int32) throws -> ScriptedNode.Restoration {
+    let players = game.meshed.players.filter(\.isConnected)
+    let old = mapServers.removeFirst()
+    try old.requireRunning()
+    kill(old.process.identifier, signal)
+    try game.loop.wait(for: "the end of \(old.process.name)", upTo: GameLoop.patience) {
+      !old.process.isRunning && old.link.isClosed && !players.contains(where: \.isConnected)
+    }
+    guard old.process.ending == (signal == SIGKILL ? .signalled(signal) : .exited(0)) else {
+      throw LabError("\(old.process.name) has not stopped in good order: \(old.process.logTail(lines: 8))")
+    }
+    let restoration = try admitNext()
+    for player in players { try reenter(player) }
+    return restoration
+  }
+
+  // MARK: ParityDisturber
+
+  /// No map-server of the bench moves by itself.
+  func settle() -> Bool { false }
+
+  func plan(_ disturbance: Disturbance, editedScript: String) throws -> () throws -> Void {
+    guard Disturbance.ofBench.contains(disturbance) else { throw LabError("\(disturbance) needs a mesh") }
+    try awaitStandby(mapServers.dropFirst().first)
+    return { [self] in
+      let result = try replaceMapServer(signal: disturbance == .kill ? SIGKILL : SIGTERM)
+      let counts = "of \(result.sent) records, \(result.applied) were applied and \(result.dropped) dropped"
+      Report.note(counts)
+      game.record(
+        "\(disturbance.rawValue).restored",
+        problems: (result.applied > 0 && result.dropped == 0 ? [] : [counts]) + node.takeProblems())
+    }
+  }
+
+  func diagnose(_ players: [GameClient]) -> [String] { mapServers.prefix(1).map { $0.process.logTail() } }
+
+  // MARK: Map-servers
+
+  private func startMapServer() throws {
+    started += 1
+    mapServers.append(
+      try BenchMapServer(number: started, of: game.mesh, link: try node.addLink(), environment: clock.environment))
+  }
+
+  @discardableResult
+  private func awaitStandby(_ server: BenchMapServer?) throws -> BenchMapServer {
+    guard let server else { throw LabError("the bench has used up its standbys") }
+    try game.loop.wait(for: "\(server.process.name) to load \(node.takeProblems())", upTo: Mesh.loadingLimit) {
+      try server.requireRunning()
+      return node.isStandby(server.link)
+    }
+    return server
+  }
+
+  private func admitNext() throws -> ScriptedNode.Restoration {
+    let server = try awaitStandby(mapServers.first)
+    node.admit(server.link, at: server.address.ipv4)
+    while true {
+      if let restoration = node.restoration { return restoration }
+      try game.loop.wait(for: "the restore \(node.takeProblems())", upTo: GameLoop.patience) {
+        try server.requireRunning()
+        return node.restoration != nil
+      }
+    }
+  }
+
+  /// One at a time, because rAthena's listen backlog is 5.
+  private func reenter(_ player: GameClient) throws {
+    let place = Stage.Place(player.map, player.view.cell.x, player.view.cell.y)
+    try node.charServer.requestEntry(of: player.account, at: place)
+    try game.loop.wait(for: "the char-server's answer about \(player.name)") {
+      node.charServer.changes[player.account] != nil
+    }
+    guard node.charServer.changes[player.account] == true else {
+      throw LabError("the char-server does not let \(player.name) change map-servers")
+    }
+    try player.awaitMap { try player.redirect(to: mapServers[0].address) }
+  }
+}
