@@ -87,7 +87,10 @@ struct Suite {
           ],
           settings: ["map_settings.address_trust_class=1"])
       } play: { game in
-        try ParityRun.play(ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards, in: game)
+        let isFull = game.options.isFull
+        try ParityRun.play(
+          ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards.subtracting(isFull ? [] : [.kill]),
+          in: game, where: { isFull || !BenchSuite.steps($0, after: $1) })
         VolunteerDialogueTests(game: game).play()
         DialogueDeployTests(game: game).play()
       },
