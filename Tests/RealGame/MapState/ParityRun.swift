@@ -128,6 +128,7 @@ final class ParityRun {
     -> [() -> ParityResult]
   {
     step("starting timers") { try $0.startTimers() }
+    step("starting short timers") { try $0.startShortTimers() }
     try loop.elapse(quietTime)
     let observations = pairs.flatMap { begin($0, disturbance) }
     step(disturbance.rawValue) { try $0.interrupt() }

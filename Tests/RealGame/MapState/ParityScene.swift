@@ -16,6 +16,8 @@ protocol ParityScene: AnyObject {
   func prepare() throws
   /// Starts what lasts less than a minute. It must be quick.
   func startTimers() throws
+  /// Starts what lasts less than 30 s, once all scenes have started their other timers.
+  func startShortTimers() throws
   /// Acts in the last moment before the disturbance.
   func interrupt() throws
   /// After the rows, also if none was selected: ends what would keep a player from answering.
@@ -27,6 +29,7 @@ extension ParityScene {
   func setUp() throws {}
   func prepare() throws {}
   func startTimers() throws {}
+  func startShortTimers() throws {}
   func interrupt() throws {}
   func tidyUp() throws {}
 }

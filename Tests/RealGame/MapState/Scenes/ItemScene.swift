@@ -93,7 +93,8 @@ final class ItemScene: ParityScene {
     forged = try stage.ask(owner, "describe")
   }
 
-  func startTimers() throws {
+  /// Loot rights last 22 s.
+  func startShortTimers() throws {
     for client in [owner, stranger] { client?.discardInbox() }
     try owner.drop(1, of: ItemScene.dagger)
     try owner.drop(17, of: ItemScene.stack)
