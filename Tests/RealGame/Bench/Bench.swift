@@ -8,6 +8,10 @@ import WorldData
 final class Bench: ParityDisturber {
   /// Far from all scenes.
   private static let witnessPlace: Stage.Place = Stage.Place("prontera", 156, 300)
+  /// Seconds of game time without a map-server. More than the rows' tolerances, so that a timer that stood still shows.
+  private static let outage: Double = 2.5
+  /// Players who enter at once. rAthena's listen backlog is 5.
+  private static let entryGroup: Int = 4
 
   let node: ScriptedNode
   private let game: Game
@@ -71,8 +75,11 @@ final class Bench: ParityDisturber {
     guard old.process.ending == (signal == SIGKILL ? .signalled(signal) : .exited(0)) else {
       throw LabError("\(old.process.name) has not stopped in good order: \(old.process.logTail(lines: 8))")
     }
+    try passOutage()
     let restoration = try admitNext()
-    for player in players { try reenter(player) }
+    for start in stride(from: 0, to: players.count, by: Bench.entryGroup) {
+      try reenter(players.dropFirst(start).prefix(Bench.entryGroup))
+    }
     return restoration
   }
 
@@ -114,6 +121,14 @@ final class Bench: ParityDisturber {
     return server
   }
 
+  private func passOutage() throws {
+    let witnesses = clock.witnesses
+    defer { clock.witnesses = witnesses }
+    // Only the single map-server answers.
+    clock.witnesses = [witnesses[0]]
+    try game.loop.elapse(Bench.outage)
+  }
+
   private func admitNext() throws -> ScriptedNode.Restoration {
     let server = try awaitStandby(mapServers.first)
     node.admit(server.link, at: server.address.ipv4)
@@ -126,16 +141,21 @@ final class Bench: ParityDisturber {
     }
   }
 
-  /// One at a time, because rAthena's listen backlog is 5.
-  private func reenter(_ player: GameClient) throws {
-    let place = Stage.Place(player.map, player.view.cell.x, player.view.cell.y)
-    try node.charServer.requestEntry(of: player.account, at: place)
-    try game.loop.wait(for: "the char-server's answer about \(player.name)") {
-      node.charServer.changes[player.account] != nil
+  private func reenter(_ players: ArraySlice<GameClient>) throws {
+    for player in players {
+      let cell = player.view.cell
+      try node.charServer.requestEntry(of: player.account, at: Stage.Place(player.map, cell.x, cell.y))
     }
-    guard node.charServer.changes[player.account] == true else {
-      throw LabError("the char-server does not let \(player.name) change map-servers")
+    let loads = players.map(\.loads)
+    for player in players {
+      try game.loop.wait(for: "the char-server's answer about \(player.name)") {
+        node.charServer.changes[player.account] != nil
+      }
+      guard node.charServer.changes[player.account] == true else {
+        throw LabError("the char-server does not let \(player.name) change map-servers")
+      }
+      try player.redirect(to: mapServers[0].address)
     }
-    try player.awaitMap { try player.redirect(to: mapServers[0].address) }
+    for (player, before) in zip(players, loads) { try player.wait(for: "its map again") { player.loads > before } }
   }
 }
