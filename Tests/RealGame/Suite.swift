@@ -75,6 +75,7 @@ struct Suite {
         RaceTests(game: game).play()
         LateAnswerTests(game: game).play()
       },
+      Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
       Suite("map-state", .quick) { _ in
         // By default, hosts of class 1 see only aliases of players' addresses.
         GamePlan(
@@ -84,7 +85,10 @@ struct Suite {
           ],
           settings: ["map_settings.address_trust_class=1"])
       } play: { game in
-        try ParityRun.play(ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards, in: game)
+        let isFull = game.options.isFull
+        try ParityRun.play(
+          ParityRun.scenes(for: Disturbance.ofShards), through: Disturbance.ofShards.subtracting(isFull ? [] : [.kill]),
+          in: game, where: { isFull || !BenchSuite.steps($0, after: $1) })
         VolunteerDialogueTests(game: game).play()
         DialogueDeployTests(game: game).play()
       },

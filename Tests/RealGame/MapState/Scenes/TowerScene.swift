@@ -79,7 +79,9 @@ final class TowerScene: ParityScene {
   func prepare() throws {
     if let leader = party.first { try stage.ask(leader, "abandon") }
     for member in party { stage.dismiss(member) }
-    party = try stage.newPlayers(Array(repeating: .init(place: .init("e_tower", 79, 105)), count: 2))
+    // In pre-renewal, a login on e_tower leads to the save point, because the map has the flag `nosave`.
+    party = try stage.newPlayers(Array(repeating: .init(place: .init("prontera", 156, 270)), count: 2))
+    for member in party { try stage.warp(member, to: .init("e_tower", 79, 105)) }
     try party[0].createParty("Climbers \(stage.round)")
     try party[0].inviteToParty(party[1])
     try stage.loop.run(for: 0.5)
@@ -99,13 +101,15 @@ final class TowerScene: ParityScene {
     if stage.disturbance == .restart { _ = try step(party[0], onto: "52 354") }
     party[0].discardInbox()
     try stage.ask(party[0], "clear 0")
+    // The tower's script waits that long.
+    try stage.loop.elapse(5)
     try party[0].hear("All Monsters on the \(floor) Level have been defeated")
   }
 
   /// Puts the player on a cell of the tower, and returns where the player is once a gate there has had its effect.
   private func step(_ client: GameClient, onto cell: String) throws -> String {
     try client.awaitMap { client.say("@parity enter enter \(cell)") }
-    try stage.loop.run(for: 1)
+    try stage.loop.elapse(1)
     return try stage.ask(client, "floor")
   }
 
