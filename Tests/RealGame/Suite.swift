@@ -31,6 +31,56 @@ struct Suite {
 
   private static var quick: [Suite] {
     [
+      Suite("shards", .quick) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
+      } play: { game in
+        PlayerFieldTests(game: game).check()
+        try game.mesh.pinTowns()
+        try ShardRun(game).play(ShardRun.townScenes)
+        GuildStorageScene.playStrayMember(in: game)
+        PermitScene.expectNoRefusal(in: game)
+      },
+      Suite("doors", .quick) { _ in
+        GamePlan(shards: ShardLayout.single, contents: ParityRun.scenes(for: Disturbance.ofDoors).map { $0.content })
+      } play: { game in
+        try ParityRun.play(ParityRun.scenes(for: Disturbance.ofDoors), through: Disturbance.ofDoors, in: game)
+      },
+      Suite("races", .quick) { _ in
+        GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
+      } play: { game in
+        RaceTests(game: game).play()
+        LateAnswerTests(game: game).play()
+      },
+      Suite("bad-days", .quick) { _ in
+        GamePlan(
+          shards: ShardLayout.single,
+          contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
+      } play: { game in
+        try VerdictTests(game: game).play()
+        try OperatorTests(game: game).playBadDays()
+        DatabaseOutageTests(game: game).play()
+        CrashTests(game: game).play()
+      },
+      Suite("crawl", .quick, plan: CrawlRun.plan) { game in
+        try ShardRun(game).play([OptionalScriptScene.self, HuntingScene.self])
+        try CrawlRun(game).play()
+      },
+      Suite("home", .quick, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playOnce),
+      Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
+      Suite("volunteers", .quick) { _ in
+        GamePlan(
+          hosts: volunteers, shards: ShardLayout.towns,
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, PermitScene.content])
+      } play: { game in
+        try PlayRun(game: game).play()
+        PermitScene.expectNoRefusal(in: game)
+        PermitScene(game: game).play()
+        // Last, because it leaves a host in quarantine.
+        game.test("mint") {
+          try PlayRun(game: game).placeTowns()
+          try MintScene(stage: PlayChecks(game.meshed), mesh: game.mesh).play()
+        }
+      },
       Suite("quickstart", .quick) { _ in
         GamePlan(
           contents: [Tour.content, DeployTests.content, WorkspaceTests.content], hasWholeWorld: true,
@@ -42,40 +92,22 @@ struct Suite {
         try WorkspaceTests(game)?.playQuick()
         ManualExamples(game: game).check()
       },
-      Suite("crawl", .quick, plan: CrawlRun.plan) { game in
-        try ShardRun(game).play([OptionalScriptScene.self, HuntingScene.self])
-        try CrawlRun(game).play()
+      Suite("own-hosts", .quick) { _ in
+        GamePlan(
+          shards: ShardLayout.towns,
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content])
+      } play: { game in
+        LostShardTests(game: game).play()
+        try PlayRun(game: game).play()
+        guard game.wants(DoorScene.name) else { return }
+        for shard in try game.mesh.shards() { try game.mesh.pin(shard.name, to: game.mesh.home) }
+        try ShardRun(game).play([DoorScene.self])
       },
       Suite("random-play", .quick) { _ in
         RandomPlayRun.plan
       } play: { game in
         try RandomPlayRun(game).play()
       },
-      Suite("network", .quick) { _ in
-        NetworkScenes.plan
-      } play: { game in
-        try NetworkScenes(game, usesConnect: false).play(
-          game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
-      },
-      Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
-      Suite("home", .quick, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playOnce),
-      Suite("bad-days", .quick) { _ in
-        GamePlan(
-          shards: ShardLayout.single,
-          contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
-      } play: { game in
-        try VerdictTests(game: game).play()
-        try OperatorTests(game: game).playBadDays()
-        DatabaseOutageTests(game: game).play()
-        CrashTests(game: game).play()
-      },
-      Suite("races", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
-      } play: { game in
-        RaceTests(game: game).play()
-        LateAnswerTests(game: game).play()
-      },
-      Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
       Suite("map-state", .quick) { _ in
         // By default, hosts of class 1 see only aliases of players' addresses.
         GamePlan(
@@ -92,44 +124,16 @@ struct Suite {
         VolunteerDialogueTests(game: game).play()
         DialogueDeployTests(game: game).play()
       },
-      Suite("shards", .quick) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
+      Suite("network", .quick) { _ in
+        NetworkScenes.plan
       } play: { game in
-        PlayerFieldTests(game: game).check()
-        try game.mesh.pinTowns()
-        try ShardRun(game).play(ShardRun.townScenes)
-        GuildStorageScene.playStrayMember(in: game)
-        PermitScene.expectNoRefusal(in: game)
+        try NetworkScenes(game, usesConnect: false).play(
+          game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
       },
-      Suite("volunteers", .quick) { _ in
-        GamePlan(
-          hosts: volunteers, shards: ShardLayout.towns,
-          contents: [PlayScript.content, ActionScript.content, NameScene.content, PermitScene.content])
+      Suite("shops", .quick) { _ in
+        ShopSurvival.plan(hosts: [0, 1], shards: true)
       } play: { game in
-        try PlayRun(game: game).play()
-        PermitScene.expectNoRefusal(in: game)
-        PermitScene(game: game).play()
-        // Last, because it leaves a host in quarantine.
-        game.test("mint") {
-          try PlayRun(game: game).placeTowns()
-          try MintScene(stage: PlayChecks(game.meshed), mesh: game.mesh).play()
-        }
-      },
-      Suite("own-hosts", .quick) { _ in
-        GamePlan(
-          shards: ShardLayout.towns,
-          contents: [PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content])
-      } play: { game in
-        LostShardTests(game: game).play()
-        try PlayRun(game: game).play()
-        guard game.wants(DoorScene.name) else { return }
-        for shard in try game.mesh.shards() { try game.mesh.pin(shard.name, to: game.mesh.home) }
-        try ShardRun(game).play([DoorScene.self])
-      },
-      Suite("doors", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: ParityRun.scenes(for: Disturbance.ofDoors).map { $0.content })
-      } play: { game in
-        try ParityRun.play(ParityRun.scenes(for: Disturbance.ofDoors), through: Disturbance.ofDoors, in: game)
+        try ShopSurvival(game).play()
       },
       Suite("custom-scripts", .quick) { options in
         GamePlan(
@@ -144,11 +148,7 @@ struct Suite {
       } play: { game in
         try OverloadTests(game).play()
       },
-      Suite("shops", .quick) { _ in
-        ShopSurvival.plan(hosts: [0, 1], shards: true)
-      } play: { game in
-        try ShopSurvival(game).play()
-      },
+      Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
     ]
   }
 

@@ -1,7 +1,6 @@
 import Glibc
 import MeshLab
 import RathenaProtocol
-import RathenaTree
 import WorldData
 
 /// Runs home's tree with the extension under a scripted node instead of a mesh. Its players are `Game.meshed`.
@@ -24,9 +23,7 @@ final class Bench: ParityDisturber {
   /// - Parameter standbys: how often the map-server will be replaced.
   init(_ game: Game, standbys: Int) throws {
     let home = game.mesh.rathena
-    guard let profile = try BuildProbe(root: home.tree.root).measure().profile else {
-      throw LabError("the build cannot be measured")
-    }
+    let profile = try game.options.measureTree()
     try home.start([.login, .char])
     // Until then, the char-server closes every connection.
     try game.loop.wait(for: "the char-server to reach the login-server", every: 0.1) {

@@ -64,8 +64,8 @@ final class GameLoop {
     for what: @autoclosure () -> String, upTo seconds: Double? = nil, every interval: Double = 0,
     until isDone: () throws -> Bool
   ) throws {
-    let end = LabClock.now + (seconds ?? patience)
     let start = LabClock.now
+    let end = start + (seconds ?? patience)
     var subject: String?
     defer { if let subject { Report.note("waited \(Int(LabClock.now - start)) s for \(subject.prefix(200))") } }
     while try !isDone() {

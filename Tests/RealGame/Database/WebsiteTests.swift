@@ -34,11 +34,8 @@ struct WebsiteTests {
   let game: Game
 
   func play() throws {
-    let lostLink: [KnownLine] = [
-      .bridgeLost, .charServerLost, .loginServerLost, .linkLost, .connectionRefused, .tableCrashed,
-    ]
     for (name, scene) in [("logs", logs), ("mapreg", variables), ("shops", shops)] {
-      game.test("website." + name, tolerating: lostLink, scene)
+      game.test("website." + name, tolerating: [.bridgeLost, .charServerLost, .loginServerLost], scene)
       for stage in game.stages { stage.dismissAll() }
     }
     try game.mesh.pinTowns()

@@ -34,11 +34,9 @@ extension KnownLine {
     #"\[Status\]: Char-server '[^']+' has disconnected\."#, because: "the login-server notices the char-server's end")
   static let loginServerLost: Self = Self(
     #"\[Warning\]: Connection to Login Server lost\."#, because: "the char-server notices the login-server's end")
-  static let linkLost: Self = Self(
-    #"\[Warning\]: Connection to Char Server lost\."#, because: "a map-server notices the end of its char-link")
-  static let connectionRefused: Self = Self(
-    #"\[Error\]: make_connection: connect failed \(socket #\d+, error 111: Connection refused\)!"#,
-    because: "a server tries to reach one that has not started again yet")
+  static let doorStalled: Self = Self(
+    #"\[Error\]: connect_client: accept failed \(error 103: Software caused connection abort\)!"#,
+    because: "with failover of home, the login-server drops a connection whose door is late with the player's address")
   static let finalStateUnsent: Self = Self(
     #"\[Error\]: athena-mesh: the node did not get the final state\."#,
     because: "a host that has lost a shard while cut off stops that map-server, and must not take its state any more")
@@ -53,9 +51,6 @@ extension KnownLine {
   static let cooldownRepeated: Self = Self(
     #"\[SQL\]: DB error - Duplicate entry '\d+-5014' for key 'PRIMARY'"#,
     because: "a new bridge repeats unconfirmed saves, and the char-server refuses the second copy of a cooldown")
-  static let tableCrashed: Self = Self(
-    #"\[SQL\]: DB error - Table '[\w./]+' is marked as crashed and should be repaired"#,
-    because: "MariaDB repairs its open tables after a power loss")
   static let databaseReadOnly: Self = Self(
     #"\[SQL\]: DB error - The MariaDB server is running with the --read-only option so it cannot execute this statement"#,
     because: "the test has made the database read-only")

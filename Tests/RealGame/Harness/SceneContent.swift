@@ -33,6 +33,19 @@ struct SceneContent {
     return monster(id, ", Class: Boss, MvpExp: 1, Modes: {Mvp: true}, Drops: [\(list(drops))]\(rewards)")
   }
 
+  /// With rAthena's own ids and names, which its recipes and pets refer to. A copy of a tree may lack `item_db_equip.yml`.
+  private static let stockEquipment: [String] =
+    [(1_201, "Knife", 3), (1_202, "Knife_", 4), (1_203, "Knife__", 0), (1_204, "Cutter", 3)].map {
+      id, name, slots in
+      "{Id: \(id), AegisName: \(name), Name: \(name), Type: Weapon, SubType: Dagger, Slots: \(slots), WeaponLevel: 1, "
+        + "Locations: {Right_Hand: true}, Refineable: true}"
+    } + [
+      "{Id: 2634, AegisName: Bridegroom_Ring, Name: Ring, Type: Armor, ArmorLevel: 1, Locations: {Both_Accessory: true}}",
+      "{Id: 9001, AegisName: Poring_Egg, Name: Poring Egg, Type: Petegg}",
+      "{Id: 9002, AegisName: Drops_Egg, Name: Drops Egg, Type: Petegg}",
+      "{Id: 10013, AegisName: Backpack, Name: Backpack, Type: Petarmor}",
+    ]
+
   static let common: SceneContent = SceneContent(
     maps: ShardLayout.townNames + ["izlude"], stockScripts: ["Global_Functions", "mapflag/"],
     script: """
@@ -87,7 +100,7 @@ struct SceneContent {
       return 1;
       """,
     ],
-    items: [
+    items: stockEquipment + [
       """
       {Id: \(charm), AegisName: Parity_Charm, Name: Parity Charm, Type: Armor, ArmorLevel: 1, \
       Locations: {Head_Low: true}, \

@@ -4,14 +4,20 @@ struct SmallWorld {
   /// The stock entries that stay, by database. Scenes add their own entries.
   private static let entries: [String: [ClosedRange<Int>]] = [
     "item_db_usable": items, "item_db_etc": items, "item_db_equip": [1_101...2_999, 5_001...5_200, 9_001...10_099],
-    "mob_db": monsters, "item_combos": [], "item_enchant": [], "item_group_db": [], "item_packages": [],
+    "mob_db": monsters, "item_combos": [], "item_enchant": [], "item_packages": [],
     "item_reform": [], "laphine_synthesis": [], "laphine_upgrade": [], "map_drops": [],
   ]
-  /// The classic items, and what the roulette, the WoE controller, airships and refining use.
+  /// The classic items, and what the roulette, the WoE controller, airships, pets and refining use.
   private static let items: [ClosedRange<Int>] = [
-    501...7_999, 12_000...12_899, 14_001...14_001, 22_777...22_777, 25_464...25_464, 1_000_325...1_000_371,
+    501...7_999, 12_000...12_899, 14_001...14_001, 22_777...22_777, 25_290...25_464, 1_000_325...1_000_371,
   ]
-  private static let monsters: [ClosedRange<Int>] = [1_001...1_799]
+  /// The classic monsters, and those into which a Drops evolves.
+  private static let monsters: [ClosedRange<Int>] = [1_001...1_799, 3_495...3_495, 3_790...3_790]
+  /// Those that rAthena's own code looks up.
+  private static let itemGroups: [String] = [
+    "ELEMENT", "GEMSTONE", "GIANT_FLY_WING", "MF_NORETURN", "MF_NOTELEPORT", "ORE", "POISON", "POTION",
+    "PRIVATE_AIRSHIP", "THROWABLE", "TOKEN_OF_SIEGFRIED",
+  ]
 
   private let maps: [String]
   private let scripts: [String]
@@ -20,7 +26,9 @@ struct SmallWorld {
   init(for contents: [SceneContent], shards: String?) {
     let named = (shards ?? "").split(separator: "\n").flatMap { $0.split(separator: ":").dropFirst() }
       .flatMap { $0.split(separator: " ").map(String.init) }
-    maps = Set(contents.flatMap(\.maps) + named).sorted()
+    // Prontera stays first, because rAthena's `instance_list` takes the first map for a missing one.
+    var seen: Set<String> = []
+    maps = (contents.flatMap(\.maps) + named).filter { seen.insert($0).inserted }
     scripts = contents.flatMap(\.stockScripts)
   }
 
@@ -47,14 +55,13 @@ struct SmallWorld {
       (ranges.map { "\(field) + 0 >= \($0.lowerBound) && \(field) + 0 <= \($0.upperBound)" } + ["0"]).joined(
         separator: " || ")
     }
-    for (name, ids) in entries {
-      try tree.filter(
-        "\(folder)/\(name).yml",
-        through: """
-          /^Body:/ { isLeftOut = \(ids.isEmpty ? 1 : 0) } /^Footer:/ { isLeftOut = 0 }
-          /^  - / { isLeftOut = !($2 == "Id:" && (\(condition("$3", isIn: ids)))) } !isLeftOut
-          """)
+    func keepEntries(of name: String, where isWanted: String) throws {
+      let program =
+        "/^Footer:/ { isLeftOut = 0 } /^  - / { isLeftOut = !(\(isWanted)) } !isLeftOut; /^Body:/ { isLeftOut = 1 }"
+      try tree.filter("\(folder)/\(name).yml", through: program)
     }
+    for (name, ids) in entries { try keepEntries(of: name, where: condition("$3", isIn: ids)) }
+    try keepEntries(of: "item_group_db", where: "toupper($3) ~ /^(\(itemGroups.joined(separator: "|")))\\r?$/")
     try tree.filter(folder + "/mob_skill_db.txt", through: condition("$0", isIn: monsters))
     // Megabytes of examples.
     try tree.filter("db/import/job_stats.yml", through: "!/^#/")

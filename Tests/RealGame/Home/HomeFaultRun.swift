@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import RathenaProtocol
 import Wire
 
 /// Fifty players trade, mail and use storages, and three run SQL scripts, while home fails. The hosts are 40 ms apart.
@@ -17,7 +18,7 @@ final class HomeFaultRun {
 
   /// What map-servers and the char-server correctly report while home is away.
   private static let symptoms: [KnownLine] = [
-    .warpFailed, .bridgeLost, .charServerLost, .loginServerLost, .finalStateUnsent, .sqlHomeLost,
+    .warpFailed, .bridgeLost, .charServerLost, .loginServerLost, .finalStateUnsent, .sqlHomeLost, .doorStalled,
   ]
 
   private let game: Game
@@ -67,6 +68,7 @@ final class HomeFaultRun {
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
       guard gated >= DatabaseSuite.roundTrip * 1_000 else { throw LabError("replies do not wait for a replica") }
     }
+    game.test("stalled-door", expecting: [.doorStalled], stallLoginDoor)
     if game.wants("move") || game.wants("deploy") { try round("move") { _ in try moveWhileWatched() } }
     game.test("deploy") { try deployElsewhere() }
     if game.wants("faults") {
@@ -93,6 +95,20 @@ final class HomeFaultRun {
   }
 
   // MARK: Steps
+
+  /// Connects to the login-server as its door does, and sends no address. The next login must succeed.
+  private func stallLoginDoor() throws {
+    let (ownPort, doorAddress): (UInt16, UInt32) = (16_994, 0x7f00_0002)
+    let server = GameServer(host: "127.0.0.1", port: ownPort, packets: game.meshed.server.packets)
+    let door = try mesh.home.machine.visit {
+      try GameConnection(to: server.login, from: doorAddress, packets: server.packets)
+    }
+    try game.loop.wait(for: "the login-server to close the connection", every: 0.1) {
+      try door.receive().isEmpty && !door.isOpen
+    }
+    defer { game.meshed.dismissAll() }
+    _ = try game.meshed.newPlayer(.poor(at: .prontera))
+  }
 
   private func moveWhileWatched() throws {
     let watchers = try game.meshed.newPlayers(economy.towns.map { .poor(at: $0.place) })

@@ -140,7 +140,7 @@ final class ParityRun {
     for stage in stages { stage.resumedAt = loop.gameTime }
     let wait = LabClock.now - start
     Report.note("the players are back after \(wait.shown) s")
-    // Otherwise the rows with short timers would fail on the single map-server too, and only be skipped.
+    // Otherwise the rows with short timers would fail on the single map-server too, and hide the cause.
     let isLate = Disturbance.brief.contains(disturbance) && wait > ParityRun.patience
     if isLate { try disturber.diagnose(players).forEach(Report.note) }
     game.record(

@@ -22,9 +22,7 @@ final class ShopSurvival {
   /// Jellopy, which buying stores may buy, and Apple.
   private static let (item, goods): (Int, Int) = (909, 512)
   private static let stock: Int = 50
-  private static let lostLinks: [KnownLine] = [
-    .bridgeLost, .charServerLost, .loginServerLost, .linkLost, .connectionRefused, .tableCrashed,
-  ]
+  private static let lostLinks: [KnownLine] = [.bridgeLost, .charServerLost, .loginServerLost]
 
   /// - Parameter shards: whether each town has its own.
   static func plan(hosts: [Int], shards: Bool) -> GamePlan {

@@ -27,7 +27,7 @@ enum ActionScript {
 
   static let content: SceneContent = SceneContent(
     maps: ["1@tower", "guild_vs5"],
-    script: script, verbs: verbs, items: items + stockEquipment, monsters: [SceneContent.monster(dummy)],
+    script: script, verbs: verbs, items: items, monsters: [SceneContent.monster(dummy)],
     entries: entries,
     files: [
       "conf/import/battle_conf.txt": "\nprevent_logout: 0\n",
@@ -100,19 +100,6 @@ enum ActionScript {
       """,
     ]
   }
-
-  /// With rAthena's own ids and names, which its recipes and pets refer to. A copy of a tree may lack `item_db_equip.yml`.
-  private static let stockEquipment: [String] =
-    [(Item.knife, "Knife", 3), (1_202, "Knife_", 4), (1_203, "Knife__", 0), (1_204, "Cutter", 3)].map {
-      id, name, slots in
-      "{Id: \(id), AegisName: \(name), Name: \(name), Type: Weapon, SubType: Dagger, Slots: \(slots), WeaponLevel: 1, "
-        + "Locations: {Right_Hand: true}, Refineable: true}"
-    } + [
-      "{Id: 2634, AegisName: Bridegroom_Ring, Name: Ring, Type: Armor, ArmorLevel: 1, Locations: {Both_Accessory: true}}",
-      "{Id: 9001, AegisName: Poring_Egg, Name: Poring Egg, Type: Petegg}",
-      "{Id: 9002, AegisName: Drops_Egg, Name: Drops Egg, Type: Petegg}",
-      "{Id: 10013, AegisName: Backpack, Name: Backpack, Type: Petarmor}",
-    ]
 
   private static let items: [String] = [
     """

@@ -14,7 +14,6 @@ final class RandomPlayRun {
 
   /// Seconds around a crash in which a mail counts as under way.
   private static let mailWindow: Double = 1
-  private static let crashSymptoms: [KnownLine] = [.warpFailed, .tableCrashed]
 
   private let game: Game
   private let economy: Economy
@@ -103,7 +102,7 @@ final class RandomPlayRun {
     game.record(
       name,
       problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" },
-      tolerating: faults.contains(where: \.isCrash) ? RandomPlayRun.crashSymptoms : [])
+      tolerating: faults.contains(where: \.isCrash) ? [.warpFailed] : [])
   }
 
   /// The stated exceptions: a crash may lose an attachment that is being collected, and home's crash a mail that is being sent.

@@ -10,7 +10,8 @@ final class MonsterScene: ParityScene {
 
   static let name: String = "monsters"
   static let content: SceneContent = SceneContent(
-    maps: ["mjolnir_04", "moc_fild17", "pay_fild10"], stockScripts: ["mobs/fields/mjolnir", "mobs/fields/morocc", "mobs/fields/payon"],
+    maps: ["mjolnir_04", "moc_fild17", "pay_fild10"],
+    stockScripts: ["mobs/fields/mjolnir", "mobs/fields/morocc", "mobs/fields/payon"],
     script: """
       prontera,156,91,1,1\tboss_monster\tQuick boss\t\(quickBoss),1,40000,0,1
       prontera,155,90,1,1\tmonster\tQuick\t\(quick),1,35000,0
