@@ -48,7 +48,7 @@ PLAY: str = "volunteers own-hosts"
 FAILOVER: str = "quickstart map-state random-play network overload"
 PARITY: str = "map-state doors bench static-monsters"
 SHARD_ROWS: str = "shards crawl database own-hosts custom-scripts"
-DEPLOY: str = "quickstart map-state races"
+DEPLOY: str = "deploys quickstart map-state races"
 
 # fmt: off
 TABLE: list[Row] = [
@@ -95,7 +95,7 @@ TABLE: list[Row] = [
     extension("start_up.hpp progress_notes.hpp", "map-state races"),
     extension("crash_notes.hpp mapped_file.hpp measures.hpp program_symbols.hpp script_lines.hpp", "bad-days"),
     extension("layout_guard.hpp reports.hpp", "quickstart bad-days"),
-    extension("reload_request.hpp script_changes.hpp", "quickstart map-state"),
+    extension("reload_request.hpp script_changes.hpp", "deploys map-state"),
     extension("sql_", "database bad-days"),
     extension("replication_marks.hpp script_outlook.hpp variable_", "database shards"),
     # Its modules
@@ -115,7 +115,7 @@ TABLE: list[Row] = [
     layer("scripts/", "ambient_timer.hpp clock_events.hpp compiled_script.hpp promotion_events.hpp script_stack.hpp "
           "script_values.hpp scripts.hpp waiting_scripts.hpp", "map-state shards"),
     layer("scripts/", "deployed_scripts.hpp file_reload.hpp linked_files.hpp reload script_files.hpp",
-          "quickstart map-state"),
+          "deploys map-state"),
     layer("scripts/", "script_moves.hpp script_waits.hpp travelling_script.hpp", "shards database"),
     layer("scripts/", "standby_sql.hpp", "bad-days database"),
     layer("scripts/", "warp_guard.hpp", "shards volunteers"),
@@ -150,7 +150,7 @@ TABLE: list[Row] = [
     Row("Sources/Programs/mesh-ctl/", "", "quickstart bad-days volunteers doors database", "dashboard package"),
     Row("Sources/", "Operator/GameSQL/ Programs/mesh-sql/ MeshNode/Services/SQL/", "database bad-days home"),
     Row("Sources/", "Operator/GameFiles/ Programs/mesh-ctl/Deploy/ MeshNode/Services/Deploy/ MeshNode/Services/Worlds/",
-        f"{DEPLOY} deploys"),
+        DEPLOY),
     Row("Sources/", "Operator/Backups/ Programs/mesh-ctl/Backup/ MeshNode/Services/Backups/", "random-play home"),
     Row("Sources/", "Core/HomeFailover/ Operator/HomeHost/ Programs/mesh-home/ Programs/mesh-sockets/ "
         "Programs/mesh-ctl/Home/ MeshNode/Services/Failover/", "home"),

@@ -61,7 +61,9 @@ struct Suite {
         DatabaseOutageTests(game: game).play()
         CrashTests(game: game).play()
       },
-      Suite("crawl", .quick, plan: CrawlRun.plan) { game in
+      Suite("crawl", .quick) { _ in
+        CrawlRun.plan
+      } play: { game in
         try ShardRun(game).play([OptionalScriptScene.self, HuntingScene.self])
         try CrawlRun(game).play()
       },
@@ -83,13 +85,12 @@ struct Suite {
       },
       Suite("quickstart", .quick) { _ in
         GamePlan(
-          contents: [Tour.content, DeployTests.content, WorkspaceTests.content], hasWholeWorld: true,
+          contents: [Tour.content, DeployTests.content], hasWholeWorld: true,
           buildsExtension: true)
       } play: { game in
         try OperatorTests(game: game).playQuickstart()
         try Tour(game)?.play()
-        try DeployTests(game)?.play()
-        try WorkspaceTests(game)?.playQuick()
+        try DeployTests(game)?.playExamples()
         ManualExamples(game: game).check()
       },
       Suite("own-hosts", .quick) { _ in
@@ -143,6 +144,13 @@ struct Suite {
       } play: { game in
         try ShardRun(game).play([CustomScriptScene.self])
       },
+      Suite("deploys", .quick) { options in
+        WorkspaceTests.plan(hasWholeWorld: options.isFull)
+      } play: { game in
+        try DeployTests(game)?.playOptions()
+        try WorkspaceTests(game)?.playQuick()
+        if game.options.isFull { try WorkspaceTests(game)?.playLong() }
+      },
       Suite("overload", .quick) { _ in
         OverloadTests.plan
       } play: { game in
@@ -154,11 +162,6 @@ struct Suite {
 
   private static var long: [Suite] {
     [
-      Suite("deploys", .full) { _ in
-        WorkspaceTests.plan
-      } play: { game in
-        try WorkspaceTests(game)?.playLong()
-      },
       Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan
@@ -222,7 +225,7 @@ struct Suite {
   private static var benchmarks: [Suite] {
     [
       Suite("deploy-figures", .benchmark) { _ in
-        WorkspaceTests.plan
+        WorkspaceTests.plan(hasWholeWorld: true)
       } play: { game in
         try WorkspaceTests(game)?.measure()
       },

@@ -30,6 +30,10 @@ final class GameLoop {
   private let thread: pthread_t = pthread_self()
   private var clients: [GameClient] = []
   private var routines: [Routine] = []
+  private let notesWaits: Bool
+
+  /// - Parameter notesWaits: false for the loops of a crowd, which would fill the log.
+  init(notesWaits: Bool = false) { self.notesWaits = notesWaits }
 
   /// Seconds on the map-servers' clock, from an arbitrary start.
   var gameTime: Double { LabClock.now + (clock?.lead ?? 0) }
@@ -70,7 +74,7 @@ final class GameLoop {
     defer { if let subject { Report.note("waited \(Int(LabClock.now - start)) s for \(subject.prefix(200))") } }
     while try !isDone() {
       guard LabClock.now < end else { throw LabError("timed out waiting for \(what())") }
-      if subject == nil, LabClock.now > start + GameLoop.longWait { subject = what() }
+      if notesWaits, subject == nil, LabClock.now > start + GameLoop.longWait { subject = what() }
       try run(for: interval)
     }
   }

@@ -16,10 +16,8 @@ final class CrawlRun {
     case different = "differed"
   }
 
-  /// Every disturbance starts a map-server for each shard, so only `--full` leaves their number to `setup`.
-  static func plan(_ options: RunOptions) -> GamePlan {
+  static var plan: GamePlan {
     GamePlan(
-      shards: options.isFull ? nil : "auto 4\n",
       contents: [CrawlTarget.content, OptionalScriptScene.content, HuntingScene.content, content], hasWholeWorld: true,
       edit: { try CustomScripts(of: $0).switchOn() })
   }

@@ -99,9 +99,8 @@ final class DisturbedCrawl {
       let stop = 1 + chance.below(questions[suspect.target] ?? 1)
       return Visitors.Visit(target: suspect.target, isPatient: true, stop: stop)
     }
-    let disturb = try Disturber(game.mesh).plan(disturbance)
     let results = try visitors.send(visits, to: game.stages) {
-      try disturb()
+      try Disturber(game.mesh).plan(disturbance)()
       try game.loop.run(for: DisturbedCrawl.reentryWait)
     }
     let ended = try findEnded(visits, results, disturbance)

@@ -7,7 +7,7 @@ import WorldData
 final class Game {
   let options: RunOptions
   /// Serves the clients of the main thread.
-  let loop: GameLoop = GameLoop()
+  let loop: GameLoop = GameLoop(notesWaits: true)
   let network: GameNetwork
   let mesh: Mesh
   /// Players on the mesh.

@@ -25,17 +25,12 @@ struct DeployTests {
     }.joined()
   }
 
-  func play() throws {
+  /// The deploys whose output the manual shows.
+  func playExamples() {
     defer { game.meshed.dismissAll() }
-    var live = 0
-    for (edition, options) in [(1, []), (2, ["--no-trial"])] {
-      game.test(options.isEmpty ? "deploy.edit" : "deploy.no-trial") {
-        try mesh.rathena.tree.replace(DeployTests.path, with: DeployTests.script(edition))
-        try expectReload(of: edition, by: options)
-        live = edition
-      }
-    }
+    game.test("deploy.edit") { try deploy(edition: 1, by: []) }
     game.test("deploy.broken") {
+      let live = mesh.rathena.tree.text(of: DeployTests.path)
       try mesh.rathena.tree.append(
         "prontera,1,1,4\tscript\tBroken\t100,{\n\tno_such_command(;\n}\n", to: DeployTests.path)
       let result = try mesh.deploy()
@@ -43,15 +38,28 @@ struct DeployTests {
       guard result.status != 0, result.errors.contains(DeployTests.path) else {
         throw LabError("the deploy has not named the broken script: \(result.errors)")
       }
-      guard mesh.rathena.tree.text(of: DeployTests.path) == DeployTests.script(live) else {
+      guard mesh.rathena.tree.text(of: DeployTests.path) == live else {
         throw LabError("`deploy --discard` has not restored the script")
       }
     }
+  }
+
+  func playOptions() {
+    defer { game.meshed.dismissAll() }
+    var live = 0
+    game.test("deploy.no-trial") {
+      try deploy(edition: 2, by: ["--no-trial"])
+      live = 2
+    }
     game.test("deploy.rollback") {
-      try mesh.rathena.tree.replace(DeployTests.path, with: DeployTests.script(3))
-      try expectReload(of: 3, by: ["--no-trial"])
+      try deploy(edition: 3, by: ["--no-trial"])
       try expectReload(of: live, by: ["--rollback"])
     }
+  }
+
+  private func deploy(edition: Int, by options: [String]) throws {
+    try mesh.rathena.tree.replace(DeployTests.path, with: DeployTests.script(edition))
+    try expectReload(of: edition, by: options)
   }
 
   /// Every player must hear the edition, from the map-server that was serving before.

@@ -1,7 +1,7 @@
 import Glibc
 import MeshLab
 
-/// What players and consoles show when Geffen's shard loses its host or all its map-servers. Needs `ShardLayout.towns`.
+/// What players and consoles show when Geffen's shard loses a char-link or all its map-servers. Needs `ShardLayout.towns`.
 struct LostShardTests {
   private static let shard: String = "geffen"
 
@@ -10,7 +10,7 @@ struct LostShardTests {
 
   func play() {
     test("warp", expecting: .warpFailed, warpToLostShard)
-    test("cut-owner", expecting: .finalStateUnsent, cutOwner)
+    test("link", expecting: .finalStateUnsent, stopWithoutLink)
   }
 
   /// What the player has earned before must be there in Geffen afterwards.
@@ -48,17 +48,27 @@ struct LostShardTests {
     guard place.hasPrefix("prontera ") else { throw LabError("the player is at \(place)") }
   }
 
-  private func cutOwner(_ player: GameClient) throws {
+  /// A host that was cut off closes the link of a map-server and stops it. The line needs the map-server to notice the
+  /// closed link first.
+  private func stopWithoutLink(_ player: GameClient) throws {
     let owner = mesh.hosts[2]
     try mesh.move(LostShardTests.shard, to: owner)
     try mesh.settle()
     let process = try mesh.mapServer(of: LostShardTests.shard)
-    try owner.machine.cut()
-    let takeover = Result {
-      try mesh.wait(for: "a successor") { mesh.serving(LostShardTests.shard).map { $0 !== owner } ?? false }
+    try game.meshed.warp(player, to: .geffen)
+    // A crash may lose the last fraction of a second.
+    try game.loop.run(for: 2)
+    guard let node = owner.node else { throw LabError("\(owner.name) has no node") }
+    defer { for stopped in [process, node] { kill(stopped, SIGCONT) } }
+    for stopped in [node, process] { kill(stopped, SIGSTOP) }
+    let script =
+      #"ss -Htnp | awk -v own="pid=$1," 'index($0, own) { print $4, $5 }' | while read -r a b; do ss -Kt src "$a" dst "$b"; done"#
+    try Command.demand(
+      owner.machine.command(["sh", "-c", script, "sh", "\(process)"], in: owner.directory), folder: owner.machine.folder
+    )
+    for signal in [SIGTERM, SIGCONT] { kill(process, signal) }
+    try game.loop.wait(for: "the end of the map-server", every: 0.1) {
+      owner.mapServer(of: LostShardTests.shard) == nil
     }
-    try owner.machine.reconnect()
-    try takeover.get()
-    try game.loop.wait(for: "the end of the old map-server", every: 0.2) { kill(process, 0) != 0 }
   }
 }

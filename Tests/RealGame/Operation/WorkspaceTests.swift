@@ -19,7 +19,9 @@ struct WorkspaceTests {
       .map { "\nnpc: \($0)\n" }.joined(),
   ])
   /// Three towns and the rest make four shards.
-  static var plan: GamePlan { GamePlan(shards: ShardLayout.towns, contents: [content]) }
+  static func plan(hasWholeWorld: Bool) -> GamePlan {
+    GamePlan(shards: ShardLayout.towns, contents: [content, DeployTests.content], hasWholeWorld: hasWholeWorld)
+  }
 
   private let game: Game
   private let players: [GameClient]
