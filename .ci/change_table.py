@@ -169,6 +169,7 @@ TABLE: list[Row] = [
     scenes("Harness/ Client/ Coverage/ Expectations/ Suite RealGameCommand.swift Shards/ShardLayout.swift "
            "Shards/ShardCast.swift MapState/ParityRow.swift", ALL),
     scenes("Bench/", "bench"),
+    scenes("Bench/BenchSuite.swift", "bench map-state"),
     scenes("Crawl/", "crawl"),
     scenes("Database/", "database database-spread database-outages"),
     scenes("Database/DatabaseSuite.swift", "database database-spread database-outages home"),

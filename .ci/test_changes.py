@@ -129,7 +129,7 @@ class Script(unittest.TestCase):
         suites += "".join(f'Suite("{name}", .full)\n' for name in PROJECT.suites - PROJECT.everything.suites)
         fakes = ["bootstrap/lint", "bootstrap/package", "extension/tests/run", "client/test", "Tests/Dashboard/run"]
         files = dict.fromkeys([*fakes, "Tests/Package/run", GAME, RUNNER, "../tree/map-server"], FAKE)
-        files |= dict.fromkeys([HEADER, "Package.swift", "Sources/Gossip/A.swift", "docs/a.md"], "// text\n")
+        files |= dict.fromkeys([HEADER, "Package.swift", "Sources/Gossip/A.swift", "docs/internals/testing.md"], "// text\n")
         files |= {f"Tests/{module}/A.swift": "" for module in PROJECT.graph.tests}
         files |= {
             ".gitignore": ".build*\n",
