@@ -24,14 +24,11 @@ struct ListedSkip {
 
   private static let noGuildStorage: String = "a pre-renewal build lacks the guild skill that opens the storage"
   private static let noSanitizer: String = "the servers are built without AddressSanitizer"
-  private static let renewalData: String = "only the renewal data has it"
 
   static let all: [ListedSkip] = [
     ListedSkip(tests: "sanitizer", tree: .renewal, reason: noSanitizer),
     ListedSkip(tests: "sanitizer", tree: .preRenewal, reason: noSanitizer),
     ListedSkip(tests: "guild-storage.", tree: .preRenewal, reason: noGuildStorage),
     ListedSkip(tests: "play.guild-storage", tree: .preRenewal, reason: noGuildStorage),
-    ListedSkip(tests: "play.elemental", tree: .preRenewal, reason: renewalData),
-    ListedSkip(tests: "play.grading", tree: .preRenewal, reason: renewalData),
   ]
 }

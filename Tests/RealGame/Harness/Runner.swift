@@ -95,9 +95,11 @@ struct Runner {
     }
     try Files.replace(
       CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
-    let keeps = options.keep || !hasPassed
-    if !keeps { try Command.demand(["rm", "-rf", job.folder], folder: logs) }
-    if keeps { Report.write("\(job.suite): its machines are in \(job.folder)") }
+    if options.keep || !hasPassed {
+      Report.write("\(job.suite): its machines are in \(job.folder)")
+    } else {
+      try Command.demand(["rm", "-rf", job.folder], folder: logs)
+    }
     return hasPassed
   }
 }
