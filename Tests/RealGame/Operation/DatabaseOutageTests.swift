@@ -19,10 +19,7 @@ struct DatabaseOutageTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    test("database.stopped", expecting: [.databaseUnreachable, .startWithoutDatabase]) { players in
-      // Home's new node then tries to start a map-server without the database.
-      try mesh.pin(mesh.shard(of: "prontera"), to: mesh.home)
-      try game.meshed.awaitAnswers()
+    test("database.stopped", expecting: [.databaseUnreachable], tolerating: [.startWithoutDatabase]) { players in
       try mesh.rathena.stopDatabase()
       let end = LabClock.now + (game.options.isFull ? 60 : 0)
       try winAndLeave(players)
@@ -32,9 +29,7 @@ struct DatabaseOutageTests {
       try Host.stopNodes(of: [mesh.home])
       try mesh.home.startNode()
       try awaitWarning()
-      try game.awaitLine(.startWithoutDatabase)
       try mesh.rathena.startDatabase()
-      if places.count == 1 { try mesh.unpin(mesh.shard(of: "prontera")) }
     }
     test("database.read-only", expecting: [.databaseReadOnly]) { players in
       try mesh.rathena.query("SET GLOBAL read_only = 1")
@@ -47,20 +42,24 @@ struct DatabaseOutageTests {
       try mesh.rathena.query("SET GLOBAL read_only = 0")
     }
     // The char-server makes no query during this outage, so it does not notice it.
-    test("database.restart", expecting: [.databaseUnreachable]) { players in
+    test("database.restart", tolerating: [.databaseUnreachable, .startWithoutDatabase]) { players in
       try game.loop.run(for: 2)
       try mesh.rathena.stopDatabase()
       try awaitWarning()
       try winAndLeave(players)
       try mesh.rathena.startDatabase()
     }
+    test("database.start", expecting: [.startWithoutDatabase], tolerating: [.databaseUnreachable], startMapServer)
     test("database.repeated-save", expecting: [.cooldownRepeated], repeatSave)
     game.test("database.mail", expecting: [.databaseReadOnly, .bridgeLost], refusedMail)
   }
 
   /// The bridge closes its link to the char-server on purpose.
-  private func test(_ name: String, expecting lines: [KnownLine], _ outage: ([GameClient]) throws -> Void) {
-    game.test(name, expecting: lines + [.bridgeLost]) {
+  private func test(
+    _ name: String, expecting lines: [KnownLine] = [], tolerating others: [KnownLine] = [],
+    _ outage: ([GameClient]) throws -> Void
+  ) {
+    game.test(name, expecting: lines + [.bridgeLost], tolerating: others) {
       defer { cleanUp() }
       try mesh.settle()
       let players = try game.meshed.newPlayers(places.map { .init(place: $0) })
@@ -74,6 +73,20 @@ struct DatabaseOutageTests {
       }
       guard try !hasWarning() else { throw LabError("`status` still reports the outage") }
     }
+  }
+
+  /// Home loses the map-server of its shard during the outage, and tries to start another one.
+  private func startMapServer(_ players: [GameClient]) throws {
+    let shard = try mesh.shard(of: "prontera")
+    try mesh.pin(shard, to: mesh.home)
+    try game.meshed.awaitAnswers()
+    try mesh.rathena.stopDatabase()
+    try winAndLeave(players)
+    try awaitWarning()
+    for process in [mesh.home.mapServer(of: shard)].compactMap(\.self) { kill(process, SIGKILL) }
+    try game.awaitLine(.startWithoutDatabase)
+    try mesh.unpin(shard)
+    try mesh.rathena.startDatabase()
   }
 
   /// The bridge ends after the char-server has written the final saves, and before a check has confirmed them.
