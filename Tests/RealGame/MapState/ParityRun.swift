@@ -60,6 +60,7 @@ final class ParityRun {
       wanted.contains { game.wants("\($0.rawValue).\(scene).") }
     }
     for disturbance in wanted { try run.play(disturbance) }
+    for scene in run.pairs.flatMap(\.scenes) { try scene.end() }
   }
 
   private init(

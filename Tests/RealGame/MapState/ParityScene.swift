@@ -1,6 +1,6 @@
 /// Players and game state that some rows observe. Each scene exists twice: on the single map-server and on the mesh.
 ///
-/// The steps run in the order below, `setUp` once and the others before each disturbance. Initialisers must not play.
+/// The steps run in the order below, `setUp` and `end` once and the others for each disturbance. Initialisers must not play.
 protocol ParityScene: AnyObject {
   /// The prefix of its rows' names.
   static var name: String { get }
@@ -22,6 +22,8 @@ protocol ParityScene: AnyObject {
   func interrupt() throws
   /// After the rows, also if none was selected: ends what would keep a player from answering.
   func tidyUp() throws
+  /// After the last disturbance: ends what would outlast the players, because another suite may use the game.
+  func end() throws
 }
 
 extension ParityScene {
@@ -32,4 +34,5 @@ extension ParityScene {
   func startShortTimers() throws {}
   func interrupt() throws {}
   func tidyUp() throws {}
+  func end() throws {}
 }

@@ -22,6 +22,7 @@ final class ShopScene: ParityScene {
   static let content: SceneContent = SceneContent(verbs: [
     // Some servers allow @autotrade only on marked maps.
     "market": #"if (getbattleflag("at_mapflag")) setmapflag "prontera", MF_AUTOTRADE;"#,
+    "evict": #"atcommand "@kick " + getarg(0);"#,
     "cart": "setcart 1;",
     "buyingstore": "buyingstore 2;",
     "wealth": """
@@ -75,6 +76,15 @@ final class ShopScene: ParityScene {
 
   func prepare() throws {
     for index in keepers.indices where customer.view.shops[keepers[index].account] != nil { _ = try deal(at: index) }
+  }
+
+  func end() throws {
+    for (keeper, shop) in zip(keepers, ShopScene.shops) where shop.isAutomatic {
+      _ = try customer.insist("evict \(keeper.character)")
+      try stage.loop.wait(for: "the end of the shop of \(keeper.name)", every: 0.2) {
+        try stage.rathena.query("SELECT 1 FROM `char` WHERE online AND char_id = \(keeper.character)").isEmpty
+      }
+    }
   }
 
   private func deal(at index: Int) throws -> String {
