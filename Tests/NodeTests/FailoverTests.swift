@@ -8,6 +8,9 @@ extension NodeTests {
   /// acknowledgement contradicts another one.
   @Suite("Shards of killed hosts", .serialized)
   struct FailoverTests {
+    /// Without its voter, a shard pauses if a member is silent for 0.5 s, as happens beside other tests. Here it is 1.5 s.
+    private static let patientProfile: String = "wan"
+
     @Test("three owners killed under load")
     func threeKills() async throws {
       try await onOwnThread {
@@ -28,7 +31,7 @@ extension NodeTests {
       try await onOwnThread {
         var world = LabWorld.small
         world.voters = voters
-        let (lab, shards) = try mesh(world: world)
+        let (lab, shards) = try mesh(world: world, profile: Self.patientProfile)
         defer { lab.stop() }
         let voter = lab.members[0]
         let untouched = Set(shards.filter { !$0.copies.contains { $0.name == voter.name } }.map(\.name))
@@ -37,8 +40,8 @@ extension NodeTests {
         let load = try LabLoad(lab, shards: shards)
         #expect(load.wait(for: 10, within: 20) == [])
         voter.process?.kill()
-        // About three seconds of writes, more than every promise lasts.
-        #expect(load.wait(for: 60, of: playing, within: 25) == [], "shards stand still without the voter")
+        // About six seconds of writes, more than every promise lasts.
+        #expect(load.wait(for: 120, of: playing, within: 25) == [], "shards stand still without the voter")
         try lab.start(voter)
         #expect(load.wait(for: 10, within: 30) == [], "shards stand still although the voter is back")
         expectClean(try load.stop(), lab)
@@ -49,13 +52,13 @@ extension NodeTests {
     @Test("the only voter's node stopped as it should: every shard plays on without it")
     func stoppedVoter() async throws {
       try await onOwnThread {
-        let (lab, shards) = try mesh()
+        let (lab, shards) = try mesh(profile: Self.patientProfile)
         defer { lab.stop() }
         let voter = lab.members[0]
         let load = try LabLoad(lab, shards: shards)
         #expect(load.wait(for: 10, within: 20) == [])
         #expect(voter.process?.terminate(within: 15) == .exited(0))
-        #expect(load.wait(for: 60, within: 25) == [], "shards stand still without the voter")
+        #expect(load.wait(for: 120, within: 25) == [], "shards stand still without the voter")
         try lab.start(voter)
         #expect(load.wait(for: 10, within: 30) == [], "shards stand still although the voter is back")
         expectClean(try load.stop(), lab)

@@ -44,8 +44,9 @@ func explain(_ agreement: Lab.Agreement, _ lab: Lab) -> Comment {
 }
 
 /// Five hosts, every shard owned and copied.
-func mesh(world: LabWorld = .small) throws -> (Lab, [MapsReply.Shard]) {
-  let options = Lab.Options(binaries: try binaries())
+func mesh(world: LabWorld = .small, profile: String? = nil) throws -> (Lab, [MapsReply.Shard]) {
+  var options = Lab.Options(binaries: try binaries())
+  options.profile = profile ?? options.profile
   let started = try LabRun(nodes: 5, options: options, world: world, say: { _ in }).start()
   return (started.lab, started.shards)
 }
