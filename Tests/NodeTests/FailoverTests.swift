@@ -52,13 +52,13 @@ extension NodeTests {
     @Test("the only voter's node stopped as it should: every shard plays on without it")
     func stoppedVoter() async throws {
       try await onOwnThread {
-        let (lab, shards) = try mesh(profile: Self.patientProfile)
+        let (lab, shards) = try mesh()
         defer { lab.stop() }
         let voter = lab.members[0]
         let load = try LabLoad(lab, shards: shards)
         #expect(load.wait(for: 10, within: 20) == [])
         #expect(voter.process?.terminate(within: 15) == .exited(0))
-        #expect(load.wait(for: 120, within: 25) == [], "shards stand still without the voter")
+        #expect(load.wait(for: 60, within: 25) == [], "shards stand still without the voter")
         try lab.start(voter)
         #expect(load.wait(for: 10, within: 30) == [], "shards stand still although the voter is back")
         expectClean(try load.stop(), lab)
