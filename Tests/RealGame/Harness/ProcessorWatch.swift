@@ -3,8 +3,8 @@ import MeshLab
 /// Tells when the machine has room for another suite. Suites wait most of the time, but their scenes have deadlines, which
 /// an overloaded machine would miss.
 struct ProcessorWatch {
-  /// Seconds of each sample.
-  private static let period: Double = 3
+  /// Seconds of each sample. A suite is mostly idle while its databases start, so a shorter sample would miss its load.
+  private static let period: Double = 12
   /// In cores.
   private static let wantedRoom: Double = 0.5
   private static let ticksPerSecond: Double = 100
