@@ -139,6 +139,19 @@ import Wire
     #expect(world.violations == [])
   }
 
+  /// Nobody could drop the only voter once it has gone, so the shard would pause until its return.
+  @Test func theSuccessorDoesNotTakeAStoppingOwnerBack() {
+    let world = TestWorld.settled(3, list: [1, 2, 3])
+    #expect(world.acting == [1])
+    world.command(world.host(1), .releaseAll)
+    #expect(world.run(atMost: 1_000) { world.acts(2) || world.acts(3) })
+    let successor = world.host(world.acts(2) ? 2 : 3)
+    let isMemberAgain = world.run(atMost: 3_000) {
+      world.nodes[successor]?.core.newestRecord(of: world.shard)?.members.contains { $0.host == world.host(1) } == true
+    }
+    #expect(!isMemberAgain && world.violations == [])
+  }
+
   /// The last saves of a map-server were lost when its node was stopped: the successor took the shard before they came.
   @Test func aCleanStopHandsOverTheLastWrites() {
     let world = TestWorld.settled(4, list: [2, 3, 4])

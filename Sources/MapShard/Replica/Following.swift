@@ -12,6 +12,8 @@ extension ShardHost {
     else { return }
     // It may have been made a member just now, and resigns.
     guard !storeFailed else { return touch(index) }
+    // The owner would make a caught-up learner a member again, and might need this host's vote to drop it.
+    if isStopping, replicas[index].rec?.record.members.contains(me) == false { return }
     replicas[index].ownerHeard = now
     let hasMatched = replicas[index].matchedEpoch >= append.epoch
     // An honest owner has at most its credit under way; what comes beyond is not kept.

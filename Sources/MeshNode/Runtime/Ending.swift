@@ -34,9 +34,6 @@ struct Ending {
   var loggedSaves = FinalSaves()
   /// Until when shards that were released here may wait for somebody to take them.
   var releaseEnd: UInt64 = 0
-  /// The only voter waits until `releaseEnd`. A successor takes this host back as a member at once, and needs the voter
-  /// to drop that member again.
-  var staysForSuccessors: Bool = false
   var saysGoodbye = false
   var outcome = Outcome.left
   /// Clients of the control socket that asked for it and wait for the end.
@@ -127,14 +124,13 @@ extension Shell {
     schedule(ShellTimer.leaveLimit, in: releaseLimit + drain + Shell.leaveSlack)
     ending.releaseEnd = loop.now.monotonic &+ releaseLimit
     command(.shards(.releaseAll))
-    ending.staysForSuccessors = node.shards.isGivingAway && node.shards.voterSet?.voters.map(\.host) == [identity.host]
     goOnLeaving()
   }
 
   /// Says goodbye once the shards have gone to others: who has left is not asked any more.
   func goOnLeaving() {
     guard ending.phase == .leaving, !ending.saysGoodbye else { return }
-    guard node.shards.isGivingAway || ending.staysForSuccessors, loop.now.monotonic < ending.releaseEnd else {
+    guard node.shards.isGivingAway, loop.now.monotonic < ending.releaseEnd else {
       ending.saysGoodbye = true
       return command(.leave)
     }
