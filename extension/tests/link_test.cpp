@@ -154,6 +154,18 @@ TEST(a_crossing_waits_only_for_its_own_recent_requests) {
   CHECK(requests.awaits_answer_for(7, 1, 0));
 }
 
+TEST(a_start_in_the_first_hour_or_minute_runs_none_of_its_events) {
+  std::tm now{};
+  now.tm_min = 30;
+  CHECK(clock_turn(std::nullopt, now).minute && !clock_turn(std::nullopt, now).hour);
+  now.tm_min = 0;
+  now.tm_hour = 7;
+  CHECK(!clock_turn(std::nullopt, now).minute && clock_turn(std::nullopt, now).hour);
+  const std::tm yesterday = now;
+  now.tm_yday = 1;
+  CHECK(clock_turn(yesterday, now).minute && clock_turn(yesterday, now).hour && clock_turn(yesterday, now).day);
+}
+
 TEST(each_minute_is_due_once) {
   using Minutes = std::vector<std::int64_t>;
   CHECK(due_minutes(0, 1000) == Minutes{1000});

@@ -22,26 +22,27 @@ class ClockEvents : public Module {
     restoration.one(key(), [&](const Key&, const Reader& value) { last_ = value.time(1) / milliseconds_per_minute; });
   }
 
-  /// `previous` is the minute whose events ran last.
+  /// `previous` is the minute whose events ran last, or 0.
   static void run_labels(std::int64_t previous, std::int64_t minute, LabelFilter::Npcs npcs) {
     const auto fire = [npcs](const char* prefix, std::initializer_list<int> numbers) {
       std::string name = prefix;
       for (const int number : numbers) name += (number < 10 ? "0" : "") + std::to_string(number);
       LabelFilter::run(name, npcs);
     };
-    const std::tm before = local_time(previous);
     const std::tm now = local_time(minute);
+    const ClockTurn turn = clock_turn(previous == 0 ? std::nullopt : std::optional(local_time(previous)), now);
     const auto& names = script_config;
     const char* const weekdays[] = {names.timer_sunday_event_name,   names.timer_monday_event_name,
                                     names.timer_tuesday_event_name,  names.timer_wednesday_event_name,
                                     names.timer_thursday_event_name, names.timer_friday_event_name,
                                     names.timer_saturday_event_name};
-    fire(names.timer_minute_event_name, {now.tm_min});
-    fire(names.timer_clock_event_name, {now.tm_hour, now.tm_min});
-    fire(weekdays[now.tm_wday], {now.tm_hour, now.tm_min});
-    const bool is_new_day = now.tm_yday != before.tm_yday || now.tm_year != before.tm_year;
-    if (is_new_day || now.tm_hour != before.tm_hour) fire(names.timer_hour_event_name, {now.tm_hour});
-    if (is_new_day) fire(names.timer_day_event_name, {now.tm_mon + 1, now.tm_mday});
+    if (turn.minute) {
+      fire(names.timer_minute_event_name, {now.tm_min});
+      fire(names.timer_clock_event_name, {now.tm_hour, now.tm_min});
+      fire(weekdays[now.tm_wday], {now.tm_hour, now.tm_min});
+    }
+    if (turn.hour) fire(names.timer_hour_event_name, {now.tm_hour});
+    if (turn.day) fire(names.timer_day_event_name, {now.tm_mon + 1, now.tm_mday});
   }
 
  private:
@@ -52,7 +53,7 @@ class ClockEvents : public Module {
   static std::tm local_time(std::int64_t minute) {
     const std::time_t seconds = minute * 60;
     std::tm parts{};
-    if (minute != 0) localtime_r(&seconds, &parts);
+    localtime_r(&seconds, &parts);
     return parts;
   }
 
