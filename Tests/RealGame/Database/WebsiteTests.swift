@@ -35,7 +35,7 @@ struct WebsiteTests {
 
   func play() throws {
     for (name, scene) in [("logs", logs), ("mapreg", variables), ("shops", shops)] {
-      game.test("website." + name, tolerating: [.bridgeLost, .charServerLost, .loginServerLost], scene)
+      game.test("website." + name, tolerating: KnownLine.lostLinks, scene)
       for stage in game.stages { stage.dismissAll() }
     }
     try game.mesh.pinTowns()

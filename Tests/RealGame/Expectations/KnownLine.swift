@@ -34,6 +34,11 @@ extension KnownLine {
     #"\[Status\]: Char-server '[^']+' has disconnected\."#, because: "the login-server notices the char-server's end")
   static let loginServerLost: Self = Self(
     #"\[Warning\]: Connection to Login Server lost\."#, because: "the char-server notices the login-server's end")
+  static let loginServerAway: Self = Self(
+    #"\[Error\]: make_connection: connect failed \(socket #\d+, error 111: Connection refused\)!"#,
+    because: "the char-server tries to reach the login-server every 10 s")
+  /// When home's servers restart.
+  static let lostLinks: [Self] = [bridgeLost, charServerLost, loginServerLost, loginServerAway]
   static let doorStalled: Self = Self(
     #"\[Error\]: connect_client: accept failed \(error 103: Software caused connection abort\)!"#,
     because: "with failover of home, the login-server drops a connection whose door is late with the player's address")

@@ -125,8 +125,10 @@ final class Game {
     if problems.isEmpty { report.skip(name, because: cause) } else { report.record(name, problems: [cause] + problems) }
   }
 
-  func awaitLine(_ line: KnownLine) throws {
-    try loop.wait(for: "the line `\(line.pattern)`", every: 0.2) { complaints.contain([line]) }
+  func awaitLine(_ line: KnownLine) throws { try awaitLines([line]) }
+
+  private func awaitLines(_ lines: [KnownLine]) throws {
+    try loop.wait(for: "the lines \(lines.map(\.pattern))", every: 0.2) { complaints.contain(lines) }
   }
 
   /// Whether the mesh has printed an error since the last test that the single map-server has not printed so far.
@@ -134,7 +136,7 @@ final class Game {
 
   private func sideEffects(expecting expected: [KnownLine], tolerating tolerated: [KnownLine]) -> [String] {
     // A server may notice a disturbance after the players have recovered from it. `take` reports what is still missing.
-    try? loop.wait(for: "the expected lines", upTo: 20, every: 0.2) { complaints.contain(expected) }
+    try? awaitLines(expected)
     let found = complaints.take(expecting: expected, tolerating: tolerated)
     do {
       try coverage.note(allowed: found.allowed, printed: found.printed)

@@ -17,9 +17,8 @@ final class HomeFaultRun {
   }
 
   /// What map-servers and the char-server correctly report while home is away.
-  private static let symptoms: [KnownLine] = [
-    .warpFailed, .bridgeLost, .charServerLost, .loginServerLost, .finalStateUnsent, .sqlHomeLost, .doorStalled,
-  ]
+  private static let symptoms: [KnownLine] =
+    KnownLine.lostLinks + [.warpFailed, .finalStateUnsent, .sqlHomeLost, .doorStalled]
 
   private let game: Game
   private let homes: ThreeHomes

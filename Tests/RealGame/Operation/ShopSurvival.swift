@@ -22,7 +22,6 @@ final class ShopSurvival {
   /// Jellopy, which buying stores may buy, and Apple.
   private static let (item, goods): (Int, Int) = (909, 512)
   private static let stock: Int = 50
-  private static let lostLinks: [KnownLine] = [.bridgeLost, .charServerLost, .loginServerLost]
 
   /// - Parameter shards: whether each town has its own.
   static func plan(hosts: [Int], shards: Bool) -> GamePlan {
@@ -100,7 +99,7 @@ final class ShopSurvival {
     }
     game.record(
       name, problems: [],
-      tolerating: ShopSurvival.lostLinks + (name == "reboot.shutdown" ? [.databaseUnreachable] : []))
+      tolerating: KnownLine.lostLinks + (name == "reboot.shutdown" ? [.databaseUnreachable] : []))
   }
 
   // MARK: The operator

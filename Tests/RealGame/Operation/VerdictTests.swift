@@ -21,7 +21,9 @@ struct VerdictTests {
 
     test("players", players: game.options.isFull ? 100 : 9) { try awaitHealthz("ok\n200") }
     test("char-server", expecting: [.charServerLost]) { try killAndCure(.char, .charServerDown) }
-    test("login-server", expecting: [.loginServerLost]) { try killAndCure(.login, .loginServerDown) }
+    test("login-server", expecting: [.loginServerLost, .loginServerAway]) {
+      try killAndCure(.login, .loginServerDown, after: .loginServerAway)
+    }
     test("char-server-hangs") { try freeze(mesh.rathena.process(of: .char), .charServerDown) }
     test("login-server-hangs") { try freeze(mesh.rathena.process(of: .login), .loginServerDown) }
     test("database-hangs") { try freeze(mesh.rathena.databaseProcess, .databaseUnwritable) }
@@ -45,7 +47,7 @@ struct VerdictTests {
     }
   }
 
-  private func killAndCure(_ server: Rathena.Server, _ code: ErrorCode) throws {
+  private func killAndCure(_ server: Rathena.Server, _ code: ErrorCode, after line: KnownLine? = nil) throws {
     guard let process = mesh.rathena.process(of: server) else { throw LabError("home has no \(server.rawValue)") }
     kill(process, SIGKILL)
     defer { if mesh.rathena.process(of: server) == nil { try? mesh.rathena.start([server]) } }
@@ -58,6 +60,7 @@ struct VerdictTests {
         throw LabError("`\(command)` exits with \(result.status) and says \(result.output)")
       }
     }
+    if let line { try game.awaitLine(line) }
     try mesh.home.control(cure.prefix { $0 != "#" }.split(separator: " ").dropFirst().map(String.init))
   }
 
