@@ -77,6 +77,12 @@ import Wire
     #expect(found != nil)
   }
 
+  @Test(.enabled(if: Sabotage.reachesTheCore), arguments: [DoorBugs.savesNotAwaited, .entryNotCommitted])
+  func lostSavesAreSeen(bug: DoorBugs) {
+    let found = (UInt64(1)...60).lazy.compactMap { GameSoak.run(seed: $0, kind: .economy, planted: bug).violation }.first
+    #expect(found != nil)
+  }
+
   private var seeds: [UInt64] {
     // In all but the first one saves were lost once, or players stood still.
     let wanted = ProcessInfo.processInfo.environment["MESH_GAME_WORLDS"] ?? "1,10,30047,33011,34006,35066,37074,70002"

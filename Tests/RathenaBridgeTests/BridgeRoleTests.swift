@@ -14,6 +14,8 @@ struct BridgeRig {
   var mesh: FakeMesh = FakeMesh()
   var bridge: Bridge
   var effects: RathenaEffects = RathenaEffects()
+  /// The replicas of `@bridge` confirm each write at once.
+  var commits: Bool = true
   private var sequence: UInt64 = 0
 
   init(
@@ -42,10 +44,19 @@ struct BridgeRig {
     bridge.events.compactMap { if case .missingRole(_, let role) = $0 { role } else { nil } }
   }
 
-  mutating func handle(_ input: BridgeInput) { bridge.handle(input, in: mesh, into: &effects) }
+  mutating func handle(_ input: BridgeInput) {
+    bridge.handle(input, in: mesh, into: &effects)
+    if commits { commit() }
+  }
+
+  mutating func commit() {
+    for barrier in effects.barriers { bridge.handle(.committed(barrier: barrier.number), in: mesh, into: &effects) }
+    effects.barriers = []
+  }
 
   mutating func charServer(_ input: SocketInput) {
     bridge.handle(input, on: effects.opened[effects.opened.count - 1], in: mesh, into: &effects)
+    if commits { commit() }
   }
 
   mutating func down(_ bytes: [UInt8]) { bytes.withUnsafeBytes { charServer(.received($0)) } }

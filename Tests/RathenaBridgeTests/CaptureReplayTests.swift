@@ -106,7 +106,9 @@ struct CaptureReplayTests {
 
   @Test("the char-server gets what it really saw")
   func upstream() throws {
-    let replay = try Replay()
+    var replay = try Replay()
+    // The last player's final save has no answer, so the bridge asks for a proof.
+    replay.rig.down([0x24, 0x2b])
     // A 2b05 has the virtual address; all else passes byte for byte and in order.
     let expected = replay.sawUp.filter { !Self.ofTheBridge.contains($0.command) }.map { frame in
       frame.command == Command.changeServer ? frame[..<38] + Self.virtual + frame[44...] : frame
@@ -131,7 +133,7 @@ struct CaptureReplayTests {
     #expect(own.filter { $0.command == Command.userList } == [Made.users([])])
     // The sum whenever it changes.
     #expect(own.filter { $0.command == Command.userCount }.map { $0[2] } == [0, 1, 2, 3, 1, 0, 1, 0])
-    #expect(own.filter { $0.command == Command.allOffline || $0.command == Command.keepalive }.isEmpty)
+    #expect(own.map(\.command).filter { $0 == Command.allOffline || $0 == Command.keepalive } == [Command.keepalive])
     #expect(replay.rig.multiplexer.presence.count == 0)
     #expect(replay.rig.multiplexer.counters.limitsHit == 0)
     #expect(replay.rig.journal.isEmpty)

@@ -166,6 +166,7 @@ extension ReEntryTests {
     var rig = Rig.stage(serving: 1)
     rig.handle(.caughtUp(Rig.reign(1)))
     rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(1), state: .atDoor)]))
+    rig.up(StreamID(1), Rig.reign(1), Made.users([]))
     rig.pass(Nanoseconds.seconds(1))
     rig.forget()
     rig.down(Made.kick(player))

@@ -50,6 +50,7 @@ struct FirewallGateTests {
   func withheldFinalSave() {
     var rig = stage()
     rig.handle(.restore([PresenceRow(player: player, reign: reign)]))
+    rig.up(stream, reign, Made.users([player]))
     rig.handle(.firewall(.inherit(reign.host, since: 1)))
     rig.forget()
     rig.up(stream, reign, save(zeny: 5_000, final: true))

@@ -76,7 +76,7 @@ struct LeftSaveTests {
     #expect(rig.takeUpstream() == Array(frames[..<2]))
     rig.taken = []
     var successor = succeed(&rig, outbox, as: next)
-    #expect(rig.takeUpstream() == [Made.offline(player)])
+    #expect(rig.takeUpstream() == [[0x23, 0x2b]])
     successor.handle(.bridgeOpened)
     let sent = successor.toBridge
     // The final save has replaced the others.
@@ -120,7 +120,7 @@ struct LeftSaveTests {
     #expect(rig.downstream[standby] == nil)
     successor.handle(.bridgeOpened)
     carry(&successor, &rig)
-    #expect(rig.upstream == [Made.save(player, final: true, value: 1)])
+    #expect(rig.upstream == [Made.save(player, value: 1), Made.offline(player)])
     #expect(rig.events.last == .serving(standby, next))
   }
 
@@ -143,8 +143,8 @@ struct LeftSaveTests {
       save(Made.save(player, value: 1), 10, &rig, &outbox, arrives: false)
       save(Made.save(Made.player(2), value: 1), 11, &rig, &outbox, arrives: false)
       // He has found his way to 2 in the meantime.
-      rig.handle(.owner(old.shard, next))
       rig.enter(player, at: 2)
+      rig.handle(.owner(old.shard, next))
       if isGone {
         rig.up(StreamID(2), Rig.reign(2), Made.save(player, final: true, value: 50))
         rig.down(Made.saveAnswer(player))
@@ -256,16 +256,17 @@ struct LeftSaveTests {
     #expect(rig.presence.contains(.holder(character: player.character, Rig.reign(1))))
   }
 
-  @Test("one who is on his way in with the data from before keeps those")
+  @Test("no map-server loads the player before the saves are handed in")
   func entering() {
     var (rig, outbox) = stage()
     save(Made.save(player, value: 1), 10, &rig, &outbox, arrives: false)
     var successor = succeed(&rig, outbox, as: next)
-    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
     rig.forget()
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    #expect(rig.commandsDown(StreamID(2)) == [Command.authRefused])
     successor.handle(.bridgeOpened)
     carry(&successor, &rig)
-    #expect(rig.upstream.isEmpty && rig.journal.map(\.refusal) == [.notHere])
+    #expect(rig.upstream == [Made.save(player, value: 1), Made.offline(player)] && rig.journal.isEmpty)
   }
 
   @Test("while the char-server is away they wait, and are taken when it has them")
@@ -280,7 +281,7 @@ struct LeftSaveTests {
     #expect(rig.upstream.isEmpty && successor.log.count == 2)
     rig.forget()
     rig.connect()
-    #expect(rig.upstream.suffix(2) == [Made.save(player, final: true, value: 1), registry])
+    #expect(rig.upstream.suffix(2) == [Made.save(player, value: 1), registry])
     carry(&successor, &rig)
     #expect(successor.log.isEmpty)
   }
@@ -346,6 +347,7 @@ struct LeftSaveTests {
   func longAgo() {
     var (rig, _) = stage()
     for epoch: UInt64 in 2...40 { rig.handle(.owner(old.shard, Made.reign(1, host: epoch, epoch: epoch))) }
+    rig.handle(.caughtUp(Made.reign(1, host: 40, epoch: 40)))
     rig.forget()
     Made.save(player).withUnsafeBytes { rig.handle(.leftSave($0, old, sequence: 10)) }
     #expect(rig.upstream.isEmpty && rig.journal.map(\.refusal) == [.staleReign])

@@ -13,7 +13,7 @@ struct OutageTests {
   let door = Made.doorID(1)
 
   /// The player plays at 1 through a door, and his map-server has asked all about him.
-  private func stage(_ size: Int = CharStatus.usualSize) -> Rig {
+  func stage(_ size: Int = CharStatus.usualSize) -> Rig {
     var rig = Rig.stage(serving: 2)
     rig.handle(.chosen(player, Made.map("map1")))
     rig.handle(.door(door, .enter(Made.doorPlayer(1))))

@@ -333,8 +333,9 @@ struct UpstreamTests {
     rig.handle(.owner(ShardID(rawValue: 1), Made.reign(1, host: 9, epoch: 2)))
     rig.forget()
     rig.connect()
+    rig.prove()
     #expect(rig.upstream.suffix(2) == [Made.save(player), Made.offline(player)])
-    #expect(rig.upstream.contains(Made.users([])))
+    #expect(rig.upstream.contains(Made.users([player])))
   }
 
   @Test("more users than a list holds are named one by one")

@@ -44,12 +44,13 @@ struct HostLinkTests {
     rig.handle(.resent)
     // It asks for the guilds of its castles when it knows them: the answers are for who serves.
     #expect(
-      rig.toBridge.suffix(2) == [
-        .init(bytes: castles, sequence: 0), .init(bytes: Made.authRequest(Made.player(2)), sequence: 42),
+      rig.toBridge.suffix(3) == [
+        .init(bytes: castles, sequence: 0), .init(bytes: Made.users([]), sequence: 42),
+        .init(bytes: Made.authRequest(Made.player(2)), sequence: 43),
       ])
     rig.up(Made.save(player, value: 2))
-    #expect(rig.toBridge.last == .init(bytes: Made.save(player, value: 2), sequence: 43))
-    #expect(rig.saves.last == .init(bytes: Made.save(player, value: 2), sequence: 43, isSent: true))
+    #expect(rig.toBridge.last == .init(bytes: Made.save(player, value: 2), sequence: 44))
+    #expect(rig.saves.last == .init(bytes: Made.save(player, value: 2), sequence: 44, isSent: true))
     rig.handle(.taken(90))
     rig.up(Made.offline(player))
     #expect(rig.toBridge.last == .init(bytes: Made.offline(player), sequence: 91))
@@ -68,7 +69,7 @@ struct HostLinkTests {
     rig.up(Made.offline(Made.player(3)) + Made.authRequest(Made.player(4)) + [UInt8](hex: "082b 01000000 fe2a 0500"))
     #expect(rig.toMapServer == [keepaliveAnswer])
     #expect(rig.toBridge.isEmpty && rig.closes == 0 && rig.link.state == .serving)
-    #expect(rig.saves.map(\.sequence) == [1, 2, 3] && rig.saves.allSatisfy { !$0.isSent })
+    #expect(rig.saves.map(\.sequence) == [2, 3, 4] && rig.saves.allSatisfy { !$0.isSent })
     #expect(rig.link.counters.held == 2 && rig.link.counters.droppedAway == 2)
     rig.down(Made.kick(player))
     #expect(rig.toMapServer.count == 1)
@@ -79,9 +80,9 @@ struct HostLinkTests {
     #expect(
       rig.toBridge == [
         .init(bytes: HostLinkRig.login, sequence: 0), .init(bytes: HostLinkRig.maps, sequence: 0),
-        .init(bytes: Made.users([player]), sequence: 0), .init(bytes: Made.users([player]), sequence: 4),
-        .init(bytes: Made.offline(Made.player(3)), sequence: 5),
-        .init(bytes: Made.authRequest(Made.player(4)), sequence: 6),
+        .init(bytes: Made.users([player]), sequence: 0), .init(bytes: Made.users([player]), sequence: 5),
+        .init(bytes: Made.offline(Made.player(3)), sequence: 6),
+        .init(bytes: Made.authRequest(Made.player(4)), sequence: 7),
       ])
     #expect(rig.asks == 1 && rig.events.isEmpty)
     // The map-server is not told a second time what it must hear once; fame lists may come again.
@@ -261,7 +262,8 @@ struct HostLinkTests {
   func everySegmentation() throws {
     for stream in try Capture().charLinks where stream.table.length(of: Command.login) != .unknown {
       let whole = try frames(stream.bytes, stream.table)
-      let expected = whole.filter { $0 != keepalive && $0.command != Command.ownAddress }
+      var expected = whole.filter { $0 != keepalive && $0.command != Command.ownAddress }
+      expected.insert(Made.users([]), at: 2)
       var once = HostLinkRig()
       once.answers = true
       once.handle(.bridgeOpened)
@@ -292,6 +294,7 @@ struct HostLinkTests {
         guard split - start < 8 || end - split < 8 || split % 61 == 0 else { continue }
         var second = grown
         second.up(Array(stream.bytes[split..<end]))
+        if whole[place].command == Command.mapList { #expect(second.toBridge.popLast()?.bytes == Made.users([])) }
         let sent = second.toBridge.count - grown.toBridge.count
         let isQuiet = whole[place] == keepalive || whole[place].command == Command.ownAddress
         if sent != (isQuiet ? 0 : 1) || (!isQuiet && second.toBridge.last?.bytes != whole[place]) {

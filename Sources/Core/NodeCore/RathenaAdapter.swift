@@ -210,6 +210,9 @@ extension Node {
 
   mutating func followForRathena(_ event: ShardEvent, now: Now, into effects: inout NodeEffects) {
     if case .lost(let shard, _, _) = event { waitingWrites.forget(shard) }
+    let wasServing = rathena.isActive
+    // A bridge that serves again starts from its shard's state, so no older write may follow.
+    defer { if wasServing, !rathena.isActive { waitingWrites.forget(.bridge) } }
     run(now, &effects) { roles, mesh, effects in
       switch event {
       case .acting(.bridge, _): roles.serve(true, mesh, &effects)
@@ -418,6 +421,7 @@ extension Node {
     var barriers = effects.rathena.barriers[...]
     for (index, write) in effects.rathena.writes.enumerated() {
       let barrier = barriers.first?.write == index ? barriers.removeFirst().number : nil
+      guard write.shard != .bridge || rathena.isActive else { continue }
       waitingWrites.write(write, barrier: barrier, in: &shards, now: now, into: &effects.shards)
     }
     effects.rathena.writes.clear()
@@ -428,6 +432,14 @@ extension Node {
     let outcomes = waitingWrites.takeOutcomes(from: &effects.shards)
     for outcome in outcomes {
       switch outcome {
+      case .logged(.bridge, let barrier): run(now, &effects) { $0.tellBridge(.committed(barrier: barrier), $1, &$2) }
+      // The bridge repeats its recent writes when the shard acts again.
+      case .dropped(.bridge):
+        waitingWrites.forget(.bridge)
+        run(now, &effects) { $0.serve(false, $1, &$2) }
+      case .failed(.bridge):
+        rathena.countLostEntry()
+        run(now, &effects) { $0.tellBridge(.writeFailed, $1, &$2) }
       case .logged(let shard, let barrier): run(now, &effects) { $0.tell(.logged(shard, barrier: barrier), $1, &$2) }
       case .dropped(let shard): run(now, &effects) { $0.tell(.writesDropped(shard), $1, &$2) }
       case .failed(let shard):

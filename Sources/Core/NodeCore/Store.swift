@@ -78,3 +78,17 @@ extension LogEffects {
     jobs.isEmpty && durable.isEmpty && contentsWanted.isEmpty && fetched.isEmpty && deadlines.isEmpty && events.isEmpty
   }
 }
+
+extension Node {
+  /// A stopping node waits at most this long for its disk.
+  private static var lastWriteLimit: UInt64 { Nanoseconds.seconds(10) }
+
+  /// Whether a stopping node must stay, `elapsed` after it has released its shards.
+  ///
+  /// A shard that no other host has taken may have its last entries only here, and the log writes them with a delay.
+  package func mustStay(after elapsed: UInt64, takeoverLimit: UInt64) -> Bool {
+    if shards.isGivingAway, elapsed < takeoverLimit { return true }
+    guard elapsed < Self.lastWriteLimit, store.admission == .open || store.admission == .slow else { return false }
+    return shards.shards.contains { shards.owns($0) && shards.queues(of: $0)?.undurable ?? 0 > 0 }
+  }
+}

@@ -100,11 +100,9 @@ struct WaitingWrites {
     // The next owner has read the state already, so a forwarded write would come too late.
     guard shards.owns(shard) else { return true }
     switch shards.refusal(of: request, to: shard) {
-    case .busy: return false
-    // A bridge that serves again starts from its shard's state, so no older write may follow.
-    case .held where shard != .bridge: return false
+    case .busy, .held: return false
     // The shard would queue the write, and drop it if its replicas stay silent.
-    case nil where shard != .bridge && !shards.acts(for: shard, at: now): return false
+    case nil where !shards.acts(for: shard, at: now): return false
     default: break
     }
     lastRequest += 1

@@ -31,6 +31,9 @@ package struct GameCharacter: Hashable, Sendable {
   package var items: UInt16 = 0
   /// A script's variable of his.
   package var counter: UInt32 = 0
+  /// When this status was saved, in tenths of a millisecond, or 0. It travels in the field for SP.
+  package var stamp: UInt32 = 0
+  fileprivate static let stampOffset: Int = 68
   static let counterName = "counter"
 
   package init(player: PlayerKey, name: String, place: Place) {
@@ -51,6 +54,17 @@ package struct GameCharacter: Hashable, Sendable {
     savePoint = Place(map: try status.saveMap, x: try status.saveX, y: try status.saveY)
     savePointPadding = try status.bytes[279]
     zeny = try status.zeny
+    stamp = try status.bytes.loadUnaligned(fromByteOffset: GameCharacter.stampOffset, as: UInt32.self)
+  }
+
+  package static func stamp(at time: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: time / 100_000) }
+
+  /// Nil unless the frame is a 2b01.
+  package static func stamp(ofSave bytes: [UInt8]) -> UInt32? {
+    bytes.withUnsafeBytes { bytes in
+      guard Command.of(bytes) == Command.saveCharacter else { return nil }
+      return try? GameCharacter(SaveFrame(Frame(bytes, table: .toCharServer)).status).stamp
+    }
   }
 }
 
@@ -65,6 +79,8 @@ extension Writer {
     u32(character.zeny)
     zeros(gap(to: 60))
     u32(40)  // hit points: alive
+    zeros(gap(to: GameCharacter.stampOffset))
+    u32(character.stamp)
     zeros(gap(to: 169))
     linkText(character.name, size: 24)
     zeros(gap(to: 196))

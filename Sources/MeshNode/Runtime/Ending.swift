@@ -32,8 +32,7 @@ struct Ending {
   var doorClosing: DoorClosing = DoorClosing()
   var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
-  /// Until when shards that were released here may wait for somebody to take them.
-  var releaseEnd: UInt64 = 0
+  var releasedAt: UInt64 = 0
   var saysGoodbye = false
   var outcome = Outcome.left
   /// Clients of the control socket that asked for it and wait for the end.
@@ -121,8 +120,7 @@ extension Shell {
     guard ending.loggedSaves.haveCome(missing: node.waitingWriteCount, now: loop.now) else {
       return schedule(ShellTimer.loggedSaves, in: FinalSaves.look)
     }
-    schedule(ShellTimer.leaveLimit, in: releaseLimit + drain + Shell.leaveSlack)
-    ending.releaseEnd = loop.now.monotonic &+ releaseLimit
+    ending.releasedAt = loop.now.monotonic
     command(.shards(.releaseAll))
     goOnLeaving()
   }
@@ -130,8 +128,9 @@ extension Shell {
   /// Says goodbye once the shards have gone to others: who has left is not asked any more.
   func goOnLeaving() {
     guard ending.phase == .leaving, !ending.saysGoodbye else { return }
-    guard node.shards.isGivingAway, loop.now.monotonic < ending.releaseEnd else {
+    guard node.mustStay(after: loop.now.monotonic &- ending.releasedAt, takeoverLimit: releaseLimit) else {
       ending.saysGoodbye = true
+      schedule(ShellTimer.leaveLimit, in: drain + Shell.leaveSlack)
       return command(.leave)
     }
     schedule(ShellTimer.release, in: Shell.releaseCheck)

@@ -36,6 +36,10 @@ package enum BridgeInput {
   /// See `MultiplexerInput.storedMail`.
   case storedMail([MailStamp])
   case probeServers
+  /// The replicas of `@bridge` have all writes up to this barrier.
+  case committed(barrier: UInt64)
+  /// The log of `@bridge` has refused a write, for example because the disk is full.
+  case writeFailed
   /// See `GameCut`. The number must be new.
   case beginCut(UInt64)
   case endCut(UInt64)
@@ -79,17 +83,6 @@ package struct Bridge {
 
   /// How often progress is written. A restarted bridge receives at most this much twice.
   private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
-  /// A fighting player leaves after 10 s of quiet, or 30 s at most. After that the map-server is emptied by force, or a town
-  /// with arrivals and unattended shops would never be empty.
-  private static let leavingTime: UInt64 = Nanoseconds.seconds(31)
-
-  private struct Move {
-    let reign: Reign
-    let next: HostID
-    /// When the doors were told.
-    var leavingSince: UInt64?
-    var isEnding: Bool = false
-  }
 
   package private(set) var multiplexer: Multiplexer
   package private(set) var isActive: Bool = false
@@ -114,8 +107,8 @@ package struct Bridge {
   /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
   private var deferred: [HostID: MessageQueue] = [:]
   private var waitsForLease: Bool = false
-  /// Planned moves whose players have not all left.
-  private var moves: [ShardID: Move] = [:]
+  private var moves: PlannedMoves = PlannedMoves()
+  private var commitGate: CommitGate = CommitGate()
   /// Acknowledged sequences that are not yet in the bridge's state.
   private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
   private var isKeepingTaken: Bool = false
@@ -138,6 +131,35 @@ package struct Bridge {
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
+    case .committed(let barrier): commitGate.release(through: barrier, &effects)
+    // As with a shard's saves, play goes on without the log. The node warns of the lost entries.
+    case .writeFailed: commitGate.release(through: .max, &effects)
+    default:
+      let first = effects.toHosts.count
+      dispatch(input, mesh, &effects)
+      gateMessages(from: first, mesh, &effects)
+    }
+  }
+
+  private mutating func gateMessages(from first: Int, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for host in commitGate.intercept(from: first, &effects) {
+      commitGate.abandon(host, &effects)
+      let next = effects.toHosts.count
+      startOver(host, mesh, &effects)
+      gateMessages(from: next, mesh, &effects)
+    }
+  }
+
+  /// Makes the host open its streams again and resend its saves.
+  private mutating func startOver(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    deferred[host] = nil
+    closeStreams(of: host, mesh, &effects)
+    effects.send(.serving, to: host)
+  }
+
+  private mutating func dispatch(_ input: BridgeInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch input {
+    case .committed, .writeFailed: break
     case .begin: charServer.open(&effects)
     case .serve(true): if !isActive { beginServing(mesh, &effects) }
     case .serve(false): if isActive { endServing(mesh, &effects) }
@@ -157,6 +179,7 @@ package struct Bridge {
       replayDeferredMessages(of: [host], mesh, &effects)
     case .linkDown(let host):
       (deferred[host], histories[host]) = (nil, nil)
+      commitGate.linkDown(host)
       doors.linkDown(host)
       spares.linkDown(host)
       clients.linkDown(host)
@@ -208,6 +231,8 @@ package struct Bridge {
     _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
   ) {
     guard id == charServer.connection else { return }
+    let first = effects.toHosts.count
+    defer { gateMessages(from: first, mesh, &effects) }
     switch input {
     case .opened:
       run(.upstreamOpened, mesh, &effects)
@@ -302,7 +327,7 @@ package struct Bridge {
   // MARK: Serving
 
   private mutating func close(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    (isClosed, moves) = (true, [:])
+    (isClosed, moves) = (true, PlannedMoves())
     run(.stopMerging, mesh, &effects)
     run(.refuseAllDoors, mesh, &effects)
     for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {
@@ -344,6 +369,7 @@ package struct Bridge {
     isActive = false
     waitsForLease = false
     (deferred, histories) = ([:], [:])
+    commitGate.abandon(nil, &effects)
     spares.reset()
     endDrill()
     run(.active(false), mesh, &effects)
@@ -392,9 +418,7 @@ package struct Bridge {
       guard let frame = try? histories[id, default: SaveHistory()].decode(update) else {
         // The host starts over. A later acknowledgement on the stream would cover the lost save.
         guard streams[id, stream] != nil || deferred[id] != nil else { return }
-        deferred[id] = nil
-        closeStreams(of: id, mesh, &effects)
-        return effects.send(.serving, to: id)
+        return startOver(id, mesh, &effects)
       }
       let whole = frame.withUnsafeBytes {
         CharLinkMessage.FromHost.frame(stream: stream, epoch, sequence: sequence, $0).encoded()
@@ -532,8 +556,7 @@ package struct Bridge {
     case .gone(let shard, let epoch): mapServerEnded(reign(shard, epoch), mesh, &effects)
     case .moving(let shard, let epoch, let next):
       guard multiplexer.owner(of: shard) == reign(shard, epoch), !isClosed else { return }
-      // A move to the owner cancels the move.
-      moves[shard] = next == host ? nil : Move(reign: reign(shard, epoch), next: next)
+      moves.plan(reign(shard, epoch), to: next)
       advanceMoves(mesh, &effects)
     case .leaving(let shard, let epoch):
       if multiplexer.owner(of: shard) == reign(shard, epoch) { evacuate(reign(shard, epoch), mesh, &effects) }
@@ -630,6 +653,11 @@ package struct Bridge {
       events.append(.firewall(effect))
     }
     if isActive { recentWrites.note(effects.writes[firstWrite...]) }
+    if !output.awaitingCommit.isEmpty, effects.writes.count > firstWrite,
+      !multiplexer.settings.breaks(.entryNotCommitted)
+    {
+      commitGate.hold(output.awaitingCommit, &effects)
+    }
     for event in output.events { events.append(.multiplexer(event)) }
     let nextDoors = output.doorQuestions.map {
       MultiplexerInput.nextDoor($0.door, choice(mesh).atReEntry($0, isEnding: isEnding))
@@ -675,7 +703,7 @@ package struct Bridge {
   }
 
   private func census(of host: HostID, _ mesh: any MeshView) -> DoorCensus {
-    DoorCensus(of: host, choice(mesh), movingShards: Set(moves.keys))
+    DoorCensus(of: host, choice(mesh), movingShards: moves.shards)
   }
 
   /// Moves the players of a door that is draining or stopping.
@@ -690,54 +718,25 @@ package struct Bridge {
   // MARK: Moves
 
   private mutating func mapServerEnded(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let planned = moves[reign.shard]?.next
+    let planned = moves.target(of: reign.shard)
     run(.gone(reign), mesh, &effects)
     // That may have completed the planned move.
-    guard multiplexer.owner(of: reign.shard) == reign, planned == nil || moves[reign.shard] != nil else { return }
+    guard multiplexer.owner(of: reign.shard) == reign, planned == moves.target(of: reign.shard) else { return }
     let standbys = multiplexer.standbys(of: reign.shard)
     guard let next = standbys.first(where: { $0 == planned }) ?? standbys.first else { return }
     effects.send(.successor(reign.shard, reign.epoch, next), to: reign.host)
     run(.ending(reign), mesh, &effects)
   }
 
-  /// Players leave once the next map-server is loaded, and the owner is told when the last player has left. A map-server with
-  /// the extension is stopped instead, with its players in it.
   private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for (shard, move) in moves.sorted(by: { $0.key < $1.key }) {
-      // To an inactive bridge every map-server looks empty.
-      guard multiplexer.isActive, multiplexer.owner(of: shard) == move.reign else {
-        moves[shard] = nil
-        continue
+    for order in moves.advance(multiplexer, at: mesh.now.monotonic) {
+      switch order {
+      case .leave(let reign): tellDoors(.leave(reign, atOnce: false), &effects)
+      case .empty(let reign): effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
+      case .stop(let reign):
+        effects.send(.stop(reign.shard, reign.epoch), to: reign.host)
+        evacuate(reign, mesh, &effects)
       }
-      if multiplexer.hasExtension(shard), move.leavingSince == nil {
-        advanceStop(move, mesh, &effects)
-        continue
-      }
-      if move.leavingSince == nil, multiplexer.standbys(of: shard).contains(move.next) {
-        moves[shard]?.leavingSince = mesh.now.monotonic
-        tellDoors(.leave(move.reign, atOnce: false), &effects)
-      }
-      guard let since = moves[shard]?.leavingSince else { continue }
-      if !multiplexer.presence.isAnybody(at: move.reign) {
-        moves[shard] = nil
-        effects.send(.empty(shard, move.reign.epoch), to: move.reign.host)
-      } else if !move.isEnding, mesh.now.monotonic &- since >= Bridge.leavingTime {
-        moves[shard]?.isEnding = true
-        effects.send(.stop(shard, move.reign.epoch), to: move.reign.host)
-        evacuate(move.reign, mesh, &effects)
-      }
-    }
-  }
-
-  private mutating func advanceStop(_ move: Move, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let (shard, epoch) = (move.reign.shard, move.reign.epoch)
-    if move.isEnding, multiplexer.isMapServerGone(shard) {
-      moves[shard] = nil
-      effects.send(.empty(shard, epoch), to: move.reign.host)
-    } else if !move.isEnding, multiplexer.standbys(of: shard).contains(move.next) {
-      moves[shard]?.isEnding = true
-      effects.send(.stop(shard, epoch), to: move.reign.host)
-      evacuate(move.reign, mesh, &effects)
     }
   }
 

@@ -46,7 +46,10 @@ struct BridgeParts {
 
   private mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
     if SaveKind.isKept(frame.command), let character = try? frame.subject().character {
-      sessions.noteHolder(of: character, reign, &step)
+      // Once this save is acknowledged, only the bridge's state can tell that the previous holder's saves are older.
+      if sessions.noteHolder(of: character, reign, &step), let owner = owner(of: reign.shard) {
+        step.effects.awaitingCommit.append(owner.host)
+      }
       backend.cache.learn(save: frame, layout: step.dialect.character)
     }
     if frame.command == Command.authRequest, let account = try? frame.subject().account {
@@ -147,6 +150,7 @@ struct BridgeParts {
   }
 
   mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
+    step.effects.awaitingCommit.append(stream.reign.host)
     let accepted = try? AuthAcceptedFrame(entry, step.dialect.character.entry)
     if let accepted { relay.playerEnters(accepted, at: stream, &step) }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {

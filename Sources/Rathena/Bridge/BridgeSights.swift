@@ -85,7 +85,7 @@ extension Multiplexer {
   /// What the bridge knows of a player, for debugging.
   package func situation(of account: UInt32) -> String {
     let (row, login) = (presence.row(account: account), sessions.logins[account])
-    let holder = (row?.player.character ?? login?.player.key.character).flatMap(sessions.holders.holder)
+    let holder = (row?.player.character ?? login?.player.key.character).flatMap(sessions.custody.holder)
     return """
       bridge: row \(row.map { "\($0.state) at \($0.reign)" } ?? "none"), holder \(holder.map { "\($0)" } ?? "none"), \
       login \(login != nil), auth \(backend.upstream.isEntering(account)), vouched \(sessions.vouched[account] != nil), \

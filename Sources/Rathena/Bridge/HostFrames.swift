@@ -39,6 +39,9 @@ struct HostFrames {
     // Only the owner's frames are counted: others would have their sequence taken for the owner's.
     let isCounted = sequence > 0 && isInReign(stream, epoch, parts.backend.shards)
     if isCounted, !isDue(sequence, of: reign, &parts, &step) { return }
+    if isCounted, !SaveKind.isKept(frame.command) {
+      parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step)
+    }
     if let refusal = process(
       frame, from: stream, epoch: epoch, until: step.time &+ ParkedFrames.patience, &parts, &step)
     {
@@ -48,10 +51,7 @@ struct HostFrames {
       parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
     }
     guard isCounted else { return }
-    if !SaveKind.isKept(frame.command) {
-      parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step)
-      parts.backend.shards.witness(sequence, of: reign)
-    }
+    if !SaveKind.isKept(frame.command) { parts.backend.shards.witness(sequence, of: reign) }
     parts.backend.shards.setHandled(sequence, of: reign)
     parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
   }
@@ -268,11 +268,18 @@ struct HostFrames {
     throws(WireError) -> FrameRefusal?
   {
     let save = try SaveFrame(frame)
-    if sender.stream == nil, !save.isFinal, parts.presence.row(of: PlayerIDs(save.player)) == nil {
-      // The char-server surely writes the save of an offline character only when it is a final one.
+    let row = parts.presence.row(of: PlayerIDs(save.player))
+    // The char-server surely writes the save of an offline character only when it is a final one.
+    let isOffline = row == nil && sender.stream == nil
+    // A final save from an earlier stay must not end the present one.
+    let isPlayingOn =
+      row.map {
+        $0.state == .playing && (sender.stream == nil ? parts.backend.shards.isCurrent($0.reign) : $0.reign != sender.reign)
+      } == true
+    if save.isFinal ? isPlayingOn : isOffline {
       var bytes = [UInt8](frame.bytes)
-      bytes[SaveFrame.finalOffset] = 1
-      return bytes.asFrame(.toCharServer) { parts.take($0, stream: nil, reign: sender.reign, &step) } ?? .malformed
+      bytes[SaveFrame.finalOffset] = save.isFinal ? 0 : 1
+      return bytes.asFrame(.toCharServer) { parts.take($0, stream: sender.stream, reign: sender.reign, &step) } ?? .malformed
     }
     if let refusal = parts.take(frame, stream: sender.stream, reign: sender.reign, &step) { return refusal }
     parts.policy.learn(save: frame, from: sender.stream, &step)
@@ -291,6 +298,7 @@ struct HostFrames {
     -> FrameRefusal?
   {
     let request = try AuthRequestFrame(frame)
+    guard !parts.sessions.awaitsSaves(of: request.player.account, parts.backend.shards) else { return .notHere }
     if request.isAutotrade {
       // The login of another character has closed the account's shop.
       let latest = parts.policy.accounts[request.player.account]?.player ?? request.player

@@ -36,6 +36,9 @@ package struct Multiplexer {
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
     if step.wakesMapServers { settleMapServers(&step) }
     if parts.backend.upstream.needsFlush { parts.flush(&step) }
+    if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
+      parts.sessions.finishLogouts(&parts.backend, &step)
+    }
     parts.guildStorages.advance(&parts.backend, &step)
     parts.sessions.answerDoors(&parts.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
@@ -78,7 +81,8 @@ package struct Multiplexer {
       parts.sessions.restore(rows, shards: &parts.backend.shards, &step)
       parts.policy.inherit(rows, sessions: parts.sessions, &step)
       parts.announceUsers(&step)
-    case .restoreHolder(let character, let reign): parts.sessions.restoreHolder(of: character, reign)
+    case .restoreHolder(let character, let reign):
+      parts.sessions.restoreHolder(of: character, reign, shards: &parts.backend.shards)
     case .restoreCastle(let castle, let shard): hosts.restore(castle: castle, conqueredIn: shard)
     case .restoreGuildStorage(let guild, let shard): parts.guildStorages.restore(guild, heldBy: shard)
     case .restoreAccount(let record): parts.policy.restore(record)
@@ -191,7 +195,7 @@ package struct Multiplexer {
     let due = standbys(of: reign.shard).isEmpty ? nil : step.time &+ settings.endingWait
     if due != nil { step.schedule(.absence, after: settings.endingWait) }
     parts.backend.shards.change(reign.shard) {
-      ($0.isGone, $0.awaitsResending, $0.ending, $0.successorDue) = (true, false, nil, due)
+      ($0.isGone, $0.unresent, $0.ending, $0.successorDue) = (true, nil, nil, due)
     }
     step.wakesDoors = true
     step.effects.closedStreams += parts.backend.servers.all.filter { $0.reign == reign && $0.phase >= .serving }.map(
@@ -222,6 +226,6 @@ package struct Multiplexer {
     parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
     parts.backend.upstream.announceMaps(of: parts.backend.shards, &step)
     parts.reviewRounds(&step)
-    parts.sessions.releaseHolders(shards: parts.backend.shards, &step)
+    parts.sessions.releaseHolders(parts.backend, &step)
   }
 }

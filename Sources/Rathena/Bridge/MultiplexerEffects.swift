@@ -38,7 +38,7 @@ package struct MultiplexerEffects {
   package enum PresenceChange: Hashable, Sendable {
     case set(PresenceRow)
     case removed(account: UInt32)
-    /// Who had a character last who is nowhere now, as long as saves of reigns before may still come; nil: none can any more.
+    /// Who has a character's newest saves, while the player's row does not say so; nil: no save can come any more.
     case holder(character: UInt32, Reign?)
     /// The shard in which a castle was conquered last.
     case castle(UInt16, ShardID)
@@ -66,7 +66,9 @@ package struct MultiplexerEffects {
   package var journal: [Journal] = []
   /// To be kept where a bridge after this one finds it.
   package var presence: [PresenceChange] = []
-  /// The same of account records; nil erases one.
+  /// Hosts that must hear nothing more until the replicas have these changes.
+  package var awaitingCommit: [HostID] = []
+  /// To be kept like `presence`: account records; nil erases one.
   package var accounts: [(account: UInt32, record: AccountRecord?)] = []
   /// The same of what is known of logins. Secrets: for bridges only.
   package var logins: [LoginChange] = []
@@ -100,6 +102,7 @@ package struct MultiplexerEffects {
     taken.clear()
     journal.clear()
     presence.clear()
+    awaitingCommit.clear()
     accounts.clear()
     logins.clear()
     doors.clear()

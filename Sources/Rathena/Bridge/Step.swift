@@ -13,6 +13,7 @@ struct Step {
   var wakesMapServers: Bool = false
   /// Something has changed that can answer the doors' open questions.
   var wakesDoors: Bool = false
+  var hasProvenSaves: Bool = false
 
   var time: UInt64 { now.monotonic }
 

@@ -59,8 +59,6 @@ package struct HostLink {
   var transfers: OpenTransfers = OpenTransfers()
   /// Whose final save has no 2b21 yet, by account. Until it comes, or for a minute, a map-server does not let him in again.
   var loggingOut: [UInt32: PlayerKey] = [:]
-  /// It has been let in before, so something of it may have been lost with a link.
-  var isBack = false
   var arrivals = Arrivals()
   var questions = EntryQuestions<Void>()
   /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.

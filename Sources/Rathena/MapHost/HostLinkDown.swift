@@ -43,7 +43,7 @@ extension HostLink {
     if !castles.isEmpty { castles.withUnsafeBytes { sendToBridge($0, sequence: 0, into: &effects) } }
     answerAboutGuildStorages(into: &effects)
     answerFinalSaves(into: &effects)
-    if isBack { listUsers(sequence: nextSequence(), into: &effects) }
+    listUsers(sequence: nextSequence(), into: &effects)
     for frame in frames { passAgain(frame, into: &effects) }
   }
 
@@ -127,7 +127,6 @@ extension HostLink {
     effects.asksForSaves = true
     guard state == .standby else {
       swallow()
-      isBack = true
       // Before the saves: a bridge that knows nothing of these players takes them in by it.
       return listUsers(sequence: 0, into: &effects)
     }

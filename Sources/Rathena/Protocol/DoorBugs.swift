@@ -28,4 +28,8 @@ package struct DoorBugs: OptionSet, Hashable, Sendable {
   package static let takenToldToMaker = DoorBugs(rawValue: 1 << 9)
   /// A bridge that is cut off leaves to the network what it has said.
   package static let leftoversArrive = DoorBugs(rawValue: 1 << 10)
+  /// A map-server gets a character before the bridge's replicas know of that.
+  package static let entryNotCommitted: DoorBugs = DoorBugs(rawValue: 1 << 11)
+  /// The bridge forgets where a player was, although the char-server may lack saves from there.
+  package static let savesNotAwaited: DoorBugs = DoorBugs(rawValue: 1 << 12)
 }

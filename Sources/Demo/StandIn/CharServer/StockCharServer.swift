@@ -224,9 +224,10 @@ package struct StockCharServer: Part {
 
   /// Writes a character where it outlives the process, when something is new.
   mutating func keep(_ character: GameCharacter, into effects: inout PartEffects) {
-    guard characters[character.player.character] != character else { return }
+    var before = characters[character.player.character]
+    before?.stamp = character.stamp
     store(character)
-    effects.steps.append(.record(character.record))
+    if before != character { effects.steps.append(.record(character.record)) }
   }
 
   func slot(serving map: LinkMapName) -> Int? { slots.firstIndex { $0?.maps.contains(map) ?? false } }

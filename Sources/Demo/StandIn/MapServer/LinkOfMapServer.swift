@@ -129,6 +129,10 @@ extension StockMapServer {
       return refused(account, into: &effects)
     }
     players[account] = player
+    if settings.stampsSaves {
+      effects.report(
+        "loaded", ["character": .number(accepted.player.character), "stamp": .number(player.character.stamp)])
+    }
     effects.report(
       "entered", ["account": .number(account), "map": .text(player.character.place.map.description)])
     effects.send(charServer, 13) {
@@ -262,6 +266,7 @@ extension StockMapServer {
     }
     if player.hasUnsavedCounter { saveCounter(of: player, into: &effects) }
     var saved = player.character
+    saved.stamp = stamp
     if settings.noSaveMaps.contains(saved.place.map) { saved.place = saved.savePoint }
     effects.send(charServer, 13 + CharStatus.usualSize) {
       $0.command(Command.saveCharacter)

@@ -21,6 +21,8 @@ extension StockMapServer {
 
     /// Whether the map-server has the extension, and with it a `FakeField`.
     package var hasExtension: Bool = false
+    /// Whether saves carry a `GameCharacter.stamp`, and entries report it.
+    package var stampsSaves: Bool = false
 
     package init() {}
   }

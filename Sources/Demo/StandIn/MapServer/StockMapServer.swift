@@ -38,6 +38,8 @@ package struct StockMapServer: Part {
   private var nextLook: UInt64 = 0
   var nextAutosave: UInt64 = .max
   var lastAutosaved: UInt32 = 0
+  /// For the saves of the input at hand.
+  private(set) var stamp: UInt32 = 0
 
   var clients: [ConnectionID: Client] = [:]
   var players: [UInt32: MapPlayer] = [:]
@@ -79,6 +81,7 @@ package struct StockMapServer: Part {
   }
 
   package mutating func handle(_ input: PartInput, now: UInt64, into effects: inout PartEffects) {
+    if settings.stampsSaves { stamp = GameCharacter.stamp(at: now) }
     guard meshExtension != nil else { return handleAsStock(input, now, into: &effects) }
     var stock = PartEffects()
     var isDue = now >= meshExtension?.nextCheckpoint ?? .max

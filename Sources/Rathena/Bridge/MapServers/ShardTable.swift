@@ -25,8 +25,8 @@ struct ShardTable {
     /// Its players are those of another bridge's table, or of a process before (its host was away for a moment), and no
     /// map-server has said yet who of them is there.
     var isUnlisted = false
-    /// Its players are of the table of another bridge, and the saves that its host keeps of them may still be coming.
-    var awaitsResending = false
+    /// The latest epoch in which another bridge has placed players here, until the host has resent the saves that it keeps.
+    var unresent: Epoch?
     /// Last sequence that was handled, of `owner`.
     var handled: UInt64 = 0
     /// A save of `owner` had no room: until its host begins anew nothing more is taken of it, so that none is left out.
@@ -258,7 +258,22 @@ struct ShardTable {
 
   /// There is a shard whose owner is not known, or not there, or has not handed in everything of the reigns before.
   var oweSaves: Bool {
-    entries.values.contains { !$0.maps.isEmpty && ($0.owner == nil || $0.serving == nil || !$0.isCaughtUp) }
+    entries.values.contains {
+      !$0.maps.isEmpty && ($0.owner == nil || $0.serving == nil || !$0.isCaughtUp || $0.unresent != nil)
+    }
+  }
+
+  /// Whether the shard's log may have saves of this reign that its owner has yet to hand to this bridge.
+  func mayHoldSaves(of reign: Reign) -> Bool {
+    guard let entry = entries[reign.shard], !entry.maps.isEmpty else { return false }
+    guard let owner = entry.owner, entry.isCaughtUp else { return true }
+    guard let epoch = entry.unresent, owner.host == reign.host else { return false }
+    // After a restart, the host has handed in all saves of earlier epochs before its map-server has loaded.
+    return owner.epoch == epoch || entry.serving != nil
+  }
+
+  mutating func awaitResending(of reign: Reign) {
+    update(reign.shard) { $0.unresent = max($0.unresent ?? reign.epoch, reign.epoch) }
   }
 
   var mapCount: Int { shardOfMap.count }

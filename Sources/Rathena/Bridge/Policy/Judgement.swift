@@ -104,6 +104,11 @@ struct Judgement {
   func visitor(_ ids: PlayerIDs, within span: UInt64 = visitGrace) -> PlayerKey? {
     let sessions = scene.sessions
     if let row = sessions.presence.row(of: ids), row.reign.shard == shard, ids.names(row.player) { return row.player }
+    if let row = sessions.presence.row(of: ids), ids.names(row.player), SaveKind.isKept(frame.command),
+      sessions.awaitsHolder(of: row, scene.backend), sessions.custody.holder(of: row.player.character)?.shard == shard
+    {
+      return row.player
+    }
     if let player = sessions.departures.player(ids, whoLeft: shard, within: span, at: time) { return player }
     // A new bridge has not seen the player leave, and a new owner hands in saves of players who are long gone.
     let isRecovering = sender.stream == nil && !scene.backend.shards[shard].isCaughtUp

@@ -358,7 +358,7 @@ struct Policy {
       guard let row = scene.sessions.presence.row(account: player.account), row.player == player else { continue }
       shards.insert(row.reign.shard)
       // The crossing may still fail.
-      if let holder = scene.sessions.holders.holder(of: player.character) { shards.insert(holder.shard) }
+      if let holder = scene.sessions.custody.holder(of: player.character) { shards.insert(holder.shard) }
     }
     let servers = scene.backend.servers
     return servers.serving.filter { id in

@@ -56,23 +56,26 @@ struct PresenceFence {
   }
 
   private func holder(of character: UInt32) -> Reign? {
-    scene.sessions.holders.holder(of: character).map(scene.backend.shards.reignToday)
+    scene.sessions.custody.holder(of: character).map(scene.backend.shards.reignToday)
   }
 
   private func awaitsHolder(of row: PresenceRow, _ ids: PlayerIDs) -> Bool {
-    ids.names(row.player) && scene.sessions.awaitsHolder(of: row, scene.backend.upstream)
+    ids.names(row.player) && scene.sessions.awaitsHolder(of: row, scene.backend)
   }
 
   private func admitsRecovered(_ ids: PlayerIDs) -> Bool {
     let (row, reign) = (presence.row(of: ids), sender.reign)
     // Pets are saved by account.
     let character = ids.character ?? row?.player.character
-    if let holder = character.flatMap(scene.sessions.holders.holder) {
-      guard holder.shard == reign.shard, holder.epoch <= reign.epoch else { return false }
+    let isThere =
+      row.map { $0.reign.shard == reign.shard && $0.reign.host == reign.host && $0.player.character == character } == true
+    if let holder = character.flatMap(scene.sessions.custody.holder) {
+      // A player for whom the bridge has vouched keeps the previous holder until the first save.
+      guard holder.shard == reign.shard else { return isThere && row?.state != .crossing }
+      guard holder.epoch <= reign.epoch else { return false }
     }
     // A player who is entering has been given the data from before this save.
     guard let row else { return !(ids.account.map { scene.backend.upstream.isEntering($0) } ?? false) }
-    if awaitsHolder(of: row, ids) { return true }
-    return row.reign.shard == reign.shard && row.reign.host == reign.host && row.player.character == character
+    return isThere || awaitsHolder(of: row, ids)
   }
 }

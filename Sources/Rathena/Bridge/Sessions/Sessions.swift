@@ -6,7 +6,9 @@ import Wire
 struct Sessions {
   private let settings: MultiplexerSettings
   private(set) var presence: Presence = Presence()
-  private(set) var holders: LastHolders = LastHolders()
+  private(set) var custody: SaveCustody = SaveCustody()
+  /// Accounts whose rows only wait for the char-server to have their saves.
+  private var loggingOut: Set<UInt32> = []
   private(set) var departures: Departures = Departures()
   private(set) var logins: KnownLogins = KnownLogins()
   private(set) var doors: DoorTable = DoorTable()
@@ -58,18 +60,16 @@ struct Sessions {
       waitForDoors(&step)
     }
     for var row in rows {
+      shards.awaitResending(of: row.reign)
       row.reign = shards.reignToday(row.reign)
       if !presence.set(row) { step.hitLimit(.players) }
-      shards.update(row.reign.shard) {
-        $0.isUnlisted = true
-        $0.awaitsResending = true
-      }
+      shards.update(row.reign.shard) { $0.isUnlisted = true }
     }
   }
 
-  mutating func restoreHolder(of character: UInt32, _ reign: Reign) {
-    holders.note(character, reign)
-    _ = holders.keep(character)
+  mutating func restoreHolder(of character: UInt32, _ reign: Reign, shards: inout ShardTable) {
+    custody.restore(character, heldBy: reign)
+    shards.awaitResending(of: reign)
   }
 
   mutating func restore(_ known: [KnownLogin], _ step: inout Step) {
@@ -89,8 +89,8 @@ struct Sessions {
 
   /// A host holds all other frames back until it has sent its saves again.
   func noteResent(_ shard: ShardID, shards: inout ShardTable, _ step: inout Step) {
-    guard areDoorsUnknown, shards[shard].awaitsResending else { return }
-    shards.update(shard) { $0.awaitsResending = false }
+    guard shards[shard].unresent != nil else { return }
+    shards.update(shard) { $0.unresent = nil }
     step.wakesDoors = true
   }
 
@@ -102,6 +102,7 @@ struct Sessions {
     guard presence.set(row) else { return step.hitLimit(.players) }
     if let old, old.reign.shard != row.reign.shard || old.player != row.player { departures.note(old, at: step.time) }
     step.effects.presence.append(.set(row))
+    if row.state == .playing || row.state == .crossing { loggingOut.remove(account) }
     doors.touched.append(account)
     // The client left while it was asking to cross.
     if row.state == .crossing, door(of: account) == nil { awaitReturn(of: account, &step) }
@@ -111,15 +112,56 @@ struct Sessions {
     guard let row = presence.remove(account: account) else { return }
     departures.note(row, at: step.time)
     step.effects.presence.append(.removed(account: account))
+    loggingOut.remove(account)
     // The next bridge would take an old save for the newest.
-    if backend.shards.oweSaves { keepHolder(of: row.player.character, &step) }
+    if backend.shards.oweSaves { custody.keep(row.player.character, &step) }
     doors.touched.append(account)
     forgetLogin(account, &backend, &step)
   }
 
-  private mutating func logOut(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) {
+  /// The row stays until the char-server has the player's saves, because the next bridge would refuse them without it.
+  ///
+  /// - Parameter isKnown: the char-server learns of the logout from the map-server's frames.
+  private mutating func logOut(_ row: PresenceRow, isKnown: Bool = false, _ backend: inout Backend, _ step: inout Step) {
+    backend.upstream.hastenSaves(of: row.player, &step)
+    guard isSettled(row, backend) else {
+      if !isKnown || row.state != .leaving { setWithoutServer(row, shards: backend.shards, &step) }
+      loggingOut.insert(row.player.account)
+      return
+    }
     remove(row.player.account, &backend, &step)
-    backend.upstream.setOffline(row.player, of: row.reign, &step)
+    if !isKnown { backend.upstream.setOffline(row.player, of: row.reign, &step) }
+  }
+
+  private func isSettled(_ row: PresenceRow, _ backend: Backend) -> Bool {
+    !awaitsSaves(of: row.player.account, backend.shards) && !backend.upstream.hasUnprovenSaves(of: row.player)
+      || settings.breaks(.savesNotAwaited)
+  }
+
+  /// While this is true, the account's characters must not be loaded.
+  func awaitsSaves(of account: UInt32, _ shards: ShardTable) -> Bool {
+    guard let row = presence.row(account: account), !settings.breaks(.savesNotAwaited) else { return false }
+    return custody.awaitsSaves(of: row, shards: shards)
+  }
+
+  mutating func finishLogouts(_ backend: inout Backend, _ step: inout Step) {
+    let rows = loggingOut.compactMap(presence.row(account:)).filter { isSettled($0, backend) }
+    for row in rows.sorted(by: { $0.player.account < $1.player.account }) {
+      let account = row.player.account
+      loggingOut.remove(account)
+      // The player is coming back. If that fails, the session ends again.
+      if door(of: account) == nil, !backend.upstream.isEntering(account) { endUnheld(row, &backend, &step) }
+    }
+  }
+
+  private mutating func setWithoutServer(_ row: PresenceRow, shards: ShardTable, _ step: inout Step) {
+    guard row.state != .atDoor else { return }
+    var waiting = row.with(.atDoor)
+    // The player has not arrived, so saves from that map-server would be of an earlier stay.
+    if row.state == .crossing, let holder = custody.holder(of: row.player.character) {
+      waiting.reign = shards.reignToday(holder)
+    }
+    set(waiting, &step)
   }
 
   /// Ends the session of a player who has no map-server, no door and no entry under way.
@@ -130,37 +172,28 @@ struct Sessions {
   }
 
   private mutating func end(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) {
-    if areDoorsUnknown || door(of: row.player.account) != nil {
-      if row.state == .playing || row.state == .crossing { set(row.with(.atDoor), &step) }
-    } else if row.state == .leaving || settings.breaks(.lostStayOnline) {
-      remove(row.player.account, &backend, &step)
-    } else {
-      logOut(row, &backend, &step)
-    }
+    guard areDoorsUnknown || door(of: row.player.account) != nil else { return endUnheld(row, &backend, &step) }
+    if row.state != .leaving { setWithoutServer(row, shards: backend.shards, &step) }
   }
 
-  /// The next bridge would refuse newer saves if it knew only an earlier holder.
-  mutating func noteHolder(of character: UInt32, _ reign: Reign, _ step: inout Step) {
-    guard holders.note(character, reign), holders.kept.contains(character) else { return }
-    step.effects.presence.append(.holder(character: character, reign))
+  private mutating func endUnheld(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) {
+    logOut(row, isKnown: row.state == .leaving || settings.breaks(.lostStayOnline), &backend, &step)
   }
 
-  private mutating func keepHolder(of character: UInt32, _ step: inout Step) {
-    guard let reign = holders.holder(of: character) else { return }
-    guard holders.keep(character) else { return step.hitLimit(.players) }
-    step.effects.presence.append(.holder(character: character, reign))
+  /// True if the bridge's state has changed.
+  mutating func noteHolder(of character: UInt32, _ reign: Reign, _ step: inout Step) -> Bool {
+    custody.note(character, heldBy: reign, &step)
   }
 
-  /// Whether the saves of a player between two map-servers may still be with the last holder only.
-  func awaitsHolder(of row: PresenceRow, _ upstream: Upstream) -> Bool {
-    row.isBetweenServers && holders.kept.contains(row.player.character) && !upstream.isEntering(row.player.account)
+  /// Whether saves of the player may still be with the last holder only.
+  func awaitsHolder(of row: PresenceRow, _ backend: Backend) -> Bool {
+    guard let holder = custody.keptHolder(of: row.player.character) else { return false }
+    return (row.isBetweenServers || backend.shards.mayHoldSaves(of: holder))
+      && !backend.upstream.isEntering(row.player.account)
   }
 
-  mutating func releaseHolders(shards: ShardTable, _ step: inout Step) {
-    guard shards.isActive, !holders.kept.isEmpty, !shards.oweSaves else { return }
-    for character in holders.takeKept(where: { [presence] in presence.row(character: $0)?.isBetweenServers != true }) {
-      step.effects.presence.append(.holder(character: character, nil))
-    }
+  mutating func releaseHolders(_ backend: Backend, _ step: inout Step) {
+    custody.release(presence: presence, backend, &step)
   }
 
   // MARK: Shards
@@ -204,15 +237,12 @@ struct Sessions {
     let adopts = mayAdopt && !hasInherited && !entry.isKnown && step.time < activeSince &+ settings.doorsGrace
     for player in users {
       let row = presence.row(account: player.account)
-      if let row, row.reign == stream.reign, row.player == player {
-        // The previous bridge stepped down before it recorded the arrival. A host does not list a player who has crossed away.
-        if row.state == .crossing, entry.isUnlisted {
-          set(row.with(.playing), &step)
-          noteHolder(of: player.character, stream.reign, &step)
-        }
+      if let row, row.player == player, isUnrecordedEntry(row, at: stream.reign, entry, isTrusted: mayAdopt) {
+        set(PresenceRow(player: player, reign: stream.reign), &step)
+        custody.note(player.character, heldBy: stream.reign, &step)
+      } else if let row, row.player == player, row.reign == stream.reign {
         continue
-      }
-      if row == nil, adopts {
+      } else if row == nil, adopts {
         step.counters.usersAdopted &+= 1
         set(PresenceRow(player: player, reign: stream.reign), &step)
         backend.upstream.setOnline(player, &step)
@@ -221,6 +251,15 @@ struct Sessions {
         step.kick(player.account, from: stream.id)
       }
     }
+  }
+
+  /// Whether a listed player has entered after the row was stored. Bridges of 0.2.0 and before do not store an entry first.
+  private func isUnrecordedEntry(_ row: PresenceRow, at reign: Reign, _ shard: ShardTable.Entry, isTrusted: Bool) -> Bool {
+    guard shard.isUnlisted else { return false }
+    // A host does not list a player who has crossed away.
+    if row.reign == reign { return row.state == .crossing }
+    // A stay at a later owner of the same shard is the later stay.
+    return isTrusted && hasInherited && !shard.isKnown && row.reign.shard == reign.shard && row.reign.epoch < reign.epoch
   }
 
   /// A numbered list follows all saves, so a player who is not in it is gone.
@@ -287,7 +326,7 @@ struct Sessions {
     dismissed.remove(account)
     remember(login, &step)
     backend.cache.learn(entry: accepted, layout: step.dialect.character)
-    noteHolder(of: accepted.player.character, reign, &step)
+    custody.note(accepted.player.character, heldBy: reign, &step)
     backend.shards.update(reign.shard) { $0.isKnown = true }
     endIfUnserved(row, &backend, &step)
   }
@@ -304,8 +343,8 @@ struct Sessions {
     else { return nil }
     vouched[account] = nil
     set(PresenceRow(player: request.player, reign: stream.reign), &step)
+    // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
     arrive(login.player)
-    noteHolder(of: request.player.character, stream.reign, &step)
     diary.note(account, .served(stream.reign), at: step.now.wall)
     return entry
   }
@@ -343,7 +382,7 @@ struct Sessions {
 
   /// The player has gone offline, or to a map-server outside the mesh.
   mutating func left(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
-    remove(account, &backend, &step)
+    if let row = presence.row(account: account) { logOut(row, isKnown: true, &backend, &step) }
   }
 
   /// 2b1f for a player without a map-server. False when a door has taken care of it.
@@ -355,10 +394,8 @@ struct Sessions {
       return false
     }
     step.report(.kickWithoutServer(account: account, reason: reason))
-    // No save of this player can come any more, so a new login need not wait.
-    if let row = presence.row(account: account), row.state == .atDoor || !backend.shards.isCurrent(row.reign),
-      backend.shards[row.reign.shard].isCaughtUp
-    {
+    // A new login need not wait for the doors' reports.
+    if let row = presence.row(account: account), row.state == .atDoor || !backend.shards.isCurrent(row.reign) {
       logOut(row, &backend, &step)
     }
     return true
@@ -397,7 +434,7 @@ struct Sessions {
   /// A repeated 2b05, whose answer was lost with a link: a player who has arrived nowhere is still at that map-server.
   mutating func takeBack(_ account: UInt32, to reign: Reign, _ backend: Backend, _ step: inout Step) {
     guard let row = presence.row(account: account), row.reign != reign, row.isBetweenServers,
-      holders.holder(of: row.player.character).map(backend.shards.reignToday) == reign,
+      custody.holder(of: row.player.character).map(backend.shards.reignToday) == reign,
       !backend.upstream.isEntering(account)
     else { return }
     if let door = door(of: account).flatMap({ doors[$0] }), door.request != nil || door.isOnHisWay { return }
@@ -525,6 +562,7 @@ struct Sessions {
     switch request.question {
     case .enter(let player):
       guard let map = chosen[player.key] else { return answer(door, .refused, &step) }
+      guard !awaitsSaves(of: player.key.account, backend.shards) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
       if let row = presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
         backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait
@@ -584,9 +622,7 @@ struct Sessions {
     if let row = presence.row(account: player.account), row.state == .playing, backend.shards.isCurrent(row.reign) {
       return false
     }
-    let entry = backend.shards[from.shard]
-    if entry.owner == from, entry.awaitsResending, areDoorsUnknown { return false }
-    return entry.owner == backend.shards.reignToday(from) || (entry.owner != nil && entry.isCaughtUp)
+    return !awaitsSaves(of: player.account, backend.shards) && !backend.shards.mayHoldSaves(of: from)
   }
 
   /// Sends a 2b05 in the name of the map-server that the player has left. Without the char-server, the bridge vouches for
@@ -599,7 +635,7 @@ struct Sessions {
       step.counters.vouched &+= 1
       vouched[login.player.key.account] = place
       // The next host gets the unwritten saves only when the player enters.
-      keepHolder(of: login.player.key.character, &step)
+      custody.keep(login.player.key.character, &step)
       doors.update(door) { $0.isOnHisWay = true }
       return route(login.player.key, to: reign, map: place.map, door, &step)
     }
@@ -646,8 +682,9 @@ struct Sessions {
     let isAnnounced = session.isOnHisWay || session.request?.isAnnounced == true
     if isAnnounced, row?.state != .playing, !backend.upstream.isEntering(account) {
       // The char-server would wait for the player for ever.
-      remove(account, &backend, &step)
-      if let reign = row?.reign ?? session.request?.question.from {
+      if let row {
+        logOut(row, &backend, &step)
+      } else if let reign = session.request?.question.from {
         backend.upstream.setOffline(session.player.key, of: reign, &step)
       }
     } else if let row {

@@ -97,6 +97,8 @@ struct Upstream {
 
   func isNeighbour(_ address: LinkAddress?) -> Bool { neighbours.contains { $0.address == address } }
   func isUnproven(_ kind: SaveKind) -> Bool { waiting.contains(kind) || sent.contains(kind) }
+  /// Saves that wait in a round do not count, so the caller ends those rounds first.
+  func hasUnprovenSaves(of player: PlayerKey) -> Bool { waiting.changes(player) || sent.changes(player) }
   func isEntering(_ account: UInt32, at stream: StreamID? = nil) -> Bool {
     expected.hasAuth(account: account, stream: stream)
   }
@@ -185,6 +187,12 @@ struct Upstream {
   /// Asks for an answer that proves the oldest unproven save, unless one is under way.
   mutating func prove(_ step: inout Step) {
     if let first = sent.first?.proof, first.request > expected.asked { ping(&step) }
+  }
+
+  /// Writes the player's delayed saves, and asks for the proof without the usual wait.
+  mutating func hastenSaves(of player: PlayerKey, _ step: inout Step) {
+    endRounds(holding: player.account, &step)
+    if isReady, hasUnprovenSaves(of: player) { (link.provesAfterBacklog, link.needsFlush) = (true, true) }
   }
 
   private mutating func ping(_ step: inout Step) {
@@ -541,6 +549,7 @@ struct Upstream {
       for reign in entry.reigns.dropFirst() { proven[reign] = proven[reign] ?? 0 }
     }
     guard !proven.isEmpty else { return false }
+    step.hasProvenSaves = true
     for (reign, sequence) in proven.sorted(by: { ($0.key.shard, $0.key.epoch) < ($1.key.shard, $1.key.epoch) }) {
       if sent.count(of: reign) == 0 {
         acknowledgeSent(reign, shards, &step)

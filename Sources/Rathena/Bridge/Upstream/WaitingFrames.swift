@@ -51,15 +51,16 @@ struct WaitingFrames {
   private(set) var frameBytes = 0
   private(set) var count = 0
   private(set) var counts: [Reign: Int] = [:]
+  /// How many entries change each account, and each character.
+  private var accounts: [UInt32: Int] = [:]
+  private var characters: [UInt32: Int] = [:]
 
   func count(of reign: Reign) -> Int { counts[reign] ?? 0 }
 
   func contains(_ kind: SaveKind) -> Bool { newest[kind] != nil }
 
   /// Whether a frame would change what a load of this player finds.
-  func changes(_ player: PlayerKey) -> Bool {
-    entries.contains { $0?.changedAccount == player.account || $0?.character == player.character }
-  }
+  func changes(_ player: PlayerKey) -> Bool { accounts[player.account] != nil || characters[player.character] != nil }
 
   var isEmpty: Bool { count == 0 }
 
@@ -131,6 +132,8 @@ struct WaitingFrames {
     frameBytes += entry.frameBytes
     count += 1
     for reign in entry.reigns { counts[reign, default: 0] += 1 }
+    if let account = entry.changedAccount { accounts[account, default: 0] += 1 }
+    if let character = entry.character { characters[character, default: 0] += 1 }
   }
 
   mutating func popFirst() -> Entry? {
@@ -164,9 +167,9 @@ struct WaitingFrames {
     bytes -= entry.frame.bytes.count
     frameBytes -= entry.frameBytes
     count -= 1
-    for reign in entry.reigns {
-      if let left = counts[reign] { counts[reign] = left > 1 ? left - 1 : nil }
-    }
+    for reign in entry.reigns { counts.countDown(reign) }
+    if let account = entry.changedAccount { accounts.countDown(account) }
+    if let character = entry.character { characters.countDown(character) }
   }
 
   /// Takes out the places of what was replaced or is gone.
@@ -177,4 +180,8 @@ struct WaitingFrames {
       if let kind = entry?.save, !kind.isFinal { newest[kind] = place }
     }
   }
+}
+
+extension Dictionary where Value == Int {
+  fileprivate mutating func countDown(_ key: Key) { if let left = self[key] { self[key] = left > 1 ? left - 1 : nil } }
 }

@@ -58,6 +58,7 @@ final class Game {
   var replacementEnd: UInt64 = 0
   var ledger: GameLedger
   var verdicts: VerdictLedger = VerdictLedger()
+  var saves: SaveLedger = SaveLedger()
   var economy: Economy = Economy()
 
   init(_ settings: GameSettings) {

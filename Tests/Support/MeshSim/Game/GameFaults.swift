@@ -37,6 +37,10 @@ package enum GameFault: Hashable, Sendable {
   case breakLinksOfOwner(shard: Int)
   /// Pins a shard to the next host that runs map-servers.
   case move(shard: Int, for: UInt64)
+  /// `stopHost` or `killHost` for the serving bridge.
+  case endBridge(for: UInt64, isKilled: Bool)
+  /// A replica of `@bridge` stops, and the voters' disks take this long to record that.
+  case pauseBridgeShard(for: UInt64)
   /// The client closes its connection and logs in again.
   case logOut(player: Int)
   /// A second client tries the same account, which ends the session of the first.
@@ -69,6 +73,8 @@ extension GameFault: CustomStringConvertible {
     case .cutOffOwner(let shard, let span): "cut off the owner of shard \(shard) for \(seconds(span)) s"
     case .breakLinksOfOwner(let shard): "break the links of the owner of shard \(shard)"
     case .move(let shard, let span): "move shard \(shard) for \(seconds(span)) s"
+    case .endBridge(let span, let isKilled): "\(isKilled ? "kill" : "stop") the bridge for \(seconds(span)) s"
+    case .pauseBridgeShard(let span): "pause @bridge for \(seconds(span)) s"
     case .ban(let player): "ban player \(player)"
     case .logOut(let player): "player \(player) logs out"
     case .secondLogin(let player): "second login of player \(player)"
@@ -155,6 +161,19 @@ extension Simulation {
       guard let owner = mapServer(playing: shard)?.machine else { return }
       game.ledger.unrest(until: time + span)
       apply(.pin(shard: shard, on: owner + 1 < machines.count ? owner + 1 : game.settings.bridges, for: span), game)
+    case .endBridge(let span, let isKilled):
+      guard let host = servingBridge else { return }
+      apply(isKilled ? .killHost(host, for: span, losesPower: false) : .stopHost(host, for: span), game)
+    case .pauseBridgeShard(let span):
+      guard let host = servingBridge, let whole,
+        let members = machines[host].process?.node.shards.newestRecord(of: .bridge)?.members,
+        let replica = members.compactMap({ directory.index(of: $0.host) }).last(where: { $0 != host })
+      else { return }
+      for voter in 0..<whole.settings.voters {
+        apply(.slowStore(voter, 2 * span))
+        schedule(.mendStore(voter), at: time + span)
+      }
+      apply(.stopHost(replica, for: 4 * span), game)
     case .logOut(let player):
       game.ledger.unrest(until: time)
       direct(game.players[player], game) { (client: inout Players, effects) in
@@ -176,6 +195,8 @@ extension Simulation {
       schedule(game.add(Players(settings: settings), .secondClient))
     }
   }
+
+  private var servingBridge: Int? { running.first { machines[$0].process?.node.rathena.isActive == true } }
 
   /// Of the host that acts for the shard.
   func mapServer(playing shard: Int) -> GamePart? {

@@ -105,6 +105,7 @@ enum GameRule: Int {
   case protocolKept = 50
   case nothingDuplicated = 51
   case batchesWhole = 52
+  case acknowledgedSavesCount = 53
   case verdictTrue = 60
   case playersCounted = 61
 
@@ -123,6 +124,7 @@ enum GameRule: Int {
     case .nothingDuplicated: "no item or zeny is duplicated"
     case .verdictTrue: "the verdict is OK only while players can play"
     case .playersCounted: "every host counts all players"
+    case .acknowledgedSavesCount: "an acknowledged save is written or superseded"
     case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }
@@ -221,6 +223,14 @@ extension Simulation {
 
   /// What a node says of its doors and its bridge.
   func noted(_ event: RathenaEvent, by machine: Int, _ game: Game) {
+    // The firewall reports each save, which would crowd everything else out of the diary.
+    if case .bridge(.firewall) = event { return }
+    if case .bridge(.refusedSave(let save)) = event {
+      game.saves.note(save)
+      let stamp = GameCharacter.stamp(ofSave: save.frame).map { " with stamp \($0)" } ?? ""
+      return game.ledger.note(
+        "node \(machine): save of \(save.account ?? 0)\(stamp) from \(save.reign) is refused: \(save.refusal)", at: time)
+    }
     game.ledger.note("node \(machine): \(event)", at: time)
     switch event {
     case .hostTooSlow, .notKept, .mapHost(.outboxFull):
@@ -345,6 +355,10 @@ extension Simulation {
     guard violation == nil else { return }
     guard let server = game.charServer?.part as? StockCharServer else {
       return fail(.nobodyLeft, "there is no char-server")
+    }
+    if let (character, stamp) = game.saves.firstLoss(written: server.characters) {
+      game.ledger.suspect = server.characters[character].map { Int($0.player.account - Game.firstAccount) }
+      return fail(.acknowledgedSavesCount, "character \(character) lacks its refused save with stamp \(stamp)")
     }
     for (index, player) in game.ledger.players.enumerated() {
       let account = Game.firstAccount + UInt32(index)

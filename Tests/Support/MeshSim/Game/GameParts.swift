@@ -50,6 +50,9 @@ extension Simulation {
     case .report(let report):
       checkReport(report, of: part, game)
       if report.text("event") == "deed" { game.economy.deeds += 1 }
+      if let character = report.number("character", as: UInt32.self), let stamp = report.number("stamp", as: UInt32.self) {
+        game.saves.noteEntry(of: character, loading: stamp, at: GameCharacter.stamp(at: time + GamePart.clockBegins))
+      }
       if case .player(let index) = part.role { return heard(report, of: index, game) }
       game.ledger.note("process \(part.number): \(report.line)", at: time)
     case .record(let record): saved(record, game)

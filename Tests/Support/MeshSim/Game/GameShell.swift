@@ -296,6 +296,7 @@ extension Simulation {
     settings.maps = wish.maps.compactMap { LinkMapName($0) }
     settings.noSaveMaps = game.noSaveMaps
     settings.hasExtension = game.settings.isEconomy
+    settings.stampsSaves = true
     settings.address.port = server.port
     // As `MapServerConfiguration` has them.
     settings.autosaveSeconds = 5

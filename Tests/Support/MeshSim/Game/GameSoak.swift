@@ -87,11 +87,14 @@ package enum GameSoak {
           )
         }
       }
+      if wanted == nil, game.settings.kind != .game, game.settings.kind != .crowd {
+        plan += bridgeChange(from: world.time + chance.below(faulty), mayKill: isBrief, &chance)
+      }
       for (at, fault) in plan.sorted(by: { $0.at < $1.at }) {
         faults.append("\(seconds(at)) s  \(fault)")
         world.queue.insert(.whole(.game(.fault(fault))), at: at)
       }
-      world.run(for: faulty)
+      world.run(until: max(world.time + faulty, plan.map(\.at).max() ?? 0))
       let end = max(world.time, game.ledger.isCalmFrom) + calm
       if isBrief {
         world.run(until: max(world.time, game.ledger.isCalmFrom))
@@ -119,6 +122,20 @@ package enum GameSoak {
         + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
         + "longest gap \(seconds(ledger.longestGap)) s"
         + (game.settings.isEconomy ? ", \(game.economy.deeds) deeds" : ""), violation: violation)
+  }
+
+  /// In two of three worlds the bridge ends while saves are unwritten, or while its state cannot be written.
+  private static func bridgeChange(from start: UInt64, mayKill: Bool, _ chance: inout Chance)
+    -> [(at: UInt64, fault: GameFault)]
+  {
+    let span = Nanoseconds.seconds(2) + chance.below(Nanoseconds.seconds(10))
+    let end = GameFault.endBridge(
+      for: Nanoseconds.milliseconds(100) + chance.below(span), isKilled: mayKill && chance.below(2) == 0)
+    return switch chance.below(3) {
+    case 0: [(start, .killCharServer(for: 2 * span)), (start + chance.below(2 * span), end)]
+    case 1: [(start, .pauseBridgeShard(for: span / 3)), (start + chance.below(span), end)]
+    default: []
+    }
   }
 
   private static func fault(_ settings: WorldSettings, _ whole: WholeSettings, _ chance: inout Chance) -> GameFault {

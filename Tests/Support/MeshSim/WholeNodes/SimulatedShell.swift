@@ -203,14 +203,15 @@ extension Simulation {
 
   /// SIGTERM: shards are given away first, then the goodbye is said.
   func leaveWhole(_ machine: Int, _ process: Process<Channel>) {
-    process.whole.releaseEnd = time + releaseLimit
+    process.whole.releasedAt = time
     command(.shards(.releaseAll), on: machine)
     goodbye(machine, life: process.life)
   }
 
   private func goodbye(_ machine: Int, life: UInt32) {
     guard let process = current(Int32(machine), life), !process.saysGoodbye else { return }
-    guard !stands(process), process.node.shards.isGivingAway, time < process.whole.releaseEnd else {
+    guard !stands(process), process.node.mustStay(after: time - process.whole.releasedAt, takeoverLimit: releaseLimit)
+    else {
       return sayGoodbye(machine, process)
     }
     queue.insert(.whole(.goodbye(machine: Int32(machine), life: life)), at: time + releaseCheck)

@@ -112,8 +112,8 @@ struct WholeProcess {
   /// Stream data that arrives before this time belongs to the same read, and is not counted in `turns`.
   var readEnds: UInt64 = 0
   var loads = OwnedLoads()
-  /// Until when shards that were released may wait for somebody to take them, in world time; 0: it is not leaving.
-  var releaseEnd: UInt64 = 0
+  /// When the node has released its shards in order to stop, in world time.
+  var releasedAt: UInt64 = 0
   var mapServers: HostedMapServers?
 }
 

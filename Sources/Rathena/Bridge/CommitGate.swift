@@ -1,0 +1,85 @@
+import DequeModule
+import RathenaProtocol
+import Wire
+
+/// Holds the bridge's messages for a host until the replicas of `@bridge` have the state that those messages depend on.
+///
+/// The next bridge judges saves by that state. So no map-server may have a character that the state does not know of.
+struct CommitGate {
+  private struct Line {
+    var messages: MessageQueue = MessageQueue()
+    /// For each message.
+    var barriers: Deque<UInt64> = []
+    /// What further messages wait for.
+    var latest: UInt64 = 0
+  }
+
+  /// Bytes for each host.
+  private static let limit: Int = 32 << 20
+
+  private var lines: [HostID: Line] = [:]
+  private var lastBarrier: UInt64 = 0
+
+  /// Makes the hosts' next messages wait for the last write in `effects`.
+  mutating func hold(_ hosts: [HostID], _ effects: inout RathenaEffects) {
+    assert(effects.writes.last?.shard == .bridge, "the caller has written what the messages depend on")
+    lastBarrier += 1
+    effects.barriers.append((effects.writes.count - 1, lastBarrier))
+    for host in hosts { lines[host, default: Line()].latest = lastBarrier }
+  }
+
+  /// Takes the messages that must wait out of `effects`, from index `first` on. Returns the hosts whose line has overflowed.
+  mutating func intercept(from first: Int, _ effects: inout RathenaEffects) -> [HostID] {
+    guard !lines.isEmpty else { return [] }
+    var overflowed: Set<HostID> = []
+    let sent = Array(effects.toHosts[first...])
+    effects.toHosts.removeSubrange(first...)
+    for (host, message) in sent {
+      guard let barrier = lines[host]?.latest else {
+        effects.toHosts.append((host, message))
+        continue
+      }
+      let bytes = effects.bytes(of: message)
+      if lines[host]?.messages.append(bytes, limit: CommitGate.limit) == false {
+        overflowed.insert(host)
+        _ = lines[host]?.messages.append(bytes, limit: .max)
+      }
+      lines[host]?.barriers.append(barrier)
+    }
+    return overflowed.sorted()
+  }
+
+  mutating func release(through barrier: UInt64, _ effects: inout RathenaEffects) {
+    for host in lines.keys.sorted() { drain(host, through: barrier, &effects) { _ in true } }
+  }
+
+  /// The writes may never count, so entries and acknowledgements are dropped. Other answers can carry items, and are sent.
+  ///
+  /// - Parameter host: nil for all hosts.
+  mutating func abandon(_ host: HostID?, _ effects: inout RathenaEffects) {
+    for host in host.map({ [$0] }) ?? lines.keys.sorted() {
+      drain(host, through: .max, &effects) { message in
+        switch try? CharLinkMessage.FromBridge(message) {
+        case .frame(_, let frame): Command.of(frame) != Command.authAccepted
+        case .comeAlong, .taken: false
+        default: true
+        }
+      }
+    }
+  }
+
+  mutating func linkDown(_ host: HostID) { lines[host] = nil }
+
+  private mutating func drain(
+    _ host: HostID, through barrier: UInt64, _ effects: inout RathenaEffects,
+    where isSent: (UnsafeRawBufferPointer) -> Bool
+  ) {
+    guard var line = lines.removeValue(forKey: host) else { return }
+    while let next = line.barriers.first, next <= barrier, let message = line.messages.first {
+      line.barriers.removeFirst()
+      line.messages.removeFirst()
+      message.withUnsafeBytes { if isSent($0) { effects.toHosts.append((host, effects.buffer.store($0))) } }
+    }
+    if line.latest > barrier { lines[host] = line }
+  }
+}

@@ -1,0 +1,206 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+@Suite struct SaveCustodyTests {
+  enum Departure: CaseIterable { case doorClosesDuringCrossing, mapServerStops, mapServerEnds, setOffline }
+
+  private let one = StreamID(1)
+  private let player = Made.player(1)
+  private let door = Made.doorID(1)
+  private let save = Made.save(Made.player(1), value: 7, size: CharStatus.usualSize)
+
+  /// The player has made `save` on shard 1 during an outage of the char-server.
+  private func outage() -> Rig {
+    var rig = OutageTests().stage()
+    rig.presence = rig.multiplexer.presence.sorted.map { .set($0) }
+    rig.handle(.upstreamClosed)
+    rig.up(one, Rig.reign(1), save)
+    return rig
+  }
+
+  /// A bridge that has the state that `rig` has written. Its map-servers are admitted, and have resent nothing yet.
+  private func nextBridge(after rig: Rig, volunteers: Bool = false) -> Rig {
+    var (rows, holders): ([UInt32: PresenceRow], [UInt32: Reign]) = ([:], [:])
+    for change in rig.presence {
+      switch change {
+      case .set(let row): rows[row.player.account] = row
+      case .removed(let account): rows[account] = nil
+      case .holder(let character, let reign): holders[character] = reign
+      default: break
+      }
+    }
+    var next = Rig.stage(serving: 0)
+    for number: UInt64 in 1...2 {
+      if volunteers { next.handle(.host(HostID(rawValue: number), HostTrust(trustClass: 1))) }
+      next.handle(.owner(Rig.reign(number).shard, Rig.reign(number)))
+    }
+    for record in rig.accounts.values { next.handle(.restoreAccount(record)) }
+    for (character, reign) in holders { next.handle(.restoreHolder(character: character, reign)) }
+    next.handle(.restore(Array(rows.values)))
+    for number: UInt64 in 1...2 {
+      let (stream, reign) = (StreamID(number), Rig.reign(number))
+      next.handle(.streamOpened(stream, reign, process: ProcessNumber(number), door: Made.door(UInt32(number))))
+      for frame in [Made.login(.virtual), Made.mapList(Rig.shardMaps(number))] {
+        frame.withUnsafeBytes { next.handle(.frame($0, stream, reign.epoch, sequence: 0)) }
+      }
+    }
+    next.forget()
+    return next
+  }
+
+  private func depart(_ departure: Departure, _ rig: inout Rig) {
+    if departure == .doorClosesDuringCrossing { cross(&rig) }
+    rig.handle(.door(door, .closed))
+    switch departure {
+    case .doorClosesDuringCrossing: break
+    case .mapServerStops: rig.up(one, Rig.reign(1), [0x18, 0x2b])
+    case .mapServerEnds: rig.handle(.gone(Rig.reign(1)))
+    case .setOffline: rig.up(one, Rig.reign(1), Made.offline(player))
+    }
+  }
+
+  private func cross(_ rig: inout Rig) {
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.handle(.door(door, ReEntryTests.reenter(.crossing, map: "map2")))
+  }
+
+  @Test(arguments: Departure.allCases)
+  func theNextBridgeWritesTheSavesOfAPlayerWhoLeftDuringAnOutage(departure: Departure) {
+    var rig = outage()
+    depart(departure, &rig)
+    #expect(rig.taken.isEmpty)
+    var next = nextBridge(after: rig)
+    next.up(one, Rig.reign(1), save)
+    #expect(next.upstream == [save] && next.journal.isEmpty)
+  }
+
+  @Test(arguments: Departure.allCases)
+  func thePlayerIsOnlineUntilTheSavesAreProven(departure: Departure) {
+    var rig = outage()
+    depart(departure, &rig)
+    rig.forget()
+    rig.connect()
+    // The char-server can drop a save of an offline character.
+    #expect(rig.upstream.prefix { $0 != save }.contains(Made.online(player)) && rig.upstream.contains(save))
+    #expect(rig.row(player)?.state == .atDoor)
+    rig.prove()
+    #expect(rig.row(player) == nil && rig.upstream.last == Made.offline(player))
+  }
+
+  @Test func aLoginWaitsForTheSavesInTheLogOfAFailedHost() {
+    var rig = Rig.stage(serving: 2)
+    rig.enter(player, at: 1)
+    rig.ownersCatchUp = false
+    let successor = Made.reign(1, host: 9, epoch: 2)
+    rig.handle(.owner(successor.shard, successor))
+    rig.handle(.chosen(player, Made.map("map2")))
+    rig.handle(.door(door, .enter(Made.doorPlayer(1))))
+    #expect(rig.doors.isEmpty)
+    Made.save(player, value: 7).withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 10)) }
+    rig.handle(.caughtUp(successor))
+    #expect(rig.upstream.last == Made.save(player, value: 7))
+    #expect(rig.doors.map(\.verdict) == [.route(Rig.reign(2), map: Made.map("map2"))])
+  }
+
+  /// The entry may not have reached the next host, so only the previous one surely has the saves.
+  @Test(arguments: [false, true])
+  func theHolderOutlastsAVouchedEntry(volunteers: Bool) {
+    var rig = outage()
+    cross(&rig)
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    #expect(rig.row(player) == PresenceRow(player: player, reign: Rig.reign(2)))
+    var next = nextBridge(after: rig, volunteers: volunteers)
+    next.up(one, Rig.reign(1), Made.save(player, final: true, value: 7, size: CharStatus.usualSize))
+    #expect(next.commandsUp == [Command.saveCharacter] && next.upstream[0][SaveFrame.finalOffset] == 0)
+    #expect(next.row(player) == rig.row(player))
+  }
+
+  @Test func theFirstSaveAfterAVouchedEntrySupersedesTheHolder() {
+    var rig = outage()
+    cross(&rig)
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    var next = nextBridge(after: rig)
+    let newer = Made.save(player, value: 8, size: CharStatus.usualSize)
+    next.up(StreamID(2), Rig.reign(2), newer)
+    next.up(one, Rig.reign(1), save)
+    #expect(next.upstream == [newer] && next.journal.map(\.bytes) == [save])
+  }
+
+  @Test func savesAfterAVouchedEntryAreRecoveredFromTheLog() {
+    var rig = outage()
+    cross(&rig)
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    rig.ownersCatchUp = false
+    rig.handle(.door(door, .closed))
+    rig.handle(.owner(Rig.reign(2).shard, Made.reign(2, host: 9, epoch: 2)))
+    let newer = Made.save(player, value: 8, size: CharStatus.usualSize)
+    newer.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 10)) }
+    rig.connect()
+    #expect(rig.upstream.contains(newer) && rig.journal.isEmpty)
+  }
+
+  /// A bridge of an earlier release lost the rows that it wrote while `@bridge` was paused.
+  @Test(arguments: [false, true])
+  func aStayAtALaterOwnerOverridesAnInheritedRow(volunteers: Bool) {
+    var rig = Rig()
+    rig.presence = [.set(PresenceRow(player: player, reign: Made.reign(1, host: 9, epoch: 0)))]
+    var next = nextBridge(after: rig, volunteers: volunteers)
+    Made.users([player]).withUnsafeBytes { next.handle(.frame($0, one, Rig.reign(1).epoch, sequence: 0)) }
+    next.up(one, Rig.reign(1), save)
+    #expect(next.upstream.contains(save) == !volunteers)
+  }
+}
+
+@Suite struct CommitGateTests {
+  private let player = Made.player(1)
+
+  private func uncommittedEntry() -> BridgeRig {
+    var rig = BridgeRig()
+    rig.startMapServer()
+    rig.up(Made.authRequest(player))
+    _ = rig.effects.takeToHosts()
+    rig.commits = false
+    rig.down(Made.authAccepted(player) + Made.kick(player))
+    return rig
+  }
+
+  private func commands(_ rig: inout BridgeRig) -> [UInt16] {
+    rig.effects.takeToHosts().compactMap { bytes in
+      bytes.withUnsafeBytes { if case .frame(_, let frame)? = try? CharLinkMessage.FromBridge($0) { Command.of(frame) } else { nil } }
+    }
+  }
+
+  @Test func anEntryAndWhatFollowsWaitForTheReplicas() {
+    var rig = uncommittedEntry()
+    #expect(rig.effects.toHosts.isEmpty)
+    #expect(rig.effects.barriers.map(\.write) == [rig.effects.writes.count - 1])
+    rig.commit()
+    #expect(commands(&rig) == [Command.authAccepted, Command.kick])
+    rig.down(Made.kick(player))
+    #expect(commands(&rig) == [Command.kick])
+  }
+
+  @Test func aBridgeThatStopsServingDropsOnlyTheEntry() {
+    var rig = uncommittedEntry()
+    rig.handle(.serve(false))
+    rig.commit()
+    #expect(commands(&rig) == [Command.kick])
+  }
+
+  @Test func aFullLogStopsNoLogin() {
+    var rig = uncommittedEntry()
+    rig.handle(.writeFailed)
+    #expect(commands(&rig) == [Command.authAccepted, Command.kick])
+  }
+
+  @Test func aNewLinkGetsNothingOfTheOldOne() {
+    var rig = uncommittedEntry()
+    rig.handle(.linkDown(BridgeRig.owner))
+    rig.commit()
+    #expect(commands(&rig).isEmpty)
+  }
+}
