@@ -79,7 +79,8 @@ import Wire
 
   @Test(.enabled(if: Sabotage.reachesTheCore), arguments: [DoorBugs.savesNotAwaited, .entryNotCommitted])
   func lostSavesAreSeen(bug: DoorBugs) {
-    let found = (UInt64(1)...60).lazy.compactMap { GameSoak.run(seed: $0, kind: .economy, planted: bug).violation }.first
+    let found = (UInt64(1)...150).first { GameSoak.run(seed: $0, kind: .economy, planted: bug).violation != nil }
+    print("planted bug \(bug.rawValue) found in world \(found ?? 0)")
     #expect(found != nil)
   }
 

@@ -50,7 +50,7 @@ struct BridgeRig {
   }
 
   mutating func commit() {
-    for barrier in effects.barriers { bridge.handle(.committed(barrier: barrier.number), in: mesh, into: &effects) }
+    for barrier in effects.barriers { bridge.commit(through: barrier.number, into: &effects) }
     effects.barriers = []
   }
 

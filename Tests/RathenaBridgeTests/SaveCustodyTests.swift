@@ -170,7 +170,9 @@ import Wire
 
   private func commands(_ rig: inout BridgeRig) -> [UInt16] {
     rig.effects.takeToHosts().compactMap { bytes in
-      bytes.withUnsafeBytes { if case .frame(_, let frame)? = try? CharLinkMessage.FromBridge($0) { Command.of(frame) } else { nil } }
+      bytes.withUnsafeBytes {
+        if case .frame(_, let frame)? = try? CharLinkMessage.FromBridge($0) { Command.of(frame) } else { nil }
+      }
     }
   }
 
@@ -191,10 +193,13 @@ import Wire
     #expect(commands(&rig) == [Command.kick])
   }
 
-  @Test func aFullLogStopsNoLogin() {
+  @Test func eachEntryWaitsForItsOwnRow() {
     var rig = uncommittedEntry()
-    rig.handle(.writeFailed)
+    rig.enter(Made.player(2), group: 0)
+    rig.bridge.commit(through: rig.effects.barriers[0].number, into: &rig.effects)
     #expect(commands(&rig) == [Command.authAccepted, Command.kick])
+    rig.commit()
+    #expect(commands(&rig) == [Command.authAccepted])
   }
 
   @Test func aNewLinkGetsNothingOfTheOldOne() {

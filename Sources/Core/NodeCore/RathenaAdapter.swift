@@ -432,14 +432,15 @@ extension Node {
     let outcomes = waitingWrites.takeOutcomes(from: &effects.shards)
     for outcome in outcomes {
       switch outcome {
-      case .logged(.bridge, let barrier): run(now, &effects) { $0.tellBridge(.committed(barrier: barrier), $1, &$2) }
+      case .logged(.bridge, let barrier): rathena.commitBridgeState(through: barrier, &effects.rathena)
       // The bridge repeats its recent writes when the shard acts again.
       case .dropped(.bridge):
         waitingWrites.forget(.bridge)
         run(now, &effects) { $0.serve(false, $1, &$2) }
+      // As with a shard's saves, play goes on without the log, and the node warns.
       case .failed(.bridge):
         rathena.countLostEntry()
-        run(now, &effects) { $0.tellBridge(.writeFailed, $1, &$2) }
+        rathena.commitBridgeState(through: .max, &effects.rathena)
       case .logged(let shard, let barrier): run(now, &effects) { $0.tell(.logged(shard, barrier: barrier), $1, &$2) }
       case .dropped(let shard): run(now, &effects) { $0.tell(.writesDropped(shard), $1, &$2) }
       case .failed(let shard):

@@ -300,6 +300,10 @@ package struct RathenaRoles {
     ownBridge?.handle(input, in: mesh, into: &effects)
   }
 
+  mutating func commitBridgeState(through barrier: UInt64, _ effects: inout RathenaEffects) {
+    ownBridge?.commit(through: barrier, into: &effects)
+  }
+
   /// A host that cannot activate any world yet still serves as a door, by the newest world that it has.
   mutating func adopt(_ world: World?, isActive: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let protocols = GameProtocols(profile: world?.tree?.profile, clientDate: duties.clientDate)

@@ -36,10 +36,6 @@ package enum BridgeInput {
   /// See `MultiplexerInput.storedMail`.
   case storedMail([MailStamp])
   case probeServers
-  /// The replicas of `@bridge` have all writes up to this barrier.
-  case committed(barrier: UInt64)
-  /// The log of `@bridge` has refused a write, for example because the disk is full.
-  case writeFailed
   /// See `GameCut`. The number must be new.
   case beginCut(UInt64)
   case endCut(UInt64)
@@ -130,15 +126,14 @@ package struct Bridge {
   package func hasOpenDoor(in mesh: any MeshView) -> Bool { doors.hasOpenDoor(mesh) }
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
-    switch input {
-    case .committed(let barrier): commitGate.release(through: barrier, &effects)
-    // As with a shard's saves, play goes on without the log. The node warns of the lost entries.
-    case .writeFailed: commitGate.release(through: .max, &effects)
-    default:
-      let first = effects.toHosts.count
-      dispatch(input, mesh, &effects)
-      gateMessages(from: first, mesh, &effects)
-    }
+    let first = effects.toHosts.count
+    dispatch(input, mesh, &effects)
+    gateMessages(from: first, mesh, &effects)
+  }
+
+  /// Sends the messages that have waited for the writes up to this barrier.
+  package mutating func commit(through barrier: UInt64, into effects: inout RathenaEffects) {
+    commitGate.release(through: barrier, &effects)
   }
 
   private mutating func gateMessages(from first: Int, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -159,7 +154,6 @@ package struct Bridge {
 
   private mutating func dispatch(_ input: BridgeInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch input {
-    case .committed, .writeFailed: break
     case .begin: charServer.open(&effects)
     case .serve(true): if !isActive { beginServing(mesh, &effects) }
     case .serve(false): if isActive { endServing(mesh, &effects) }

@@ -272,14 +272,15 @@ struct HostFrames {
     // The char-server surely writes the save of an offline character only when it is a final one.
     let isOffline = row == nil && sender.stream == nil
     // A final save from an earlier stay must not end the present one.
-    let isPlayingOn =
-      row.map {
-        $0.state == .playing && (sender.stream == nil ? parts.backend.shards.isCurrent($0.reign) : $0.reign != sender.reign)
-      } == true
+    var isPlayingOn = false
+    if let row, row.state == .playing {
+      isPlayingOn = sender.stream == nil ? parts.backend.shards.isCurrent(row.reign) : row.reign != sender.reign
+    }
     if save.isFinal ? isPlayingOn : isOffline {
       var bytes = [UInt8](frame.bytes)
       bytes[SaveFrame.finalOffset] = save.isFinal ? 0 : 1
-      return bytes.asFrame(.toCharServer) { parts.take($0, stream: sender.stream, reign: sender.reign, &step) } ?? .malformed
+      return bytes.asFrame(.toCharServer) { parts.take($0, stream: sender.stream, reign: sender.reign, &step) }
+        ?? .malformed
     }
     if let refusal = parts.take(frame, stream: sender.stream, reign: sender.reign, &step) { return refusal }
     parts.policy.learn(save: frame, from: sender.stream, &step)

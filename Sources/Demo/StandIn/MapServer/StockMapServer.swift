@@ -226,7 +226,8 @@ package struct StockMapServer: Part {
   /// Clean: all are kicked and saved.
   private mutating func stop(_ now: UInt64, into effects: inout PartEffects) {
     effects.report("stopping", ["players": .number(players.count)])
-    for account in players.keys.sorted() {
+    // rAthena only closes the socket of a player whom the char-server has not confirmed.
+    for account in players.keys.sorted() where players[account]?.state != .entering {
       players[account]?.staysUntil = 0
       disconnect(account, code: ClientPacket.Refusal.byOperator, now, into: &effects)
     }

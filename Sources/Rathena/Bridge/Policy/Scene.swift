@@ -68,7 +68,8 @@ struct PresenceFence {
     // Pets are saved by account.
     let character = ids.character ?? row?.player.character
     let isThere =
-      row.map { $0.reign.shard == reign.shard && $0.reign.host == reign.host && $0.player.character == character } == true
+      row.map { $0.reign.shard == reign.shard && $0.reign.host == reign.host && $0.player.character == character }
+      == true
     if let holder = character.flatMap(scene.sessions.custody.holder) {
       // A player for whom the bridge has vouched keeps the previous holder until the first save.
       guard holder.shard == reign.shard else { return isThere && row?.state != .crossing }

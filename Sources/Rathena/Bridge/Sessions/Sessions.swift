@@ -122,7 +122,8 @@ struct Sessions {
   /// The row stays until the char-server has the player's saves, because the next bridge would refuse them without it.
   ///
   /// - Parameter isKnown: the char-server learns of the logout from the map-server's frames.
-  private mutating func logOut(_ row: PresenceRow, isKnown: Bool = false, _ backend: inout Backend, _ step: inout Step) {
+  private mutating func logOut(_ row: PresenceRow, isKnown: Bool = false, _ backend: inout Backend, _ step: inout Step)
+  {
     backend.upstream.hastenSaves(of: row.player, &step)
     guard isSettled(row, backend) else {
       if !isKnown || row.state != .leaving { setWithoutServer(row, shards: backend.shards, &step) }
@@ -254,12 +255,15 @@ struct Sessions {
   }
 
   /// Whether a listed player has entered after the row was stored. Bridges of 0.2.0 and before do not store an entry first.
-  private func isUnrecordedEntry(_ row: PresenceRow, at reign: Reign, _ shard: ShardTable.Entry, isTrusted: Bool) -> Bool {
+  private func isUnrecordedEntry(_ row: PresenceRow, at reign: Reign, _ shard: ShardTable.Entry, isTrusted: Bool)
+    -> Bool
+  {
     guard shard.isUnlisted else { return false }
     // A host does not list a player who has crossed away.
     if row.reign == reign { return row.state == .crossing }
     // A stay at a later owner of the same shard is the later stay.
-    return isTrusted && hasInherited && !shard.isKnown && row.reign.shard == reign.shard && row.reign.epoch < reign.epoch
+    return isTrusted && hasInherited && !shard.isKnown && row.reign.shard == reign.shard
+      && row.reign.epoch < reign.epoch
   }
 
   /// A numbered list follows all saves, so a player who is not in it is gone.

@@ -22,7 +22,8 @@ struct SaveLedger {
 
   mutating func note(_ save: RefusedSave) {
     // A fenced map-server's saves are not acknowledged. Its successor hands in those that were committed.
-    guard save.refusal != .staleReign, let character = save.character, let stamp = GameCharacter.stamp(ofSave: save.frame)
+    guard save.refusal != .staleReign, let character = save.character,
+      let stamp = GameCharacter.stamp(ofSave: save.frame)
     else { return }
     refused[character, default: []].append(stamp)
   }
