@@ -77,11 +77,21 @@ import Wire
     #expect(found != nil)
   }
 
-  @Test(.enabled(if: Sabotage.reachesTheCore), arguments: [DoorBugs.savesNotAwaited, .entryNotCommitted])
-  func lostSavesAreSeen(bug: DoorBugs) {
-    let found = (UInt64(1)...150).first { GameSoak.run(seed: $0, kind: .economy, planted: bug).violation != nil }
-    print("planted bug \(bug.rawValue) found in world \(found ?? 0)")
-    #expect(found != nil)
+  /// The search begins at a world that has shown the bug.
+  @Test(
+    .enabled(if: Sabotage.reachesTheCore),
+    arguments: [(.savesNotAwaited, 85), (.entryNotCommitted, 9)] as [(DoorBugs, UInt64)])
+  func savesThatTheNextBridgeRefusesAreSeen(bug: DoorBugs, first: UInt64) throws {
+    let seed = try #require(
+      (first..<first + 300).first { GameSoak.run(seed: $0, kind: .economy, planted: bug).violation != nil })
+    #expect(GameSoak.run(seed: seed, kind: .economy).violation == nil)
+  }
+
+  /// The last host stops, so only its own log has its last entries.
+  @Test(arguments: [(.moves, 5_000), (.breaks, 5_001)] as [(GameSoak.Kind, UInt64)])
+  func aCleanStopWritesTheWholeLog(kind: GameSoak.Kind, seed: UInt64) {
+    let result = GameSoak.run(seed: seed, kind: kind)
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
   private var seeds: [UInt64] {
