@@ -16,6 +16,8 @@ final class Rig {
   var executed: [Executed] = []
   /// Statements that contain it wait.
   var locked: String?
+  /// What home's node builds from each text of the volunteer that it accepts.
+  var approved = ["SELECT n FROM counter": "SELECT rebuilt FROM counter"]
   var isDatabaseDown = false
   var loss = 0.0
   var counter = 0
@@ -208,8 +210,8 @@ final class RigHost: SQLMachine {
     case .toHost(let host, let packet): carry(.fromBridge(packet), to: rig.hosts[Int(host.rawValue)])
     case .check(let id, _, _, _, let text):
       let verdict: Result<SQLStatement, SQLRefusal> =
-        text.starts(with: "SELECT".utf8)
-        ? .success(SQLStatement("SELECT rebuilt FROM counter".utf8)) : .failure(SQLRefusal("not approved"))
+        rig.approved[String(decoding: text, as: UTF8.self)].map { .success(SQLStatement($0.utf8)) }
+        ?? .failure(SQLRefusal("not approved"))
       rig.after(0) { self.proxy?.obey(.verdict(id: id, verdict)) }
     case .settings(_, let settings): user.settings = settings
     case .problem(_, let text): problems.append(text)

@@ -4,6 +4,9 @@ import Wire
 
 @Suite("Turns in the operator's database")
 struct TurnTests {
+  /// Home's node accepts it from every owner of a shard.
+  private static let partyLookUp = "SELECT `minimum_level` FROM `party_bookings` WHERE `char_id` = '1'"
+
   private let rig = Rig()
   private let read = "SELECT n FROM counter"
   private var home: RigHost { rig.hosts[0] }
@@ -239,6 +242,7 @@ struct TurnTests {
 
   @Test("home runs only what it has built itself for a volunteer")
   func volunteers() {
+    rig.approved["select last_insert_id();"] = "SELECT LAST_INSERT_ID()"
     for text in ["SET NAMES gbk, @x = evil()", "SET sql_mode = 'ANSI'", read, "select last_insert_id();"] {
       volunteer.query(text, turn: 1)
       rig.run(50)
@@ -249,6 +253,33 @@ struct TurnTests {
     #expect(atHome.map(\.text) == ["SELECT rebuilt FROM counter", "SELECT LAST_INSERT_ID()"])
     #expect(atHome.allSatisfy { $0.settings == ["SET NAMES gbk"] })
     #expect(refused.answer == "failed: not approved")
+  }
+
+  @Test(
+    "a host without approved SQL delays nobody",
+    arguments: ["SELECT LAST_INSERT_ID()", "SELECT ROW_COUNT()", "SELECT FOUND_ROWS()", partyLookUp])
+  func unapproved(text: String) {
+    rig.approved = [TurnTests.partyLookUp: TurnTests.partyLookUp]
+    let calls = (1...20).map { volunteer.query(text, turn: $0) }
+    rig.run(25)
+    let logout = home.query(read, turn: 1, blocks: true, isLast: true)
+    rig.run(5)
+    #expect(logout.answer == "0")
+    rig.run(100)
+    #expect(calls.allSatisfy { $0.answer == (text == TurnTests.partyLookUp ? "0" : "failed: not approved") })
+  }
+
+  @Test("rAthena's look-up of a party neither ends a volunteer's turn nor keeps it from beginning")
+  func lookUpInTurn() {
+    rig.approved[TurnTests.partyLookUp] = TurnTests.partyLookUp
+    for text in [TurnTests.partyLookUp, TurnTests.partyLookUp, read, TurnTests.partyLookUp, read] {
+      let call = volunteer.query(text, turn: 1)
+      rig.run(50)
+      #expect(call.answer == "0")
+    }
+    let other = home.query(read, turn: 1, isLast: true)
+    rig.run(50)
+    #expect(other.answer == nil)
   }
 
   @Test("a volunteer cannot keep the database to itself", arguments: [false, true])

@@ -9,6 +9,8 @@ final class HostStreams {
     var heardAt: UInt64 = 0
     /// Requests whose verdict is due, by the number of the check.
     var unchecked: [UInt64: HomeRequest] = [:]
+    /// Turns that the host takes for begun, although they have only read the open table.
+    var unopened: Set<UInt64> = []
 
     init(_ host: TurnHost, _ stream: ReliableStream) { (self.host, self.stream) = (host, stream) }
   }
@@ -16,10 +18,8 @@ final class HostStreams {
   static let volunteerSizeLimit: Int = 64 << 10
   private static let uncheckedLimit: Int = 512
   private static let backlogLimit: Int = 2 * SQLResult.sizeLimit
-  /// They need no approval, because they reveal only what the volunteer's last statement has done.
-  private static let sessionQueries: [[UInt8]] = ["LAST_INSERT_ID", "ROW_COUNT", "FOUND_ROWS"].map {
-    Array("SELECT \($0)()".utf8)
-  }
+  /// Every owner of a shard may read it, because rAthena itself does.
+  private static let openTable: String = "party_bookings"
 
   private unowned let machine: any SQLMachine
   private let scheduler: TurnScheduler
@@ -82,7 +82,7 @@ final class HostStreams {
 
   /// The host notices the new stream at its next packet.
   private func reset(_ peer: Peer) {
-    (peer.stream, peer.unchecked) = (ReliableStream(own: 0, peer: 0, messageLimit: 0), [:])
+    (peer.stream, peer.unchecked, peer.unopened) = (ReliableStream(own: 0, peer: 0, messageLimit: 0), [:], [])
     scheduler.forget(peer.host)
   }
 
@@ -91,20 +91,19 @@ final class HostStreams {
   }
 
   private func handle(_ message: ToHome, of peer: Peer, _ id: HostID) {
-    if case .release(let turn) = message { peer.unchecked = peer.unchecked.filter { $0.value.turn != turn } }
+    if case .release(let turn) = message {
+      peer.unchecked = peer.unchecked.filter { $0.value.turn != turn }
+      peer.unopened.remove(turn)
+    }
     guard case .run(let request) = message, !peer.host.isTrusted else {
       return scheduler.handle(message, from: peer.host)
-    }
-    let text = request.statement.bytes(characterSet: "binary")
-    let tokens = SQLLexer(text).prefix(6).filter { $0 != .mark(";") }
-    if let query = HostStreams.sessionQueries.first(where: { SQLLexer($0).elementsEqual(tokens) }) {
-      return submit(request, as: .success(SQLStatement(query)), of: peer)
     }
     guard peer.unchecked.count < HostStreams.uncheckedLimit else {
       return submit(request, as: .failure(SQLRefusal("too many statements are waiting")), of: peer)
     }
     lastCheck += 1
     peer.unchecked[lastCheck] = request
+    let text = request.statement.bytes(characterSet: "binary")
     machine.tell(.check(id: lastCheck, id, request.shard, isLog: request.isLog, text: text))
   }
 
@@ -113,6 +112,12 @@ final class HostStreams {
     case .success(let statement):
       var checked = request
       (checked.statement, checked.settings) = (statement, request.settings.ofVolunteer)
+      if peer.unopened.remove(request.turn) != nil { checked.continues = false }
+      // Only a statement that the operator has approved keeps the database beyond its own time.
+      if peer.host.turns[request.turn] == nil, StatementOutline(statement).tables == [HostStreams.openTable] {
+        if !request.isLast, peer.unopened.count < HostStreams.uncheckedLimit { peer.unopened.insert(request.turn) }
+        checked.isLast = true
+      }
       scheduler.handle(.run(checked), from: peer.host)
     case .failure(let refusal):
       scheduler.handle(.release(turn: request.turn), from: peer.host)
