@@ -77,6 +77,7 @@ TABLE: list[Row] = [
 
     # The extension: what all its modules use
     Row("extension/tests/", "", stages="extension"),
+    Row("extension/tests/sql_examples.inc", "", stages="extension", modules="GameSQLTests"),
     extension("", ALL, "ControlTests", folder="extension/hooks/"),
     extension("version.hpp", ALL, "ControlTests"),
     extension("codec.hpp frame.hpp hook.hpp key.hpp message.hpp module.hpp store.hpp text.hpp", ALL),
@@ -97,6 +98,7 @@ TABLE: list[Row] = [
     extension("layout_guard.hpp reports.hpp", "quickstart bad-days"),
     extension("reload_request.hpp script_changes.hpp", "deploys map-state"),
     extension("sql_", "database bad-days"),
+    extension("sql_kinds.inc", "database bad-days", "GameSQLTests"),
     extension("replication_marks.hpp script_outlook.hpp variable_", "database shards"),
     # Its modules
     layer("", "shard_modules.hpp world/", "shards"),

@@ -178,6 +178,15 @@ struct TurnTests {
     #expect(rig.executed.last?.settings == ["SET NAMES gbk"])
   }
 
+  @Test("a new session does not repeat a change of the server")
+  func serverSetting() {
+    for text in ["SET PERSIST max_connections = 9", read] {
+      far.mysql(text)
+      rig.run(100)
+    }
+    #expect(rig.executed.map(\.settings) == [[], []])
+  }
+
   @Test("a script waits for a restarting database, and a blocking one ends at once")
   func outage() {
     rig.isDatabaseDown = true

@@ -176,6 +176,12 @@ TEST(each_minute_is_due_once) {
   CHECK(due_minutes(9000, 1000) == Minutes{1000});
 }
 
+TEST(sql_has_the_same_kind_as_in_the_proxy) {
+#define MESH_SQL_EXAMPLE(kind, statement) CHECK(kind_of_sql(statement) == SqlKind::kind);
+#include "sql_examples.inc"
+#undef MESH_SQL_EXAMPLE
+}
+
 TEST(a_standby_may_read_but_not_write) {
   for (const char* statement : {"SELECT 1", " (select*from t)", "CREATE  TABLE IF NOT EXISTS `a` LIKE `b`"}) {
     CHECK(is_harmless_sql(statement));

@@ -87,7 +87,7 @@ final class TurnScheduler {
     turn.state = .waiting(
       Turn.Pending(
         request: request, tables: outline.tables, isQuery: outline.starts(with: "select"),
-        isWrite: !outline.isHarmless, arrivedAt: machine.now))
+        isWrite: !outline.kind.isHarmless, arrivedAt: machine.now))
     advance()
     guard turn.isOpen, turn.pending != nil, !request.blocks, !request.isDistant else { return }
     if outage != nil || isPaused(turn) || active.contains(where: { $0.isDistant || !isExclusive($0) }) {

@@ -26,7 +26,7 @@ final class LocalSession {
 
   /// - Parameter patience: for a statement that is no write, in milliseconds.
   func run(_ job: SQLJob, _ outline: StatementOutline, patience: UInt64?, done: @escaping (SQLOutcome) -> Void) {
-    let (size, isWrite) = (job.statement.size + 256, outline.isPlainWrite)
+    let (size, isWrite) = (job.statement.size + 256, outline.kind == .rows)
     guard backlog + size <= LocalSession.backlogLimit else {
       return done(.failed("64 MiB of writes are waiting for the database", mayHaveRun: false))
     }

@@ -88,7 +88,7 @@ final class ProxiedServer {
       guard let outcome else { return hear(nil) }
       if query.blocks { blockedSince = nil }
       switch outcome {
-      case .done: if outline.isSetting { channel.settings.remember(query.statement.bytes(characterSet: "binary")) }
+      case .done: if outline.kind == .setting { channel.settings.remember(query.statement.bytes(characterSet: "binary")) }
       case .error: break
       case .unreachable, .failed:
         if query.blocks, machine.now - start >= patience.unsent ?? .max { timedOutAt = machine.now }
@@ -97,8 +97,8 @@ final class ProxiedServer {
       hear(outcome)
     }
     let target = routing.target(of: outline, from: channel.origin, isHomeReachable: home.isReachable)
-    let reachesOperator = target == .operators || channel.isLog && outline.isPlainWrite
-    if reachesOperator, !user.hasOwnedShard, !channel.isOfExtension, !outline.isHarmless {
+    let reachesOperator = target == .operators || channel.isLog && outline.kind == .rows
+    if reachesOperator, !user.hasOwnedShard, !channel.isOfExtension, !outline.kind.isHarmless {
       // The shard's owner runs the same script. The extension keeps a standby's writes back by itself.
       finish(.done(SQLResult()))
     } else if target == .host {
@@ -108,7 +108,7 @@ final class ProxiedServer {
     } else if routing.isVolunteer, query.statement.size > HostStreams.volunteerSizeLimit {
       finish(.failed("a volunteer's statement may have at most 64 KiB", mayHaveRun: false))
     } else {
-      sendHome(query, on: channel, patience, isRepeatable: outline.isHarmless, finish)
+      sendHome(query, on: channel, patience, isRepeatable: outline.kind.isHarmless, finish)
     }
   }
 

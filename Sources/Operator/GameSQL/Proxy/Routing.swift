@@ -26,14 +26,14 @@ package struct Routing {
   package func target(of outline: StatementOutline, from origin: Origin, isHomeReachable: Bool) -> Target {
     if outline.isMarkedLocal { return .host }
     guard let first = outline.tables.first else {
+      let needsNoHome = outline.kind.isHarmless && !outline.readsSession && !outline.starts(with: "use")
       let staysHere =
-        outline.starts(with: "set", "names") || isVolunteer && !outline.readsSession && outline.isHarmless
-        || outline.readsOnlyClock && !isHomeReachable
+        outline.starts(with: "set", "names") || isVolunteer && needsNoHome || outline.readsOnlyClock && !isHomeReachable
       return staysHere ? .host : .operators
     }
     switch origin {
     case .code:
-      return (outline.isPlainWrite ? [first] : outline.tables).allSatisfy(ownTables.contains) ? .host : .operators
+      return (outline.kind == .rows ? [first] : outline.tables).allSatisfy(ownTables.contains) ? .host : .operators
     case .log:
       return outline.starts(with: "insert") && logTables.contains(first) && outline.tables.count == 1
         ? .host : .operators

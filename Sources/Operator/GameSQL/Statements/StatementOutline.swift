@@ -4,7 +4,7 @@ package struct StatementOutline {
   package static let localMark: String = "/*mesh-local*/"
 
   private static let tableLimit: Int = 64
-  private static let headLength: Int = 12
+  private static let headLength: Int = 2
   private static let tableVerbs: Set<String> = ["insert", "replace", "update", "truncate", "describe", "desc"]
   private static let modifiers: Set<String> = [
     "delayed", "low_priority", "high_priority", "ignore", "into", "table", "if", "not", "exists",
@@ -21,11 +21,13 @@ package struct StatementOutline {
   /// Every database gives the same answer.
   private(set) var readsOnlyClock: Bool = true
   let isMarkedLocal: Bool
+  let kind: StatementKind
   private var head: [SQLLexer.Token] = []
 
   package init(_ statement: SQLStatement) {
     let bytes = statement.bytes(characterSet: "binary")
     isMarkedLocal = bytes.starts(with: StatementOutline.localMark.utf8)
+    kind = StatementKind(bytes)
     // For each open bracket, whether a comma is followed by a table.
     var (isInList, expectsTable, followsTable) = ([false], false, false)
     for token in SQLLexer(bytes) {
@@ -74,26 +76,6 @@ package struct StatementOutline {
   func starts(with words: String...) -> Bool { head.starts(with: words.map(SQLLexer.Token.word)) }
 
   private var verb: String { if case .word(let word) = head.first { word } else { "" } }
-
-  /// Changes rows and returns none.
-  var isPlainWrite: Bool { ["insert", "replace", "update", "delete"].contains(verb) }
-
-  /// A standby may run it beside the shard's owner.
-  var isHarmless: Bool {
-    // These forms of `SET` change the server or run another statement.
-    if ["global", "persist", "statement", "password", "default"].contains(where: { starts(with: "set", $0) }) {
-      return false
-    }
-    return ["select", "show", "describe", "desc", "explain", "set", "with"].contains(verb)
-      || starts(with: "create", "table", "if", "not", "exists")
-  }
-
-  /// A new session needs it again.
-  var isSetting: Bool {
-    guard verb == "set", head.count > 2, tables.isEmpty else { return verb == "use" }
-    let isUserVariable = head[1] == .mark("@") && head[2] != .mark("@")
-    return !isUserVariable && !["global", "statement", "transaction", "password"].contains { head.contains(.word($0)) }
-  }
 
   /// For messages. Values are left out, because they may be secret.
   var summary: String {
