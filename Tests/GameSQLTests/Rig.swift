@@ -19,6 +19,8 @@ final class Rig {
   /// What home's node builds from each text of the volunteer that it accepts.
   var approved = ["SELECT n FROM counter": "SELECT rebuilt FROM counter"]
   var isDatabaseDown = false
+  /// Home's packets lack what the last release did not send.
+  var isHomeOlder = false
   var loss = 0.0
   var counter = 0
   var sessions = 0
@@ -62,6 +64,7 @@ private final class RigSession: SQLSession {
   private unowned let rig: Rig
   private let host: Int
   private let number: Int
+  private var isInTransaction = false
   private var jobs: [(job: SQLJob, done: (SQLOutcome) -> Void)] = []
 
   init(_ rig: Rig, host: Int) {
@@ -82,7 +85,10 @@ private final class RigSession: SQLSession {
     let settings = job.settings.statements.map { String(decoding: $0, as: UTF8.self) }
     rig.executed.append(Rig.Executed(host: host, session: number, text: text, settings: settings))
     if text.hasPrefix("UPDATE counter "), let value = Int(text.dropFirst(15)) { rig.counter = value }
+    if ["BEGIN", "COMMIT"].contains(text) { isInTransaction = text == "BEGIN" }
     var result = SQLResult()
+    result.isInTransaction = isInTransaction
+    if text.hasPrefix("INSERT") { (result.affectedRows, result.insertID) = (1, 7) }
     result.columns = [[110]]
     Array("\(rig.counter)".utf8).withUnsafeBytes { result.append($0) }
     done(.done(result))
@@ -163,19 +169,19 @@ final class RigHost: SQLMachine {
 
   @discardableResult
   func query(
-    _ text: String, turn: UInt32, blocks: Bool = false, isLast: Bool = false,
+    _ text: String, turn: UInt32, blocks: Bool = false, isLast: Bool = false, mark: RunMark? = nil,
     then: @escaping (String) -> Void = { _ in }
   ) -> Call {
-    let (call, flags): (Call, UInt8) = (Call(), (blocks ? 2 : 0) | (isLast ? 4 : 0))
+    let (call, flags): (Call, UInt8) = (Call(), (blocks ? 2 : 0) | (isLast ? 4 : 0) | (mark == nil ? 0 : 8))
     call.then = then
-    let head = written(11) {
+    let head = written(10) {
       $0.u8(2)
       $0.u32(UInt32(calls.count))
       $0.u32(turn)
-      $0.append([flags, 3])
+      $0.u8(flags)
     }
     calls.append(call)
-    send(head + ("Npc" + text).utf8, to: 1)
+    send(head + (mark?.bytes ?? []) + Array("\u{3}Npc\(text)".utf8), to: 1)
     return call
   }
 
@@ -207,7 +213,10 @@ final class RigHost: SQLMachine {
     switch report {
     case .toBridge(let packet) where number != 0:
       carry(.fromHost(HostID(rawValue: UInt64(number)), isTrusted: number != 3, packet), to: rig.hosts[0])
-    case .toHost(let host, let packet): carry(.fromBridge(packet), to: rig.hosts[Int(host.rawValue)])
+    case .toHost(let host, let bytes):
+      guard var packet = try? StreamPacket(bytes) else { preconditionFailure("home has sent an invalid packet") }
+      if rig.isHomeOlder { packet.readsMarks = false }
+      carry(.fromBridge(packet.bytes), to: rig.hosts[Int(host.rawValue)])
     case .check(let id, _, _, _, let text):
       let verdict: Result<SQLStatement, SQLRefusal> =
         rig.approved[String(decoding: text, as: UTF8.self)].map { .success(SQLStatement($0.utf8)) }

@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "../mesh/sql_marks.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
 
@@ -58,6 +59,28 @@ TEST(a_turn_ends_with_its_last_query_or_one_release) {
   client.release(client.turn);
   client.release(client.turn);
   CHECK(client.sent() == frame(3, 3));
+}
+
+TEST(a_mark_follows_the_flags_of_its_query) {
+  Client client;
+  client.ask(client.turn, {"N", "DO 1", false, true, false, SqlMarks(2, 4, true, 3).next(1, 5, true, 6)});
+  std::string mark;
+  for (const std::uint32_t number : {1, 2, 6, 4, 5}) mark += little_endian(number) + little_endian(0);
+  CHECK(client.sent() == frame(2, 1, little_endian(1) + "\12" + mark + "\3\1NDO 1"));
+}
+
+TEST(the_time_of_marks_grows_on_any_clock) {
+  SqlMarks marks(1, 900, false, 500);
+  for (const std::uint64_t now : {500, 500, 100}) marks.next(0, 0, true, now);
+  CHECK(marks.time() == 903);
+  CHECK(SqlMarks(1, 900, false, 1000).time() == 1000 && SqlMarks(1, 900, true, 500).time() == 500);
+}
+
+TEST(scripts_that_can_wait_need_marks_only_after_a_restore_or_in_a_clock_event) {
+  SqlMarks marks(1, 400, false, 500);
+  CHECK(!marks.next(0, 0, false, 499 + SqlMarks::catch_up_time).empty());
+  CHECK(marks.next(0, 0, false, 500 + SqlMarks::catch_up_time).empty());
+  CHECK(marks.next(0, 0, false, 500).empty() && !marks.next(0, 7, false, 500).empty());
 }
 
 TEST(sql_answers_arrive_in_any_order_and_pieces) {

@@ -111,6 +111,7 @@ final class BlockingSession {
     case .done(let columns, let affectedRows, let insertID):
       guard size <= SQLResult.sizeLimit else { return .failed("a result may have at most 63 MiB", mayHaveRun: false) }
       (result.columns, result.affectedRows, result.insertID) = (columns, affectedRows, insertID)
+      result.isInTransaction = session.isInTransaction
       return .done(result)
     case .refused(let code, let message): return .error(code: code, message: message)
     case .connectionLost(let reason):

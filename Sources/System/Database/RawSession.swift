@@ -27,6 +27,8 @@ package struct RawSession {
     session.pointee.server_status & UInt32(SERVER_STATUS_NO_BACKSLASH_ESCAPES) != 0
   }
 
+  package var isInTransaction: Bool { session.pointee.server_status & UInt32(SERVER_STATUS_IN_TRANS) != 0 }
+
   /// - Parameter take: gets the cells of the first result, row by row. `nil` is NULL.
   package func run(_ statement: [UInt8], take: (UnsafeRawBufferPointer?) -> Void) -> Ending {
     guard library.query(session, statement.map(CChar.init(truncatingIfNeeded:)), UInt(statement.count)) == 0 else {

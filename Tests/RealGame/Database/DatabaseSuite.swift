@@ -5,7 +5,7 @@ enum DatabaseSuite {
   static var plan: GamePlan {
     plan(with: [
       QueryTests.content, ScriptWaitTests.content, QueryCrashTests.content, WebsiteTests.content,
-      TravellingScriptScene.content, TurnAndLockScene.content, LockFigures.content,
+      TravellingScriptScene.content, TurnAndLockScene.content, LockFigures.content, ReplayedEventTests.content,
     ])
   }
 
@@ -24,6 +24,7 @@ enum DatabaseSuite {
       game.test("lock-figures") { try LockFigures.measure(on: game.meshed) }
       try WebsiteTests(game: game).play()
       MergedSaveScene(game: game).play()
+      ReplayedEventTests(game: game).play()
       QueryCrashTests(game: game).play()
       VolunteerScene(game: game).play()
     }

@@ -28,7 +28,12 @@ enum SQLProxyFuzz {
     result.append(nil)
     let execution: [UInt8] = [23, 1, 0, 0, 0, 0, 1, 0, 0, 0, 0, 1, 2, 0x80, 254, 0, 7, 0, 1, 39]
     let query: [UInt8] = [2, 1, 0, 0, 0, 1, 0, 0, 0, 0, 1, 110]
+    var marked = HomeRequest(SQLStatement("DELETE FROM t WHERE a < 1800000000 OR b = '08:00:00'".utf8))
+    marked.mark = RunMark()
+    marked.mark?.restoredTime = 1
+    marked.mark?.needsReceipt = true
     return [
+      SizedFrames.framed(ToHome.run(marked).bytes),
       sql, packet([22] + sql) + packet(execution), packet([3] + "SET NAMES gbk".utf8),
       SizedFrames.framed(query + sql) + SizedFrames.framed([3, 1, 0, 0, 0]),
       SizedFrames.framed(ToHome.run(HomeRequest(SQLStatement(sql))).bytes), FromHome(id: 1, .done(result)).bytes,

@@ -56,7 +56,7 @@ inline std::vector<std::unique_ptr<Module>> make_modules() {
   auto& broken_runs = static_cast<BrokenRuns&>(*modules.emplace_back(std::make_unique<BrokenRuns>(scripts)));
   // Their wrappers take the place of rAthena's functions, so they must be the innermost.
   auto& scheduler = static_cast<RunScheduler&>(**modules.insert(modules.begin(), std::make_unique<RunScheduler>(broken_runs)));
-  if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(scheduler));
+  if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(scheduler, scripts));
 
   // Monsters and ground items
   auto& monsters = static_cast<Monsters&>(*modules.emplace_back(std::make_unique<Monsters>()));

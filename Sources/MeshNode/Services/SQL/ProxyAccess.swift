@@ -19,5 +19,7 @@ struct ProxyAccess {
   }
 
   /// Connector/C 3.4 otherwise insists on TLS, also on loopback.
-  var environment: [String] { ["MESH_SQL=\(ports.scripts):\(token)", "MARIADB_TLS_DISABLE_PEER_VERIFICATION=1"] }
+  var environment: [String] {
+    ["MESH_SQL=\(ports.scripts):\(token)", "MESH_SQL_MARKS=1", "MARIADB_TLS_DISABLE_PEER_VERIFICATION=1"]
+  }
 }

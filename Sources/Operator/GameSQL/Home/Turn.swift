@@ -9,6 +9,7 @@ final class TurnHost {
   var isSuspect: Bool = false
   /// By their numbers.
   var turns: [UInt64: Turn] = [:]
+  var shelf: Receipts.Shelf = Receipts.Shelf()
 
   init(_ machine: any SQLMachine, isTrusted: Bool) {
     (self.isTrusted, sessions) = (isTrusted, SessionPool(machine, limit: isTrusted ? 64 : 4))
@@ -19,10 +20,19 @@ final class TurnHost {
 final class Turn {
   struct Pending {
     let request: HomeRequest
+    let outline: StatementOutline
+    let claim: Receipts.Claim?
     let tables: [String]
-    let isQuery: Bool
-    let isWrite: Bool
     let arrivedAt: UInt64
+
+    init(_ request: HomeRequest, of host: TurnHost, at now: UInt64) {
+      (self.request, outline, arrivedAt) = (request, StatementOutline(request.statement), now)
+      claim = Receipts.Claim(request, outline.kind, of: host)
+      tables = if let claim, outline.tables.isEmpty, outline.kind == .write { [claim.name] } else { outline.tables }
+    }
+
+    var isQuery: Bool { outline.starts(with: "select") }
+    var isWrite: Bool { !outline.kind.isHarmless }
   }
 
   enum State {
@@ -43,6 +53,7 @@ final class Turn {
   var tables: Set<String> = []
   var sessions: [SessionPool.Entry] = []
   var reads: TurnReads = TurnReads()
+  var drafts: Receipts.Drafts = Receipts.Drafts()
 
   init(_ request: HomeRequest, of host: TurnHost) {
     (self.host, number, server, isDistant) = (host, request.turn, request.server, request.isDistant)

@@ -13,6 +13,7 @@ final class TurnScheduler {
     "a script that could not wait has changed what this script had read", mayHaveRun: false)
 
   private unowned let machine: any SQLMachine
+  private let receipts: Receipts = Receipts()
   /// In the order of their start.
   private var active: [Turn] = []
   /// In the order of arrival.
@@ -83,11 +84,7 @@ final class TurnScheduler {
       host.share = max(host.share, currentShare)
       queue.append(turn)
     }
-    let outline = StatementOutline(request.statement)
-    turn.state = .waiting(
-      Turn.Pending(
-        request: request, tables: outline.tables, isQuery: outline.starts(with: "select"),
-        isWrite: !outline.kind.isHarmless, arrivedAt: machine.now))
+    turn.state = .waiting(Turn.Pending(request, of: host, at: machine.now))
     advance()
     guard turn.isOpen, turn.pending != nil, !request.blocks, !request.isDistant else { return }
     if outage != nil || isPaused(turn) || active.contains(where: { $0.isDistant || !isExclusive($0) }) {
@@ -148,6 +145,7 @@ final class TurnScheduler {
 
   private func run(_ turn: Turn) {
     guard let pending = turn.pending else { preconditionFailure("only a waiting turn can run") }
+    if let outcome = pending.claim.flatMap(receipts.redeem) { return answerAgain(pending, of: turn, with: outcome) }
     switch pending.isWrite ? turn.reads.takeDoubt() : nil {
     case .unknown: refuse(turn, TurnScheduler.outdated)
     case .overtaken(let read):
@@ -160,8 +158,22 @@ final class TurnScheduler {
     case nil:
       turn.tables.formUnion(pending.tables)
       for other in active where pending.isWrite && other !== turn { other.reads.noteForeignWrite(to: pending.tables) }
-      execute(pending.request, in: turn) { [self] in finish(pending, of: turn, $0) }
+      execute(pending.request, in: turn) { [self] outcome in
+        receipts.note(outcome, of: pending, in: turn)
+        finish(pending, of: turn, outcome)
+      }
     }
+  }
+
+  /// The new session gets what the statement has left in the old one: a read's variables and locks, or a write's id.
+  private func answerAgain(_ pending: Turn.Pending, of turn: Turn, with outcome: SQLOutcome) {
+    var request = pending.request
+    if pending.isWrite {
+      let id = if case .done(let result) = outcome { result.insertID } else { UInt64(0) }
+      request.statement = SQLStatement((id == 0 ? "DO 0" : "DO LAST_INSERT_ID(\(id))").utf8)
+    }
+    turn.tables.formUnion(pending.tables)
+    execute(request, in: turn) { [self] _ in finish(pending, of: turn, outcome) }
   }
 
   private func execute(_ request: HomeRequest, in turn: Turn, then handle: @escaping (SQLOutcome) -> Void) {

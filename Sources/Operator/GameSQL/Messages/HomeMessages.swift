@@ -20,6 +20,7 @@ package struct HomeRequest: Equatable {
   package var outlastsOutage: Bool = false
   /// The round trip is too long for other game loops to wait for this turn.
   package var isDistant: Bool = false
+  package var mark: RunMark?
   package var settings: SessionSettings = SessionSettings()
   package var statement: SQLStatement
 
@@ -51,6 +52,7 @@ package enum ToHome: Equatable {
     let flags = try reader.flags()
     (request.isLog, request.blocks, request.isLast) = (flags[0], flags[1], flags[2])
     (request.continues, request.outlastsOutage, request.isDistant) = (flags[3], flags[4], flags[5])
+    if flags[6] { request.mark = try RunMark(&reader) }
     (request.settings, request.statement) = try (reader.settings(), reader.statement())
     return request
   }
@@ -63,7 +65,8 @@ package enum ToHome: Equatable {
       bytes.put(request.id, request.server, request.shard.rawValue, request.connection, request.turn)
       bytes.put(
         flags: request.isLog, request.blocks, request.isLast, request.continues, request.outlastsOutage,
-        request.isDistant)
+        request.isDistant, request.mark != nil)
+      bytes += request.mark?.bytes ?? []
       bytes.put(request.settings)
       bytes.put(request.statement)
     case .release(let turn):

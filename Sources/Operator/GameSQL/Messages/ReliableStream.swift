@@ -13,6 +13,8 @@ package struct StreamPacket: Equatable {
   package var stamp: UInt64 = 0
   /// The receiver is to continue from `acknowledged`.
   package var hasGap: Bool = false
+  /// False from an older sender, which cannot read a `RunMark`.
+  package var readsMarks: Bool = true
   package var payload: [UInt8] = []
 
   package init() {}
@@ -22,7 +24,8 @@ package struct StreamPacket: Equatable {
       var packet = StreamPacket()
       (packet.sender, packet.receiver, packet.offset) = try (reader.u64(), reader.u64(), reader.u64())
       (packet.acknowledged, packet.stamp) = try (reader.u64(), reader.u64())
-      (packet.hasGap, packet.payload) = try (reader.flags()[0], reader.restAsBytes())
+      let flags = try reader.flags()
+      (packet.hasGap, packet.readsMarks, packet.payload) = (flags[0], flags[1], try reader.restAsBytes())
       return packet
     }
   }
@@ -30,7 +33,7 @@ package struct StreamPacket: Equatable {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.put(sender, receiver, offset, acknowledged, stamp)
-    bytes.put(flags: hasGap)
+    bytes.put(flags: hasGap, readsMarks)
     return bytes + payload
   }
 }

@@ -10,6 +10,7 @@ final class BridgeStream {
   /// Nothing that was sent before will be answered.
   var broke: () -> Void = {}
   private(set) var hasAnswered: Bool = false
+  private(set) var readsMarks: Bool = false
   private unowned let machine: any SQLMachine
   private var stream: ReliableStream
   private var heardAt: UInt64 = 0
@@ -43,7 +44,7 @@ final class BridgeStream {
     guard packet.sender == stream.peer, let answers = try? stream.receive(packet).map({ try FromHome($0) }) else {
       return reset()
     }
-    (heardAt, hasAnswered) = (machine.now, true)
+    (heardAt, hasAnswered, readsMarks) = (machine.now, true, packet.readsMarks)
     if packet.stamp != 0 { roundTrips = roundTrips.suffix(29) + [heardAt &- packet.stamp] }
     answers.forEach(answered)
     flush()

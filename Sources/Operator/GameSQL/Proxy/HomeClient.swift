@@ -101,11 +101,12 @@ final class HomeClient {
   private func sendWaiting() {
     guard !unsent.isEmpty else { return }
     guard let best = route else { return unsent.removeAll { calls[$0] == nil } }
-    for request in unsent.compactMap({ calls[$0]?.request }) {
+    for var request in unsent.compactMap({ calls[$0]?.request }) {
       let route = turnRoutes[request.turn] == .direct ? .direct : best
       calls[request.id]?.route = route
       // A last statement cannot be cancelled, so a final write lands even if its script has stopped waiting.
       turnRoutes[request.turn] = request.isLast ? nil : route
+      if route == .bridge, !bridge.readsMarks { request.mark = nil }
       send(.run(request), by: route)
     }
     unsent = []

@@ -26,6 +26,7 @@ final class ProxiedServer {
     var isLast: Bool = false
     /// For messages.
     var npc: String?
+    var mark: RunMark?
   }
 
   // In milliseconds.
@@ -88,7 +89,8 @@ final class ProxiedServer {
       guard let outcome else { return hear(nil) }
       if query.blocks { blockedSince = nil }
       switch outcome {
-      case .done: if outline.kind == .setting { channel.settings.remember(query.statement.bytes(characterSet: "binary")) }
+      case .done:
+        if outline.kind == .setting { channel.settings.remember(query.statement.bytes(characterSet: "binary")) }
       case .error: break
       case .unreachable, .failed:
         if query.blocks, machine.now - start >= patience.unsent ?? .max { timedOutAt = machine.now }
@@ -119,7 +121,7 @@ final class ProxiedServer {
     var request = HomeRequest(query.statement)
     (request.server, request.shard, request.connection) = (user.number, user.shard, channel.number)
     (request.isLog, request.settings, request.blocks) = (channel.isLog, channel.settings, query.blocks)
-    request.turn = query.turn ?? newTurn()
+    (request.turn, request.mark) = (query.turn ?? newTurn(), query.mark)
     // The start-up scripts of a standby must not hold up the game.
     request.isLast = query.isLast || query.turn == nil || user.isLoading
     request.continues = openTurns.remove(request.turn) != nil

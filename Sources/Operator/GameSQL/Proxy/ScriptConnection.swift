@@ -52,6 +52,7 @@ final class ScriptConnection: SQLSocketHandler {
   private func query(_ reader: inout Reader, _ server: ProxiedServer) throws(WireError) {
     let (id, number, flags) = try (reader.u32(), reader.u32(), reader.flags())
     let (isLog, blocks, isLast) = (flags[0], flags[1], flags[2])
+    let mark = flags[3] ? try RunMark(&reader) : nil
     let npc = String(decoding: try reader.take(Int(try reader.u8())), as: UTF8.self)
     guard turns.count < ScriptConnection.turnLimit else { throw .tooLarge }
     let channel = channels[isLog] ?? server.open(.script, isLog: isLog, settings: server.stockSettings)
@@ -62,7 +63,8 @@ final class ScriptConnection: SQLSocketHandler {
     let turn = turns[number] ?? server.newTurn()
     turns[number] = turn
     let query = ProxiedServer.Query(
-      statement: SQLStatement(try reader.restAsBytes()), turn: turn, blocks: blocks, isLast: isLast, npc: npc)
+      statement: SQLStatement(try reader.restAsBytes()), turn: turn, blocks: blocks, isLast: isLast, npc: npc,
+      mark: mark)
     server.run(query, on: channel) { [self] outcome in
       if outcome != nil, isLast { turns[number] = nil }
       if outcome != nil || !hasWarned && !blocks { send(outcome, for: id) }

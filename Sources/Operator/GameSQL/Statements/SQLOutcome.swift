@@ -20,6 +20,8 @@ package struct SQLResult: Equatable, Sendable {
   package var columns: [[UInt8]] = []
   package var affectedRows: UInt64 = 0
   package var insertID: UInt64 = 0
+  /// The session has an open transaction afterwards. It is not sent to other hosts.
+  package var isInTransaction: Bool = false
   /// Row by row. Each cell is a 32-bit length and its bytes, as the extension reads it.
   package private(set) var cells: [UInt8] = []
   private var cellCount: Int = 0

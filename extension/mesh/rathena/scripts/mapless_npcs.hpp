@@ -10,6 +10,9 @@ namespace mesh {
 /// failover: the shard that started them, or the home shard for those that OnInit starts everywhere.
 class MaplessNpcs {
  public:
+  /// The minute whose events the leader is running for the whole world, or 0.
+  static inline std::int64_t running_minute = 0;
+
   void install(Forwarding& forwarding) {
     npcs_with_clock = [this](std::int64_t minute) {
       if (!is_alone()) return LabelFilter::Npcs::with_map;
@@ -110,7 +113,9 @@ class MaplessNpcs {
     for (const std::int64_t minute : due_minutes(last_minute_, current_minute())) {
       const std::int64_t before = last_minute_;
       claim(minute);
+      running_minute = minute;
       ClockEvents::run_labels(before, minute, LabelFilter::Npcs::without_map);
+      running_minute = 0;
     }
   }
 

@@ -1,7 +1,12 @@
 // The module that sends scripts' SQL to the node's proxy. docs/internals/extension.md describes the design.
 #pragma once
 
+#include <random>
+
+#include "../../fingerprint.hpp"
 #include "../../replication_marks.hpp"
+#include "../../sql_marks.hpp"
+#include "../scripts/mapless_npcs.hpp"
 #include "run_scheduler.hpp"
 #include "sql_results.hpp"
 
@@ -9,7 +14,7 @@ namespace mesh {
 
 class ScriptSql : public Module {
  public:
-  explicit ScriptSql(RunScheduler& scheduler) : scheduler_(scheduler) {}
+  ScriptSql(RunScheduler& scheduler, const Scripts& scripts) : scheduler_(scheduler), scripts_(scripts) {}
 
   void install() override {
     for (const bool is_for_logs : {false, true}) {
@@ -25,6 +30,20 @@ class ScriptSql : public Module {
     });
   }
 
+  void restore(Phase phase, Restoration& restoration) override {
+    // An older proxy cannot read marks.
+    if (phase != Phase::done || getenv("MESH_SQL_MARKS") == nullptr) return;
+    std::uint64_t restored = 0;
+    restoration.one(time_key_, [&](const Key&, const Reader& value) { restored = value.number<std::int64_t>(1); });
+    std::random_device random;
+    const std::uint64_t author = Fingerprint().add(random(), random()).value();
+    statements_.emplace(author, restored, scripts_.may_be_from_volunteer(), microseconds());
+  }
+
+  void checkpoint() override {
+    if (statements_) records.put(time_key_, Writer().number(1, statements_->time()));
+  }
+
   bool before_commit() override {
     marks_.send(gettick());
     return sql_link.has_unsent();
@@ -36,6 +55,18 @@ class ScriptSql : public Module {
   }
 
  private:
+  static std::uint64_t microseconds() { return unix_now() * 1000; }
+
+  /// Start-up events get none, because a single map-server also runs them again after a crash.
+  std::string mark_of(const ScriptRun& run, bool blocks) {
+    if (!statements_ || other_shards.is_starting()) return {};
+    Fingerprint source;
+    source.add_text(caller_of(*run.st));
+    if (const map_session_data* sd = map_id2sd(run.st->rid)) source.add(sd->status.char_id, sd->login_id1);
+    const bool cannot_wait = blocks || script_runs.is_hurrying();
+    return statements_->next(source.value(), MaplessNpcs::running_minute, cannot_wait, microseconds());
+  }
+
   int32 query(script_state& st, bool is_for_logs) {
     scheduler_.observe_scripts();
     script_runs.end_stopped();
@@ -76,6 +107,7 @@ class ScriptSql : public Module {
     const bool had_written = run.has_written;
     owner.has_written |= run.has_written |= !is_harmless_sql(request.statement);
     run.has_queried = true;
+    request.mark = mark_of(run, request.blocks);
     run.query = sql_link.ask(owner.turn, request);
     const auto is_over = [&run] { return sql_link.is_answered(run.query); };
     const auto rest = [this, &run, had_written] {
@@ -110,7 +142,10 @@ class ScriptSql : public Module {
   }
 
   RunScheduler& scheduler_;
+  const Scripts& scripts_;
   ReplicationMarks marks_{relay};
+  const Key time_key_{RecordType::world, {}, "sql time"};
+  std::optional<SqlMarks> statements_;
 };
 
 }  // namespace mesh

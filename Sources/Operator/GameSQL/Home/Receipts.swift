@@ -1,0 +1,134 @@
+import Wire
+
+/// The latest answers to scripts that could not wait for their replicas.
+///
+/// After a crash, a successor runs such a script again. It gets the same answers, so it takes the same path, and home runs
+/// only the writes that the crash has cut off.
+final class Receipts {
+  fileprivate struct Key: Hashable {
+    let source: UInt64
+    let isLog: Bool
+    let statement: Int
+  }
+
+  /// A statement with a `RunMark`.
+  struct Claim {
+    fileprivate let digest: StatementDigest
+    fileprivate let key: Key
+    fileprivate let isWrite: Bool
+    fileprivate var mark: RunMark
+    fileprivate var shard: ShardID
+    fileprivate var isTrusted: Bool
+
+    init?(_ request: HomeRequest, _ kind: StatementKind, of host: TurnHost) {
+      guard let mark = request.mark, [.harmless, .rows, .write].contains(kind) else { return nil }
+      (self.mark, shard, isTrusted, isWrite) = (mark, request.shard, host.isTrusted, kind != .harmless)
+      digest = StatementDigest(request.statement, sentAt: mark.time / 1_000_000)
+      key = Key(source: mark.source, isLog: request.isLog, statement: digest.hash)
+    }
+
+    /// As a table of a write that names none, it makes a repetition wait until the first run has its receipt.
+    var name: String { "\(key.source) \(key.statement)" }
+  }
+
+  /// A turn's answers that are not receipts yet. They become so with a write that no transaction can take back.
+  struct Drafts {
+    fileprivate var receipts: [Receipt] = []
+    fileprivate var size: Int = 0
+    fileprivate var hasWrite: Bool = false
+    fileprivate var hasKept: Bool = false
+    fileprivate var temporaryTables: Set<String> = []
+  }
+
+  /// One host's receipts, oldest first.
+  struct Shelf {
+    fileprivate var receipts: Fifo<Receipt> = Fifo()
+    fileprivate var size: Int = 0
+  }
+
+  fileprivate final class Receipt {
+    /// Of the last statement that got this answer.
+    var claim: Claim
+    let outcome: SQLOutcome
+    let size: Int
+    private let isOfVolunteer: Bool
+
+    init(_ claim: Claim, _ outcome: SQLOutcome) {
+      (self.claim, self.outcome, isOfVolunteer) = (claim, outcome, !claim.isTrusted)
+      let answerSize =
+        switch outcome {
+        case .done(let result): result.columns.reduce(result.cells.count) { $0 + 32 + $1.count }
+        case .error(_, let message): message.count
+        case .unreachable, .failed: 0
+        }
+      size = 256 + 8 * claim.digest.times.count + answerSize
+    }
+
+    /// Whether the asker's state lacks the effects of the run that got this answer.
+    func isLost(for asker: Claim) -> Bool {
+      let (old, new) = (claim.mark, asker.mark)
+      guard old.author != new.author else { return false }
+      if claim.isTrusted, new.minute != 0, old.minute == new.minute { return true }
+      if claim.isTrusted, new.doubtsRecords { return false }
+      return claim.shard == asker.shard && new.restoredTime != 0 && old.time > new.restoredTime
+    }
+
+    /// A volunteer could leave outdated answers on purpose. For class 0, only its own real changes count.
+    func isCredible(to asker: Claim) -> Bool {
+      if claim.isTrusted || !asker.isTrusted { return true }
+      guard isOfVolunteer, claim.isWrite, case .done(let result) = outcome else { return false }
+      return result.affectedRows > 0
+    }
+  }
+
+  /// Oldest first.
+  private var receipts: [Key: [Receipt]] = [:]
+
+  /// In bytes.
+  private static func sizeLimit(of host: TurnHost) -> Int { host.isTrusted ? 4 << 20 : 1 << 20 }
+
+  /// The answer that a crashed map-server got for this statement. The receipt passes to the asker, who may crash too.
+  func redeem(_ claim: Claim) -> SQLOutcome? {
+    guard claim.mark.restoredTime != 0 || claim.mark.minute != 0,
+      let receipt = receipts[claim.key]?
+        .first(where: { $0.isLost(for: claim) && $0.isCredible(to: claim) && $0.claim.digest.matches(claim.digest) })
+    else { return nil }
+    let wasTrusted = receipt.claim.isTrusted
+    receipt.claim = claim
+    receipt.claim.isTrusted = wasTrusted && claim.isTrusted
+    return receipt.outcome
+  }
+
+  /// Call for each statement that has run.
+  func note(_ outcome: SQLOutcome, of pending: Turn.Pending, in turn: Turn) {
+    let (outline, limit) = (pending.outline, Receipts.sizeLimit(of: turn.host))
+    if outline.kind == .temporary { turn.drafts.temporaryTables.formUnion(outline.tables.prefix(1)) }
+    let isTemporary = outline.tables.first.map(turn.drafts.temporaryTables.contains) == true
+    if let claim = pending.claim, claim.mark.needsReceipt, !(claim.isWrite && isTemporary) {
+      let receipt = Receipt(claim, outcome)
+      // Answers to reads must leave room for those to writes.
+      if turn.drafts.size + receipt.size <= (claim.isWrite ? limit : limit / 4) {
+        turn.drafts.receipts.append(receipt)
+        turn.drafts.size += receipt.size
+        turn.drafts.hasWrite = turn.drafts.hasWrite || claim.isWrite && outcome.isDone
+      }
+    }
+    guard case .done(let result) = outcome, !result.isInTransaction,
+      turn.drafts.hasWrite || turn.drafts.hasKept && outline.readsSession
+    else { return }
+    for receipt in turn.drafts.receipts { keep(receipt, on: &turn.host.shelf, limit: limit) }
+    turn.drafts = Drafts(hasKept: true, temporaryTables: turn.drafts.temporaryTables)
+  }
+
+  private func keep(_ receipt: Receipt, on shelf: inout Shelf, limit: Int) {
+    receipts[receipt.claim.key, default: []].append(receipt)
+    shelf.receipts.append(receipt)
+    shelf.size += receipt.size
+    while shelf.size > limit, let oldest = shelf.receipts.popFirst() {
+      shelf.size -= oldest.size
+      let key = oldest.claim.key
+      if let index = receipts[key]?.firstIndex(where: { $0 === oldest }) { receipts[key]?.remove(at: index) }
+      if receipts[key]?.isEmpty == true { receipts[key] = nil }
+    }
+  }
+}
