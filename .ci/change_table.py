@@ -92,7 +92,8 @@ TABLE: list[Row] = [
     extension("event_kind.hpp minutes.hpp", "map-state shards"),
     extension("call_site.hpp dialogue_page.hpp player_key.hpp seating.hpp", "map-state doors"),
     extension("fingerprint.hpp roster.hpp", "map-state doors random-play"),
-    extension("item_news.hpp mail_mark.hpp paid_requests.hpp", "races random-play bad-days"),
+    extension("item_news.hpp mail_mark.hpp", "races random-play bad-days"),
+    extension("paid_requests.hpp", "shards races random-play bad-days"),
     extension("start_up.hpp progress_notes.hpp", "map-state races"),
     extension("crash_notes.hpp mapped_file.hpp measures.hpp program_symbols.hpp script_lines.hpp", "bad-days"),
     extension("layout_guard.hpp reports.hpp", "quickstart bad-days"),
@@ -108,7 +109,7 @@ TABLE: list[Row] = [
     layer("players/", "character_saves.hpp", "races random-play database"),
     layer("players/", "mail_receipts.hpp", "races random-play bad-days"),
     layer("players/", "early_clients.hpp", "races map-state"),
-    layer("players/", "crossings.hpp door_changes.hpp", "shards doors races"),
+    layer("players/", "departures.hpp door_changes.hpp", "shards doors races"),
     layer("players/", "bound_items.hpp guild_storage stray_members.hpp", "shards volunteers"),
     layer("players/", "battleground_ channel friend invitations.hpp name_requests.hpp party_roster.hpp "
           "player_lists.hpp presence.hpp private_airship.hpp proxy_player.hpp queue_arena.hpp recall_skills.hpp "

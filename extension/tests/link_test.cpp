@@ -149,9 +149,26 @@ TEST(a_crossing_waits_only_for_its_own_recent_requests) {
   CHECK(requests.awaits_answer_for(1, 9, 0));
   CHECK(!requests.awaits_answer_for(9, 7, 0));
   CHECK(!requests.awaits_answer_for(7, 1, 10));
-  requests.answered(OwnedFrame{{0x70, 0x38}});
+  requests.answered(OwnedFrame{{0x70, 0x38, 13, 0, 1, 0, 0, 0, 0, 9, 0, 0, 0}});
   CHECK(!requests.awaits_answer_for(1, 9, 0));
   CHECK(requests.awaits_answer_for(7, 1, 0));
+}
+
+TEST(a_request_without_an_answer_holds_no_other_player) {
+  PaidRequests requests;
+  requests.asked(OwnedFrame{{0x4a, 0x30, 7, 0, 0, 0}}, 10);
+  requests.asked(OwnedFrame{{0x4a, 0x30, 9, 0, 0, 0}}, 20);
+  requests.answered(OwnedFrame{{0x4a, 0x38, 8, 0, 9, 0, 0, 0}});
+  CHECK(!requests.awaits_answer_for(1, 9, 0));
+  CHECK(requests.awaits_answer_for(1, 7, 0));
+}
+
+TEST(a_claimed_achievement_is_awaited) {
+  PaidRequests requests;
+  CHECK(requests.asked(OwnedFrame{{0x64, 0x30, 7, 0, 0, 0}}, 10));
+  CHECK(requests.awaits_answer_for(1, 7, 0));
+  requests.answered(OwnedFrame{{0x64, 0x38, 7, 0, 0, 0}});
+  CHECK(!requests.awaits_answer_for(1, 7, 0));
 }
 
 TEST(a_start_in_the_first_hour_or_minute_runs_none_of_its_events) {

@@ -151,14 +151,18 @@ final class GameClient {
 
   // MARK: Sending and waiting
 
-  func send(_ packet: GamePacket) {
-    if isOnMapServer, isConnected { server.sentPackets?.note(packet, on: map) }
-    connection?.send(packet)
+  func send(_ packet: GamePacket) { send([packet]) }
+
+  /// In one TCP segment.
+  func send(_ packets: [GamePacket]) {
+    for packet in packets where isOnMapServer && isConnected { server.sentPackets?.note(packet, on: map) }
+    connection?.send(GamePacket(bytes: packets.flatMap(\.bytes)))
     lastSent = LabClock.now
   }
 
   /// Public chat, or an @command.
-  func say(_ words: String) { send(GamePacket(variable: 0x00f3, .raw(nameBytes + " : \(words)".utf8))) }
+  func say(_ words: String) { send(speech(words)) }
+  func speech(_ words: String) -> GamePacket { GamePacket(variable: 0x00f3, .raw(nameBytes + " : \(words)".utf8)) }
 
   /// Calls a verb of `SceneContent`, and returns its reply.
   @discardableResult

@@ -88,7 +88,7 @@ struct RaceTests {
     }
   }
 
-  /// The player asks for an attachment and leaves in one round of the map-server, so the attachment must stay in its mail.
+  /// The player asks for an attachment and leaves in one round of the map-server, so the logout must wait for the answer.
   private func leaveWithTheRequest(_ player: GameClient) throws {
     try player.openMailbox(containing: 100)
     let mapServer = try mesh.mapServer(of: try mesh.shard(of: player.map))
@@ -101,9 +101,7 @@ struct RaceTests {
     }
     try expectOneGift(of: player)
     // Without this check, the second copy that the mesh mails after a late answer would let the test pass.
-    guard try number("SELECT zeny FROM mail WHERE id = 100") == RaceTests.gift else {
-      throw LabError("the map-server has asked for the attachment of a player who had left")
-    }
+    guard try zenyInMail(of: player) == 0 else { throw LabError("the player has left before the attachment came") }
   }
 
   /// The node passes the attachment on while the map-server is busy, and the player leaves before the map-server reads it.

@@ -12,9 +12,11 @@ final class ShardCast {
 
   let stage: Stage
   let number: Int
+  /// The same on both servers.
+  let seed: UInt64
   private var players: [GameClient] = []
 
-  init(_ stage: Stage, number: Int) { (self.stage, self.number) = (stage, number) }
+  init(_ stage: Stage, number: Int, seed: UInt64 = 0) { (self.stage, self.number, self.seed) = (stage, number, seed) }
 
   /// `nil` on the single map-server.
   var mesh: Mesh? { stage.mesh }
@@ -44,6 +46,12 @@ final class ShardCast {
       INSERT INTO guild_position (guild_id, position, name, mode) VALUES (\(guild), 0, 'Master', 0x111);
       """ + guildSkills.map { "INSERT INTO guild_skill (guild_id, id, lv) VALUES (\(guild), \($0), 1);" }.joined()
     }
+  }
+
+  /// The player leaves the game after the row.
+  func adopt(_ player: GameClient) -> GameClient {
+    players.append(player)
+    return player
   }
 
   /// The player stays in the game after the row.

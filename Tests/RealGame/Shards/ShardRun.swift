@@ -9,7 +9,7 @@ final class ShardRun {
       DatabaseScene.self,
       DuplicateScene.self, ReachScene.self,
       InstanceScene.self, SettingsScene.self,
-      CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self,
+      CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self, DepartureScene.self,
     ]
   }
 
@@ -47,7 +47,7 @@ final class ShardRun {
     let begun = rows.map { row, meshRow in
       number += 1
       let sides = zip([row, meshRow], game.stages).map { row, stage in
-        let cast = ShardCast(stage, number: number)
+        let cast = ShardCast(stage, number: number, seed: game.options.seed)
         return (cast: cast, observation: Result { try row.begin(cast) })
       }
       return (row: row, sides: sides)

@@ -5,7 +5,6 @@
 
 #include <csignal>
 
-#include "../paid_requests.hpp"
 #include "../progress_notes.hpp"
 #include "../start_up.hpp"
 #include "players/addresses.hpp"
@@ -66,9 +65,6 @@ class Runtime : private Link::Listener {
   /// The char-server answers within milliseconds. If it is down, the game must go on without the castles.
   static constexpr t_tick longest_start_up = 2000;
   static constexpr std::chrono::microseconds slice{250};
-  /// Parts of `longest_exit`.
-  static constexpr std::chrono::seconds longest_wait_for_modules{3};
-  static constexpr std::chrono::milliseconds longest_wait_for_answers{1500};
   /// The node kills a map-server that takes 10 s to stop.
   static constexpr std::chrono::seconds longest_exit{8};
   /// Before that, while a module asks for it.
@@ -198,7 +194,7 @@ class Runtime : private Link::Listener {
       if (frame.command() != command::user_count && frame.command() != command::keepalive_answer) postpone_timers();
       questions_.answered(frame);
     }
-    paid_requests.answered(frame);
+    Departures::note_answer(frame);
     for (auto& module : modules_) module->before_frame(frame);
     link_.deliver(frame);
     for (auto& module : modules_) module->after_frame(frame);
@@ -208,7 +204,6 @@ class Runtime : private Link::Listener {
     if (!playing()) questions_.asked(frame);
     for (auto& module : modules_) module->sent_frame(frame);
     if (frame.size() == 0) return;
-    paid_requests.asked(frame, gettick());
     const std::string_view bytes(reinterpret_cast<const char*>(frame.data()), frame.size());
     if (playing() && frame.carries_value() && !can_checkpoint()) return hold(bytes);
     needs_checkpoint_ |= frame.carries_value();
@@ -377,7 +372,6 @@ class Runtime : private Link::Listener {
     if (playing()) {
       const Budget budget(longest_exit);
       await_modules();
-      await_paid_answers();
       if (can_checkpoint()) seal();
       if (!can_checkpoint() || !link_.drain(budget)) ShowError("athena-mesh: the node did not get the final state.\n");
       if (const TimerFunc save_variables = timer_function("script_autosave_mapreg")) save_variables(0, gettick(), 0, 0);
@@ -390,21 +384,11 @@ class Runtime : private Link::Listener {
   }
 
   void await_modules() {
-    const Budget budget(longest_wait_for_modules);
+    const Budget budget{std::chrono::milliseconds(Departures::deadline)};
     const auto delays = [](auto& module) { return module->delays_exit(); };
     while (can_checkpoint() && std::any_of(modules_.begin(), modules_.end(), delays) && !budget.spent()) {
       serve_relay();
       before_commit();
-      commit();
-      link_.flush();
-      link_.receive();
-    }
-  }
-
-  /// An answer that arrived after the final saves would be lost. Clients are not read, so they make no new requests.
-  void await_paid_answers() {
-    const Budget budget(longest_wait_for_answers);
-    while (can_checkpoint() && paid_requests.awaits_answer(gettick_nocache()) && !budget.spent()) {
       commit();
       link_.flush();
       link_.receive();

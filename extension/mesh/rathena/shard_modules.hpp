@@ -4,7 +4,7 @@
 #include "scripts/announcements.hpp"
 #include "players/battleground_queues.hpp"
 #include "players/channels.hpp"
-#include "players/crossings.hpp"
+#include "players/departures.hpp"
 #include "hooks/databases_with_maps.hpp"
 #include "players/door_changes.hpp"
 #include "scripts/forwarded_commands.hpp"
@@ -18,6 +18,7 @@
 #include "players/private_airship.hpp"
 #include "players/recall_skills.hpp"
 #include "players/remote_maps.hpp"
+#include "players/script_warps.hpp"
 #include "players/sessions.hpp"
 #include "players/shop_search.hpp"
 #include "players/travel_commands.hpp"
@@ -29,7 +30,8 @@ inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Pla
   modules.push_back(std::make_unique<RemoteMaps>());
   modules.push_back(std::make_unique<DatabasesWithMaps>());
   modules.push_back(std::make_unique<Presence>());
-  modules.push_back(std::make_unique<Crossings>());
+  modules.push_back(std::make_unique<Departures>());
+  modules.push_back(std::make_unique<ScriptWarps>());
   modules.push_back(std::make_unique<GroupWarps>());
   modules.push_back(std::make_unique<Sessions>(players, scripts));
   modules.push_back(std::make_unique<DoorChanges>());

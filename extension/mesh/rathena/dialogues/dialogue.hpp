@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../dialogue_page.hpp"
-#include "../players/crossings.hpp"
+#include "../sql/suspended_runs.hpp"
 #include "possessions.hpp"
 #include "shop_window.hpp"
 
@@ -169,9 +169,7 @@ class Dialogue {
   };
 
   /// rAthena ends the dialogue when the next map has loaded.
-  static bool is_changing_maps(const map_session_data& sd) {
-    return block(sd).prev == nullptr || Crossings::is_pending(sd);
-  }
+  static bool is_changing_maps(const map_session_data& sd) { return block(sd).prev == nullptr; }
 
   static std::vector<std::string> queued_events(const map_session_data& sd) {
     std::vector<std::string> events;

@@ -13,15 +13,15 @@ namespace mesh {
 /// the moment when the main loop is about to call it.
 class ClientHolds {
  public:
-  /// Call from the first module's `baseline`. A client waits for as long as `is_held` says so.
+  /// Call from `Module::baseline`. A client waits for as long as any `is_held` says so.
   static void install(std::function<bool(const map_session_data&)> is_held) {
-    is_held_ = std::move(is_held);
-    stock_parse_ = default_func_parse;
+    reasons_.push_back(std::move(is_held));
+    follow();
   }
 
   /// Makes `current` work even if nothing holds clients.
   static void follow() {
-    if (!is_held_) install([](const map_session_data&) { return false; });
+    if (stock_parse_ == nullptr) stock_parse_ = default_func_parse;
   }
 
   /// The session whose packet or logout rAthena is handling, or 0.
@@ -29,7 +29,7 @@ class ClientHolds {
 
   /// `serve_sockets`, with the holds in force.
   static void serve(t_tick longest_wait) {
-    if (!is_held_) return serve_sockets(longest_wait);
+    if (stock_parse_ == nullptr) return serve_sockets(longest_wait);
     intercept_after(0);
     serve_sockets(longest_wait);
     if (session_isValid(next_) && session[next_]->func_parse == &intercept) session[next_]->func_parse = next_parse_;
@@ -53,7 +53,7 @@ class ClientHolds {
 
   static bool is_held(int32 fd) {
     const auto* sd = static_cast<const map_session_data*>(session[fd]->session_data);
-    return sd != nullptr && is_held_(*sd);
+    return sd != nullptr && std::any_of(reasons_.begin(), reasons_.end(), [sd](auto& holds) { return holds(*sd); });
   }
 
   /// rAthena parses the sessions in the order of their numbers.
@@ -117,7 +117,7 @@ class ClientHolds {
     if (has_pipe) dup2(ends[0], fd);
   }
 
-  static inline std::function<bool(const map_session_data&)> is_held_;
+  static inline std::vector<std::function<bool(const map_session_data&)>> reasons_;
   static inline ParseFunc stock_parse_ = nullptr;
   static inline RecvFunc stock_receive_ = nullptr;
   /// The session that has `intercept`, and its own parser.

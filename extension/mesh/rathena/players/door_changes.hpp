@@ -1,7 +1,7 @@
 // Lets a player whose door is closing cross to this same map-server, so that the change of doors is not a logout.
 #pragma once
 
-#include "crossings.hpp"
+#include "departures.hpp"
 
 namespace mesh {
 
@@ -28,7 +28,7 @@ class DoorChanges : public Module {
       const auto request = next++;
       const bool is_urgent = request->second;
       map_session_data* sd = map_charid2sd(request->first);
-      if (sd != nullptr && Crossings::awaits_paid_answer(*sd)) continue;
+      if (sd != nullptr && Departures::awaits_answer(*sd)) continue;
       requests_.erase(request);
       if (sd == nullptr || !can_cross(*sd) || (!is_urgent && is_busy(*sd, now))) continue;
       --allowance_;
@@ -43,7 +43,7 @@ class DoorChanges : public Module {
 
   static bool can_cross(const map_session_data& sd) {
     return relay.is_ready() && sd.state.pc_loaded && !sd.state.autotrade && session_isActive(sd.fd) &&
-           !Crossings::is_pending(sd) && !suspended_runs.holds(block(sd).id);
+           !Departures::is_pending(sd) && !suspended_runs.holds(block(sd).id);
   }
 
   /// Whether a loading screen would interrupt something that soon ends by itself.

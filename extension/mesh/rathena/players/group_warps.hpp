@@ -2,11 +2,11 @@
 #pragma once
 
 #include "../scripts/script_values.hpp"
-#include "crossings.hpp"
+#include "departures.hpp"
 
 namespace mesh {
 
-/// The players of running scripts are hidden from rAthena's command, and cross after their script, as with `warp`.
+/// Players who have a running script or await an answer are hidden from rAthena's command, and cross as with `warp`.
 class GroupWarps : public Module {
  public:
   void install() override {
@@ -57,7 +57,7 @@ class GroupWarps : public Module {
   static void wrap(const char* name, Rule rule) {
     wrap_script_command(name, [rule](ScriptCommand original, script_state* st) {
       std::deque<Hiding> hidden;
-      for (map_session_data* sd : players_of_running_scripts()) {
+      for (map_session_data* sd : players_who_must_wait()) {
         const std::optional<Target> target = rule(st, *sd);
         if (!target || remote_map_index(target->map) == 0) continue;
         if (move_player(*sd, target->map, target->x, target->y)) hidden.emplace_back(*sd, rule == &in_party);
@@ -66,8 +66,8 @@ class GroupWarps : public Module {
     });
   }
 
-  static std::set<map_session_data*> players_of_running_scripts() {
-    std::set<map_session_data*> players;
+  static std::set<map_session_data*> players_who_must_wait() {
+    std::set<map_session_data*> players = Departures::waiting_players();
     each_entry(st_db, [&](DBKey, DBData* data) {
       const auto* st = static_cast<const script_state*>(db_data2ptr(data));
       if (map_session_data* sd = st->state == RUN ? map_id2sd(st->rid) : nullptr) players.insert(sd);

@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "../../mail_mark.hpp"
+#include "../hooks/client_holds.hpp"
 #include "../hooks/link.hpp"
 
 namespace mesh {
@@ -13,6 +14,14 @@ namespace mesh {
 /// the player has left.
 class MailReceipts : public Module {
  public:
+  /// `Departures` holds the client once the request has been sent.
+  void baseline() override {
+    ClientHolds::install([this](const map_session_data& sd) {
+      return std::any_of(waiting_.begin(), waiting_.end(),
+                         [&](const Request& request) { return request.mark.character == sd.status.char_id; });
+    });
+  }
+
   /// The request waits until rAthena has handled the client's packets, because its mark must go first.
   void sent_frame(Frame& frame) override {
     if (frame.command() != command::take_attachment || is_sending_) return;
@@ -22,6 +31,7 @@ class MailReceipts : public Module {
     waiting_.push_back({MailMark{sd->status.account_id, frame.u32(2), frame.u32(6), parts},
                         std::string(reinterpret_cast<const char*>(frame.data()), frame.size())});
     frame.truncate(0);
+    ClientHolds::interrupt();
   }
 
   void before_frame(Frame& frame) override {
@@ -32,7 +42,7 @@ class MailReceipts : public Module {
     send(MailMark{sd->status.account_id, frame.u32(4), frame.u32(8), parts | MailMark::received}.frame());
   }
 
-  /// Crossings happen among the timers, and wait only for requests that have been sent.
+  /// Crossings happen after the timers, and wait only for requests that have been sent.
   void before_timers(std::int64_t) override { send_requests(); }
 
   bool before_commit() override {

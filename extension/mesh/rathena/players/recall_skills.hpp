@@ -1,7 +1,7 @@
 // Emergency Call and the skills that call a partner, parents or a child.
 #pragma once
 
-#include "crossings.hpp"
+#include "departures.hpp"
 #include "proxy_player.hpp"
 
 void clif_parse_UseSkillToId(int32 fd, map_session_data* sd);

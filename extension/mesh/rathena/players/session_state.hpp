@@ -9,6 +9,7 @@
 #include "session_switches.hpp"
 #include "session_variables.hpp"
 #include "stay.hpp"
+#include "unfinished_warp.hpp"
 
 namespace mesh {
 
@@ -52,6 +53,11 @@ class SessionState {
     return value;
   }
 
+  /// To be appended to an encoded session.
+  static std::string encode_warp(const map_session_data& sd, uint16 index, int16 x, int16 y) {
+    return Writer().message(warp, UnfinishedWarp::encode(sd, index, x, y)).bytes();
+  }
+
   /// Changes with whatever must be recorded in the same batch as its effects, except variables.
   static std::uint64_t signs(const map_session_data& sd) {
     Fingerprint print;
@@ -61,6 +67,7 @@ class SessionState {
     if (const TimerData* running = get_timer(sd.npc_timer_id)) print.add(running->tick);
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
     print.add(sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
+    if (const auto* to = Departures::destination_of(sd)) print.add(to->map, to->x, to->y);
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }
@@ -95,6 +102,7 @@ class SessionState {
       }
     }
     if (value.has(captcha)) captcha_.emplace(value.message(captcha));
+    if (value.has(warp)) warp_.emplace(value.message(warp));
     // A volunteer could otherwise skip the events that guard another shard's map.
     if (value.has(stay) && source != SessionSource::volunteer_shard) stay_.emplace(value.message(stay));
     for (const Reader& entry : value.messages(channel, most_channels)) {
@@ -144,10 +152,11 @@ class SessionState {
       sd.expiration_time = std::max<time_t>(expiry_, time(nullptr) + 1);
       pc_expire_check(&sd);
     }
+    if (warp_) warp_->finish(sd, source_);
   }
 
  private:
-  enum Field : std::uint32_t { switches = 1, expiry, channel, timer, variables, look, grants, stay, captcha };
+  enum Field : std::uint32_t { switches = 1, expiry, channel, timer, variables, look, grants, stay, captcha, warp };
 
   /// Leaves room in a message for the player's status changes.
   static constexpr std::size_t most_bytes = 48000;
@@ -183,6 +192,7 @@ class SessionState {
   std::optional<AttachedTimer> attached_timer_;
   std::optional<SessionCaptcha> captcha_;
   std::optional<Stay> stay_;
+  std::optional<UnfinishedWarp> warp_;
   time_t expiry_ = 0;
   std::vector<std::pair<std::string, std::int64_t>> timers_;
   std::vector<Membership> channels_;

@@ -3,7 +3,7 @@
 
 #include "../scripts/carried_scripts.hpp"
 #include "../scripts/scripts.hpp"
-#include "crossings.hpp"
+#include "departures.hpp"
 #include "door_changes.hpp"
 #include "../hooks/event_gate.hpp"
 #include "free_cell.hpp"
@@ -22,7 +22,7 @@ class Sessions : public Module {
  public:
   using Listener = std::function<void(map_session_data&)>;
 
-  /// Called when a player is about to cross, and still stands on the map. Only a player who crosses to this same
+  /// Called when a player is about to cross, and has not been freed yet. Only a player who crosses to this same
   /// map-server can still have a shop or a battleground team.
   static inline std::vector<Listener> on_departure;
   /// Called when a player logs out.
@@ -178,7 +178,10 @@ class Sessions : public Module {
     // Before the first map has loaded, the login events are still to come.
     if (!session.is_on_map && !session.arrival) return;
     if (!session.departure) depart(sd, session, false);
-    const Departure departure = *std::exchange(session.departure, std::nullopt);
+    Departure departure = *std::exchange(session.departure, std::nullopt);
+    if (!departure.player && !session.arrival) {
+      departure.session += SessionState::encode_warp(sd, sd.mapindex, block(sd).x, block(sd).y);
+    }
     Writer value;
     value.element(carry_field::session, departure.session);
     const bool is_own = !session.arrival || is_believed(session.arrival->state.source());
@@ -186,7 +189,7 @@ class Sessions : public Module {
     if (sd.state.pc_loaded) {
       value.message(carry_field::player, departure.player ? *departure.player : players_.state_of(sd));
     }
-    value.flag(carry_field::checks_cell, Crossings::wants_free_cell());
+    value.flag(carry_field::checks_cell, Departures::wants_free_cell());
     value.text(carry_field::online_friends, online_friends_of(sd));
     value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
     relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
@@ -278,8 +281,9 @@ class Sessions : public Module {
     const std::uint64_t signs = SessionState::signs(sd);
     const bool has_changed = std::exchange(session.signs, signs) != signs;
     if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
-      const Writer state = SessionState::encode(sd, session.stated_group, true);
-      SessionArrivals::put(session.key, state.bytes(), SessionSource::record);
+      std::string state = SessionState::encode(sd, session.stated_group, true).bytes();
+      if (const auto* to = Departures::destination_of(sd)) state += SessionState::encode_warp(sd, to->map, to->x, to->y);
+      SessionArrivals::put(session.key, state, SessionSource::record);
     }
   }
 

@@ -1,7 +1,7 @@
 // Keeps a player's place in a battleground team during a change of doors.
 #pragma once
 
-#include "crossings.hpp"
+#include "departures.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // `@` commands that run where they are typed, and need only facts about another shard.
 #pragma once
 
-#include "crossings.hpp"
+#include "departures.hpp"
 #include "proxy_player.hpp"
 
 namespace mesh {
@@ -43,7 +43,7 @@ class TravelCommands : public Module {
     if ((rules.forbids_warp_to && !is_free) || !rules.admits(*sd)) return answer(247, -1);
     if (map_getmapflag(block(*sd).m, MF_NOWARP) && !is_free) return answer(248, -1);
     if (!move_player(*sd, destination, x, y)) return answer(1, -1);
-    Crossings::ask_for_free_cell(*sd);
+    Departures::ask_for_free_cell(*sd);
     return answer(0, 0);
   }
 
@@ -93,9 +93,9 @@ int32 jail_across_shards(map_session_data* prisoner, Command command) {
   const int32 result = command();
   prisoner->mapindex = home;
   if (status_change_entry* sentence = prisoner->sc.getSCE(SC_JAILED)) {
-    Crossings::imprison(*prisoner, rnd() % 2 == 0 ? 24 : 49, 75);
     sentence->val3 = home;
     sentence->val4 = block(*prisoner).x | block(*prisoner).y << 16;
+    Departures::imprison(*prisoner, rnd() % 2 == 0 ? 24 : 49, 75);
   }
   return result;
 }

@@ -1,7 +1,7 @@
 // Script commands that need two things at once, of which one is on another shard.
 #pragma once
 
-#include "../players/crossings.hpp"
+#include "../players/departures.hpp"
 #include "forwarding.hpp"
 
 namespace mesh {
@@ -44,7 +44,7 @@ class FarPartners {
     const std::optional<Argument> name = argument_at(st, 0);
     if (!name || Whereabouts::of_npc(name->text).kind != Kind::elsewhere) return original(st);
     const map_session_data* sd = map_id2sd(st->rid);
-    if (sd != nullptr && Crossings::is_pending(*sd)) report_miss(*st, st->funcname, name->text);
+    if (sd != nullptr && Departures::is_pending(*sd)) report_miss(*st, st->funcname, name->text);
     return SCRIPT_CMD_SUCCESS;
   }
 
@@ -64,7 +64,7 @@ class FarPartners {
     map_session_data* sd = map_id2sd(id != 0 ? id : st->rid);
     if (sd == nullptr) return original(st);
     const bool has_left = !map_getmapflag(block(*sd).m, MF_NOTELEPORT) &&
-                          Crossings::move(*sd, destination, script_getnum(st, 4), script_getnum(st, 5), CLR_OUTSIGHT);
+                          Departures::move(*sd, destination, script_getnum(st, 4), script_getnum(st, 5), CLR_OUTSIGHT);
     push_result(st, has_left ? 0 : 1);
     return SCRIPT_CMD_SUCCESS;
   }

@@ -1,7 +1,7 @@
 // The script commands for instances, where the instance or its members are on other shards.
 #pragma once
 
-#include "../players/crossings.hpp"
+#include "../players/departures.hpp"
 #include "../state/instances.hpp"
 #include "instance_mirrors.hpp"
 #include "instance_requests.hpp"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../instance_list.hpp"
-#include "../players/crossings.hpp"
+#include "../players/departures.hpp"
 #include "far_instances.hpp"
 #include "instance_owner.hpp"
 
@@ -84,9 +84,9 @@ class InstanceCrossings : public Module {
   void before_timers(std::int64_t) override {
     for (auto arrival = arrivals_.begin(); arrival != arrivals_.end();) {
       map_session_data* sd = map_charid2sd(arrival->first);
-      const bool is_on_map = sd != nullptr && block(*sd).prev != nullptr;
-      if (is_on_map) finish(*sd, arrival->second);
-      arrival = is_on_map || gettick() >= arrival->second.deadline ? arrivals_.erase(arrival) : std::next(arrival);
+      const bool has_loaded = sd != nullptr && (block(*sd).prev != nullptr || Departures::is_pending(*sd));
+      if (has_loaded) finish(*sd, arrival->second);
+      arrival = has_loaded || gettick() >= arrival->second.deadline ? arrivals_.erase(arrival) : std::next(arrival);
     }
   }
 

@@ -1,0 +1,50 @@
+// The script command `warp` with a map of another shard.
+#pragma once
+
+#include "departures.hpp"
+
+namespace mesh {
+
+/// The rest of the script runs here, and sees its player at the destination.
+class ScriptWarps : public Module {
+ public:
+  void install() override {
+    wrap_script_command("warp", &warp);
+    for (const char* name : {"getmapxy", "strcharinfo"}) wrap_script_command(name, &answer_for_destination);
+  }
+
+ private:
+  static int32 warp(ScriptCommand original, script_state* st) {
+    map_session_data* sd = script_hasdata(st, 5) ? map_charid2sd(script_getnum(st, 5)) : map_id2sd(st->rid);
+    if (sd == nullptr) return original(st);
+    std::string destination = script_getstr(st, 2);
+    std::pair<int32, int32> cell{script_getnum(st, 3), script_getnum(st, 4)};
+    const bool is_return = destination == "SavePoint" || destination == "Save";
+    if (is_return) {
+      destination = sd->status.save_point.map;
+      cell = {sd->status.save_point.x, sd->status.save_point.y};
+    } else if (destination == "Random" && Departures::is_pending(*sd)) {
+      destination = mapindex_id2name(Departures::destination_of(*sd)->map);
+      cell = {0, 0};
+    }
+    const bool crosses = remote_map_index(destination) != 0 &&
+                         move_player(*sd, destination, cell.first, cell.second, is_return ? CLR_TELEPORT : CLR_OUTSIGHT);
+    return crosses ? SCRIPT_CMD_SUCCESS : original(st);
+  }
+
+  static int32 answer_for_destination(ScriptCommand original, script_state* st) {
+    map_session_data* sd = map_id2sd(st->rid);
+    const Departures::Destination* to = sd != nullptr ? Departures::destination_of(*sd) : nullptr;
+    if (to == nullptr) return original(st);
+    block_list& place = block(*sd);
+    const auto actual = std::make_tuple(place.m, place.x, place.y);
+    place.m = RemoteMaps::placeholder(mapindex_id2name(to->map));
+    place.x = to->x;
+    place.y = to->y;
+    const int32 result = original(st);
+    std::tie(place.m, place.x, place.y) = actual;
+    return result;
+  }
+};
+
+}  // namespace mesh
