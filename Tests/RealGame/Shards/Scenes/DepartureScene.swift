@@ -222,10 +222,11 @@ final class DepartureScene: ShardScene {
       try cast.arrive(ann, on: "geffen", upTo: Mesh.loadingLimit) {
         guard let mesh = cast.mesh else { return ann.send(packets) }
         let shard = try mesh.shard(of: ann.map)
-        let (process, count) = (try mesh.mapServer(of: shard), try mesh.home.frameCount(of: frame))
+        guard let host = mesh.serving(shard) else { throw LabError("no host serves \(shard)") }
+        let (process, count) = (try mesh.mapServer(of: shard), try host.frameCount(of: frame))
         try DepartureScene.withoutCharServer(cast) {
           ann.send(packets)
-          try mesh.wait(for: "frame \(frame)", every: 0.05) { try mesh.home.frameCount(of: frame) > count }
+          try cast.stage.loop.wait(for: "frame \(frame)", every: 0.05) { try host.frameCount(of: frame) > count }
           kill(process, signal)
           try mesh.wait(for: "the map-server's end", every: 0.05) { kill(process, 0) != 0 }
         }
