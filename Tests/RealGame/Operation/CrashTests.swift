@@ -133,12 +133,11 @@ struct CrashTests {
     try game.loop.wait(for: "the saved variable", every: 0.5) { try !mesh.rathena.query("SELECT 1 " + row).isEmpty }
     let (warp, known) = ("@parity gone warp geffen 119 59", try crashes().crashes.map(\.id).max() ?? 0)
     culprit.say(warp)
-    // A re-entry runs no load event, so the culprit warps again.
     try game.loop.wait(for: "the first crash", upTo: 180, every: 0.5) {
       try crashes().crashes.contains { $0.id > known }
     }
-    _ = try culprit.insist("zeny")
-    culprit.say(warp)
+    // The re-entry runs the load event only if a checkpoint has recorded the warp. Otherwise the culprit warps again.
+    if (try? culprit.insist("zeny")) != nil { culprit.say(warp) }
     let measure = try awaitMeasure()
     guard measure.player?.name == culprit.name else { throw LabError("the measure is: \(measure.sentence)") }
     try culprit.awaitDisconnect()
