@@ -77,13 +77,9 @@ import Wire
     #expect(found != nil)
   }
 
-  /// The search begins at a world that has shown the bug.
-  @Test(
-    .enabled(if: Sabotage.reachesTheCore),
-    arguments: [(.savesNotAwaited, 85), (.entryNotCommitted, 9)] as [(DoorBugs, UInt64)])
-  func savesThatTheNextBridgeRefusesAreSeen(bug: DoorBugs, first: UInt64) throws {
+  @Test(.enabled(if: Sabotage.reachesTheCore)) func anEntryThatIsNotStoredFirstLosesSaves() throws {
     let seed = try #require(
-      (first..<first + 300).first { GameSoak.run(seed: $0, kind: .economy, planted: bug).violation != nil })
+      (UInt64(9)...300).first { GameSoak.run(seed: $0, kind: .economy, planted: .entryNotCommitted).violation != nil })
     #expect(GameSoak.run(seed: seed, kind: .economy).violation == nil)
   }
 

@@ -13,8 +13,8 @@ struct OutageTests {
   let door = Made.doorID(1)
 
   /// The player plays at 1 through a door, and his map-server has asked all about him.
-  func stage(_ size: Int = CharStatus.usualSize) -> Rig {
-    var rig = Rig.stage(serving: 2)
+  func stage(_ size: Int = CharStatus.usualSize, _ change: (inout MultiplexerSettings) -> Void = { _ in }) -> Rig {
+    var rig = Rig.stage(serving: 2, change)
     rig.handle(.chosen(player, Made.map("map1")))
     rig.handle(.door(door, .enter(Made.doorPlayer(1))))
     rig.up(one, Rig.reign(1), Made.authRequest(player))

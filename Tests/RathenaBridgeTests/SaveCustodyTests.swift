@@ -14,8 +14,8 @@ import Wire
   private let save = Made.save(Made.player(1), value: 7, size: CharStatus.usualSize)
 
   /// The player has made `save` on shard 1 during an outage of the char-server.
-  private func outage() -> Rig {
-    var rig = OutageTests().stage()
+  private func outage(_ change: (inout MultiplexerSettings) -> Void = { _ in }) -> Rig {
+    var rig = OutageTests().stage(CharStatus.usualSize, change)
     rig.presence = rig.multiplexer.presence.sorted.map { .set($0) }
     rig.handle(.upstreamClosed)
     rig.up(one, Rig.reign(1), save)
@@ -77,6 +77,17 @@ import Wire
     next.up(one, Rig.reign(1), save)
     #expect(next.upstream == [save] && next.journal.isEmpty)
   }
+
+  #if MESH_PLANTED_BUGS
+    @Test(arguments: Departure.allCases)
+    func withoutTheRowTheNextBridgeRefusesThem(departure: Departure) {
+      var rig = outage { $0.planted = .savesNotAwaited }
+      depart(departure, &rig)
+      var next = nextBridge(after: rig)
+      next.up(one, Rig.reign(1), save)
+      #expect(next.journal.map(\.bytes) == [save])
+    }
+  #endif
 
   @Test(arguments: Departure.allCases)
   func thePlayerIsOnlineUntilTheSavesAreProven(departure: Departure) {
