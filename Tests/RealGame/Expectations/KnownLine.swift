@@ -38,7 +38,7 @@ extension KnownLine {
     #"\[Error\]: make_connection: connect failed \(socket #\d+, error 111: Connection refused\)!"#,
     because: "the char-server tries to reach the login-server every 10 s")
   /// When home's servers restart.
-  static let lostLinks: [Self] = [bridgeLost, charServerLost, loginServerLost, loginServerAway]
+  static let lostLinks: [Self] = [bridgeLost, charServerLost, loginServerLost]
   static let doorStalled: Self = Self(
     #"\[Error\]: connect_client: accept failed \(error 103: Software caused connection abort\)!"#,
     because: "with failover of home, the login-server drops a connection whose door is late with the player's address")

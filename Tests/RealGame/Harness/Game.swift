@@ -127,8 +127,8 @@ final class Game {
 
   func awaitLine(_ line: KnownLine) throws { try awaitLines([line]) }
 
-  private func awaitLines(_ lines: [KnownLine]) throws {
-    try loop.wait(for: "the lines \(lines.map(\.pattern))", every: 0.2) { complaints.contain(lines) }
+  private func awaitLines(_ lines: [KnownLine], upTo seconds: Double? = nil) throws {
+    try loop.wait(for: "the lines \(lines.map(\.pattern))", upTo: seconds, every: 0.2) { complaints.contain(lines) }
   }
 
   /// Whether the mesh has printed an error since the last test that the single map-server has not printed so far.
@@ -136,7 +136,7 @@ final class Game {
 
   private func sideEffects(expecting expected: [KnownLine], tolerating tolerated: [KnownLine]) -> [String] {
     // A server may notice a disturbance after the players have recovered from it. `take` reports what is still missing.
-    try? awaitLines(expected)
+    try? awaitLines(expected, upTo: 20)
     let found = complaints.take(expecting: expected, tolerating: tolerated)
     do {
       try coverage.note(allowed: found.allowed, printed: found.printed)
