@@ -13,37 +13,21 @@ package struct MapDoor {
   /// Limits the intents that one client can make its door report.
   private static let intentRate: Rate = Rate(4, burst: 16)
 
-  private enum Phase: Hashable {
-    /// Its first packet is not whole yet.
-    case greeting
-    /// The bridge is asked.
-    case asking
-    /// The bridge will be asked again.
-    case pausing
-    case opening
-    /// The first packet is sent, and he is not in yet.
-    case entering
-    case playing
-    /// The client has been sent to another door, and will close this connection.
-    case redirected
-    case ended
-  }
-
   private enum Side { case toClient, toServer }
 
   package let id: DoorID
   package let settings: MapDoorSettings
   package private(set) var counters: MapDoorCounters = MapDoorCounters()
   /// Known since the first packet.
-  package private(set) var player: DoorPlayer?
+  package var player: DoorPlayer? { entry.player }
   /// Whose map-server serves him, did so last, or is being reached.
-  package private(set) var reign: Reign?
+  package var reign: Reign? { entry.reign }
 
   /// Whether the bridge understands `ClientIntent.typed`.
   package var reportsTypedText: Bool = false
   var inspector: PacketInspector?
 
-  private var phase: Phase = .greeting
+  private var entry: ServerEntry
   private var ofClient: FrameCutter
   private var ofServer: FrameCutter
   /// Whose bytes pass as they come, because nobody can cut them.
@@ -53,12 +37,6 @@ package struct MapDoor {
   /// As it came; each map-server gets it.
   private var first: [UInt8] = []
   private var early: [UInt8] = []
-  /// The client has been let into the game.
-  private var isIn: Bool = false
-  /// It comes from another door, and has not been let in here yet.
-  private var isArriving: Bool = false
-  /// The session began at another door.
-  private var isResumed: Bool = false
   /// Bytes that have come from the client, and on the current stream.
   private var consumed: (client: UInt64, server: UInt64) = (0, 0)
   /// It has been told that it may go.
@@ -72,17 +50,12 @@ package struct MapDoor {
   /// When the client asked for the time; nil: the map-server has said something since.
   private var unansweredSince: UInt64?
   private var standing: Standing = Standing()
-  /// While there is no map-server.
-  private var limbo: Limbo?
-  private var isBridgeAway: Bool = false
   /// Since when he is to leave his map-server.
   private var movesSince: UInt64?
   private var losses: (since: UInt64, count: Int) = (0, 0)
   private var intentBudget: Allowance = Allowance()
   /// Separate, so that chat cannot crowd out a request.
   private var typedBudget: Allowance = Allowance()
-  /// Timers of earlier lives are late.
-  private var life: UInt32 = 0
 
   /// - Parameter packets: of the client's version (`FrameTable.client`). Without them bytes pass as they come, and he is never
   ///   re-entered. `fromClient` has the lengths of the client's packets where they differ.
@@ -91,6 +64,7 @@ package struct MapDoor {
   ) {
     self.id = id
     self.settings = settings
+    entry = ServerEntry(id: id, settings: settings)
     inspector = settings.checks.map(PacketInspector.init)
     isClientRaw = packets == nil
     isServerRaw = packets == nil
@@ -100,7 +74,8 @@ package struct MapDoor {
 
   package mutating func handle(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {
     guard phase != .ended else { return }
-    guard phase != .redirected else { return awaitClose(input, into: &effects) }
+    defer { if phase == .ended { early = [] } }
+    guard phase != .redirected else { return entry.awaitClose(input, into: &effects) }
     switch input {
     case .client(let bytes):
       let wasUnreadable = isUnreadable
@@ -108,14 +83,10 @@ package struct MapDoor {
       if isUnreadable, !wasUnreadable { effects.reports.append(.intent(.unreadable)) }
       if inspector?.expels == true { expel(into: &effects) }
     case .expel: expel(into: &effects)
-    case .clientClosed: end(.clientClosed, into: &effects)
+    case .clientClosed: entry.end(.clientClosed, into: &effects)
     case .resume(let session): resume(session, now: now, into: &effects)
-    case .serverTakenOver:
-      guard phase == .opening, isResuming, let player else { return }
-      (phase, limbo) = (.playing, nil)
-      effects.reports.append(.tookOver(player))
-      effects.events.append(.resumed(keptStream: true))
-    case .serverPassedOn: end(.passedOn, into: &effects)
+    case .serverTakenOver: entry.serverTakenOver(into: &effects)
+    case .serverPassedOn: entry.end(.passedOn, into: &effects)
     case .verdict(let verdict): receive(verdict, now: now, into: &effects)
     case .serverOpened: openServer(now: now, into: &effects)
     case .server(let bytes): receiveOfServer(bytes, now: now, into: &effects)
@@ -123,14 +94,12 @@ package struct MapDoor {
     case .move(let isUrgent):
       movesSince = movesSince ?? now.monotonic
       leaveServer(isUrgent: isUrgent, now: now, into: &effects)
-    case .bridgeClosed: isBridgeAway = true
+    case .bridgeClosed: entry.bridgeClosed()
     case .bridgeOpened:
-      isBridgeAway = false
-      waitAnew(now)
-      guard let player else { return }
-      effects.reports.append(limbo?.question ?? (isResumed ? .tookOver(player) : .holds(player)))
+      entry.bridgeOpened(now: now, into: &effects)
       if isUnreadable { effects.reports.append(.intent(.unreadable)) }
-    case .deadline(let timer): fire(timer, now: now, into: &effects)
+    case .deadline(let timer):
+      if entry.fire(timer, lastHeard: lastHeard, now: now, into: &effects) { leaveServer(now: now, into: &effects) }
     }
   }
 
@@ -142,7 +111,7 @@ package struct MapDoor {
   var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
 
   var isMovable: Bool {
-    player != nil && !isClientRaw && !isServerRaw && !isArriving && !isResuming && phase != .redirected
+    player != nil && !isClientRaw && !isServerRaw && !entry.isArriving && !isResuming && phase != .redirected
       && phase != .ended
   }
 
@@ -151,16 +120,16 @@ package struct MapDoor {
     (consumed.client &- UInt64(ofClient.remainder.count), consumed.server &- UInt64(ofServer.remainder.count))
   }
 
-  /// Neither the owner nor the bridge has confirmed that the session may continue here.
-  var isResuming: Bool { if case .claim? = limbo?.question { true } else { false } }
+  var isResuming: Bool { entry.isResuming }
+  private var phase: ServerEntry.Phase { entry.phase }
 
   /// Nil while no other door could continue the session.
   var checkpoint: DoorCheckpoint? {
-    guard isIn, isMovable, !isLeaving, let reign, let place else { return nil }
+    guard entry.isIn, isMovable, !isLeaving, let reign, let place else { return nil }
     var checkpoint = DoorCheckpoint(reign: reign, place: place)
     (checkpoint.isDead, checkpoint.isServed) = (standing.isDead, isServed)
     (checkpoint.isLoading, checkpoint.isRepeatingLogin) = (isLoading, isRepeatingLogin)
-    if case .reenter(_, let from, let goal, let isDead, _)? = limbo?.question {
+    if case .reenter(_, let from, let goal, let isDead, _)? = entry.limbo?.question {
       (checkpoint.reign, checkpoint.place, checkpoint.isDead) = (from, goal, isDead)
     }
     return checkpoint
@@ -172,17 +141,7 @@ package struct MapDoor {
 
   /// For whoever looks for a mistake.
   package var situation: String {
-    "door \(phase) at \(reign.map { "\($0)" } ?? "no map-server"), in \(isIn), loads \(isLoading), leaves \(isLeaving), limbo \(limbo.map { "\($0)" } ?? "none")"
-  }
-
-  private mutating func end(_ reason: MapDoorEnd, into effects: inout MapDoorEffects) {
-    guard phase != .ended else { return }
-    if phase == .opening || phase == .entering || phase == .playing { effects.closesServer = true }
-    phase = .ended
-    effects.closesClient = reason
-    if player != nil { effects.reports.append(.closed) }
-    limbo = nil
-    early = []
+    "door \(phase) at \(reign.map { "\($0)" } ?? "no map-server"), in \(entry.isIn), loads \(isLoading), leaves \(isLeaving), limbo \(entry.limbo.map { "\($0)" } ?? "none")"
   }
 
   private mutating func expel(into effects: inout MapDoorEffects) {
@@ -194,7 +153,7 @@ package struct MapDoor {
         writer.u8(ClientPacket.dismissedByStaff)
       }
     }
-    end(.expelled, into: &effects)
+    entry.end(.expelled, into: &effects)
   }
 
   /// One message for the client or the map-server with all that `body` writes; none when it writes nothing.
@@ -217,7 +176,7 @@ package struct MapDoor {
     switch phase {
     case .greeting: greet(bytes, now: now, into: &effects)
     case .playing,
-      .entering where !isIn && !awaitsFirstAnswer:
+      .entering where !entry.isIn && !entry.awaitsFirstAnswer:
       write(.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
           guard door.mayPass(packet, now: now) else { return }
@@ -226,7 +185,7 @@ package struct MapDoor {
         door.counters.toServer &+= UInt64(writer.count)
       }
       leaveSilentServer(now: now, into: &effects)
-    case _ where isIn:
+    case _ where entry.isIn:
       // An answer is never longer than its question.
       write(.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
@@ -252,7 +211,7 @@ package struct MapDoor {
     ofClient = FrameCutter(table: cutter.table)
     do {
       try cutter.cut(bytes) { packet in
-        guard inspector?.passes(packet, isIn: isIn, at: lastHeard) ?? true else { return }
+        guard inspector?.passes(packet, isIn: entry.isIn, at: lastHeard) ?? true else { return }
         reportIntent(in: packet, into: &effects)
         body(&self, packet, &effects)
       }
@@ -264,7 +223,7 @@ package struct MapDoor {
       isClientRaw = true
       noteFault(error, into: &effects)
       // Nobody could find the end of his limbo.
-      guard limbo == nil || !isIn else { return end(.serverLost, into: &effects) }
+      guard entry.limbo == nil || !entry.isIn else { return entry.end(.serverLost, into: &effects) }
       cutter.remainder.withUnsafeBytes { body(&self, $0, &effects) }
     }
   }
@@ -304,14 +263,13 @@ package struct MapDoor {
       door.first.append(contentsOf: packet)
       // Of an unknown version a part may have come. If it is something else, the bridge knows no such player.
       guard let player = door.first.withUnsafeBytes({ try? ClientPacket.player(inFirst: $0) }) else { return }
-      door.player = player
-      door.beginToEnter(player, now: now, into: &effects)
+      door.entry.beginToEnter(player, now: now, into: &effects)
     }
   }
 
   /// Until his first map-server is there.
   private mutating func keep(_ packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
-    guard early.count + packet.count <= MapDoor.earlyLimit else { return end(.tooMuch, into: &effects) }
+    guard early.count + packet.count <= MapDoor.earlyLimit else { return entry.end(.tooMuch, into: &effects) }
     early.append(contentsOf: packet)
   }
 
@@ -354,14 +312,14 @@ package struct MapDoor {
     _ bytes: UnsafeRawBufferPointer, now: Now, into effects: inout MapDoorEffects
   ) {
     guard phase == .entering || phase == .playing else { return }
-    if awaitsFirstAnswer, !early.isEmpty { sendToServer(early, into: &effects) }
-    limbo?.hasHeardServer = true
+    if entry.awaitsFirstAnswer, !early.isEmpty { sendToServer(early, into: &effects) }
+    entry.serverHeard()
     consumed.server &+= UInt64(bytes.count)
     serverLastHeard = now.monotonic
     inspector?.noteHostOutput(bytes.count, at: now.monotonic)
     unansweredSince = nil
     // A re-entry adds 0091 and 007f to what it has held.
-    let room = ofServer.remainder.count + bytes.count + (limbo?.held.count ?? 0) + 28
+    let room = ofServer.remainder.count + bytes.count + (entry.limbo?.held.count ?? 0) + 28
     write(.toClient, upTo: room, into: &effects) { door, writer, effects in
       door.cutOfServer(bytes, now: now, into: &writer, &effects)
       door.counters.toClient &+= UInt64(writer.count)
@@ -379,7 +337,7 @@ package struct MapDoor {
       try cutter.cut(bytes) { bytes in
         // An earlier packet may have ended this map-server's time.
         guard phase == .entering || phase == .playing, let packet = try? Frame(bytes, table: table) else { return }
-        if isIn || isArriving, phase == .entering, !settings.breaks(.entryNotHidden) {
+        if entry.isIn || entry.isArriving, phase == .entering, !settings.breaks(.entryNotHidden) {
           return receiveBeforeEntry(packet, now: now, into: &writer, &effects)
         }
         if pass(packet, now: now, into: &effects) { writer.append(bytes) }
@@ -387,7 +345,7 @@ package struct MapDoor {
       if phase == .entering || phase == .playing { ofServer = cutter }
     } catch {
       guard phase == .entering || phase == .playing else { return }
-      if isIn || isArriving, phase == .entering { return end(.serverLost, into: &effects) }
+      if entry.isIn || entry.isArriving, phase == .entering { return entry.end(.serverLost, into: &effects) }
       isServerRaw = true
       inspector?.noteOfHost(error, at: now.monotonic)
       noteFault(error, into: &effects)
@@ -421,54 +379,31 @@ package struct MapDoor {
     return inspector?.passesFromHost(packet, at: now.monotonic) ?? true
   }
 
-  // MARK: Entering a map-server
-
-  private mutating func beginToEnter(_ player: DoorPlayer, now: Now, into effects: inout MapDoorEffects) {
-    let until = now.monotonic &+ settings.enterLimit
-    let limbo = Limbo(cause: nil, since: now.monotonic, until: until, question: .enter(player), dismissal: [])
-    begin(limbo, into: &effects)
-  }
+  // MARK: Changing map-servers
 
   /// The end of a loading screen may have passed the old door after the checkpoint, so the client is not taken to be loading.
   private mutating func resume(_ session: ResumedSession, now: Now, into effects: inout MapDoorEffects) {
     guard phase == .greeting, !isClientRaw,
       let player = session.first.withUnsafeBytes({ try? ClientPacket.player(inFirst: $0) })
-    else { return end(.refused, into: &effects) }
-    (self.player, first, reign) = (player, session.first, session.checkpoint.reign)
-    (isIn, isResumed, isRepeatingLogin) = (true, true, session.checkpoint.isRepeatingLogin)
+    else { return entry.end(.refused, into: &effects) }
+    (first, isRepeatingLogin) = (session.first, session.checkpoint.isRepeatingLogin)
     (lastHeard, serverLastHeard) = (now.monotonic, now.monotonic)
     standing.restore(session, now: now)
-    let until = now.monotonic &+ settings.limboLimit
-    limbo = Limbo(
-      cause: .lost, since: now.monotonic, until: until, question: .claim(player, from: session.door), dismissal: [])
-    arm(.limit, at: until, into: &effects)
-    guard session.checkpoint.isServed else { return ask(into: &effects) }
-    phase = .opening
-    effects.opensServer = reign
-  }
-
-  private mutating func begin(_ limbo: Limbo, into effects: inout MapDoorEffects) {
-    self.limbo = limbo
-    life &+= 1
-    arm(.limit, at: limbo.until, into: &effects)
-    ask(into: &effects)
-  }
-
-  /// Time in which nobody could have let him in does not count. A newcomer gives up by himself.
-  private mutating func waitAnew(_ now: Now) {
-    if isIn { limbo?.until = now.monotonic &+ settings.limboLimit }
+    entry.resume(session, of: player, now: now, into: &effects)
   }
 
   /// He is in the game, and a replacement would not be noticed by him.
   private func canReturn(_ now: Now) -> Bool {
-    phase == .playing && isIn && !isClientRaw && !isServerRaw && !isLeaving && standing.map != nil
+    phase == .playing && entry.isIn && !isClientRaw && !isServerRaw && !isLeaving && standing.map != nil
       && now.monotonic &- lastHeard < settings.silence
   }
 
   private mutating func beginLimbo(
     _ cause: LimboCause, place: DoorPlace? = nil, dismissal: [UInt8] = [], now: Now, into effects: inout MapDoorEffects
   ) {
-    guard let player, let reign, let place = place ?? standing.place else { return end(.serverLost, into: &effects) }
+    guard let player, let reign, let place = place ?? standing.place else {
+      return entry.end(.serverLost, into: &effects)
+    }
     let isDead = cause != .crossing && standing.isDead
     let question = DoorReport.reenter(player, from: reign, place: place, isDead: isDead, cause: cause)
     counters.limbos &+= 1
@@ -476,97 +411,41 @@ package struct MapDoor {
     unansweredSince = nil
     effects.events.append(.limbo(cause, silence: now.monotonic &- serverLastHeard))
     let until = now.monotonic &+ settings.limboLimit
-    begin(
+    entry.begin(
       Limbo(cause: cause, since: now.monotonic, until: until, question: question, dismissal: dismissal), into: &effects)
-  }
-
-  private mutating func ask(into effects: inout MapDoorEffects) {
-    guard let limbo else { return }
-    phase = .asking
-    effects.reports.append(limbo.question)
   }
 
   private mutating func receive(_ verdict: DoorVerdict, now: Now, into effects: inout MapDoorEffects) {
     switch verdict {
-    case .refused: sendAway(.refused, into: &effects)
+    case .refused: entry.sendAway(.refused, into: &effects)
     case .route(let reign, let map):
-      guard phase == .asking else { return }
-      self.reign = reign
-      limbo?.map = map
-      // Whoever closed it, that is settled. If this map-server fails too, he has simply lost it.
-      limbo?.dismissal = []
-      if case .reenter(let player, let from, let place, let isDead, _)? = limbo?.question {
-        limbo?.question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
-      }
-      limbo?.hasHeardServer = false
-      limbo?.held = []
       // What he was to leave he has left.
-      movesSince = nil
-      phase = .opening
-      effects.opensServer = reign
+      if entry.route(to: reign, map: map, into: &effects) { movesSince = nil }
     case .leave(let atOnce):
       // The bridge repeats this every second.
       guard canReturn(now), atOnce || movesSince == nil else { return }
       movesSince = movesSince ?? now.monotonic
       leaveServer(isUrgent: atOnce, now: now, into: &effects)
     case .resume(let from, let place, let isDead):
-      guard phase == .asking, !isIn, !isServerRaw, let player else { return }
-      isArriving = true
-      limbo?.question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
-    case .redirect(let address, let place):
-      guard phase == .asking, isIn else { return }
-      write(.toClient, upTo: ClientPacket.otherServerSize, into: &effects) { _, writer, _ in
-        writer.otherServerPacket(place, address)
-      }
-      (phase, limbo) = (.redirected, nil)
-      effects.events.append(.redirected(address))
-      life &+= 1
-      arm(.limit, at: now.monotonic &+ settings.redirectLimit, into: &effects)
+      if !isServerRaw { entry.arrive(from: from, place: place, isDead: isDead) }
+    case .redirect(let address, let place): entry.redirect(to: address, place, now: now, into: &effects)
     case .granted:
       guard phase == .asking, isResuming else { return }
       effects.events.append(.resumed(keptStream: false))
       beginLimbo(.lost, now: now, into: &effects)
-    case .notYet where isResuming:
-      guard phase == .asking, let since = limbo?.since else { return }
-      guard now.monotonic &- since < settings.claimLimit else { return end(.heldElsewhere, into: &effects) }
-      limbo?.pauses = 0
-      pause(now: now, into: &effects)
-    case .notYet, .outage:
-      guard phase == .asking else { return }
-      if verdict == .outage { waitAnew(now) }
-      if isIn { ask(into: &effects) } else { end(.limboTooLong, into: &effects) }
+    case .notYet where isResuming: entry.retryClaim(now: now, into: &effects)
+    case .notYet, .outage: entry.retry(isOutage: verdict == .outage, now: now, into: &effects)
     }
-  }
-
-  /// Like a stock map-server, the door leaves it to a redirected client to close first.
-  private mutating func awaitClose(_ input: MapDoorInput, into effects: inout MapDoorEffects) {
-    switch input {
-    case .clientClosed: end(.clientClosed, into: &effects)
-    case .deadline(let timer) where timer.token == life: end(.left, into: &effects)
-    default: break
-    }
-  }
-
-  /// He hears what his map-server had to say last.
-  private mutating func sendAway(_ reason: MapDoorEnd, into effects: inout MapDoorEffects) {
-    if let dismissal = limbo?.dismissal, !dismissal.isEmpty {
-      write(.toClient, upTo: dismissal.count, into: &effects) { _, writer, _ in writer.append(dismissal) }
-    }
-    end(reason, into: &effects)
   }
 
   private mutating func openServer(now: Now, into effects: inout MapDoorEffects) {
-    guard phase == .opening else { return }
-    phase = .entering
+    guard entry.serverOpened() else { return }
     ofServer = FrameCutter(table: ofServer.table)
     consumed.server = 0
-    sendToServer(isIn || !isServerRaw ? first : first + early, into: &effects)
+    sendToServer(entry.isIn || !isServerRaw ? first : first + early, into: &effects)
     // Nobody will see him being let in.
     if isServerRaw { enterWorld(now: now, into: &effects) }
   }
-
-  /// rAthena closes a connection whose first read has more than the first packet, so `early` waits for its answer.
-  private var awaitsFirstAnswer: Bool { phase == .entering && !isIn && limbo?.hasHeardServer == false }
 
   private mutating func sendToServer(_ bytes: [UInt8], into effects: inout MapDoorEffects) {
     write(.toServer, upTo: bytes.count, into: &effects) { door, writer, _ in
@@ -576,24 +455,16 @@ package struct MapDoor {
   }
 
   private mutating func loseServer(now: Now, into effects: inout MapDoorEffects) {
-    switch phase {
-    case .opening where isResuming: ask(into: &effects)
-    case .opening, .entering:
-      // A map-server that has answered a newcomer has used up his login.
-      guard isIn || isArriving || limbo?.hasHeardServer == false else { return end(.serverLost, into: &effects) }
-      pause(now: now, into: &effects)
-    case .playing:
-      if isLeaving { return end(.left, into: &effects) }
-      guard canReturn(now) else {
-        let isSilent = now.monotonic &- lastHeard >= settings.silence
-        return end(isSilent ? .silent : .serverLost, into: &effects)
-      }
-      if now.monotonic &- losses.since >= settings.lossSpan { losses = (now.monotonic, 0) }
-      losses.count += 1
-      guard losses.count <= settings.lossLimit else { return end(.lostTooOften, into: &effects) }
-      beginLimbo(.lost, now: now, into: &effects)
-    case .greeting, .asking, .pausing, .redirected, .ended: break
+    guard phase == .playing else { return entry.serverClosed(now: now, into: &effects) }
+    if isLeaving { return entry.end(.left, into: &effects) }
+    guard canReturn(now) else {
+      let isSilent = now.monotonic &- lastHeard >= settings.silence
+      return entry.end(isSilent ? .silent : .serverLost, into: &effects)
     }
+    if now.monotonic &- losses.since >= settings.lossSpan { losses = (now.monotonic, 0) }
+    losses.count += 1
+    guard losses.count <= settings.lossLimit else { return entry.end(.lostTooOften, into: &effects) }
+    beginLimbo(.lost, now: now, into: &effects)
   }
 
   /// It hangs, or the way to it does. A client would give up too.
@@ -603,32 +474,25 @@ package struct MapDoor {
     loseServer(now: now, into: &effects)
   }
 
-  private mutating func pause(now: Now, into effects: inout MapDoorEffects) {
-    phase = .pausing
-    let pauses = limbo?.pauses ?? 0
-    limbo?.pauses = pauses + 1
-    arm(.pause, at: now.monotonic &+ settings.pause << min(pauses, 4), into: &effects)
-  }
-
   /// The map-server that is being entered, until it has let him in.
   private mutating func receiveBeforeEntry(
     _ packet: Frame, now: Now, into writer: inout Writer, _ effects: inout MapDoorEffects
   ) {
     switch packet.command {
-    case ClientPacket.accountID where isIn: break
-    case ClientPacket.accepted where isArriving:
-      writer.append(limbo?.held ?? [])
+    case ClientPacket.accountID where entry.isIn: break
+    case ClientPacket.accepted where entry.isArriving:
+      writer.append(entry.limbo?.held ?? [])
       if pass(packet, now: now, into: &effects) { writer.append(packet.bytes) }
     case ClientPacket.dismissal where (try? packet.u8(at: 2)) == ClientPacket.dismissedByStaff:
       // The extension keeps this character out.
       writer.append(packet.bytes)
-      end(.refused, into: &effects)
+      entry.end(.refused, into: &effects)
     case ClientPacket.dismissal:
       // The one before it has not let go of him, or the login is used up: the bridge makes another.
       effects.closesServer = true
-      pause(now: now, into: &effects)
+      entry.pause(now: now, into: &effects)
     case ClientPacket.accepted:
-      guard let map = limbo?.map, let held = limbo?.held else { return }
+      guard let map = entry.limbo?.map, let held = entry.limbo?.held else { return }
       try? standing.note(packet, account: player?.key.account ?? 0, now: now)
       standing.map = map
       // What a client gets at every change of map, and the time of another machine.
@@ -638,25 +502,19 @@ package struct MapDoor {
       enterWorld(now: now, into: &effects)
     default:
       guard inspector?.passesFromHost(packet, at: now.monotonic) ?? true else { return }
-      guard let held = limbo?.held, held.count + packet.count <= MapDoor.heldLimit else {
-        return end(.tooMuch, into: &effects)
-      }
-      limbo?.held.append(contentsOf: packet.bytes)
+      entry.hold(packet, into: &effects)
     }
   }
 
   private mutating func enterWorld(now: Now, into effects: inout MapDoorEffects) {
-    phase = .playing
-    isRepeatingLogin = isIn || isArriving
-    isArriving = false
-    isIn = true
+    isRepeatingLogin = entry.isIn || entry.isArriving
     isLoading = true
-    if standing.map == nil { standing.map = limbo?.map }
-    if let limbo, let cause = limbo.cause {
+    if standing.map == nil { standing.map = entry.limbo?.map }
+    if let limbo = entry.limbo, let cause = limbo.cause {
       counters.reentries &+= 1
       effects.events.append(.reentered(cause, after: now.monotonic &- limbo.since))
     }
-    limbo = nil
+    entry.complete()
     early = []
     if movesSince != nil { leaveServer(now: now, into: &effects) }
   }
@@ -666,65 +524,16 @@ package struct MapDoor {
     guard let since = movesSince else { return }
     guard canReturn(now) else {
       // As when a stock server stops: he is saved, and logs in again.
-      if isUrgent, phase == .playing { end(isLeaving ? .left : .serverLost, into: &effects) }
+      if isUrgent, phase == .playing { entry.end(isLeaving ? .left : .serverLost, into: &effects) }
       return
     }
     if !isUrgent, let fight = standing.lastFight, now.monotonic &- fight < settings.quiet,
       now.monotonic &- since < settings.moveLimit
     {
       effects.events.append(.movePostponed)
-      return arm(.move, at: fight &+ settings.quiet, into: &effects)
+      return entry.arm(.move, at: fight &+ settings.quiet, into: &effects)
     }
     effects.closesServer = true
     beginLimbo(.moved, now: now, into: &effects)
   }
-
-  private mutating func arm(_ timer: MapDoorTimer, at: UInt64, into effects: inout MapDoorEffects) {
-    effects.deadlines.append(
-      Deadline(at: at, timer: Timer(kind: timer.rawValue, subject: id.number, token: life)))
-  }
-
-  private mutating func fire(_ timer: Timer, now: Now, into effects: inout MapDoorEffects) {
-    guard timer.token == life else { return }
-    switch MapDoorTimer(rawValue: timer.kind) {
-    case .limit where limbo != nil: endLimbo(now: now, into: &effects)
-    case .pause where phase == .pausing: ask(into: &effects)
-    case .move: leaveServer(now: now, into: &effects)
-    default: break
-    }
-  }
-
-  private mutating func endLimbo(now: Now, into effects: inout MapDoorEffects) {
-    if isBridgeAway { waitAnew(now) }
-    guard let until = limbo?.until, now.monotonic < until else { return sendAway(.limboTooLong, into: &effects) }
-    // A client that plays asks for the time.
-    if isIn, now.monotonic &- lastHeard >= settings.silence { return end(.silent, into: &effects) }
-    arm(.limit, at: until, into: &effects)
-  }
-}
-
-/// A player's time without a map-server.
-private struct Limbo {
-  /// Nil for one who comes for the first time.
-  let cause: LimboCause?
-  let since: UInt64
-  /// When it has lasted too long.
-  var until: UInt64
-  /// To be put again to a bridge that has not heard it.
-  var question: DoorReport
-  /// 0081 as it came: he gets it if he was meant.
-  var dismissal: [UInt8]
-  var pauses: UInt64 = 0
-  /// Where the bridge lets him come back.
-  var map: LinkMapName?
-  /// The map-server that is being entered has said something.
-  var hasHeardServer: Bool = false
-  /// What it says before it lets him in.
-  var held: [UInt8] = []
-}
-
-private enum MapDoorTimer: UInt8 {
-  case limit = 1
-  case pause = 2
-  case move = 3
 }
