@@ -1,84 +1,12 @@
-package import RathenaFirewall
+import RathenaFirewall
 package import RathenaProtocol
 package import Wire
-
-package enum BridgeInput {
-  /// Opens the link to the char-server.
-  case begin
-  /// This host has gained or lost the right to serve.
-  case serve(Bool)
-  case dialect(LinkDialect)
-  case world([ServedShard], WorldRules)
-  /// The register or the steward may name a new owner.
-  case ownerChanged(ShardID)
-  /// An encoded `CharLinkMessage.FromHost`.
-  case message(UnsafeRawBufferPointer, from: HostID)
-  case linkUp(HostID)
-  /// The certificate or the link revision of a host may have changed.
-  case hostChanged(HostID)
-  case linkDown(HostID)
-  /// Comes once a second.
-  case site(DoorSite)
-  /// This node is about to stop.
-  case ending
-  /// The operator returns to plain rAthena. See `GameClosure`.
-  case close
-  /// The shell has probed one of `addressesToProbe`.
-  case probed(LinkAddress, isOpen: Bool)
-  /// Kills the map-server that `drillTarget` has named.
-  case drill(Reign)
-  case firewall(FirewallInput)
-  case block(BlockOrder)
-  /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
-  case checkDatabase
-  /// Answers `BridgeEvent.databaseCheck`.
-  case database(DatabaseState)
-  /// See `MultiplexerInput.storedMail`.
-  case storedMail([MailStamp])
-  case probeServers
-  /// See `GameCut`. The number must be new.
-  case beginCut(UInt64)
-  case endCut(UInt64)
-  case deadline(Timer)
-}
-
-package enum BridgeEvent: Sendable {
-  case multiplexer(MultiplexerEvent)
-  case active(Bool)
-  case refusedSave(RefusedSave)
-  /// A host has sent a message that its certificate does not allow.
-  case missingRole(HostID, Roles)
-  /// For the shell, from a host with the host role.
-  case request(topic: UInt8, from: HostID, [UInt8])
-  case doorPort(HostID, isOpen: Bool)
-  /// The count of players who were sent to a door that is not known to work for them has reached a power of two.
-  case unprovenDoor(LinkAddress, count: UInt64)
-  /// All players are back, or the time is up.
-  case drilled(Drill)
-  case firewall(FirewallEffect)
-  /// The shell is to check the char-server's database now. No second one comes before the answer.
-  case databaseCheck
-  case cut(UInt64, CutEvent)
-}
-
-/// A refused save, for the operator's journal.
-package struct RefusedSave: Sendable {
-  package var reign: Reign
-  package var refusal: FrameRefusal
-  /// As far as the frame names them.
-  package var account: UInt32?
-  package var character: UInt32?
-  package var frame: [UInt8]
-}
 
 /// The bridge role: it admits the messages of hosts to the multiplexer, and connects that to the char-server, the doors and
 /// the state of the shard `@bridge`.
 package struct Bridge {
   /// Lower kinds belong to the multiplexer.
   private enum TimerKind: UInt8 { case keepTaken = 100, charServer, drill, cut }
-
-  /// How often progress is written. A restarted bridge receives at most this much twice.
-  private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
 
   package private(set) var multiplexer: Multiplexer
   package private(set) var isActive: Bool = false
@@ -89,26 +17,11 @@ package struct Bridge {
   private var output: MultiplexerEffects = MultiplexerEffects(buffer: MessageBuffer(capacity: 4 << 10))
   private var charServer: CharServerLink = CharServerLink()
   private var streams: HostStreams = HostStreams()
-  private var histories: [HostID: SaveHistory] = [:]
-  private var doors: DoorDirectory = DoorDirectory()
-  private var spares: SpareDoorOrders = SpareDoorOrders()
-  /// By account, as this host's char door saw them.
-  private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
-  private var unprovenChoices: UInt64 = 0
+  private var admission: HostAdmission = HostAdmission()
+  private var outgoing: BridgeOutput = BridgeOutput()
+  private var doors: BridgeDoors = BridgeDoors()
   private var isEnding: Bool = false
-  /// What the multiplexer was last told of each host.
-  private var trust: [HostID: HostTrust] = [:]
-  /// Hosts with players at their doors.
-  private var doorHosts: Set<HostID> = []
-  /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
-  private var deferred: [HostID: MessageQueue] = [:]
-  private var waitsForLease: Bool = false
   private var moves: PlannedMoves = PlannedMoves()
-  private var commitGate: CommitGate = CommitGate()
-  /// Acknowledged sequences that are not yet in the bridge's state.
-  private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
-  private var isKeepingTaken: Bool = false
-  private var recentWrites: RecentWrites = RecentWrites()
   private var drill: Drill?
   private var freshStart: FreshStart?
   private var cut: GameCut?
@@ -123,7 +36,7 @@ package struct Bridge {
   package var isStartingFresh: Bool { freshStart != nil }
   package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
   package var outage: HomeServerOutage? { charServer.isDatabaseDown ? .database : multiplexer.outage }
-  package func hasOpenDoor(in mesh: any MeshView) -> Bool { doors.hasOpenDoor(mesh) }
+  package func hasOpenDoor(in mesh: any MeshView) -> Bool { doors.directory.hasOpenDoor(mesh) }
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     let first = effects.toHosts.count
@@ -133,21 +46,22 @@ package struct Bridge {
 
   /// Sends the messages that have waited for the writes up to this barrier.
   package mutating func commit(through barrier: UInt64, into effects: inout RathenaEffects) {
-    commitGate.release(through: barrier, &effects)
+    outgoing.commitGate.release(through: barrier, &effects)
   }
 
   private mutating func gateMessages(from first: Int, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for host in commitGate.intercept(from: first, &effects) {
-      commitGate.abandon(host, &effects)
+    for host in outgoing.commitGate.intercept(from: first, &effects) {
+      outgoing.commitGate.abandon(host, &effects)
       let next = effects.toHosts.count
       startOver(host, mesh, &effects)
+      // Closing streams makes messages for other hosts, which must not overtake those that wait.
       gateMessages(from: next, mesh, &effects)
     }
   }
 
   /// Makes the host open its streams again and resend its saves.
   private mutating func startOver(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    deferred[host] = nil
+    admission.removeDeferred(of: host)
     closeStreams(of: host, mesh, &effects)
     effects.send(.serving, to: host)
   }
@@ -167,21 +81,20 @@ package struct Bridge {
     case .message(let bytes, let host): receive(bytes, from: host, mesh, &effects)
     case .linkUp(let host):
       introduce(to: host, mesh, &effects)
-      spares.linkUp(mesh.host(host), &effects)
+      doors.spares.linkUp(mesh.host(host), &effects)
     case .hostChanged(let host):
       updateTrust(of: mesh.host(host), mesh, &effects)
       replayDeferredMessages(of: [host], mesh, &effects)
     case .linkDown(let host):
-      (deferred[host], histories[host]) = (nil, nil)
-      commitGate.linkDown(host)
-      doors.linkDown(host)
-      spares.linkDown(host)
+      admission.linkDown(host)
+      outgoing.commitGate.linkDown(host)
+      let hadPlayers = doors.linkDown(host)
       clients.linkDown(host)
       closeStreams(of: host, mesh, &effects)
-      if doorHosts.remove(host) != nil { run(.doorsGone(host), mesh, &effects) }
+      if hadPlayers { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
       let hosts = mesh.hosts(withRole: .door)
-      for change in doors.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
+      for change in doors.directory.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
       }
       publishSpares(to: hosts, mesh, &effects)
@@ -198,7 +111,7 @@ package struct Bridge {
     case .ending:
       isEnding = true
       run(.stopMerging, mesh, &effects)
-    case .probed(let address, let isOpen): doors.note(address, isOpen: isOpen)
+    case .probed(let address, let isOpen): doors.directory.note(address, isOpen: isOpen)
     case .drill(let reign):
       guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
       drill = Drill(reign, in: multiplexer, now: mesh.now)
@@ -259,19 +172,14 @@ package struct Bridge {
     for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, servingBridge: HostID?, in mesh: any MeshView,
     into effects: inout RathenaEffects
   ) -> LinkAddress? {
-    sides.set(side, for: player.account)
-    let (door, isProven) = door(for: player.account, on: map, mesh)
-    if let door, !isProven {
-      unprovenChoices += 1
-      if unprovenChoices.nonzeroBitCount == 1 { events.append(.unprovenDoor(door.address, count: unprovenChoices)) }
-    }
+    let door = doors.choose(for: player, on: map, from: side, multiplexer, mesh, &events)
     guard let map, let servingBridge else { return door?.address }
     let isExposed = door?.isTrusted == false && mesh.host(servingBridge).revision >= .trust
     effects.sendToBridge(.chosen(player, map, isExposed: isExposed))
     return door?.address
   }
 
-  package func addressesToProbe(in mesh: any MeshView) -> [LinkAddress] { doors.addressesToProbe(mesh) }
+  package func addressesToProbe(in mesh: any MeshView) -> [LinkAddress] { doors.directory.addressesToProbe(mesh) }
 
   /// The players at a door that is draining or stopping. Nil unless this bridge serves.
   package func clearance(of host: HostID, in mesh: any MeshView) -> DoorClearance? {
@@ -290,11 +198,7 @@ package struct Bridge {
 
   private mutating func fire(_ timer: Timer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch TimerKind(rawValue: timer.kind) {
-    case .keepTaken:
-      isKeepingTaken = false
-      guard isActive else { return }
-      effects.writes += unkept.sorted { $0.key < $1.key }.map { BridgeState.write($0.value) }
-      unkept.removeAll(keepingCapacity: true)
+    case .keepTaken: outgoing.keepTaken(isActive: isActive, &effects)
     case .charServer: charServer.open(&effects)
     case .drill: if drill?.start.monotonic == timer.subject { endDrill() }
     case .cut: advanceCut(mesh, &effects)
@@ -336,8 +240,8 @@ package struct Bridge {
     for host in mesh.hosts(withRole: []) { updateTrust(of: host, mesh, &effects) }
     let beginning = freshStart?.takeBeginning()
     // Another bridge may have written since.
-    if beginning != nil || !mesh.otherBridges.isEmpty { recentWrites.forget() }
-    let inputs = BridgeState.restore(from: mesh, recent: recentWrites, erasingGame: beginning != nil, &effects)
+    if beginning != nil || !mesh.otherBridges.isEmpty { outgoing.forgetRecentWrites() }
+    let inputs = BridgeState.restore(from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, &effects)
     for input in inputs + BridgeState.adopt(beginning ?? [], &effects) + [.active(true)] { run(input, mesh, &effects) }
     events.append(.active(true))
     for host in mesh.linkedHosts {
@@ -350,7 +254,7 @@ package struct Bridge {
 
   private mutating func publishSpares(to hosts: [MeshHost], _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard isActive, let key = multiplexer.settings.ticketKey else { return }
-    spares.publish(key: key, to: hosts, doors, mesh, &effects)
+    doors.spares.publish(key: key, to: hosts, doors.directory, mesh, &effects)
   }
 
   /// The steward names the bridge too, but it often ran on the host that has just failed.
@@ -361,14 +265,13 @@ package struct Bridge {
 
   private mutating func endServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isActive = false
-    waitsForLease = false
-    (deferred, histories) = ([:], [:])
-    commitGate.abandon(nil, &effects)
-    spares.reset()
+    admission.stopServing()
+    outgoing.commitGate.abandon(nil, &effects)
+    doors.spares.reset()
     endDrill()
     run(.active(false), mesh, &effects)
     closeStreams(of: nil, mesh, &effects)
-    if !mesh.otherBridges.isEmpty { recentWrites.forget() }
+    if !mesh.otherBridges.isEmpty { outgoing.forgetRecentWrites() }
     events.append(.active(false))
   }
 
@@ -381,7 +284,7 @@ package struct Bridge {
     run(.owner(shard, owner), mesh, &effects)
     replayDeferredMessages(mesh, &effects)
     // Doors need not wait until the previous owner is declared dead.
-    if isActive { tellDoors(.reign(owner), &effects) }
+    if isActive { doors.tell(.reign(owner), &effects) }
   }
 
   // MARK: Messages of hosts
@@ -391,13 +294,10 @@ package struct Bridge {
   ) {
     guard let message = try? CharLinkMessage.FromHost(bytes) else { return effects.commands.append(.report(id)) }
     // A bridge that has just started may get a link before it has the host's certificate.
-    if !mesh.isAdmitted(id) {
-      if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
-      return
-    }
+    guard mesh.isAdmitted(id) else { return admission.postpone(bytes, from: id, &effects) }
     if case .offer(let offer) = message {
       guard isAllowed(message, from: mesh.host(id), mesh, &effects) else { return }
-      doors.note(offer, of: id)
+      doors.directory.note(offer, of: id)
       return vacate(mesh.host(id), mesh, &effects)
     }
     // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.
@@ -409,9 +309,9 @@ package struct Bridge {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }
     if case .update(let stream, let epoch, let sequence, let update) = message {
-      guard let frame = try? histories[id, default: SaveHistory()].decode(update) else {
+      guard let frame = admission.decode(update, from: id) else {
         // The host starts over. A later acknowledgement on the stream would cover the lost save.
-        guard streams[id, stream] != nil || deferred[id] != nil else { return }
+        guard streams[id, stream] != nil || admission.hasDeferred(id) else { return }
         return startOver(id, mesh, &effects)
       }
       let whole = frame.withUnsafeBytes {
@@ -419,61 +319,35 @@ package struct Bridge {
       }
       return whole.withUnsafeBytes { receive($0, from: id, mesh, &effects) }
     }
-    if case .begin = message { deferred[id] = nil }
-    // After a stall, messages can arrive before the news that another bridge has taken over.
-    let mayServe = mesh.mayAct(for: .bridge) || mesh.otherBridges.isEmpty
-    let hasNewLease = mayServe && waitsForLease
-    waitsForLease = !mayServe
+    if case .begin = message { admission.removeDeferred(of: id) }
+    let (mayServe, hasNewLease) = admission.checkLease(mesh)
     if hasNewLease { replayDeferredMessages(mesh, &effects) }
-    guard mayServe, deferred[id] == nil, knowsReign(of: message, from: id, mesh, &effects) else {
-      if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
-      return
+    guard mayServe, !admission.hasDeferred(id), knowsReign(of: message, from: id, mesh, &effects) else {
+      return admission.postpone(bytes, from: id, &effects)
     }
     updateTrust(of: host, mesh, &effects)
     apply(message, from: host, mesh, &effects)
   }
 
   private mutating func updateTrust(of host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let current = HostTrust(trustClass: host.trustClass, reportsIntents: host.revision >= .trust)
-    guard trust[host.id] != current else { return }
-    trust[host.id] = current
-    run(.host(host.id, current), mesh, &effects)
+    if let trust = admission.updateTrust(of: host) { run(.host(host.id, trust), mesh, &effects) }
   }
 
-  /// Checks the sender's roles. The multiplexer checks class and ownership. Releasing a stream or a door needs no role.
+  /// Refuses the message if its sender lacks the role.
   private mutating func isAllowed(
     _ message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Bool {
+    guard let role = HostAdmission.missingRole(for: message, from: host, mesh) else { return true }
     switch message {
-    case .begin, .close, .door(_, .closed), .prepare, .hello, .home: return true
-    case .chosen:
-      if host.id == mesh.ownHost || host.roles.contains(.bridge) { return true }
-      effects.commands.append(.report(host.id))
-      events.append(.missingRole(host.id, .bridge))
-    // A bridge's char door reports too.
-    case .clients:
-      if host.roles.contains(.door) || host.roles.contains(.bridge) { return true }
-      events.append(.missingRole(host.id, .door))
-    case .offer:
-      if host.roles.contains(.door) { return true }
-      events.append(.missingRole(host.id, .door))
-    case .door(let number, _):
-      if host.roles.contains(.door) { return true }
-      effects.send(.verdict(door: number, .refused), to: host.id)
-      events.append(.missingRole(host.id, .door))
-    // A host whose certificate has changed may still hand its shards over.
-    case .gone, .moving, .leaving: return true
-    case .open, .frame, .update, .extended, .relay, .marker, .left, .caughtUp, .request:
-      if host.roles.contains(.host) { return true }
+    case .chosen: effects.commands.append(.report(host.id))
+    case .door(let number, _): effects.send(.verdict(door: number, .refused), to: host.id)
+    case .open(let number, _, _, _), .frame(let number, _, _, _), .update(let number, _, _, _):
       // The stream ends, because a later acknowledgement on it would cover the refused frame.
-      switch message {
-      case .open(let number, _, _, _), .frame(let number, _, _, _), .update(let number, _, _, _):
-        if let id = streams.close(host.id, number) { run(.streamClosed(id), mesh, &effects) }
-        effects.send(.close(stream: number, isOutdated: false), to: host.id)
-      default: break
-      }
-      events.append(.missingRole(host.id, .host))
+      if let id = streams.close(host.id, number) { run(.streamClosed(id), mesh, &effects) }
+      effects.send(.close(stream: number, isOutdated: false), to: host.id)
+    default: break
     }
+    events.append(.missingRole(host.id, role))
     return false
   }
 
@@ -481,31 +355,19 @@ package struct Bridge {
   private mutating func knowsReign(
     of message: CharLinkMessage.FromHost, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Bool {
-    let reign: Reign
-    switch message {
-    case .open(_, let shard, let epoch, _), .caughtUp(let shard, let epoch):
-      reign = Reign(shard: shard, host: host, epoch: epoch)
-    case .left(let earlier, let epoch, _, _): reign = Reign(shard: earlier.shard, host: host, epoch: epoch)
-    default: return true
-    }
-    if isKnown(reign) { return true }
+    guard let reign = HostAdmission.unknownReign(in: message, from: host, multiplexer) else { return true }
     learnOwner(of: reign.shard, mesh, &effects)
-    if isKnown(reign) { return true }
+    if HostAdmission.unknownReign(in: message, from: host, multiplexer) == nil { return true }
     effects.commands.append(.refresh(reign.shard))
     return false
-  }
-
-  /// For the same epoch, a voter may first have heard of a candidate that was not chosen.
-  private func isKnown(_ reign: Reign) -> Bool {
-    reign.epoch == .none || multiplexer.owner(of: reign.shard).map { $0 == reign || $0.epoch > reign.epoch } ?? false
   }
 
   /// Nil: of all hosts.
   private mutating func replayDeferredMessages(
     of hosts: [HostID]? = nil, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    for host in hosts ?? deferred.keys.sorted() {
-      guard var waiting = deferred.removeValue(forKey: host) else { continue }
+    for host in hosts ?? admission.deferredHosts {
+      guard var waiting = admission.removeDeferred(of: host) else { continue }
       while let message = waiting.first {
         waiting.removeFirst()
         message.withUnsafeBytes { receive($0, from: host, mesh, &effects) }
@@ -556,7 +418,7 @@ package struct Bridge {
       if multiplexer.owner(of: shard) == reign(shard, epoch) { evacuate(reign(shard, epoch), mesh, &effects) }
     case .door(let number, let report):
       if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
-      doorHosts.insert(host)
+      doors.notePlayer(at: host)
       if case .claim(_, let former) = report, !mesh.isAlive(former.host) { run(.doorLost(former), mesh, &effects) }
       run(.door(DoorID(host: host, number: number), report), mesh, &effects)
     case .chosen(let player, let map, let isExposed):
@@ -574,135 +436,37 @@ package struct Bridge {
     }
   }
 
-  private func tellDoors(_ message: CharLinkMessage.FromBridge, _ effects: inout RathenaEffects) {
-    for host in doorHosts.sorted() { effects.send(message, to: host) }
-  }
-
   // MARK: The multiplexer
 
   private mutating func run(_ input: MultiplexerInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     multiplexer.handle(input, now: mesh.now, into: &output)
-    let buffer = output.buffer
-    func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(buffer.bytes(of: message)) }
-    for message in output.upstream { charServer.write(bytes(message)) }
+    for message in output.upstream { charServer.write(output.bytes(message)) }
     if output.closesUpstream { charServer.reset() }
-    for origin in output.distrusted.compactMap({ streams[$0] }) {
-      effects.send(.distrust(stream: origin.number), to: origin.host)
-    }
-    var exposed: [MultiplexerInput] = []
-    var relays = output.relays[...]
-    func sendRelays(before index: Int) {
-      while let relay = relays.first, relay.before <= index {
-        relays.removeFirst()
-        if let origin = streams[relay.stream] {
-          effects.send(.relay(stream: origin.number, relay.message), to: origin.host)
-        }
-      }
-    }
-    for (index, frame) in output.downstream.enumerated() {
-      sendRelays(before: index)
-      guard let origin = streams[frame.stream] else { continue }
-      let redirected = redirect(bytes(frame.message), mesh, exposed: &exposed)
-      redirected?.withUnsafeBytes { effects.send(.frame(stream: origin.number, $0), to: origin.host) }
-      if redirected == nil { effects.send(.frame(stream: origin.number, bytes(frame.message)), to: origin.host) }
-    }
-    sendRelays(before: .max)
-    let firstWrite = effects.writes.count
-    effects.writes += output.variables.map(BridgeState.write)
-    for (stream, save) in output.comeAlong {
-      guard let origin = streams[stream] else { continue }
-      save.bytes.withUnsafeBytes { effects.send(.comeAlong(stream: origin.number, $0), to: origin.host) }
-    }
-    for taken in output.taken {
-      let owner = multiplexer.owner(of: taken.reign.shard)
-      if owner == taken.reign { unkept[taken.reign.shard] = taken }
-      let keeper = multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host
-      effects.send(.taken(taken.reign, sequence: taken.sequence), to: keeper ?? taken.reign.host)
-    }
-    for save in output.journal {
-      let frame = [UInt8](bytes(save.message))
-      events.append(
-        .refusedSave(
-          RefusedSave(
-            reign: save.reign, refusal: save.refusal, account: save.account, character: save.character, frame: frame)))
-    }
-    for answer in output.doors {
-      effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
-    }
-    for change in output.presence { effects.writes.append(BridgeState.write(change)) }
-    for (account, record) in output.accounts { effects.writes.append(BridgeState.write(record, of: account)) }
-    for change in output.logins { BridgeState.write(change, mesh, &effects) }
+    let exposed = outgoing.sendFrames(of: output, multiplexer, streams, doors, mesh, &effects)
+    outgoing.record(output, isActive: isActive, multiplexer, streams, mesh, &effects)
+    for save in output.refusedSaves { events.append(.refusedSave(save)) }
     if drill?.follow(output.presence, in: multiplexer, now: mesh.now) == true { endDrill() }
-    for id in output.closedStreams {
-      guard let origin = streams[id] else { continue }
-      effects.send(.close(stream: origin.number, isOutdated: output.events.contains(.outdated(id))), to: origin.host)
-    }
-    for host in output.calledAnew { effects.send(.serving, to: host) }
-    effects.schedule(output.deadlines, for: .bridge)
-    for effect in output.firewall {
-      if case .quarantine(let host, let since) = effect {
-        effects.writes.append(BridgeState.write(quarantineOf: host, since: since))
-        effects.commands.append(.announceQuarantines)
-      }
-      events.append(.firewall(effect))
-    }
-    if isActive { recentWrites.note(effects.writes[firstWrite...]) }
-    if !output.awaitingCommit.isEmpty, effects.writes.count > firstWrite,
-      !multiplexer.settings.breaks(.entryNotCommitted)
-    {
-      commitGate.hold(output.awaitingCommit, &effects)
-    }
+    for effect in output.firewall { events.append(.firewall(effect)) }
     for event in output.events { events.append(.multiplexer(event)) }
     let nextDoors = output.doorQuestions.map {
-      MultiplexerInput.nextDoor($0.door, choice(mesh).atReEntry($0, isEnding: isEnding))
+      MultiplexerInput.nextDoor($0.door, doors.choice(multiplexer, mesh).atReEntry($0, isEnding: isEnding))
     }
     output.removeAll()
     for input in exposed + nextDoors { run(input, mesh, &effects) }
     if !moves.isEmpty { advanceMoves(mesh, &effects) }
     if cut != nil { advanceCut(mesh, &effects) }
-    guard !isKeepingTaken, !unkept.isEmpty else { return }
-    isKeepingTaken = true
-    effects.schedule(TimerKind.keepTaken.rawValue, for: .bridge, at: mesh.now.monotonic &+ Bridge.keepTakenPeriod)
-  }
-
-  /// Puts the address of a door into a 2b06. Only a client whose door cannot read its packets follows that address.
-  private func redirect(_ bytes: UnsafeRawBufferPointer, _ mesh: any MeshView, exposed: inout [MultiplexerInput])
-    -> [UInt8]?
-  {
-    var reader = Reader(bytes)
-    guard (try? reader.u16()) == Command.changeServerAnswer,
-      let answer = try? ChangeServerFrame(Frame(bytes, table: .toMapServer)),
-      let door = door(for: answer.player.account, on: answer.map, mesh).door
-    else { return nil }
-    if !door.isTrusted, multiplexer.needsTrustedDoor(account: answer.player.account) {
-      exposed.append(.chosen(answer.player, answer.map, isExposed: true))
-    }
-    var frame = [UInt8](bytes)
-    let place = ChangeServerFrame.addressOffset
-    frame.replaceSubrange(place..<place + 6, with: written(6) { $0.linkAddress(door.address) })
-    return frame
+    outgoing.scheduleKeeping(timer: TimerKind.keepTaken.rawValue, mesh, &effects)
   }
 
   // MARK: Doors
 
-  private func choice(_ mesh: any MeshView) -> DoorChoice {
-    DoorChoice(directory: doors, multiplexer: multiplexer, mesh: mesh)
-  }
-
-  private func door(for account: UInt32, on map: LinkMapName?, _ mesh: any MeshView)
-    -> (door: DoorAddress?, isProven: Bool)
-  {
-    choice(mesh).atLogin(
-      of: account, from: sides[account] ?? .unknown, owner: map.flatMap { multiplexer.owner(of: $0) }?.host)
-  }
-
   private func census(of host: HostID, _ mesh: any MeshView) -> DoorCensus {
-    DoorCensus(of: host, choice(mesh), movingShards: moves.shards)
+    DoorCensus(of: host, doors.choice(multiplexer, mesh), movingShards: moves.shards)
   }
 
   /// Moves the players of a door that is draining or stopping.
   private mutating func vacate(_ host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let state = doors.state(of: host.id)
+    let state = doors.directory.state(of: host.id)
     guard isActive, state.isClosing, host.revision >= .doors else { return }
     let census = census(of: host.id, mesh)
     for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
@@ -725,7 +489,7 @@ package struct Bridge {
   private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     for order in moves.advance(multiplexer, at: mesh.now.monotonic) {
       switch order {
-      case .leave(let reign): tellDoors(.leave(reign, atOnce: false), &effects)
+      case .leave(let reign): doors.tell(.leave(reign, atOnce: false), &effects)
       case .empty(let reign): effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
       case .stop(let reign):
         effects.send(.stop(reign.shard, reign.epoch), to: reign.host)
@@ -736,7 +500,7 @@ package struct Bridge {
 
   /// Admits no more players. Without the extension, the remaining players leave at once.
   private mutating func evacuate(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    if !multiplexer.hasExtension(reign.shard) { tellDoors(.leave(reign, atOnce: true), &effects) }
+    if !multiplexer.hasExtension(reign.shard) { doors.tell(.leave(reign, atOnce: true), &effects) }
     run(.ending(reign), mesh, &effects)
   }
 }

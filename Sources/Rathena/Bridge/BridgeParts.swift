@@ -7,6 +7,7 @@ struct BridgeParts {
   let settings: MultiplexerSettings
   var backend: Backend
   var sessions: Sessions
+  var doorRequests: DoorRequests
   var policy: Policy
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
@@ -20,6 +21,7 @@ struct BridgeParts {
     self.settings = settings
     backend = Backend(servers: MapServers(settings: settings), upstream: Upstream(settings: settings))
     sessions = Sessions(settings: settings)
+    doorRequests = DoorRequests(settings: settings)
     policy = Policy(settings: settings.policy)
   }
 
@@ -119,12 +121,12 @@ struct BridgeParts {
 
   mutating func announceUsers(_ step: inout Step) {
     guard isActive, isLinked else { return }
-    backend.upstream.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
+    backend.upstream.link.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
     announceUserCount(&step)
   }
 
   mutating func announceUserCount(_ step: inout Step) {
-    if isActive { backend.upstream.announce(userCount: backend.servers.users, &step) }
+    if isActive { backend.upstream.link.announce(userCount: backend.servers.users, &step) }
   }
 
   /// The requests go ahead of any backlog: a roster must reach a map-server before an entering member's variables do.

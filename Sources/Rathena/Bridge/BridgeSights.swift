@@ -79,7 +79,7 @@ extension Multiplexer {
 
   /// The char-server knows maps, of this bridge or of the other one.
   package var areMapsAnnounced: Bool {
-    isLinked && (backend.upstream.mapCounts.announced > 0 || !backend.upstream.neighbours.isEmpty)
+    isLinked && (backend.upstream.link.mapCounts.announced > 0 || !backend.upstream.link.neighbours.isEmpty)
   }
 
   /// What the bridge knows of a player, for debugging.
@@ -88,7 +88,7 @@ extension Multiplexer {
     let holder = (row?.player.character ?? login?.player.key.character).flatMap(sessions.custody.holder)
     return """
       bridge: row \(row.map { "\($0.state) at \($0.reign)" } ?? "none"), holder \(holder.map { "\($0)" } ?? "none"), \
-      login \(login != nil), auth \(backend.upstream.isEntering(account)), vouched \(sessions.vouched[account] != nil), \
+      login \(login != nil), auth \(backend.upstream.requests.isEntering(account)), vouched \(sessions.vouched[account] != nil), \
       door \(sessions.door(of: account).flatMap { sessions.doors[$0] }.map { "\($0)" } ?? "none")
       """
   }
@@ -132,7 +132,7 @@ extension Multiplexer {
 
   /// Maps of the world, those that the char-server has been told, and those for which its list has no room.
   package var mapCounts: (world: Int, announced: Int, leftOut: Int) {
-    (shards.mapCount, backend.upstream.mapCounts.announced, backend.upstream.mapCounts.leftOut)
+    (shards.mapCount, backend.upstream.link.mapCounts.announced, backend.upstream.link.mapCounts.leftOut)
   }
 
   /// What waits for the char-server; `since` is wall time.
@@ -144,7 +144,7 @@ extension Multiplexer {
   package func slowSaveTime(at time: UInt64) -> UInt64? { backend.upstream.slowSaveTime(at: time) }
 
   /// When the char-server has said something last, monotonic.
-  package var charServerHeard: UInt64? { backend.upstream.lastHeard }
+  package var charServerHeard: UInt64? { backend.upstream.link.lastHeard }
 
   // MARK: Players
 

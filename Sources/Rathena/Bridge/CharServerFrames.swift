@@ -21,8 +21,8 @@ struct CharServerFrames {
   mutating func receiveUpstream(
     _ bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    guard let connection = parts.backend.upstream.connection else { return }
-    parts.backend.upstream.heard(at: step.time)
+    guard let connection = parts.backend.upstream.link.connection else { return }
+    parts.backend.upstream.link.heard(at: step.time)
     // Taken out of the state while its frames are handled, so that it is not copied.
     var cutter = cutter
     self.cutter = FrameCutter(table: .toMapServer)
@@ -30,7 +30,7 @@ struct CharServerFrames {
     do {
       try cutter.cut(bytes) { [storage = step.dialect.storage] native in
         // An earlier frame may have ended the connection.
-        guard parts.backend.upstream.connection == connection else { return }
+        guard parts.backend.upstream.link.connection == connection else { return }
         let fits = storage.read(native) { bytes in
           if let frame = try? Frame(bytes, table: step.dialect.toMapServer) { receive(frame, &hosts, &parts, &step) }
         }
@@ -39,7 +39,7 @@ struct CharServerFrames {
     } catch {
       return giveUpUpstream(.upstreamFault(error), &parts, &step)
     }
-    guard parts.backend.upstream.connection == connection else { return }
+    guard parts.backend.upstream.link.connection == connection else { return }
     self.cutter = cutter
     if parts.backend.upstream.releaseProven(shards: parts.backend.shards, &step) { parts.flush(&step) }
   }
@@ -48,7 +48,7 @@ struct CharServerFrames {
   mutating func abandonUpstream(
     after bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    guard parts.backend.upstream.connection != nil else { return }
+    guard parts.backend.upstream.link.connection != nil else { return }
     var cutter = cutter
     cutter.table = step.dialect.toMapServer
     try? cutter.cut(bytes) { bytes in
@@ -58,7 +58,7 @@ struct CharServerFrames {
       guard case .asker(let kind)? = FrameCatalogue.route(of: frame.command) else {
         return receive(frame, &hosts, &parts, &step)
       }
-      let asker = parts.backend.upstream.removeRequest(kind)?.stream
+      let asker = parts.backend.upstream.requests.removeRequest(kind)?.stream
       forward(frame, to: asker, &parts, &step)
     }
     step.effects.closesUpstream = true
@@ -86,7 +86,7 @@ struct CharServerFrames {
         _ = parts.take(frame, stream: id, reign: stream.reign, &step)
       }
     }
-    parts.sessions.forgetAnnouncements()
+    parts.sessions.doors.forgetAnnouncements()
     parts.chat.charServerLost()
     parts.policy.charServerLost()
     for neighbour in loss.neighbours { parts.backend.servers.forget(neighbour, &step) }
@@ -118,10 +118,12 @@ struct CharServerFrames {
     if route == .bridge { return receiveHandshake(frame, &parts, &step) }
     guard parts.isActive else {
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
-      if frame.command == Command.keepaliveAnswer { _ = parts.backend.upstream.request(answeredBy: .keepalive, &step) }
+      if frame.command == Command.keepaliveAnswer {
+        _ = parts.backend.upstream.requests.request(answeredBy: .keepalive, &step)
+      }
       return
     }
-    parts.backend.upstream.endQuestion(answeredBy: frame)
+    parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
@@ -145,7 +147,7 @@ struct CharServerFrames {
     case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
     case .asker(.boundItems):
-      guard let reign = parts.backend.upstream.request(answeredBy: .boundItems, &step)?.reign else {
+      guard let reign = parts.backend.upstream.requests.request(answeredBy: .boundItems, &step)?.reign else {
         return forward(frame, to: nil, &parts, &step)
       }
       parts.guildStorages.receive(boundItems: frame, askedIn: reign, &step)
@@ -168,19 +170,19 @@ struct CharServerFrames {
   private mutating func receiveHandshake(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
     step.wakesMapServers = true
     switch frame.command {
-    case Command.loginAnswer where parts.backend.upstream.isLoggingIn:
+    case Command.loginAnswer where parts.backend.upstream.link.isLoggingIn:
       // After a refusal the char-server leaves the socket open.
       let result = (try? frame.u8(at: 2)) ?? .max
       guard result == 0 else { return giveUpUpstream(.upstreamRefused(result), &parts, &step) }
-      parts.backend.upstream.loginAccepted()
-      parts.backend.upstream.announceMaps(of: parts.backend.shards, &step)
+      parts.backend.upstream.link.loginAccepted()
+      parts.backend.upstream.link.announceMaps(of: parts.backend.shards, &step)
     case Command.welcome:
       let result = (try? frame.u8(at: 4)) ?? .max
       guard result == 0 else { return giveUpUpstream(.upstreamRefused(result), &parts, &step) }
       parts.backend.servers.replay.keepWelcome(frame)
-      guard parts.backend.upstream.mapListAccepted() else { return }
+      guard parts.backend.upstream.link.mapListAccepted() else { return }
       step.report(.upstreamReady)
-      parts.backend.upstream.renewDatabaseConnections(&step)
+      parts.backend.upstream.link.renewDatabaseConnections(&step)
       parts.announceUsers(&step)
       parts.askForRosters(&step)
       parts.flush(&step)
@@ -191,10 +193,11 @@ struct CharServerFrames {
     case Command.othersMaps:
       // The other bridge announces the same address.
       guard let other = try? ServerMapsFrame(frame), other.address != parts.settings.address else { return }
-      parts.backend.upstream.meet(other)
+      parts.backend.upstream.link.meet(other)
       parts.backend.servers.introduce(other, &step)
     case Command.serverGone:
-      guard let other = (try? ServerMapsFrame(frame)).flatMap({ parts.backend.upstream.part(from: $0.address) }) else {
+      guard let other = (try? ServerMapsFrame(frame)).flatMap({ parts.backend.upstream.link.part(from: $0.address) })
+      else {
         return
       }
       parts.backend.servers.forget(other, &step)
@@ -217,7 +220,7 @@ struct CharServerFrames {
     case Command.kick:
       guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
       if let row, reason == KickReason.someoneElseLoggedIn, parts.sessions.mayHaveLateEntry(row, at: step.time) {
-        return parts.backend.upstream.setOnline(row.player, &step)
+        return parts.backend.upstream.link.setOnline(row.player, &step)
       }
       guard stream != nil else {
         if parts.sessions.kickUnserved(account, reason: reason, &parts.backend, &step) { break } else { return }
@@ -237,7 +240,7 @@ struct CharServerFrames {
       guard let stream, let row, let bytes = parts.policy.withoutGroup(frame, for: row.player.account) else { break }
       return step.send(bytes, to: stream)
     // 3056 has one of two answers.
-    case Command.boundItemsRemoved: _ = parts.backend.upstream.request(answeredBy: .boundItems, &step)
+    case Command.boundItemsRemoved: _ = parts.backend.upstream.requests.request(answeredBy: .boundItems, &step)
     default: break
     }
     forward(frame, to: stream, &parts, &step)
@@ -250,7 +253,7 @@ struct CharServerFrames {
     }
     parts.policy.learn(answer: frame, for: nil, &step)
     let character = kind == .name ? try? frame.u32(at: 2) : nil
-    let entry = parts.backend.upstream.request(answeredBy: kind, character: character, &step)
+    let entry = parts.backend.upstream.requests.request(answeredBy: kind, character: character, &step)
     if let entry,
       kind == .keepalive
         || kind == .guildStorage && !parts.guildStorages.end(entry, by: frame, &parts.backend, &step)
@@ -264,7 +267,7 @@ struct CharServerFrames {
   private func receiveEntry(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
     let isAccepted = frame.command == Command.authAccepted
     guard let account = try? frame.u32(at: isAccepted ? 4 : 2),
-      let entry = parts.backend.upstream.request(answeredBy: .auth, account: account, &step)
+      let entry = parts.backend.upstream.requests.request(answeredBy: .auth, account: account, &step)
     else { return forward(frame, to: nil, &parts, &step) }
     guard isAccepted, let accepted = try? AuthAcceptedFrame(frame, step.dialect.character.entry) else {
       forward(frame, to: entry.stream, &parts, &step)
@@ -278,7 +281,9 @@ struct CharServerFrames {
         step.send(to: stream, upTo: 19) { $0.authRefusedFrame(request) }
       }
       // The char-server has set the character online.
-      guard parts.presence.row(account: account) == nil, !parts.backend.upstream.isEntering(account) else { return }
+      guard parts.presence.row(account: account) == nil, !parts.backend.upstream.requests.isEntering(account) else {
+        return
+      }
       return parts.backend.upstream.setOffline(request.player, of: reign, &step)
     }
     if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }) {
@@ -303,11 +308,12 @@ struct CharServerFrames {
   /// 2b06.
   private func receiveCrossing(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
     guard let answer = try? ChangeServerFrame(frame),
-      let entry = parts.backend.upstream.request(
+      let entry = parts.backend.upstream.requests.request(
         answeredBy: .changeServer, account: answer.player.account, character: answer.player.character, &step)
     else { return forward(frame, to: nil, &parts, &step) }
     if let door = entry.door {
-      return parts.sessions.announcementAnswered(answer, of: door, shards: parts.backend.shards, &step)
+      return parts.doorRequests.announcementAnswered(
+        answer, of: door, &parts.sessions, shards: parts.backend.shards, &step)
     }
     if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }), let address = entry.address {
       var bytes = written(frame.count) { $0.frame(frame, address: address, at: ChangeServerFrame.addressOffset) }
@@ -320,7 +326,7 @@ struct CharServerFrames {
     guard let row = parts.presence.row(account: answer.player.account),
       row.reign == entry.reign.map(parts.backend.shards.reignToday)
     else { return }
-    if parts.backend.upstream.isNeighbour(entry.address) {
+    if parts.backend.upstream.link.isNeighbour(entry.address) {
       parts.sessions.left(row.player.account, &parts.backend, &step)
     } else {
       parts.sessions.beginCrossing(row, to: answer.map, &parts.backend, &step)
@@ -330,7 +336,8 @@ struct CharServerFrames {
   /// 2b21. The map-server may have a new link by now.
   private func receiveFinalSave(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
     guard let account = try? frame.u32(at: 2), let character = try? frame.u32(at: 6),
-      let entry = parts.backend.upstream.request(answeredBy: .finalSave, account: account, character: character, &step),
+      let entry = parts.backend.upstream.requests.request(
+        answeredBy: .finalSave, account: account, character: character, &step),
       let reign = entry.reign
     else { return forward(frame, to: nil, &parts, &step) }
     let receiver =

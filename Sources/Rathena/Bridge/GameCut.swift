@@ -73,7 +73,7 @@ struct GameCut {
 
   /// - Parameter timer: the kind of timer after which the bridge calls `advance`.
   init(id: UInt64, timer: UInt8, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    (self.id, self.timer, connection) = (id, timer, multiplexer.parts.backend.upstream.connection)
+    (self.id, self.timer, connection) = (id, timer, multiplexer.parts.backend.upstream.link.connection)
     deadline = wake(after: GameCut.flushLimit, mesh, &effects)
   }
 
@@ -131,7 +131,7 @@ struct GameCut {
 
   private func failure(_ multiplexer: Multiplexer, at now: UInt64) -> CutFailure? {
     let isLinked =
-      multiplexer.isActive && multiplexer.isLinked && multiplexer.parts.backend.upstream.connection == connection
+      multiplexer.isActive && multiplexer.isLinked && multiplexer.parts.backend.upstream.link.connection == connection
     return !isLinked ? .unlinked : now >= deadline ? .tooSlow : nil
   }
 

@@ -40,7 +40,7 @@ package struct Multiplexer {
       parts.sessions.finishLogouts(&parts.backend, &step)
     }
     parts.guildStorages.advance(&parts.backend, &step)
-    parts.sessions.answerDoors(&parts.backend, &step)
+    parts.doorRequests.answerDoors(&parts.sessions, &parts.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
       guard case .route(let reign, _) = answer.verdict else { continue }
       parts.policy.noteRoute(of: answer.door, to: reign.host, sessions: parts.sessions, &step)
@@ -48,7 +48,7 @@ package struct Multiplexer {
     for index in changedRows..<step.effects.presence.count {
       if case .removed(let account) = step.effects.presence[index] { parts.relay.playerLeft(account: account, &step) }
     }
-    if parts.backend.upstream.needsFlush, let connection = parts.backend.upstream.connection {
+    if parts.backend.upstream.needsFlush, let connection = parts.backend.upstream.link.connection {
       step.schedule(.flush, after: 0, token: connection)
     }
     parts.askForRosters(&step)
@@ -86,7 +86,7 @@ package struct Multiplexer {
     case .restoreCastle(let castle, let shard): hosts.restore(castle: castle, conqueredIn: shard)
     case .restoreGuildStorage(let guild, let shard): parts.guildStorages.restore(guild, heldBy: shard)
     case .restoreAccount(let record): parts.policy.restore(record)
-    case .restoreLogins(let known): parts.sessions.restore(known, &step)
+    case .restoreLogins(let known): parts.doorRequests.restore(known, &parts.sessions, &step)
     case .handled(let reign, let sequence):
       parts.sessions.noteInheritance()
       parts.backend.shards.setHandled(sequence, of: reign)
@@ -96,20 +96,22 @@ package struct Multiplexer {
     case .door(let door, let report):
       guard isActive else { return }
       parts.policy.receive(report, of: door, sessions: parts.sessions, &step)
-      parts.sessions.receive(report, of: door, &parts.backend, &step)
+      parts.doorRequests.receive(report, of: door, &parts.sessions, &parts.backend, &step)
       if case .intent = report { hosts.retryParked(&parts, &step) }
-    case .doorsGone(let host): parts.sessions.closeDoors(of: host, &parts.backend, &step)
-    case .refuseAllDoors: parts.sessions.refuseAllDoors(&step)
-    case .doorLost(let door): parts.sessions.giveUp(door, &parts.backend, &step)
-    case .vacate(let door, let atOnce): parts.sessions.vacate(door, atOnce: atOnce, parts.backend, &step)
-    case .nextDoor(let door, let next): parts.sessions.decide(door, next: next, &parts.backend, &step)
+    case .doorsGone(let host): parts.doorRequests.closeDoors(of: host, &parts.sessions, &parts.backend, &step)
+    case .refuseAllDoors: parts.doorRequests.refuseAllDoors(&parts.sessions, &step)
+    case .doorLost(let door): parts.doorRequests.giveUp(door, &parts.sessions, &parts.backend, &step)
+    case .vacate(let door, let atOnce):
+      parts.doorRequests.vacate(door, atOnce: atOnce, &parts.sessions, parts.backend, &step)
+    case .nextDoor(let door, let next):
+      parts.doorRequests.decide(door, next: next, &parts.sessions, &parts.backend, &step)
     case .upstreamOpened:
       charServer.closeUpstream(&parts, &step)
       parts.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
     case .upstreamClosed: charServer.closeUpstream(&parts, &step)
     case .probeServers: if isLinked, isActive { charServer.probeServers(&step) }
-    case .databaseMayHaveRestarted: parts.backend.upstream.doubtDatabaseConnections()
+    case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):
       parts.backend.upstream.noteStored(mail: stamps, at: step.now.wall)
       parts.attachments = UnsavedAttachments()
@@ -145,10 +147,10 @@ package struct Multiplexer {
     guard let kind = MultiplexerTimer(rawValue: timer.kind) else { return }
     switch kind {
     case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
-      parts.sessions.fire(kind, subject: timer.subject, &parts.backend, &step)
+      parts.doorRequests.fire(kind, subject: timer.subject, &parts.sessions, &parts.backend, &step)
     case .parked: hosts.retryParked(&parts, &step)
     case .absence, .round: step.wakesMapServers = true
-    case _ where timer.token != parts.backend.upstream.connection: break
+    case _ where timer.token != parts.backend.upstream.link.connection: break
     case .flush: parts.flush(&step)
     case .keepalive, .proof, .leftovers:
       if !parts.backend.upstream.isAlive(after: kind, isActive: isActive, &step) {
@@ -166,6 +168,7 @@ package struct Multiplexer {
       return parts.announceUsers(&step)
     }
     parts.sessions.stopServing()
+    parts.doorRequests = DoorRequests(settings: parts.settings)
     parts.guildStorages = GuildStorages()
     parts.attachments = UnsavedAttachments()
     parts.relay = Relay()
@@ -224,7 +227,7 @@ package struct Multiplexer {
     }
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
     parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
-    parts.backend.upstream.announceMaps(of: parts.backend.shards, &step)
+    parts.backend.upstream.link.announceMaps(of: parts.backend.shards, &step)
     parts.reviewRounds(&step)
     parts.sessions.releaseHolders(parts.backend, &step)
   }

@@ -163,7 +163,8 @@ struct FirewallGate {
 
   private func situation(of player: PlayerKey?, _ sessions: Sessions, _ backend: Backend) -> CharacterEditor.Situation {
     let isOnline = (player?.account).map {
-      sessions.presence.row(account: $0) != nil || sessions.door(of: $0) != nil || backend.upstream.isEntering($0)
+      sessions.presence.row(account: $0) != nil || sessions.door(of: $0) != nil
+        || backend.upstream.requests.isEntering($0)
     }
     let isPastBacklog = !backend.upstream.hasBacklog || player.map(backend.upstream.mayOvertakeBacklog) == true
     return CharacterEditor.Situation(

@@ -227,7 +227,7 @@ struct MapServers {
         }
         letIn(stream, shards: &shards, &step)
         beforeWelcome(stream, &step)
-        welcome(stream, neighbours: upstream.neighbours, &step)
+        welcome(stream, neighbours: upstream.link.neighbours, &step)
       case .fenced where shards.isCurrent(stream.reign) && !stream.isReplaced && !isOutdated(stream, shards):
         // It holds players that others have had since, so it must start over.
         streams[id]?.phase = .opened

@@ -98,7 +98,7 @@ struct Judgement {
   // MARK: Visitors
 
   private var isEntering: Bool {
-    subject.account.map { scene.backend.upstream.isEntering($0, at: sender.stream) } ?? false
+    subject.account.map { scene.backend.upstream.requests.isEntering($0, at: sender.stream) } ?? false
   }
 
   func visitor(_ ids: PlayerIDs, within span: UInt64 = visitGrace) -> PlayerKey? {

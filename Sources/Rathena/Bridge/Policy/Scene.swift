@@ -47,7 +47,8 @@ struct PresenceFence {
     } else if !presence.isHere(ids, at: sender.reign) {
       guard frame.command == Command.characterOffline, let account = ids.account else { return false }
       // The client left before its entry was answered, or its entry still waits for the char-server.
-      return scene.backend.upstream.isEntering(account, at: stream) || (row == nil && scene.backend.upstream.hasBacklog)
+      return scene.backend.upstream.requests.isEntering(account, at: stream)
+        || (row == nil && scene.backend.upstream.hasBacklog)
     }
     // A save of a player who has not arrived yet is from an earlier stay if others have had the player since.
     guard rule.isSave, row == nil || row?.state == .crossing, let character = row?.player.character ?? ids.character
@@ -76,7 +77,7 @@ struct PresenceFence {
       guard holder.epoch <= reign.epoch else { return false }
     }
     // A player who is entering has been given the data from before this save.
-    guard let row else { return !(ids.account.map { scene.backend.upstream.isEntering($0) } ?? false) }
+    guard let row else { return !(ids.account.map { scene.backend.upstream.requests.isEntering($0) } ?? false) }
     return isThere || awaitsHolder(of: row, ids)
   }
 }

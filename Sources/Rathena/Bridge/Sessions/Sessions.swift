@@ -1,8 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Where each player is, and how a player gets to a map-server: at login, at a crossing, and while a door holds the
-/// player's socket (`docs/internals/re-entry.md`).
+/// Where each player is, and how logins, crossings and logouts change that.
 struct Sessions {
   private let settings: MultiplexerSettings
   private(set) var presence: Presence = Presence()
@@ -11,10 +10,9 @@ struct Sessions {
   private var loggingOut: Set<UInt32> = []
   private(set) var departures: Departures = Departures()
   private(set) var logins: KnownLogins = KnownLogins()
-  private(set) var doors: DoorTable = DoorTable()
-  private(set) var changes: DoorChanges = DoorChanges()
-  private var evictions: Evictions = Evictions()
-  private var lost: LostSessions = LostSessions()
+  /// `DoorRequests` keeps the progress of each request in these two.
+  var doors: DoorTable = DoorTable()
+  var changes: DoorChanges = DoorChanges()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// Where accounts will enter by the bridge's own word, while the char-server is away.
@@ -72,12 +70,11 @@ struct Sessions {
     shards.awaitResending(of: reign)
   }
 
-  mutating func restore(_ known: [KnownLogin], _ step: inout Step) {
-    for login in known {
-      guard logins.set(login) else { return step.hitLimit(.players) }
-      keepLogin(of: login.player.key.account, &step)
-      lost.add(login.player, at: nil)
-    }
+  /// False when the table is full.
+  mutating func restore(_ login: KnownLogin, _ step: inout Step) -> Bool {
+    guard logins.set(login) else { return false }
+    keepLogin(of: login.player.key.account, &step)
+    return true
   }
 
   /// Until the time is up no player is taken for gone: a door may still report, or a last save come.
@@ -85,6 +82,11 @@ struct Sessions {
     guard !areDoorsUnknown else { return }
     areDoorsUnknown = true
     step.schedule(.doorsKnown, after: settings.doorsGrace)
+  }
+
+  mutating func stopWaitingForDoors(_ backend: inout Backend, _ step: inout Step) {
+    areDoorsUnknown = false
+    for row in presence.sorted { endIfUnserved(row, &backend, &step) }
   }
 
   /// A host holds all other frames back until it has sent its saves again.
@@ -151,7 +153,7 @@ struct Sessions {
       let account = row.player.account
       loggingOut.remove(account)
       // The player is coming back. If that fails, the session ends again.
-      if door(of: account) == nil, !backend.upstream.isEntering(account) { endUnheld(row, &backend, &step) }
+      if door(of: account) == nil, !backend.upstream.requests.isEntering(account) { endUnheld(row, &backend, &step) }
     }
   }
 
@@ -168,7 +170,7 @@ struct Sessions {
   /// Ends the session of a player who has no map-server, no door and no entry under way.
   private mutating func endIfUnserved(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) {
     let hasServer = backend.shards.isCurrent(row.reign) && row.state != .atDoor
-    guard backend.shards.isActive, !hasServer, !backend.upstream.isEntering(row.player.account) else { return }
+    guard backend.shards.isActive, !hasServer, !backend.upstream.requests.isEntering(row.player.account) else { return }
     end(row, &backend, &step)
   }
 
@@ -190,7 +192,7 @@ struct Sessions {
   func awaitsHolder(of row: PresenceRow, _ backend: Backend) -> Bool {
     guard let holder = custody.keptHolder(of: row.player.character) else { return false }
     return (row.isBetweenServers || backend.shards.mayHoldSaves(of: holder))
-      && !backend.upstream.isEntering(row.player.account)
+      && !backend.upstream.requests.isEntering(row.player.account)
   }
 
   mutating func releaseHolders(_ backend: Backend, _ step: inout Step) {
@@ -246,7 +248,7 @@ struct Sessions {
       } else if row == nil, adopts {
         step.counters.usersAdopted &+= 1
         set(PresenceRow(player: player, reign: stream.reign), &step)
-        backend.upstream.setOnline(player, &step)
+        backend.upstream.link.setOnline(player, &step)
       } else {
         step.counters.usersRefused &+= 1
         step.kick(player.account, from: stream.id)
@@ -439,7 +441,7 @@ struct Sessions {
   mutating func takeBack(_ account: UInt32, to reign: Reign, _ backend: Backend, _ step: inout Step) {
     guard let row = presence.row(account: account), row.reign != reign, row.isBetweenServers,
       custody.holder(of: row.player.character).map(backend.shards.reignToday) == reign,
-      !backend.upstream.isEntering(account)
+      !backend.upstream.requests.isEntering(account)
     else { return }
     if let door = door(of: account).flatMap({ doors[$0] }), door.request != nil || door.isOnHisWay { return }
     set(PresenceRow(player: row.player, reign: reign), &step)
@@ -452,231 +454,36 @@ struct Sessions {
   /// Ends a crossing whose client has vanished.
   mutating func abandonCrossing(of account: UInt32, _ backend: inout Backend, _ step: inout Step) {
     guard backend.shards.isActive, let row = presence.row(account: account), row.state == .crossing,
-      door(of: account) == nil, !backend.upstream.isEntering(account)
+      door(of: account) == nil, !backend.upstream.requests.isEntering(account)
     else { return }
     logOut(row, &backend, &step)
   }
 
   // MARK: Doors
 
-  mutating func receive(_ report: DoorReport, of door: DoorID, _ backend: inout Backend, _ step: inout Step) {
-    switch changes.receive(report, of: door, &doors, &step) {
-    case .unrelated: break
-    case .handled: return
-    case .refused: return answer(door, .refused, &step)
-    case .arrived(let request):
-      lookAgain(at: request, of: door, &step)
-      return advance(door, &backend, &step)
-    }
-    switch report {
-    case .movable, .intent: break
-    case .closed: close(door, &backend, &step)
-    case .holds(let player), .tookOver(let player):
-      lost.noteHeld(player)
-      if !doors.open(door, player) { step.hitLimit(.doors) }
-    case .claim(let player, let former):
-      let holder = doors.holder(of: player)
-      let hasFailed = holder == former && hasFailedWithItsShard(former, backend.shards)
-      let verdict = hasFailed ? .granted : lost.judge(player, from: former, by: door, holder: holder)
-      if verdict == .granted { receive(.holds(player), of: door, &backend, &step) }
-      if hasFailed { giveUp(former, &backend, &step) }
-      step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
-    case .enter(let player), .reenter(let player, _, _, _, _):
-      lost.noteHeld(player)
-      let finalSaves = report.from.map { backend.shards[$0.shard].finalSaves } ?? 0
-      let isKnown = doors[door]?.player == player
-      guard doors.open(door, player), let request = doors.ask(door, report, finalSaves: finalSaves, now: step.now)
-      else {
-        step.hitLimit(.doors)
-        return answer(door, .refused, &step)
-      }
-      if case .reenter(_, let from, _, _, let cause) = report {
-        // The map-server was lost while this bridge was away, so nobody can tell whether it was stopping.
-        if !isKnown { doors.update(door) { $0.isStranded = true } }
-        diary.note(player.key.account, .limbo(cause, from: from), at: step.now.wall)
-      }
-      lookAgain(at: request, of: door, &step)
-      advance(door, &backend, &step)
-    }
-  }
-
-  /// Answers the doors' questions that this input has made answerable.
-  mutating func answerDoors(_ backend: inout Backend, _ step: inout Step) {
-    guard step.wakesDoors || !doors.touched.isEmpty else { return }
-    let concerned = step.wakesDoors ? doors.waiting : doors.touched.compactMap { door(of: $0) }
-    doors.touched.removeAll(keepingCapacity: true)
-    for door in concerned { advance(door, &backend, &step) }
-  }
-
-  /// The char-server has forgotten what it was asked.
-  mutating func forgetAnnouncements() { doors.forgetAnnouncements() }
-
-  mutating func fire(_ timer: MultiplexerTimer, subject: UInt64, _ backend: inout Backend, _ step: inout Step) {
-    let account = UInt32(truncatingIfNeeded: subject)
-    switch timer {
-    case .door:
-      guard let door = doors.door(ofRequest: subject), let request = doors[door]?.request else { return }
-      guard step.time &- request.since < settings.doorWait else {
-        return answer(door, backend.upstream.isReady ? .notYet : .outage, &step)
-      }
-      if wasDismissedAlone(request, of: door, backend.shards, at: step.time) { return answer(door, .refused, &step) }
-      lookAgain(at: request, of: door, &step)
-      advance(door, &backend, &step)
-    case .doorsKnown:
-      areDoorsUnknown = false
-      for row in presence.sorted { endIfUnserved(row, &backend, &step) }
-    case .doorChange: if let old = changes.abandon(account, dueBy: step.time) { close(old, &backend, &step) }
-    case .crossing: abandonCrossing(of: account, &backend, &step)
-    case .doorAway:
-      logins.endKeeping(account: account)
-      lost.expire(account)
-      forgetLogin(account, &backend, &step)
-    default: assertionFailure("not a timer of sessions")
-    }
-  }
-
-  private mutating func answer(_ door: DoorID, _ verdict: DoorVerdict, _ step: inout Step) {
+  mutating func answer(_ door: DoorID, _ verdict: DoorVerdict, _ step: inout Step) {
     doors.endRequest(of: door)
     if verdict == .refused, let player = doors[door]?.player { changes.refuse(player) }
     step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
   }
 
-  private func lookAgain(at request: DoorTable.Request, of door: DoorID, _ step: inout Step) {
-    var pause = settings.doorLook
-    if case .reenter(_, _, _, _, .dismissed) = request.question, doors[door]?.isStranded == false {
-      pause = settings.dismissalWait
-    }
-    step.schedule(.door, after: min(pause, request.since &+ settings.doorWait &- step.time), subject: request.number)
+  mutating func noteLimbo(of account: UInt32, _ cause: LimboCause, from reign: Reign, at wall: UInt64) {
+    diary.note(account, .limbo(cause, from: reign), at: wall)
   }
 
-  /// The player was sent away by a map-server that goes on. One that stops saves all its players first, which takes a while.
-  private mutating func wasDismissedAlone(
-    _ request: DoorTable.Request, of door: DoorID, _ shards: ShardTable, at time: UInt64
-  ) -> Bool {
-    guard case .reenter(let player, let from, _, _, .dismissed) = request.question, doors[door]?.isStranded == false
-    else { return false }
-    let finalSaves = shards[from.shard].finalSaves
-    doors.update(door) { $0.request?.finalSaves = finalSaves }
-    let isUnsaved = presence.row(account: player.key.account)?.state == .playing
-    return finalSaves == request.finalSaves && !(isUnsaved && time < request.since &+ settings.endingWait)
+  mutating func vouch(for player: PlayerKey, at place: DoorPlace, _ step: inout Step) {
+    step.counters.vouched &+= 1
+    vouched[player.account] = place
+    // The next host gets the unwritten saves only when the player enters.
+    custody.keep(player.character, &step)
   }
 
-  private mutating func advance(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
-    guard backend.shards.isActive, let request = doors[door]?.request, !request.isAnnounced else { return }
-    switch request.question {
-    case .enter(let player):
-      guard let map = chosen[player.key] else { return answer(door, .refused, &step) }
-      guard !awaitsSaves(of: player.key.account, backend.shards) else { return }
-      // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
-      if let row = presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
-        backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait
-      {
-        return
-      }
-      if let reign = backend.shards.readyReign(of: map, at: step.time) { answer(door, .route(reign, map: map), &step) }
-    case .reenter(let player, let from, let place, let isDead, let cause):
-      // Somebody else has logged in since, or the login is unknown.
-      guard let login = logins[player.key.account], login.player == player, !dismissed.contains(player.key.account)
-      else { return answer(door, .refused, &step) }
-      if cause == .dismissed, doors[door]?.isStranded == false {
-        guard isDismissingAll(from, at: request.since, backend.shards) else { return }
-        doors.update(door) { $0.isStranded = true }
-      }
-      let (goal, shard) = backend.shards.destination(from: place, in: from.shard, isDead: isDead, login.savePoint)
-      guard hasLetGo(of: player.key, from, backend), let shard,
-        let reign = backend.shards.readyReign(of: shard, at: step.time)
-      else { return }
-      if cause == .moved, reign == backend.shards.reignToday(from), doors[door]?.eviction.isOrdered == false {
-        // The shard is about to have another owner, and the char-server takes seconds for the final saves of a full town.
-        let isEmptying = backend.shards[from.shard].finalSaveAnsweredAt.map { step.time < $0 &+ settings.doorLook }
-        if step.time &- request.since < settings.moveWait || isEmptying == true { return }
-      }
-      // An announcement must follow all waiting saves.
-      backend.upstream.endRounds(holding: player.key.account, &step)
-      guard backend.upstream.isReady ? !backend.upstream.hasBacklog : backend.cache.isComplete(player.key) else {
-        return
-      }
-      switch changes.passage(of: door, to: reign.host, &doors, &step) {
-      case .undecided: break
-      case .sameDoor: announce(login, at: goal, reign, for: door, &backend, &step)
-      case .otherDoor(let next):
-        evictions.end(at: door, &doors, time: step.time)
-        if let old = changes.abandon(player.key.account) { close(old, &backend, &step) }
-        let verdict = changes.begin(
-          request.question, from: door, to: next, goal: goal, within: settings.doorWait, &step)
-        answer(door, verdict, &step)
-      }
-    case .holds, .closed, .intent, .movable, .claim, .tookOver: break
-    }
-  }
-
-  /// The map-server that sent a player away is stopping, or another one has taken its place since.
-  private func isDismissingAll(_ reign: Reign, at time: UInt64, _ shards: ShardTable) -> Bool {
-    let entry = shards[reign.shard]
-    let isNew = time < entry.servingSince &+ settings.dismissalWait
-    let isEnding = !shards.isCurrent(shards.reignToday(reign)) || entry.serving == nil || entry.isStopping || isNew
-    return isEnding && !settings.breaks(.stopNotSeen)
-  }
-
-  /// No further save of the player's stay can come: the map-server has sent the final one, or it is gone and its saves
-  /// have been handed in.
-  private func hasLetGo(of player: PlayerKey, _ from: Reign, _ backend: Backend) -> Bool {
-    guard !backend.upstream.isEntering(player.account) else { return false }
-    if settings.breaks(.finalSaveNotAwaited) { return true }
-    if let row = presence.row(account: player.account), row.state == .playing, backend.shards.isCurrent(row.reign) {
-      return false
-    }
-    return !awaitsSaves(of: player.account, backend.shards) && !backend.shards.mayHoldSaves(of: from)
-  }
-
-  /// Sends a 2b05 in the name of the map-server that the player has left. Without the char-server, the bridge vouches for
-  /// a player whose data it has in full.
-  private mutating func announce(
-    _ login: KnownLogin, at place: DoorPlace, _ reign: Reign, for door: DoorID, _ backend: inout Backend,
-    _ step: inout Step
-  ) {
-    guard backend.upstream.isReady else {
-      step.counters.vouched &+= 1
-      vouched[login.player.key.account] = place
-      // The next host gets the unwritten saves only when the player enters.
-      custody.keep(login.player.key.character, &step)
-      doors.update(door) { $0.isOnHisWay = true }
-      return route(login.player.key, to: reign, map: place.map, door, &step)
-    }
-    doors.update(door) {
-      $0.request?.isAnnounced = true
-      $0.request?.shard = reign.shard
-    }
-    step.counters.announced &+= 1
-    login.changeServerFrame(to: place, settings.address, step.dialect).asFrame(step.dialect.toCharServer) {
-      backend.upstream.send($0, stream: nil, reign: reign, door: door, &step)
-    }
-  }
-
-  /// The 2b06 of an announcement, which no map-server gets.
-  mutating func announcementAnswered(
-    _ answer: ChangeServerFrame, of door: DoorID, shards: ShardTable, _ step: inout Step
-  ) {
-    // Without a question the client is gone, and the player has been set offline behind the 2b05.
-    guard doors[door]?.request?.isAnnounced == true else { return }
-    let isGranted = answer.loginID1 != 0
-    if isGranted { doors.update(door) { $0.isOnHisWay = true } }
-    guard isGranted, let shard = doors[door]?.request?.shard, let reign = shards.readyReign(of: shard, at: step.time)
-    else {
-      return doors.update(door) { $0.request?.isAnnounced = false }
-    }
-    route(answer.player, to: reign, map: answer.map, door, &step)
-  }
-
-  private mutating func route(
-    _ player: PlayerKey, to reign: Reign, map: LinkMapName, _ door: DoorID, _ step: inout Step
-  ) {
+  /// A door is bringing the player to this map-server.
+  mutating func expect(_ player: PlayerKey, at reign: Reign, _ step: inout Step) {
     set(PresenceRow(player: player, reign: reign, state: .crossing), &step)
-    evictions.end(at: door, &doors, time: step.time)
-    answer(door, .route(reign, map: map), &step)
   }
 
-  private mutating func close(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
+  mutating func close(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
     guard changes.release(door, doors) else { return }
     let isHolder = doors[door].map { doors.holder(of: $0.player) == door } ?? false
     guard let session = doors.close(door), isHolder else { return }
@@ -684,7 +491,7 @@ struct Sessions {
     guard logins[account]?.player == session.player, !settings.breaks(.goneClientNotTold) else { return }
     let row = presence.row(account: account)
     let isAnnounced = session.isOnHisWay || session.request?.isAnnounced == true
-    if isAnnounced, row?.state != .playing, !backend.upstream.isEntering(account) {
+    if isAnnounced, row?.state != .playing, !backend.upstream.requests.isEntering(account) {
       // The char-server would wait for the player for ever.
       if let row {
         logOut(row, &backend, &step)
@@ -698,50 +505,14 @@ struct Sessions {
     forgetLogin(account, &backend, &step)
   }
 
-  /// The host is dead or cut off. In the second case its doors still hold their players, so the logins are kept.
-  mutating func closeDoors(of host: HostID, _ backend: inout Backend, _ step: inout Step) {
-    for door in doors.doors(of: host) { lose(door, &backend, &step) }
-  }
-
-  mutating func refuseAllDoors(_ step: inout Step) { for door in doors.all { answer(door, .refused, &step) } }
-
-  /// If the door's host comes back, it closes the session.
-  mutating func giveUp(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
-    guard doors[door] != nil else { return }
-    step.effects.doors.append(DoorAnswer(door: door, verdict: .refused))
-    lose(door, &backend, &step)
-  }
-
-  private mutating func lose(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
-    if let player = doors[door]?.player {
-      keepLogin(of: player.key.account, &step)
-      if doors.holder(of: player) == door { lost.add(player, at: door) }
-    }
-    close(door, &backend, &step)
-  }
-
-  /// The door's host has lost the player's shard, and the door has not asked for another map-server. This shows a failure
-  /// seconds before gossip does.
-  private func hasFailedWithItsShard(_ door: DoorID, _ shards: ShardTable) -> Bool {
-    guard let session = doors[door], session.request == nil, !session.isOnHisWay, !changes.isUnderWay(session.player),
-      let reign = presence.row(account: session.player.key.account)?.reign
-    else { return false }
-    return reign.host == door.host && shards[reign.shard].owner.map { $0.host != door.host } == true
-  }
-
-  /// The door is draining or stopping.
-  mutating func vacate(_ door: DoorID, atOnce: Bool, _ backend: Backend, _ step: inout Step) {
-    let row = doors[door].flatMap { presence.row(account: $0.player.key.account) }
-    let server = row.flatMap { backend.shards.servingStream(of: $0.reign) }.flatMap { backend.servers[$0] }
-    evictions.evict(door, atOnce: atOnce, from: server?.hasRelay == true ? server?.id : nil, &doors, &step)
-  }
-
-  /// Answers a `DoorQuestion`.
-  mutating func decide(_ door: DoorID, next: DoorAddress?, _ backend: inout Backend, _ step: inout Step) {
-    if changes.choose(next, for: door, &doors) { advance(door, &backend, &step) }
-  }
-
   // MARK: Logins
+
+  /// Nil unless this login may re-enter.
+  func returningLogin(of player: DoorPlayer) -> KnownLogin? {
+    guard let login = logins[player.key.account], login.player == player, !dismissed.contains(player.key.account)
+    else { return nil }
+    return login
+  }
 
   private mutating func remember(_ login: KnownLogin, _ step: inout Step) {
     guard logins[login.player.key.account] != login else { return }
@@ -749,9 +520,14 @@ struct Sessions {
     step.effects.logins.append(.set(login))
   }
 
-  private mutating func keepLogin(of account: UInt32, _ step: inout Step) {
+  mutating func keepLogin(of account: UInt32, _ step: inout Step) {
     logins.keep(account: account)
     step.schedule(.doorAway, after: settings.doorAway, subject: UInt64(account))
+  }
+
+  mutating func releaseLogin(of account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    logins.endKeeping(account: account)
+    forgetLogin(account, &backend, &step)
   }
 
   private mutating func forgetLogin(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {

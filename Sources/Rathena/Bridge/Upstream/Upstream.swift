@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// The link to the char-server, with all frames that the char-server does not yet surely have.
+/// All frames that the char-server does not yet surely have.
 ///
 /// The char-server handles its link frame by frame, so an answer proves that it has everything sent before the request.
 /// Saves are kept until then, and sent again if the link breaks.
@@ -14,15 +14,6 @@ struct Upstream {
     let neighbours: [ServerMapsFrame]
   }
 
-  private enum Phase {
-    case down
-    /// 2af8 is sent.
-    case loggingIn
-    /// 2afa is sent.
-    case listing
-    case ready
-  }
-
   private enum Sync {
     case none
     /// The request follows the backlog.
@@ -30,19 +21,8 @@ struct Upstream {
     case asked(request: UInt64)
   }
 
-  /// The state of one connection.
-  private struct Link {
-    var phase: Phase = .down
-    /// Tells timers of an earlier connection apart.
-    var life: UInt32 = 0
-    var lastHeard: UInt64 = 0
-    var announced: [LinkMapName]?
-    /// `ShardTable.version` of the announced maps.
-    var announcedVersion: UInt64 = 0
-    var announcedUsers: UInt16?
-    var leftOut: Int = 0
-    var endedServing: UInt64 = 0
-    var doubtsDatabaseConnections: Bool = false
+  /// How far the backlog has got on one connection.
+  private struct Progress {
     /// Delayed saves have joined the backlog since the last `flush`.
     var needsFlush: Bool = false
     var provesAfterBacklog: Bool = false
@@ -53,119 +33,73 @@ struct Upstream {
     var loginWrites: LoginWrites = LoginWrites()
   }
 
-  private struct Asker {
-    let stream: StreamID
-    /// Some questions get no answer when there is nothing to tell. This later request's answer ends them.
-    let request: UInt64
-  }
-
-  /// A char-server that is there answers at once.
-  private static let answerTime: UInt64 = Nanoseconds.milliseconds(250)
+  /// Opened and closed only through this type, because the backlog starts over with each connection.
+  var link: UpstreamLink
+  var requests: UpstreamRequests
 
   private let settings: MultiplexerSettings
-  private var link: Link = Link()
-  private var expected: ExpectedAnswers = ExpectedAnswers()
+  private var progress: Progress = Progress()
   private var merger: SaveMerger = SaveMerger()
   private var scratch: ScratchVariable = ScratchVariable()
   private var storedMail: StoredMail = StoredMail()
   private var waiting: WaitingFrames = WaitingFrames()
   private var sent: WaitingFrames = WaitingFrames()
-  private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
-  /// Real map-servers, or the other bridge, in the char-server's second slot.
-  private(set) var neighbours: [ServerMapsFrame] = []
 
-  init(settings: MultiplexerSettings) { self.settings = settings }
+  init(settings: MultiplexerSettings) {
+    self.settings = settings
+    link = UpstreamLink(settings: settings)
+    requests = UpstreamRequests(settings: settings)
+  }
 
-  var isReady: Bool { link.phase == .ready }
+  var isReady: Bool { link.isReady }
   var hasBacklog: Bool { !waiting.isEmpty }
-  var needsFlush: Bool { link.needsFlush }
-  /// Nil while there is no connection.
-  var connection: UInt32? { link.phase == .down ? nil : link.life }
-  var lastHeard: UInt64? { link.phase == .down ? nil : link.lastHeard }
-  var mapCounts: (announced: Int, leftOut: Int) { (link.announced?.count ?? 0, link.leftOut) }
+  var needsFlush: Bool { progress.needsFlush }
   var backlog: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
     (waiting.count, waiting.bytes, waiting.since, waiting.counts)
   }
 
   /// The char-server has handled everything from before the last `sync`.
-  var isSynced: Bool { if case .asked(let request) = link.sync { expected.settled >= request } else { false } }
+  var isSynced: Bool { if case .asked(let request) = progress.sync { requests.settled >= request } else { false } }
 
-  func slowSaveTime(at time: UInt64) -> UInt64? { link.pace.slowSaveTime(at: time) }
+  func slowSaveTime(at time: UInt64) -> UInt64? { progress.pace.slowSaveTime(at: time) }
 
   /// Whether the backlog only waits for its next slice, and has nothing that changes this player.
-  func mayOvertakeBacklog(_ player: PlayerKey) -> Bool { link.pace.isPacing && !waiting.changes(player) }
+  func mayOvertakeBacklog(_ player: PlayerKey) -> Bool { progress.pace.isPacing && !waiting.changes(player) }
 
-  func isNeighbour(_ address: LinkAddress?) -> Bool { neighbours.contains { $0.address == address } }
   func isUnproven(_ kind: SaveKind) -> Bool { waiting.contains(kind) || sent.contains(kind) }
   /// Saves that wait in a round do not count, so the caller ends those rounds first.
   func hasUnprovenSaves(of player: PlayerKey) -> Bool { waiting.changes(player) || sent.changes(player) }
-  func isEntering(_ account: UInt32, at stream: StreamID? = nil) -> Bool {
-    expected.hasAuth(account: account, stream: stream)
-  }
 
   // MARK: Connection
 
   mutating func open(_ step: inout Step) {
-    assert(link.phase == .down, "the previous connection is closed first")
-    link = Link(phase: .loggingIn, life: link.life &+ 1, lastHeard: step.time)
-    step.counters.upstreamLogins &+= 1
-    step.sendUp(upTo: LoginFrame.size) {
-      $0.loginFrame(user: settings.user, password: settings.password, address: settings.address)
-    }
-    step.schedule(.keepalive, after: settings.keepalive, token: link.life)
+    progress = Progress()
+    link.open(&step)
   }
 
   /// Nil when there was no connection.
   mutating func close(_ step: inout Step) -> Loss? {
-    guard link.phase != .down else { return nil }
+    guard link.connection != nil else { return nil }
     endRounds(&step) { _ in true }
-    let loss = Loss(
-      requests: expected.takeAll(), questions: entryQuestions.takeAll().map { ($0.bytes, $0.asker.stream) },
-      neighbours: neighbours)
-    link = Link(life: link.life)
-    neighbours = []
+    let loss = Loss(requests: requests.takeAll(), questions: requests.takeQuestions(), neighbours: link.neighbours)
+    link.close()
+    progress = Progress()
     waiting.putBack(sent)
     sent.removeAll()
     return loss
   }
 
-  mutating func heard(at time: UInt64) { link.lastHeard = time }
-
-  var isLoggingIn: Bool { link.phase == .loggingIn }
-
-  mutating func loginAccepted() { link.phase = .listing }
-
-  /// Each map list is answered. True for the first answer of a connection.
-  mutating func mapListAccepted() -> Bool {
-    guard link.phase == .listing else { return false }
-    link.phase = .ready
-    return true
-  }
-
   mutating func noteStored(mail stamps: [MailStamp], at wall: UInt64) { storedMail = StoredMail(stamps, at: wall) }
-
-  mutating func doubtDatabaseConnections() { link.doubtsDatabaseConnections = true }
-
-  /// After the database's restart, the first statement of the char-server and of the login-server can fail, and neither
-  /// repeats it. That statement must not be a save, so both servers first read the variables of account 0.
-  func renewDatabaseConnections(_ step: inout Step) {
-    guard link.doubtsDatabaseConnections else { return }
-    step.sendUp(upTo: 13) {
-      $0.command(Command.askRegistry)
-      $0.zeros(8)
-      for isWanted: UInt8 in [1, 1, 0] { $0.u8(isWanted) }
-    }
-  }
 
   /// Handles a keepalive, proof or leftovers timer. False when the char-server has been silent for too long.
   mutating func isAlive(after timer: MultiplexerTimer, isActive: Bool, _ step: inout Step) -> Bool {
     switch timer {
     case .keepalive:
-      guard step.time &- (link.loginWrites.oldest ?? link.lastHeard) < settings.silence else { return false }
-      if isReady { ping(&step) }
+      guard !link.isSilent(since: progress.loginWrites.oldest, at: step.time) else { return false }
+      if isReady { requests.ping(&step) }
       step.schedule(.keepalive, after: settings.keepalive, token: link.life)
     case .proof: prove(&step)
-    case .leftovers: return isActive || link.lastHeard > link.endedServing
+    case .leftovers: return isActive || link.hasLastAnswer
     default: break
     }
     return true
@@ -174,74 +108,24 @@ struct Upstream {
   /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
   /// So the connection is reset unless the char-server answers.
   mutating func stopServing(_ step: inout Step) {
-    (merger, scratch, link.pace) = (SaveMerger(), ScratchVariable(), BacklogPace())
+    (merger, scratch, progress.pace) = (SaveMerger(), ScratchVariable(), BacklogPace())
     waiting.removeAll()
     sent.removeAll()
-    entryQuestions = EntryQuestions()
+    requests.forgetQuestions()
     guard isReady, !settings.breaks(.leftoversArrive) else { return }
-    ping(&step)
-    link.endedServing = step.time
-    step.schedule(.leftovers, after: Upstream.answerTime, token: link.life)
+    requests.ping(&step)
+    link.awaitLastAnswer(&step)
   }
 
   /// Asks for an answer that proves the oldest unproven save, unless one is under way.
   mutating func prove(_ step: inout Step) {
-    if let first = sent.first?.proof, first.request > expected.asked { ping(&step) }
+    if let first = sent.first?.proof, first.request > requests.asked { requests.ping(&step) }
   }
 
   /// Writes the player's delayed saves, and asks for the proof without the usual wait.
   mutating func hastenSaves(of player: PlayerKey, _ step: inout Step) {
     endRounds(holding: player.account, &step)
-    if isReady, hasUnprovenSaves(of: player) { (link.provesAfterBacklog, link.needsFlush) = (true, true) }
-  }
-
-  private mutating func ping(_ step: inout Step) {
-    guard expect(ExpectedAnswers.Entry(.keepalive), &step) else { return }
-    step.sendUp(upTo: 2) { $0.command(Command.keepalive) }
-  }
-
-  /// The char-server has two slots; a repeated list replaces the earlier one.
-  mutating func meet(_ server: ServerMapsFrame) {
-    neighbours = (neighbours.filter { $0.address != server.address } + [server]).suffix(2)
-  }
-
-  mutating func part(from address: LinkAddress) -> ServerMapsFrame? {
-    neighbours.firstIndex { $0.address == address }.map { neighbours.remove(at: $0) }
-  }
-
-  // MARK: What the char-server is told of the mesh
-
-  /// Announces the union of all served maps when it has changed, but never more than the char-server survives.
-  mutating func announceMaps(of shards: ShardTable, _ step: inout Step) {
-    guard link.phase == .listing || isReady, link.announcedVersion != shards.version else { return }
-    link.announcedVersion = shards.version
-    let all = shards.union
-    let maps = Array(all.prefix(settings.mapLimit))
-    if all.count - maps.count != link.leftOut {
-      link.leftOut = all.count - maps.count
-      step.report(.mapsLeftOut(link.leftOut))
-    }
-    guard maps != link.announced else { return }
-    link.announced = maps
-    step.counters.unionsSent &+= 1
-    step.sendUp(upTo: Frame.variableHeader + maps.count * LinkMapName.size) { $0.mapListFrame(maps) }
-  }
-
-  /// The char-server takes whoever is not in the list as offline. Players beyond its capacity follow one by one.
-  func announce(_ players: [PlayerKey], _ step: inout Step) {
-    let listed = players.prefix(UserListFrame.capacity)
-    step.sendUp(upTo: 6 + listed.count * 8) { $0.userListFrame(listed) }
-    for player in players { setOnline(player, &step) }
-  }
-
-  mutating func announce(userCount: UInt16, _ step: inout Step) {
-    guard isReady, link.announcedUsers != userCount else { return }
-    link.announcedUsers = userCount
-    step.sendUp(upTo: 4) { $0.userCountFrame(userCount) }
-  }
-
-  func setOnline(_ player: PlayerKey, _ step: inout Step) {
-    if isReady { step.sendUp(upTo: 10) { $0.characterFrame(Command.characterOnline, player) } }
+    if isReady, hasUnprovenSaves(of: player) { (progress.provesAfterBacklog, progress.needsFlush) = (true, true) }
   }
 
   mutating func setOffline(_ player: PlayerKey, of reign: Reign, _ step: inout Step) {
@@ -282,15 +166,15 @@ struct Upstream {
 
   /// Also ends those whose time is up. The proof follows at once, so that a successor has few saves to hand in.
   mutating func endRounds(_ step: inout Step, where isOver: (SaveMerger.Source) -> Bool) {
-    let admitsRound = link.pace.admitsRound(at: step.time)
+    let admitsRound = progress.pace.admitsRound(at: step.time)
     merger.endRounds { [time = step.time] source, end in time >= end && admitsRound || isOver(source) }
-    if queueReleased(&step) { link.provesAfterBacklog = true }
+    if queueReleased(&step) { progress.provesAfterBacklog = true }
   }
 
   /// Writes all delayed saves, and asks for a proof.
   mutating func sync(_ step: inout Step) {
     endRounds(&step) { _ in true }
-    (link.sync, link.provesAfterBacklog, link.needsFlush) = (.wanted, true, true)
+    (progress.sync, progress.provesAfterBacklog, progress.needsFlush) = (.wanted, true, true)
   }
 
   /// A round can exceed what one call may send, so it goes through the backlog. False if nothing was released.
@@ -302,7 +186,7 @@ struct Upstream {
         waiting.append($0, stream: save.stream, reigns: [save.reign], at: step.now.wall, limit: .max)
       }
       if isKept != true { step.hitLimit(.waitingFrames) }
-      link.needsFlush = true
+      progress.needsFlush = true
     }
     return !saves.isEmpty
   }
@@ -322,13 +206,13 @@ struct Upstream {
   ) -> Bool {
     if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && StoredMail.isEscrowMark(frame) {
       step.counters.droppedUnneeded &+= 1
-    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, link.newGuilds.proof(awaitedBy: frame) == nil {
+    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, progress.newGuilds.proof(awaitedBy: frame) == nil {
       if stream == nil, storedMail.takes(frame, madeAt: step.now.wall, layout: step.dialect.mail) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
-      if !link.newGuilds.isEmpty { link.needsFlush = true }
-      if !needsFlush, !link.pace.isPacing { step.counters.keptAway &+= 1 }
+      if !progress.newGuilds.isEmpty { progress.needsFlush = true }
+      if !needsFlush, !progress.pace.isPacing { step.counters.keptAway &+= 1 }
     } else {
       step.counters.droppedAway &+= 1
     }
@@ -338,7 +222,7 @@ struct Upstream {
 
   /// A login takes several questions in a row, and each would otherwise wait for all other players' saves.
   func overtakesBacklog(_ frame: Frame, _ presence: Presence) -> Bool {
-    guard link.pace.isPacing else { return false }
+    guard progress.pace.isPacing else { return false }
     let player: PlayerKey? =
       if frame.command == Command.authRequest {
         try? AuthRequestFrame(frame).player
@@ -361,10 +245,10 @@ struct Upstream {
 
   /// Sends one slice of the backlog.
   mutating func flush(presence: Presence, servers: MapServers, shards: inout ShardTable, _ step: inout Step) {
-    link.needsFlush = false
+    progress.needsFlush = false
     guard isReady else { return }
     var size = 0
-    while size < settings.flushSlice, hasRoomToSend, link.pace.hasRoom, awaitedProof(step.dialect) == nil,
+    while size < settings.flushSlice, hasRoomToSend, progress.pace.hasRoom, awaitedProof(step.dialect) == nil,
       let entry = waiting.popFirst()
     {
       size += entry.frame.frameSize
@@ -373,24 +257,24 @@ struct Upstream {
         let mayRepeat = entry.stream == nil || entry.proof != nil
         if mayRepeat, storedMail.takes(frame, madeAt: entry.at, layout: step.dialect.mail) { return }
         pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
-        if frame.command == Command.saveCharacter { link.pace.noteSave() }
-        if let player = returnedPlayer(after: frame, presence: presence) { setOnline(player, &step) }
+        if frame.command == Command.saveCharacter { progress.pace.noteSave() }
+        if let player = returnedPlayer(after: frame, presence: presence) { link.setOnline(player, &step) }
       }
       for reign in entry.reigns { acknowledge(reign, shards: shards, &step) }
     }
     if waiting.isEmpty {
-      if link.provesAfterBacklog { ping(&step) }
-      if case .wanted = link.sync { link.sync = .asked(request: expected.asked) }
-      link.provesAfterBacklog = false
+      if progress.provesAfterBacklog { requests.ping(&step) }
+      if case .wanted = progress.sync { progress.sync = .asked(request: requests.asked) }
+      progress.provesAfterBacklog = false
       step.wakesDoors = true
       step.effects.calledAnew += shards.callFullHosts()
-      if let rest = link.pace.finish(at: step.time) { step.schedule(.round, after: rest) }
-    } else if !link.pace.hasRoom {
-      guard link.pace.needsProof else { return }
-      ping(&step)
-      link.pace.awaitProof(expected.asked, at: step.time)
+      if let rest = progress.pace.finish(at: step.time) { step.schedule(.round, after: rest) }
+    } else if !progress.pace.hasRoom {
+      guard progress.pace.needsProof else { return }
+      requests.ping(&step)
+      progress.pace.awaitProof(requests.asked, at: step.time)
     } else if let proof = awaitedProof(step.dialect) {
-      if proof > expected.asked { ping(&step) }
+      if proof > requests.asked { requests.ping(&step) }
     } else if hasRoomToSend {
       step.schedule(.flush, after: 0, token: link.life)
     }
@@ -398,8 +282,8 @@ struct Upstream {
 
   /// Nil unless the backlog begins with the save of a new guild's founder.
   private func awaitedProof(_ dialect: LinkDialect) -> UInt64? {
-    guard !link.newGuilds.isEmpty else { return nil }
-    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { link.newGuilds.proof(awaitedBy: $0) }
+    guard !progress.newGuilds.isEmpty else { return nil }
+    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { progress.newGuilds.proof(awaitedBy: $0) }
   }
 
   /// A question about a player is void once the player has left that map-server: the next one would get the answer.
@@ -422,68 +306,27 @@ struct Upstream {
 
   private mutating func pass(_ frame: Frame, stream: StreamID?, reigns: [Reign], shards: ShardTable, _ step: inout Step)
   {
-    let next = expected.asked + 1
+    let next = requests.asked + 1
     send(frame, stream: stream, reign: reigns[0], &step)
-    link.newGuilds.note(sent: frame, proof: expected.asked + 1)
-    if let stream { entryQuestions.note(frame, of: Asker(stream: stream, request: next)) }
+    progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
+    if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
     if settings.isDatabaseReplicated {
-      link.guildWrites.follow(frame, &step)
-      link.loginWrites.follow(frame, provenBy: next, &step)
+      progress.guildWrites.follow(frame, &step)
+      progress.loginWrites.follow(frame, provenBy: next, &step)
     }
     let isRepeatableMail = settings.isDatabaseReplicated && frame.command == Command.sendMail
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || isRepeatableMail else { return }
     let handled = sentThrough(reigns[0], shards) ?? 0
     if sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
     // A final save is a request itself. Other saves are proven by the next request.
-    let proof = WaitingFrames.Proof(request: max(expected.asked, next), handled: handled)
+    let proof = WaitingFrames.Proof(request: max(requests.asked, next), handled: handled)
     // The caller has checked `hasRoomToSend`, so the limit is exceeded by one frame at most.
     _ = sent.append(frame, stream: stream, reigns: reigns, at: step.now.wall, limit: .max, proof: proof)
   }
 
   /// Sends a frame now, past the backlog, and notes the answer to expect.
   mutating func send(_ frame: Frame, stream: StreamID?, reign: Reign?, door: DoorID? = nil, _ step: inout Step) {
-    var entry = ExpectedAnswers.Entry(.keepalive, stream: stream, reign: reign, door: door)
-    switch frame.command {
-    case Command.authRequest:
-      guard let request = try? AuthRequestFrame(frame) else { return }
-      (entry.kind, entry.player, entry.request) = (.auth, request.player, request)
-    case Command.saveCharacter where (try? SaveFrame(frame))?.isFinal == true:
-      guard let save = try? SaveFrame(frame) else { return }
-      (entry.kind, entry.player) = (.finalSave, save.player)
-    case Command.changeServer:
-      guard let change = try? ChangeServerFrame(frame) else { return }
-      (entry.kind, entry.player, entry.address) = (.changeServer, change.player, change.address)
-    case Command.sendMail: entry.kind = .mail
-    case Command.askGuildStorage:
-      (entry.kind, entry.player) = (.guildStorage, PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0))
-    default:
-      if frame.command == Command.characterOffline, let ids = try? frame.subject(), let account = ids.account,
-        let character = ids.character
-      {
-        expected.withdrawAuth(PlayerKey(account: account, character: character), stream: stream)
-      }
-      guard let kind = frame.rule?.reply else { return step.sendUp(upTo: frame.count) { $0.append(frame.bytes) } }
-      entry.kind = kind
-      if kind == .name { entry.player = PlayerKey(account: 0, character: (try? frame.u32(at: 2)) ?? 0) }
-    }
-    guard expect(entry, &step) else { return }
-    let (wall, layout) = (step.now.wall, step.dialect.mail)
-    step.sendUp(upTo: frame.count) {
-      if entry.kind == .mail {
-        ReturnedAttachment.write(frame, wall: wall, layout: layout, into: &$0)
-      } else if entry.kind == .changeServer, !isNeighbour(entry.address) {
-        // The char-server knows the mesh under one address.
-        $0.frame(frame, address: settings.address, at: ChangeServerFrame.addressOffset)
-      } else {
-        $0.append(frame.bytes)
-      }
-    }
-  }
-
-  private mutating func expect(_ entry: ExpectedAnswers.Entry, _ step: inout Step) -> Bool {
-    let isNoted = expected.append(entry)
-    if !isNoted { step.hitLimit(.expectedAnswers) }
-    return isNoted
+    requests.send(frame, stream: stream, reign: reign, door: door, on: link, &step)
   }
 
   /// The player's saves that the char-server does not surely have, for the outbox of the player's next host.
@@ -496,16 +339,14 @@ struct Upstream {
   /// True if the frame only answers what this type has added to the map-servers' frames.
   mutating func takes(ownAnswer frame: Frame, _ step: inout Step) -> Bool {
     settings.isDatabaseReplicated
-      && (link.loginWrites.takes(frame) || link.guildWrites.takes(frame, layout: step.dialect.guild))
+      && (progress.loginWrites.takes(frame) || progress.guildWrites.takes(frame, layout: step.dialect.guild))
   }
-
-  mutating func endQuestion(answeredBy frame: Frame) { entryQuestions.end(by: frame) }
 
   /// Puts the id of a new guild into the saves that its founder has made since the request.
   mutating func completeSaves(after answer: Frame, _ step: inout Step) {
-    guard let (founder, guild) = link.newGuilds.take(answer: answer) else { return }
+    guard let (founder, guild) = progress.newGuilds.take(answer: answer) else { return }
     endRounds(holding: founder.account, &step)
-    if hasBacklog { link.needsFlush = true }
+    if hasBacklog { progress.needsFlush = true }
     guard guild != 0 else { return }
     waiting.replaceSaves(of: founder.character) { [dialect = step.dialect] save in
       try? save.unpacked(table: dialect.toCharServer) {
@@ -513,18 +354,6 @@ struct Upstream {
       }
     }
   }
-
-  /// The request that an answer is for. Requests before it will never be answered.
-  mutating func request(
-    answeredBy kind: AnswerKind, account: UInt32? = nil, character: UInt32? = nil, _ step: inout Step
-  ) -> ExpectedAnswers.Entry? {
-    guard let (entry, givenUp) = expected.take(kind, account: account, character: character) else { return nil }
-    step.counters.unanswered &+= UInt64(givenUp)
-    return entry
-  }
-
-  /// The oldest request of this kind. Those before it stay open.
-  mutating func removeRequest(_ kind: AnswerKind) -> ExpectedAnswers.Entry? { expected.remove(kind) }
 
   /// Tells the host to forget everything up to the last handled sequence, once the char-server has all of it.
   func acknowledge(_ reign: Reign, shards: ShardTable, _ step: inout Step) {
@@ -539,12 +368,12 @@ struct Upstream {
 
   /// Releases the saves that the latest answers have proven. True when that has made room to send the backlog.
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
-    entryQuestions.end { [settled = expected.settled] in $0.request > settled }
-    if link.newGuilds.end(provenBy: expected.settled), hasBacklog { link.needsFlush = true }
-    if link.pace.noteAnswers(through: expected.settled, at: step.time) { link.needsFlush = true }
+    requests.endSettledQuestions()
+    if progress.newGuilds.end(provenBy: requests.settled), hasBacklog { progress.needsFlush = true }
+    if progress.pace.noteAnswers(through: requests.settled, at: step.time) { progress.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
-    while let entry = sent.popFirst(provenBy: link.loginWrites.limit(expected.settled)) {
+    while let entry = sent.popFirst(provenBy: progress.loginWrites.limit(requests.settled)) {
       proven[entry.reign] = max(proven[entry.reign] ?? 0, entry.proof?.handled ?? 0)
       for reign in entry.reigns.dropFirst() { proven[reign] = proven[reign] ?? 0 }
     }

@@ -1,0 +1,113 @@
+import RathenaFirewall
+import RathenaProtocol
+import Wire
+
+/// Turns the multiplexer's effects into messages for hosts and writes to the state of `@bridge`.
+struct BridgeOutput {
+  /// How often progress is written. A restarted bridge receives at most this much twice.
+  private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
+
+  var commitGate: CommitGate = CommitGate()
+  /// Acknowledged sequences that are not yet in the bridge's state.
+  private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
+  private var isKeepingTaken: Bool = false
+  private(set) var recentWrites: RecentWrites = RecentWrites()
+
+  mutating func forgetRecentWrites() { recentWrites.forget() }
+
+  /// Sends frames and relayed messages in their order. Returns inputs about players whom that exposes to an untrusted door.
+  func sendFrames(
+    of output: MultiplexerEffects, _ multiplexer: Multiplexer, _ streams: HostStreams, _ doors: BridgeDoors,
+    _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> [MultiplexerInput] {
+    for origin in output.distrusted.compactMap({ streams[$0] }) {
+      effects.send(.distrust(stream: origin.number), to: origin.host)
+    }
+    var exposed: [MultiplexerInput] = []
+    var relays = output.relays[...]
+    func sendRelays(before index: Int) {
+      while let relay = relays.first, relay.before <= index {
+        relays.removeFirst()
+        if let origin = streams[relay.stream] {
+          effects.send(.relay(stream: origin.number, relay.message), to: origin.host)
+        }
+      }
+    }
+    for (index, frame) in output.downstream.enumerated() {
+      sendRelays(before: index)
+      guard let origin = streams[frame.stream] else { continue }
+      let redirected = doors.redirect(output.bytes(frame.message), multiplexer, mesh, exposed: &exposed)
+      redirected?.withUnsafeBytes { effects.send(.frame(stream: origin.number, $0), to: origin.host) }
+      if redirected == nil { effects.send(.frame(stream: origin.number, output.bytes(frame.message)), to: origin.host) }
+    }
+    sendRelays(before: .max)
+    return exposed
+  }
+
+  /// Writes the changes of state, and sends the remaining messages.
+  mutating func record(
+    _ output: MultiplexerEffects, isActive: Bool, _ multiplexer: Multiplexer, _ streams: HostStreams,
+    _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    let firstWrite = effects.writes.count
+    effects.writes += output.variables.map(BridgeState.write)
+    for (stream, save) in output.comeAlong {
+      guard let origin = streams[stream] else { continue }
+      save.bytes.withUnsafeBytes { effects.send(.comeAlong(stream: origin.number, $0), to: origin.host) }
+    }
+    for taken in output.taken {
+      let owner = multiplexer.owner(of: taken.reign.shard)
+      if owner == taken.reign { unkept[taken.reign.shard] = taken }
+      let keeper = multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host
+      effects.send(.taken(taken.reign, sequence: taken.sequence), to: keeper ?? taken.reign.host)
+    }
+    for answer in output.doors {
+      effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
+    }
+    for change in output.presence { effects.writes.append(BridgeState.write(change)) }
+    for (account, record) in output.accounts { effects.writes.append(BridgeState.write(record, of: account)) }
+    for change in output.logins { BridgeState.write(change, mesh, &effects) }
+    for id in output.closedStreams {
+      guard let origin = streams[id] else { continue }
+      effects.send(.close(stream: origin.number, isOutdated: output.events.contains(.outdated(id))), to: origin.host)
+    }
+    for host in output.calledAnew { effects.send(.serving, to: host) }
+    effects.schedule(output.deadlines, for: .bridge)
+    for case .quarantine(let host, let since) in output.firewall {
+      effects.writes.append(BridgeState.write(quarantineOf: host, since: since))
+      effects.commands.append(.announceQuarantines)
+    }
+    if isActive { recentWrites.note(effects.writes[firstWrite...]) }
+    if !output.awaitingCommit.isEmpty, effects.writes.count > firstWrite,
+      !multiplexer.settings.breaks(.entryNotCommitted)
+    {
+      commitGate.hold(output.awaitingCommit, &effects)
+    }
+  }
+
+  /// The timer is to call `keepTaken`.
+  mutating func scheduleKeeping(timer: UInt8, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard !isKeepingTaken, !unkept.isEmpty else { return }
+    isKeepingTaken = true
+    effects.schedule(timer, for: .bridge, at: mesh.now.monotonic &+ BridgeOutput.keepTakenPeriod)
+  }
+
+  mutating func keepTaken(isActive: Bool, _ effects: inout RathenaEffects) {
+    isKeepingTaken = false
+    guard isActive else { return }
+    effects.writes += unkept.sorted { $0.key < $1.key }.map { BridgeState.write($0.value) }
+    unkept.removeAll(keepingCapacity: true)
+  }
+}
+
+extension MultiplexerEffects {
+  func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(buffer.bytes(of: message)) }
+
+  var refusedSaves: [RefusedSave] {
+    journal.map {
+      RefusedSave(
+        reign: $0.reign, refusal: $0.refusal, account: $0.account, character: $0.character,
+        frame: [UInt8](bytes($0.message)))
+    }
+  }
+}

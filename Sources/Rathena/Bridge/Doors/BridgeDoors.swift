@@ -1,0 +1,71 @@
+import RathenaProtocol
+import Wire
+
+/// What the bridge knows of the hosts' doors, and of the side from which each player reaches them.
+struct BridgeDoors {
+  var directory: DoorDirectory = DoorDirectory()
+  var spares: SpareDoorOrders = SpareDoorOrders()
+  /// By account, as this host's char door saw them.
+  private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
+  private var unprovenChoices: UInt64 = 0
+  /// Hosts with players at their doors.
+  private var doorHosts: Set<HostID> = []
+
+  /// True if the host had players at its door.
+  mutating func linkDown(_ host: HostID) -> Bool {
+    directory.linkDown(host)
+    spares.linkDown(host)
+    return doorHosts.remove(host) != nil
+  }
+
+  mutating func notePlayer(at host: HostID) { doorHosts.insert(host) }
+
+  func tell(_ message: CharLinkMessage.FromBridge, _ effects: inout RathenaEffects) {
+    for host in doorHosts.sorted() { effects.send(message, to: host) }
+  }
+
+  /// The map door for a client of this host's char door.
+  mutating func choose(
+    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, _ multiplexer: Multiplexer,
+    _ mesh: any MeshView, _ events: inout [BridgeEvent]
+  ) -> DoorAddress? {
+    sides.set(side, for: player.account)
+    let (door, isProven) = door(for: player.account, on: map, multiplexer, mesh)
+    if let door, !isProven {
+      unprovenChoices += 1
+      if unprovenChoices.nonzeroBitCount == 1 { events.append(.unprovenDoor(door.address, count: unprovenChoices)) }
+    }
+    return door
+  }
+
+  /// Puts the address of a door into a 2b06. Only a client whose door cannot read its packets follows that address.
+  func redirect(
+    _ bytes: UnsafeRawBufferPointer, _ multiplexer: Multiplexer, _ mesh: any MeshView, exposed: inout [MultiplexerInput]
+  )
+    -> [UInt8]?
+  {
+    var reader = Reader(bytes)
+    guard (try? reader.u16()) == Command.changeServerAnswer,
+      let answer = try? ChangeServerFrame(Frame(bytes, table: .toMapServer)),
+      let door = door(for: answer.player.account, on: answer.map, multiplexer, mesh).door
+    else { return nil }
+    if !door.isTrusted, multiplexer.needsTrustedDoor(account: answer.player.account) {
+      exposed.append(.chosen(answer.player, answer.map, isExposed: true))
+    }
+    var frame = [UInt8](bytes)
+    let place = ChangeServerFrame.addressOffset
+    frame.replaceSubrange(place..<place + 6, with: written(6) { $0.linkAddress(door.address) })
+    return frame
+  }
+
+  func choice(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> DoorChoice {
+    DoorChoice(directory: directory, multiplexer: multiplexer, mesh: mesh)
+  }
+
+  private func door(for account: UInt32, on map: LinkMapName?, _ multiplexer: Multiplexer, _ mesh: any MeshView)
+    -> (door: DoorAddress?, isProven: Bool)
+  {
+    choice(multiplexer, mesh).atLogin(
+      of: account, from: sides[account] ?? .unknown, owner: map.flatMap { multiplexer.owner(of: $0) }?.host)
+  }
+}

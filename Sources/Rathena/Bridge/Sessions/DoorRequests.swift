@@ -1,0 +1,291 @@
+import RathenaProtocol
+import Wire
+
+/// Decides when and where a door may bring its player to a map-server (`docs/internals/re-entry.md`).
+struct DoorRequests {
+  private let settings: MultiplexerSettings
+  private var evictions: Evictions = Evictions()
+  private var lost: LostSessions = LostSessions()
+
+  init(settings: MultiplexerSettings) { self.settings = settings }
+
+  /// Any door may claim the logins of an earlier bridge.
+  mutating func restore(_ known: [KnownLogin], _ sessions: inout Sessions, _ step: inout Step) {
+    for login in known {
+      guard sessions.restore(login, &step) else { return step.hitLimit(.players) }
+      lost.add(login.player, at: nil)
+    }
+  }
+
+  mutating func receive(
+    _ report: DoorReport, of door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    switch sessions.changes.receive(report, of: door, &sessions.doors, &step) {
+    case .unrelated: break
+    case .handled: return
+    case .refused: return sessions.answer(door, .refused, &step)
+    case .arrived(let request):
+      lookAgain(at: request, of: door, sessions, &step)
+      return advance(door, &sessions, &backend, &step)
+    }
+    switch report {
+    case .movable, .intent: break
+    case .closed: sessions.close(door, &backend, &step)
+    case .holds(let player), .tookOver(let player):
+      lost.noteHeld(player)
+      if !sessions.doors.open(door, player) { step.hitLimit(.doors) }
+    case .claim(let player, let former):
+      let holder = sessions.doors.holder(of: player)
+      let hasFailed = holder == former && hasFailedWithItsShard(former, sessions, backend.shards)
+      let verdict = hasFailed ? .granted : lost.judge(player, from: former, by: door, holder: holder)
+      if verdict == .granted { receive(.holds(player), of: door, &sessions, &backend, &step) }
+      if hasFailed { giveUp(former, &sessions, &backend, &step) }
+      step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
+    case .enter(let player), .reenter(let player, _, _, _, _):
+      lost.noteHeld(player)
+      let finalSaves = report.from.map { backend.shards[$0.shard].finalSaves } ?? 0
+      let isKnown = sessions.doors[door]?.player == player
+      guard sessions.doors.open(door, player),
+        let request = sessions.doors.ask(door, report, finalSaves: finalSaves, now: step.now)
+      else {
+        step.hitLimit(.doors)
+        return sessions.answer(door, .refused, &step)
+      }
+      if case .reenter(_, let from, _, _, let cause) = report {
+        // The map-server was lost while this bridge was away, so nobody can tell whether it was stopping.
+        if !isKnown { sessions.doors.update(door) { $0.isStranded = true } }
+        sessions.noteLimbo(of: player.key.account, cause, from: from, at: step.now.wall)
+      }
+      lookAgain(at: request, of: door, sessions, &step)
+      advance(door, &sessions, &backend, &step)
+    }
+  }
+
+  /// Answers the doors' questions that this input has made answerable.
+  mutating func answerDoors(_ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+    guard step.wakesDoors || !sessions.doors.touched.isEmpty else { return }
+    let concerned =
+      step.wakesDoors ? sessions.doors.waiting : sessions.doors.touched.compactMap { sessions.door(of: $0) }
+    sessions.doors.touched.removeAll(keepingCapacity: true)
+    for door in concerned { advance(door, &sessions, &backend, &step) }
+  }
+
+  mutating func fire(
+    _ timer: MultiplexerTimer, subject: UInt64, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    let account = UInt32(truncatingIfNeeded: subject)
+    switch timer {
+    case .door:
+      guard let door = sessions.doors.door(ofRequest: subject), let request = sessions.doors[door]?.request else {
+        return
+      }
+      guard step.time &- request.since < settings.doorWait else {
+        return sessions.answer(door, backend.upstream.isReady ? .notYet : .outage, &step)
+      }
+      if wasDismissedAlone(request, of: door, &sessions, backend.shards, at: step.time) {
+        return sessions.answer(door, .refused, &step)
+      }
+      lookAgain(at: request, of: door, sessions, &step)
+      advance(door, &sessions, &backend, &step)
+    case .doorsKnown: sessions.stopWaitingForDoors(&backend, &step)
+    case .doorChange:
+      if let old = sessions.changes.abandon(account, dueBy: step.time) { sessions.close(old, &backend, &step) }
+    case .crossing: sessions.abandonCrossing(of: account, &backend, &step)
+    case .doorAway:
+      lost.expire(account)
+      sessions.releaseLogin(of: account, &backend, &step)
+    default: assertionFailure("not a timer of sessions")
+    }
+  }
+
+  private func lookAgain(at request: DoorTable.Request, of door: DoorID, _ sessions: Sessions, _ step: inout Step) {
+    var pause = settings.doorLook
+    if case .reenter(_, _, _, _, .dismissed) = request.question, sessions.doors[door]?.isStranded == false {
+      pause = settings.dismissalWait
+    }
+    step.schedule(.door, after: min(pause, request.since &+ settings.doorWait &- step.time), subject: request.number)
+  }
+
+  /// The player was sent away by a map-server that goes on. One that stops saves all its players first, which takes a while.
+  private func wasDismissedAlone(
+    _ request: DoorTable.Request, of door: DoorID, _ sessions: inout Sessions, _ shards: ShardTable, at time: UInt64
+  ) -> Bool {
+    guard case .reenter(let player, let from, _, _, .dismissed) = request.question,
+      sessions.doors[door]?.isStranded == false
+    else { return false }
+    let finalSaves = shards[from.shard].finalSaves
+    sessions.doors.update(door) { $0.request?.finalSaves = finalSaves }
+    let isUnsaved = sessions.presence.row(account: player.key.account)?.state == .playing
+    return finalSaves == request.finalSaves && !(isUnsaved && time < request.since &+ settings.endingWait)
+  }
+
+  private mutating func advance(
+    _ door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    guard backend.shards.isActive, let request = sessions.doors[door]?.request, !request.isAnnounced else { return }
+    switch request.question {
+    case .enter(let player):
+      guard let map = sessions.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
+      guard !sessions.awaitsSaves(of: player.key.account, backend.shards) else { return }
+      // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
+      if let row = sessions.presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
+        backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait
+      {
+        return
+      }
+      if let reign = backend.shards.readyReign(of: map, at: step.time) {
+        sessions.answer(door, .route(reign, map: map), &step)
+      }
+    case .reenter(let player, let from, let place, let isDead, let cause):
+      // Somebody else has logged in since, or the login is unknown.
+      guard let login = sessions.returningLogin(of: player)
+      else { return sessions.answer(door, .refused, &step) }
+      if cause == .dismissed, sessions.doors[door]?.isStranded == false {
+        guard isDismissingAll(from, at: request.since, backend.shards) else { return }
+        sessions.doors.update(door) { $0.isStranded = true }
+      }
+      let (goal, shard) = backend.shards.destination(from: place, in: from.shard, isDead: isDead, login.savePoint)
+      guard hasLetGo(of: player.key, from, sessions, backend), let shard,
+        let reign = backend.shards.readyReign(of: shard, at: step.time)
+      else { return }
+      if cause == .moved, reign == backend.shards.reignToday(from), sessions.doors[door]?.eviction.isOrdered == false {
+        // The shard is about to have another owner, and the char-server takes seconds for the final saves of a full town.
+        let isEmptying = backend.shards[from.shard].finalSaveAnsweredAt.map { step.time < $0 &+ settings.doorLook }
+        if step.time &- request.since < settings.moveWait || isEmptying == true { return }
+      }
+      // An announcement must follow all waiting saves.
+      backend.upstream.endRounds(holding: player.key.account, &step)
+      guard backend.upstream.isReady ? !backend.upstream.hasBacklog : backend.cache.isComplete(player.key) else {
+        return
+      }
+      switch sessions.changes.passage(of: door, to: reign.host, &sessions.doors, &step) {
+      case .undecided: break
+      case .sameDoor: announce(login, at: goal, reign, for: door, &sessions, &backend, &step)
+      case .otherDoor(let next):
+        evictions.end(at: door, &sessions.doors, time: step.time)
+        if let old = sessions.changes.abandon(player.key.account) { sessions.close(old, &backend, &step) }
+        let verdict = sessions.changes.begin(
+          request.question, from: door, to: next, goal: goal, within: settings.doorWait, &step)
+        sessions.answer(door, verdict, &step)
+      }
+    case .holds, .closed, .intent, .movable, .claim, .tookOver: break
+    }
+  }
+
+  /// The map-server that sent a player away is stopping, or another one has taken its place since.
+  private func isDismissingAll(_ reign: Reign, at time: UInt64, _ shards: ShardTable) -> Bool {
+    let entry = shards[reign.shard]
+    let isNew = time < entry.servingSince &+ settings.dismissalWait
+    let isEnding = !shards.isCurrent(shards.reignToday(reign)) || entry.serving == nil || entry.isStopping || isNew
+    return isEnding && !settings.breaks(.stopNotSeen)
+  }
+
+  /// No further save of the player's stay can come: the map-server has sent the final one, or it is gone and its saves
+  /// have been handed in.
+  private func hasLetGo(of player: PlayerKey, _ from: Reign, _ sessions: Sessions, _ backend: Backend) -> Bool {
+    guard !backend.upstream.requests.isEntering(player.account) else { return false }
+    if settings.breaks(.finalSaveNotAwaited) { return true }
+    if let row = sessions.presence.row(account: player.account), row.state == .playing,
+      backend.shards.isCurrent(row.reign)
+    {
+      return false
+    }
+    return !sessions.awaitsSaves(of: player.account, backend.shards) && !backend.shards.mayHoldSaves(of: from)
+  }
+
+  /// Sends a 2b05 in the name of the map-server that the player has left. Without the char-server, the bridge vouches for
+  /// a player whose data it has in full.
+  private mutating func announce(
+    _ login: KnownLogin, at place: DoorPlace, _ reign: Reign, for door: DoorID, _ sessions: inout Sessions,
+    _ backend: inout Backend,
+    _ step: inout Step
+  ) {
+    guard backend.upstream.isReady else {
+      sessions.vouch(for: login.player.key, at: place, &step)
+      sessions.doors.update(door) { $0.isOnHisWay = true }
+      return route(login.player.key, to: reign, map: place.map, door, &sessions, &step)
+    }
+    sessions.doors.update(door) {
+      $0.request?.isAnnounced = true
+      $0.request?.shard = reign.shard
+    }
+    step.counters.announced &+= 1
+    login.changeServerFrame(to: place, settings.address, step.dialect).asFrame(step.dialect.toCharServer) {
+      backend.upstream.send($0, stream: nil, reign: reign, door: door, &step)
+    }
+  }
+
+  /// The 2b06 of an announcement, which no map-server gets.
+  mutating func announcementAnswered(
+    _ answer: ChangeServerFrame, of door: DoorID, _ sessions: inout Sessions, shards: ShardTable, _ step: inout Step
+  ) {
+    // Without a question the client is gone, and the player has been set offline behind the 2b05.
+    guard sessions.doors[door]?.request?.isAnnounced == true else { return }
+    let isGranted = answer.loginID1 != 0
+    if isGranted { sessions.doors.update(door) { $0.isOnHisWay = true } }
+    guard isGranted, let shard = sessions.doors[door]?.request?.shard,
+      let reign = shards.readyReign(of: shard, at: step.time)
+    else {
+      return sessions.doors.update(door) { $0.request?.isAnnounced = false }
+    }
+    route(answer.player, to: reign, map: answer.map, door, &sessions, &step)
+  }
+
+  private mutating func route(
+    _ player: PlayerKey, to reign: Reign, map: LinkMapName, _ door: DoorID, _ sessions: inout Sessions,
+    _ step: inout Step
+  ) {
+    sessions.expect(player, at: reign, &step)
+    evictions.end(at: door, &sessions.doors, time: step.time)
+    sessions.answer(door, .route(reign, map: map), &step)
+  }
+
+  /// The host is dead or cut off. In the second case its doors still hold their players, so the logins are kept.
+  mutating func closeDoors(of host: HostID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+    for door in sessions.doors.doors(of: host) { lose(door, &sessions, &backend, &step) }
+  }
+
+  func refuseAllDoors(_ sessions: inout Sessions, _ step: inout Step) {
+    for door in sessions.doors.all { sessions.answer(door, .refused, &step) }
+  }
+
+  /// If the door's host comes back, it closes the session.
+  mutating func giveUp(_ door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+    guard sessions.doors[door] != nil else { return }
+    step.effects.doors.append(DoorAnswer(door: door, verdict: .refused))
+    lose(door, &sessions, &backend, &step)
+  }
+
+  private mutating func lose(_ door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+    if let player = sessions.doors[door]?.player {
+      sessions.keepLogin(of: player.key.account, &step)
+      if sessions.doors.holder(of: player) == door { lost.add(player, at: door) }
+    }
+    sessions.close(door, &backend, &step)
+  }
+
+  /// The door's host has lost the player's shard, and the door has not asked for another map-server. This shows a failure
+  /// seconds before gossip does.
+  private func hasFailedWithItsShard(_ door: DoorID, _ sessions: Sessions, _ shards: ShardTable) -> Bool {
+    guard let session = sessions.doors[door], session.request == nil, !session.isOnHisWay,
+      !sessions.changes.isUnderWay(session.player),
+      let reign = sessions.presence.row(account: session.player.key.account)?.reign
+    else { return false }
+    return reign.host == door.host && shards[reign.shard].owner.map { $0.host != door.host } == true
+  }
+
+  /// The door is draining or stopping.
+  mutating func vacate(_ door: DoorID, atOnce: Bool, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step)
+  {
+    let row = sessions.doors[door].flatMap { sessions.presence.row(account: $0.player.key.account) }
+    let server = row.flatMap { backend.shards.servingStream(of: $0.reign) }.flatMap { backend.servers[$0] }
+    evictions.evict(door, atOnce: atOnce, from: server?.hasRelay == true ? server?.id : nil, &sessions.doors, &step)
+  }
+
+  /// Answers a `DoorQuestion`.
+  mutating func decide(
+    _ door: DoorID, next: DoorAddress?, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    if sessions.changes.choose(next, for: door, &sessions.doors) { advance(door, &sessions, &backend, &step) }
+  }
+}

@@ -1,0 +1,111 @@
+import RathenaProtocol
+import Wire
+
+/// The requests that the char-server has not answered yet, and who waits for each answer.
+struct UpstreamRequests {
+  private struct Asker {
+    let stream: StreamID
+    /// Some questions get no answer when there is nothing to tell. This later request's answer ends them.
+    let request: UInt64
+  }
+
+  private let settings: MultiplexerSettings
+  private var expected: ExpectedAnswers = ExpectedAnswers()
+  private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
+
+  init(settings: MultiplexerSettings) { self.settings = settings }
+
+  /// The number of the latest request.
+  var asked: UInt64 { expected.asked }
+  /// No request up to this number is still open.
+  var settled: UInt64 { expected.settled }
+
+  func isEntering(_ account: UInt32, at stream: StreamID? = nil) -> Bool {
+    expected.hasAuth(account: account, stream: stream)
+  }
+
+  mutating func ping(_ step: inout Step) {
+    guard expect(ExpectedAnswers.Entry(.keepalive), &step) else { return }
+    step.sendUp(upTo: 2) { $0.command(Command.keepalive) }
+  }
+
+  /// Sends a frame and notes the answer to expect.
+  mutating func send(
+    _ frame: Frame, stream: StreamID?, reign: Reign?, door: DoorID? = nil, on link: UpstreamLink, _ step: inout Step
+  ) {
+    var entry = ExpectedAnswers.Entry(.keepalive, stream: stream, reign: reign, door: door)
+    switch frame.command {
+    case Command.authRequest:
+      guard let request = try? AuthRequestFrame(frame) else { return }
+      (entry.kind, entry.player, entry.request) = (.auth, request.player, request)
+    case Command.saveCharacter where (try? SaveFrame(frame))?.isFinal == true:
+      guard let save = try? SaveFrame(frame) else { return }
+      (entry.kind, entry.player) = (.finalSave, save.player)
+    case Command.changeServer:
+      guard let change = try? ChangeServerFrame(frame) else { return }
+      (entry.kind, entry.player, entry.address) = (.changeServer, change.player, change.address)
+    case Command.sendMail: entry.kind = .mail
+    case Command.askGuildStorage:
+      (entry.kind, entry.player) = (.guildStorage, PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0))
+    default:
+      if frame.command == Command.characterOffline, let ids = try? frame.subject(), let account = ids.account,
+        let character = ids.character
+      {
+        expected.withdrawAuth(PlayerKey(account: account, character: character), stream: stream)
+      }
+      guard let kind = frame.rule?.reply else { return step.sendUp(upTo: frame.count) { $0.append(frame.bytes) } }
+      entry.kind = kind
+      if kind == .name { entry.player = PlayerKey(account: 0, character: (try? frame.u32(at: 2)) ?? 0) }
+    }
+    guard expect(entry, &step) else { return }
+    let (wall, layout) = (step.now.wall, step.dialect.mail)
+    step.sendUp(upTo: frame.count) {
+      if entry.kind == .mail {
+        ReturnedAttachment.write(frame, wall: wall, layout: layout, into: &$0)
+      } else if entry.kind == .changeServer, !link.isNeighbour(entry.address) {
+        // The char-server knows the mesh under one address.
+        $0.frame(frame, address: settings.address, at: ChangeServerFrame.addressOffset)
+      } else {
+        $0.append(frame.bytes)
+      }
+    }
+  }
+
+  private mutating func expect(_ entry: ExpectedAnswers.Entry, _ step: inout Step) -> Bool {
+    let isNoted = expected.append(entry)
+    if !isNoted { step.hitLimit(.expectedAnswers) }
+    return isNoted
+  }
+
+  /// The request that an answer is for. Requests before it will never be answered.
+  mutating func request(
+    answeredBy kind: AnswerKind, account: UInt32? = nil, character: UInt32? = nil, _ step: inout Step
+  ) -> ExpectedAnswers.Entry? {
+    guard let (entry, givenUp) = expected.take(kind, account: account, character: character) else { return nil }
+    step.counters.unanswered &+= UInt64(givenUp)
+    return entry
+  }
+
+  /// The oldest request of this kind. Those before it stay open.
+  mutating func removeRequest(_ kind: AnswerKind) -> ExpectedAnswers.Entry? { expected.remove(kind) }
+
+  mutating func takeAll() -> [ExpectedAnswers.Entry] { expected.takeAll() }
+
+  // MARK: Questions about entering players
+
+  mutating func noteQuestion(_ frame: Frame, of stream: StreamID, endedBy request: UInt64) {
+    entryQuestions.note(frame, of: Asker(stream: stream, request: request))
+  }
+
+  mutating func endQuestion(answeredBy frame: Frame) { entryQuestions.end(by: frame) }
+
+  mutating func endSettledQuestions() {
+    entryQuestions.end { [settled = expected.settled] in $0.request > settled }
+  }
+
+  mutating func takeQuestions() -> [(frame: [UInt8], stream: StreamID)] {
+    entryQuestions.takeAll().map { ($0.bytes, $0.asker.stream) }
+  }
+
+  mutating func forgetQuestions() { entryQuestions = EntryQuestions() }
+}
