@@ -15,12 +15,15 @@ struct RollingUpgradeTests {
       defer { Lab.removeScratch(bin) }
       try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: release.programs(), into: bin)
       var options = Lab.Options(binaries: bin)
-      if release == .second {
+      switch release {
+      case .first: break
+      case .second:
         // The released fake map-server has no switch for its extension.
         try install(["mesh-standin"], from: Release.currentPrograms, into: bin)
         try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
-        options.hasExtension = true
+      case .third: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
       }
+      options.hasExtension = release != .first
       options.plays = true
       options.hasFixedDoors = false
       var world = LabWorld.small
@@ -37,6 +40,7 @@ struct RollingUpgradeTests {
         ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"], from: Release.currentPrograms, into: bin
       )
       var doorsClosed = 0
+      // The first member is home and the bridge, with which the manual begins.
       for member in bridgeFirst ? lab.members : lab.members.reversed() {
         doorsClosed += play.playerCount(atDoorOf: member)
         try restart(member, in: lab)

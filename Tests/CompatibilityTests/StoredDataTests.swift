@@ -7,7 +7,7 @@ import Testing
 struct StoredDataTests {
   @Test(
     "keys, world, log, snapshots, audit log, summaries, map state and histories open whole and stay usable",
-    arguments: Release.allCases)
+    arguments: Release.withFixtures)
   func opensWhole(release: Release) async throws {
     try await onOwnThread {
       let data = StoredData(release: release)

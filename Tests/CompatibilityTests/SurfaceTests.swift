@@ -6,7 +6,7 @@ import Testing
 struct SurfaceTests {
   private typealias Object = [String: Any]
 
-  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist", arguments: Release.allCases)
+  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist", arguments: Release.withFixtures)
   func nothingIsRemoved(release: Release) async throws {
     try await onOwnThread {
       if release.isRecording { try release.record(surface(of: release.programs()), as: "surface.txt") }
@@ -14,7 +14,7 @@ struct SurfaceTests {
     }
   }
 
-  @Test("the configuration file that it shipped is accepted", arguments: Release.allCases)
+  @Test("the configuration file that it shipped is accepted", arguments: Release.withFixtures)
   func shippedConfiguration(release: Release) async throws {
     try await onOwnThread {
       let space = try Workspace(programs: Release.currentPrograms)

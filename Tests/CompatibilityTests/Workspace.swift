@@ -3,11 +3,13 @@ import MeshLab
 import Summary
 import Testing
 
-/// An earlier release, by its commit. Both call themselves 0.1.0.
+/// An earlier release, by its commit. The first two call themselves 0.1.0, and the third is 0.2.0.
 enum Release: String, CaseIterable {
   case first = "7882977"
   case second = "96750f4d"
+  case third = "12a24ce8"
 
+  static let withFixtures: [Release] = [.first, .second]
   static let currentPrograms = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
     .path
 
@@ -16,7 +18,12 @@ enum Release: String, CaseIterable {
   var isRecording: Bool { ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == rawValue }
 
   func programs() throws -> String {
-    let variable = self == .first ? "MESH_RELEASED_PROGRAMS" : "MESH_SECOND_RELEASE_PROGRAMS"
+    let variable =
+      switch self {
+      case .first: "MESH_RELEASED_PROGRAMS"
+      case .second: "MESH_SECOND_RELEASE_PROGRAMS"
+      case .third: "MESH_THIRD_RELEASE_PROGRAMS"
+      }
     return try #require(
       ProcessInfo.processInfo.environment[variable],
       "\(variable) is not set; bootstrap/test --stage upgrade builds the released programs")
