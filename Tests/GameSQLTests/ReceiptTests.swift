@@ -37,7 +37,9 @@ struct ReceiptTests {
     func crash(to next: Int, restored: UInt64 = 1) -> Server {
       host.crashMapServer()
       rig.run(50)
-      return Server(rig, host: next, restored: restored)
+      let successor = Server(rig, host: next, restored: restored)
+      successor.mark.doubtsRecords = host === rig.hosts[3]
+      return successor
     }
   }
 
@@ -52,7 +54,6 @@ struct ReceiptTests {
     let first = Server(rig, host: from)
     for _ in 0..<2 { first.ask(write) }
     let second = first.crash(to: to)
-    second.mark.doubtsRecords = from == 3
     second.run(write, write, write, other)
     #expect([rig.count(write), rig.count(other)] == [3, 1])
   }
@@ -100,7 +101,7 @@ struct ReceiptTests {
     #expect([rig.count(write), rig.count(other)] == [1, 1])
   }
 
-  enum Difference: CaseIterable { case replicated, caughtUp, source, shard, sameServer, couldWait }
+  enum Difference: CaseIterable { case replicated, caughtUp, source, minute, shard, sameServer, couldWait }
 
   @Test("a write that is no repetition runs", arguments: Difference.allCases)
   func newWrite(difference: Difference) {
@@ -112,6 +113,7 @@ struct ReceiptTests {
     case .replicated: second.mark.restoredTime = first.mark.time
     case .caughtUp: second.mark.restoredTime = 0
     case .source: second.mark.source = 5
+    case .minute: second.mark.minute = 61
     case .shard: moveToOtherShard(second)
     case .sameServer, .couldWait: break
     }
@@ -187,8 +189,19 @@ struct ReceiptTests {
     let second = first.crash(to: 3)
     if isRedeemed { second.run(write) }
     let third = second.crash(to: 2)
-    third.mark.doubtsRecords = true
     third.run(write)
+    #expect(rig.count(write) == 2)
+  }
+
+  @Test("a volunteer's receipt counts neither for the world's clock nor at a later failover", arguments: [false, true])
+  func beyondItsRecords(isClock: Bool) {
+    rig.approved[write] = write
+    let first = Server(rig, host: 3)
+    first.mark.minute = isClock ? 60 : 0
+    first.run(write)
+    let asker = isClock ? first.crash(to: 1) : first.crash(to: 1).crash(to: 2)
+    asker.mark.minute = first.mark.minute
+    asker.run(write)
     #expect(rig.count(write) == 2)
   }
 

@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "../mesh/sql_catch_up.hpp"
 #include "../mesh/sql_marks.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
@@ -63,7 +64,7 @@ TEST(a_turn_ends_with_its_last_query_or_one_release) {
 
 TEST(a_mark_follows_the_flags_of_its_query) {
   Client client;
-  client.ask(client.turn, {"N", "DO 1", false, true, false, SqlMarks(2, 4, true, 3).next(1, 5, true, 6)});
+  client.ask(client.turn, {"N", "DO 1", false, true, false, SqlMarks(2, 4, true, 3).next(1, 5, true, true, 6)});
   std::string mark;
   for (const std::uint32_t number : {1, 2, 6, 4, 5}) mark += little_endian(number) + little_endian(0);
   CHECK(client.sent() == frame(2, 1, little_endian(1) + "\12" + mark + "\3\1NDO 1"));
@@ -71,16 +72,43 @@ TEST(a_mark_follows_the_flags_of_its_query) {
 
 TEST(the_time_of_marks_grows_on_any_clock) {
   SqlMarks marks(1, 900, false, 500);
-  for (const std::uint64_t now : {500, 500, 100}) marks.next(0, 0, true, now);
+  for (const std::uint64_t now : {500, 500, 100}) marks.next(0, 0, true, true, now);
   CHECK(marks.time() == 903);
   CHECK(SqlMarks(1, 900, false, 1000).time() == 1000 && SqlMarks(1, 900, true, 500).time() == 500);
 }
 
 TEST(scripts_that_can_wait_need_marks_only_after_a_restore_or_in_a_clock_event) {
   SqlMarks marks(1, 400, false, 500);
-  CHECK(!marks.next(0, 0, false, 499 + SqlMarks::catch_up_time).empty());
-  CHECK(marks.next(0, 0, false, 500 + SqlMarks::catch_up_time).empty());
-  CHECK(marks.next(0, 0, false, 500).empty() && !marks.next(0, 7, false, 500).empty());
+  CHECK(!marks.next(0, 0, false, true, 499 + SqlMarks::catch_up_time).empty());
+  CHECK(marks.next(0, 0, false, true, 500 + SqlMarks::catch_up_time).empty());
+  CHECK(marks.next(0, 0, false, true, 500).empty() && !marks.next(0, 7, false, true, 500).empty());
+}
+
+TEST(a_new_run_asks_for_no_receipt) {
+  CHECK(SqlMarks(1, 400, false, 500).next(0, 0, false, false, 501).empty());
+  CHECK(SqlMarks(1, 400, false, 500).next(0, 0, true, false, 501).substr(24, 8) == std::string(8, 0));
+}
+
+TEST(a_successor_catches_up_on_timers_then_the_clock_then_wars) {
+  using Trigger = CatchUp::Trigger;
+  CatchUp catch_up;
+  CHECK(catch_up.includes(Trigger::timer) && !catch_up.includes(Trigger::none));
+  catch_up.end_round(7000, true);
+  CHECK(!catch_up.includes(Trigger::timer));
+  catch_up.end_round(8999, true);
+  CHECK(catch_up.includes(Trigger::clock));
+  catch_up.end_round(9000, false);
+  CHECK(!catch_up.includes(Trigger::clock) && catch_up.includes(Trigger::war));
+  for (const bool knows_wars : {true, false}) {
+    catch_up.end_round(9001, knows_wars);
+    CHECK(!catch_up.includes(Trigger::war) && !catch_up.includes(Trigger::none));
+  }
+}
+
+TEST(labels_of_wars_and_of_the_clock_are_recognised) {
+  CHECK(CatchUp::is_war_label("OnAgitStart") && CatchUp::is_war_label("onagitend3"));
+  CHECK(!CatchUp::is_war_label("OnAgitBreak") && !CatchUp::is_war_label("OnAgit"));
+  CHECK(CatchUp::is_clock_label("OnMon2100") && !CatchUp::is_clock_label("OnMonsterDead"));
 }
 
 TEST(sql_answers_arrive_in_any_order_and_pieces) {

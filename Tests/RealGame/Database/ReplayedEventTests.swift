@@ -2,14 +2,15 @@ import Control
 import Glibc
 import MeshLab
 
-/// A map-server dies in the middle of `OnAgitEnd`, and its successor ends the war again.
+/// A map-server dies in the middle of `OnAgitEnd`, and its successor ends the war again. A lost command is not replayed.
 struct ReplayedEventTests {
   static let content: SceneContent = SceneContent(
     script: """
       function\tscript\tReplayWrites\t{
         query_sql "SELECT n FROM replay_counter", .@n;
         query_sql "UPDATE replay_counter SET n = " + (.@n + 1);
-        query_sql "INSERT INTO replay_notes (kind, n) VALUES ('before', " + gettimetick(2) + ")";
+        query_sql "SELECT FLOOR(RAND() * 100000)", .@lot;
+        query_sql "INSERT INTO replay_notes (kind, n) VALUES ('before', " + gettimetick(2) + " - " + .@lot + ")";
         query_sql "INSERT INTO replay_gate SELECT 'during'";
         query_sql "INSERT INTO replay_notes (kind, n) VALUES ('after', LAST_INSERT_ID())";
         $replay_ends++;
@@ -30,6 +31,10 @@ struct ReplayedEventTests {
         stopnpctimer;
         agitend3;
         end;
+      OnCommand:
+        query_sql "UPDATE replay_counter SET n = n + 1";
+        query_sql "SELECT 1 FROM replay_gate", .@one;
+        end;
       OnAgitEnd3:
         if ($replay_kind == 1) callfunc "ReplayWrites";
         if ($replay_kind == 3) callfunc "ReplayTransactions";
@@ -47,6 +52,7 @@ struct ReplayedEventTests {
     verbs: [
       "replay_war": #"agitstart3; $replay_ends = 0; $replay_kind = atoi(getarg(0));"#,
       "replay_timer": #"initnpctimer "ReplayWar";"#,
+      "replay_command": #"donpcevent "ReplayWar::OnCommand"; return 1;"#,
       "replay_ends": "return $replay_ends;",
     ],
     files: [
@@ -73,6 +79,19 @@ struct ReplayedEventTests {
       guard let leader else { throw LabError("no shard runs the world's clock events") }
       return leader
     }
+    game.test("replay.command") {
+      defer { game.meshed.dismissAll() }
+      let player = try game.meshed.newPlayer(.init(place: .geffen))
+      try crashAtGate {
+        player.say("@parity lost replay_command")
+        return "geffen"
+      }
+      _ = try player.insist("replay_ends")
+      try player.ask("replay_command")
+      try mesh.pinTowns()
+      let found = try rows("SELECT n FROM replay_counter")
+      guard found == ["2"] else { throw LabError("two commands have counted to \(found)") }
+    }
   }
 
   private func endByTimer(kind: Int, _ player: GameClient) throws -> String {
@@ -86,17 +105,7 @@ struct ReplayedEventTests {
     game.test(name) {
       defer { game.meshed.dismissAll() }
       let player = try game.meshed.newPlayer(.init(place: .geffen))
-      _ = try rows("UPDATE replay_counter SET n = 0; TRUNCATE replay_notes; TRUNCATE replay_gate")
-      let unlock = try mesh.rathena.lock("replay_gate WRITE")
-      defer { unlock() }
-      let process = try mesh.mapServer(of: start(player))
-      try game.loop.wait(for: "the event to reach the locked table", upTo: 150, every: 0.1) {
-        try !rows(
-          "SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting%' AND info LIKE '%replay_gate%'"
-        ).isEmpty
-      }
-      kill(process, SIGKILL)
-      unlock()
+      try crashAtGate { try start(player) }
       try game.loop.wait(for: "the end of the event", upTo: 120, every: 0.2) { try player.insist("replay_ends") != "0" }
       try mesh.pinTowns()
       let found =
@@ -105,6 +114,19 @@ struct ReplayedEventTests {
         + [player.insist("replay_ends")]
       guard found == wanted + ["1"] else { throw LabError("the event has left \(found)") }
     }
+  }
+
+  private func crashAtGate(_ start: () throws -> String) throws {
+    _ = try rows("UPDATE replay_counter SET n = 0; TRUNCATE replay_notes; TRUNCATE replay_gate")
+    let unlock = try mesh.rathena.lock("replay_gate WRITE")
+    defer { unlock() }
+    let process = try mesh.mapServer(of: start())
+    try game.loop.wait(for: "the event to reach the locked table", upTo: 150, every: 0.1) {
+      try !rows(
+        "SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting%' AND info LIKE '%replay_gate%'"
+      ).isEmpty
+    }
+    kill(process, SIGKILL)
   }
 
   private func rows(_ query: String) throws -> [String] { try mesh.rathena.query(query).map(String.init) }

@@ -68,14 +68,17 @@ final class Receipts {
     func isLost(for asker: Claim) -> Bool {
       let (old, new) = (claim.mark, asker.mark)
       guard old.author != new.author else { return false }
-      if claim.isTrusted, new.minute != 0, old.minute == new.minute { return true }
+      if new.minute != 0, old.minute != new.minute { return false }
+      if claim.isTrusted, new.minute != 0 { return true }
       if claim.isTrusted, new.doubtsRecords { return false }
       return claim.shard == asker.shard && new.restoredTime != 0 && old.time > new.restoredTime
     }
 
-    /// A volunteer could leave outdated answers on purpose. For class 0, only its own real changes count.
+    /// A volunteer could leave outdated answers on purpose. For class 0, only its own real changes count, and only
+    /// in events that its records could have suppressed anyway.
     func isCredible(to asker: Claim) -> Bool {
       if claim.isTrusted || !asker.isTrusted { return true }
+      guard asker.mark.doubtsRecords, asker.mark.minute == 0 else { return false }
       guard isOfVolunteer, claim.isWrite, case .done(let result) = outcome else { return false }
       return result.affectedRows > 0
     }

@@ -2,13 +2,13 @@ import Wire
 
 /// Lets home recognise a statement that a crashed map-server has already sent. Times are Unix microseconds.
 package struct RunMark: Equatable {
-  /// A hash of the script's NPC and of its player's login.
+  /// A hash of the run's trigger, its NPC and its player's login.
   package var source: UInt64 = 0
   /// A random number of the map-server.
   package var author: UInt64 = 0
   /// Grows with each statement. The shard's records hold that of the last statement whose effects they contain.
   package var time: UInt64 = 0
-  /// The time in the records that the map-server has restored, or 0 once it has caught up.
+  /// The time in the records that the map-server has restored, or 0 unless the run was overdue at that moment.
   package var restoredTime: UInt64 = 0
   /// The minute whose events run for the whole world, or 0. After a crash, any shard may run them again.
   package var minute: UInt64 = 0

@@ -51,8 +51,15 @@ class RunScheduler : public Module {
     });
   }
 
-  void before_timers(std::int64_t) override { is_in_timers_ = true; }
-  void after_timers() override { is_in_timers_ = false; }
+  void before_timers(std::int64_t now) override {
+    is_in_timers_ = true;
+    round_start_ = now;
+  }
+
+  void after_timers() override {
+    is_in_timers_ = false;
+    catch_up_.end_round(round_start_, relay.is_ready());
+  }
 
   bool before_commit() override {
     sql_link.begin_round();
@@ -110,6 +117,7 @@ class RunScheduler : public Module {
     ScriptRun& run = script_runs.of(st);
     run.start = st.pos;
     run.is_from_timer = self_->is_in_timers_;
+    run.catch_up = self_->catch_up_;
     if (is_barred(run) || !self_->may_begin(run)) insert_pause(st);
   }
 
@@ -183,6 +191,7 @@ class RunScheduler : public Module {
     }
     ScriptRun& run = script_runs.of(st);
     run.is_from_timer = true;
+    run.catch_up = catch_up_;
     if (st.stack->defsp == 0) run.sleep = {st.pos, duration, st.rid};
     return true;
   }
@@ -226,6 +235,8 @@ class RunScheduler : public Module {
 
   BrokenRuns& broken_;
   std::optional<t_tick> play_deadline_;
+  CatchUp catch_up_;
+  std::int64_t round_start_ = 0;
   bool is_observing_ = false;
   bool is_in_timers_ = false;
 };

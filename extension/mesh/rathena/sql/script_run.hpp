@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../event_kind.hpp"
+#include "../../sql_catch_up.hpp"
 #include "../../variable_use.hpp"
 #include "outlooks.hpp"
 
@@ -33,6 +34,8 @@ struct ScriptRun {
   /// The `sleep` in the NPC's own code from which it woke.
   std::optional<Sleep> sleep = {};
   bool is_from_timer = false;
+  /// As it was when the run began.
+  std::optional<CatchUp> catch_up = {};
   /// The replicas know that the run has begun.
   bool is_replicated = false;
   /// A write has been sent, or is about to be.
@@ -60,10 +63,24 @@ struct ScriptRun {
   }
 
   bool began_at(EventKind kind) const {
+    return began_at_label([kind](const char* name) { return kind_of_event(name) == kind; });
+  }
+
+  CatchUp::Trigger trigger() const {
+    if (began_at_label(&CatchUp::is_war_label)) return CatchUp::Trigger::war;
+    if (!is_from_timer) return CatchUp::Trigger::none;
+    return began_at_label(&CatchUp::is_clock_label) ? CatchUp::Trigger::clock : CatchUp::Trigger::timer;
+  }
+
+  /// Whether the earlier map-server may have begun this run too.
+  bool is_overdue() const { return catch_up && catch_up->includes(trigger()); }
+
+  template <typename Test>
+  bool began_at_label(Test matches) const {
     const npc_data* owner = start ? npc() : nullptr;
     for (int32 index = 0; owner != nullptr && index < owner->u.scr.label_list_num; ++index) {
       const npc_label_list& label = owner->u.scr.label_list[index];
-      if (label.pos == *start && kind_of_event(label.name) == kind) return true;
+      if (label.pos == *start && matches(label.name)) return true;
     }
     return false;
   }

@@ -73,6 +73,13 @@ class ScriptRuns {
     return *owner;
   }
 
+  /// The run itself, and then the runs that it is nested in, the outermost last.
+  std::vector<const ScriptRun*> nesting_of(const ScriptRun& run) {
+    std::vector<const ScriptRun*> runs{&run};
+    for (script_state* caller : callers_of(run.st)) runs.push_back(&of(*caller));
+    return runs;
+  }
+
   /// For SQL.
   bool can_wait(const ScriptRun& run) {
     // rAthena frees or uses the script of an item or an achievement when its first run returns.

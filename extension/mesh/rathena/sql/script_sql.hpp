@@ -60,11 +60,17 @@ class ScriptSql : public Module {
   /// Start-up events get none, because a single map-server also runs them again after a crash.
   std::string mark_of(const ScriptRun& run, bool blocks) {
     if (!statements_ || other_shards.is_starting()) return {};
+    const std::vector<const ScriptRun*> runs = script_runs.nesting_of(run);
+    // A successor may end the same war for another reason, so the callers of a war's event do not identify it.
+    const auto is_of_war = [](const ScriptRun* one) { return one->trigger() == CatchUp::Trigger::war; };
+    const ScriptRun& origin = **std::find_if(runs.begin(), runs.end() - 1, is_of_war);
+    if (origin.trigger() == CatchUp::Trigger::none) return {};
     Fingerprint source;
-    source.add_text(caller_of(*run.st));
+    source.add_text(caller_of(*origin.st)).add_text(origin.first_label()).add_text(caller_of(*run.st));
     if (const map_session_data* sd = map_id2sd(run.st->rid)) source.add(sd->status.char_id, sd->login_id1);
     const bool cannot_wait = blocks || script_runs.is_hurrying();
-    return statements_->next(source.value(), MaplessNpcs::running_minute, cannot_wait, microseconds());
+    const bool is_overdue = origin.is_overdue() || runs.back()->is_overdue();
+    return statements_->next(source.value(), MaplessNpcs::running_minute, cannot_wait, is_overdue, microseconds());
   }
 
   int32 query(script_state& st, bool is_for_logs) {
