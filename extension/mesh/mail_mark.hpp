@@ -8,6 +8,17 @@
 
 namespace mesh {
 
+/// A frame 3004 that sets a character's variable and deletes it again.
+inline std::string mark_frame(std::uint32_t account, std::uint32_t character, const std::string& name,
+                              std::uint32_t index, std::uint64_t value) {
+  const std::string variable = static_cast<char>(name.size() + 1) + name + '\0' + little_endian(index);
+  const std::string changes = variable + '\0' + little_endian(static_cast<std::uint32_t>(value)) +
+                              little_endian(static_cast<std::uint32_t>(value >> 32)) + variable + '\1';
+  const auto size = static_cast<std::uint32_t>(14 + changes.size());
+  return little_endian(0x3004 | size << 16) + little_endian(account) + little_endian(character) + std::string("\2\0", 2) +
+         changes;
+}
+
 /// Sets the character's variable `mesh_mail[mail]` and deletes it again. With failover of home, a trigger in the database
 /// acts on it (docs/internals/home-failover.md). Any other bridge drops the frame, or the char-server writes it in vain.
 struct MailMark {
@@ -21,13 +32,7 @@ struct MailMark {
   std::uint32_t mail;
   std::uint32_t value;
 
-  std::string frame() const {
-    const std::string variable = std::string("\x0amesh_mail", 10) + '\0' + little_endian(mail);
-    const std::string changes = variable + '\0' + little_endian(value) + std::string(4, '\0') + variable + '\1';
-    const auto size = static_cast<std::uint32_t>(14 + changes.size());
-    return little_endian(0x3004 | size << 16) + little_endian(account) + little_endian(character) + std::string("\2\0", 2) +
-           changes;
-  }
+  std::string frame() const { return mark_frame(account, character, "mesh_mail", mail, value); }
 };
 
 }  // namespace mesh

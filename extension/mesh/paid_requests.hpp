@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "frame.hpp"
 
@@ -13,6 +14,29 @@ namespace mesh {
 /// Times are milliseconds of any monotonic clock.
 class PaidRequests {
  public:
+  /// From a request's command to its answer's.
+  static constexpr int answer_offset = 0x800;
+
+  struct Player {
+    std::uint32_t id;
+    /// Otherwise the id is a character's.
+    bool is_account;
+  };
+
+  /// Nothing unless the frame is such a request.
+  static std::optional<Player> sender_of(const Frame& request) {
+    const Kind* kind = kind_of(request.command());
+    if (kind == nullptr) return std::nullopt;
+    return Player{request.u32(kind->player_in_request), kind->names_account};
+  }
+
+  /// Nothing unless the frame answers such a request.
+  static std::optional<Player> receiver_of(const Frame& answer) {
+    const Kind* kind = kind_of(answer.command() - answer_offset);
+    if (kind == nullptr) return std::nullopt;
+    return Player{answer.u32(kind->player_in_answer), kind->names_account};
+  }
+
   /// Returns whether the frame is such a request.
   bool asked(const Frame& frame, std::int64_t now) {
     const Kind* kind = kind_of(frame.command());
@@ -66,7 +90,6 @@ class PaidRequests {
 
   /// The char-server leaves some requests unanswered, for example one for an attachment that is already taken.
   static constexpr std::int64_t lifetime = 30000;
-  static constexpr int answer_offset = 0x800;
   static constexpr std::array<Kind, 12> kinds = {{
       {0x3030, 4, 2, true},    // Create a guild. The answer takes the Emperium.
       {0x304a, 2, 4, false},   // Take an attachment. The char-server deletes it as it answers.

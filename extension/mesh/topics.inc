@@ -20,6 +20,8 @@ MESH_TOPIC(guild_storage, 7)
 MESH_TOPIC(reload, 8)
 /// From the bridge to a node, before it restores map state. `Class` is that of the shard's last map-server.
 MESH_TOPIC(state_author, 9)
+/// From an extension: the command of an answer that the bridge is to keep. From the bridge: a number and that answer.
+MESH_TOPIC(answer, 10)
 /// From a class 0 extension to the bridge: a restored ground item was picked up. The body is the item.
 MESH_TOPIC(restored_pickup, 15)
 

@@ -15,6 +15,7 @@
 #include "../mesh/echo.hpp"
 #include "../mesh/far_sources.hpp"
 #include "../mesh/instance_list.hpp"
+#include "../mesh/kept_answers.hpp"
 #include "../mesh/ledger.hpp"
 #include "../mesh/measures.hpp"
 #include "../mesh/message.hpp"
@@ -160,6 +161,12 @@ inline void parse_claim(std::string_view bytes) {
   });
 }
 
+inline void parse_answer(std::string_view bytes) {
+  const auto message = mesh::RelayMessage::decode(bytes);
+  if (!message) return;
+  unless_refused([&] { expect(mesh::KeptAnswer::decode(*message).bytes.size() + 8 == message->body.size()); });
+}
+
 inline void parse_sql(std::string_view bytes) {
   if (const auto proxy = mesh::SqlProxy::parse(bytes)) expect(proxy->port != 0);
   mesh::SqlChannel channel;
@@ -179,6 +186,7 @@ inline void parse_sql(std::string_view bytes) {
 inline void parse(std::string_view bytes) {
   parse_sql(bytes);
   parse_relay(bytes);
+  parse_answer(bytes);
   parse_war(bytes);
   parse_world(bytes);
   parse_claim(bytes);

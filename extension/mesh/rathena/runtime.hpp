@@ -8,6 +8,7 @@
 #include "../progress_notes.hpp"
 #include "../start_up.hpp"
 #include "players/addresses.hpp"
+#include "players/following_answers.hpp"
 #include "hooks/client_holds.hpp"
 #include "hooks/link.hpp"
 #include "modules.hpp"
@@ -21,6 +22,9 @@ class Runtime : private Link::Listener {
     auto addresses = std::make_unique<Addresses>();
     addresses_ = addresses.get();
     modules_.push_back(std::move(addresses));
+    auto answers = std::make_unique<FollowingAnswers>([this](Frame& frame) { deliver(frame); });
+    answers_ = answers.get();
+    modules_.push_back(std::move(answers));
   }
 
   /// Before databases and scripts are loaded.
@@ -155,6 +159,7 @@ class Runtime : private Link::Listener {
   void attach() {
     link_.attach();
     relay.close();
+    answers_->forget_waiting();
     has_restore_ = false;
     held_entries_.clear();
     held_pings_.clear();
@@ -165,12 +170,16 @@ class Runtime : private Link::Listener {
     if (message.kind == MessageKind::link) {
       // The bytes are in rAthena's read buffer, which modules may edit.
       Frame frame(reinterpret_cast<std::uint8_t*>(const_cast<char*>(message.payload.data())), message.payload.size());
+      if (frame.command() == command::entry_accepted) answers_->note_entry(frame.u32(4));
       receive(frame);
     } else if (message.kind == MessageKind::put) {
       if (stage == Stage::standby) records.load(message.key, message.payload);
     } else if (message.kind == MessageKind::restore) {
       begin_restore(static_cast<std::uint8_t>(message.payload.front()));
     } else if (message.kind == MessageKind::relay) {
+      // The relay's queue would not keep an answer's place among the frames.
+      const bool is_answer = !message.payload.empty() && static_cast<Topic>(message.payload.front()) == Topic::answer;
+      if (is_answer) return answers_->receive(message.payload);
       relay.receive(message.payload);
       if (playing() && has_restore_) relay.dispatch();
     } else if (message.kind == MessageKind::address) {
@@ -195,6 +204,10 @@ class Runtime : private Link::Listener {
       questions_.answered(frame);
     }
     Departures::note_answer(frame);
+    deliver(frame);
+  }
+
+  void deliver(Frame& frame) {
     for (auto& module : modules_) module->before_frame(frame);
     link_.deliver(frame);
     for (auto& module : modules_) module->after_frame(frame);
@@ -204,31 +217,31 @@ class Runtime : private Link::Listener {
     if (!playing()) questions_.asked(frame);
     for (auto& module : modules_) module->sent_frame(frame);
     if (frame.size() == 0) return;
-    const std::string_view bytes(reinterpret_cast<const char*>(frame.data()), frame.size());
-    if (playing() && frame.carries_value() && !can_checkpoint()) return hold(bytes);
+    if (playing() && frame.carries_value() && !can_checkpoint()) return hold(frame);
     needs_checkpoint_ |= frame.carries_value();
     if (frame.carries_value()) add_held_frames();
-    add_frame(bytes);
+    add_frame(frame);
   }
 
   /// During a reconnection a frame with value must wait for the saves that belong to it.
-  void hold(std::string_view frame) {
+  void hold(const Frame& frame) {
     held_bytes_ += frame.size();
     if (held_bytes_ > congested) return report("Dropped a frame: 8 MiB were waiting for the link to the node");
-    held_frames_.emplace_back(frame);
+    held_frames_.emplace_back(frame.data(), frame.data() + frame.size());
   }
 
   void add_held_frames() {
-    for (const std::string& frame : std::exchange(held_frames_, {})) add_frame(frame);
+    for (auto& bytes : std::exchange(held_frames_, {})) add_frame(Frame(bytes.data(), bytes.size()));
     held_bytes_ = 0;
   }
 
-  void add_frame(std::string_view frame) {
+  void add_frame(const Frame& frame) {
     if (link_.outbox().batch_size() > most_frame_bytes) {
       report("Split a batch with more than 45 MiB of saves; a crash at this moment could keep only a part");
       link_.outbox().add(MessageKind::commit, std::string(1, '\0'));
     }
-    link_.outbox().add(MessageKind::link, frame);
+    link_.outbox().add(MessageKind::link, std::string_view(reinterpret_cast<const char*>(frame.data()), frame.size()));
+    if (can_checkpoint()) FollowingAnswers::announce(frame);
   }
 
   void begin_restore(std::uint8_t flags) {
@@ -409,6 +422,7 @@ class Runtime : private Link::Listener {
   Link link_;
   std::vector<std::unique_ptr<Module>> modules_;
   Addresses* addresses_ = nullptr;
+  FollowingAnswers* answers_ = nullptr;
   TimerFunc connect_ = nullptr;
   t_tick frozen_at_ = 0;
   t_tick next_connect_ = 0;
@@ -431,7 +445,7 @@ class Runtime : private Link::Listener {
   bool has_one_reload_function_ = false;
   bool replaces_all_ = false;
   bool needs_checkpoint_ = false;
-  std::vector<std::string> held_frames_;
+  std::vector<std::vector<std::uint8_t>> held_frames_;
   std::size_t held_bytes_ = 0;
 };
 

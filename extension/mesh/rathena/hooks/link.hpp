@@ -75,6 +75,14 @@ class Link {
     std::tie(socket.rdata, socket.rdata_pos, socket.rdata_size) = buffer;
   }
 
+  /// Sends a frame to the char-server as rAthena would.
+  static void write(const std::string& frame) {
+    if (!session_isActive(char_fd)) return;
+    WFIFOHEAD(char_fd, frame.size());
+    std::memcpy(WFIFOP(char_fd, 0), frame.data(), frame.size());
+    WFIFOSET(char_fd, frame.size());
+  }
+
   /// Writes what the socket takes without blocking.
   void flush() {
     if (!is_open()) outbox_ = {};

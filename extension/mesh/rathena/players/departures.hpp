@@ -72,6 +72,13 @@ class Departures : public Module {
   /// Call with each frame from the char-server, before a module can edit it.
   static void note_answer(const Frame& frame) { requests_.answered(frame); }
 
+  /// A pet or homunculus is loaded by the same request with which it is hatched or called.
+  static bool is_part_of_entry(const Frame& frame) {
+    if (frame.command() != command::load_pet && frame.command() != command::load_homunculus) return false;
+    const map_session_data* sd = map_id2sd(static_cast<int32>(frame.u32(2)));
+    return sd == nullptr || !sd->state.pc_loaded;
+  }
+
   /// The players who must not be left to rAthena's own crossing.
   static std::set<map_session_data*> waiting_players() {
     std::set<map_session_data*> players;
@@ -119,7 +126,7 @@ class Departures : public Module {
     return !warps_.empty() && gettick_nocache() < *stop_deadline_;
   }
 
-  /// An answer that arrived after the final saves would be lost. Clients are not read, so they make no new requests.
+  /// An older bridge does not keep answers for the successor. Clients are not read, so they make no new requests.
   bool delays_exit() override { return requests_.awaits_answer(gettick_nocache()) || !crossers_.empty(); }
 
   void sent_frame(Frame& frame) override {
@@ -164,13 +171,6 @@ class Departures : public Module {
   static map_session_data* crosser(std::uint32_t account) {
     const auth_node* node = chrif_search(account);
     return node != nullptr && node->state == ST_MAPCHANGE ? node->sd : nullptr;
-  }
-
-  /// A pet or homunculus is loaded by the same request with which it is hatched or called.
-  static bool is_part_of_entry(const Frame& frame) {
-    if (frame.command() != command::load_pet && frame.command() != command::load_homunculus) return false;
-    const map_session_data* sd = map_id2sd(static_cast<int32>(frame.u32(2)));
-    return sd == nullptr || !sd->state.pc_loaded;
   }
 
   /// The part of `pc_setpos` that the rest of the script and other players can notice.

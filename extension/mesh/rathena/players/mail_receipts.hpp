@@ -10,8 +10,8 @@
 
 namespace mesh {
 
-/// The char-server deletes an attachment as it answers. A takeover of home can lose that answer, and rAthena drops it if
-/// the player has left.
+/// The char-server deletes an attachment as it answers. A takeover of home can lose that answer, and rAthena expects
+/// the inbox and the reserved room as they were at the request.
 class MailReceipts : public Module {
  public:
   /// `Departures` holds the client once the request has been sent.
@@ -36,10 +36,26 @@ class MailReceipts : public Module {
 
   void before_frame(Frame& frame) override {
     if (frame.command() != command::attachment) return;
-    const map_session_data* sd = map_charid2sd(static_cast<int32>(frame.u32(4)));
-    if (sd == nullptr || !has_mail(*sd, static_cast<int32>(frame.u32(8)))) return mail_again(frame);
+    map_session_data* sd = map_charid2sd(static_cast<int32>(frame.u32(4)));
+    if (sd == nullptr || !sd->state.pc_loaded) {
+      report("Character " + std::to_string(frame.u32(4)) + " left before the attachment of mail " +
+             std::to_string(frame.u32(8)) + " arrived, and the bridge has not kept it");
+      return frame.truncate(0);
+    }
     const std::uint32_t parts = (frame.u32(12) != 0 ? MailMark::zeny : 0) | (has_items(frame) ? MailMark::items : 0);
     send(MailMark{sd->status.account_id, frame.u32(4), frame.u32(8), parts | MailMark::received}.frame());
+    reserved_ = {sd->mail.pending_weight, sd->mail.pending_slots, sd->mail.pending_zeny};
+    if (!has_mail(*sd, static_cast<int32>(frame.u32(8)))) give_without_mail(frame, *sd);
+  }
+
+  /// rAthena releases the room even if it was reserved in an earlier stay, and its counters then wrap around.
+  void after_frame(const Frame& frame) override {
+    if (frame.command() != command::attachment) return;
+    map_session_data* sd = map_charid2sd(static_cast<int32>(frame.u32(4)));
+    if (sd == nullptr) return;
+    if (sd->mail.pending_weight > reserved_.weight) sd->mail.pending_weight = 0;
+    if (sd->mail.pending_slots > reserved_.slots) sd->mail.pending_slots = 0;
+    if (sd->mail.pending_zeny > reserved_.zeny) sd->mail.pending_zeny = 0;
   }
 
   /// Crossings happen after the timers, and wait only for requests that have been sent.
@@ -54,6 +70,12 @@ class MailReceipts : public Module {
   struct Request {
     MailMark mark;
     std::string frame;
+  };
+
+  struct Room {
+    uint32 weight = 0;
+    uint32 slots = 0;
+    uint32 zeny = 0;
   };
 
   /// Where the items start in the answer.
@@ -78,33 +100,24 @@ class MailReceipts : public Module {
     }
   }
 
-  /// The same mail as the node's `ReturnedAttachment`. The bridge knows it by its sender, and fills in the date.
-  void mail_again(Frame& answer) {
-    mail_message mail;
+  /// The emptied mail may have been deleted or have expired. rAthena ignores the frame then.
+  static void give_without_mail(const Frame& answer, map_session_data& sd) {
+    mail_message mail{};
     if (answer.size() != first_item + sizeof mail.item) return;
-    std::memset(&mail, 0, sizeof mail);
-    safestrncpy(mail.send_name, "Post office", sizeof mail.send_name);
-    safestrncpy(mail.title, "Your attachment", sizeof mail.title);
-    safestrncpy(mail.body, "You had left when this was handed over.", sizeof mail.body);
-    mail.dest_id = answer.u32(4);
-    mail.zeny = answer.u32(12);
+    mail.id = static_cast<int32>(answer.u32(8));
     std::memcpy(mail.item, answer.data() + first_item, sizeof mail.item);
-    const auto size = static_cast<std::uint32_t>(8 + sizeof mail);
-    send(little_endian(command::send_mail | size << 16) + little_endian(0) +
-         std::string(reinterpret_cast<const char*>(&mail), sizeof mail));
-    answer.truncate(0);
+    mail_getattachment(&sd, &mail, static_cast<int32>(answer.u32(12)), mail.item);
   }
 
   void send(const std::string& frame) {
-    if (!session_isActive(char_fd)) return;
     is_sending_ = true;
-    WFIFOHEAD(char_fd, frame.size());
-    std::memcpy(WFIFOP(char_fd, 0), frame.data(), frame.size());
-    WFIFOSET(char_fd, frame.size());
+    Link::write(frame);
     is_sending_ = false;
   }
 
   std::vector<Request> waiting_;
+  /// Before the answer that rAthena is handling.
+  Room reserved_;
   bool is_sending_ = false;
 };
 
