@@ -96,7 +96,9 @@ struct Suite {
       Suite("own-hosts", .quick) { _ in
         GamePlan(
           shards: ShardLayout.towns,
-          contents: [PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content])
+          contents: [
+            PlayScript.content, ActionScript.content, NameScene.content, DoorScene.content, DepartureScene.content,
+          ])
       } play: { game in
         LostShardTests(game: game).play()
         try PlayRun(game: game).play()

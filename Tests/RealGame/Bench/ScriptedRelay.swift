@@ -23,6 +23,8 @@ struct ScriptedRelay {
     case .all, .player, .shard: return message.receipt(receivers: 0)
     // Only the firewall reads it.
     case .server where message.topic == RelayTopic.restoredPickup.rawValue: return nil
+    // Like an older bridge, the scripted node passes answers on as frames.
+    case .server where message.topic == RelayTopic.answer.rawValue: return nil
     default: throw LabError("the scripted node cannot relay topic \(message.topic) by route \(message.route)")
     }
   }

@@ -99,9 +99,8 @@ struct RaceTests {
       player.say("@parity quit quit 0")
       try game.loop.run(for: 0.5)
     }
+    try awaitLogout(of: player)
     try expectOneGift(of: player)
-    // Without this check, the second copy that the mesh mails after a late answer would let the test pass.
-    guard try zenyInMail(of: player) == 0 else { throw LabError("the player has left before the attachment came") }
   }
 
   /// The node passes the attachment on while the map-server is busy, and the player leaves before the map-server reads it.
@@ -116,19 +115,25 @@ struct RaceTests {
       player.say("@parity quit quit 1500")
       try game.loop.run(for: 0.3)
     }
+    try player.awaitDisconnect()
+    try awaitLogout(of: player)
+    try game.meshed.reconnect()
     try expectOneGift(of: player)
   }
 
-  /// After the logout, exactly one gift must be in the mailbox or with the character.
+  private func awaitLogout(of player: GameClient) throws {
+    try game.loop.wait(for: "the logout", every: 0.2) {
+      try number("SELECT online FROM `char` WHERE char_id = \(player.character)") == 0
+    }
+  }
+
+  /// The saved character must have exactly one gift, and the mailbox none.
   private func expectOneGift(of player: GameClient) throws {
-    let character = "FROM `char` WHERE char_id = \(player.character)"
-    try game.loop.wait(for: "the logout", every: 0.2) { try number("SELECT online \(character)") == 0 }
-    // The char-server may still be about to delete the attachment.
-    try game.loop.run(for: 1)
-    var total = 0
-    try game.loop.wait(for: "the gift; character and mailbox have \(total) zeny", every: 0.5) {
-      total = try number("SELECT zeny \(character)") + zenyInMail(of: player)
-      return total == Stage.startingZeny + RaceTests.gift
+    var (held, mailed) = (0, 0)
+    try game.loop.wait(for: "the gift; the character has \(held) zeny and the mailbox \(mailed)", every: 0.5) {
+      held = try number("SELECT zeny FROM `char` WHERE char_id = \(player.character)")
+      mailed = try zenyInMail(of: player)
+      return held == Stage.startingZeny + RaceTests.gift && mailed == 0
     }
   }
 

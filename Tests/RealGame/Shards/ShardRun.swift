@@ -10,6 +10,7 @@ final class ShardRun {
       DuplicateScene.self, ReachScene.self,
       InstanceScene.self, SettingsScene.self,
       CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self, DepartureScene.self,
+      KeptAnswerScene.self,
     ]
   }
 

@@ -60,7 +60,7 @@ final class DepartureScene: ShardScene {
     ])
 
   /// What a client can send before or after the packet that makes it leave.
-  private enum Action: String, CaseIterable, CustomDebugStringConvertible {
+  enum Action: String, CaseIterable, CustomDebugStringConvertible {
     case claim, lay, collect, earn, drop
     /// These would make the player leave, so they come only afterwards.
     case click, blink, useWing
@@ -109,7 +109,59 @@ final class DepartureScene: ShardScene {
         return [GamePacket(0x011b, .u16(DepartureScene.teleport), .text("geffen.gat", size: 16))]
       },
       burst("respawn", "a respawn") { [$0.speech("@parity none perish"), GamePacket(0x00b2, .u8(0))] },
+      DepartureScene.burst("portal", "a portal") { players, cast, send in
+        let (x, y) = (DepartureScene.portal.x, DepartureScene.portal.y)
+        try send([GamePacket(0x035f, .u8(x >> 2), .u8(x << 6 | y >> 4), .u8(y << 4))])
+        try cast.stage.loop.wait(for: "the arrivals") { players.allSatisfy { $0.map == "geffen" } }
+      },
+      DepartureScene.burst("stop", "a stop") { players, cast, send in
+        guard let mesh = cast.mesh else { return try send([]) }
+        let (process, loads) = (try mesh.mapServer(of: try mesh.shard(of: players[0].map)), players.map(\.loads))
+        try DepartureScene.withOpenRequests(on: mesh, cast, send: send) { kill(process, SIGTERM) }
+        try mesh.wait(for: "the re-entries") { zip(players, loads).allSatisfy { $0.loads > $1 } }
+        try mesh.settle()
+      },
     ]
+  }
+
+  /// For a departure that no packet causes at once. What a client sends during it may count or not, so each burst ends
+  /// with its request. The function that `depart` gets sends the bursts, with more packets before the request.
+  static func burst(
+    _ name: String, _ title: String,
+    depart: @escaping ([GameClient], ShardCast, ([GamePacket]) throws -> Void) throws -> Void
+  ) -> ShardRow {
+    ShardRow("burst-" + name, "bursts around " + title) { cast in
+      var random = Chance(seed: name.utf8.reduce(cast.seed) { mix64($0 ^ UInt64($1)) })
+      let bursts: [[Action]] = [Action.claim, .lay, .collect].map { request in
+        (0...random.below(4)).map { _ in random.happens(0.5) ? Action.earn : .drop } + [request]
+      }
+      let players = try bursts.map { _ in try traveller(cast) }
+      try depart(players, cast) { more in
+        for (player, actions) in zip(players, bursts) {
+          var packets = try actions.map { try $0.packet(of: player) }
+          packets.insert(contentsOf: more, at: packets.count - 1)
+          player.send(packets)
+        }
+      }
+      return try zip(players, bursts).map { try "\($1): " + outcome(of: $0, awaiting: $1, cast) }.joined(
+        separator: "; ")
+    }
+  }
+
+  /// Runs `disturb` when the requests of those bursts have left the map-server, and before their answers.
+  static func withOpenRequests(
+    on mesh: Mesh, _ cast: ShardCast, send: ([GamePacket]) throws -> Void, disturb: () throws -> Void
+  ) throws {
+    guard let host = mesh.serving(try mesh.shard(of: start.map)) else { throw LabError("no host serves \(start.map)") }
+    let counts = try ["3064", "3080", "304a"].map { ($0, try host.frameCount(of: $0)) }
+    try withoutCharServer(cast) {
+      try send([])
+      try cast.stage.loop.wait(for: "the requests", every: 0.05) {
+        try counts.allSatisfy { try host.frameCount(of: $0) > $1 }
+      }
+      try disturb()
+      try cast.pause(temptation)
+    }
   }
 
   /// One player sends each request that the char-server must answer directly before leaving. The seed decides the rest.
@@ -191,7 +243,7 @@ final class DepartureScene: ShardScene {
     ]
   }
 
-  private static func withoutCharServer<Value>(_ cast: ShardCast, _ body: () throws -> Value) throws -> Value {
+  static func withoutCharServer<Value>(_ cast: ShardCast, _ body: () throws -> Value) throws -> Value {
     guard let process = cast.stage.rathena.process(of: .char) else { throw LabError("there is no char-server") }
     kill(process, SIGSTOP)
     defer { kill(process, SIGCONT) }
@@ -240,7 +292,7 @@ final class DepartureScene: ShardScene {
   // MARK: Players
 
   /// Has a mail whose number is the character's, a completed achievement, and a save point in Geffen.
-  private static func traveller(_ cast: ShardCast) throws -> GameClient {
+  static func traveller(_ cast: ShardCast) throws -> GameClient {
     let ann = try cast.stage.newPlayer(
       .init(place: start, group: ShardCast.administrator, items: [pebble: 10, wing: 10]) { id in
         """

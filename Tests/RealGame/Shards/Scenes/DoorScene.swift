@@ -1,6 +1,7 @@
 import MeshLab
 
 /// A player whose door is drained during a dialogue stays until the dialogue warps the player to another shard.
+/// Needs the content of `DepartureScene` too.
 final class DoorScene: ShardScene {
   static let name: String = "doors"
   static let content: SceneContent = CrossingScene.content
@@ -25,7 +26,17 @@ final class DoorScene: ShardScene {
         let answers = try ["recall", "events", "wealth"].map { try cast.ask(ann, $0) }
         let welcome = try cast.hearing(CrossingScene.welcome, by: ann)
         return (["\(ann.loads - loads) loading screen", welcome] + answers).joined(separator: "; ")
-      }
+      },
+      DepartureScene.burst("change", "a change of doors") { _, cast, send in
+        guard let mesh = cast.mesh else { return try send([]) }
+        let doors = try mesh.hosts.dropFirst().filter { try mesh.playerCount(atDoorOf: $0) > 0 }
+        guard !doors.isEmpty else { throw LabError("everybody plays through home's door") }
+        try DepartureScene.withOpenRequests(on: mesh, cast, send: send) {
+          for door in doors { try mesh.drain(door, waits: false) }
+        }
+        try mesh.wait(for: "the change of doors") { try doors.allSatisfy { try mesh.playerCount(atDoorOf: $0) == 0 } }
+        for door in doors { try mesh.undrain(door) }
+      },
     ]
   }
 
