@@ -287,7 +287,8 @@ let package = Package(
     tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
     tests(
       "HomeFailoverTests",
-      ["HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
+      ["HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "MeshLab", "ProcessLaunch", "Wire"],
+      exclude: ["sql_client.c"]),
     tests("MonitoringTests", ["Monitoring", "Control", "Wire"]),
     tests("EnrolmentTests", ["Enrolment", "SecureChannel", "KeyStore", "Configuration", "Control", "MeshLab", "Wire"]),
     tests("KeyStoreTests", ["KeyStore", "Control", "SecureChannel", "Wire"]),

@@ -49,6 +49,7 @@ copy_release() {
     if [[ $(readelf -d "$2/bin/$program") != *libswift* ]]; then chrpath --delete "$2/bin/$program"; fi
   done
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sockets.so" Sources/Programs/mesh-sockets/sockets.c
+  cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sql-errors.so" Sources/Programs/mesh-sql-errors/sql_errors.c
   [ ! -f "$1/.commit" ] || cp "$1/.commit" "$2/bin/"
   cp -r bootstrap/conf/{p2p_athena.conf,import-tmpl} "$2/conf/"
   cp -r bootstrap/{rathena,npc,sql} "$2/bootstrap/"
