@@ -14,9 +14,6 @@ package struct HomeGame: Sendable {
     package let isLocal: Bool
   }
 
-  /// The bit of `console_silent` that hides SQL errors.
-  private static let errorBit: Int = 16
-
   package let login: PublicPort
   /// Nil without a web-server.
   package let web: PublicPort?
@@ -24,7 +21,6 @@ package struct HomeGame: Sendable {
   /// Quoted, with their databases.
   let (accounts, characters, variables, mail, attachments): (String, String, String, String, String)
   let characterDatabase: String
-  private let charSilence: Int
 
   /// - Parameter ports: nil skips the check that the tree uses the replicated database.
   package init(root: String, ports: HomePorts?) throws(Fault) {
@@ -39,8 +35,8 @@ package struct HomeGame: Sendable {
       }
       return Quoting.sqlName(server.database)
     }
-    func settings(_ server: String, _ dialect: ConfigurationDialect = .plain) throws(Fault) -> ServerConfiguration {
-      try ServerConfiguration("conf/\(server)_athena.conf", of: root, dialect: dialect)
+    func settings(_ server: String) throws(Fault) -> ServerConfiguration {
+      try ServerConfiguration("conf/\(server)_athena.conf", of: root, dialect: .plain)
     }
     func publicPort(_ settings: ServerConfiguration, _ key: String, usual: UInt16) -> PublicPort {
       PublicPort(
@@ -58,7 +54,6 @@ package struct HomeGame: Sendable {
     let hasWeb = ["web-server", "conf/web_athena.conf"].allSatisfy { PrivateFile.exists("\(root)/\($0)") }
     web = hasWeb ? publicPort(try settings("web"), "web_port", usual: 8_888) : nil
     charPort = try CharServerSettings(of: root).port
-    charSilence = strtol(try settings("char", .char)["console_silent"]?.value ?? "0", nil, 10)
   }
 
   /// The tables whose absence stops a website.
@@ -75,7 +70,6 @@ package struct HomeGame: Sendable {
     login_port: \(ports.loginServer)
     autosave_time: 1
     console: off
-    console_silent: \(charSilence & ~HomeGame.errorBit)
 
     """ + (address.map { "char_ip: \($0)\n" } ?? "")
   }

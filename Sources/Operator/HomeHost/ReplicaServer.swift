@@ -2,6 +2,7 @@ package import Configuration
 package import Control
 package import Database
 import Glibc
+import HostSetup
 import KeyStore
 import RathenaTree
 package import Wire
@@ -40,13 +41,15 @@ package struct ReplicaServer: Sendable {
 
   /// Loaded into the login-server and the web-server; see `Sources/Programs/mesh-sockets`.
   package static var socketLibrary: String { ProgramFolder.path + "/mesh-sockets.so" }
+  /// Loaded into the login-server and the char-server.
+  package static var errorLibrary: String { SQLErrorLibrary.path }
 
   /// What this machine has and lacks. It blocks.
   package static func survey(dataFolder: String) -> HomeSurveyReply {
     var reply = HomeSurveyReply()
     let packages = Set(programs.filter { !PrivateFile.exists($0.key) }.map(\.value)).sorted()
     if !packages.isEmpty { reply.problems.append("needs:  apt-get install \(packages.joined(separator: " "))") }
-    for path in [ProgramFolder.path + "/mesh-home", socketLibrary] where !PrivateFile.exists(path) {
+    for path in [ProgramFolder.path + "/mesh-home", socketLibrary, errorLibrary] where !PrivateFile.exists(path) {
       reply.problems.append("lacks \(path); install the mesh again")
     }
     var disk = statvfs()

@@ -18,11 +18,19 @@ package struct GameServers {
   private let root: String
   /// The arguments that each server had when this value was made, for its restart.
   private var arguments: [Server: [String]] = [:]
+  /// Likewise, its `LD_PRELOAD`.
+  private var preloads: [Server: String] = [:]
 
   /// - Parameter root: an absolute path without links.
   package init(root: String) throws(Fault) {
     self.root = root
-    for server in Server.allCases { arguments[server] = try processes(of: server).first?.arguments }
+    for server in Server.allCases {
+      guard let process = try processes(of: server).first else { continue }
+      arguments[server] = process.arguments
+      // Another user's process must not choose code that the tree's owner runs.
+      guard try [0, Account(ownerOf: root).user].contains(process.user) else { continue }
+      preloads[server] = try Account.root.run { process.environment["LD_PRELOAD"] }
+    }
   }
 
   /// The servers that were running when this value was made.
@@ -61,25 +69,40 @@ package struct GameServers {
   }
 
   /// Starts a server as the tree's owner, unless it is running. Returns once a char-server accepts connections.
-  package func start(_ server: Server) throws(Fault) {
+  ///
+  /// - Parameter isPlain: for rAthena without the mesh.
+  package func start(_ server: Server, isPlain: Bool = false) throws(Fault) {
     guard try !isRunning(server) else { return }
-    let process = try Account(ownerOf: root).run { () throws(Fault) in
-      try PrivateFile.makeFolder(root + "/log")
-      let process = try Subprocess(
-        ["./" + server.rawValue] + (arguments[server] ?? []), in: root,
-        output: .log("\(root)/log/\(server.rawValue).log"), isDetached: true)
-      // `athena-start` finds its servers by this file.
-      try TreeWriter.write(Array("\(process.identifier)\n".utf8), to: processFile(of: server), mode: 0o644)
-      return process
-    }
+    let process = try SQLErrorLibrary.withSetting(
+      isWanted: !isPlain && [.login, .char].contains(server),
+      keeping: preloads[server] ?? getenv("LD_PRELOAD").map { String(cString: $0) } ?? ""
+    ) { setting throws(Fault) in try launch(server, with: setting) }
     guard server == .char else { return }
     let address = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)["bind_ip"]?.value
     let port = try CharServerSettings(of: root).port
     let hasAnswered = Polling.wait(upTo: .seconds(120), every: .milliseconds(250)) {
       process.status != nil || Reachability.failure(host: address ?? "127.0.0.1", port: port) == nil
     }
-    guard hasAnswered, process.status == nil else { throw process.failure(hasAnswered ? nil : "does not listen") }
+    guard hasAnswered, process.status == nil else {
+      let reason = process.status.map { "has ended with status \($0)" } ?? "does not listen"
+      throw Fault(
+        .programFailed, ["program": server.rawValue, "reason": reason], at: log(of: server),
+        evidence: process.failure().evidence)
+    }
   }
 
+  private func launch(_ server: Server, with setting: String) throws(Fault) -> Subprocess {
+    try Account(ownerOf: root).run { () throws(Fault) in
+      try PrivateFile.makeFolder(root + "/log")
+      let process = try Subprocess(
+        ["/usr/bin/env", setting, "./" + server.rawValue] + (arguments[server] ?? []), in: root,
+        output: .log(log(of: server)), isDetached: true)
+      // `athena-start` finds its servers by this file.
+      try TreeWriter.write(Array("\(process.identifier)\n".utf8), to: processFile(of: server), mode: 0o644)
+      return process
+    }
+  }
+
+  private func log(of server: Server) -> String { "\(root)/log/\(server.rawValue).log" }
   private func processFile(of server: Server) -> String { "\(root)/.\(server.rawValue).pid" }
 }

@@ -91,6 +91,6 @@ package struct HomeTree {
     // The map-server goes first, so that the char-server receives its last saves.
     if !wanted.contains(.map) { try servers.stop(.map) }
     for server in [GameServers.Server.char, .login] { try servers.stop(server, ifOlderThan: HomeTree.startupFiles) }
-    for server in wanted { try servers.start(server) }
+    for server in wanted { try servers.start(server, isPlain: edits.restores) }
   }
 }

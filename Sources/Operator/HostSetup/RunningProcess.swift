@@ -29,6 +29,11 @@ struct RunningProcess: Hashable {
       variables[String(name)] = String(entry.dropFirst(name.count + 1))
     }
   }
+  /// The real user, which a process cannot disguise.
+  var user: UInt32? {
+    let line = file("status").split(separator: "\n").first { $0.hasPrefix("Uid:") }
+    return line?.split(separator: "\t").dropFirst().first.flatMap { UInt32($0) }
+  }
   var directory: String? { try? PrivateFile.whole("/proc/\(identifier)/cwd") }
   var isRunning: Bool { statistics.first.map { $0 != "Z" } ?? false }
 

@@ -8,31 +8,29 @@ import Wire
 final class ServerProcess: StreamClient {
   /// The larger file becomes `NAME.log.1` at a start.
   private static let logLimit: Int = 64 << 20
-  /// SQL errors after which a server answers as if it had written.
-  private static let lostWrites: [String] = [
-    "Deadlock found", "Lock wait timeout", "is full", "gone away", "Lost connection", "read-only", "Can't connect",
-    "was killed",
-  ]
 
   private let log: Int32
-  private let lostWrite: (String) -> Void
   private var child: Child?
-  private var line: [UInt8] = []
 
   /// - Parameter port: moves the server's listener there.
   init(
     _ name: String, _ arguments: [String] = [], port: UInt16?, _ around: Surroundings,
-    lostWrite: @escaping (String) -> Void, exited: @escaping (ChildExit) -> Void
+    exited: @escaping (ChildExit) -> Void
   ) throws(UVError) {
     let (folder, path) = (around.site.tree + "/log", "\(around.site.tree)/log/\(name).log")
     mkdir(folder, 0o755)
     var file = stat()
     if stat(path, &file) == 0, file.st_size > ServerProcess.logLimit { rename(path, path + ".1") }
-    (log, self.lostWrite) = (open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600), lostWrite)
-    // The loader would cut a path at a space, so it gets a descriptor's.
-    let script = port.map { #"exec 9<"$0"; LD_PRELOAD=/proc/self/fd/9 MESH_LISTEN_PORT=\#($0) "# } ?? ""
-    var plan = ChildPlan(
-      "sh", ["-c", script + #"exec "$@" 2>&1"#, ReplicaServer.socketLibrary, "./" + name] + arguments)
+    log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600)
+    // The loader would cut a path at a space, so it gets a descriptor's. A missing library ends the shell.
+    func preload(_ path: String, as descriptor: Int, _ setting: String) -> String {
+      #"exec \#(descriptor)<"\#(path)"; export \#(setting) LD_PRELOAD="/proc/self/fd/\#(descriptor):$LD_PRELOAD"; "#
+    }
+    var script = "exec 2>&1; "
+    if let port { script += preload("$1", as: 9, "MESH_LISTEN_PORT=\(port)") }
+    if name != "web-server" { script += preload("$2", as: 8, LostWrite.setting) }
+    let libraries = [ReplicaServer.socketLibrary, ReplicaServer.errorLibrary]
+    var plan = ChildPlan("sh", ["-c", script + #"shift 2; exec "$0" "$@""#, "./" + name] + libraries + arguments)
     (plan.directory, plan.output) = (around.site.tree, .piped)
     child = try around.loop.spawn(plan, pipes: self) { _, exit in exited(exit) }
   }
@@ -45,12 +43,6 @@ final class ServerProcess: StreamClient {
 
   func received(_ bytes: UnsafeRawBufferPointer, on stream: EventLoop.Stream) {
     _ = write(log, bytes.baseAddress, bytes.count)
-    let lines = (line + bytes).split(separator: 0x0a, omittingEmptySubsequences: false)
-    line = Array(lines[lines.count - 1].suffix(1_024))
-    for line in lines.dropLast() where line.prefix(40).contains("DB error - ".utf8) {
-      let text = String(decoding: line, as: UTF8.self)
-      if ServerProcess.lostWrites.contains(where: { text.contains($0) }) { lostWrite(text) }
-    }
   }
 
   func ended(_ stream: EventLoop.Stream) { stream.close() }

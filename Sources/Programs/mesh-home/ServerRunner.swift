@@ -144,16 +144,19 @@ final class ServerRunner {
 
   private func spawn(_ name: String, _ arguments: [String] = [], port: UInt16?) {
     do throws(UVError) {
-      processes[name] = try ServerProcess(name, arguments, port: port, around) { [unowned self, run] line in
-        if run == self.run, name != "web-server" { fail("the \(name) has lost a write: \(line)") }
-      } exited: { [unowned self, run] exit in
+      processes[name] = try ServerProcess(name, arguments, port: port, around) { [unowned self, run] exit in
         processes[name] = nil
-        if run == self.run { ended(name, port: port, "the \(name) has ended (\(exit)); \(hint(name))") }
+        if run == self.run { ended(name, port: port, "the \(name) \(ServerRunner.describe(exit)); \(hint(name))") }
         while processes.isEmpty, !waiting.isEmpty { waiting.removeFirst()() }
       }
     } catch {
       fail("the \(name) cannot be started: \(error.message)")
     }
+  }
+
+  private static func describe(_ exit: ChildExit) -> String {
+    guard case .code(let code) = exit, let loss = LostWrite(rawValue: code) else { return "has ended (\(exit))" }
+    return "has lost a write: \(loss.cause)"
   }
 
   /// The game goes on without the web-server.

@@ -52,7 +52,9 @@ struct RathenaStartCommand: ParsableCommand {
     let wanted = [GameServers.Server.login, .char].filter(servers.installed.contains)
     guard !wanted.isEmpty else { throw refusal("finds no login-server or char-server in supervisor.rathena_dir") }
     if let unit = try servers.services().first {
-      throw refusal("would compete with systemd, which runs \(unit.printable()); use `systemctl restart`")
+      var fault = refusal("would compete with systemd, which runs \(unit.printable()); use `systemctl restart`")
+      fault.notes.append("The units of both servers need:  Environment=LD_PRELOAD=\(SQLErrorLibrary.path)")
+      throw fault
     }
     for server in wanted.reversed() where restart { try servers.stop(server) }
     let missing = wanted.filter { restart || !servers.initiallyRunning.contains($0) }

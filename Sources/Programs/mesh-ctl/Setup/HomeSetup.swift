@@ -259,7 +259,10 @@ struct HomeSetup: SetupPlan {
       node.startNote,
       "Open these ports besides rAthena's own: \(mesh) UDP and TCP (hosts), \(door == 0 ? mesh + 1 : door) TCP (players), "
         + "\(mesh + Int(EnrolmentListener.portOffset)) TCP (invitations).",
-      "\(wishes.noRestart ? "Now, and at" : "At") boot, start login-server, char-server and web-server, but no map-server.",
+      wishes.noRestart
+        ? "Now, and at boot, start login-server, char-server and web-server, but no map-server. "
+          + "Give the first two LD_PRELOAD=\(Quoting.shell(SQLErrorLibrary.path))"
+        : "At boot, run `mesh-ctl rathena start` and start web-server, but no map-server.",
       "Back up the game and the keys in \(node.keyring.files.folder.keys):  mesh-ctl backup FOLDER",
     ]
     if try !ExtensionBuild.isBuilt(in: tree.root) {
