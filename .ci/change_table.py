@@ -158,6 +158,7 @@ TABLE: list[Row] = [
     Row("Sources/", "Operator/Backups/ Programs/mesh-ctl/Backup/ MeshNode/Services/Backups/", "random-play home"),
     Row("Sources/", "Core/HomeFailover/ Operator/HomeHost/ Programs/mesh-home/ Programs/mesh-sockets/ "
         "Programs/mesh-ctl/Home/ MeshNode/Services/Failover/", "home"),
+    Row("Sources/Programs/mesh-sql-errors/", "", "bad-days home", "package", modules="HomeFailoverTests"),
     Row("Sources/", "Operator/GameLogs/ Programs/mesh-logs/ MeshNode/Services/GameLogs/ MeshNode/Services/Shops/ "
         "MeshNode/Services/Variables/", "database shops bad-days"),
     Row("Sources/System/Database/", "", "database shops bad-days home random-play"),
@@ -187,8 +188,10 @@ TABLE: list[Row] = [
     scenes("Network/", "network fixed-doors mesh-connect"),
     scenes("Operation/", "quickstart bad-days map-state"),
     scenes("Operation/DeployTests Operation/ManualExamples Operation/Tour Operation/WorkspaceTests", "quickstart deploys"),
-    scenes("Operation/CrashTests Operation/DatabaseOutageTests Operation/VerdictTests", "bad-days database-outages"),
+    scenes("Operation/CrashTests Operation/VerdictTests", "bad-days database-outages"),
+    scenes("Operation/DatabaseOutageTests", "bad-days database-outages home"),
     scenes("Operation/DialogueDeployTests Operation/VolunteerDialogueTests", "map-state"),
+    scenes("Operation/RejectedSaveTests Operation/SaveObstacle", "bad-days home"),
     scenes("Operation/LostShardTests", "own-hosts"),
     scenes("Operation/RaceTests Operation/LateAnswerTests", "races"),
     scenes("Operation/ShopSurvival", "shops shops-alone shops-stock"),

@@ -57,6 +57,7 @@ struct Suite {
           contents: [OperatorTests.content, DatabaseOutageTests.content, CrashTests.content])
       } play: { game in
         try VerdictTests(game: game).play()
+        RejectedSaveTests(game: game).play()
         try OperatorTests(game: game).playBadDays()
         DatabaseOutageTests(game: game).play()
         CrashTests(game: game).play()

@@ -69,6 +69,21 @@ extension KnownLine {
     because: "a map-server cannot start while the database is stopped")
 }
 
+// MARK: Rejected saves
+
+extension KnownLine {
+  private static func rejection(_ text: String) -> Self {
+    Self(#"\[SQL\]: DB error - "# + text, because: "the test has made the database reject a save in this way")
+  }
+
+  static let triggerObjects: Self = rejection("the audit objects")
+  static let definerMissing: Self = rejection(#"The user specified as a definer \('departed'@'%'\) does not exist"#)
+  static let columnMissing: Self = rejection("Unknown column 'favorite' in '[^']+'")
+  static let rightMissing: Self = rejection("TRIGGER command denied to user 'auditor'@'%' for table .*acc_reg_num.")
+  static let tableMissing: Self = rejection(#"Table 'ragnarok\.char_reg_num' doesn't exist"#)
+  static let tableFull: Self = rejection("The table 'audit' is full")
+}
+
 // MARK: Scripts
 
 extension KnownLine {

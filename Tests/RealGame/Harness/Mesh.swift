@@ -145,9 +145,14 @@ final class Mesh {
     try host.machine.reconnect()
     if host === home {
       try rathena.startDatabase()
-      try rathena.start([.login, .char])
+      try startAtHome([.login, .char])
     }
     try host.startNode()
+  }
+
+  /// As the manual tells an operator's own units to.
+  func startAtHome(_ servers: [Rathena.Server]) throws {
+    try rathena.start(servers, environment: ["LD_PRELOAD=\(home.directory)/bin/mesh-sql-errors.so"])
   }
 
   /// Stops the shard's map-server and its standby while `body` runs.

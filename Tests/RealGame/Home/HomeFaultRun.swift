@@ -7,7 +7,7 @@ import Wire
 /// Fifty players trade, mail and use storages, and three run SQL scripts, while home fails. The hosts are 40 ms apart.
 final class HomeFaultRun {
   static var plan: GamePlan {
-    var plan = DatabaseSuite.plan(with: [Economy.content, Scribes.content])
+    var plan = DatabaseSuite.plan(with: [Economy.content, Scribes.content, DatabaseOutageTests.content])
     plan.settings = ["home.hook=hook.sh"]
     plan.edit = { tree in
       try tree.append("#!/bin/sh\necho \"$MESH_HOME $MESH_HOME_ADDRESS\" >>log/hook.log\n", to: "hook.sh")
@@ -68,6 +68,11 @@ final class HomeFaultRun {
       guard gated >= DatabaseSuite.roundTrip * 1_000 else { throw LabError("replies do not wait for a replica") }
     }
     game.test("stalled-door", expecting: [.doorStalled], stallLoginDoor)
+    if game.wants("rejected") {
+      RejectedSaveTests(game: game).play(.trigger)
+      // Its players have brought zeny and apples into the game.
+      expected = try economy.count().total
+    }
     if game.wants("move") || game.wants("deploy") { try round("move") { _ in try moveWhileWatched() } }
     game.test("deploy") { try deployElsewhere() }
     if game.wants("faults") {

@@ -9,7 +9,7 @@ struct DatabaseOutageTests {
     "learn": "skill atoi(getarg(0)), 1;",
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
-  private static let apple: Int = 512
+  static let apple: Int = 512
   /// Full Throttle, which has a long cooldown.
   private static let skill: Int = 5_014
 

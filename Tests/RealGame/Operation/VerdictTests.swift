@@ -50,7 +50,7 @@ struct VerdictTests {
   private func killAndCure(_ server: Rathena.Server, _ code: ErrorCode, after line: KnownLine? = nil) throws {
     guard let process = mesh.rathena.process(of: server) else { throw LabError("home has no \(server.rawValue)") }
     kill(process, SIGKILL)
-    defer { if mesh.rathena.process(of: server) == nil { try? mesh.rathena.start([server]) } }
+    defer { if mesh.rathena.process(of: server) == nil { try? mesh.startAtHome([server]) } }
     try awaitWarning(code)
     try awaitHealthz("unhealthy\n503")
     let cure = (try mesh.home.ask(.status) as StatusReply).warnings.first?.command ?? ""
