@@ -115,6 +115,8 @@ package struct WriteRequest: Sendable, Hashable {
   package var expected: UInt64?
   package var client: UInt64
   package var clientSequence: UInt64
+  /// False: a critical write of the owner itself is admitted with fewer members than `min_replication`.
+  package var needsMinimum: Bool = true
 
   package init(
     entryClass: EntryClass, change: Entry.Change, key: [UInt8], value: [UInt8] = [], expected: UInt64? = nil,

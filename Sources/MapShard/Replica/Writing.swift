@@ -56,7 +56,7 @@ extension ShardHost {
     if mustQueue(index) { return replicas[index].waiting.queued.count < settings.queueLimit ? nil : .busy }
     guard acts(index) else { return .held(holdReason(index)) }
     let copies = replicas[index].members.count
-    if request.entryClass == .critical, copies < replicas[index].minimum {
+    if request.entryClass == .critical, request.needsMinimum, copies < replicas[index].minimum {
       return .belowMinimum(copies: copies, minimum: replicas[index].minimum)
     }
     guard unansweredBytes(index) < settings.credit,
