@@ -69,6 +69,7 @@ import Wire
   @Test(
     .enabled(if: Sabotage.reachesTheCore),
     arguments: [
+      (DoorBugs.rejectionIgnored, [GameFault.rejectSaves(player: 0, for: Nanoseconds.seconds(20))]),
       (DoorBugs.takenToldToMaker, nil), (.leftoversArrive, [GameFault.cutOff(0, for: Nanoseconds.seconds(10))]),
     ] as [(DoorBugs, [GameFault]?)])
   func brokenRulesAreSeen(bug: DoorBugs, faults: [GameFault]?) {
@@ -81,6 +82,24 @@ import Wire
     let seed = try #require(
       (UInt64(9)...300).first { GameSoak.run(seed: $0, kind: .economy, planted: .entryNotCommitted).violation != nil })
     #expect(GameSoak.run(seed: seed, kind: .economy).violation == nil)
+  }
+
+  /// 85: all replicas of `@bridge` end before their disks have an entry. 6026: a host stops while its shards are paused.
+  @Test(arguments: [(.economy, 85), (.moves, 6_026)] as [(GameSoak.Kind, UInt64)])
+  func slowDisksLoseNothing(kind: GameSoak.Kind, seed: UInt64) {
+    let result = GameSoak.run(seed: seed, kind: kind)
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+  }
+
+  @Test(arguments: [GameSoak.Kind.breaks, .moves]) func rejectedSavesOutliveTheirBridge(kind: GameSoak.Kind) {
+    let faults: [GameFault] = [
+      .rejectSaves(player: 0, for: Nanoseconds.seconds(40)), .endBridge(for: Nanoseconds.seconds(3), isKilled: false),
+      .stopMapServer(shard: 1),
+    ]
+    for seed in 1...tier(quick: 2, full: 12) as ClosedRange<UInt64> {
+      let result = GameSoak.run(seed: seed, kind: kind, faults: faults)
+      #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+    }
   }
 
   /// The last host stops, so only its own log has its last entries.

@@ -20,10 +20,11 @@ struct BridgeRig {
 
   init(
     serves: Bool = true, rules: WorldRules = WorldRules(), prefersNearDoors: Bool = true, ticketKey: [UInt8]? = nil,
-    freshStart: SavedGame? = nil, _ admit: (inout FakeMesh) -> Void = { _ in }
+    freshStart: SavedGame? = nil, checksSaves: Bool = false, _ admit: (inout FakeMesh) -> Void = { _ in }
   ) {
     var settings = MultiplexerSettings(user: "s1", password: "p1")
     (settings.prefersNearDoors, settings.ticketKey) = (prefersNearDoors, ticketKey)
+    settings.checksSaves = checksSaves
     bridge = Bridge(settings: settings, freshStart: freshStart)
     mesh.admit(1, .bridge, class: 0)
     mesh.admit(2, .host, class: 0)

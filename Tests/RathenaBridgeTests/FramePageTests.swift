@@ -22,7 +22,9 @@ import Testing
       row($0.command, $0.name, words($0.size), words($0.subject), words($0.outage), words($0.authority))
     }
     let answers = FrameCatalogue.answers.map {
-      row($0.command, $0.name, $0.length.map(String.init) ?? "variable", words($0.route))
+      row(
+        $0.command, $0.name, $0.length.map(String.init) ?? "variable", words($0.route),
+        $0.beneficiary == nil ? "" : "yes")
     }
     return """
 
@@ -34,8 +36,8 @@ import Testing
 
       ## From the char-server
 
-      | Frame | Purpose | Bytes | Goes to |
-      |---|---|---|---|
+      | Frame | Purpose | Bytes | Goes to | [Follows its player](../internals/rathena-link.md#answers-with-value) |
+      |---|---|---|---|---|
       \(answers.joined(separator: "\n"))
 
       """

@@ -61,6 +61,10 @@ struct Person: Sendable {
       u8: [12: final ? 1 : 0], text: [13 + 169: name ?? self.name, 13 + 238: "map2", 13 + 264: "map1"])
   }
 
+  func variable(_ name: String, _ value: UInt64 = 3) -> [UInt8] {
+    VariableChange.frame([Made.name(name) + [0, 0, 0, 0, 0] + Made.number(value)], for: key)
+  }
+
   /// 3821 with this person as leader.
   func party(with members: [Person] = []) -> [UInt8] {
     var fields = [8: things]

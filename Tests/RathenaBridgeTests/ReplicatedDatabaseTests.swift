@@ -17,27 +17,11 @@ import Wire
     return rig
   }
 
-  private func variable(_ name: String) -> [UInt8] {
-    written(100) {
-      $0.command(Command.saveRegistry)
-      $0.u16(UInt16(14 + name.utf8.count + 15))
-      for id in [player.account, player.character] { $0.u32(id) }
-      $0.u16(1)
-      $0.append([UInt8(name.utf8.count + 1)] + name.utf8 + [0, 0, 0, 0, 0, 0])
-      $0.u64(3)
-    }
-  }
-
   private func takeOver(_ rig: inout Rig, storedMail: [MailStamp] = []) {
     rig.handle(.upstreamClosed)
     rig.forget()
     rig.handle(.storedMail(storedMail))
     rig.connect()
-  }
-
-  private func answerKeepalives(_ rig: inout Rig) {
-    rig.pass(Nanoseconds.seconds(2))
-    for _ in rig.upstream.filter({ $0.command == Command.keepalive }) { rig.down([0x24, 0x2b]) }
   }
 
   @Test(arguments: [true, false])
@@ -53,8 +37,8 @@ import Wire
   @Test(arguments: [true, false])
   func onlyAReplicatedDatabaseGetsTheMarksOfAttachments(isReplicated: Bool) {
     var rig = stage(isReplicated: isReplicated)
-    rig.send(variable("mesh_mail"))
-    #expect(rig.upstream.contains(variable("mesh_mail")) == isReplicated)
+    rig.send(player.variable("mesh_mail"))
+    #expect(rig.upstream.contains(player.variable("mesh_mail")) == isReplicated)
   }
 
   @Test func aGuildsChangeIsFollowedByItsNoticeWhoseEchoNobodyGets() throws {
@@ -65,16 +49,5 @@ import Wire
     rig.forget()
     rig.down([0x3e, 0x38] + notice.dropFirst(2))
     #expect(!rig.downstream.values.joined().contains { $0.command == 0x383e })
-  }
-
-  @Test(arguments: [true, false])
-  func aLoginVariableIsRepeatedUntilTheLoginServerHasAnswered(hasAnswered: Bool) {
-    var rig = stage()
-    rig.send(variable("##CASH"))
-    #expect(rig.upstream.contains { $0.command == Command.askRegistry })
-    if hasAnswered { rig.down(Made.registry(PlayerKey(account: 0, character: 1), scope: 1, isText: false)) }
-    answerKeepalives(&rig)
-    takeOver(&rig)
-    #expect(rig.upstream.contains(variable("##CASH")) != hasAnswered)
   }
 }

@@ -40,6 +40,7 @@ import Wire
     }
     for record in rig.accounts.values { next.handle(.restoreAccount(record)) }
     for (character, reign) in holders { next.handle(.restoreHolder(character: character, reign)) }
+    for (shard, mark) in rig.marks { next.handle(.restoreMark(shard, mark)) }
     next.handle(.restore(Array(rows.values)))
     for number: UInt64 in 1...2 {
       let (stream, reign) = (StreamID(number), Rig.reign(number))
@@ -163,6 +164,56 @@ import Wire
     Made.users([player]).withUnsafeBytes { next.handle(.frame($0, one, Rig.reign(1).epoch, sequence: 0)) }
     next.up(one, Rig.reign(1), save)
     #expect(next.upstream.contains(save) == !volunteers)
+  }
+
+  /// The state places the player on shard 2, and has lost the later stay on shard 1, which has made `save`.
+  private func lostStay(volunteers: Bool = false) -> Rig {
+    var rig = Rig.stage(serving: 2)
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    rig.down(Made.authAccepted(player, size: CharStatus.usualSize))
+    var next = nextBridge(after: rig, volunteers: volunteers)
+    next.up(one, Rig.reign(1), save)
+    return next
+  }
+
+  @Test(arguments: [false, true])
+  func aSaveThatIsNewerThanTheStateIsKept(volunteers: Bool) {
+    var next = lostStay(volunteers: volunteers)
+    next.up(StreamID(2), Rig.reign(2), Made.users([]))
+    next.handle(.chosen(player, Made.map("map2")))
+    next.handle(.door(door, .enter(Made.doorPlayer(1))))
+    #expect(next.multiplexer.keptTargets(of: Rig.reign(1)) == [SaveTarget(Command.saveCharacter, of: player.character)])
+    #expect(next.multiplexer.keptSaves.map(\.owner) == [player.account] && !next.upstream.contains(save))
+    // A volunteer's word locks nobody out.
+    #expect(next.doors.isEmpty == !volunteers)
+  }
+
+  @Test(arguments: [false, true])
+  func theOperatorDecidesAboutAKeptSave(writes: Bool) {
+    var next = lostStay()
+    next.up(StreamID(2), Rig.reign(2), Made.users([]))
+    next.forget()
+    next.handle(.keptSaves(writes ? .write(owner: player.account) : .discard(owner: player.account)))
+    #expect(next.commandsUp.contains(Command.saveCharacter) == writes && next.taken.isEmpty == writes)
+    next.prove()
+    #expect(!next.multiplexer.hasKeptSaves && next.taken.last?.reign == Rig.reign(1))
+  }
+
+  @Test func aConfirmedStaySupersedesAKeptSave() {
+    var next = lostStay()
+    #expect(next.multiplexer.hasKeptSaves)
+    next.up(StreamID(2), Rig.reign(2), Made.users([player]))
+    #expect(!next.multiplexer.hasKeptSaves && !next.upstream.contains(save))
+  }
+
+  @Test func aSaveFromBeforeALogoutNeedsNoDecision() {
+    var rig = Rig.stage(serving: 2)
+    rig.enter(player, at: 1)
+    rig.up(one, Rig.reign(1), Made.save(player, final: true))
+    rig.prove()
+    var next = nextBridge(after: rig)
+    Made.save(player, final: true).withUnsafeBytes { next.handle(.frame($0, one, Rig.reign(1).epoch, sequence: 4)) }
+    #expect(next.journal.count == 1 && !next.multiplexer.hasKeptSaves)
   }
 }
 

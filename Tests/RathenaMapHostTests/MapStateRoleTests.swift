@@ -133,6 +133,18 @@ private struct HostRig {
   private let buyer = Made.save(Made.player(2), value: 93, size: 8_856)
   private let state = [record(.boss, "Baphomet"), record(.groundItem, "apple"), record(.variable, "$war")]
 
+  @Test func aStoppingHostLogsTheLastBatchOfAPausedShard() {
+    var rig = HostRig()
+    rig.start()
+    rig.handle(.held(HostRig.shard))
+    let boss = MapRecordChange(MapRecordKey(.boss, map: [1], name: [2]), [8, 3])
+    rig.commit([], [boss])
+    rig.handle(.ending)
+    rig.end(hasCrashed: false)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.start() == [boss])
+  }
+
   @Test(.enabled(if: allocation_counter_works() == 1, "the sanitizer has malloc's place"), arguments: [true, false])
   func theCostOfASaveDoesNotGrowWithThePlayers(hasExtension: Bool) {
     func bytesAllocated(amongPlayers count: UInt32) -> UInt64 {

@@ -45,6 +45,20 @@ struct SaveOutboxTests {
     #expect(rig.outbox.counters.kept == 4 && rig.outbox.counters.taken == 4 && rig.outbox.counters.replaced == 0)
   }
 
+  @Test func exceptedSavesStayUntilALaterAcknowledgement() {
+    var rig = OutboxRig()
+    rig.handle(.owner(reign))
+    rig.handle(.bridgeOpened)
+    let saves = [Made.save(player, value: 1), registry, storage(1, 1), registry, Made.save(player, value: 2)]
+    for (place, save) in saves.enumerated() { rig.frame(save, reign, UInt64(place + 1), isSent: true) }
+    let targets = [Command.saveCharacter, Command.saveRegistry].map { SaveTarget($0, of: player.character) }
+    rig.handle(.taken(reign, sequence: 5, except: targets))
+    let kept = rig.log.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
+    #expect(kept == [registry, registry, saves[4]].map(packed))
+    rig.handle(.taken(reign, sequence: 5))
+    #expect(rig.log.isEmpty && rig.outbox.bytes == 0)
+  }
+
   @Test("while the bridge is away only the newest of a kind is kept, of the registry all, and they go out in order")
   func away() {
     var rig = OutboxRig()

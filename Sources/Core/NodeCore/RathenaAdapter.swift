@@ -12,8 +12,11 @@ import WorldData
 extension Node {
   // MARK: For the shell
 
-  /// A node that is stopping releases its shards when this is zero.
-  package var waitingWriteCount: Int { waitingWrites.count }
+  /// Whether a node that is stopping has waited long enough for its last writes. A pause ends only with most voters alive.
+  package func mayReleaseShards(after wait: inout FinalSaves, now: Now) -> Bool {
+    let living = stewardship.voters.count { $0 == membership.host || membership.status(of: $0) == .alive }
+    return wait.haveCome(missing: waitingWrites.count, areExpected: 2 * living > stewardship.voters.count, now: now)
+  }
 
   /// The shards that need a map-server here: all that this host owns or is about to get, and up to `standbys` others.
   package mutating func mapServerSeats(standbys: Int, now: Now) -> [ShardID: MapServerSeat] {

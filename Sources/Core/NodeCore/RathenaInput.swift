@@ -63,6 +63,7 @@ package enum RathenaInput {
   case clientRules(ClientRules)
   /// The operator's order to the serving bridge.
   case block(BlockOrder)
+  case keptSaves(KeptSaveOrder)
   /// Comes once a second.
   case site(DoorSite)
   /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.

@@ -160,6 +160,7 @@ package struct RathenaRoles {
       hasOpenDoor = ownBridge?.hasOpenDoor(in: mesh) ?? true
     case .beginCut(let id): tellBridge(.beginCut(id), mesh, &effects)
     case .endCut(let id): tellBridge(.endCut(id), mesh, &effects)
+    case .keptSaves(let order): tellBridge(.keptSaves(order), mesh, &effects)
     case .checkDatabase: tellBridge(.checkDatabase, mesh, &effects)
     case .database(let state): tellBridge(.database(state), mesh, &effects)
     case .storedMail(let stamps): tellBridge(.storedMail(stamps), mesh, &effects)

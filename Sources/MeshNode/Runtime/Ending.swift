@@ -117,7 +117,7 @@ extension Shell {
 
   func releaseShards() {
     guard ending.phase == .leaving else { return }
-    guard ending.loggedSaves.haveCome(missing: node.waitingWriteCount, now: loop.now) else {
+    guard node.mayReleaseShards(after: &ending.loggedSaves, now: loop.now) else {
       return schedule(ShellTimer.loggedSaves, in: FinalSaves.look)
     }
     ending.releasedAt = loop.now.monotonic

@@ -45,7 +45,7 @@ final class Services {
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
     let extensions = ExtensionReports(shell, mapServers: mapServers)
 
-    let home = try HomeService(shell)
+    let (home, saves) = (try HomeService(shell), KeptSaveService(shell, bridge: bridge))
     // The order matters twice. An event is announced before its consequences are. And `deploy` reports which
     // map-servers are outdated, so `mapServers` must have seen a new world before it.
     all = [
@@ -54,8 +54,8 @@ final class Services {
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
-      ShopUploader(shell), ShopPublisher(shell),
-      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home]),
+      ShopUploader(shell), ShopPublisher(shell), saves,
+      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       BackupService(shell), BottleneckService(shell), home, HomeEnrolment(shell, home: home),

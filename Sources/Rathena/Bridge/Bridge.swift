@@ -119,6 +119,7 @@ package struct Bridge {
       effects.schedule(
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
     case .firewall(let input): run(.firewall(input), mesh, &effects)
+    case .keptSaves(let order): run(.keptSaves(order), mesh, &effects)
     case .probeServers: run(.probeServers, mesh, &effects)
     case .storedMail(let stamps): run(.storedMail(stamps), mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
@@ -241,8 +242,11 @@ package struct Bridge {
     let beginning = freshStart?.takeBeginning()
     // Another bridge may have written since.
     if beginning != nil || !mesh.otherBridges.isEmpty { outgoing.forgetRecentWrites() }
-    let inputs = BridgeState.restore(from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, &effects)
-    for input in inputs + BridgeState.adopt(beginning ?? [], &effects) + [.active(true)] { run(input, mesh, &effects) }
+    let secret = multiplexer.settings.password
+    var inputs = BridgeState.restore(
+      from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, secret: secret, &effects)
+    if let beginning { inputs += BridgeState.adopt(beginning, secret: secret, &effects) }
+    for input in inputs + [.active(true)] { run(input, mesh, &effects) }
     events.append(.active(true))
     for host in mesh.linkedHosts {
       introduce(to: host, mesh, &effects)

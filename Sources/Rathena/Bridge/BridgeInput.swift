@@ -29,6 +29,7 @@ package enum BridgeInput {
   case drill(Reign)
   case firewall(FirewallInput)
   case block(BlockOrder)
+  case keptSaves(KeptSaveOrder)
   /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.

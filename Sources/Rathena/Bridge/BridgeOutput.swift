@@ -6,10 +6,12 @@ import Wire
 struct BridgeOutput {
   /// How often progress is written. A restarted bridge receives at most this much twice.
   private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
+  /// What fits into one entry of the state. Beyond it, the shard's outbox keeps all saves.
+  private static let exceptionLimit: Int = 16_384
 
   var commitGate: CommitGate = CommitGate()
   /// Acknowledged sequences that are not yet in the bridge's state.
-  private var unkept: [ShardID: MultiplexerEffects.Taken] = [:]
+  private var unkept: [ShardID: (taken: MultiplexerEffects.Taken, except: [SaveTarget])] = [:]
   private var isKeepingTaken: Bool = false
   private(set) var recentWrites: RecentWrites = RecentWrites()
 
@@ -55,15 +57,14 @@ struct BridgeOutput {
       guard let origin = streams[stream] else { continue }
       save.bytes.withUnsafeBytes { effects.send(.comeAlong(stream: origin.number, $0), to: origin.host) }
     }
-    for taken in output.taken {
-      let owner = multiplexer.owner(of: taken.reign.shard)
-      if owner == taken.reign { unkept[taken.reign.shard] = taken }
-      let keeper = multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host
-      effects.send(.taken(taken.reign, sequence: taken.sequence), to: keeper ?? taken.reign.host)
-    }
+    for taken in output.taken { acknowledge(taken, multiplexer, mesh, &effects) }
     for answer in output.doors {
       effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
     }
+    for (number, answer) in output.answers {
+      effects.writes.append(BridgeState.write(answer, number: number, secret: multiplexer.settings.password))
+    }
+    for (shard, mark) in output.marks { effects.writes.append(BridgeState.write(mark, of: shard)) }
     for change in output.presence { effects.writes.append(BridgeState.write(change)) }
     for (account, record) in output.accounts { effects.writes.append(BridgeState.write(record, of: account)) }
     for change in output.logins { BridgeState.write(change, mesh, &effects) }
@@ -85,6 +86,17 @@ struct BridgeOutput {
     }
   }
 
+  private mutating func acknowledge(
+    _ taken: MultiplexerEffects.Taken, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    let (owner, kept) = (multiplexer.owner(of: taken.reign.shard), multiplexer.keptTargets(of: taken.reign))
+    guard kept.count <= BridgeOutput.exceptionLimit else { return }
+    if owner == taken.reign { unkept[taken.reign.shard] = (taken, kept) }
+    let keeper = (multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host) ?? taken.reign.host
+    guard kept.isEmpty || mesh.host(keeper).revision >= .keptSaves else { return }
+    effects.send(.taken(taken.reign, sequence: taken.sequence, except: kept), to: keeper)
+  }
+
   /// The timer is to call `keepTaken`.
   mutating func scheduleKeeping(timer: UInt8, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard !isKeepingTaken, !unkept.isEmpty else { return }
@@ -95,7 +107,9 @@ struct BridgeOutput {
   mutating func keepTaken(isActive: Bool, _ effects: inout RathenaEffects) {
     isKeepingTaken = false
     guard isActive else { return }
-    effects.writes += unkept.sorted { $0.key < $1.key }.map { BridgeState.write($0.value) }
+    effects.writes += unkept.sorted { $0.key < $1.key }.map {
+      BridgeState.write($0.value.taken, except: $0.value.except)
+    }
     unkept.removeAll(keepingCapacity: true)
   }
 }

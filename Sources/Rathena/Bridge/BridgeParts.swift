@@ -12,6 +12,7 @@ struct BridgeParts {
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
   var attachments: UnsavedAttachments = UnsavedAttachments()
+  var answers: KeptAnswers = KeptAnswers()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
   /// False once this bridge is about to stop.
@@ -31,6 +32,16 @@ struct BridgeParts {
   var isLinked: Bool { backend.upstream.isReady }
 
   func owner(of shard: ShardID) -> Reign? { backend.shards[shard].owner }
+
+  /// Finds the player of a save, which may name only the account or only the character.
+  var identifier: (PlayerIDs) -> PlayerKey? {
+    { [presence, accounts = policy.accounts] ids in
+      if let account = ids.account, let character = ids.character {
+        return PlayerKey(account: account, character: character)
+      }
+      return presence.row(of: ids)?.player ?? accounts.record(of: ids)?.player
+    }
+  }
 
   /// Sends a frame to the char-server, or keeps it for later. `stream` is nil for a recovered save.
   mutating func take(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
@@ -123,6 +134,7 @@ struct BridgeParts {
     guard isActive, isLinked else { return }
     backend.upstream.link.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
     announceUserCount(&step)
+    AnswerDelivery.endEscrow(of: answers.all, self, &step)
   }
 
   mutating func announceUserCount(_ step: inout Step) {
@@ -139,6 +151,9 @@ struct BridgeParts {
     guard let stream = backend.servers[id] else { return }
     if message.topic == RelayTopic.restoredPickup.rawValue {
       return gate.charge(pickup: message, at: stream.reign, policy, backend.shards, now: step.now)
+    }
+    if message.topic == RelayTopic.answer.rawValue {
+      return AnswerDelivery.receive(announcement: message, from: stream, &self)
     }
     let forBridge = relay.receive(
       message, from: stream, until: deadline, &policy, sessions, backend, quarantined: gate.firewall.quarantined, &step)
@@ -158,7 +173,9 @@ struct BridgeParts {
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, to: stream, in: scene, &step)
     }
-    guard let character = accepted?.player.character else { return }
+    guard let player = accepted?.player else { return }
+    AnswerDelivery.playerEnters(player, at: stream, &self, &step)
+    let character = player.character
     for lost in attachments.take(of: character) {
       let refusal = lost.mail.asFrame(.toCharServer) { take($0, stream: nil, reign: lost.reign, &step) }
       if refusal == .noRoom { attachments.note(lost, for: character) }

@@ -9,6 +9,7 @@ package import Wire
 /// |---|---|
 /// | "@player/" account 4 | character 4, shard 8, host 8, epoch 8, state 1 |
 /// | "@taken/" shard 8 | host 8, epoch 8, sequence 8 |
+/// | "@written/" shard 8 | the same, and the `SaveTarget`s that are excepted |
 /// | "@last/" character 4 | shard 8, host 8, epoch 8: who had him last, while older saves may still come |
 /// | "@castle/" castle 2 | shard 8: where it was conquered last |
 /// | "@guild/" guild 4 | shard 8: where its storage was opened last |
@@ -16,6 +17,8 @@ package import Wire
 /// | "@quarantine/" host 8 | since when, in Unix nanoseconds 8 |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 /// | "@var/" key | a `SharedVariable` |
+/// | "@mark/" shard 8 | epoch 8, sequence 8: a `HandledMark` |
+/// | "@answer/" number 8 | a `KeptAnswer`, authenticated |
 package enum BridgeState {
   package static let name: String = "@bridge"
   package static let shard: ShardID = .bridge
@@ -28,6 +31,18 @@ package enum BridgeState {
   private static let guild: [UInt8] = Array("@guild/".utf8)
   private static let quarantine: [UInt8] = Array("@quarantine/".utf8)
   private static let variable: [UInt8] = Array("@var/".utf8)
+  private static let partlyTaken: [UInt8] = Array("@written/".utf8)
+  private static let mark: [UInt8] = Array("@mark/".utf8)
+  private static let answer: [UInt8] = Array("@answer/".utf8)
+
+  static func write(_ handled: HandledMark, of place: ShardID) -> StateWrite {
+    let value = written(16) { for field in [handled.epoch.rawValue, handled.sequence] { $0.u64(field) } }
+    return (shard, key(mark) { $0.shardID(place) }, value)
+  }
+
+  static func write(_ kept: KeptAnswer?, number: UInt64, secret: String) -> StateWrite {
+    (shard, key(answer) { $0.u64(number) }, kept?.stored(secret: secret))
+  }
 
   static func write(_ shared: SharedVariable) -> StateWrite { (shard, variable + shared.key, shared.encoded) }
 
@@ -55,13 +70,14 @@ package enum BridgeState {
     (shard, key(account) { $0.u32(id) }, record?.encoded)
   }
 
-  static func write(_ taken: MultiplexerEffects.Taken) -> StateWrite {
+  static func write(_ taken: MultiplexerEffects.Taken, except targets: [SaveTarget]) -> StateWrite {
     (
-      shard, key(BridgeState.taken) { $0.shardID(taken.reign.shard) },
-      written(24) {
+      shard, key(targets.isEmpty ? BridgeState.taken : partlyTaken) { $0.shardID(taken.reign.shard) },
+      written(24 + targets.count * SaveTarget.size) {
         $0.hostID(taken.reign.host)
         $0.u64(taken.reign.epoch.rawValue)
         $0.u64(taken.sequence)
+        for target in targets { target.write(into: &$0) }
       }
     )
   }
@@ -95,7 +111,7 @@ package enum BridgeState {
   ///
   /// `erasingGame` keeps only quarantines and acknowledgements, which are about hosts.
   static func restore(
-    from mesh: any MeshView, recent: RecentWrites, erasingGame: Bool, _ effects: inout RathenaEffects
+    from mesh: any MeshView, recent: RecentWrites, erasingGame: Bool, secret: String, _ effects: inout RathenaEffects
   ) -> [MultiplexerInput] {
     var (inputs, logins, rows): ([MultiplexerInput], [KnownLogin], [PresenceRow]) = ([], [], [])
     for (key, value) in recent.repair(mesh.entries(of: shard, prefix: []), &effects) {
@@ -113,15 +129,19 @@ package enum BridgeState {
         }
         if let known { logins.append(known) } else { effects.commands.append(.countLostEntry) }
       case .login: break
+      case .answer:
+        let kept = KeptAnswer(stored: value, secret: secret)
+        if let kept { inputs.append(.restoreAnswer(kept)) } else { effects.commands.append(.countLostEntry) }
       case nil: effects.commands.append(.countLostEntry)
       }
     }
     return inputs + [.restoreLogins(logins), .restore(rows)]
   }
 
-  /// The inputs that give a multiplexer the variables of a backup.
-  static func adopt(_ saved: [SavedGame.Variable], _ effects: inout RathenaEffects) -> [MultiplexerInput] {
-    saved.compactMap { saved in
+  /// The inputs that give a multiplexer the variables and answers of a backup.
+  static func adopt(_ game: SavedGame, secret: String, _ effects: inout RathenaEffects) -> [MultiplexerInput] {
+    effects.writes += game.answers.map { write($0, number: $0.number, secret: secret) }
+    return game.answers.map(MultiplexerInput.restoreAnswer) + game.variables.compactMap { saved in
       guard case .input(let input)? = try? read(key: variable + saved.key, value: saved.value) else {
         effects.commands.append(.countLostEntry)
         return nil
@@ -135,6 +155,7 @@ package enum BridgeState {
     case player(PresenceRow)
     case login(for: HostID, sealed: [UInt8])
     case input(MultiplexerInput)
+    case answer
   }
 
   /// - Throws: for an entry that is none of a bridge's.
@@ -185,10 +206,20 @@ package enum BridgeState {
         .input(.restoreVariable(try SharedVariable(key: Array(key.dropFirst(variable.count)), from: &reader)))
       }
     }
-    guard key.starts(with: taken) else { throw .invalid }
-    return try parse(key.dropFirst(taken.count), value) { name, reader throws(WireError) in
+    if key.starts(with: mark) {
+      return try parse(key.dropFirst(mark.count), value) { name, reader throws(WireError) in
+        try .input(.restoreMark(name.shardID(), HandledMark(Epoch(reader.u64()), sequence: reader.u64())))
+      }
+    }
+    if key.starts(with: answer) { return .answer }
+    guard let prefix = [taken, partlyTaken].first(where: key.starts) else { throw .invalid }
+    return try parse(key.dropFirst(prefix.count), value) { name, reader throws(WireError) in
       let reign = Reign(shard: try name.shardID(), host: try reader.hostID(), epoch: Epoch(try reader.u64()))
-      return .input(.handled(reign, sequence: try reader.u64()))
+      let sequence = try reader.u64()
+      if prefix == taken { return .input(.handled(reign, sequence: sequence)) }
+      var targets: Set<SaveTarget> = []
+      while !reader.isAtEnd { targets.insert(try SaveTarget(from: &reader)) }
+      return .input(.written(reign, sequence: sequence, except: targets))
     }
   }
 

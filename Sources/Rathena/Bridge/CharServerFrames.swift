@@ -59,7 +59,7 @@ struct CharServerFrames {
         return receive(frame, &hosts, &parts, &step)
       }
       let asker = parts.backend.upstream.requests.removeRequest(kind)?.stream
-      forward(frame, to: asker, &parts, &step)
+      if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: asker, &parts, &step) }
     }
     step.effects.closesUpstream = true
     closeUpstream(&parts, &step)
@@ -111,6 +111,7 @@ struct CharServerFrames {
   private mutating func receive(
     _ frame: Frame, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
+    if SaveKeeping.takes(answer: frame, &parts, &step) { return }
     if parts.backend.upstream.takes(ownAnswer: frame, &step) || probe.takes(frame) { return }
     if parts.gate.takes(answer: frame, &parts.sessions, &parts.backend, &step) { return }
     // A frame that the operator's build has added names no known receiver.
@@ -130,6 +131,12 @@ struct CharServerFrames {
       let account = try? frame.u32(at: offset)
       let row = account.flatMap { parts.presence.row(account: $0) }
       if let row {
+        guard !parts.backend.upstream.checks.isOutdated(frame, for: row.player) else {
+          // An entry cannot finish without the variables.
+          guard frame.command == Command.registry, let stream = parts.backend.shards.servingStream(of: row.reign)
+          else { return }
+          return step.kick(row.player.account, from: stream)
+        }
         parts.backend.cache.learn(answer: frame, about: row.player, layout: step.dialect.character)
       } else if let player = account.flatMap({ parts.policy.accounts[$0]?.player }) {
         parts.backend.cache.learnMembership(from: frame, of: player.character, layout: step.dialect.character)
@@ -183,6 +190,7 @@ struct CharServerFrames {
       guard parts.backend.upstream.link.mapListAccepted() else { return }
       step.report(.upstreamReady)
       parts.backend.upstream.link.renewDatabaseConnections(&step)
+      parts.backend.upstream.checks.connectionReady(&step)
       parts.announceUsers(&step)
       parts.askForRosters(&step)
       parts.flush(&step)
@@ -216,6 +224,7 @@ struct CharServerFrames {
   private func forward(_ frame: Frame, toPlayer row: PresenceRow?, _ parts: inout BridgeParts, _ step: inout Step) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
     parts.policy.learn(answer: frame, for: row?.player, &step)
+    if AnswerDelivery.takes(frame, &parts, &step) { return }
     switch frame.command {
     case Command.kick:
       guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
@@ -232,6 +241,7 @@ struct CharServerFrames {
         parts.backend.upstream.send($0, stream: nil, reign: nil, &step)
       }
     case Command.attachment:
+      if let row { AnswerDelivery.noteForwarded(attachment: frame, to: row, &parts, &step) }
       guard let row, stream.flatMap({ parts.backend.servers[$0] })?.hasExtension == true,
         let mail = ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)
       else { break }
@@ -260,7 +270,7 @@ struct CharServerFrames {
     {
       return
     }
-    forward(frame, to: entry?.stream, &parts, &step)
+    if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: entry?.stream, &parts, &step) }
   }
 
   /// 2afd and 2b27.
@@ -273,13 +283,16 @@ struct CharServerFrames {
       forward(frame, to: entry.stream, &parts, &step)
       return parts.sessions.entryRefused(account, &parts.backend, &step)
     }
-    if let request = entry.request, request.isAutotrade, let reign = entry.reign,
-      !isShop(accepted, of: reign.shard, parts.backend.shards, step.dialect)
+    // A rejection can become known after the request has left.
+    if let request = entry.request, let reign = entry.reign,
+      parts.sessions.hasKeptSaves(of: account, parts.backend)
+        || request.isAutotrade && !isShop(accepted, of: reign.shard, parts.backend.shards, step.dialect)
     {
       step.counters.answeredHere &+= 1
       if let stream = parts.backend.servers.linked(entry.stream) {
         step.send(to: stream, upTo: 19) { $0.authRefusedFrame(request) }
       }
+      if !request.isAutotrade { parts.sessions.entryRefused(account, &parts.backend, &step) }
       // The char-server has set the character online.
       guard parts.presence.row(account: account) == nil, !parts.backend.upstream.requests.isEntering(account) else {
         return
@@ -291,6 +304,8 @@ struct CharServerFrames {
     } else {
       step.counters.withoutReceiver &+= 1
     }
+    // An entry can overtake the backlog.
+    if !parts.backend.upstream.hasBacklog { parts.answers.forgetRequests(of: account) }
     parts.backend.cache.learnSize(of: accepted)
     parts.sessions.entryAccepted(accepted, entry, &parts.backend, &step)
   }
@@ -313,7 +328,7 @@ struct CharServerFrames {
     else { return forward(frame, to: nil, &parts, &step) }
     if let door = entry.door {
       return parts.doorRequests.announcementAnswered(
-        answer, of: door, &parts.sessions, shards: parts.backend.shards, &step)
+        answer, of: door, &parts.sessions, parts.backend, &step)
     }
     if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }), let address = entry.address {
       var bytes = written(frame.count) { $0.frame(frame, address: address, at: ChangeServerFrame.addressOffset) }

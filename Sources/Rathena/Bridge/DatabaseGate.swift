@@ -42,7 +42,7 @@ struct DatabaseGate {
     return state == .unknown ? release(releasableCount) : []
   }
 
-  /// Whether these are only receipts that a map-server does not act on: for inventories, achievements, pets and homunculi.
+  /// Whether these are only receipts that a map-server does not act on: for inventories, achievements, pets, homunculi and markers.
   /// A piece may begin inside a frame, but a wrong guess only delays it.
   private static func areIdleReceipts(_ bytes: UnsafeRawBufferPointer) -> Bool {
     var rest = bytes[...]
@@ -51,6 +51,8 @@ struct DatabaseGate {
       case Command.storageSaved where rest.count >= 9 && rest[rest.startIndex + 7] == SaveUrgency.inventoryTable:
         rest = rest.dropFirst(9)
       case 0x3863, 0x3882, 0x3892: rest = rest.dropFirst(7)
+      case Command.registry where SQLMarker(UnsafeRawBufferPointer(rebasing: rest))?.server == .char:
+        rest = rest.dropFirst(max(1, Int(rest[rest.startIndex + 2]) | Int(rest[rest.startIndex + 3]) << 8))
       default: return false
       }
     }

@@ -8,20 +8,16 @@ struct FreshStart {
   static let settlingTime: UInt64 = Nanoseconds.seconds(10)
 
   var shards: [ShardID] = []
-  /// From a backup. They take the place of what is erased.
-  private let variables: [SavedGame.Variable]
-  private var hasErased: Bool = false
+  /// From a backup. It takes the place of what is erased.
+  private var beginning: SavedGame?
   private var servedSince: UInt64?
   /// Hosts that must repeat what was ignored.
   private(set) var ignored: Set<HostID> = []
 
-  init(from game: SavedGame) { variables = game.variables }
+  init(from game: SavedGame) { beginning = game }
 
-  /// The variables to begin with, the first time that this bridge serves. Nil afterwards.
-  mutating func takeBeginning() -> [SavedGame.Variable]? {
-    defer { hasErased = true }
-    return hasErased ? nil : variables
-  }
+  /// The state to begin with, the first time that this bridge serves. Nil afterwards.
+  mutating func takeBeginning() -> SavedGame? { beginning.take() }
 
   /// Whether a message of another host is ignored. Frames need no rule, because their stream is never opened.
   mutating func ignores(_ message: CharLinkMessage.FromHost, from host: HostID) -> Bool {

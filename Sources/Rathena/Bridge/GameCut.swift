@@ -22,6 +22,7 @@ package struct CutContent: Sendable {
   /// Those that have stood still from their marker to the end.
   package let shards: [Shard]
   package let variables: [SavedGame.Variable]
+  package let answers: [KeptAnswer]
 }
 
 package enum CutEvent: Sendable {
@@ -49,7 +50,7 @@ struct GameCut {
     case pausingSQL(until: UInt64)
     case marking(until: UInt64)
     case draining
-    case ready(variables: [SavedGame.Variable])
+    case ready(variables: [SavedGame.Variable], answers: [KeptAnswer])
   }
 
   private struct Mark {
@@ -99,7 +100,7 @@ struct GameCut {
       let variables = multiplexer.sharedVariables(after: 0).compactMap { variable in
         variable.encoded.map { SavedGame.Variable(key: variable.key, value: $0) }
       }
-      phase = .ready(variables: variables)
+      phase = .ready(variables: variables, answers: multiplexer.parts.answers.all)
       let reigns = standing(multiplexer).map(\.reign)
       return .report(.ready(shards: reigns.map(\.shard), hasMailInFlight: multiplexer.hasMailInFlight(in: reigns)))
     default: return nil
@@ -119,8 +120,8 @@ struct GameCut {
   /// What the caller has, if it has fixed its view of the database since `ready`.
   func outcome(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> Result<CutContent, CutFailure> {
     if let failure = failure(multiplexer, at: mesh.now.monotonic) { return .failure(failure) }
-    guard case .ready(let variables) = phase else { return .failure(.tooSlow) }
-    return .success(CutContent(shards: standing(multiplexer), variables: variables))
+    guard case .ready(let variables, let answers) = phase else { return .failure(.tooSlow) }
+    return .success(CutContent(shards: standing(multiplexer), variables: variables, answers: answers))
   }
 
   func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -147,10 +148,12 @@ struct GameCut {
 
   /// A shard that has failed over, or has sent a frame after its marker, may be ahead of its records.
   private func standing(_ multiplexer: Multiplexer) -> [CutContent.Shard] {
-    marks.values.filter { mark in
+    // The database lacks these shards' kept saves.
+    let behind = Set(multiplexer.keptSaves.map(\.reign.shard))
+    return marks.values.filter { mark in
       let entry = multiplexer.parts.backend.shards[mark.shard.reign.shard]
       return entry.owner == mark.shard.reign && entry.serving == mark.stream && entry.handled == mark.handled
-        && !entry.isFull
+        && !entry.isFull && !behind.contains(mark.shard.reign.shard)
     }.map(\.shard).sorted { $0.reign.shard < $1.reign.shard }
   }
 

@@ -7,11 +7,16 @@ struct HostFrames {
   private var parked: ParkedFrames = ParkedFrames()
   private var castles: Castles = Castles()
   private var refusals: Refusals = Refusals()
+  private var written: [Reign: (sequence: UInt64, except: Set<SaveTarget>)] = [:]
 
   var lastRefusals: LastRefusals { refusals.last }
   var hasParkedMail: Bool { parked.contains(Command.sendMail) }
 
-  mutating func stopServing() { (parked, castles) = (ParkedFrames(), Castles()) }
+  mutating func stopServing() { (parked, castles, written) = (ParkedFrames(), Castles(), [:]) }
+
+  mutating func restore(writtenOf reign: Reign, _ sequence: UInt64, except targets: Set<SaveTarget>) {
+    written[reign] = (sequence, targets)
+  }
 
   mutating func restore(castle: UInt16, conqueredIn shard: ShardID) { castles.restore(castle, conqueredIn: shard) }
 
@@ -38,7 +43,7 @@ struct HostFrames {
     }
     // Only the owner's frames are counted: others would have their sequence taken for the owner's.
     let isCounted = sequence > 0 && isInReign(stream, epoch, parts.backend.shards)
-    if isCounted, !isDue(sequence, of: reign, &parts, &step) { return }
+    if isCounted, !isDue(frame, sequence, of: reign, &parts, &step) { return }
     if isCounted, !SaveKind.isKept(frame.command) {
       parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step)
     }
@@ -47,6 +52,7 @@ struct HostFrames {
     {
       if refusal == .noRoom, isCounted { return leaveOut(shard, &parts, &step) }
       refusals.refuse(frame, from: stream, refusal, &parts, &step)
+      if refusal == .notHere, isCounted { keepIfInDoubt(frame, sequence, of: reign, from: reign.host, &parts, &step) }
     } else if frame.command == Command.userList, sequence > 0, let users = try? UserListFrame(frame).players {
       parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
     }
@@ -65,9 +71,9 @@ struct HostFrames {
       step.counters.leftSavesEarly &+= 1
       return
     }
-    guard isDue(sequence, of: reign, &parts, &step) else { return }
     let sender = Sender(reign: reign, host: parts.owner(of: reign.shard)?.host ?? reign.host, stream: nil)
     let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isRecoverable($0.command) ? $0 : nil }
+    guard isDue(frame, sequence, of: reign, &parts, &step) else { return }
     var refusal: FrameRefusal? = .malformed
     if let frame {
       // A repeated save does no harm, but a repeated mail would duplicate its attachments.
@@ -83,6 +89,7 @@ struct HostFrames {
       step.report(.leftSaveRefused(reign, refusal, sequence: sequence))
       refusals.count(refusal, command: Command.of(bytes), of: reign, from: nil, &step)
       if let frame { refusals.journal(frame, of: reign, from: nil, refusal, &step) }
+      if let frame, refusal == .notHere { keepIfInDoubt(frame, sequence, of: reign, from: sender.host, &parts, &step) }
     } else {
       step.counters.leftSavesPassed &+= 1
     }
@@ -94,18 +101,47 @@ struct HostFrames {
     parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
   }
 
+  private func keepIfInDoubt(
+    _ frame: Frame, _ sequence: UInt64, of reign: Reign, from host: HostID, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) {
+    guard SaveKind.isKept(frame.command), let player = (try? frame.subject()).flatMap(parts.identifier),
+      parts.sessions.unjudged.isInDoubt(sequence, of: reign, account: player.account, parts.backend.shards)
+    else { return }
+    let isTrusted = !parts.policy.isVolunteer(host) && !parts.policy.isVolunteer(reign.host)
+    parts.sessions.unjudged.keep(frame, of: player, in: reign, isTrusted: isTrusted, &step)
+    step.wakesDoors = true
+  }
+
+  /// Handles an unjudged save that the operator wants written. The policy and the firewall still apply. False without room.
+  mutating func handIn(_ save: PackedFrame, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    let sender = Sender(reign: reign, host: parts.owner(of: reign.shard)?.host ?? reign.host, stream: nil)
+    let refusal = try? save.unpacked(table: .toCharServer) { authorise($0, from: sender, &parts, &step) }
+    if let refusal {
+      refusals.count(refusal, command: save.bytes.withUnsafeBytes(Command.of), of: reign, from: nil, &step)
+    }
+    return refusal != .noRoom
+  }
+
   private func isInReign(_ stream: Downstream, _ epoch: Epoch, _ shards: ShardTable) -> Bool {
     stream.reign.epoch == epoch && shards.isCurrent(stream.reign) && stream.phase != .fenced
   }
 
   /// False for a frame that has been handled before, and for those behind one that had no room.
-  private func isDue(_ sequence: UInt64, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+  private func isDue(
+    _ frame: Frame?, _ sequence: UInt64, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step
+  ) -> Bool {
+    let isFull = parts.backend.shards[reign.shard].isFull
+    if !isFull, let written = written[reign], sequence <= written.sequence,
+      frame.flatMap(SaveTarget.init).map(written.except.contains) != true
+    {
+      parts.backend.shards.setHandled(sequence, of: reign)
+    }
     if case .through(let handled) = parts.backend.shards.handled(of: reign), sequence <= handled {
       step.counters.repeated &+= 1
       parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
       return false
     }
-    let isFull = parts.backend.shards[reign.shard].isFull
     if isFull { step.counters.noRoom &+= 1 }
     return !isFull
   }
@@ -204,6 +240,7 @@ struct HostFrames {
     do throws(WireError) {
       switch frame.command {
       case Command.saveCharacter: return try save(frame, from: sender, &parts, &step)
+      case Command.saveRegistry: if AnswerDelivery.takes(receipt: frame, from: sender, &parts, &step) { return nil }
       case Command.saveGuildStorage:
         guard parts.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
       case Command.saveCastle:
@@ -299,7 +336,7 @@ struct HostFrames {
     -> FrameRefusal?
   {
     let request = try AuthRequestFrame(frame)
-    guard !parts.sessions.awaitsSaves(of: request.player.account, parts.backend.shards) else { return .notHere }
+    guard !parts.sessions.awaitsSaves(of: request.player.account, parts.backend) else { return .notHere }
     if request.isAutotrade {
       // The login of another character has closed the account's shop.
       let latest = parts.policy.accounts[request.player.account]?.player ?? request.player

@@ -34,6 +34,7 @@ package struct Multiplexer {
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
+    if step.wakesDoors || step.wakesMapServers { SaveKeeping.dropSuperseded(&parts, &step) }
     if step.wakesMapServers { settleMapServers(&step) }
     if parts.backend.upstream.needsFlush { parts.flush(&step) }
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
@@ -51,6 +52,7 @@ package struct Multiplexer {
     if parts.backend.upstream.needsFlush, let connection = parts.backend.upstream.link.connection {
       step.schedule(.flush, after: 0, token: connection)
     }
+    for shard in step.leftShards { parts.sessions.unjudged.advanceMark(of: shard, in: parts.backend.shards, &step) }
     parts.askForRosters(&step)
     parts.gate.observe(since: mark, after: input, parts.sessions, parts.backend, &step)
     counters = step.counters
@@ -60,7 +62,7 @@ package struct Multiplexer {
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
     case .vacate, .nextDoor, .probeServers: break
-    case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable: break
+    case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable, .restoreAnswer: break
     default: step.wakesMapServers = true
     }
     switch input {
@@ -90,6 +92,7 @@ package struct Multiplexer {
     case .handled(let reign, let sequence):
       parts.sessions.noteInheritance()
       parts.backend.shards.setHandled(sequence, of: reign)
+    case .written(let reign, let sequence, let targets): hosts.restore(writtenOf: reign, sequence, except: targets)
     case .chosen(let player, let map, let isExposed):
       parts.sessions.choose(map, for: player)
       parts.policy.noteChoice(for: player, isExposed: isExposed)
@@ -110,7 +113,11 @@ package struct Multiplexer {
       parts.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
     case .upstreamClosed: charServer.closeUpstream(&parts, &step)
-    case .probeServers: if isLinked, isActive { charServer.probeServers(&step) }
+    case .probeServers:
+      guard isLinked, isActive else { return }
+      charServer.probeServers(&step)
+      SaveKeeping.tick(&parts, &step)
+    case .keptSaves(let order): SaveKeeping.obey(order, &hosts, &parts, &step)
     case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):
       parts.backend.upstream.noteStored(mail: stamps, at: step.now.wall)
@@ -125,6 +132,8 @@ package struct Multiplexer {
     case .stopMerging: parts.mergesSaves = false
     case .sync: parts.backend.upstream.sync(&step)
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
+    case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
+    case .restoreAnswer(let answer): parts.answers.restore(answer)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &parts, &step)
@@ -133,6 +142,7 @@ package struct Multiplexer {
     case .caughtUp(let reign):
       guard owner(of: reign.shard) == reign, !parts.backend.shards[reign.shard].isFull else { return }
       parts.backend.shards.update(reign.shard) { $0.isCaughtUp = true }
+      step.leftShards.append(reign.shard)
       step.wakesDoors = true
     case .streamClosed(let id):
       guard parts.backend.servers[id] != nil else { return }
@@ -171,6 +181,7 @@ package struct Multiplexer {
     parts.doorRequests = DoorRequests(settings: parts.settings)
     parts.guildStorages = GuildStorages()
     parts.attachments = UnsavedAttachments()
+    parts.answers = KeptAnswers()
     parts.relay = Relay()
     hosts.stopServing()
     parts.policy.forgetPlayers()
@@ -226,7 +237,8 @@ package struct Multiplexer {
       parts.relay.admit(stream, trustClass: parts.policy.trust(in: stream.reign.host).trustClass, &step)
     }
     for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
-    parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
+    let joined = parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
+    AnswerDelivery.serversJoin(joined, &parts, &step)
     parts.backend.upstream.link.announceMaps(of: parts.backend.shards, &step)
     parts.reviewRounds(&step)
     parts.sessions.releaseHolders(parts.backend, &step)

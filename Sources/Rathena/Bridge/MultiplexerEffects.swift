@@ -66,6 +66,10 @@ package struct MultiplexerEffects {
   package var journal: [Journal] = []
   /// To be kept where a bridge after this one finds it.
   package var presence: [PresenceChange] = []
+  /// To be kept ahead of `presence`.
+  package var marks: [(shard: ShardID, mark: HandledMark)] = []
+  /// To be kept like `presence`; nil erases one.
+  package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.
   package var awaitingCommit: [HostID] = []
   /// To be kept like `presence`: account records; nil erases one.
@@ -102,6 +106,8 @@ package struct MultiplexerEffects {
     taken.clear()
     journal.clear()
     presence.clear()
+    marks.clear()
+    answers.clear()
     awaitingCommit.clear()
     accounts.clear()
     logins.clear()
@@ -170,5 +176,5 @@ package enum MultiplexerEvent: Hashable, Sendable {
 }
 
 package enum MultiplexerLimit: Hashable, Sendable {
-  case players, streams, expectedAnswers, waitingFrames, buffer, doors, castles, guildStorages
+  case players, streams, expectedAnswers, waitingFrames, buffer, doors, castles, guildStorages, keptAnswers
 }

@@ -56,6 +56,8 @@ package enum MultiplexerInput {
   /// The same of what the char-server has stated about an account; comes before the rows.
   case restoreAccount(AccountRecord)
   case restoreVariable(SharedVariable)
+  case restoreMark(ShardID, HandledMark)
+  case restoreAnswer(KeptAnswer)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 
@@ -108,6 +110,8 @@ package enum MultiplexerInput {
   case caughtUp(Reign)
   /// What the bridge before this one had told as taken.
   case handled(Reign, sequence: UInt64)
+  /// The same while saves were kept. A host of an earlier release was told nothing then, and resends all.
+  case written(Reign, sequence: UInt64, except: Set<SaveTarget>)
   /// The link is gone. Its players are still where they were (see `gone` and `owner`).
   case streamClosed(StreamID)
 
@@ -116,6 +120,7 @@ package enum MultiplexerInput {
   /// The char-server is to get and confirm everything that has come so far. See `GameCut`.
   case sync
 
+  case keptSaves(KeptSaveOrder)
   case firewall(FirewallInput)
   case deadline(Timer)
 }

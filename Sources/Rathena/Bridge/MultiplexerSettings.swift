@@ -11,6 +11,8 @@ package struct MultiplexerSettings: Sendable {
   package var prefersNearDoors: Bool = true
   /// Home has failover, so another database can take over and lack every write that has had no answer.
   package var isDatabaseReplicated: Bool = false
+  /// Asks home's servers for the SQL errors of each save. Off only where nothing answers an `SQLMarker`.
+  package var checksSaves: Bool = false
   /// Random bytes with which doors authenticate their clients' tickets. Nil: doors issue none.
   package var ticketKey: [UInt8]?
   /// What the char-server is told; the same for all bridges.

@@ -14,6 +14,8 @@ struct Step {
   /// Something has changed that can answer the doors' open questions.
   var wakesDoors: Bool = false
   var hasProvenSaves: Bool = false
+  /// Shards whose earlier saves of some character no longer count.
+  var leftShards: [ShardID] = []
 
   var time: UInt64 { now.monotonic }
 
@@ -114,6 +116,9 @@ struct Backend {
   var servers: MapServers
   var upstream: Upstream
   var cache: CharacterCache = CharacterCache()
+
+  /// Some outbox may have saves of players who have gone on since.
+  var oweSaves: Bool { shards.oweSaves || upstream.checks.hasRejections }
 }
 
 extension [UInt8] {

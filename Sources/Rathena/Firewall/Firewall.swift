@@ -201,20 +201,35 @@ package struct Firewall {
       state.keep(
         FirewallState.GuildStorage(content: content, opener: opener, usedAt: now.monotonic), of: try frame.u32(at: 8))
     case Command.attachment:
-      let items = state.layout.readsAttachedItems ? ItemList(try frame.packed(from: 16), state.layout).contents : []
-      let attachment = FirewallState.Attachment(
-        character: try frame.u32(at: 4), zeny: Int64(try frame.u32(at: 12)), items: items)
+      guard let (zeny, items) = try goods(in: frame) else { return }
+      let attachment = FirewallState.Attachment(character: try frame.u32(at: 4), zeny: zeny, items: items)
       state.attachments[host] = (state.attachments[host] ?? []).suffix(Firewall.attachmentsPerHost - 1) + [attachment]
-      credit(zeny: attachment.zeny, items: items, to: host, now: now)
+      credit(zeny: zeny, items: items, to: host, now: now)
+    default: if let (zeny, items) = try goods(in: frame) { refund(zeny: zeny, items: items, to: host, now: now) }
+    }
+  }
+
+  /// An answer that was handed out to `former` goes to `host`. Whatever `former` has taken from it now counts as created.
+  package mutating func handOn(_ frame: Frame, from former: HostID, to host: HostID, now: Now) throws(WireError) {
+    guard let (zeny, items) = try goods(in: frame) else { return }
+    charge(zeny, of: .zeny, to: former, insteadOf: host, now: now)
+    for item in items where item.amount > 0 { state.books[former].items.add(item, at: now.monotonic) }
+    credit(zeny: 0, items: items, to: host, now: now)
+  }
+
+  /// Of an attachment or a refund.
+  private func goods(in frame: Frame) throws(WireError) -> (zeny: Int64, items: [ItemChange])? {
+    let layout = state.layout
+    switch frame.command {
+    case Command.attachment:
+      let items = layout.readsAttachedItems ? ItemList(try frame.packed(from: 16), layout).contents : []
+      return (Int64(try frame.u32(at: 12)), items)
     case Answer.mail where try frame.u32(at: 4) == 0:
       let mail = Parcel(mail: try frame.packed(from: 0), at: 4)
-      refund(
-        zeny: mail.zeny(state.layout), items: state.layout.readsAttachedItems ? mail.items(state.layout).contents : [],
-        to: host, now: now)
-    case Answer.auction where try frame.u32(at: 4) == 0:
-      refund(zeny: 0, items: try frame.auctionedItem(state.layout), to: host, now: now)
-    case Answer.bid: refund(zeny: Int64(try frame.u32(at: 6)), items: [], to: host, now: now)
-    default: break
+      return (mail.zeny(layout), layout.readsAttachedItems ? mail.items(layout).contents : [])
+    case Answer.auction where try frame.u32(at: 4) == 0: return (0, try frame.auctionedItem(layout))
+    case Answer.bid: return (Int64(try frame.u32(at: 6)), [])
+    default: return nil
     }
   }
 

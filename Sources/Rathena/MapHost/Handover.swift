@@ -58,20 +58,22 @@ package struct PlannedHandovers: Sendable {
 package struct FinalSaves: Sendable {
   /// Who has not gone by then stays: a shop without a client, or somebody who fights.
   static let patience: UInt64 = Nanoseconds.milliseconds(500)
+  /// For a log that is slow or paused, and will go on.
+  static let longPatience: UInt64 = Nanoseconds.seconds(10)
   /// How often it is looked whether somebody has gone.
   package static let look: UInt64 = Nanoseconds.milliseconds(10)
 
   private var missing: Int = Int.max
-  private var end: UInt64 = 0
+  private var progressedAt: UInt64 = 0
 
   package init() {}
 
   /// Whether the wait is over. To be asked again until then.
-  package mutating func haveCome(missing count: Int, now: Now) -> Bool {
+  package mutating func haveCome(missing count: Int, areExpected: Bool = false, now: Now) -> Bool {
     if count < missing {
       missing = count
-      end = now.monotonic &+ FinalSaves.patience
+      progressedAt = now.monotonic
     }
-    return count == 0 || now.monotonic >= end
+    return count == 0 || now.monotonic >= progressedAt &+ (areExpected ? FinalSaves.longPatience : FinalSaves.patience)
   }
 }

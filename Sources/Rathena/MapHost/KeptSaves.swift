@@ -9,6 +9,7 @@ struct KeptSaves {
     /// Nil: replaced by a newer one.
     fileprivate(set) var frame: PackedFrame?
     fileprivate let kind: SaveKind?
+    fileprivate let target: SaveTarget?
   }
 
   private var entries: Deque<Entry> = []
@@ -28,9 +29,10 @@ struct KeptSaves {
 
   /// The sequence that it has replaced. `sequence` is above all that were there.
   mutating func append(
-    _ frame: PackedFrame, _ kind: SaveKind?, _ sequence: UInt64, isSent: Bool, isMerged: Bool = false
+    _ frame: PackedFrame, _ kind: SaveKind?, _ target: SaveTarget?, _ sequence: UInt64, isSent: Bool,
+    isMerged: Bool = false
   ) -> UInt64? {
-    entries.append(Entry(sequence: sequence, frame: frame, kind: kind))
+    entries.append(Entry(sequence: sequence, frame: frame, kind: kind, target: target))
     bytes += frame.bytes.count
     count += 1
     if isSent { sentThrough = sequence }
@@ -74,17 +76,25 @@ struct KeptSaves {
   }
 
   /// Removes everything up to `sequence`; returns the sequences that were kept still.
-  mutating func remove(through sequence: UInt64) -> [UInt64] {
+  /// The saves of `targets` stay, of each kind the newest.
+  mutating func remove(through sequence: UInt64, except targets: Set<SaveTarget>) -> [UInt64] {
     let end = place(after: sequence)
     var removed: [UInt64] = []
-    for entry in entries[..<end] {
+    var (staying, kinds): ([Entry], Set<SaveKind>) = ([], [])
+    for entry in entries[..<end].reversed() {
       guard let frame = entry.frame else { continue }
+      if entry.target.map(targets.contains) == true, entry.kind.map({ kinds.insert($0.replaced).inserted }) ?? true {
+        staying.append(entry)
+        continue
+      }
       if let kind = entry.kind?.replaced, replaceable[kind] == entry.sequence { replaceable[kind] = nil }
       removed.append(entry.sequence)
       bytes -= frame.bytes.count
       count -= 1
     }
     entries.removeFirst(end)
+    for entry in staying { entries.prepend(entry) }
+    removed.reverse()
     return removed
   }
 

@@ -126,6 +126,7 @@ package struct MapHost {
     case .replace(let shard): replace(shard, mesh, &effects)
     case .reload(let shard, let request): links.send(request, to: shard, &effects)
     case .ending:
+      links.end(mesh, &effects)
       for (shard, seat) in links.seats.sorted(by: { $0.key < $1.key }) where links.serves(shard) {
         effects.sendToBridge(.leaving(shard, seat.reign.epoch))
       }

@@ -57,6 +57,7 @@ package struct MapServerLinks {
   var permits: PermitTable?
   private var templates: Set<LinkMapName> = []
   private var lastNumber: UInt32 = 0
+  private var isEnding: Bool = false
   /// The outbox has more to send than fits into one turn.
   private var hasMoreSaves: Bool = false
   /// Everything but what open links have received, which they count themselves.
@@ -188,6 +189,7 @@ package struct MapServerLinks {
   /// A standby speaks of nobody; who serves does so while its shard may act, and its log keeps up.
   private func mayPass(_ id: PlainConnectionID) -> Bool {
     guard entries[id]?.link.state == .serving, let shard = entries[id]?.link.reign.shard else { return true }
+    if isEnding, entries[id]?.hasExtension == true { return seats[shard] != nil }
     return seats[shard]?.mayAct ?? false && !outlet.isFull(shard)
   }
 
@@ -257,6 +259,12 @@ package struct MapServerLinks {
       for bytes in waiting { bytes.withUnsafeBytes { read($0, id, mesh, &effects) } }
       effects.actions.append(.read(id, true))
     }
+  }
+
+  /// The map-servers are about to stop. The last batches of a paused shard are read now, and wait for its log instead.
+  mutating func end(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    isEnding = true
+    for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }
   }
 
   /// Another host has the shard: whoever played for it here has no say any more.
@@ -399,11 +407,11 @@ package struct MapServerLinks {
       if let id = connection(stream) { handle(.bridge(bytes), id, mesh, &effects) }
     case .comeAlong(let stream, let save):
       if let id = connection(stream) { handle(.comeAlong(save), id, mesh, &effects) }
-    case .taken(let reign, let sequence):
+    case .taken(let reign, let sequence, let targets):
       for id in links(of: reign.shard) where entries[id]?.link.reign == reign {
         handle(.taken(sequence), id, mesh, &effects)
       }
-      handle(.taken(reign, sequence: sequence), mesh, &effects)
+      handle(.taken(reign, sequence: sequence, except: targets), mesh, &effects)
     case .close(let stream, let isOutdated):
       guard let id = connection(stream) else { return }
       effects.actions.append(isOutdated ? .outdated(id) : .close(id))
@@ -413,6 +421,7 @@ package struct MapServerLinks {
       guard let id = connection(stream), entries[id]?.hasExtension == true, entries[id]?.link.state == .serving else {
         return
       }
+      if let command = KeptAnswer.command(in: message) { counted.toMapServer[command, default: 0] &+= 1 }
       effects.write(ExtensionMessage.relay(message), to: id)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
     case .endCut(let cut): endCut(cut, mesh, &effects)

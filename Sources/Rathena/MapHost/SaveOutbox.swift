@@ -61,7 +61,8 @@ package struct SaveOutbox {
     // What is under way goes on with `more`, when there is room.
     case .frame(let bytes, let reign, let sequence, let isSent, let isMerged):
       return keep(bytes, reign, sequence, isSent: isSent, isMerged: isMerged, into: &effects)
-    case .taken(let reign, let sequence): return take(reign, through: sequence, into: &effects)
+    case .taken(let reign, let sequence, let targets):
+      return take(reign, through: sequence, except: Set(targets), into: &effects)
     case .bridgeOpened:
       isBridgeThere = true
       jobs = Deque(owned.values.sorted { $0.shard < $1.shard }.map { .left($0) })
@@ -84,7 +85,8 @@ package struct SaveOutbox {
   private mutating func adopt(_ shard: ShardID, _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
     guard let key = try? SaveKey(key, shard: shard),
       let frame = try? PackedFrame(stored: value, table: .toCharServer),
-      let (command, kind) = try? frame.unpacked(table: .toCharServer, { ($0.command, SaveKind($0)) }),
+      let (command, kind, target) = try? frame.unpacked(
+        table: .toCharServer, { ($0.command, SaveKind($0), SaveTarget($0)) }),
       SaveKind.isRecoverable(command)
     else {
       counters.malformed &+= 1
@@ -100,7 +102,7 @@ package struct SaveOutbox {
       return
     }
     // What is replaced by it is erased when this host owns the shard.
-    _ = kept[key.reign, default: KeptSaves()].append(frame, kind, key.sequence, isSent: true)
+    _ = kept[key.reign, default: KeptSaves()].append(frame, kind, target, key.sequence, isSent: true)
   }
 
   private mutating func own(_ reign: Reign, into effects: inout SaveOutboxEffects) {
@@ -146,15 +148,20 @@ package struct SaveOutbox {
     let key = SaveKey(reign, sequence)
     // First, so that a replica always has one of the two.
     effects.log.append((reign.shard, written(SaveKey.size) { key.write(into: &$0) }, packed.bytes))
-    let kind = SaveKind(frame)
-    if let old = kept[reign, default: KeptSaves()].append(packed, kind, sequence, isSent: isSent, isMerged: isMerged) {
+    let old = kept[reign, default: KeptSaves()].append(
+      packed, SaveKind(frame), SaveTarget(frame), sequence, isSent: isSent, isMerged: isMerged)
+    if let old {
       counters.replaced &+= 1
       erase(SaveKey(reign, old), into: &effects)
     }
   }
 
-  private mutating func take(_ reign: Reign, through sequence: UInt64, into effects: inout SaveOutboxEffects) {
-    guard owned[reign.shard] != nil, let removed = kept[reign]?.remove(through: sequence) else { return }
+  private mutating func take(
+    _ reign: Reign, through sequence: UInt64, except targets: Set<SaveTarget>, into effects: inout SaveOutboxEffects
+  ) {
+    guard owned[reign.shard] != nil, let removed = kept[reign]?.remove(through: sequence, except: targets) else {
+      return
+    }
     counters.taken &+= UInt64(removed.count)
     for sequence in removed { erase(SaveKey(reign, sequence), into: &effects) }
     if kept[reign]?.count == 0, owned[reign.shard] != reign { kept[reign] = nil }

@@ -14,7 +14,7 @@ package enum SaveOutboxInput {
   /// `isMerged`: the bridge may delay it, so it replaces its predecessor even if both are sent.
   case frame(UnsafeRawBufferPointer, Reign, sequence: UInt64, isSent: Bool, isMerged: Bool = false)
   /// The bridge has told how far it got.
-  case taken(Reign, sequence: UInt64)
+  case taken(Reign, sequence: UInt64, except: [SaveTarget] = [])
   /// The link to the bridge that serves: there, or broken.
   case bridgeOpened
   case bridgeClosed

@@ -32,4 +32,6 @@ package struct DoorBugs: OptionSet, Hashable, Sendable {
   package static let entryNotCommitted: DoorBugs = DoorBugs(rawValue: 1 << 11)
   /// The bridge forgets where a player was, although the char-server may lack saves from there.
   package static let savesNotAwaited: DoorBugs = DoorBugs(rawValue: 1 << 12)
+  /// A save counts as written although the database has rejected it.
+  package static let rejectionIgnored: DoorBugs = DoorBugs(rawValue: 1 << 13)
 }

@@ -82,6 +82,9 @@ extension KnownLine {
   static let rightMissing: Self = rejection("TRIGGER command denied to user 'auditor'@'%' for table .*acc_reg_num.")
   static let tableMissing: Self = rejection(#"Table 'ragnarok\.char_reg_num' doesn't exist"#)
   static let tableFull: Self = rejection("The table 'audit' is full")
+  static let inventoryNotSaved: Self = Self(
+    #"\[Error\]: Failed to save inventory/cart/storage data \(AID: \d+, type: 1\)\."#,
+    because: "the char-server tells any map-server that the database has rejected an inventory")
 }
 
 // MARK: Scripts

@@ -16,6 +16,7 @@ struct RejectedSaveTests {
       "rejected.no-library", expecting: [.charServerLost], tolerating: KnownLine.lostLinks + [.loginServerAway],
       startWithoutLibrary)
     SaveObstacle.all.forEach(play)
+    game.test("rejected.discard", expecting: [SaveObstacle.trigger.line], discard)
     game.test("rejected.restart", expecting: [SaveObstacle.trigger.line, .bridgeLost]) {
       try suffer(.trigger) {
         try Host.stopNodes(of: [mesh.home])
@@ -26,17 +27,14 @@ struct RejectedSaveTests {
   }
 
   func play(_ obstacle: SaveObstacle) {
-    game.test("rejected." + obstacle.name, expecting: [obstacle.line]) { try suffer(obstacle) {} }
+    let lines = [obstacle.line] + (obstacle.table == "inventory" ? [.inventoryNotSaved] : [])
+    game.test("rejected." + obstacle.name, expecting: lines) { try suffer(obstacle) {} }
   }
 
   private func suffer(_ obstacle: SaveObstacle, meanwhile: () throws -> Void) throws {
     defer { game.meshed.dismissAll() }
     try mesh.settle()
-    let victim = try game.meshed.newPlayer(.init(place: .prontera))
-    try victim.ask("zeny")
-    try mesh.rathena.query(
-      obstacle.damage.replacing("$character", with: "\(victim.character)")
-        .replacing("$account", with: "\(victim.account)"))
+    let victim = try newVictim(of: obstacle)
     let outcome = Result {
       try victim.ask("win")
       try victim.logOut()
@@ -56,6 +54,33 @@ struct RejectedSaveTests {
     try enterWithWinnings(victim)
     try leave(victim)
     try awaitOK(hasNotice: false)
+  }
+
+  private func newVictim(of obstacle: SaveObstacle) throws -> GameClient {
+    let victim = try game.meshed.newPlayer(.init(place: .prontera))
+    try victim.ask("zeny")
+    try mesh.rathena.query(
+      obstacle.damage.replacing("$character", with: "\(victim.character)")
+        .replacing("$account", with: "\(victim.account)"))
+    return victim
+  }
+
+  /// The player gets back in without the zeny, although the database still objects.
+  private func discard() throws {
+    defer { game.meshed.dismissAll() }
+    let victim = try newVictim(of: .trigger)
+    let outcome = Result {
+      try victim.ask("win")
+      try victim.logOut()
+      try awaitRow("0", from: "SELECT online FROM `char` WHERE char_id = \(victim.character)")
+      try awaitWarning(of: .trigger)
+      try mesh.home.control(["bridge", "saves", "--discard", "\(victim.account)", "--yes"])
+      try enterWithWinnings(victim, "01111")
+      try leave(victim)
+      try awaitOK(hasNotice: false)
+    }
+    try mesh.rathena.query(SaveObstacle.trigger.cure)
+    try outcome.get()
   }
 
   private func startWithoutLibrary() throws {
@@ -96,10 +121,10 @@ struct RejectedSaveTests {
     try game.loop.wait(for: "the login of \(player.name)", upTo: 120, every: 0.5) { (try? player.logIn()) != nil }
   }
 
-  private func enterWithWinnings(_ player: GameClient) throws {
+  private func enterWithWinnings(_ player: GameClient, _ wanted: String = winnings) throws {
     try enter(player)
     let found = try player.insist("winnings")
-    guard found == Self.winnings else { throw LabError("\(player.name) has \(found) instead of \(Self.winnings)") }
+    guard found == wanted else { throw LabError("\(player.name) has \(found) instead of \(wanted)") }
   }
 
   /// The next obstacle must not meet this player's final save.

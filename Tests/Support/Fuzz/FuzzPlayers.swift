@@ -104,7 +104,8 @@ enum FuzzPlayers {
       key: [UInt8](repeating: 1, count: SpareDoors.keySize), entries: [.init(host: home.host, address: .virtual)])
     let fromBridge = frame.withUnsafeBytes { frame in
       [
-        .frame(stream: 1, frame), .taken(home, sequence: 1), .close(stream: 1, isOutdated: true),
+        .frame(stream: 1, frame), .taken(home, sequence: 1),
+        .taken(home, sequence: 1, except: [SaveTarget(Command.saveCharacter, of: 1)]), .close(stream: 1, isOutdated: true),
         .verdict(door: 1, .route(home, map: map)), .verdict(door: 1, .notYet),
         .verdict(door: 1, .resume(from: home, place, isDead: true)),
         .order(.check([.virtual])), .order(.clearance(DoorClearance(moving: 1))),

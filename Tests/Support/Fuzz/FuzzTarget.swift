@@ -11,6 +11,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case admission
   case enrolment
   case backups
+  case keptSaves = "kept-saves"
   case gameFiles = "game-files"
   case homeSettings = "home-settings"
   case homeFailover = "home-failover"
@@ -70,6 +71,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
     case .homeFailover: HomeFailoverFuzz.run(bytes)
+    case .keptSaves: KeptSavesFuzz.run(bytes)
     case .backups: BackupsFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
     case .homeSettings: HomeSettingsFuzz.run(bytes)

@@ -22,6 +22,8 @@ struct Rig {
   var distrusted: [StreamID] = []
   var relays: [StreamID: [RelayMessage]] = [:]
   var variables: [SharedVariable] = []
+  var marks: [ShardID: HandledMark] = [:]
+  var answers: [UInt64: KeptAnswer] = [:]
   var upstreamCloses = 0
   var savesAlong = 0
   var deadlines: [Deadline] = []
@@ -82,6 +84,8 @@ struct Rig {
     distrusted += effects.distrusted
     for relay in effects.relays { relays[relay.stream, default: []].append(relay.message) }
     variables += effects.variables
+    for (shard, mark) in effects.marks { marks[shard] = mark }
+    for (number, answer) in effects.answers { answers[number] = answer }
     deadlines += effects.deadlines
     timers += effects.deadlines
     if effects.closesUpstream { upstreamCloses += 1 }

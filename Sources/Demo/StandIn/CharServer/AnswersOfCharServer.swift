@@ -31,7 +31,10 @@ extension StockCharServer {
           $0.zeros(StockCharServer.clanSize - 28)
         }
       }
-    case Command.askRegistry: try sendRegistry(frame, slot, link, into: &effects)
+    case Command.askRegistry:
+      guard let marker = SQLMarker(frame.bytes) else { return try sendRegistry(frame, slot, link, into: &effects) }
+      let report = marker.answer(marker.server == .char ? failure.take() : nil)
+      effects.send(link, report.count) { $0.append(report) }
     case Command.askStorage: try sendStorage(frame, link, into: &effects)
     case Command.askStatusChanges:
       let (account, character) = (try frame.u32(at: 2), try frame.u32(at: 6))

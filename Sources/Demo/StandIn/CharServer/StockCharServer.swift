@@ -93,6 +93,10 @@ package struct StockCharServer: Part {
   var tickets: [UInt32: Ticket] = [:]
   /// Character numbers by account, ascending.
   private(set) var characterNumbers: [UInt32: [UInt32]] = [:]
+  /// The database rejects every write of these characters.
+  package var rejected: Set<UInt32> = []
+  /// Since the last `SQLMarker`.
+  var failure: SQLFailure?
   private var toldUsers: UInt32 = 0
   private var nextCount: UInt64 = 0
 
@@ -224,6 +228,10 @@ package struct StockCharServer: Part {
 
   /// Writes a character where it outlives the process, when something is new.
   mutating func keep(_ character: GameCharacter, into effects: inout PartEffects) {
+    guard !rejected.contains(character.player.character) else {
+      failure = SQLFailure(number: 1_644, table: "char", message: "a trigger objects")
+      return
+    }
     var before = characters[character.player.character]
     before?.stamp = character.stamp
     store(character)

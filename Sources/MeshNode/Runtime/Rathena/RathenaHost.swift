@@ -69,6 +69,7 @@ final class RathenaHost {
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
+      duties.bridge?.checksSaves = true
       duties.bridge?.isDatabaseReplicated = hasFailover
       duties.bridge?.policy = PolicySettings(settings.bridge)
       duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest

@@ -12,7 +12,7 @@ final class RecordCollection {
     /// Without the shards whose lists are malformed.
     var game: SavedGame {
       var game = SavedGame()
-      game.variables = content.variables
+      (game.variables, game.answers) = (content.variables, content.answers)
       game.shards = content.shards.compactMap { shard in
         guard let records = lists[shard.reign.shard]?.withUnsafeBytes({ try? RecordList.records(in: $0) }) else {
           return nil

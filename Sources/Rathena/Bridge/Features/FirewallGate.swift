@@ -50,6 +50,17 @@ struct FirewallGate {
     firewall.reportNegativeValue(in: frame, from: origin, now: step.now, into: &step.effects.firewall)
   }
 
+  /// Only one host at a time has the credit for a kept answer, so a host gains nothing by withholding its receipt.
+  mutating func book(_ answer: KeptAnswer, to host: HostID, _ step: inout Step) {
+    answer.frame.asFrame(step.dialect.toMapServer) { frame in
+      if let former = answer.host {
+        try? firewall.handOn(frame, from: former, to: host, now: step.now)
+      } else {
+        try? firewall.handOut(frame, to: host, now: step.now, into: &step.effects.firewall)
+      }
+    }
+  }
+
   mutating func noteUnbooked(_ refunds: Range<Int>) { unbooked += refunds }
 
   /// An item from restored map state has left the ground. Only class 0 is believed: a volunteer could blame its own

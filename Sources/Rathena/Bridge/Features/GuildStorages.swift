@@ -46,7 +46,7 @@ struct GuildStorages {
   mutating func obstacle(toOpening guild: UInt32, _ backend: Backend, _ step: inout Step) -> String? {
     if isTaken(guild, backend) { return "Another member is using it. Try again in a moment." }
     // Should this bridge die, the next one takes an unproven save only while the storage has no other holder.
-    let isReachable = backend.upstream.isReady && !backend.upstream.isUnproven(SaveKind(guildStorage: guild))
+    let isReachable = backend.upstream.isReady && !backend.upstream.hasUnprovenStorage(ofGuild: guild)
     return isReachable && makeRoom(for: guild, &step) ? nil : "It cannot be reached now. Try again later."
   }
 
@@ -145,7 +145,7 @@ struct GuildStorages {
     }
     let shard = server?.reign.shard ?? .bridge
     // As in `obstacle`.
-    guard holders[guild]?.shard == shard || !backend.upstream.isUnproven(SaveKind(guildStorage: guild)) else {
+    guard holders[guild]?.shard == shard || !backend.upstream.hasUnprovenStorage(ofGuild: guild) else {
       return backend.upstream.prove(&step)
     }
     guard makeRoom(for: guild, &step) else { return }

@@ -72,8 +72,10 @@ struct Relay {
     step.relay(author, to: [stream.id])
   }
 
-  /// Greets the map-servers that have begun to serve, and withdraws what the others had published.
-  mutating func follow(_ servers: MapServers, _ trust: Policy, quarantined: [HostID: UInt64], _ step: inout Step) {
+  /// Greets the map-servers that have begun to serve, and withdraws what the others had published. Returns the former.
+  mutating func follow(_ servers: MapServers, _ trust: Policy, quarantined: [HostID: UInt64], _ step: inout Step)
+    -> [StreamID]
+  {
     let serving = servers.serving.filter { servers[$0]?.hasRelay == true }
     let (before, after) = (Set(members), Set(serving))
     let (gone, new) = (members.filter { !after.contains($0) }, serving.filter { !before.contains($0) })
@@ -98,6 +100,7 @@ struct Relay {
       step.relay(RelayMessage(.ready), to: [id])
     }
     members = serving
+    return new
   }
 
   private func tellRole(_ id: StreamID, _ step: inout Step) {

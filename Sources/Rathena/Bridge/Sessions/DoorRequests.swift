@@ -126,7 +126,7 @@ struct DoorRequests {
     switch request.question {
     case .enter(let player):
       guard let map = sessions.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
-      guard !sessions.awaitsSaves(of: player.key.account, backend.shards) else { return }
+      guard !sessions.awaitsSaves(of: player.key.account, backend) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
       if let row = sessions.presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
         backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait
@@ -190,7 +190,8 @@ struct DoorRequests {
     {
       return false
     }
-    return !sessions.awaitsSaves(of: player.account, backend.shards) && !backend.shards.mayHoldSaves(of: from)
+    return !sessions.awaitsSaves(of: player.account, backend) && !backend.shards.mayHoldSaves(of: from)
+      && !sessions.unjudged.holdsEntry(of: player.account, comingFrom: from.shard)
   }
 
   /// Sends a 2b05 in the name of the map-server that the player has left. Without the char-server, the bridge vouches for
@@ -217,14 +218,15 @@ struct DoorRequests {
 
   /// The 2b06 of an announcement, which no map-server gets.
   mutating func announcementAnswered(
-    _ answer: ChangeServerFrame, of door: DoorID, _ sessions: inout Sessions, shards: ShardTable, _ step: inout Step
+    _ answer: ChangeServerFrame, of door: DoorID, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step
   ) {
     // Without a question the client is gone, and the player has been set offline behind the 2b05.
     guard sessions.doors[door]?.request?.isAnnounced == true else { return }
     let isGranted = answer.loginID1 != 0
     if isGranted { sessions.doors.update(door) { $0.isOnHisWay = true } }
     guard isGranted, let shard = sessions.doors[door]?.request?.shard,
-      let reign = shards.readyReign(of: shard, at: step.time)
+      let reign = backend.shards.readyReign(of: shard, at: step.time),
+      !sessions.hasKeptSaves(of: answer.player.account, backend)
     else {
       return sessions.doors.update(door) { $0.request?.isAnnounced = false }
     }

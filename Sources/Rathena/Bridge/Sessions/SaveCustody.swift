@@ -27,6 +27,7 @@ struct SaveCustody {
   @discardableResult
   mutating func note(_ character: UInt32, heldBy reign: Reign, _ step: inout Step) -> Bool {
     let isNew = holders[character] != reign
+    if isNew, let former = holders[character] { step.leftShards.append(former.shard) }
     holders.set(reign, for: character)
     guard isNew, kept.contains(character) else { return false }
     step.effects.presence.append(.holder(character: character, reign))
@@ -42,7 +43,7 @@ struct SaveCustody {
 
   /// Erases the kept holders from which no save can come any more.
   mutating func release(presence: Presence, _ backend: Backend, _ step: inout Step) {
-    guard backend.shards.isActive, !kept.isEmpty, !backend.shards.oweSaves else { return }
+    guard backend.shards.isActive, !kept.isEmpty, !backend.oweSaves else { return }
     let settled = kept.filter { character in
       guard let row = presence.row(character: character) else { return true }
       return !row.isBetweenServers && !backend.upstream.hasUnprovenSaves(of: row.player)

@@ -6,8 +6,11 @@ struct Sessions {
   private let settings: MultiplexerSettings
   private(set) var presence: Presence = Presence()
   private(set) var custody: SaveCustody = SaveCustody()
+  var unjudged: UnjudgedSaves = UnjudgedSaves()
   /// Accounts whose rows only wait for the char-server to have their saves.
   private var loggingOut: Set<UInt32> = []
+  /// Final saves that the char-server has answered, and that the database may still turn out to have rejected.
+  private var unreported: [(player: PlayerKey, reign: Reign)] = []
   private(set) var departures: Departures = Departures()
   private(set) var logins: KnownLogins = KnownLogins()
   /// `DoorRequests` keeps the progress of each request in these two.
@@ -103,6 +106,7 @@ struct Sessions {
     let old = presence.row(account: account)
     guard presence.set(row) else { return step.hitLimit(.players) }
     if let old, old.reign.shard != row.reign.shard || old.player != row.player { departures.note(old, at: step.time) }
+    if let old, old.reign != row.reign || old.player != row.player { step.leftShards.append(old.reign.shard) }
     step.effects.presence.append(.set(row))
     if row.state == .playing || row.state == .crossing { loggingOut.remove(account) }
     doors.touched.append(account)
@@ -111,12 +115,16 @@ struct Sessions {
   }
 
   private mutating func remove(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    if backend.upstream.checks.unwritten.isRejected(account: account), let row = presence.row(account: account) {
+      return linger(row, shards: backend.shards, &step)
+    }
     guard let row = presence.remove(account: account) else { return }
     departures.note(row, at: step.time)
+    step.leftShards.append(row.reign.shard)
     step.effects.presence.append(.removed(account: account))
     loggingOut.remove(account)
     // The next bridge would take an old save for the newest.
-    if backend.shards.oweSaves { custody.keep(row.player.character, &step) }
+    if backend.oweSaves { custody.keep(row.player.character, &step) }
     doors.touched.append(account)
     forgetLogin(account, &backend, &step)
   }
@@ -137,14 +145,37 @@ struct Sessions {
   }
 
   private func isSettled(_ row: PresenceRow, _ backend: Backend) -> Bool {
-    !awaitsSaves(of: row.player.account, backend.shards) && !backend.upstream.hasUnprovenSaves(of: row.player)
+    !awaitsSaves(of: row.player.account, backend) && !backend.upstream.hasUnprovenSaves(of: row.player)
       || settings.breaks(.savesNotAwaited)
   }
 
   /// While this is true, the account's characters must not be loaded.
-  func awaitsSaves(of account: UInt32, _ shards: ShardTable) -> Bool {
+  func awaitsSaves(of account: UInt32, _ backend: Backend) -> Bool {
+    if hasKeptSaves(of: account, backend) { return true }
     guard let row = presence.row(account: account), !settings.breaks(.savesNotAwaited) else { return false }
-    return custody.awaitsSaves(of: row, shards: shards)
+    return custody.awaitsSaves(of: row, shards: backend.shards)
+  }
+
+  func hasKeptSaves(of account: UInt32, _ backend: Backend) -> Bool {
+    backend.upstream.checks.unwritten.isRejected(account: account) || unjudged.holdsEntry(of: account)
+  }
+
+  /// The database has rejected a save, which the next bridge must accept again. Quests and companions are saved after the row has ended.
+  mutating func retain(_ player: PlayerKey, savedIn reign: Reign, shards: ShardTable, _ step: inout Step) {
+    custody.keep(player.character, &step)
+    guard presence.row(account: player.account) == nil else { return }
+    linger(PresenceRow(player: player, reign: shards.reignToday(reign)), shards: shards, &step)
+  }
+
+  /// The operator says that the player's last stay was in this reign.
+  mutating func recognize(_ player: PlayerKey, at reign: Reign, shards: ShardTable, _ step: inout Step) {
+    custody.note(player.character, heldBy: reign, &step)
+    linger(PresenceRow(player: player, reign: shards.reignToday(reign)), shards: shards, &step)
+  }
+
+  private mutating func linger(_ row: PresenceRow, shards: ShardTable, _ step: inout Step) {
+    setWithoutServer(row, shards: shards, &step)
+    loggingOut.insert(row.player.account)
   }
 
   mutating func finishLogouts(_ backend: inout Backend, _ step: inout Step) {
@@ -382,8 +413,15 @@ struct Sessions {
   mutating func finalSaveStored(of player: PlayerKey, from reign: Reign, _ backend: inout Backend, _ step: inout Step) {
     let expected = PresenceRow(player: player, reign: backend.shards.reignToday(reign), state: .leaving)
     guard presence.row(account: player.account) == expected else { return }
+    guard !backend.upstream.checks.awaitsReport(on: player) else { return unreported.append((player, reign)) }
     backend.shards.update(reign.shard) { $0.finalSaveAnsweredAt = step.time }
     remove(player.account, &backend, &step)
+  }
+
+  mutating func noteReports(_ backend: inout Backend, _ step: inout Step) {
+    let waiting = unreported
+    unreported = []
+    for (player, reign) in waiting { finalSaveStored(of: player, from: reign, &backend, &step) }
   }
 
   /// The player has gone offline, or to a map-server outside the mesh.

@@ -5,9 +5,6 @@ import Wire
 ///
 /// A mail without an answer is sent again on the next link, like a save. This type leaves it out if it has arrived before.
 struct StoredMail {
-  /// A 3004 after its ids and count: the length and name of the variable.
-  private static let escrowVariable: [UInt8] = [10] + Array("mesh_mail".utf8) + [0]
-
   private var counts: [MailStamp: Int] = [:]
   private var readAt: UInt64 = 0
 
@@ -17,9 +14,12 @@ struct StoredMail {
     (counts, readAt) = (Dictionary(stamps.map { ($0, 1) }, uniquingKeysWith: +), wall)
   }
 
-  /// The extension announces and acknowledges each attachment with such a frame. Only a replicated database reads them.
-  static func isEscrowMark(_ frame: Frame) -> Bool {
-    frame.command == Command.saveRegistry && frame.bytes.dropFirst(14).starts(with: escrowVariable)
+  /// The mark after which the database no longer puts this 384a back into its mail. Nil for another frame.
+  static func endOfEscrow(for answer: Frame, of player: PlayerKey) -> [UInt8]? {
+    guard answer.command == Command.attachment, let mail = try? answer.u32(at: 8), let zeny = try? answer.u32(at: 12)
+    else { return nil }
+    let hasItems = answer.bytes.dropFirst(16).contains { $0 != 0 }
+    return VariableMark.mail.frame(for: player, index: mail, value: (zeny > 0 ? 5 : 4) + (hasItems ? 2 : 0))
   }
 
   /// True if the database has this mail's content, so that the frame must not be sent.

@@ -30,12 +30,15 @@ struct Upstream {
     var sync: Sync = .none
     var newGuilds: NewGuilds = NewGuilds()
     var guildWrites: GuildWrites = GuildWrites()
-    var loginWrites: LoginWrites = LoginWrites()
   }
+
+  /// Create a mercenary or an elemental.
+  private static let summons: [UInt16] = [0x3070, 0x307c]
 
   /// Opened and closed only through this type, because the backlog starts over with each connection.
   var link: UpstreamLink
   var requests: UpstreamRequests
+  var checks: SaveChecks
 
   private let settings: MultiplexerSettings
   private var progress: Progress = Progress()
@@ -49,6 +52,7 @@ struct Upstream {
     self.settings = settings
     link = UpstreamLink(settings: settings)
     requests = UpstreamRequests(settings: settings)
+    checks = SaveChecks(settings: settings)
   }
 
   var isReady: Bool { link.isReady }
@@ -66,7 +70,12 @@ struct Upstream {
   /// Whether the backlog only waits for its next slice, and has nothing that changes this player.
   func mayOvertakeBacklog(_ player: PlayerKey) -> Bool { progress.pace.isPacing && !waiting.changes(player) }
 
-  func isUnproven(_ kind: SaveKind) -> Bool { waiting.contains(kind) || sent.contains(kind) }
+  func hasUnprovenStorage(ofGuild guild: UInt32) -> Bool {
+    let kind = SaveKind(guildStorage: guild)
+    return waiting.contains(kind) || sent.contains(kind)
+      || checks.isRejected(SaveTarget(Command.saveGuildStorage, of: guild))
+  }
+
   /// Saves that wait in a round do not count, so the caller ends those rounds first.
   func hasUnprovenSaves(of player: PlayerKey) -> Bool { waiting.changes(player) || sent.changes(player) }
 
@@ -83,6 +92,7 @@ struct Upstream {
     endRounds(&step) { _ in true }
     let loss = Loss(requests: requests.takeAll(), questions: requests.takeQuestions(), neighbours: link.neighbours)
     link.close()
+    checks.connectionLost()
     progress = Progress()
     waiting.putBack(sent)
     sent.removeAll()
@@ -95,7 +105,7 @@ struct Upstream {
   mutating func isAlive(after timer: MultiplexerTimer, isActive: Bool, _ step: inout Step) -> Bool {
     switch timer {
     case .keepalive:
-      guard !link.isSilent(since: progress.loginWrites.oldest, at: step.time) else { return false }
+      guard !link.isSilent(at: step.time) else { return false }
       if isReady { requests.ping(&step) }
       step.schedule(.keepalive, after: settings.keepalive, token: link.life)
     case .proof: prove(&step)
@@ -112,6 +122,7 @@ struct Upstream {
     waiting.removeAll()
     sent.removeAll()
     requests.forgetQuestions()
+    checks.stopServing()
     guard isReady, !settings.breaks(.leftoversArrive) else { return }
     requests.ping(&step)
     link.awaitLastAnswer(&step)
@@ -204,7 +215,8 @@ struct Upstream {
   mutating func submit(
     _ frame: Frame, stream: StreamID?, reign: Reign, shards: ShardTable, overtakes: Bool = false, _ step: inout Step
   ) -> Bool {
-    if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && StoredMail.isEscrowMark(frame) {
+    if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && VariableMark.mail.value(in: frame) != nil
+    {
       step.counters.droppedUnneeded &+= 1
     } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, progress.newGuilds.proof(awaitedBy: frame) == nil {
       if stream == nil, storedMail.takes(frame, madeAt: step.now.wall, layout: step.dialect.mail) { return true }
@@ -241,7 +253,9 @@ struct Upstream {
   }
 
   /// A stalled char-server is not sent frames without limit.
-  var hasRoomToSend: Bool { sent.frameBytes < settings.waitingLimit && sent.count < WaitingFrames.countLimit }
+  var hasRoomToSend: Bool {
+    sent.frameBytes < settings.waitingLimit && sent.count < WaitingFrames.countLimit && checks.hasRoom
+  }
 
   /// Sends one slice of the backlog.
   mutating func flush(presence: Presence, servers: MapServers, shards: inout ShardTable, _ step: inout Step) {
@@ -289,6 +303,8 @@ struct Upstream {
   /// A question about a player is void once the player has left that map-server: the next one would get the answer.
   private func isStillMeant(_ frame: Frame, from server: Downstream?, presence: Presence) -> Bool {
     if frame.command == Command.authRequest { return server != nil }
+    // The player has paid for these, and their answers follow the player.
+    if server?.hasRelay == true, Upstream.summons.contains(frame.command) { return true }
     guard let rule = frame.rule, rule.subject.place == .here, !rule.isSave, frame.command != Command.characterOffline
     else { return true }
     guard let server, let ids = try? frame.subject() else { return false }
@@ -307,13 +323,10 @@ struct Upstream {
   private mutating func pass(_ frame: Frame, stream: StreamID?, reigns: [Reign], shards: ShardTable, _ step: inout Step)
   {
     let next = requests.asked + 1
-    send(frame, stream: stream, reign: reigns[0], &step)
+    checks.send(frame, stream: stream, reigns: reigns, &requests, link, &step)
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
-    if settings.isDatabaseReplicated {
-      progress.guildWrites.follow(frame, &step)
-      progress.loginWrites.follow(frame, provenBy: next, &step)
-    }
+    if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
     let isRepeatableMail = settings.isDatabaseReplicated && frame.command == Command.sendMail
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || isRepeatableMail else { return }
     let handled = sentThrough(reigns[0], shards) ?? 0
@@ -338,8 +351,7 @@ struct Upstream {
 
   /// True if the frame only answers what this type has added to the map-servers' frames.
   mutating func takes(ownAnswer frame: Frame, _ step: inout Step) -> Bool {
-    settings.isDatabaseReplicated
-      && (progress.loginWrites.takes(frame) || progress.guildWrites.takes(frame, layout: step.dialect.guild))
+    settings.isDatabaseReplicated && progress.guildWrites.takes(frame, layout: step.dialect.guild)
   }
 
   /// Puts the id of a new guild into the saves that its founder has made since the request.
@@ -358,7 +370,21 @@ struct Upstream {
   /// Tells the host to forget everything up to the last handled sequence, once the char-server has all of it.
   func acknowledge(_ reign: Reign, shards: ShardTable, _ step: inout Step) {
     // During a round, each frame would repeat the same sequence.
-    if merger.ceiling(of: reign) == nil { acknowledgeSent(reign, shards, &step) }
+    // With many rejections, each would list them all. The next proof acknowledges the frame.
+    if merger.ceiling(of: reign) == nil, checks.unwritten.rejections.count < 64 {
+      acknowledgeSent(reign, shards, &step)
+    }
+  }
+
+  /// Saves that were kept in these reigns' outboxes are written or given up.
+  mutating func release(_ reigns: [Reign], shards: ShardTable, _ step: inout Step) {
+    for reign in reigns { acknowledgeSent(reign, shards, &step) }
+    if hasBacklog { progress.needsFlush = true }
+    (step.wakesDoors, step.wakesMapServers) = (true, true)
+  }
+
+  mutating func retryRejected(presence: Presence, _ step: inout Step) {
+    if isReady, checks.hasRejections { checks.retry(presence: presence, &requests, link, &step) }
   }
 
   private func acknowledgeSent(_ reign: Reign, _ shards: ShardTable, _ step: inout Step) {
@@ -373,7 +399,7 @@ struct Upstream {
     if progress.pace.noteAnswers(through: requests.settled, at: step.time) { progress.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
-    while let entry = sent.popFirst(provenBy: progress.loginWrites.limit(requests.settled)) {
+    while let entry = sent.popFirst(provenBy: checks.watch.limit(requests.settled)) {
       proven[entry.reign] = max(proven[entry.reign] ?? 0, entry.proof?.handled ?? 0)
       for reign in entry.reigns.dropFirst() { proven[reign] = proven[reign] ?? 0 }
     }

@@ -61,10 +61,7 @@ struct UpstreamLink {
 
   mutating func heard(at time: UInt64) { heardAt = time }
 
-  /// - Parameter unanswered: when the oldest unanswered write for the login-server was sent.
-  func isSilent(since unanswered: UInt64?, at time: UInt64) -> Bool {
-    time &- (unanswered ?? heardAt) >= settings.silence
-  }
+  func isSilent(at time: UInt64) -> Bool { time &- heardAt >= settings.silence }
 
   mutating func awaitLastAnswer(_ step: inout Step) {
     endedServing = step.time

@@ -183,5 +183,5 @@ struct WaitingFrames {
 }
 
 extension Dictionary where Value == Int {
-  fileprivate mutating func countDown(_ key: Key) { if let left = self[key] { self[key] = left > 1 ? left - 1 : nil } }
+  mutating func countDown(_ key: Key) { if let left = self[key] { self[key] = left > 1 ? left - 1 : nil } }
 }

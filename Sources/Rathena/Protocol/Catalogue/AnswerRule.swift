@@ -5,13 +5,22 @@ package struct AnswerRule: Sendable {
   /// Nil for a variable length.
   package let length: Int16?
   package let route: AnswerRoute
+  /// Set if the answer gives a player something, or completes what the player has paid for.
+  package let beneficiary: Beneficiary?
 
-  init(_ command: UInt16, _ name: String, _ length: Int16?, to route: AnswerRoute) {
+  init(_ command: UInt16, _ name: String, _ length: Int16?, to route: AnswerRoute, valueFor: Beneficiary? = nil) {
     self.command = command
     self.name = name
     self.length = length
     self.route = route
+    beneficiary = valueFor
   }
+}
+
+/// Where an answer that carries value names its player.
+package enum Beneficiary: Hashable, Sendable {
+  case account(at: Int)
+  case character(at: Int)
 }
 
 /// Which map-servers get a frame of the char-server. Numbers are offsets in the frame.

@@ -12,7 +12,10 @@ package enum FrameCatalogue {
     return requestsByCommand.indices.contains(index) ? requestsByCommand[index] : nil
   }
 
-  package static func route(of command: UInt16) -> AnswerRoute? { routes[command] }
+  package static func route(of command: UInt16) -> AnswerRoute? { answersByCommand[command]?.route }
+
+  /// Nil for an answer that carries no value.
+  package static func beneficiary(of command: UInt16) -> Beneficiary? { answersByCommand[command]?.beneficiary }
 
   private static let requestsByCommand: [RequestRule?] = {
     var rows = [RequestRule?](repeating: nil, count: Int(Command.clanJoined - Command.login) + 1)
@@ -23,7 +26,7 @@ package enum FrameCatalogue {
     return rows
   }()
 
-  private static let routes: [UInt16: AnswerRoute] = answers.reduce(into: [:]) { $0[$1.command] = $1.route }
+  private static let answersByCommand: [UInt16: AnswerRule] = answers.reduce(into: [:]) { $0[$1.command] = $1 }
 
   private typealias Row = RequestRule
 

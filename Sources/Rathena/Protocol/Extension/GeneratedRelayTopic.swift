@@ -11,6 +11,7 @@ package enum RelayTopic: UInt8, Sendable {
   case guildStorage = 7
   case reload = 8
   case stateAuthor = 9
+  case answer = 10
   case restoredPickup = 15
   case presence = 16
   case session = 17

@@ -56,7 +56,8 @@ package enum CharLinkMessage {
     case comeAlong(stream: UInt32, UnsafeRawBufferPointer)
     /// Everything of the reign up to this sequence has reached the char-server, or needed not to. Of an earlier reign than
     /// today's it is told to the host that has handed it in.
-    case taken(Reign, sequence: UInt64)
+    /// The saves of the targets in `except` are not written, and stay in the outbox. That needs `LinkRevision.keptSaves`.
+    case taken(Reign, sequence: UInt64, except: [SaveTarget] = [])
     /// The map-server is to begin its char-link anew; or, `isOutdated`, to be stopped: a younger one has its place.
     case close(stream: UInt32, isOutdated: Bool)
     case verdict(door: UInt64, DoorVerdict)
@@ -197,7 +198,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let cuts: LinkRevision = LinkRevision(rawValue: 12)
   /// Adds the messages between home hosts.
   package static let homes: LinkRevision = LinkRevision(rawValue: 13)
-  package static let current: LinkRevision = homes
+  /// Adds exceptions to acknowledgements.
+  package static let keptSaves: LinkRevision = LinkRevision(rawValue: 14)
+  package static let current: LinkRevision = keptSaves
 
   package let rawValue: UInt16
 
@@ -347,7 +350,7 @@ extension CharLinkMessage.FromBridge {
     switch CharLinkMessage.Kind(rawValue: try reader.u8()) {
     case .frameDown: self = try .frame(stream: reader.u32(), reader.rest())
     case .comeAlong: self = try .comeAlong(stream: reader.u32(), reader.rest())
-    case .taken: self = try .taken(reader.reign(), sequence: reader.u64())
+    case .taken: self = try .taken(reader.reign(), sequence: reader.u64(), except: reader.saveTargets())
     case .closeDown: self = try .close(stream: reader.u32(), isOutdated: reader.u8() != 0)
     case .verdict: self = try .verdict(door: reader.u64(), DoorVerdict(from: &reader))
     case .order: self = try .order(DoorOrder(from: &reader))
@@ -372,6 +375,7 @@ extension CharLinkMessage.FromBridge {
 
   package var sizeLimit: Int {
     switch self {
+    case .taken(_, _, let targets): CharLinkMessage.fieldsLimit + targets.count * SaveTarget.size
     case .order: 1 + DoorOrder.sizeLimit
     case .blocks(let list): 1 + list.sizeLimit
     case .frame(_, let body), .comeAlong(_, let body), .reply(_, let body): CharLinkMessage.fieldsLimit + body.count
@@ -388,9 +392,10 @@ extension CharLinkMessage.FromBridge {
     case .comeAlong(let stream, let save):
       writer.start(.comeAlong, stream)
       writer.append(save)
-    case .taken(let reign, let sequence):
+    case .taken(let reign, let sequence, let targets):
       writer.start(.taken, reign)
       writer.u64(sequence)
+      for target in targets { target.write(into: &writer) }
     case .close(let stream, let isOutdated):
       writer.start(.closeDown, stream)
       writer.u8(isOutdated ? 1 : 0)
@@ -457,6 +462,13 @@ extension Reader {
   fileprivate mutating func requestBody() throws(WireError) -> UnsafeRawBufferPointer {
     guard remaining <= CharLinkMessage.requestLimit else { throw .tooLarge }
     return try take(remaining)
+  }
+
+  fileprivate mutating func saveTargets() throws(WireError) -> [SaveTarget] {
+    guard remaining <= SaveTarget.listLimit * SaveTarget.size else { throw .tooLarge }
+    var targets: [SaveTarget] = []
+    while !isAtEnd { targets.append(try SaveTarget(from: &self)) }
+    return targets
   }
 
   /// What is left, at least one byte.

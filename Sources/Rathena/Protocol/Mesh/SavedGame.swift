@@ -3,6 +3,7 @@ package import Wire
 /// The part of a game that is in no database: each shard's map records, and the variables that all shards share.
 ///
 /// Layout: `MESHGAME`, format 1, a count and the shards, a count and the variables. Counts and lengths are varints.
+/// If any answers wait for their players, they follow to the end, each after its length.
 package struct SavedGame: Hashable, Sendable {
   package struct Shard: Hashable, Sendable {
     package let id: ShardID
@@ -31,6 +32,7 @@ package struct SavedGame: Hashable, Sendable {
 
   package var shards: [Shard] = []
   package var variables: [Variable] = []
+  package var answers: [KeptAnswer] = []
 
   package init() {}
 
@@ -47,7 +49,10 @@ package struct SavedGame: Hashable, Sendable {
       let (key, size) = try (reader.shortBytes(), reader.count(atMost: SavedGame.valueLimit))
       variables.append(Variable(key: key, value: [UInt8](try reader.take(size))))
     }
-    try reader.expectEnd()
+    while !reader.isAtEnd {
+      let size = try reader.count(atMost: KeptAnswer.sizeLimit)
+      answers.append(try KeptAnswer(reader.take(size)))
+    }
   }
 
   package var bytes: [UInt8] {
@@ -70,6 +75,7 @@ package struct SavedGame: Hashable, Sendable {
         $0.append(variable.value)
       }
     }
+    for answer in answers.map(\.bytes) { bytes += written(10) { $0.varint(UInt64(answer.count)) } + answer }
     return bytes
   }
 }

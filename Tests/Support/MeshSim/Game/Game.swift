@@ -49,6 +49,8 @@ final class Game {
   /// By player. Nothing in the simulated game changes a save point.
   var savePoints: [Place] = []
   var characters: [GameCharacter] = []
+  /// Characters whose writes fail.
+  var rejected: [UInt32] = []
   var players: [GamePart] = []
   /// Durable, by machine.
   var lastProcess: [Int: ProcessNumber] = [:]

@@ -41,6 +41,9 @@ package enum GameFault: Hashable, Sendable {
   case endBridge(for: UInt64, isKilled: Bool)
   /// A replica of `@bridge` stops, and the voters' disks take this long to record that.
   case pauseBridgeShard(for: UInt64)
+  /// The database rejects the saves of every third player, from this one on.
+  case rejectSaves(player: Int, for: UInt64)
+  case acceptSaves
   /// The client closes its connection and logs in again.
   case logOut(player: Int)
   /// A second client tries the same account, which ends the session of the first.
@@ -75,6 +78,8 @@ extension GameFault: CustomStringConvertible {
     case .move(let shard, let span): "move shard \(shard) for \(seconds(span)) s"
     case .endBridge(let span, let isKilled): "\(isKilled ? "kill" : "stop") the bridge for \(seconds(span)) s"
     case .pauseBridgeShard(let span): "pause @bridge for \(seconds(span)) s"
+    case .rejectSaves(let player, let span): "reject the saves of player \(player) and others for \(seconds(span)) s"
+    case .acceptSaves: "accept all saves"
     case .ban(let player): "ban player \(player)"
     case .logOut(let player): "player \(player) logs out"
     case .secondLogin(let player): "second login of player \(player)"
@@ -174,6 +179,11 @@ extension Simulation {
         schedule(.mendStore(voter), at: time + span)
       }
       apply(.stopHost(replica, for: 4 * span), game)
+    case .rejectSaves(let player, let span):
+      game.ledger.unrest(until: time + span)
+      reject(stride(from: player, to: game.players.count, by: 3).map { game.characters[$0].player.character }, game)
+      queue.insert(.whole(.game(.fault(.acceptSaves))), at: time + span)
+    case .acceptSaves: reject([], game)
     case .logOut(let player):
       game.ledger.unrest(until: time)
       direct(game.players[player], game) { (client: inout Players, effects) in
@@ -194,6 +204,12 @@ extension Simulation {
       settings.seed = time
       schedule(game.add(Players(settings: settings), .secondClient))
     }
+  }
+
+  func reject(_ characters: [UInt32], _ game: Game) {
+    game.rejected = characters
+    guard let part = game.charServer else { return }
+    direct(part, game) { (server: inout StockCharServer, _) in server.rejected = Set(characters) }
   }
 
   private var servingBridge: Int? { running.first { machines[$0].process?.node.rathena.isActive == true } }

@@ -120,6 +120,7 @@ extension Simulation {
     settings.towns = whole?.document.world.maps.compactMap { LinkMapName($0.name.text) } ?? []
     let part = game.add(StockCharServer(settings: settings, characters: game.characters), .charServer)
     game.charServer = part
+    reject(game.rejected, game)
     schedule(part)
   }
 }

@@ -61,6 +61,7 @@ extension Simulation {
     #endif
     if machine < game.settings.bridges {
       var bridge = MultiplexerSettings(user: "s1", password: "p1")
+      bridge.checksSaves = true
       bridge.prefersNearDoors = game.settings.prefersNearDoors
       #if MESH_PLANTED_BUGS
         bridge.planted = game.settings.planted
@@ -244,10 +245,10 @@ extension Simulation {
   }
 
   private func releaseShards(on machine: Int, _ process: Process<Channel>) {
-    let writes = process.node.waitingWriteCount
-    if process.whole.mapServers?.loggedSaves.haveCome(missing: writes, now: clock(of: machine)) ?? true {
-      return leaveWhole(machine, process)
-    }
+    guard var wait = process.whole.mapServers?.loggedSaves,
+      !process.node.mayReleaseShards(after: &wait, now: clock(of: machine))
+    else { return leaveWhole(machine, process) }
+    process.whole.mapServers?.loggedSaves = wait
     lookAgain(.loggedSaves, machine, process)
   }
 

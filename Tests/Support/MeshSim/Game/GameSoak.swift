@@ -89,6 +89,10 @@ package enum GameSoak {
       }
       if wanted == nil, game.settings.kind != .game, game.settings.kind != .crowd {
         plan += bridgeChange(from: world.time + chance.below(faulty), mayKill: isBrief, &chance)
+        if chance.below(2) == 0, let last = plan.last {
+          let start = max(world.time, last.at - chance.below(Nanoseconds.seconds(8)))
+          plan.append((start, .rejectSaves(player: chance.below(3), for: chance.below(Nanoseconds.seconds(20)))))
+        }
       }
       for (at, fault) in plan.sorted(by: { $0.at < $1.at }) {
         faults.append("\(seconds(at)) s  \(fault)")

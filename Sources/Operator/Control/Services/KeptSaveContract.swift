@@ -1,0 +1,78 @@
+extension ServiceContract {
+  /// Saves that the database has rejected, or that the bridge cannot judge.
+  static let keptSaves: ServiceContract = ServiceContract(
+    requests: [KeptSavesRequest.self, SettleSavesRequest.self],
+    replies: [ReplySchema(KeptSavesReply.self, "bridge saves")],
+    errors: [.savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept])
+}
+
+/// Answered by `KeptSavesReply`.
+package struct KeptSavesRequest: ServiceRequest {
+  package static let verb: String = "bridge.saves"
+
+  package init() {}
+}
+
+/// Writes or discards kept saves. Answered by `KeptSavesReply`, with what remains.
+package struct SettleSavesRequest: ServiceRequest {
+  package enum Action: String, Codable, Sendable { case write, discard }
+
+  package static let verb: String = "bridge.settle"
+  package static let changesSomething: Bool = true
+
+  package let action: Action
+  /// An account or a guild. Absent for all.
+  package let owner: UInt32?
+
+  package init(_ action: Action, owner: UInt32?) { (self.action, self.owner) = (action, owner) }
+
+  package var target: String? { "\(action.rawValue) \(owner.map(String.init) ?? "all")" }
+}
+
+extension ErrorCode {
+  package static let savesRejected: ErrorCode = ErrorCode(
+    "M460", "saves rejected", "saves of {owners} are not written: {reason}", help: "mesh-ctl bridge saves",
+    severity: .degraded,
+    """
+    The database has returned an error for these saves, for example because of a trigger, a crashed table, a missing \
+    column, a full disk or a missing right. The mesh keeps the saves and tries again every 3 seconds, or every 5 minutes \
+    after a lock timeout. Fix the error in the database; no further command is needed. Until then these players can play \
+    on, but cannot log in again or change shards. If the database can never accept a save, give it up with \
+    `mesh-ctl bridge saves --discard ACCOUNT`.
+    """)
+
+  package static let sqlErrorsUnseen: ErrorCode = ErrorCode(
+    "M461", "SQL errors not seen",
+    "a save that the database rejects would be lost: the {server} does not report errors",
+    help: "mesh-ctl rathena start --restart  # at home", severity: .notice,
+    """
+    The char-server and the login-server report SQL errors through the library `mesh-sql-errors.so`, and this server was \
+    started without it. Start both with `mesh-ctl rathena start`, also at boot, or name the library in `LD_PRELOAD` in \
+    your own service units. The library has no effect on a server that is linked statically to its database client.
+    """)
+
+  package static let savesUnjudged: ErrorCode = ErrorCode(
+    "M462", "saves need a decision", "the bridge cannot tell whether the saves of {owners} are their newest",
+    help: "mesh-ctl bridge saves", severity: .degraded,
+    """
+    A host has saves of a stay that the bridge has no record of. This happens if all disks with the bridge's state were \
+    full or lost, or after a bridge of an earlier release. The mesh keeps the saves, and these players cannot log in \
+    unless only a volunteer has reported the stay. `mesh-ctl bridge saves --write all` writes the saves of your own \
+    hosts. For a volunteer's saves, name the account if you trust that host. `--discard` gives saves up.
+    """)
+
+  package static let homeSQLFailed: ErrorCode = ErrorCode(
+    "M463", "SQL error at home", "a statement of the char-server or the login-server has failed: {reason}",
+    help: "mesh-ctl rathena check {folder}", severity: .notice,
+    """
+    The statement was not part of a save, so the mesh does not repeat it. It may belong to a guild, a party, a mail or a \
+    login. The server's log has the whole statement. The notice ends after a minute without errors.
+    """)
+
+  package static let nothingKept: ErrorCode = ErrorCode(
+    "M464", "no such saves", "this host keeps no saves {what}", help: "mesh-ctl bridge saves",
+    """
+    Run the command on the serving bridge, with an account or guild that `mesh-ctl bridge saves` lists. `--write` is only \
+    for saves that need a decision, and `all` leaves out those of volunteers. The bridge repeats rejected saves by itself.
+    """)
+}

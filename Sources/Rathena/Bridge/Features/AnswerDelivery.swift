@@ -1,0 +1,83 @@
+import RathenaProtocol
+import Wire
+
+/// Brings `KeptAnswers` to their players, and keeps the firewall's ledger and the database's escrow in step.
+enum AnswerDelivery {
+  private static let guildCreated: UInt16 = 0x3830
+
+  static func receive(announcement: RelayMessage, from stream: Downstream, _ parts: inout BridgeParts) {
+    guard let row = parts.presence.row(character: announcement.actor), row.reign == stream.reign else { return }
+    parts.answers.expect(announcement.body.withUnsafeBytes(Command.of), for: row.player)
+  }
+
+  /// True if the char-server's frame is kept, and must not be forwarded.
+  static func takes(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    guard let answer = parts.answers.keep(frame, &step) else { return false }
+    endEscrow(of: [answer], parts, &step)
+    if let stream = server(of: answer.player, parts) { send(answer, to: stream, &parts, &step) }
+    return true
+  }
+
+  /// A volunteer could withhold its own mark, and would find the attachment in the mail again after a takeover.
+  static func noteForwarded(attachment: Frame, to row: PresenceRow, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard parts.settings.isDatabaseReplicated, parts.policy.isVolunteer(row.reign.host) else { return }
+    _ = StoredMail.endOfEscrow(for: attachment, of: row.player)?.asFrame(.toCharServer) {
+      parts.backend.upstream.submit($0, stream: nil, reign: row.reign, shards: parts.backend.shards, &step)
+    }
+  }
+
+  /// Also on each new link, before which the database has put unmarked attachments back.
+  static func endEscrow(of answers: [KeptAnswer], _ parts: BridgeParts, _ step: inout Step) {
+    guard parts.settings.isDatabaseReplicated else { return }
+    for answer in answers {
+      guard let mark = answer.frame.asFrame(.toMapServer, { StoredMail.endOfEscrow(for: $0, of: answer.player) }) ?? nil
+      else { continue }
+      step.sendUp(upTo: mark.count) { $0.append(mark) }
+    }
+  }
+
+  /// Follows the entry frame.
+  static func playerEnters(_ player: PlayerKey, at stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step) {
+    for answer in parts.answers.waiting(for: player.character) {
+      // A login begins a new record of the player's companions.
+      answer.frame.asFrame(step.dialect.toMapServer) {
+        if $0.command != guildCreated { parts.policy.learn(answer: $0, for: player, &step) }
+      }
+      send(answer, to: stream, &parts, &step)
+    }
+  }
+
+  /// These map-servers may have lost answers with their previous link.
+  static func serversJoin(_ streams: [StreamID], _ parts: inout BridgeParts, _ step: inout Step) {
+    for answer in streams.isEmpty ? [] : parts.answers.all {
+      guard let stream = server(of: answer.player, parts), streams.contains(stream.id) else { continue }
+      send(answer, to: stream, &parts, &step)
+    }
+  }
+
+  /// True if the map-server's frame is a receipt, which ends at the bridge.
+  static func takes(receipt frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    guard let number = VariableMark.answer.value(in: frame), let character = try? frame.subject().character else {
+      return false
+    }
+    // The host must keep the receipt until no later bridge can find the answer.
+    if parts.answers.noteReceipt(number, of: character, &step) { step.effects.awaitingCommit.append(sender.host) }
+    return true
+  }
+
+  private static func server(of player: PlayerKey, _ parts: BridgeParts) -> Downstream? {
+    guard let row = parts.presence.row(account: player.account), row.player == player, row.state == .playing else {
+      return nil
+    }
+    return parts.backend.shards.servingStream(of: row.reign).flatMap { parts.backend.servers[$0] }
+  }
+
+  private static func send(_ answer: KeptAnswer, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
+  {
+    guard stream.hasRelay else { return }
+    step.relay(answer.message, to: [stream.id])
+    guard answer.host != stream.reign.host else { return }
+    parts.gate.book(answer, to: stream.reign.host, &step)
+    parts.answers.noteSent(answer, to: stream.reign.host, &step)
+  }
+}

@@ -1,0 +1,95 @@
+import RathenaProtocol
+import Wire
+
+/// Answers of the char-server that carry value, from their request until a map-server's receipt. See "Answers with value" in
+/// `docs/internals/rathena-link.md`.
+struct KeptAnswers {
+  /// Beyond these, an answer goes only to the map-server that has its player at that moment.
+  private static let (limitPerPlayer, byteLimit): (Int, Int) = (64, 16 << 20)
+  /// Keeps the number of entries in the bridge's state at 16,384.
+  private static let leastCost: Int = 1 << 10
+  /// With a number for the mail or the auction, these return nothing.
+  private static let confirmations: [UInt16] = [0x384d, 0x3851]
+
+  /// By account: the answers that an extension has announced.
+  private var awaited: NewestEntries<UInt32, [(command: UInt16, player: PlayerKey)]> = NewestEntries(
+    atLeast: Presence.limit)
+  /// The accounts of those characters.
+  private var accounts: NewestEntries<UInt32, UInt32> = NewestEntries(atLeast: Presence.limit)
+  /// By character, in the order of their numbers.
+  private var answers: [UInt32: [KeptAnswer]] = [:]
+  private var cost: Int = 0
+  private var lastNumber: UInt64 = 0
+
+  var all: [KeptAnswer] { answers.values.joined().sorted { $0.number < $1.number } }
+
+  func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
+
+  mutating func restore(_ answer: KeptAnswer) {
+    let others = waiting(for: answer.player.character)
+    guard !others.contains(where: { $0.number == answer.number }) else { return }
+    answers[answer.player.character] = (others + [answer]).sorted { $0.number < $1.number }
+    cost += max(answer.frame.count, KeptAnswers.leastCost)
+    lastNumber = max(lastNumber, answer.number)
+  }
+
+  mutating func expect(_ command: UInt16, for player: PlayerKey) {
+    guard FrameCatalogue.beneficiary(of: command) != nil else { return }
+    let earlier = (awaited[player.account] ?? []).suffix(KeptAnswers.limitPerPlayer - 1)
+    awaited.set(earlier + [(command, player)], for: player.account)
+    accounts.set(player.account, for: player.character)
+  }
+
+  /// The char-server has let the account in, so it will not answer earlier requests. An entry's loads use the same frames.
+  mutating func forgetRequests(of account: UInt32) { if awaited[account] != nil { awaited.set([], for: account) } }
+
+  /// Nil unless the frame is an announced answer, which is kept from now on.
+  mutating func keep(_ frame: Frame, _ step: inout Step) -> KeptAnswer? {
+    guard let player = takeRequest(answeredBy: frame),
+      !KeptAnswers.confirmations.contains(frame.command) || (try? frame.u32(at: 4)) == 0
+    else { return nil }
+    guard cost < KeptAnswers.byteLimit, waiting(for: player.character).count < KeptAnswers.limitPerPlayer,
+      frame.count <= KeptAnswer.frameLimit
+    else {
+      step.hitLimit(.keptAnswers)
+      return nil
+    }
+    // A map-server remembers the numbers of earlier bridges too.
+    let answer = KeptAnswer(number: max(lastNumber + 1, step.now.wall), player: player, frame: Array(frame.bytes))
+    restore(answer)
+    step.effects.answers.append((answer.number, answer))
+    return answer
+  }
+
+  private mutating func takeRequest(answeredBy frame: Frame) -> PlayerKey? {
+    let ids: PlayerIDs
+    switch FrameCatalogue.beneficiary(of: frame.command) {
+    case .account(let offset): ids = PlayerIDs(account: try? frame.u32(at: offset))
+    case .character(let offset): ids = PlayerIDs(character: try? frame.u32(at: offset))
+    case nil: return nil
+    }
+    guard let account = ids.account ?? ids.character.flatMap({ accounts[$0] }), var requests = awaited[account],
+      let index = requests.firstIndex(where: { $0.command == frame.command && ids.names($0.player) })
+    else { return nil }
+    defer { awaited.set(requests, for: account) }
+    return requests.remove(at: index).player
+  }
+
+  mutating func noteSent(_ answer: KeptAnswer, to host: HostID, _ step: inout Step) {
+    guard let index = answers[answer.player.character]?.firstIndex(where: { $0.number == answer.number }) else {
+      return
+    }
+    answers[answer.player.character]?[index].host = host
+    step.effects.answers.append((answer.number, answers[answer.player.character]?[index]))
+  }
+
+  /// False for a repeated receipt.
+  mutating func noteReceipt(_ number: UInt64, of character: UInt32, _ step: inout Step) -> Bool {
+    var rest = waiting(for: character)
+    guard let index = rest.firstIndex(where: { $0.number == number }) else { return false }
+    cost -= max(rest.remove(at: index).frame.count, KeptAnswers.leastCost)
+    answers[character] = rest.isEmpty ? nil : rest
+    step.effects.answers.append((number, nil))
+    return true
+  }
+}

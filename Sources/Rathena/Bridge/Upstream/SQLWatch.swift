@@ -1,0 +1,105 @@
+import DequeModule
+import RathenaProtocol
+import Wire
+
+/// Surrounds saves with `SQLMarker`s on one connection, and pairs the answers with the saves.
+struct SQLWatch {
+  /// What one server has made of a save.
+  struct Report {
+    let target: SaveTarget
+    let ticket: UInt32
+    let outcome: SQLMarker.Outcome
+  }
+
+  private struct Question {
+    let target: SaveTarget
+    let ticket: UInt32
+    /// The first request after the save.
+    let request: UInt64
+    var deadline: UInt64?
+  }
+
+  /// The char-server drops `##` variables while it has no login-server.
+  static let silence: SQLFailure = SQLFailure(number: 0, table: "", message: "the login-server does not answer")
+  /// From the moment at which the char-server has passed the variables on.
+  private static let loginPatience: UInt64 = Nanoseconds.seconds(10)
+  /// rAthena inserts cooldowns without deleting the stored ones, so a repeated save meets its own rows.
+  private static let (saveCooldowns, duplicateKey): (UInt16, UInt32) = (0x2b15, 1_062)
+
+  private var open: [SQLMarker.Server: Deque<Question>] = [:]
+  private var lastTicket: UInt32 = 0
+  /// The servers that run without the library.
+  private(set) var unwatched: Set<SQLMarker.Server> = []
+  /// The latest error outside a save.
+  private(set) var strayFailure: (failure: SQLFailure, at: UInt64)?
+
+  /// The last request whose answer counts as a proof.
+  func limit(_ settled: UInt64) -> UInt64 {
+    open.values.reduce(settled) { min($0, $1.first.map { $0.request - 1 } ?? .max) }
+  }
+
+  /// Finds out which servers have the library.
+  func greet(_ step: inout Step) { mark(.after, SQLMarker.Server.allCases, ticket: 0, &step) }
+
+  /// The servers to ask about a save. Even without the library, the login-server's answer shows that it has the variables.
+  /// A value that contains `##` only causes a needless question.
+  ///
+  /// - Parameter isSuspect: an earlier save of the target may be repeated, so this one must be followed too.
+  func servers(writing save: Frame, isSuspect: Bool) -> [SQLMarker.Server] {
+    let isShared =
+      save.command == Command.saveRegistry
+      && save.bytes.dropFirst(VariableChange.headerSize).firstRange(of: "##".utf8) != nil
+    return isShared ? [.char, .login] : isSuspect || !unwatched.contains(.char) ? [.char] : []
+  }
+
+  /// `send` sends the save. Returns the ticket of its reports, one from each server.
+  mutating func ask(
+    _ servers: [SQLMarker.Server], about target: SaveTarget, provenBy request: UInt64, _ step: inout Step,
+    send: (inout Step) -> Void
+  ) -> UInt32 {
+    lastTicket = lastTicket % (SQLMarker.ticketLimit - 1) + 1
+    mark(.before, servers, ticket: lastTicket, &step)
+    send(&step)
+    mark(.after, servers, ticket: lastTicket, &step)
+    for server in servers {
+      open[server, default: []].append(Question(target: target, ticket: lastTicket, request: request))
+    }
+    return lastTicket
+  }
+
+  private func mark(_ side: SQLMarker.Side, _ servers: [SQLMarker.Server], ticket: UInt32, _ step: inout Step) {
+    for server in servers { step.sendUp(upTo: SQLMarker.size, SQLMarker(side, server, ticket: ticket).write) }
+  }
+
+  mutating func read(_ answer: Frame, to marker: SQLMarker, at time: UInt64) -> [Report] {
+    guard var outcome = try? SQLMarker.outcome(in: answer) else { return [] }
+    if outcome == .unknown { unwatched.insert(marker.server) } else { unwatched.remove(marker.server) }
+    if marker.side == .before, case .failed(let failure) = outcome { strayFailure = (failure, time) }
+    guard marker.side == .after, open[marker.server]?.contains(where: { $0.ticket == marker.ticket }) == true else {
+      return []
+    }
+    let skipped = giveUp(on: marker.server) { $0.ticket != marker.ticket }
+    guard let question = open[marker.server]?.popFirst() else { return skipped }
+    if marker.server == .char, let index = open[.login]?.lastIndex(where: { $0.ticket == marker.ticket }) {
+      open[.login]?[index].deadline = time &+ SQLWatch.loginPatience
+    }
+    if question.target.command == SQLWatch.saveCooldowns, case .failed(let failure) = outcome,
+      failure.number == SQLWatch.duplicateKey
+    {
+      outcome = .clean
+    }
+    return skipped + [Report(target: question.target, ticket: question.ticket, outcome: outcome)]
+  }
+
+  /// The questions that the login-server has left unanswered.
+  mutating func expire(at time: UInt64) -> [Report] { giveUp(on: .login) { $0.deadline ?? .max <= time } }
+
+  private mutating func giveUp(on server: SQLMarker.Server, while isLost: (Question) -> Bool) -> [Report] {
+    var reports: [Report] = []
+    while let question = open[server]?.first, isLost(question) {
+      open[server]?.removeFirst()
+      reports.append(Report(target: question.target, ticket: question.ticket, outcome: .failed(SQLWatch.silence)))
+    }
+    return reports
+  }
+}

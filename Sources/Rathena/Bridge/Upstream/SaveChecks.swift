@@ -1,0 +1,98 @@
+import RathenaProtocol
+import Wire
+
+/// Sends saves so that the database's errors become known, and repeats the rejected ones. See "Rejected saves" in
+/// `docs/internals/rathena-link.md`.
+struct SaveChecks {
+  /// Per second, so that a broken table leaves the char-server time for other work.
+  private static let retriedTargets: Int = 64
+
+  private let settings: MultiplexerSettings
+  private(set) var watch: SQLWatch = SQLWatch()
+  private(set) var unwritten: UnwrittenSaves = UnwrittenSaves()
+
+  init(settings: MultiplexerSettings) { self.settings = settings }
+
+  var hasRoom: Bool { unwritten.bytes < settings.waitingLimit }
+  var hasRejections: Bool { !unwritten.rejections.isEmpty }
+
+  func isRejected(_ target: SaveTarget) -> Bool { unwritten.rejections[target] != nil }
+
+  /// Whether a report is missing that can come after the answer to the player's final save.
+  func awaitsReport(on player: PlayerKey) -> Bool {
+    [Command.saveCharacter, Command.saveRegistry].map { SaveTarget($0, of: player.character) }.contains {
+      unwritten.count(of: $0) > 0 && !isRejected($0)
+    }
+  }
+
+  /// Whether the answer loads something that is older than a rejected save.
+  func isOutdated(_ answer: Frame, for player: PlayerKey) -> Bool {
+    switch answer.command {
+    case Command.storage: isRejected(SaveTarget(Command.saveStorage, of: player.character))
+    case Command.registry: isRejected(SaveTarget(Command.saveRegistry, of: player.character))
+    default: false
+    }
+  }
+
+  func connectionReady(_ step: inout Step) { if settings.checksSaves { watch.greet(&step) } }
+
+  mutating func connectionLost() {
+    watch = SQLWatch()
+    unwritten.connectionLost()
+  }
+
+  /// The hosts resend their saves to the next bridge.
+  mutating func stopServing() { unwritten = UnwrittenSaves() }
+
+  /// Sends any frame, and follows it if it is a save.
+  mutating func send(
+    _ frame: Frame, stream: StreamID?, reigns: [Reign], _ requests: inout UpstreamRequests, _ link: UpstreamLink,
+    _ step: inout Step
+  ) {
+    let target = settings.checksSaves && !settings.breaks(.rejectionIgnored) ? SaveTarget(frame) : nil
+    let servers = target.map { watch.servers(writing: frame, isSuspect: unwritten.count(of: $0) > 0) } ?? []
+    guard let target, !servers.isEmpty else {
+      return requests.send(frame, stream: stream, reign: reigns[0], on: link, &step)
+    }
+    let ticket = watch.ask(servers, about: target, provenBy: requests.asked + 1, &step) {
+      requests.send(frame, stream: stream, reign: reigns[0], on: link, &$0)
+    }
+    unwritten.noteSent(frame, to: target, of: reigns, ticket: ticket, reports: servers.count)
+  }
+
+  mutating func read(_ answer: Frame, to marker: SQLMarker, now: Now, identify: (PlayerIDs) -> PlayerKey?)
+    -> [UnwrittenSaves.Change]
+  {
+    watch.read(answer, to: marker, at: now.monotonic).compactMap { unwritten.note($0, now: now, identify: identify) }
+  }
+
+  mutating func expire(now: Now, identify: (PlayerIDs) -> PlayerKey?) -> [UnwrittenSaves.Change] {
+    watch.expire(at: now.monotonic).compactMap { unwritten.note($0, now: now, identify: identify) }
+  }
+
+  mutating func discard(_ target: SaveTarget) { unwritten.remove(target) }
+
+  /// Once a second.
+  mutating func retry(presence: Presence, _ requests: inout UpstreamRequests, _ link: UpstreamLink, _ step: inout Step)
+  {
+    var (size, watch) = (0, watch)
+    defer { self.watch = watch }
+    for target in unwritten.due(at: step.time).prefix(SaveChecks.retriedTargets) where size < settings.flushSlice {
+      let row = unwritten.rejections[target]?.player.flatMap { presence.row(account: $0.account) }
+      size += unwritten.retry(target) { save in
+        var bytes = written(save.frameSize, save.write)
+        // The char-server surely writes an offline character only from a final save.
+        if target.command == Command.saveCharacter { bytes[SaveFrame.finalOffset] = row?.state == .playing ? 0 : 1 }
+        let asked = bytes.asFrame(.toCharServer) { frame in
+          let servers = watch.servers(writing: frame, isSuspect: true)
+          let ticket = watch.ask(servers, about: target, provenBy: requests.asked + 1, &step) {
+            requests.send(frame, stream: nil, reign: nil, on: link, &$0)
+          }
+          return (ticket, servers.count)
+        }
+        guard let asked else { preconditionFailure("a kept save is a frame") }
+        return asked
+      }
+    }
+  }
+}

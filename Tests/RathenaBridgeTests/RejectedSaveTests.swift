@@ -1,0 +1,214 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+private let trigger = SQLFailure(number: 1_449, table: "char", message: "no such definer")
+
+extension Rig {
+  /// Plays home's servers for all frames that they have been sent. Returns the saves that the database has accepted.
+  @discardableResult
+  fileprivate mutating func work(
+    without absent: SQLMarker.Server? = nil, hasLibrary: Bool = true, failure: ([UInt8]) -> SQLFailure? = { _ in nil }
+  ) -> [[UInt8]] {
+    var (accepted, last): ([[UInt8]], SQLFailure?) = ([], nil)
+    while !upstream.isEmpty {
+      let frame = upstream.removeFirst()
+      if let marker = frame.withUnsafeBytes(SQLMarker.init), marker.server != absent {
+        var answer = marker.answer(last.take())
+        if !hasLibrary { answer[14] = 0 }
+        down(answer)
+      } else if SaveKind.isKept(frame.command) {
+        last = failure(frame)
+        if last == nil { accepted.append(frame) }
+        if frame.command == Command.saveCharacter, frame[SaveFrame.finalOffset] == 1 {
+          down([0x21, 0x2b] + frame[4..<12])
+        }
+      } else if frame.command == Command.keepalive {
+        down([0x24, 0x2b])
+      } else if frame.command == Command.changeServer {
+        down(Made.changeAnswer(frame))
+      }
+    }
+    return accepted
+  }
+
+  fileprivate mutating func tick(after seconds: UInt64 = 3) {
+    pass(Nanoseconds.seconds(seconds))
+    handle(.probeServers)
+  }
+}
+
+@Suite struct RejectedSaveTests {
+  private let player: Person = .visitor
+  private let other: Person = .other
+
+  private func stage() -> Rig {
+    var rig = Rig.trustStage(class: 0) { $0.checksSaves = true }
+    for person in [player, other] { rig.login(person) }
+    rig.forget()
+    return rig
+  }
+
+  private func rejected(_ save: [UInt8], for failure: SQLFailure = trigger) -> Rig {
+    var rig = stage()
+    rig.send(save)
+    rig.work { _ in failure }
+    return rig
+  }
+
+  @Test func aRejectedFinalSaveHoldsTheLoginUntilItIsWritten() {
+    var rig = rejected(player.save(final: true))
+    #expect(rig.multiplexer.keptSaves.map(\.failure) == [trigger])
+    #expect(rig.multiplexer.keptTargets(of: Rig.reign(2)) == [SaveTarget(Command.saveCharacter, of: player.character)])
+    rig.handle(.door(player.door, .closed))
+    #expect(rig.row(player.key)?.reign == Rig.reign(2))
+    rig.handle(.door(Made.doorID(99), .enter(Made.doorPlayer(1, loginID1: 78))))
+    rig.tick()
+    #expect(rig.work { _ in trigger }.isEmpty && rig.doors.isEmpty)
+    rig.forget()
+    rig.tick()
+    #expect(rig.work() == [player.save(final: true)])
+    #expect(rig.doors.map(\.verdict) == [.route(Rig.reign(2), map: Made.map("map2"))])
+    #expect(!rig.multiplexer.hasKeptSaves && rig.row(player.key) == nil && rig.taken.last?.reign == Rig.reign(2))
+  }
+
+  @Test func otherPlayersSaveAndLeaveMeanwhile() {
+    var rig = rejected(player.save())
+    rig.send(other.save(final: true))
+    #expect(rig.work() == [other.save(final: true)])
+    #expect(rig.row(other.key) == nil && rig.multiplexer.keptSaves.map(\.owner) == [player.account])
+    #expect(!rig.taken.isEmpty)
+  }
+
+  @Test func aNewerSaveSupersedesTheRejectedOne() {
+    var rig = rejected(player.save())
+    rig.send(player.save(partner: 0))
+    rig.work()
+    rig.tick()
+    #expect(rig.work().isEmpty && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test(arguments: ["coins", "keys"]) func aRepetitionNeverUndoesALaterChangeOfAVariable(later: String) {
+    let changes = [player.variable("coins", 1), player.variable("coins", 2), player.variable(later, 3)]
+    var rig = stage()
+    for change in changes { rig.send(change) }
+    rig.work { $0 == changes[1] ? trigger : nil }
+    rig.tick()
+    #expect(rig.work() == changes.suffix(later == "coins" ? 1 : 2) && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test func aCrossingWaitsForTheRejectedSave() {
+    var rig = stage()
+    rig.send(player.save())
+    rig.send(Made.changeServer(player.key, map: "map1", address: Made.door(1)))
+    rig.work { _ in trigger }
+    rig.handle(.door(player.door, ReEntryTests.reenter(.crossing, from: Rig.reign(2))))
+    #expect(rig.send(Made.authRequest(player.key), from: 1) == .refused(.notHere) && rig.doors.isEmpty)
+    #expect(rig.presence.contains(.holder(character: player.character, Rig.reign(2))))
+    rig.tick()
+    #expect(rig.work().count == 1)
+    #expect(rig.doors.map(\.verdict) == [.route(Rig.reign(1), map: Made.map("map1"))])
+  }
+
+  @Test func anEntryThatHasOvertakenTheRejectionIsRefused() {
+    var rig = stage()
+    rig.send(player.save(final: true))
+    #expect(rig.send(Made.authRequest(player.key), from: 1) == .passed)
+    rig.work { _ in trigger }
+    rig.down(player.entry())
+    #expect(rig.commandsDown(StreamID(1)) == [Command.authRefused])
+  }
+
+  @Test func aStorageIsNotLoadedOverItsRejectedSave() {
+    var rig = rejected(Made.saveStorage(player.key, table: 3, item: 501))
+    #expect(rig.readers(of: Made.storageAnswer(player.key, table: 3, item: 502)).isEmpty)
+  }
+
+  @Test(arguments: [true, false]) func onlyAServerWithTheLibraryShowsTheCure(hasLibrary: Bool) {
+    var rig = rejected(player.save())
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    rig.tick()
+    rig.work(hasLibrary: hasLibrary)
+    #expect(rig.multiplexer.hasKeptSaves != hasLibrary && rig.multiplexer.unwatchedServers.isEmpty == hasLibrary)
+  }
+
+  @Test(arguments: [true, false])
+  func aLoginVariableIsRepeatedUntilTheLoginServerHasAnswered(hasAnswered: Bool) {
+    var rig = stage()
+    rig.send(player.variable("##CASH"))
+    rig.tick()
+    rig.work(without: hasAnswered ? nil : .login)
+    #expect(rig.taken.isEmpty != hasAnswered)
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    #expect(rig.upstream.contains(player.variable("##CASH")) != hasAnswered)
+  }
+
+  @Test(arguments: [true, false]) func aLoginVariableOutlastsAnOutageOfTheLoginServer(hasLibrary: Bool) {
+    var rig = stage()
+    rig.send(player.variable("##CASH"))
+    rig.work(without: .login, hasLibrary: hasLibrary)
+    rig.tick(after: 10)
+    #expect(rig.multiplexer.keptSaves.map(\.failure?.message) == ["the login-server does not answer"])
+    rig.tick()
+    #expect(rig.work(hasLibrary: hasLibrary) == [player.variable("##CASH")] && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test func aRowOutlastsTheReportsOnItsSaves() {
+    var rig = stage()
+    rig.send(player.save(final: true))
+    rig.down(Made.saveAnswer(player.key))
+    #expect(rig.row(player.key) != nil)
+    rig.down(SQLMarker(.after, .char, ticket: 1).answer(nil))
+    #expect(rig.row(player.key) == nil)
+  }
+
+  /// A host of an earlier release has had no acknowledgement since the rejection.
+  @Test func theNextBridgeRepeatsOnlyTheRejectedSaves() {
+    var rig = stage()
+    rig.handle(.written(Rig.reign(2), sequence: 50, except: [SaveTarget(Command.saveCharacter, of: player.character)]))
+    #expect(rig.send(player.save()) == .passed && rig.send(other.save()) == .withheld)
+  }
+
+  @Test func aLockedRowIsNotTriedAgainSoon() {
+    var rig = rejected(player.save(), for: SQLFailure(number: 1_205, table: "char", message: "timeout"))
+    rig.tick(after: 30)
+    #expect(rig.work().isEmpty && rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test(arguments: [1_062, 1_146] as [UInt32]) func repeatedCooldownsAreNoRejection(error: UInt32) {
+    let cooldowns = Made.frame(0x2b15, size: 30, [4: player.account, 8: player.character], u16: [12: 1])
+    let rig = rejected(cooldowns, for: SQLFailure(number: error, table: "skillcooldown", message: "no"))
+    #expect(rig.multiplexer.hasKeptSaves == (error != 1_062))
+  }
+
+  @Test func theOperatorCanGiveASaveUp() {
+    var rig = rejected(player.save(final: true))
+    rig.handle(.door(player.door, .closed))
+    rig.handle(.keptSaves(.discard(owner: player.account)))
+    rig.tick()
+    #expect(rig.work().isEmpty && rig.row(player.key) == nil && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test(arguments: [LinkRevision.homes, .keptSaves])
+  func noAcknowledgementCoversARejectedSave(revision: LinkRevision) {
+    var rig = BridgeRig(checksSaves: true) { $0.admit(2, .host, class: 0, revision: revision) }
+    rig.startMapServer()
+    rig.up(Made.authRequest(player.key))
+    rig.down(player.entry())
+    _ = rig.effects.takeToHosts()
+    rig.up(player.save(final: true))
+    rig.down(Made.saveAnswer(player.key))
+    rig.down(SQLMarker(.after, .char, ticket: 1).answer(trigger))
+    let exceptions: [[SaveTarget]] = rig.effects.takeToHosts().compactMap { bytes in
+      bytes.withUnsafeBytes {
+        if case .taken(_, _, let targets)? = try? CharLinkMessage.FromBridge($0) { targets } else { nil }
+      }
+    }
+    #expect(exceptions == (revision == .homes ? [] : [[SaveTarget(Command.saveCharacter, of: player.character)]]))
+  }
+}
