@@ -24,6 +24,8 @@ struct DatabaseOutageTests {
       let end = LabClock.now + (game.options.isFull ? 60 : 0)
       try winAndLeave(players)
       try awaitWarning()
+      // This also makes a server meet the outage, if the bridge has closed its link before the first save.
+      try expectNoEntry(of: players[0])
       try game.loop.run(for: end - LabClock.now)
       // The new node must not hand the saves to the char-server.
       try Host.stopNodes(of: [mesh.home])
@@ -35,10 +37,7 @@ struct DatabaseOutageTests {
       try mesh.rathena.query("SET GLOBAL read_only = 1")
       try winAndLeave(players)
       try awaitWarning()
-      game.loop.patience = 5
-      defer { game.loop.patience = GameLoop.patience }
-      guard (try? players[0].logIn()) == nil else { throw LabError("the player has entered with older data") }
-      players[0].disconnect()
+      try expectNoEntry(of: players[0])
       try mesh.rathena.query("SET GLOBAL read_only = 0")
     }
     // The char-server makes no query during this outage, so it does not notice it.
@@ -73,6 +72,13 @@ struct DatabaseOutageTests {
       }
       guard try !hasWarning() else { throw LabError("`status` still reports the outage") }
     }
+  }
+
+  private func expectNoEntry(of player: GameClient) throws {
+    game.loop.patience = 5
+    defer { game.loop.patience = GameLoop.patience }
+    guard (try? player.logIn()) == nil else { throw LabError("the player has entered with older data") }
+    player.disconnect()
   }
 
   /// Home loses the map-server of its shard during the outage, and tries to start another one.

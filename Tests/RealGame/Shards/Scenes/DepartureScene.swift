@@ -292,11 +292,12 @@ final class DepartureScene: ShardScene {
   // MARK: Players
 
   /// Has a mail whose number is the character's, a completed achievement, and a save point in Geffen.
-  static func traveller(_ cast: ShardCast) throws -> GameClient {
+  static func traveller(_ cast: ShardCast, zeny: Int? = nil) throws -> GameClient {
     let ann = try cast.stage.newPlayer(
       .init(place: start, group: ShardCast.administrator, items: [pebble: 10, wing: 10]) { id in
         """
         UPDATE `char` SET save_map = 'geffen', save_x = 119, save_y = 59 WHERE char_id = \(id);
+        \(zeny.map { "UPDATE `char` SET zeny = \($0) WHERE char_id = \(id);" } ?? "")
         INSERT INTO skill (char_id, id, lv, flag) VALUES (\(id), \(teleport), 2, 3);
         INSERT INTO achievement SET char_id = \(id), id = \(achievement), completed = NOW();
         INSERT INTO mail SET id = \(id), dest_id = \(id), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2, zeny = \(gift);

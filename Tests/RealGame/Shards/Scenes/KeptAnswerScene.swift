@@ -42,7 +42,8 @@ final class KeptAnswerScene: ShardScene {
         }
       },
       ShardRow("full", "an attachment for a player who has reached the zeny limit meanwhile") { cast in
-        let ann = try DepartureScene.traveller(cast)
+        // Rich from the start, because the firewall quarantines a volunteer that creates so much zeny.
+        let ann = try DepartureScene.traveller(cast, zeny: Int(Int32.max) - 20_000)
         let request = try DepartureScene.Action.collect.packet(of: ann)
         if cast.mesh != nil {
           try DepartureScene.withoutCharServer(cast) {

@@ -125,7 +125,8 @@ final class OutageScene: ShardScene {
             try mesh.pin(shard, to: mesh.hosts[1])
           }
         }
-        try cast.ask(bob, "store")
+        // Bob may still be re-entering after the move.
+        _ = try bob.insist("store")
         let query = "SELECT CONCAT(varname, ' = ', value) FROM mapreg WHERE varname = '$Parity_Away'"
         try cast.stage.loop.wait(for: "the row in mapreg", every: 0.3) { try !cast.stage.rathena.query(query).isEmpty }
         return try cast.stage.rathena.query(query).joined()
