@@ -60,6 +60,13 @@ package struct PackedFrame: Equatable, Sendable {
 extension UnsafeRawBufferPointer {
   package func withoutZerosAtEnd(keeping least: Int = 0) -> UnsafeRawBufferPointer {
     var end = count
+    // Most of a save is empty item slots.
+    while end >= least + 128 {
+      var bits: UInt64 = 0
+      for word in 0..<16 { bits |= loadUnaligned(fromByteOffset: end &- 128 &+ 8 &* word, as: UInt64.self) }
+      guard bits == 0 else { break }
+      end -= 128
+    }
     while end >= least + 8, loadUnaligned(fromByteOffset: end - 8, as: UInt64.self) == 0 { end -= 8 }
     while end > least, self[end - 1] == 0 { end -= 1 }
     return UnsafeRawBufferPointer(rebasing: self[..<end])

@@ -21,7 +21,12 @@ package struct MessageQueue {
 
   package init() {}
 
-  package var first: [UInt8]? { entries.first.map { $0.start + repeatElement(0, count: $0.size - $0.start.count) } }
+  package var first: [UInt8]? {
+    guard let entry = entries.first else { return nil }
+    var message = [UInt8](repeating: 0, count: entry.size)
+    message.replaceSubrange(entry.start.indices, with: entry.start)
+    return message
+  }
 
   /// False when there is no room.
   package mutating func append(_ message: UnsafeRawBufferPointer, limit: Int = usualLimit) -> Bool {

@@ -63,7 +63,7 @@ enum WorldEvent {
   case start(Int32)
   case sample
   case end(machine: Int32, life: UInt32)
-  case whole(WholeEvent)
+  indirect case whole(WholeEvent)
 }
 
 /// A world: machines, wires and time. Everything that happens is an element of one queue, ordered by time, then by

@@ -11,6 +11,16 @@ package final class ByteDisk: StoreReading {
     var current: [UInt8] = []
     var dirty: Set<Int> = []
     var reserved = 0
+
+    /// Copies only what has changed, because sharing the buffer would make the next write copy the whole file.
+    func sync() {
+      durable += current[min(durable.count, current.count)...]
+      for sector in dirty {
+        let range = (sector * sectorSize..<(sector + 1) * sectorSize).clamped(to: current.indices)
+        durable.replaceSubrange(range, with: current[range])
+      }
+      dirty.removeAll()
+    }
   }
 
   private enum Change {
@@ -86,8 +96,7 @@ package final class ByteDisk: StoreReading {
         node.dirty.removeAll()
         return 5
       }
-      node.durable = node.current
-      node.dirty.removeAll()
+      node.sync()
     case .rename(let file, let target):
       guard let node = folder.removeValue(forKey: file.name) else { return missing }
       folder[target.name] = node
@@ -134,10 +143,7 @@ package final class ByteDisk: StoreReading {
 
   /// All that is written is there also after a crash.
   package func synchronize() {
-    for node in folder.values {
-      node.durable = node.current
-      node.dirty.removeAll()
-    }
+    for node in folder.values { node.sync() }
     changes.forEach(apply)
     changes.removeAll()
   }
