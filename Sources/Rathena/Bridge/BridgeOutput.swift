@@ -6,8 +6,6 @@ import Wire
 struct BridgeOutput {
   /// How often progress is written. A restarted bridge receives at most this much twice.
   private static let keepTakenPeriod: UInt64 = Nanoseconds.milliseconds(250)
-  /// What fits into one entry of the state. Beyond it, the shard's outbox keeps all saves.
-  private static let exceptionLimit: Int = 16_384
 
   var commitGate: CommitGate = CommitGate()
   /// Acknowledged sequences that are not yet in the bridge's state.
@@ -90,7 +88,8 @@ struct BridgeOutput {
     _ taken: MultiplexerEffects.Taken, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     let (owner, kept) = (multiplexer.owner(of: taken.reign.shard), multiplexer.keptTargets(of: taken.reign))
-    guard kept.count <= BridgeOutput.exceptionLimit else { return }
+    // Beyond the limit, the shard's outbox keeps all saves.
+    guard kept.count <= SaveTarget.listLimit else { return }
     if owner == taken.reign { unkept[taken.reign.shard] = (taken, kept) }
     let keeper = (multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host) ?? taken.reign.host
     guard kept.isEmpty || mesh.host(keeper).revision >= .keptSaves else { return }

@@ -36,18 +36,21 @@ enum SaveKeeping {
   static func tick(_ parts: inout BridgeParts, _ step: inout Step) {
     let changes = parts.backend.upstream.checks.expire(now: step.now, identify: parts.identifier)
     follow(changes, &parts, &step)
+    parts.sessions.reviewUnreported(&parts.backend, &step)
     parts.backend.upstream.retryRejected(presence: parts.presence, &step)
   }
 
   private static func follow(_ changes: [UnwrittenSaves.Change], _ parts: inout BridgeParts, _ step: inout Step) {
     for change in changes {
       switch change {
+      case .written(let target): parts.sessions.noteReport(on: target.owner, &parts.backend, &step)
       case .rejected(let player, let reign):
-        if let player { parts.sessions.retain(player, savedIn: reign, shards: parts.backend.shards, &step) }
+        guard let player else { continue }
+        parts.sessions.retain(player, savedIn: reign, shards: parts.backend.shards, &step)
+        parts.sessions.noteReport(on: player.character, &parts.backend, &step)
       case .cured(let reigns): parts.backend.upstream.release(reigns, shards: parts.backend.shards, &step)
       }
     }
-    parts.sessions.noteReports(&parts.backend, &step)
   }
 
   static func dropSuperseded(_ parts: inout BridgeParts, _ step: inout Step) {
@@ -113,9 +116,9 @@ extension Multiplexer {
   package func keptTargets(of reign: Reign) -> [SaveTarget] {
     guard hasKeptSaves else { return [] }
     let unwritten = parts.backend.upstream.checks.unwritten
-    let rejected = unwritten.rejections.keys.filter { unwritten.reigns(of: $0).contains(reign) }
+    let rejected = unwritten.rejectedTargets(of: reign)
     let unjudged = parts.sessions.unjudged.cases.values.flatMap(\.saves).filter { $0.reign == reign }.map(\.target)
-    return Set(rejected + unjudged).sorted()
+    return rejected.union(unjudged).sorted()
   }
 
   /// Home's servers that cannot report SQL errors.

@@ -3,8 +3,8 @@ package import Wire
 /// What a save changes: one kind of data of one character, account or guild. Saves of one target must stay in order.
 package struct SaveTarget: Hashable, Comparable, Sendable {
   package static let size: Int = 6
-  /// The most in one acknowledgement.
-  package static let listLimit: Int = 65_536
+  /// The most in one acknowledgement: what fits into one entry of the bridge's state.
+  package static let listLimit: Int = 16_384
 
   package let command: UInt16
   package let owner: UInt32

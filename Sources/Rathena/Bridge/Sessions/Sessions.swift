@@ -9,8 +9,8 @@ struct Sessions {
   var unjudged: UnjudgedSaves = UnjudgedSaves()
   /// Accounts whose rows only wait for the char-server to have their saves.
   private var loggingOut: Set<UInt32> = []
-  /// Final saves that the char-server has answered, and that the database may still turn out to have rejected.
-  private var unreported: [(player: PlayerKey, reign: Reign)] = []
+  /// By character: final saves that the char-server has answered, and that the database may still have rejected.
+  private var unreported: [UInt32: (player: PlayerKey, reign: Reign)] = [:]
   private(set) var departures: Departures = Departures()
   private(set) var logins: KnownLogins = KnownLogins()
   /// `DoorRequests` keeps the progress of each request in these two.
@@ -413,15 +413,21 @@ struct Sessions {
   mutating func finalSaveStored(of player: PlayerKey, from reign: Reign, _ backend: inout Backend, _ step: inout Step) {
     let expected = PresenceRow(player: player, reign: backend.shards.reignToday(reign), state: .leaving)
     guard presence.row(account: player.account) == expected else { return }
-    guard !backend.upstream.checks.awaitsReport(on: player) else { return unreported.append((player, reign)) }
+    guard !backend.upstream.checks.awaitsReport(on: player) else {
+      return unreported[player.character] = (player, reign)
+    }
     backend.shards.update(reign.shard) { $0.finalSaveAnsweredAt = step.time }
     remove(player.account, &backend, &step)
   }
 
-  mutating func noteReports(_ backend: inout Backend, _ step: inout Step) {
-    let waiting = unreported
-    unreported = []
-    for (player, reign) in waiting { finalSaveStored(of: player, from: reign, &backend, &step) }
+  mutating func noteReport(on character: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    guard let (player, reign) = unreported.removeValue(forKey: character) else { return }
+    finalSaveStored(of: player, from: reign, &backend, &step)
+  }
+
+  /// Reports are lost with the char-server's link.
+  mutating func reviewUnreported(_ backend: inout Backend, _ step: inout Step) {
+    for character in unreported.keys.sorted() { noteReport(on: character, &backend, &step) }
   }
 
   /// The player has gone offline, or to a map-server outside the mesh.

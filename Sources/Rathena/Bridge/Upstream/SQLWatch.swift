@@ -45,18 +45,23 @@ struct SQLWatch {
   /// A value that contains `##` only causes a needless question.
   ///
   /// - Parameter isSuspect: an earlier save of the target may be repeated, so this one must be followed too.
-  func servers(writing save: Frame, isSuspect: Bool) -> [SQLMarker.Server] {
+  private func servers(writing save: Frame, isSuspect: Bool) -> [SQLMarker.Server] {
     let isShared =
       save.command == Command.saveRegistry
       && save.bytes.dropFirst(VariableChange.headerSize).firstRange(of: "##".utf8) != nil
     return isShared ? [.char, .login] : isSuspect || !unwatched.contains(.char) ? [.char] : []
   }
 
-  /// `send` sends the save. Returns the ticket of its reports, one from each server.
+  /// `send` sends the save. Returns the ticket and the number of its reports, or nil if no server would report.
   mutating func ask(
-    _ servers: [SQLMarker.Server], about target: SaveTarget, provenBy request: UInt64, _ step: inout Step,
+    about save: Frame, to target: SaveTarget, isSuspect: Bool, provenBy request: UInt64, _ step: inout Step,
     send: (inout Step) -> Void
-  ) -> UInt32 {
+  ) -> (ticket: UInt32, reports: Int)? {
+    let servers = servers(writing: save, isSuspect: isSuspect)
+    guard !servers.isEmpty else {
+      send(&step)
+      return nil
+    }
     lastTicket = lastTicket % (SQLMarker.ticketLimit - 1) + 1
     mark(.before, servers, ticket: lastTicket, &step)
     send(&step)
@@ -64,7 +69,7 @@ struct SQLWatch {
     for server in servers {
       open[server, default: []].append(Question(target: target, ticket: lastTicket, request: request))
     }
-    return lastTicket
+    return (lastTicket, servers.count)
   }
 
   private func mark(_ side: SQLMarker.Side, _ servers: [SQLMarker.Server], ticket: UInt32, _ step: inout Step) {

@@ -44,20 +44,20 @@ struct SaveChecks {
   /// The hosts resend their saves to the next bridge.
   mutating func stopServing() { unwritten = UnwrittenSaves() }
 
-  /// Sends any frame, and follows it if it is a save.
+  /// Sends any frame, and follows it if it is a save. Returns the copy that it keeps, for the caller to share.
   mutating func send(
     _ frame: Frame, stream: StreamID?, reigns: [Reign], _ requests: inout UpstreamRequests, _ link: UpstreamLink,
     _ step: inout Step
-  ) {
-    let target = settings.checksSaves && !settings.breaks(.rejectionIgnored) ? SaveTarget(frame) : nil
-    let servers = target.map { watch.servers(writing: frame, isSuspect: unwritten.count(of: $0) > 0) } ?? []
-    guard let target, !servers.isEmpty else {
-      return requests.send(frame, stream: stream, reign: reigns[0], on: link, &step)
+  ) -> PackedFrame? {
+    guard settings.checksSaves, !settings.breaks(.rejectionIgnored), let target = SaveTarget(frame) else {
+      requests.send(frame, stream: stream, reign: reigns[0], on: link, &step)
+      return nil
     }
-    let ticket = watch.ask(servers, about: target, provenBy: requests.asked + 1, &step) {
+    let isSuspect = unwritten.count(of: target) > 0
+    let asked = watch.ask(about: frame, to: target, isSuspect: isSuspect, provenBy: requests.asked + 1, &step) {
       requests.send(frame, stream: stream, reign: reigns[0], on: link, &$0)
     }
-    unwritten.noteSent(frame, to: target, of: reigns, ticket: ticket, reports: servers.count)
+    return asked.map { unwritten.noteSent(frame, to: target, of: reigns, ticket: $0.ticket, reports: $0.reports) }
   }
 
   mutating func read(_ answer: Frame, to marker: SQLMarker, now: Now, identify: (PlayerIDs) -> PlayerKey?)
@@ -84,13 +84,11 @@ struct SaveChecks {
         // The char-server surely writes an offline character only from a final save.
         if target.command == Command.saveCharacter { bytes[SaveFrame.finalOffset] = row?.state == .playing ? 0 : 1 }
         let asked = bytes.asFrame(.toCharServer) { frame in
-          let servers = watch.servers(writing: frame, isSuspect: true)
-          let ticket = watch.ask(servers, about: target, provenBy: requests.asked + 1, &step) {
+          watch.ask(about: frame, to: target, isSuspect: true, provenBy: requests.asked + 1, &step) {
             requests.send(frame, stream: nil, reign: nil, on: link, &$0)
           }
-          return (ticket, servers.count)
         }
-        guard let asked else { preconditionFailure("a kept save is a frame") }
+        guard case let asked?? = asked else { preconditionFailure("a kept save is a frame, and is always followed") }
         return asked
       }
     }

@@ -40,13 +40,17 @@ struct UnwrittenSaves {
   private(set) var rejections: [SaveTarget: Rejection] = [:]
   /// How many rejections each account has.
   private var accounts: [UInt32: Int] = [:]
+  private var rejectedByReign: [Reign: Set<SaveTarget>] = [:]
   private(set) var bytes: Int = 0
 
   func isRejected(account: UInt32) -> Bool { accounts[account] != nil }
+  func rejectedTargets(of reign: Reign) -> Set<SaveTarget> { rejectedByReign[reign] ?? [] }
   func reigns(of target: SaveTarget) -> [Reign] { queues[target]?.reigns ?? [] }
   func count(of target: SaveTarget) -> Int { queues[target]?.saves.count ?? 0 }
 
-  mutating func noteSent(_ frame: Frame, to target: SaveTarget, of reigns: [Reign], ticket: UInt32, reports: Int) {
+  mutating func noteSent(_ frame: Frame, to target: SaveTarget, of reigns: [Reign], ticket: UInt32, reports: Int)
+    -> PackedFrame
+  {
     let save = Save(
       frame: PackedFrame(frame), kind: SaveKind(frame)?.replaced, ticket: ticket, missingReports: reports,
       isAccepted: true)
@@ -58,9 +62,17 @@ struct UnwrittenSaves {
     queue.reigns = queue.reigns.filter { !reigns.contains($0) } + reigns.reversed()
     bytes += save.frame.bytes.count
     queues[target] = queue
+    if rejections[target] != nil { list(target, in: reigns) }
+    return save.frame
+  }
+
+  private mutating func list(_ target: SaveTarget, in reigns: [Reign]) {
+    for reign in reigns { rejectedByReign[reign, default: []].insert(target) }
   }
 
   enum Change {
+    /// All of the target's saves, at the first attempt.
+    case written(SaveTarget)
     case rejected(PlayerKey?, in: Reign)
     /// These reigns' outboxes may forget the target's saves.
     case cured([Reign])
@@ -80,7 +92,7 @@ struct UnwrittenSaves {
       bytes -= first.frame.bytes.count
     }
     guard queues[target]?.saves.isEmpty == true else { return nil }
-    let change = rejections[target].map { _ in Change.cured(reigns(of: target)) }
+    let change = rejections[target] == nil ? Change.written(target) : .cured(reigns(of: target))
     remove(target)
     return change
   }
@@ -104,11 +116,16 @@ struct UnwrittenSaves {
     rejections[target] = Rejection(
       failure: failure, player: player, since: earlier?.since ?? now.wall, retryAt: now.monotonic &+ pause)
     guard earlier == nil else { return nil }
+    list(target, in: queue.reigns)
     if let player { accounts[player.account, default: 0] += 1 }
     return .rejected(player, in: reign)
   }
 
   mutating func remove(_ target: SaveTarget) {
+    for reign in reigns(of: target) {
+      rejectedByReign[reign]?.remove(target)
+      if rejectedByReign[reign]?.isEmpty == true { rejectedByReign[reign] = nil }
+    }
     for save in queues.removeValue(forKey: target)?.saves ?? [] { bytes -= save.frame.bytes.count }
     if let player = rejections.removeValue(forKey: target)?.player { accounts.countDown(player.account) }
   }

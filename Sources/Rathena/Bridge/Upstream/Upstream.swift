@@ -34,6 +34,8 @@ struct Upstream {
 
   /// Create a mercenary or an elemental.
   private static let summons: [UInt16] = [0x3070, 0x307c]
+  /// Each acknowledgement lists its reign's rejected targets. From this many on, only proofs acknowledge.
+  private static let manyRejections: Int = 64
 
   /// Opened and closed only through this type, because the backlog starts over with each connection.
   var link: UpstreamLink
@@ -323,7 +325,7 @@ struct Upstream {
   private mutating func pass(_ frame: Frame, stream: StreamID?, reigns: [Reign], shards: ShardTable, _ step: inout Step)
   {
     let next = requests.asked + 1
-    checks.send(frame, stream: stream, reigns: reigns, &requests, link, &step)
+    let packed = checks.send(frame, stream: stream, reigns: reigns, &requests, link, &step)
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
     if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
@@ -334,7 +336,7 @@ struct Upstream {
     // A final save is a request itself. Other saves are proven by the next request.
     let proof = WaitingFrames.Proof(request: max(requests.asked, next), handled: handled)
     // The caller has checked `hasRoomToSend`, so the limit is exceeded by one frame at most.
-    _ = sent.append(frame, stream: stream, reigns: reigns, at: step.now.wall, limit: .max, proof: proof)
+    _ = sent.append(frame, packed: packed, stream: stream, reigns: reigns, at: step.now.wall, limit: .max, proof: proof)
   }
 
   /// Sends a frame now, past the backlog, and notes the answer to expect.
@@ -370,8 +372,7 @@ struct Upstream {
   /// Tells the host to forget everything up to the last handled sequence, once the char-server has all of it.
   func acknowledge(_ reign: Reign, shards: ShardTable, _ step: inout Step) {
     // During a round, each frame would repeat the same sequence.
-    // With many rejections, each would list them all. The next proof acknowledges the frame.
-    if merger.ceiling(of: reign) == nil, checks.unwritten.rejections.count < 64 {
+    if merger.ceiling(of: reign) == nil, checks.unwritten.rejectedTargets(of: reign).count < Upstream.manyRejections {
       acknowledgeSent(reign, shards, &step)
     }
   }

@@ -71,11 +71,12 @@ struct WaitingFrames {
 
   /// False when `limit` bytes would be exceeded: the frame is not kept. A limit of `.max` lifts `countLimit` too.
   mutating func append(
-    _ frame: Frame, stream: StreamID?, reigns: [Reign], at wall: UInt64, limit: Int, proof: Proof? = nil
+    _ frame: Frame, packed: PackedFrame? = nil, stream: StreamID?, reigns: [Reign], at wall: UInt64, limit: Int,
+    proof: Proof? = nil
   ) -> Bool {
     let kind = SaveKind(frame)
     let old = kind.flatMap { newest[$0.replaced] }.flatMap { entries[$0 - popped] }
-    let packed = PackedFrame(frame)
+    let packed = packed ?? PackedFrame(frame)
     guard bytes - (old?.frame.bytes.count ?? 0) + packed.bytes.count <= limit,
       old != nil || limit == .max || count < WaitingFrames.countLimit
     else { return false }
