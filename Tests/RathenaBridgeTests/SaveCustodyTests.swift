@@ -23,7 +23,9 @@ import Wire
   }
 
   /// A bridge that has the state that `rig` has written. Its map-servers are admitted, and have resent nothing yet.
-  private func nextBridge(after rig: Rig, volunteers: Bool = false) -> Rig {
+  private func nextBridge(
+    after rig: Rig, volunteers: Bool = false, _ change: (inout MultiplexerSettings) -> Void = { _ in }
+  ) -> Rig {
     var (rows, holders): ([UInt32: PresenceRow], [UInt32: Reign]) = ([:], [:])
     for change in rig.presence {
       switch change {
@@ -33,7 +35,7 @@ import Wire
       default: break
       }
     }
-    var next = Rig.stage(serving: 0)
+    var next = Rig.stage(serving: 0, change)
     for number: UInt64 in 1...2 {
       if volunteers { next.handle(.host(HostID(rawValue: number), HostTrust(trustClass: 1))) }
       next.handle(.owner(Rig.reign(number).shard, Rig.reign(number)))
@@ -41,6 +43,7 @@ import Wire
     for record in rig.accounts.values { next.handle(.restoreAccount(record)) }
     for (character, reign) in holders { next.handle(.restoreHolder(character: character, reign)) }
     for (shard, mark) in rig.marks { next.handle(.restoreMark(shard, mark)) }
+    for case .guildStorage(let guild, let shard?) in rig.presence { next.handle(.restoreGuildStorage(guild, shard)) }
     next.handle(.restore(Array(rows.values)))
     for number: UInt64 in 1...2 {
       let (stream, reign) = (StreamID(number), Rig.reign(number))
@@ -199,6 +202,101 @@ import Wire
     #expect(!next.multiplexer.hasKeptSaves && next.taken.last?.reign == Rig.reign(1))
   }
 
+  @Test func aSaveThatThePolicyRefusesStaysKept() {
+    var next = lostStay(volunteers: true)
+    next.up(one, Rig.reign(1), Made.frame(0x3082, size: 80, [4: player.account, 16: 11]))
+    next.up(StreamID(2), Rig.reign(2), Made.users([]))
+    next.handle(.keptSaves(.write(owner: player.account)))
+    #expect(next.multiplexer.keptTargets(of: Rig.reign(1)) == [SaveTarget(0x3082, of: player.account)])
+    #expect(next.multiplexer.keptSaves.map(\.refusal) == [.unauthorised(.notOwner)])
+  }
+
+  @Test func writingOneStayKeepsTheOther() {
+    var next = nextBridge(after: Rig())
+    for shard: UInt64 in 1...2 { next.send(save, from: shard) }
+    next.handle(.keptSaves(.write(owner: player.account)))
+    #expect(next.upstream.contains(save) && next.multiplexer.keptSaves.map(\.reign) == [Rig.reign(1)])
+  }
+
+  @Test func aVolunteersSaveOfAnUnknownCharacterIsKept() {
+    var next = nextBridge(after: Rig(), volunteers: true)
+    #expect(next.send(Made.frame(Command.saveQuests, size: 8, [4: player.character])) == .denied(.notVisitor))
+    #expect(next.multiplexer.keptTargets(of: Rig.reign(2)) == [SaveTarget(Command.saveQuests, of: player.character)])
+  }
+
+  @Test func aSaveWithoutRoomIsNotAcknowledged() {
+    var next = nextBridge(after: Rig()) { $0.waitingLimit = 500 }
+    for number: UInt32 in 1...2 { next.send(Made.save(Made.player(number))) }
+    #expect(next.taken.map(\.sequence) == [1])
+    next.handle(.keptSaves(.discard(owner: player.account)))
+    #expect(next.calledAnew == [Rig.reign(2).host])
+  }
+
+  enum Obstacle: CaseIterable { case forgottenReign, otherBuild, ownersClass }
+
+  @Test(arguments: Obstacle.allCases) func aRecoveredSaveThatNothingSupersedesIsKept(obstacle: Obstacle) {
+    var rig = Rig.stage(serving: 1)
+    rig.enter(player, at: 1)
+    rig.ownersCatchUp = false
+    if obstacle == .ownersClass { rig.handle(.host(HostID(rawValue: 2), HostTrust(trustClass: 2))) }
+    for epoch: UInt64 in 2...(obstacle == .forgottenReign ? 40 : 2) {
+      rig.handle(.owner(Rig.reign(1).shard, Made.reign(1, host: epoch, epoch: epoch)))
+    }
+    let left = Made.save(player, size: obstacle == .otherBuild ? 180 : 200)
+    left.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 10)) }
+    #expect(rig.multiplexer.keptTargets(of: Rig.reign(1)) == [SaveTarget(Command.saveCharacter, of: player.character)])
+  }
+
+  private let storage: [UInt8] = Made.frame(Command.saveGuildStorage, size: 80, [8: 5])
+
+  /// The state has the storage of guild 5 on shard 2, and has lost the later loan to shard 1.
+  private func lostLoan(volunteers: Bool = false) -> Rig {
+    var rig = Rig()
+    rig.presence = [.guildStorage(5, Rig.reign(2).shard)]
+    var next = nextBridge(after: rig, volunteers: volunteers)
+    next.send(storage, from: 1)
+    return next
+  }
+
+  @Test(arguments: [false, true]) func aGuildStorageThatIsNewerThanTheStateIsKept(volunteers: Bool) {
+    let kept = lostLoan(volunteers: volunteers).multiplexer.keptTargets(of: Rig.reign(1))
+    #expect(kept == [SaveTarget(Command.saveGuildStorage, of: 5)])
+  }
+
+  @Test func aKeptGuildStorageIsNotLentUntilItIsWritten() {
+    var next = lostLoan()
+    next.handle(.keptSaves(.write(owner: 5)))
+    #expect(next.multiplexer.keptSaves.map(\.refusal) == [.notHere])
+    next.send(GuildStorageFrames.closed(5))
+    next.enter(player, at: 2)
+    #expect(next.send(GuildStorageFrames.ask(5, for: player.account)) == .withheld)
+    next.handle(.keptSaves(.write(owner: 5)))
+    #expect(next.upstream.contains(storage) && next.takeDownstream(one).contains(GuildStorageFrames.saved(5)))
+    next.prove()
+    next.send(GuildStorageFrames.closed(5), from: 1)
+    #expect(next.send(GuildStorageFrames.ask(5, for: player.account)) == .passed)
+  }
+
+  @Test func onlyANewSaveOfTheHolderSupersedesAKeptGuildStorage() {
+    var next = lostLoan()
+    next.send(storage)
+    #expect(next.multiplexer.hasKeptSaves)
+    next.send(Made.users([]))
+    next.send(storage)
+    #expect(!next.multiplexer.hasKeptSaves)
+  }
+
+  @Test func aGuildStorageFromBeforeTheNextLoanNeedsNoDecision() {
+    var rig = Rig.stage(serving: 2)
+    rig.enter(player, at: 2)
+    for frame in [storage, GuildStorageFrames.closed(5)] { rig.send(frame, from: 1) }
+    rig.prove()
+    rig.send(GuildStorageFrames.ask(5, for: player.account))
+    var next = nextBridge(after: rig)
+    storage.withUnsafeBytes { next.handle(.frame($0, one, Rig.reign(1).epoch, sequence: 3)) }
+    #expect(next.journal.count == 1 && !next.multiplexer.hasKeptSaves)
+  }
+
   @Test func aConfirmedStaySupersedesAKeptSave() {
     var next = lostStay()
     #expect(next.multiplexer.hasKeptSaves)
@@ -246,6 +344,16 @@ import Wire
     #expect(commands(&rig) == [Command.authAccepted, Command.kick])
     rig.down(Made.kick(player))
     #expect(commands(&rig) == [Command.kick])
+  }
+
+  @Test func aGuildStorageWaitsUntilItsLoanIsStored() {
+    var rig = uncommittedEntry()
+    rig.commit()
+    rig.up(Made.askGuildStorage(player.account))
+    rig.down(Made.guildStorage(player.account, items: 0))
+    #expect(!commands(&rig).contains(Command.guildStorage))
+    rig.commit()
+    #expect(commands(&rig) == [Command.guildStorage])
   }
 
   @Test func aBridgeThatStopsServingDropsOnlyTheEntry() {

@@ -51,8 +51,12 @@ struct HostFrames {
       frame, from: stream, epoch: epoch, until: step.time &+ ParkedFrames.patience, &parts, &step)
     {
       if refusal == .noRoom, isCounted { return leaveOut(shard, &parts, &step) }
+      if isCounted, !SaveKeeping.mayRefuse(frame, sequence, from: Sender(stream), for: refusal, &parts, &step) {
+        return leaveOut(shard, &parts, &step)
+      }
       refusals.refuse(frame, from: stream, refusal, &parts, &step)
-      if refusal == .notHere, isCounted { keepIfInDoubt(frame, sequence, of: reign, from: reign.host, &parts, &step) }
+    } else if frame.command == Command.saveGuildStorage, parts.backend.shards.isWitnessed(sequence, of: reign) {
+      SaveKeeping.dropSuperseded(byStorage: frame, &parts, &step)
     } else if frame.command == Command.userList, sequence > 0, let users = try? UserListFrame(frame).players {
       parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
     }
@@ -71,7 +75,7 @@ struct HostFrames {
       step.counters.leftSavesEarly &+= 1
       return
     }
-    let sender = Sender(reign: reign, host: parts.owner(of: reign.shard)?.host ?? reign.host, stream: nil)
+    let sender = Sender(recovering: reign, parts.backend.shards)
     let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isRecoverable($0.command) ? $0 : nil }
     guard isDue(frame, sequence, of: reign, &parts, &step) else { return }
     var refusal: FrameRefusal? = .malformed
@@ -85,15 +89,17 @@ struct HostFrames {
     }
     if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }
     if let refusal {
+      if let frame, !SaveKeeping.mayRefuse(frame, sequence, from: sender, for: refusal, &parts, &step) {
+        return leaveOut(reign.shard, &parts, &step)
+      }
       step.counters.leftSavesRefused &+= 1
       step.report(.leftSaveRefused(reign, refusal, sequence: sequence))
       refusals.count(refusal, command: Command.of(bytes), of: reign, from: nil, &step)
       if let frame { refusals.journal(frame, of: reign, from: nil, refusal, &step) }
-      if let frame, refusal == .notHere { keepIfInDoubt(frame, sequence, of: reign, from: sender.host, &parts, &step) }
     } else {
       step.counters.leftSavesPassed &+= 1
     }
-    // Nothing is known of a forgotten reign, but its host is to forget the save too.
+    // Nothing is known of a forgotten reign, but its host is to forget the save too, unless it is kept.
     guard handled != .forgotten else {
       return step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
     }
@@ -101,26 +107,17 @@ struct HostFrames {
     parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
   }
 
-  private func keepIfInDoubt(
-    _ frame: Frame, _ sequence: UInt64, of reign: Reign, from host: HostID, _ parts: inout BridgeParts,
-    _ step: inout Step
-  ) {
-    guard SaveKind.isKept(frame.command), let player = (try? frame.subject()).flatMap(parts.identifier),
-      parts.sessions.unjudged.isInDoubt(sequence, of: reign, account: player.account, parts.backend.shards)
-    else { return }
-    let isTrusted = !parts.policy.isVolunteer(host) && !parts.policy.isVolunteer(reign.host)
-    parts.sessions.unjudged.keep(frame, of: player, in: reign, isTrusted: isTrusted, &step)
-    step.wakesDoors = true
-  }
-
-  /// Handles an unjudged save that the operator wants written. The policy and the firewall still apply. False without room.
-  mutating func handIn(_ save: PackedFrame, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
-    let sender = Sender(reign: reign, host: parts.owner(of: reign.shard)?.host ?? reign.host, stream: nil)
-    let refusal = try? save.unpacked(table: .toCharServer) { authorise($0, from: sender, &parts, &step) }
+  /// Handles an unjudged save that the operator wants written. The policy and the firewall still apply.
+  mutating func handIn(_ save: PackedFrame, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
+    -> FrameRefusal?
+  {
+    let sender = Sender(recovering: reign, parts.backend.shards)
+    var refusal: FrameRefusal? = .malformed
+    try? save.unpacked(table: .toCharServer) { refusal = authorise($0, from: sender, &parts, &step) }
     if let refusal {
       refusals.count(refusal, command: save.bytes.withUnsafeBytes(Command.of), of: reign, from: nil, &step)
     }
-    return refusal != .noRoom
+    return refusal
   }
 
   private func isInReign(_ stream: Downstream, _ epoch: Epoch, _ shards: ShardTable) -> Bool {
@@ -171,8 +168,7 @@ struct HostFrames {
     if frame.command == Command.changeServer, let account = try? frame.subject().account {
       parts.sessions.takeBack(account, to: stream.reign, parts.backend, &step)
     }
-    let sender = Sender(reign: stream.reign, host: stream.reign.host, stream: stream.id)
-    return authorise(frame, from: sender, until: deadline, &parts, &step)
+    return authorise(frame, from: Sender(stream), until: deadline, &parts, &step)
   }
 
   private mutating func authorise(
@@ -390,7 +386,7 @@ struct HostFrames {
       return nil
     }
     guard let player = parts.presence.row(account: account)?.player else { return .notHere }
-    if let obstacle = parts.guildStorages.obstacle(toOpening: guild, parts.backend, &step) {
+    if let obstacle = parts.guildStorages.obstacle(toOpening: guild, parts.sessions.unjudged, parts.backend, &step) {
       step.counters.answeredHere &+= 1
       if let name = parts.policy.accounts.record(of: PlayerIDs(player))?.name, !name.isEmpty {
         step.whisper(obstacle, from: "Guild storage", to: name, at: stream.id)

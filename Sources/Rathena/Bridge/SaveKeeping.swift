@@ -14,6 +14,8 @@ package struct KeptSaveSight: Hashable, Sendable {
   package let failure: SQLFailure?
   /// Only a volunteer says that the stay has happened.
   package var needsTrust: Bool = false
+  /// Why the operator's last order has not written them.
+  package var refusal: FrameRefusal?
 }
 
 /// The operator's decision about the saves of `KeptSaveSight.owner`.
@@ -59,23 +61,86 @@ enum SaveKeeping {
     }
   }
 
-  private static func releaseUnjudged(of account: UInt32, _ parts: inout BridgeParts, _ step: inout Step) {
-    guard let saves = parts.sessions.unjudged.take(account)?.saves else { return }
-    step.leftShards += saves.map(\.reign.shard)
-    var reigns: Set<Reign> = []
-    parts.backend.upstream.release(
-      saves.map(\.reign).filter { reigns.insert($0).inserted }, shards: parts.backend.shards, &step)
+  /// The holder has made this save under the present bridge, so it is the newest.
+  static func dropSuperseded(byStorage save: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard let target = SaveTarget(save), let saves = parts.sessions.unjudged.cases[target.owner]?.saves else { return }
+    releaseUnjudged(of: target.owner, except: saves.filter { $0.target != target }, &parts, &step)
+  }
+
+  /// Keeps a refused save unless it is superseded or forged. False if there is no room, and the host must send it again.
+  static func mayRefuse(
+    _ frame: Frame, _ sequence: UInt64, from sender: Sender, for refusal: FrameRefusal, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) -> Bool {
+    guard let target = SaveTarget(frame) else { return true }
+    let reign = sender.reign
+    var isWitnessed = false
+    switch refusal {
+    // These rest on the bridge's state, which is complete only for its own time.
+    case .notHere, .unauthorised(.notVisitor), .unauthorised(.notOwner), .unauthorised(.storageNotOpen):
+      isWitnessed = parts.backend.shards.isWitnessed(sequence, of: reign)
+    // These say nothing about the age of a recovered save.
+    case .staleReign, .otherBuild, .unauthorised(.trustClass): guard sender.stream == nil else { return true }
+    default: return true
+    }
+    let player = (try? frame.subject()).flatMap(parts.identifier)
+    let owner = player?.account ?? target.owner
+    guard parts.sessions.unjudged.isInDoubt(sequence, of: reign, owner: owner, isWitnessed: isWitnessed) else {
+      return true
+    }
+    step.wakesDoors = true
+    let isTrusted = !parts.policy.isVolunteer(sender.host) && !parts.policy.isVolunteer(reign.host)
+    if parts.sessions.unjudged.keep(frame, to: target, of: player, in: reign, isTrusted: isTrusted, at: step.now.wall) {
+      return true
+    }
+    step.hitLimit(.waitingFrames)
+    // A volunteer that sends more than an outbox holds must not stop the shard's next owner.
+    return !isTrusted
+  }
+
+  private static func releaseUnjudged(
+    of owner: UInt32, except rest: [UnjudgedSaves.Save] = [], refusal: FrameRefusal? = nil, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) {
+    let reigns = parts.sessions.unjudged.reduce(owner, to: rest, refusal: refusal)
+    guard !reigns.isEmpty else { return }
+    step.leftShards += reigns.map(\.shard)
+    step.effects.calledAnew += parts.backend.shards.callFullHosts()
+    parts.backend.upstream.release(reigns, shards: parts.backend.shards, &step)
+  }
+
+  /// Writes the saves of the listed shard. Those of another stay need a decision of their own.
+  private static func write(_ owner: UInt32, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step)
+  {
+    guard let entry = parts.sessions.unjudged.cases[owner], let leading = entry.leading else { return }
+    var rest: [UnjudgedSaves.Save] = []
+    var (cause, refused): (FrameRefusal?, Set<SaveTarget>) = (nil, [])
+    for save in entry.saves {
+      // The saves of one target must stay in order.
+      if save.reign.shard == leading.reign.shard, save.isTrusted == leading.isTrusted, !refused.contains(save.target) {
+        let refusal =
+          recognize(save, &parts, &step) ? hosts.handIn(save.frame, of: save.reign, &parts, &step) : .notHere
+        guard let refusal else { continue }
+        cause = cause ?? refusal
+        refused.insert(save.target)
+      }
+      rest.append(save)
+    }
+    releaseUnjudged(of: owner, except: rest, refusal: cause, &parts, &step)
+  }
+
+  /// Enters the save's stay or loan in the bridge's state. False while another shard has the guild's storage open.
+  private static func recognize(_ save: UnjudgedSaves.Save, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    if let player = save.player {
+      parts.sessions.recognize(player, at: save.reign, shards: parts.backend.shards, &step)
+    }
+    guard save.isOfGuild else { return true }
+    return parts.guildStorages.recognize(save.target.owner, at: save.reign.shard, parts.backend, &step)
   }
 
   static func obey(_ order: KeptSaveOrder, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step) {
     switch order {
-    case .write(let account):
-      guard let entry = parts.sessions.unjudged.cases[account], let last = entry.leading else { return }
-      parts.sessions.recognize(last.player, at: last.reign, shards: parts.backend.shards, &step)
-      for save in entry.saves where save.reign.shard == last.reign.shard {
-        guard hosts.handIn(save.frame, of: last.reign, &parts, &step) else { return }
-      }
-      releaseUnjudged(of: account, &parts, &step)
+    case .write(let owner): write(owner, &hosts, &parts, &step)
     case .discard(let owner):
       releaseUnjudged(of: owner, &parts, &step)
       let unwritten = parts.backend.upstream.checks.unwritten
@@ -98,11 +163,11 @@ extension Multiplexer {
           count: unwritten.count(of: target), since: rejection.since, failure: rejection.failure)
       }
     }
-    let unjudged = parts.sessions.unjudged.cases.sorted { $0.key < $1.key }.compactMap { account, entry in
+    let unjudged = parts.sessions.unjudged.cases.sorted { $0.key < $1.key }.compactMap { owner, entry in
       entry.leading.map {
         KeptSaveSight(
-          owner: account, character: $0.player.character, reign: $0.reign, count: entry.saves.count,
-          since: entry.since, failure: nil, needsTrust: !$0.isTrusted)
+          owner: owner, character: $0.isOfGuild ? nil : $0.player?.character ?? 0, reign: $0.reign,
+          count: entry.saves.count, since: entry.since, failure: nil, needsTrust: !$0.isTrusted, refusal: entry.refusal)
       }
     }
     return rejected + unjudged
@@ -115,10 +180,8 @@ extension Multiplexer {
   /// What an acknowledgement for this reign must leave out.
   package func keptTargets(of reign: Reign) -> [SaveTarget] {
     guard hasKeptSaves else { return [] }
-    let unwritten = parts.backend.upstream.checks.unwritten
-    let rejected = unwritten.rejectedTargets(of: reign)
-    let unjudged = parts.sessions.unjudged.cases.values.flatMap(\.saves).filter { $0.reign == reign }.map(\.target)
-    return rejected.union(unjudged).sorted()
+    let rejected = parts.backend.upstream.checks.unwritten.rejectedTargets(of: reign)
+    return rejected.union(parts.sessions.unjudged.targets(of: reign)).sorted()
   }
 
   /// Home's servers that cannot report SQL errors.

@@ -42,8 +42,16 @@ final class KeptSaveService: Service {
     guard !meant.isEmpty else {
       throw Fault(.nothingKept, ["what": (request.owner.map { "of \($0) " } ?? "") + "to \(request.action.rawValue)"])
     }
-    for owner in Set(meant.map(\.owner)).sorted() {
+    let owners = Set(meant.map(\.owner))
+    for owner in owners.sorted() {
       shell.handle(.rathena(.keptSaves(request.action == .write ? .write(owner: owner) : .discard(owner: owner))))
+    }
+    for saves in kept where owners.contains(saves.owner) {
+      guard let refusal = saves.refusal else { continue }
+      let isLent = saves.character == nil && refusal == .notHere
+      let reason =
+        isLent ? "another shard has the guild's storage open" : refusal.denial?.rawValue ?? RefusalReason(refusal).words
+      throw Fault(.keptSaveRefused, ["owner": "\(saves.owner)", "reason": reason])
     }
   }
 

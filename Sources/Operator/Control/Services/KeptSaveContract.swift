@@ -3,7 +3,7 @@ extension ServiceContract {
   static let keptSaves: ServiceContract = ServiceContract(
     requests: [KeptSavesRequest.self, SettleSavesRequest.self],
     replies: [ReplySchema(KeptSavesReply.self, "bridge saves")],
-    errors: [.savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept])
+    errors: [.savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept, .keptSaveRefused])
 }
 
 /// Answered by `KeptSavesReply`.
@@ -74,5 +74,12 @@ extension ErrorCode {
     """
     Run the command on the serving bridge, with an account or guild that `mesh-ctl bridge saves` lists. `--write` is only \
     for saves that need a decision, and `all` leaves out those of volunteers. The bridge repeats rejected saves by itself.
+    """)
+
+  package static let keptSaveRefused: ErrorCode = ErrorCode(
+    "M465", "kept save refused", "a save of {owner} is not written: {reason}", help: "mesh-ctl bridge saves",
+    """
+    The bridge has refused this save and still keeps it. It has passed on the others. Remove the cause and repeat the \
+    command, or give the save up with `mesh-ctl bridge saves --discard ACCOUNT`.
     """)
 }

@@ -43,10 +43,14 @@ struct GuildStorages {
   }
 
   /// What to tell a player for whom the storage cannot be opened now. Nil when it can.
-  mutating func obstacle(toOpening guild: UInt32, _ backend: Backend, _ step: inout Step) -> String? {
+  mutating func obstacle(toOpening guild: UInt32, _ unjudged: UnjudgedSaves, _ backend: Backend, _ step: inout Step)
+    -> String?
+  {
     if isTaken(guild, backend) { return "Another member is using it. Try again in a moment." }
     // Should this bridge die, the next one takes an unproven save only while the storage has no other holder.
-    let isReachable = backend.upstream.isReady && !backend.upstream.hasUnprovenStorage(ofGuild: guild)
+    let isReachable =
+      backend.upstream.isReady && !backend.upstream.hasUnprovenStorage(ofGuild: guild)
+      && !unjudged.holdsStorage(ofGuild: guild)
     return isReachable && makeRoom(for: guild, &step) ? nil : "It cannot be reached now. Try again later."
   }
 
@@ -59,7 +63,13 @@ struct GuildStorages {
 
   mutating func asked(for guild: UInt32, by stream: Downstream, _ step: inout Step) {
     requests.remove(for: guild) { $0.stream == stream.id }
-    give(guild, to: stream.reign.shard, .asked(stream.id), &step)
+    lend(guild, to: stream, &step)
+  }
+
+  /// The contents wait until the new holder is stored, so that the next bridge accepts that shard's saves.
+  private mutating func lend(_ guild: UInt32, to server: Downstream?, _ step: inout Step) {
+    if let reign = server?.reign, holder(of: guild) != reign.shard { step.effects.awaitingCommit.append(reign.host) }
+    give(guild, to: server?.reign.shard ?? .bridge, .asked(server?.id), &step)
   }
 
   /// - Parameter answer: 3818, or nil when none will come.
@@ -116,12 +126,13 @@ struct GuildStorages {
   }
 
   /// After each input: asks holders for the storages that are wanted, and hands on those that are free.
-  mutating func advance(_ backend: inout Backend, _ step: inout Step) {
+  mutating func advance(_ unjudged: UnjudgedSaves, _ backend: inout Backend, _ step: inout Step) {
     guard !requests.isEmpty || !returned.isEmpty else { return }
     for guild in Set(requests.guilds).union(returned.keys).sorted() {
       requests.remove(for: guild) { [time = step.time] in
         time >= $0.deadline || backend.servers[$0.stream]?.phase != .serving
       }
+      guard !unjudged.holdsStorage(ofGuild: guild) else { continue }
       if isTaken(guild, backend) { recall(guild, backend, &step) } else { handOn(guild, &backend, &step) }
     }
   }
@@ -150,7 +161,7 @@ struct GuildStorages {
     }
     guard makeRoom(for: guild, &step) else { return }
     requests.remove(for: guild) { $0.stream == server?.id }
-    give(guild, to: shard, .asked(server?.id), &step)
+    lend(guild, to: server, &step)
     GuildStorageFrames.ask(guild, for: request?.account ?? GuildStorageFrames.nobody).asFrame(.toCharServer) {
       backend.upstream.send($0, stream: server?.id, reign: server?.reign, &step)
     }
@@ -190,6 +201,15 @@ struct GuildStorages {
     return true
   }
 
+  /// The operator says that this shard had the storage last. False while another one has it open.
+  mutating func recognize(_ guild: UInt32, at shard: ShardID, _ backend: Backend, _ step: inout Step) -> Bool {
+    guard holder(of: guild) == shard || !isTaken(guild, backend) else { return false }
+    give(guild, to: shard, .open, &step)
+    // As in `askHost`.
+    if let stream = backend.shards[shard].serving { step.send(GuildStorageFrames.saved(guild), to: stream) }
+    return true
+  }
+
   /// Asks the host of a map-server that is let in which storages are closed: it may have told nobody.
   mutating func askHost(of stream: Downstream, _ step: inout Step) {
     for guild in holders.filter({ $0.value.shard == stream.reign.shard }).keys.sorted() {
@@ -205,6 +225,7 @@ struct GuildStorages {
       requests.holderChanged(of: guild)
       returned[guild]?.isPassedOn = false
     }
+    if let former = before?.shard, former != shard { step.leftShards.append(former) }
     if before?.shard != shard { step.effects.presence.append(.guildStorage(guild, shard)) }
   }
 

@@ -17,6 +17,12 @@ struct Sender {
   let host: HostID
   /// Nil for a save that was recovered from the shard's log.
   let stream: StreamID?
+
+  init(_ link: Downstream) { (reign, host, stream) = (link.reign, link.reign.host, link.id) }
+
+  init(recovering reign: Reign, _ shards: ShardTable) {
+    (self.reign, host, stream) = (reign, shards[reign.shard].owner?.host ?? reign.host, nil)
+  }
 }
 
 /// Rejects frames about players whom the sender does not serve. This holds for every class: an honest host can be out of

@@ -6,7 +6,7 @@ struct Sessions {
   private let settings: MultiplexerSettings
   private(set) var presence: Presence = Presence()
   private(set) var custody: SaveCustody = SaveCustody()
-  var unjudged: UnjudgedSaves = UnjudgedSaves()
+  var unjudged: UnjudgedSaves
   /// Accounts whose rows only wait for the char-server to have their saves.
   private var loggingOut: Set<UInt32> = []
   /// By character: final saves that the char-server has answered, and that the database may still have rejected.
@@ -31,7 +31,7 @@ struct Sessions {
   private(set) var diary: PlayerDiary = PlayerDiary()
   private(set) var characters: SeenCharacters = SeenCharacters()
 
-  init(settings: MultiplexerSettings) { self.settings = settings }
+  init(settings: MultiplexerSettings) { (self.settings, unjudged) = (settings, UnjudgedSaves(settings: settings)) }
 
   /// The door that has the socket of this account's login.
   func door(of account: UInt32) -> DoorID? { logins[account].flatMap { doors.holder(of: $0.player) } }

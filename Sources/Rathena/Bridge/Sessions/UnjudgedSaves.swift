@@ -21,34 +21,48 @@ package struct HandledMark: Hashable, Comparable, Sendable {
 struct UnjudgedSaves {
   struct Save {
     let frame: PackedFrame
-    let player: PlayerKey
+    /// Nil for a guild's storage, and if the save names only one id of an unknown player.
+    let player: PlayerKey?
     let target: SaveTarget
     let reign: Reign
     /// Of a class 0 host.
     let isTrusted: Bool
     fileprivate let kind: SaveKind?
+
+    var isOfGuild: Bool { target.command == Command.saveGuildStorage }
   }
 
   struct Case {
     /// Wall time.
     let since: UInt64
     var saves: [Save] = []
+    /// Why the operator's last order has not written them.
+    var refusal: FrameRefusal?
 
     /// The save whose shard counts if the operator wants the saves written.
     var leading: Save? { saves.last(where: \.isTrusted) ?? saves.last }
   }
 
-  /// Bytes per shard, as much as its host's outbox can hand in. Each save counts at least `leastCost`.
-  private static let (limit, leastCost): (Int, Int) = (64 << 20, 1 << 10)
+  /// Added to the bytes of each save.
+  private static let overhead: Int = 1 << 10
 
-  /// By account.
+  /// Per shard.
+  private let limit: Int
+  /// By account, or else by the owner of the saves' target.
   private(set) var cases: [UInt32: Case] = [:]
   private var marks: [ShardID: HandledMark] = [:]
   private var costs: [ShardID: Int] = [:]
+  private var targetCounts: [Reign: [SaveTarget: Int]] = [:]
+
+  /// Twice the backlog's 64 MiB hold a full outbox: 64 MiB, and the overhead of 65,536 saves.
+  init(settings: MultiplexerSettings) { limit = 2 * settings.waitingLimit }
+
+  func targets(of reign: Reign) -> some Collection<SaveTarget> { (targetCounts[reign] ?? [:]).keys }
 
   mutating func restore(_ mark: HandledMark, of shard: ShardID) { marks[shard] = mark }
 
-  /// A character has left the shard. The mark stays behind kept saves, so that the next bridge keeps them too.
+  /// A character or a guild's storage has left the shard. The mark stays behind kept saves, so that the next bridge keeps
+  /// them too.
   mutating func advanceMark(of shard: ShardID, in shards: ShardTable, _ step: inout Step) {
     guard let owner = shards[shard].owner, shards[shard].isCaughtUp, costs[shard] ?? 0 == 0 else { return }
     let mark = HandledMark(owner.epoch, sequence: shards[shard].handled)
@@ -58,10 +72,10 @@ struct UnjudgedSaves {
   }
 
   /// Whether nothing shows that this refused save is superseded.
-  func isInDoubt(_ sequence: UInt64, of reign: Reign, account: UInt32, _ shards: ShardTable) -> Bool {
-    if cases[account]?.saves.contains(where: { $0.reign.shard == reign.shard }) == true { return true }
+  func isInDoubt(_ sequence: UInt64, of reign: Reign, owner: UInt32, isWitnessed: Bool) -> Bool {
+    if cases[owner]?.saves.contains(where: { $0.reign.shard == reign.shard }) == true { return true }
     let isMarked = marks[reign.shard].map { HandledMark(reign.epoch, sequence: sequence) <= $0 } ?? false
-    return !isMarked && !shards.isWitnessed(sequence, of: reign)
+    return !isMarked && !isWitnessed
   }
 
   /// A volunteer's word alone must not lock a player out.
@@ -71,25 +85,37 @@ struct UnjudgedSaves {
     cases[account]?.saves.contains { $0.isTrusted || $0.reign.shard == shard } ?? false
   }
 
-  mutating func keep(_ frame: Frame, of player: PlayerKey, in reign: Reign, isTrusted: Bool, _ step: inout Step) {
-    guard let target = SaveTarget(frame) else { return }
-    guard costs[reign.shard] ?? 0 < UnjudgedSaves.limit else { return step.hitLimit(.waitingFrames) }
+  func holdsStorage(ofGuild guild: UInt32) -> Bool {
+    cases[guild]?.saves.contains { $0.isOfGuild && $0.isTrusted } ?? false
+  }
+
+  /// False without room.
+  mutating func keep(
+    _ frame: Frame, to target: SaveTarget, of player: PlayerKey?, in reign: Reign, isTrusted: Bool, at wall: UInt64
+  ) -> Bool {
+    guard costs[reign.shard] ?? 0 < limit else { return false }
     let save = Save(
       frame: PackedFrame(frame), player: player, target: target, reign: reign, isTrusted: isTrusted,
       kind: SaveKind(frame)?.replaced)
-    var entry = cases.removeValue(forKey: player.account) ?? Case(since: step.now.wall)
+    let owner = player?.account ?? target.owner
+    var entry = cases.removeValue(forKey: owner) ?? Case(since: wall)
     if save.kind != nil, let older = entry.saves.firstIndex(where: { $0.kind == save.kind && $0.reign == reign }) {
       count(entry.saves.remove(at: older), -1)
     }
     entry.saves.append(save)
     count(save, 1)
-    cases[player.account] = entry
+    cases[owner] = entry
+    return true
   }
 
-  mutating func take(_ account: UInt32) -> Case? {
-    let entry = cases.removeValue(forKey: account)
-    for save in entry?.saves ?? [] { count(save, -1) }
-    return entry
+  /// Leaves only `rest` of the owner's saves. Returns the reigns that the case had.
+  mutating func reduce(_ owner: UInt32, to rest: [Save], refusal: FrameRefusal?) -> [Reign] {
+    guard let entry = cases.removeValue(forKey: owner) else { return [] }
+    for save in entry.saves { count(save, -1) }
+    for save in rest { count(save, 1) }
+    if !rest.isEmpty { cases[owner] = Case(since: entry.since, saves: rest, refusal: refusal) }
+    var reigns: Set<Reign> = []
+    return entry.saves.map(\.reign).filter { reigns.insert($0).inserted }
   }
 
   /// The accounts that a map-server has confirmed as playing. That stay is the later one.
@@ -102,6 +128,9 @@ struct UnjudgedSaves {
   }
 
   private mutating func count(_ save: Save, _ sign: Int) {
-    costs[save.reign.shard, default: 0] += sign * max(save.frame.bytes.count, UnjudgedSaves.leastCost)
+    costs[save.reign.shard, default: 0] += sign * (save.frame.bytes.count + UnjudgedSaves.overhead)
+    guard sign < 0 else { return targetCounts[save.reign, default: [:]][save.target, default: 0] += 1 }
+    targetCounts[save.reign]?.countDown(save.target)
+    if targetCounts[save.reign]?.isEmpty == true { targetCounts[save.reign] = nil }
   }
 }
