@@ -40,7 +40,7 @@ package struct Multiplexer {
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
     }
-    parts.guildStorages.advance(&parts.backend, &step)
+    parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
     parts.doorRequests.answerDoors(&parts.sessions, &parts.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
       guard case .route(let reign, _) = answer.verdict else { continue }
