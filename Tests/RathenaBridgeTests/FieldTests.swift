@@ -330,6 +330,15 @@ extension [UInt8] {
     }
   }
 
+  @Test(arguments: [2, 4, 9] as [UInt8], [0, 1] as [UInt8])
+  func noSkillIsStoredWithANegativeLevel(flag: UInt8, trustClass: UInt8) throws {
+    let skills = try #require(measured.fields[0x2b01]?.record?["skill"])
+    let offset = 13 + skills.offset + 3
+    var rig = stage(class: trustClass)
+    #expect(rig.send(save.with(flag, at: offset)) == .passed)
+    #expect(rig.upstream.contains(save.with(UInt8(1), at: offset)))
+  }
+
   @Test func aGuildMembersClassPassesButNotItsLevel() {
     var rig = stage()
     let frame = valid(0x303a, ["guild_id": Int64(visitor.things), "type": 5, "value": 4_001])

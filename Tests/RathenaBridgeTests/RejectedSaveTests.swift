@@ -6,6 +6,7 @@ import Wire
 @testable import RathenaTestSupport
 
 private let trigger = SQLFailure(number: 1_449, table: "char", message: "no such definer")
+private let unfitText = SQLFailure(number: 1_366, table: "", message: "incorrect string value")
 
 extension Rig {
   /// Plays home's servers for all frames that they have been sent. Returns the saves that the database has accepted.
@@ -45,8 +46,8 @@ extension Rig {
   private let player: Person = .visitor
   private let other: Person = .other
 
-  private func stage() -> Rig {
-    var rig = Rig.trustStage(class: 0) { $0.checksSaves = true }
+  private func stage(class trustClass: UInt8 = 0) -> Rig {
+    var rig = Rig.trustStage(class: trustClass) { $0.checksSaves = true }
     for person in [player, other] { rig.login(person) }
     rig.forget()
     return rig
@@ -184,6 +185,33 @@ extension Rig {
     let cooldowns = Made.frame(0x2b15, size: 30, [4: player.account, 8: player.character], u16: [12: 1])
     let rig = rejected(cooldowns, for: SQLFailure(number: error, table: "skillcooldown", message: "no"))
     #expect(rig.multiplexer.hasKeptSaves == (error != 1_062))
+  }
+
+  @Test(arguments: [0, 1] as [UInt8], [true, false])
+  func onlyAVolunteersUnfitVariableIsLeftOut(trustClass: UInt8, isAboutText: Bool) {
+    let entries = ["coins", "clé"].map { Array(player.variable($0).dropFirst(VariableChange.headerSize)) }
+    let save = VariableChange.frame(entries, for: player.key)
+    var rig = stage(class: trustClass)
+    rig.send(save)
+    rig.work { _ in isAboutText ? unfitText : trigger }
+    rig.tick()
+    let isRepaired = trustClass == 1 && isAboutText
+    #expect(rig.work() == [isRepaired ? player.variable("coins") : save])
+    #expect(rig.journal.map(\.bytes) == (isRepaired ? [save] : []) && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test func aVolunteersPetIsWrittenWithoutItsUnfitName() throws {
+    let record = try #require(LinkDialect.stock.fields[0x3082]?.record)
+    let name = try #require(record["name"])
+    let saves = ["René", "Ren??"].map {
+      Made.frame(0x3082, size: 8 + record.size, [4: player.account, 16: player.things], text: [8 + name.offset: $0])
+    }
+    var rig = stage(class: 1)
+    rig.down(player.possessions[0])
+    rig.send(saves[0])
+    rig.work { _ in unfitText }
+    rig.tick()
+    #expect(rig.work() == [saves[1]] && !rig.multiplexer.hasKeptSaves)
   }
 
   @Test func theOperatorCanGiveASaveUp() {

@@ -39,7 +39,20 @@ enum SaveKeeping {
     let changes = parts.backend.upstream.checks.expire(now: step.now, identify: parts.identifier)
     follow(changes, &parts, &step)
     parts.sessions.reviewUnreported(&parts.backend, &step)
+    repairVolunteersTexts(&parts, &step)
     parts.backend.upstream.retryRejected(presence: parts.presence, &step)
+  }
+
+  /// A volunteer could otherwise lock any visitor out. The operator finds the original in `refused-saves.log`.
+  private static func repairVolunteersTexts(_ parts: inout BridgeParts, _ step: inout Step) {
+    parts.backend.upstream.checks.repairTexts { [policy = parts.policy] save, reign in
+      guard policy.isVolunteer(reign.host) else { return nil }
+      return try? save.unpacked(table: .toCharServer) { frame -> PackedFrame? in
+        guard let repaired = UnfitText.removed(from: frame, step.dialect.fields) else { return nil }
+        Refusals().journal(frame, of: reign, from: nil, .unauthorised(.badValue), &step)
+        return repaired
+      }
+    }
   }
 
   private static func follow(_ changes: [UnwrittenSaves.Change], _ parts: inout BridgeParts, _ step: inout Step) {

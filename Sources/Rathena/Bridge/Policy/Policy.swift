@@ -84,7 +84,9 @@ struct Policy {
     let isAdmitted = try PresenceFence(scene: scene, sender: sender).admits(frame, rule)
     if isAdmitted, !isVolunteer {
       // The shard's log may have been on a volunteer's host.
-      guard isRecovered, hasVolunteers || hosts[sender.reign.host] == nil else { return .pass }
+      guard isRecovered, hasVolunteers || hosts[sender.reign.host] == nil else {
+        return SaveLimits.ofDatabase.corrected(frame, step.dialect.fields).map { .passCorrected($0, nil) } ?? .pass
+      }
       return Corrections.ofFields(of: frame, over: stored, step.dialect, rules.saveLimits)
     }
     if step.dialect.fields.isOutdated, !hasReportedProfile {

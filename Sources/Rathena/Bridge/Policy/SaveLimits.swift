@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Takes from a save what would crash or corrupt the map-server that loads it next.
+/// Takes from a save what would crash or corrupt the map-server that loads it next, or make the database reject it.
 package struct SaveLimits: Sendable {
   private struct Bound: Sendable {
     let field: String
@@ -11,6 +11,12 @@ package struct SaveLimits: Sendable {
 
   /// From this flag on, an item has raised the skill, and the char-server stores the flag's excess as the level.
   private static let replacedSkill: Int = 10
+  /// The char-server leaves out a temporary skill. For the flags 2 and 4 to 9, it would store
+  /// a negative level. A plagiarised skill has such a flag, and comes back from the character's variables.
+  private static let (temporarySkill, grantedSkill): (UInt8, UInt8) = (1, 3)
+
+  /// For the operator's own hosts: corrects only the flags of skills.
+  static let ofDatabase: SaveLimits = SaveLimits(lists: [])
 
   private var quests: Set<Int> = []
   private var achievements: Set<Int> = []
@@ -32,7 +38,7 @@ package struct SaveLimits: Sendable {
     }
   }
 
-  /// For a frame that has passed `FieldCheck`. Nil if it may stay as it is.
+  /// Nil if the frame may stay as it is. Except for `ofDatabase`, it must have passed `FieldCheck`.
   func corrected(_ frame: Frame, _ layouts: FrameLayouts) -> [UInt8]? {
     guard !layouts.isOutdated, let row = layouts[frame.command], let record = row.record else { return nil }
     let start = row.head.size
@@ -44,7 +50,7 @@ package struct SaveLimits: Sendable {
       let known = frame.command == Command.saveQuests ? quests : achievements
       guard !known.isEmpty, let key = record.key else { return nil }
       return filtered(frame, record, at: start, counter: nil) { known.contains(number(in: frame, at: $0 + key.offset)) }
-    case Command.saveStatusChanges:
+    case Command.saveStatusChanges where !statuses.isEmpty:
       return filtered(frame, record, at: start, counter: start - 2) { isSafeStatus(frame, record, at: $0) }
     default: return nil
     }
@@ -84,7 +90,7 @@ package struct SaveLimits: Sendable {
   }
 
   private func withSafeSkills(_ frame: Frame, _ record: RecordLayout, at start: Int, isCharacter: Bool) -> [UInt8]? {
-    guard !skillLevels.isEmpty, frame.count == start + record.size,
+    guard frame.count == start + record.size,
       let list = record[isCharacter ? "skill" : "hskill"], case .record(let skill) = list.content,
       let key = skill.key, key.size == 2, let level = skill["lv"], level.size == 1, let flag = skill["flag"]
     else { return nil }
@@ -98,9 +104,13 @@ package struct SaveLimits: Sendable {
       let isTooHigh = Int(sent[slot + level.offset]) > most
       let replaced = Int(sent[slot + flag.offset]) - SaveLimits.replacedSkill
       let wasTooHigh = isCharacter && replaced > most
-      guard isTooHigh || wasTooHigh else { continue }
+      let kind = sent[slot + flag.offset]
+      let isNegative =
+        isCharacter && replaced < 0 && kind > SaveLimits.temporarySkill && kind != SaveLimits.grantedSkill
+      guard isTooHigh || wasTooHigh || isNegative else { continue }
       if bytes == nil { bytes = [UInt8](sent) }
       if isTooHigh { bytes?[slot + level.offset] = UInt8(most) }
+      if isNegative { bytes?[slot + flag.offset] = SaveLimits.temporarySkill }
       if wasTooHigh { bytes?[slot + flag.offset] = UInt8(most + SaveLimits.replacedSkill) }
     }
     return bytes

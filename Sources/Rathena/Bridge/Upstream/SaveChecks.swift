@@ -72,6 +72,8 @@ struct SaveChecks {
 
   mutating func discard(_ target: SaveTarget) { unwritten.remove(target) }
 
+  mutating func repairTexts(_ repair: (PackedFrame, Reign) -> PackedFrame?) { unwritten.repairTexts(repair) }
+
   /// Once a second.
   mutating func retry(presence: Presence, _ requests: inout UpstreamRequests, _ link: UpstreamLink, _ step: inout Step)
   {
