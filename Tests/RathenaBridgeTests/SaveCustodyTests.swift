@@ -214,8 +214,10 @@ import Wire
   @Test func writingOneStayKeepsTheOther() {
     var next = nextBridge(after: Rig())
     for shard: UInt64 in 1...2 { next.send(save, from: shard) }
+    next.forget()
     next.handle(.keptSaves(.write(owner: player.account)))
-    #expect(next.upstream.contains(save) && next.multiplexer.keptSaves.map(\.reign) == [Rig.reign(1)])
+    #expect(next.upstream.starts(with: [Made.online(player), save]))
+    #expect(next.multiplexer.keptSaves.map(\.reign) == [Rig.reign(1)])
   }
 
   @Test func aVolunteersSaveOfAnUnknownCharacterIsKept() {
@@ -271,7 +273,7 @@ import Wire
     next.enter(player, at: 2)
     #expect(next.send(GuildStorageFrames.ask(5, for: player.account)) == .withheld)
     next.handle(.keptSaves(.write(owner: 5)))
-    #expect(next.upstream.contains(storage) && next.takeDownstream(one).contains(GuildStorageFrames.saved(5)))
+    #expect(next.upstream.contains(storage) && next.calledAnew == [Rig.reign(1).host])
     next.prove()
     next.send(GuildStorageFrames.closed(5), from: 1)
     #expect(next.send(GuildStorageFrames.ask(5, for: player.account)) == .passed)

@@ -146,6 +146,8 @@ enum SaveKeeping {
   private static func recognize(_ save: UnjudgedSaves.Save, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     if let player = save.player {
       parts.sessions.recognize(player, at: save.reign, shards: parts.backend.shards, &step)
+      // The char-server can drop an autosave of an offline character.
+      if save.target.command == Command.saveCharacter { parts.backend.upstream.link.setOnline(player, &step) }
     }
     guard save.isOfGuild else { return true }
     return parts.guildStorages.recognize(save.target.owner, at: save.reign.shard, parts.backend, &step)

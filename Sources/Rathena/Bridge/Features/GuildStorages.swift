@@ -205,8 +205,8 @@ struct GuildStorages {
   mutating func recognize(_ guild: UInt32, at shard: ShardID, _ backend: Backend, _ step: inout Step) -> Bool {
     guard holder(of: guild) == shard || !isTaken(guild, backend) else { return false }
     give(guild, to: shard, .open, &step)
-    // As in `askHost`.
-    if let stream = backend.shards[shard].serving { step.send(GuildStorageFrames.saved(guild), to: stream) }
+    // A host answers `askHost` only on a new link.
+    if let host = backend.shards[shard].owner?.host { step.effects.calledAnew.append(host) }
     return true
   }
 
