@@ -351,8 +351,8 @@ import Wire
   @Test func aGuildStorageWaitsUntilItsLoanIsStored() {
     var rig = uncommittedEntry()
     rig.commit()
-    rig.up(Made.askGuildStorage(player.account))
-    rig.down(Made.guildStorage(player.account, items: 0))
+    rig.up(GuildStorageFrames.ask(5, for: player.account))
+    rig.down(GuildStorageFrames.void(5, size: 80, openedBy: player.account))
     #expect(!commands(&rig).contains(Command.guildStorage))
     rig.commit()
     #expect(commands(&rig) == [Command.guildStorage])
