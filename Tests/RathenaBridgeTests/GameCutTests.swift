@@ -77,6 +77,16 @@ import Wire
     #expect(rig.effects.takeToHosts().last == CharLinkMessage.FromBridge.endCut(7).encoded())
   }
 
+  @Test(arguments: [0, 31] as [UInt64]) mutating func onlyARecentKeptAttachmentIsInFlight(seconds: UInt64) {
+    var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
+    announcement.actor = player.character
+    rig.receive(.relay(stream: 1, announcement))
+    rig.down(Made.frame(Command.attachment, size: 16, [4: player.character, 8: 5, 12: 900]))
+    rig.mesh.now.wall += Nanoseconds.seconds(seconds)
+    makeReady()
+    #expect(ready?.hasMail == (seconds == 0))
+  }
+
   @Test(arguments: ["save", "crash", "link"])
   mutating func aShardThatDoesNotStandStillIsLeftOut(event: String) {
     makeReady()

@@ -100,16 +100,9 @@ struct GameCut {
       let variables = multiplexer.sharedVariables(after: 0).compactMap { variable in
         variable.encoded.map { SavedGame.Variable(key: variable.key, value: $0) }
       }
-      let answers = multiplexer.parts.answers.all
-      phase = .ready(variables: variables, answers: answers)
+      phase = .ready(variables: variables, answers: multiplexer.parts.answers.all)
       let reigns = standing(multiplexer).map(\.reign)
-      // The dump should be whole by itself, so another attempt is worth it unless the attachment waits for long.
-      // An answer's number is the time of its arrival.
-      let isInFlight =
-        multiplexer.hasMailInFlight(in: reigns)
-        || answers.contains {
-          $0.frame.withUnsafeBytes(Command.of) == Command.attachment && mesh.now.wall < $0.number &+ GameCut.flushLimit
-        }
+      let isInFlight = multiplexer.hasMailInFlight(in: reigns, at: mesh.now.wall)
       return .report(.ready(shards: reigns.map(\.shard), hasMailInFlight: isInFlight))
     default: return nil
     }

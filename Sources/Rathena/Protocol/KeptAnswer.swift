@@ -28,6 +28,8 @@ package struct KeptAnswer: Hashable, Sendable {
     frame = [UInt8](try reader.take(reader.remaining))
   }
 
+  package var command: UInt16 { frame.withUnsafeBytes(Command.of) }
+
   package var bytes: [UInt8] {
     written(KeptAnswer.headerSize + frame.count) {
       $0.u64(number)

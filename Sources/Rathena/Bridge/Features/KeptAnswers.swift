@@ -10,6 +10,8 @@ struct KeptAnswers {
   private static let leastCost: Int = 1 << 10
   /// With a number for the mail or the auction, these return nothing.
   private static let confirmations: [UInt16] = [0x384d, 0x3851]
+  /// An older attachment waits for its player's return or for room, which can take days.
+  private static let deliveryTime: UInt64 = Nanoseconds.seconds(30)
 
   /// By account: the answers that an extension has announced.
   private var awaited: NewestEntries<UInt32, [(command: UInt16, player: PlayerKey)]> = NewestEntries(
@@ -24,6 +26,11 @@ struct KeptAnswers {
   var all: [KeptAnswer] { answers.values.joined().sorted { $0.number < $1.number } }
 
   func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
+
+  /// An attachment's number is the time of its arrival.
+  func hasRecentAttachment(at wall: UInt64) -> Bool {
+    answers.values.joined().contains { $0.command == Command.attachment && wall < $0.number + KeptAnswers.deliveryTime }
+  }
 
   mutating func restore(_ answer: KeptAnswer) {
     let others = waiting(for: answer.player.character)
