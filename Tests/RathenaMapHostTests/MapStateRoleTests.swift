@@ -106,6 +106,11 @@ private struct HostRig {
     commit([], [record(.variable, "$calls")])
   }
 
+  mutating func announce(_ request: UInt16) {
+    let body = Wire.written(2) { $0.u16(Command.mirrored(request)) }
+    say(ExtensionMessage.relay(RelayMessage(.answer, body: body)).encoded())
+  }
+
   mutating func takeRelayed() -> [RelayMessage] {
     effects.takeToBridge().compactMap { bytes in
       bytes.withUnsafeBytes { if case .relay(_, let call)? = try? CharLinkMessage.FromHost($0) { call } else { nil } }
@@ -132,6 +137,28 @@ private struct HostRig {
   private let seller = Made.save(Made.player(1), value: 107, size: 8_856)
   private let buyer = Made.save(Made.player(2), value: 93, size: 8_856)
   private let state = [record(.boss, "Baphomet"), record(.groundItem, "apple"), record(.variable, "$war")]
+
+  @Test(arguments: [0x3051, 0x3055, 0x3070, 0x307c, 0x3080, 0x3090] as [UInt16], [LinkRevision.homes, .current])
+  func aPaidRequestOutlivesItsHostUnlessThePeersAreOlder(command: UInt16, revision: LinkRevision) {
+    let request = Made.frame(command, size: command == 0x3080 ? nil : 80, [8: 1])
+    var rig = HostRig(revision: revision)
+    rig.start()
+    rig.announce(command)
+    rig.commit([request, buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == (revision == .current ? [request, buyer] : [buyer]))
+  }
+
+  @Test(arguments: [true, false]) func anAnnouncedCreationIsLoggedWithoutABridge(isAnnounced: Bool) {
+    let request = Made.frame(0x3080, [2: 1])
+    var rig = HostRig()
+    rig.start()
+    rig.handle(.bridgeClosed(isLost: true))
+    if isAnnounced { rig.announce(0x3080) }
+    rig.commit([request, buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == (isAnnounced ? [request, buyer] : [buyer]))
+  }
 
   @Test func aStoppingHostLogsTheLastBatchOfAPausedShard() {
     var rig = HostRig()

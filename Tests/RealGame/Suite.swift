@@ -46,10 +46,11 @@ struct Suite {
         try ParityRun.play(ParityRun.scenes(for: Disturbance.ofDoors), through: Disturbance.ofDoors, in: game)
       },
       Suite("races", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [RaceTests.content])
+        GamePlan(shards: ShardLayout.single, contents: [RaceTests.content, PaidRequestRaces.content])
       } play: { game in
         RaceTests(game: game).play()
         LateAnswerTests(game: game).play()
+        PaidRequestRaces(game: game).play()
       },
       Suite("bad-days", .quick) { _ in
         GamePlan(

@@ -13,6 +13,7 @@ struct BridgeParts {
   var guildStorages: GuildStorages = GuildStorages()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
+  var creations: Creations = Creations()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
   /// False once this bridge is about to stop.
@@ -58,6 +59,11 @@ struct BridgeParts {
   }
 
   private mutating func submit(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
+    switch PaidRequests.receive(frame, stream: stream, reign: reign, &self, &step) {
+    case .send: break
+    case .handled: return nil
+    case .refused: return .notHere
+    }
     if SaveKind.isKept(frame.command), let character = try? frame.subject().character {
       // Once this save is acknowledged, only the bridge's state can tell that the previous holder's saves are older.
       if sessions.noteHolder(of: character, reign, &step), let owner = owner(of: reign.shard) {
@@ -135,6 +141,7 @@ struct BridgeParts {
     backend.upstream.link.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
     announceUserCount(&step)
     AnswerDelivery.endEscrow(of: answers.all, self, &step)
+    creations.ask(answers.all.filter(\.isRequest), &backend.upstream, &step)
   }
 
   mutating func announceUserCount(_ step: inout Step) {

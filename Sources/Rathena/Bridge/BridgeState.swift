@@ -18,6 +18,7 @@ package import Wire
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 /// | "@var/" key | a `SharedVariable` |
 /// | "@mark/" shard 8 | epoch 8, sequence 8: a `HandledMark` |
+/// | "@created/" shard 8 | the same, for the last request that `Creations` has accepted |
 /// | "@answer/" number 8 | a `KeptAnswer`, authenticated |
 package enum BridgeState {
   package static let name: String = "@bridge"
@@ -33,11 +34,16 @@ package enum BridgeState {
   private static let variable: [UInt8] = Array("@var/".utf8)
   private static let partlyTaken: [UInt8] = Array("@written/".utf8)
   private static let mark: [UInt8] = Array("@mark/".utf8)
+  private static let created: [UInt8] = Array("@created/".utf8)
   private static let answer: [UInt8] = Array("@answer/".utf8)
 
   static func write(_ handled: HandledMark, of place: ShardID) -> StateWrite {
     let value = written(16) { for field in [handled.epoch.rawValue, handled.sequence] { $0.u64(field) } }
     return (shard, key(mark) { $0.shardID(place) }, value)
+  }
+
+  static func write(creationMark: HandledMark, of place: ShardID) -> StateWrite {
+    (shard, key(created) { $0.shardID(place) }, write(creationMark, of: place).value)
   }
 
   static func write(_ kept: KeptAnswer?, number: UInt64, secret: String) -> StateWrite {
@@ -209,6 +215,11 @@ package enum BridgeState {
     if key.starts(with: mark) {
       return try parse(key.dropFirst(mark.count), value) { name, reader throws(WireError) in
         try .input(.restoreMark(name.shardID(), HandledMark(Epoch(reader.u64()), sequence: reader.u64())))
+      }
+    }
+    if key.starts(with: created) {
+      return try parse(key.dropFirst(created.count), value) { name, reader throws(WireError) in
+        try .input(.restoreCreationMark(name.shardID(), HandledMark(Epoch(reader.u64()), sequence: reader.u64())))
       }
     }
     if key.starts(with: answer) { return .answer }

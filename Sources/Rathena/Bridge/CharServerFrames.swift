@@ -55,6 +55,8 @@ struct CharServerFrames {
       guard let frame = try? Frame(bytes, table: step.dialect.toMapServer),
         CharServerFrames.handovers.contains(frame.command)
       else { return }
+      // The database may lack the new row, and the next link repeats the request.
+      guard parts.creations.takeRequest(answeredBy: frame) == nil else { return }
       guard case .asker(let kind)? = FrameCatalogue.route(of: frame.command) else {
         return receive(frame, &hosts, &parts, &step)
       }
@@ -87,6 +89,7 @@ struct CharServerFrames {
       }
     }
     parts.sessions.doors.forgetAnnouncements()
+    parts.creations.charServerLost()
     parts.chat.charServerLost()
     parts.policy.charServerLost()
     for neighbour in loss.neighbours { parts.backend.servers.forget(neighbour, &step) }
@@ -118,6 +121,7 @@ struct CharServerFrames {
     let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)
     if route == .bridge { return receiveHandshake(frame, &parts, &step) }
     guard parts.isActive else {
+      parts.creations.takeRequest(answeredBy: frame)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
       if frame.command == Command.keepaliveAnswer {
         _ = parts.backend.upstream.requests.request(answeredBy: .keepalive, &step)
@@ -224,7 +228,7 @@ struct CharServerFrames {
   private func forward(_ frame: Frame, toPlayer row: PresenceRow?, _ parts: inout BridgeParts, _ step: inout Step) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
     parts.policy.learn(answer: frame, for: row?.player, &step)
-    if AnswerDelivery.takes(frame, &parts, &step) { return }
+    if AnswerDelivery.takes(creation: frame, &parts, &step) || AnswerDelivery.takes(frame, &parts, &step) { return }
     switch frame.command {
     case Command.kick:
       guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
@@ -270,6 +274,8 @@ struct CharServerFrames {
     {
       return
     }
+    // A map-server's request to load a companion has the same answer.
+    if entry?.stream == nil, AnswerDelivery.takes(creation: frame, &parts, &step) { return }
     if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: entry?.stream, &parts, &step) }
   }
 

@@ -134,11 +134,14 @@ package struct Multiplexer {
     case .sync: parts.backend.upstream.sync(&step)
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
+    case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
     case .restoreAnswer(let answer): parts.answers.restore(answer)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
+      step.sequence = sequence
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &parts, &step)
     case .leftSave(let bytes, let reign, let sequence):
+      step.sequence = sequence
       hosts.recover(bytes, of: reign, sequence: sequence, &parts, &step)
     case .caughtUp(let reign):
       guard owner(of: reign.shard) == reign, !parts.backend.shards[reign.shard].isFull else { return }
@@ -183,6 +186,7 @@ package struct Multiplexer {
     parts.guildStorages = GuildStorages()
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
+    parts.creations.stopServing()
     parts.relay = Relay()
     hosts.stopServing()
     parts.policy.forgetPlayers()

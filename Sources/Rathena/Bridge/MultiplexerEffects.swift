@@ -68,6 +68,8 @@ package struct MultiplexerEffects {
   package var presence: [PresenceChange] = []
   /// To be kept ahead of `presence`.
   package var marks: [(shard: ShardID, mark: HandledMark)] = []
+  /// To be kept behind `answers`.
+  package var creationMarks: [(shard: ShardID, mark: HandledMark)] = []
   /// To be kept like `presence`; nil erases one.
   package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.
@@ -107,6 +109,7 @@ package struct MultiplexerEffects {
     journal.clear()
     presence.clear()
     marks.clear()
+    creationMarks.clear()
     answers.clear()
     awaitingCommit.clear()
     accounts.clear()

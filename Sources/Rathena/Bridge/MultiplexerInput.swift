@@ -57,6 +57,7 @@ package enum MultiplexerInput {
   case restoreAccount(AccountRecord)
   case restoreVariable(SharedVariable)
   case restoreMark(ShardID, HandledMark)
+  case restoreCreationMark(ShardID, HandledMark)
   case restoreAnswer(KeptAnswer)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])

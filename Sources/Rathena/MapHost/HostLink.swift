@@ -40,6 +40,8 @@ package struct HostLink {
   var templates: Set<LinkMapName> = []
   /// The map-server's shop tables are outdated, so the shops that it asks for may have closed since.
   var refusesShops: Bool = false
+  /// The commands of creations that the present input may keep like saves.
+  var keptCreations: [UInt16] = []
   var loadedMaps: Set<LinkMapName> = []
 
   var bridge = Bridge.away

@@ -45,8 +45,8 @@ package struct HostLinkEffects {
   /// Frames for the bridge, in order, in the link's reign.
   package var toBridge: [ToBridge] = []
   package var saves: [Save] = []
-  /// Mail among `toBridge`.
-  package var mails: [Save] = []
+  /// Mail, auctions and bids among `toBridge`.
+  package var paid: [Save] = []
   /// Behind `toBridge`: the outbox sends what it keeps of this reign (`resend`), then `resent` is awaited.
   package var asksForSaves = false
   package var toMapServer: [MessageRange] = []
@@ -59,7 +59,7 @@ package struct HostLinkEffects {
     buffer.removeAll()
     toBridge.clear()
     saves.clear()
-    mails.clear()
+    paid.clear()
     asksForSaves = false
     toMapServer.clear()
     closesMapServer = false

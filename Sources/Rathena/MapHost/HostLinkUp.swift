@@ -103,7 +103,7 @@ extension HostLink {
       counters.droppedAway &+= 1
       return
     }
-    if SaveKind.isKept(frame.command) {
+    if SaveKind.isKept(frame.command) || keptCreations.contains(frame.command) {
       let sequence = nextSequence()
       let isSent = bridge == .there
       counters.saves &+= 1
@@ -118,8 +118,8 @@ extension HostLink {
     if bridge == .there {
       keepUntilAnswered(frame)
       sendToBridge(frame.bytes, sequence: nextSequence(), into: &effects)
-      guard frame.command == Command.sendMail, let sent = effects.toBridge.last else { return }
-      return effects.mails.append(HostLinkEffects.Save(message: sent.message, sequence: sent.sequence, isSent: true))
+      guard let kind = PaidRequest(frame.command), kind != .creation, let sent = effects.toBridge.last else { return }
+      return effects.paid.append(HostLinkEffects.Save(message: sent.message, sequence: sent.sequence, isSent: true))
     }
     if let refund = Refund.answer(to: frame) {
       counters.answeredHere &+= 1

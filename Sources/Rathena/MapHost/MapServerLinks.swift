@@ -50,6 +50,8 @@ package struct MapServerLinks {
   /// One for each seat.
   private var states: [ShardID: MapState] = [:]
   private var outlet: BridgeOutlet = BridgeOutlet()
+  /// Of the present bridge, or else of the last one.
+  private var bridgeRevision: LinkRevision = .first
   package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
   private var unlinked: [ShardID: (process: ProcessNumber, open: OpenGuildStorages, placement: EntryPlacement)] = [:]
@@ -334,6 +336,21 @@ package struct MapServerLinks {
     mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .mapState } ?? false
   }
 
+  /// Older hosts and bridges recover only saves and mail.
+  private func mayLogRequests(of shard: ShardID, _ mesh: any MeshView) -> Bool {
+    guard bridgeRevision >= .keptSaves, let members = mesh.record(of: shard)?.members else { return false }
+    let nextBridges = isBridgeThere ? [] : mesh.hosts(withRole: .bridge).map(\.id)
+    // The revision of a host without a link is unknown.
+    return (members + nextBridges).allSatisfy { !mesh.linkedHosts.contains($0) || mesh.host($0).revision >= .keptSaves }
+  }
+
+  /// Only an extension that announces a request recognises a second answer to it.
+  private func keptCreations(in batch: ExtensionLink.Batch?, of id: PlainConnectionID, _ mesh: any MeshView) -> [UInt16] {
+    let commands = (batch?.relays ?? []).compactMap { PaidRequest.creationCommand(announcedBy: $0) }
+    guard !commands.isEmpty, let shard = entries[id]?.link.reign.shard, mayLogRequests(of: shard, mesh) else { return [] }
+    return commands
+  }
+
   // MARK: The bridge
 
   mutating func bridgeOpened(_ bridge: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -341,6 +358,7 @@ package struct MapServerLinks {
     isBridgeThere = true
     outlet.reset(isRemote: bridge != host)
     outlet.revision = mesh.host(bridge).revision
+    bridgeRevision = outlet.revision
     effects.sendToBridge(.begin)
     handle(.bridgeOpened, mesh, &effects)
     for id in entries.keys.sorted() { openStream(id, mesh, &effects) }
@@ -357,7 +375,7 @@ package struct MapServerLinks {
 
   mutating func bridgeUnderstands(_ revision: LinkRevision, _ effects: inout RathenaEffects) {
     guard isBridgeThere, revision != outlet.revision else { return }
-    outlet.revision = revision
+    (outlet.revision, bridgeRevision) = (revision, revision)
     for id in entries.keys.sorted() { describeExtension(id, &effects) }
   }
 
@@ -441,6 +459,8 @@ package struct MapServerLinks {
   ) {
     var said = HostLinkEffects(buffer: effects.buffer)
     let sequenceBefore = entries[id]?.link.sequence ?? 0
+    let creations = keptCreations(in: batch, of: id, mesh)
+    entries[id]?.link.keptCreations = creations
     entries[id]?.link.handle(input, into: &said)
     // Not the entry itself: a second reference would copy its tables at the next change.
     guard let reign = entries[id]?.link.reign, let number = entries[id]?.number, let process = entries[id]?.process,
@@ -505,12 +525,14 @@ package struct MapServerLinks {
     _ said: HostLinkEffects, of reign: Reign, batch: ExtensionLink.Batch?, after sequence: UInt64, _ mesh: any MeshView,
     _ effects: inout RathenaEffects
   ) {
-    guard !said.saves.isEmpty || !said.mails.isEmpty || batch != nil else { return }
-    let isCurrent = (!said.saves.isEmpty || !said.mails.isEmpty) && areReplicasCurrent(reign.shard, mesh)
-    // A batch has its sender's save, so the mail must outlive this host as well.
-    let mails = batch != nil && isCurrent && outlet.revision >= .mapState ? said.mails : []
+    guard !said.saves.isEmpty || !said.paid.isEmpty || batch != nil else { return }
+    let isCurrent = (!said.saves.isEmpty || !said.paid.isEmpty) && areReplicasCurrent(reign.shard, mesh)
+    // A batch has the payment, so the request must outlive this host as well.
+    let paid = (batch != nil && isCurrent && outlet.revision >= .mapState ? said.paid : []).filter {
+      Command.of(effects.bytes(of: $0.message)) == Command.sendMail || mayLogRequests(of: reign.shard, mesh)
+    }
     var kept = SaveOutboxEffects(buffer: effects.buffer)
-    for save in mails.isEmpty ? said.saves : (said.saves + mails).sorted(by: { $0.sequence < $1.sequence }) {
+    for save in paid.isEmpty ? said.saves : (said.saves + paid).sorted(by: { $0.sequence < $1.sequence }) {
       let frame = effects.bytes(of: save.message)
       outbox.handle(
         .frame(frame, reign, sequence: save.sequence, isSent: save.isSent, isMerged: batch != nil), into: &kept)

@@ -197,8 +197,8 @@ package struct SaveOutbox {
       case .left:
         counters.handedIn &+= 1
         effects.toBridge.append(.left(reign, by: job.reign.epoch, sequence: entry.sequence, message))
-      // The bridge checks recovered mail for repetition, which it cannot do for a live frame.
-      case .kept where frame.bytes.withUnsafeBytes(Command.of) == Command.sendMail:
+      // The bridge checks a recovered request for repetition, which it cannot do for a live frame.
+      case .kept where PaidRequest(frame.bytes.withUnsafeBytes(Command.of)) != nil:
         effects.toBridge.append(.left(reign, by: reign.epoch, sequence: entry.sequence, message))
       case .kept:
         counters.resent &+= 1

@@ -29,6 +29,18 @@ package struct KeptAnswer: Hashable, Sendable {
   }
 
   package var command: UInt16 { frame.withUnsafeBytes(Command.of) }
+  /// The frame is still the request, which holds the place and the number of its answer.
+  package var isRequest: Bool { PaidRequest(command) == .creation }
+
+  /// The same at every bridge, so that a map-server recognises the answer to a repeated request. It has 60 bits, to stay
+  /// below the numbers that are times. The secret keeps a host from choosing another answer's number.
+  package static func number(ofRequest sequence: UInt64, in reign: Reign, secret: String) -> UInt64 {
+    let origin = written(32) {
+      $0.reign(reign)
+      $0.u64(sequence)
+    }
+    return tag(of: origin, secret).prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) } >> 4
+  }
 
   package var bytes: [UInt8] {
     written(KeptAnswer.headerSize + frame.count) {

@@ -44,6 +44,6 @@ package struct SaveKind: Hashable, Sendable {
   /// Frames that the outbox of a host keeps until the char-server has them.
   package static func isKept(_ command: UInt16) -> Bool { FrameCatalogue.request(command)?.isSave ?? false }
 
-  /// Frames that an outbox may hold: saves, and mail that was logged together with its sender's save.
-  package static func isRecoverable(_ command: UInt16) -> Bool { isKept(command) || command == Command.sendMail }
+  /// Frames that an outbox may hold: saves, and requests that were logged together with their payment.
+  package static func isRecoverable(_ command: UInt16) -> Bool { isKept(command) || PaidRequest(command) != nil }
 }

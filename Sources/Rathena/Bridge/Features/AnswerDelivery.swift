@@ -18,6 +18,15 @@ enum AnswerDelivery {
     return true
   }
 
+  /// True if the frame answers a request that the bridge has kept, and must not be forwarded.
+  static func takes(creation frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    guard let request = parts.creations.takeRequest(answeredBy: frame) else { return false }
+    if let answer = parts.answers.complete(request, with: frame, &step), let stream = server(of: answer.player, parts) {
+      send(answer, to: stream, &parts, &step)
+    }
+    return true
+  }
+
   /// A volunteer could withhold its own mark, and would find the attachment in the mail again after a takeover.
   static func noteForwarded(attachment: Frame, to row: PresenceRow, _ parts: inout BridgeParts, _ step: inout Step) {
     guard parts.settings.isDatabaseReplicated, parts.policy.isVolunteer(row.reign.host) else { return }
@@ -74,7 +83,7 @@ enum AnswerDelivery {
 
   private static func send(_ answer: KeptAnswer, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
   {
-    guard stream.hasRelay else { return }
+    guard stream.hasRelay, !answer.isRequest else { return }
     step.relay(answer.message, to: [stream.id])
     guard answer.host != stream.reign.host else { return }
     parts.gate.book(answer, to: stream.reign.host, &step)

@@ -27,6 +27,10 @@ struct KeptAnswers {
 
   func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
 
+  func contains(_ number: UInt64, of character: UInt32) -> Bool {
+    waiting(for: character).contains { $0.number == number }
+  }
+
   /// An attachment's number is the time of its arrival.
   func hasRecentAttachment(at wall: UInt64) -> Bool {
     answers.values.joined().contains { $0.command == Command.attachment && wall < $0.number + KeptAnswers.deliveryTime }
@@ -52,31 +56,40 @@ struct KeptAnswers {
 
   /// Nil unless the frame is an announced answer, which is kept from now on.
   mutating func keep(_ frame: Frame, _ step: inout Step) -> KeptAnswer? {
-    guard let player = takeRequest(answeredBy: frame),
+    guard let ids = frame.beneficiary, let player = takeAnnouncement(of: frame.command, for: ids),
       !KeptAnswers.confirmations.contains(frame.command) || (try? frame.u32(at: 4)) == 0
     else { return nil }
-    guard cost < KeptAnswers.byteLimit, waiting(for: player.character).count < KeptAnswers.limitPerPlayer,
-      frame.count <= KeptAnswer.frameLimit
-    else {
-      step.hitLimit(.keptAnswers)
-      return nil
-    }
     // A map-server remembers the numbers of earlier bridges too.
     let answer = KeptAnswer(number: max(lastNumber + 1, step.now.wall), player: player, frame: Array(frame.bytes))
+    return add(answer, &step) ? answer : nil
+  }
+
+  /// False without room.
+  mutating func add(_ answer: KeptAnswer, _ step: inout Step) -> Bool {
+    guard cost < KeptAnswers.byteLimit, waiting(for: answer.player.character).count < KeptAnswers.limitPerPlayer,
+      answer.frame.count <= KeptAnswer.frameLimit
+    else {
+      step.hitLimit(.keptAnswers)
+      return false
+    }
+    restore(answer)
+    step.effects.answers.append((answer.number, answer))
+    return true
+  }
+
+  /// Puts the answer in its request's place. Nil if an earlier answer has been kept or given.
+  mutating func complete(_ request: KeptAnswer, with frame: Frame, _ step: inout Step) -> KeptAnswer? {
+    let character = request.player.character
+    guard waiting(for: character).contains(request), remove(request.number, of: character) else { return nil }
+    let answer = KeptAnswer(number: request.number, player: request.player, frame: Array(frame.bytes))
     restore(answer)
     step.effects.answers.append((answer.number, answer))
     return answer
   }
 
-  private mutating func takeRequest(answeredBy frame: Frame) -> PlayerKey? {
-    let ids: PlayerIDs
-    switch FrameCatalogue.beneficiary(of: frame.command) {
-    case .account(let offset): ids = PlayerIDs(account: try? frame.u32(at: offset))
-    case .character(let offset): ids = PlayerIDs(character: try? frame.u32(at: offset))
-    case nil: return nil
-    }
+  mutating func takeAnnouncement(of command: UInt16, for ids: PlayerIDs) -> PlayerKey? {
     guard let account = ids.account ?? ids.character.flatMap({ accounts[$0] }), var requests = awaited[account],
-      let index = requests.firstIndex(where: { $0.command == frame.command && ids.names($0.player) })
+      let index = requests.firstIndex(where: { $0.command == command && ids.names($0.player) })
     else { return nil }
     defer { awaited.set(requests, for: account) }
     return requests.remove(at: index).player
@@ -92,11 +105,16 @@ struct KeptAnswers {
 
   /// False for a repeated receipt.
   mutating func noteReceipt(_ number: UInt64, of character: UInt32, _ step: inout Step) -> Bool {
+    guard remove(number, of: character) else { return false }
+    step.effects.answers.append((number, nil))
+    return true
+  }
+
+  private mutating func remove(_ number: UInt64, of character: UInt32) -> Bool {
     var rest = waiting(for: character)
     guard let index = rest.firstIndex(where: { $0.number == number }) else { return false }
     cost -= max(rest.remove(at: index).frame.count, KeptAnswers.leastCost)
     answers[character] = rest.isEmpty ? nil : rest
-    step.effects.answers.append((number, nil))
     return true
   }
 }

@@ -23,6 +23,17 @@ package enum Beneficiary: Hashable, Sendable {
   case character(at: Int)
 }
 
+extension Frame {
+  /// Nil unless this is an answer that carries value and names its player.
+  package var beneficiary: PlayerIDs? {
+    switch FrameCatalogue.beneficiary(of: command) {
+    case .account(let offset): (try? u32(at: offset)).map { PlayerIDs(account: $0) }
+    case .character(let offset): (try? u32(at: offset)).map { PlayerIDs(character: $0) }
+    case nil: nil
+    }
+  }
+}
+
 /// Which map-servers get a frame of the char-server. Numbers are offsets in the frame.
 package enum AnswerRoute: Hashable, Sendable {
   case account(at: Int)

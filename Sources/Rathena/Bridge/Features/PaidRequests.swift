@@ -1,0 +1,64 @@
+import RathenaProtocol
+import Wire
+
+/// Makes sure that an authorised `PaidRequest` gets one answer. `stream` is nil for a request from a shard's log.
+enum PaidRequests {
+  enum Outcome {
+    /// The caller sends the frame like any other.
+    case send
+    case handled
+    case refused
+  }
+
+  /// Whether this recovered frame does no harm if an earlier bridge has already passed it on.
+  static func survivesRepetition(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
+    switch PaidRequest(command) {
+    case .creation: true
+    // `StoredMail` leaves out what has arrived before.
+    case .mail: settings.isDatabaseReplicated
+    case .auction: false
+    case nil: SaveKind.isKept(command)
+    }
+  }
+
+  static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
+    -> Outcome
+  {
+    guard let kind = PaidRequest(frame.command) else { return .send }
+    let player = (try? frame.subject()).flatMap(parts.identifier)
+    if kind == .creation { return create(frame, for: player, stream: stream, reign: reign, &parts, &step) }
+    guard stream == nil, let player else { return .send }
+    // The announcement was lost with the host or its link.
+    parts.answers.expect(Command.mirrored(frame.command), for: player)
+    guard kind == .auction, !parts.isLinked else { return .send }
+    delayAcknowledgement(of: reign, parts, &step)
+    let isRefunded = Refund.answer(to: frame)?.asFrame(.toMapServer) { AnswerDelivery.takes($0, &parts, &step) }
+    return isRefunded == true ? .handled : .refused
+  }
+
+  private static func create(
+    _ frame: Frame, for player: PlayerKey?, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) -> Outcome {
+    if let stream, parts.backend.servers[stream]?.hasRelay != true { return .send }
+    guard parts.creations.accept(step.sequence, of: reign, &step) || stream != nil else { return .handled }
+    delayAcknowledgement(of: reign, parts, &step)
+    // Without a number, nothing would tell a second answer from the first.
+    let unkept: Outcome = stream == nil ? .refused : .send
+    guard let player else { return unkept }
+    // Hosts log only announced requests.
+    let isAnnounced = parts.answers.takeAnnouncement(of: Command.mirrored(frame.command), for: PlayerIDs(player)) != nil
+    guard isAnnounced || stream == nil else { return .send }
+    let number = KeptAnswer.number(ofRequest: step.sequence, in: reign, secret: parts.settings.password)
+    guard !parts.answers.contains(number, of: player.character) else { return .handled }
+    let request = KeptAnswer(number: number, player: player, frame: Array(frame.bytes))
+    guard parts.answers.add(request, &step) else { return unkept }
+    parts.creations.ask([request], &parts.backend.upstream, &step)
+    return .handled
+  }
+
+  /// The host must keep the request until every later bridge can find what has become of it.
+  private static func delayAcknowledgement(of reign: Reign, _ parts: BridgeParts, _ step: inout Step) {
+    step.effects.awaitingCommit.append(parts.owner(of: reign.shard)?.host ?? reign.host)
+  }
+}

@@ -1,0 +1,126 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+@Suite struct PaidRequestTests {
+  private static let creations: [UInt16] = [0x3070, 0x307c, 0x3080, 0x3090]
+  private let player: Person = .visitor
+  private let pet: UInt16 = 0x3080
+
+  private func request(_ command: UInt16) -> [UInt8] {
+    switch command {
+    case pet: Made.frame(command, [2: player.account, 6: player.character])
+    case 0x3090: Made.frame(command, size: 80, [4: player.account, 36: player.character])
+    case Command.bid: Made.frame(command, size: 40, [4: player.character, 12: 900])
+    default: Made.frame(command, size: 80, [8: player.character])
+    }
+  }
+
+  private func answer(_ command: UInt16) -> [UInt8] {
+    switch command {
+    case pet: Made.frame(0x3880, [2: player.account, 8: 7])
+    case 0x3090: Made.frame(0x3890, size: 80, [4: player.account])
+    default: Made.frame(Command.mirrored(command), size: 80, [9: player.character])
+    }
+  }
+
+  private func announcement(_ command: UInt16) -> RelayMessage {
+    var message = RelayMessage(.answer, body: written(2) { $0.u16(Command.mirrored(command)) })
+    message.actor = player.character
+    return message
+  }
+
+  /// The player is on shard 2, and has paid if there is a command.
+  private func stage(asking command: UInt16? = nil) -> Rig {
+    var rig = Rig.stage(serving: 2)
+    rig.handle(.streamExtended(StreamID(2), isLogged: true, hasRelay: true))
+    rig.login(player)
+    rig.forget()
+    if let command {
+      rig.relay(announcement(command), from: 2)
+      rig.send(request(command))
+    }
+    return rig
+  }
+
+  private func handIn(_ frame: [UInt8], sequence: UInt64 = 50, _ rig: inout Rig) {
+    frame.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: sequence)) }
+  }
+
+  private func delivered(_ rig: Rig) -> [[UInt8]] {
+    rig.relays[StreamID(2), default: []].filter { KeptAnswer.command(in: $0) != nil }.map { Array($0.body[8...]) }
+  }
+
+  @Test(arguments: creations) func aCreationIsRepeatedUntilItHasAnAnswer(command: UInt16) {
+    var rig = stage(asking: command)
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    #expect(rig.upstream.count { $0 == request(command) } == 2 && delivered(rig).isEmpty)
+    #expect(rig.readers(of: answer(command)).isEmpty && delivered(rig) == [answer(command)])
+    rig.forget()
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    #expect(!rig.upstream.contains(request(command)))
+  }
+
+  @Test func anAnswerFromAFailingDatabaseDoesNotCount() {
+    var rig = stage(asking: pet)
+    answer(pet).withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }
+    rig.connect()
+    #expect(rig.upstream.count { $0 == request(pet) } == 2 && delivered(rig).isEmpty)
+  }
+
+  @Test(arguments: creations) func aRecoveredCreationIsAnswered(command: UInt16) {
+    var rig = stage()
+    handIn(request(command), &rig)
+    #expect(rig.upstream.contains(request(command)))
+    #expect(rig.readers(of: answer(command)).isEmpty && delivered(rig) == [answer(command)])
+  }
+
+  /// The first bridge has stored nothing, so the host has both the request and the receipt.
+  @Test func theReceiptForAnotherBridgesAnswerCancelsTheRepetition() throws {
+    var (first, next) = (stage(), stage())
+    handIn(request(pet), &first)
+    first.down(answer(pet))
+    let number = try #require(first.answers.keys.first)
+    handIn(request(pet), &next)
+    handIn(VariableMark.answer.frame(for: player.key, value: number), sequence: 51, &next)
+    #expect(next.readers(of: answer(pet)).isEmpty && delivered(next).isEmpty && next.answers.isEmpty)
+  }
+
+  @Test(arguments: [true, false]) func theNextBridgeRepeatsOnlyWhatIsStillOwed(isGiven: Bool) {
+    func handIn(to rig: inout BridgeRig) {
+      request(pet).withUnsafeBytes { rig.receive(.left(BridgeRig.reign, by: BridgeRig.reign.epoch, sequence: 50, $0)) }
+    }
+    var first = BridgeRig()
+    handIn(to: &first)
+    // A receipt erases the answer's entry.
+    let stored = first.effects.writes.filter { !isGiven || !$0.key.starts(with: "@answer/".utf8) }
+    var next = BridgeRig { mesh in mesh.stored = stored.compactMap { write in write.value.map { (write.key, $0) } } }
+    handIn(to: &next)
+    next.bridge.settle(into: &next.effects)
+    let sent = next.effects.actions.flatMap { action -> [UInt8] in
+      if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
+    }
+    #expect(sent.ranges(of: request(pet)).count == (isGiven ? 0 : 1))
+  }
+
+  @Test(arguments: [true, false]) func aRecoveredBidIsPlacedOrRefunded(isLinked: Bool) {
+    var rig = stage()
+    if !isLinked { rig.handle(.upstreamClosed) }
+    handIn(request(Command.bid), &rig)
+    if !isLinked { rig.connect() }
+    #expect(rig.upstream.contains(request(Command.bid)) == isLinked)
+    #expect(delivered(rig) == (isLinked ? [] : [Made.frame(0x3855, [2: player.character, 6: 900])]))
+  }
+
+  @Test func aBidThatAnotherBridgeMayHavePlacedIsNotRepeated() {
+    var rig = Rig.stage(serving: 0) { $0.isDatabaseReplicated = true }
+    rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2)))
+    handIn(request(Command.bid), &rig)
+    #expect(!rig.upstream.contains(request(Command.bid)) && rig.journal.map(\.bytes) == [request(Command.bid)])
+  }
+}
