@@ -62,6 +62,10 @@ struct BridgeOutput {
     for (number, answer) in output.answers {
       effects.writes.append(BridgeState.write(answer, number: number, secret: multiplexer.settings.password))
     }
+    // After the requests, because a mark without its request would lose it.
+    for (shard, mark) in output.creationMarks {
+      effects.writes.append(BridgeState.write(creationMark: mark, of: shard))
+    }
     for (shard, mark) in output.marks { effects.writes.append(BridgeState.write(mark, of: shard)) }
     for change in output.presence { effects.writes.append(BridgeState.write(change)) }
     for (account, record) in output.accounts { effects.writes.append(BridgeState.write(record, of: account)) }

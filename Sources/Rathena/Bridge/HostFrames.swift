@@ -80,11 +80,9 @@ struct HostFrames {
     guard isDue(frame, sequence, of: reign, &parts, &step) else { return }
     var refusal: FrameRefusal? = .malformed
     if let frame {
-      // A repeated save does no harm, but a repeated mail would duplicate its attachments.
-      // With a replicated database, `StoredMail` leaves out what has arrived before.
       let mayRepeat =
-        !SaveKind.isKept(frame.command) && !parts.backend.shards.isWitnessed(sequence, of: reign)
-        && !parts.settings.isDatabaseReplicated
+        !PaidRequests.survivesRepetition(frame.command, parts.settings)
+        && !parts.backend.shards.isWitnessed(sequence, of: reign)
       refusal = handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &parts, &step)
     }
     if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }

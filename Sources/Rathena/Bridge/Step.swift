@@ -9,6 +9,8 @@ struct Step {
   let dialect: LinkDialect
   var counters: MultiplexerCounters
   var effects: MultiplexerEffects
+  /// Set if the input is a host's frame.
+  var sequence: UInt64 = 0
   /// Something has changed that can let map-servers in or fence them. Most frames change nothing of that.
   var wakesMapServers: Bool = false
   /// Something has changed that can answer the doors' open questions.
