@@ -160,6 +160,20 @@ private struct HostRig {
     #expect(successor.takeSent() == (isAnnounced ? [request, buyer] : [buyer]))
   }
 
+  @Test func mailsToOneCharacterGetDifferentDates() {
+    func mail(to receiver: UInt32, at time: UInt32) -> [UInt8] {
+      Made.frame(Command.sendMail, size: 1_032, [8 + 32: receiver, 8 + 624: time])
+    }
+    var rig = HostRig()
+    rig.start()
+    rig.commit([mail(to: 5, at: 77), mail(to: 5, at: 77), mail(to: 6, at: 77), mail(to: 5, at: 78)])
+    rig.acknowledge()
+    let expected = [mail(to: 5, at: 77), mail(to: 5, at: 78), mail(to: 6, at: 77), mail(to: 5, at: 79)]
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(rig.takeSent() == expected)
+    #expect(successor.takeSent() == expected)
+  }
+
   @Test func aStoppingHostLogsTheLastBatchOfAPausedShard() {
     var rig = HostRig()
     rig.start()

@@ -58,6 +58,7 @@ package struct HostLink {
   /// Players of all map-servers, as it was told last.
   var worldCount: UInt32 = 0
   var held: HeldFrames = HeldFrames()
+  var mailDates: MailDates = MailDates()
   var transfers: OpenTransfers = OpenTransfers()
   /// Whose final save has no 2b21 yet, by account. Until it comes, or for a minute, a map-server does not let him in again.
   var loggingOut: [UInt32: PlayerKey] = [:]

@@ -66,6 +66,9 @@ extension HostLink {
       counters.answeredHere &+= 1
       effects.toMapServer.append(effects.buffer.store(maximum: 19) { $0.authRefusedFrame(request) })
     case Command.askGuildStorage, Command.saveGuildStorage: receive(aboutGuildStorage: frame, into: &effects)
+    case Command.sendMail:
+      guard let mail = mailDates.postdated(frame, layout: dialect.mail) else { return pass(frame, into: &effects) }
+      passAgain(mail, into: &effects)
     case Command.returnBoundItems:
       // The bridge stores the items itself, and the map-server's copy would stay locked.
       GuildStorageFrames.unlocked(after: frame).withUnsafeBytes { sendToMapServer($0, into: &effects) }

@@ -2,12 +2,12 @@ import Wire
 
 /// Identifies a mail both in a 304d and in the database, by numbers that never change there.
 package struct MailStamp: Hashable, Sendable {
-  private static let header: Int = 8
+  static let header: Int = 8
 
   private let sender: UInt32
   /// Only for a script's mail. A player's 304d names the receiver by name.
   private let receiver: UInt32
-  private let time: UInt32
+  var time: UInt32
 
   package init(sender: UInt32, receiver: UInt32, time: UInt32) {
     (self.sender, self.receiver, self.time) = (sender, sender == 0 ? receiver : 0, time)
