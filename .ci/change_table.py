@@ -193,7 +193,7 @@ TABLE: list[Row] = [
     scenes("Operation/DialogueDeployTests Operation/VolunteerDialogueTests", "map-state"),
     scenes("Operation/RejectedSaveTests Operation/SaveObstacle", "bad-days home"),
     scenes("Operation/LostShardTests", "own-hosts"),
-    scenes("Operation/RaceTests Operation/LateAnswerTests", "races"),
+    scenes("Operation/RaceTests Operation/LateAnswerTests Operation/PaidRequestRaces", "races"),
     scenes("Operation/ShopSurvival", "shops shops-alone shops-stock"),
     scenes("Operation/UpgradeTests", "upgrade"),
     scenes("Play/", PLAY),

@@ -117,6 +117,17 @@ import Wire
     #expect(delivered(rig) == (isLinked ? [] : [Made.frame(0x3855, [2: player.character, 6: 900])]))
   }
 
+  @Test(arguments: [true, false]) func aRecoveredMailIsRefundedOnlyByItsFirstBridge(isFirst: Bool) {
+    var rig = Rig.stage(serving: isFirst ? 2 : 0) { $0.isDatabaseReplicated = true }
+    if !isFirst { rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2))) }
+    rig.handle(.restore([PresenceRow(player: player.key, reign: Rig.reign(2), state: .playing)]))
+    let mail = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character])
+    handIn(mail, &rig)
+    #expect(rig.upstream.contains(mail))
+    rig.down(Made.frame(0x384d, size: 1_028, [8: player.character]))
+    #expect(rig.answers.count == (isFirst ? 1 : 0))
+  }
+
   @Test func aBidThatAnotherBridgeMayHavePlacedIsNotRepeated() {
     var rig = Rig.stage(serving: 0) { $0.isDatabaseReplicated = true }
     rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2)))

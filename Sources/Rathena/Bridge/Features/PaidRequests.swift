@@ -27,7 +27,8 @@ enum PaidRequests {
     guard let kind = PaidRequest(frame.command) else { return .send }
     let player = (try? frame.subject()).flatMap(parts.identifier)
     if kind == .creation { return create(frame, for: player, stream: stream, reign: reign, &parts, &step) }
-    guard stream == nil, let player else { return .send }
+    // An earlier bridge may have refunded a mail that this one has not witnessed.
+    guard stream == nil, let player, parts.backend.shards.isWitnessed(step.sequence, of: reign) else { return .send }
     // The announcement was lost with the host or its link.
     parts.answers.expect(Command.mirrored(frame.command), for: player)
     guard kind == .auction, !parts.isLinked else { return .send }
