@@ -120,7 +120,7 @@ import Wire
   @Test(arguments: [true, false]) func aRecoveredMailIsRefundedOnlyByItsFirstBridge(isFirst: Bool) {
     var rig = Rig.stage(serving: isFirst ? 2 : 0) { $0.isDatabaseReplicated = true }
     if !isFirst { rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2))) }
-    rig.handle(.restore([PresenceRow(player: player.key, reign: Rig.reign(2), state: .playing)]))
+    rig.handle(.restore([PresenceRow(player: player.key, reign: Rig.reign(2))]))
     let mail = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character])
     handIn(mail, &rig)
     #expect(rig.upstream.contains(mail))

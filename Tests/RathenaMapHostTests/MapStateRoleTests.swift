@@ -138,9 +138,16 @@ private struct HostRig {
   private let buyer = Made.save(Made.player(2), value: 93, size: 8_856)
   private let state = [record(.boss, "Baphomet"), record(.groundItem, "apple"), record(.variable, "$war")]
 
+  private func paid(_ command: UInt16, size: Int = 52, _ fields: [Int: UInt32] = [8: 1]) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: size)
+    bytes.overwrite(at: 0) { for field in [command, UInt16(size)] { $0.u16(field) } }
+    for (offset, value) in fields { bytes.overwrite(at: offset) { $0.u32(value) } }
+    return bytes
+  }
+
   @Test(arguments: [0x3051, 0x3055, 0x3070, 0x307c, 0x3080, 0x3090] as [UInt16], [LinkRevision.homes, .current])
   func aPaidRequestOutlivesItsHostUnlessThePeersAreOlder(command: UInt16, revision: LinkRevision) {
-    let request = Made.frame(command, size: command == 0x3080 ? nil : 80, [8: 1])
+    let request = paid(command)
     var rig = HostRig(revision: revision)
     rig.start()
     rig.announce(command)
@@ -150,7 +157,7 @@ private struct HostRig {
   }
 
   @Test(arguments: [true, false]) func anAnnouncedCreationIsLoggedWithoutABridge(isAnnounced: Bool) {
-    let request = Made.frame(0x3080, [2: 1])
+    let request = paid(0x3080)
     var rig = HostRig()
     rig.start()
     rig.handle(.bridgeClosed(isLost: true))
@@ -162,7 +169,7 @@ private struct HostRig {
 
   @Test func mailsToOneCharacterGetDifferentDates() {
     func mail(to receiver: UInt32, at time: UInt32) -> [UInt8] {
-      Made.frame(Command.sendMail, size: 1_032, [8 + 32: receiver, 8 + 624: time])
+      paid(Command.sendMail, size: 1_032, [8 + 32: receiver, 8 + 624: time])
     }
     var rig = HostRig()
     rig.start()

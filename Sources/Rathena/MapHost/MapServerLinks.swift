@@ -345,10 +345,12 @@ package struct MapServerLinks {
   }
 
   /// Only an extension that announces a request recognises a second answer to it.
-  private func keptCreations(in batch: ExtensionLink.Batch?, of id: PlainConnectionID, _ mesh: any MeshView) -> [UInt16] {
+  private func keptCreations(
+    in batch: ExtensionLink.Batch?, of id: PlainConnectionID, _ mesh: any MeshView
+  ) -> [UInt16] {
     let commands = (batch?.relays ?? []).compactMap { PaidRequest.creationCommand(announcedBy: $0) }
-    guard !commands.isEmpty, let shard = entries[id]?.link.reign.shard, mayLogRequests(of: shard, mesh) else { return [] }
-    return commands
+    guard !commands.isEmpty, let shard = entries[id]?.link.reign.shard else { return [] }
+    return mayLogRequests(of: shard, mesh) ? commands : []
   }
 
   // MARK: The bridge
