@@ -25,6 +25,7 @@ struct BridgeRig {
     var settings = MultiplexerSettings(user: "s1", password: "p1")
     (settings.prefersNearDoors, settings.ticketKey) = (prefersNearDoors, ticketKey)
     settings.checksSaves = checksSaves
+    settings.hostSecret = "host 1"
     bridge = Bridge(settings: settings, freshStart: freshStart)
     mesh.admit(1, .bridge, class: 0)
     mesh.admit(2, .host, class: 0)

@@ -110,6 +110,18 @@ import Wire
     #expect(isDelivered(answer, &rig) == (secret == "p1"))
   }
 
+  @Test(arguments: [true, false]) func itsWriterDeliversAnAnswerAfterANewPassword(isWriter: Bool) {
+    let answer = KeptAnswer(number: 7, player: player.key, frame: attachment)
+    let value = answer.stored(secret: "old", hostSecret: isWriter ? "host 1" : "host 5")
+    var rig = BridgeRig { $0.stored = [(Array("@answer/".utf8) + written(8) { $0.u64(7) }, value)] }
+    let forOthers = rig.effects.writes.compactMap { $0.value.flatMap { KeptAnswer(stored: $0, secret: "p1") } }
+    #expect(forOthers == (isWriter ? [answer] : []))
+    #expect(isDelivered(answer, &rig) == isWriter)
+    #expect(rig.bridge.multiplexer.owedCharacters == [player.character])
+    rig.up(VariableMark.answer.frame(for: player.key, value: 7))
+    #expect(rig.bridge.multiplexer.owedCharacters.isEmpty)
+  }
+
   @Test func aBackupKeepsTheAnswers() throws {
     var game = SavedGame()
     game.answers = [KeptAnswer(number: 7, player: player.key, frame: attachment)]

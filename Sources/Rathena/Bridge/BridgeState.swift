@@ -46,8 +46,8 @@ package enum BridgeState {
     (shard, key(created) { $0.shardID(place) }, write(creationMark, of: place).value)
   }
 
-  static func write(_ kept: KeptAnswer?, number: UInt64, secret: String) -> StateWrite {
-    (shard, key(answer) { $0.u64(number) }, kept?.stored(secret: secret))
+  static func write(_ kept: KeptAnswer?, number: UInt64, _ settings: MultiplexerSettings) -> StateWrite {
+    (shard, key(answer) { $0.u64(number) }, kept?.stored(secret: settings.password, hostSecret: settings.hostSecret))
   }
 
   static func write(_ shared: SharedVariable) -> StateWrite { (shard, variable + shared.key, shared.encoded) }
@@ -117,7 +117,8 @@ package enum BridgeState {
   ///
   /// `erasingGame` keeps only quarantines and acknowledgements, which are about hosts.
   static func restore(
-    from mesh: any MeshView, recent: RecentWrites, erasingGame: Bool, secret: String, _ effects: inout RathenaEffects
+    from mesh: any MeshView, recent: RecentWrites, erasingGame: Bool, _ settings: MultiplexerSettings,
+    _ effects: inout RathenaEffects
   ) -> [MultiplexerInput] {
     var (inputs, logins, rows): ([MultiplexerInput], [KnownLogin], [PresenceRow]) = ([], [], [])
     for (key, value) in recent.repair(mesh.entries(of: shard, prefix: []), &effects) {
@@ -135,18 +136,34 @@ package enum BridgeState {
         }
         if let known { logins.append(known) } else { effects.commands.append(.countLostEntry) }
       case .login: break
-      case .answer:
-        let kept = KeptAnswer(stored: value, secret: secret)
-        if let kept { inputs.append(.restoreAnswer(kept)) } else { effects.commands.append(.countLostEntry) }
+      case .answer: if let input = restore(answer: value, at: key, settings, &effects) { inputs.append(input) }
       case nil: effects.commands.append(.countLostEntry)
       }
     }
     return inputs + [.restoreLogins(logins), .restore(rows)]
   }
 
+  /// Stores the answer again if this bridge's secrets differ from its writer's.
+  private static func restore(
+    answer value: [UInt8], at key: [UInt8], _ settings: MultiplexerSettings, _ effects: inout RathenaEffects
+  ) -> MultiplexerInput? {
+    if let kept = KeptAnswer(stored: value, secret: settings.password, hostSecret: settings.hostSecret) {
+      let renewed = write(kept, number: kept.number, settings)
+      if renewed.value != value { effects.writes.append(renewed) }
+      return .restoreAnswer(kept)
+    }
+    effects.commands.append(.countLostEntry)
+    guard let claim = KeptAnswer(unverified: value), write(nil, number: claim.number, settings).key == key else {
+      return nil
+    }
+    return .unverifiedAnswer(number: claim.number, character: claim.player.character)
+  }
+
   /// The inputs that give a multiplexer the variables and answers of a backup.
-  static func adopt(_ game: SavedGame, secret: String, _ effects: inout RathenaEffects) -> [MultiplexerInput] {
-    effects.writes += game.answers.map { write($0, number: $0.number, secret: secret) }
+  static func adopt(
+    _ game: SavedGame, _ settings: MultiplexerSettings, _ effects: inout RathenaEffects
+  ) -> [MultiplexerInput] {
+    effects.writes += game.answers.map { write($0, number: $0.number, settings) }
     return game.answers.map(MultiplexerInput.restoreAnswer) + game.variables.compactMap { saved in
       guard case .input(let input)? = try? read(key: variable + saved.key, value: saved.value) else {
         effects.commands.append(.countLostEntry)

@@ -19,6 +19,8 @@ package struct Multiplexer {
   package var refusals: LastRefusals { hosts.lastRefusals }
   package var relay: RelaySight { parts.relay.sight(parts.backend.servers) }
   package var firewall: Firewall { parts.gate.firewall }
+  /// Those for whom an answer with value waits.
+  package var owedCharacters: [UInt32] { parts.answers.characters }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
@@ -135,6 +137,7 @@ package struct Multiplexer {
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
     case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
+    case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
     case .restoreAnswer(let answer): parts.answers.restore(answer)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):

@@ -58,6 +58,8 @@ package enum MultiplexerInput {
   case restoreVariable(SharedVariable)
   case restoreMark(ShardID, HandledMark)
   case restoreCreationMark(ShardID, HandledMark)
+  /// A stored answer that is forged, or that another bridge has written under another password.
+  case unverifiedAnswer(number: UInt64, character: UInt32)
   case restoreAnswer(KeptAnswer)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])

@@ -6,6 +6,8 @@ package struct MultiplexerSettings: Sendable {
   /// Inter-server account (`userid`, `passwd` of map_athena.conf); 23 bytes at most.
   package var user: String
   package var password: String
+  /// Known only to this host, and the same after a restart. It keeps stored answers readable when `password` changes.
+  package var hostSecret: String?
   package var policy: PolicySettings = PolicySettings()
   /// False: players keep the door of their login, whatever the latency.
   package var prefersNearDoors: Bool = true

@@ -68,14 +68,24 @@ package struct KeptAnswer: Hashable, Sendable {
   // MARK: In the bridge's state
 
   /// Any host may hold a replica of that state, so a secret of the bridges authenticates the entry.
-  package func stored(secret: String) -> [UInt8] { KeptAnswer.tag(of: bytes, secret) + bytes }
+  /// The second tag lets the writer read it after that secret has changed.
+  package func stored(secret: String, hostSecret: String? = nil) -> [UInt8] {
+    let body = bytes
+    return KeptAnswer.tag(of: body, secret) + KeptAnswer.tag(of: body, hostSecret ?? secret) + body
+  }
 
-  /// Nil for an entry that no bridge with this secret has written.
-  package init?(stored: [UInt8], secret: String) {
-    let body = Array(stored.dropFirst(KeptAnswer.tagSize))
-    guard stored.starts(with: KeptAnswer.tag(of: body, secret)),
-      let answer = body.withUnsafeBytes({ try? KeptAnswer($0) })
-    else { return nil }
+  /// Nil for an entry that no bridge with one of these secrets has written.
+  package init?(stored: [UInt8], secret: String, hostSecret: String? = nil) {
+    let body = Array(stored.dropFirst(2 * KeptAnswer.tagSize))
+    let isOwn = stored.dropFirst(KeptAnswer.tagSize).starts(with: KeptAnswer.tag(of: body, hostSecret ?? secret))
+    guard isOwn || stored.starts(with: KeptAnswer.tag(of: body, secret)) else { return nil }
+    self.init(unverified: stored)
+  }
+
+  /// What a stored entry claims. It must not be given to a player.
+  package init?(unverified stored: [UInt8]) {
+    let body = stored.dropFirst(2 * KeptAnswer.tagSize)
+    guard let answer = body.withUnsafeBytes({ try? KeptAnswer($0) }) else { return nil }
     self = answer
   }
 

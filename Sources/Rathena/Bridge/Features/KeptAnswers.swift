@@ -20,10 +20,14 @@ struct KeptAnswers {
   private var accounts: NewestEntries<UInt32, UInt32> = NewestEntries(atLeast: Presence.limit)
   /// By character, in the order of their numbers.
   private var answers: [UInt32: [KeptAnswer]] = [:]
+  /// The characters of stored answers that only their writer can give. A receipt must erase those too. The size of the
+  /// bridge's state limits them.
+  private var unverified: [UInt64: UInt32] = [:]
   private var cost: Int = 0
   private var lastNumber: UInt64 = 0
 
   var all: [KeptAnswer] { answers.values.joined().sorted { $0.number < $1.number } }
+  var characters: [UInt32] { Set(answers.keys).union(unverified.values).sorted() }
 
   func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
 
@@ -43,6 +47,8 @@ struct KeptAnswers {
     cost += max(answer.frame.count, KeptAnswers.leastCost)
     lastNumber = max(lastNumber, answer.number)
   }
+
+  mutating func noteUnverified(_ number: UInt64, of character: UInt32) { unverified[number] = character }
 
   mutating func expect(_ command: UInt16, for player: PlayerKey) {
     guard FrameCatalogue.beneficiary(of: command) != nil else { return }
@@ -105,7 +111,8 @@ struct KeptAnswers {
 
   /// False for a repeated receipt.
   mutating func noteReceipt(_ number: UInt64, of character: UInt32, _ step: inout Step) -> Bool {
-    guard remove(number, of: character) else { return false }
+    guard remove(number, of: character) || unverified[number] == character else { return false }
+    unverified[number] = nil
     step.effects.answers.append((number, nil))
     return true
   }
