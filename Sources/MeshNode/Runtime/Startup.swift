@@ -143,7 +143,7 @@ package enum Startup {
         worldDisk: WorldDisk(loop, worldFiles), orders: OrderBook(state.orders),
         attendance: state.attendance, records: state.records,
         isNewHost: state.generation == 0, links: links,
-        rathena: try RathenaHost(loop, settings, identity.certificate, entropy: entropy),
+        rathena: try RathenaHost(loop, settings, identity, entropy: entropy),
         audit: AuditLog(loop, folder: folder.data),
         lookup: lookup, options: options, entropy: entropy,
         notices: state.notices.map(Announcement.init)

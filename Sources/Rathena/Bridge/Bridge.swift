@@ -242,10 +242,10 @@ package struct Bridge {
     let beginning = freshStart?.takeBeginning()
     // Another bridge may have written since.
     if beginning != nil || !mesh.otherBridges.isEmpty { outgoing.forgetRecentWrites() }
-    let secret = multiplexer.settings.password
+    let settings = multiplexer.settings
     var inputs = BridgeState.restore(
-      from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, secret: secret, &effects)
-    if let beginning { inputs += BridgeState.adopt(beginning, secret: secret, &effects) }
+      from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, settings, &effects)
+    if let beginning { inputs += BridgeState.adopt(beginning, settings, &effects) }
     for input in inputs + [.active(true)] { run(input, mesh, &effects) }
     events.append(.active(true))
     for host in mesh.linkedHosts {

@@ -60,7 +60,7 @@ struct BridgeOutput {
       effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
     }
     for (number, answer) in output.answers {
-      effects.writes.append(BridgeState.write(answer, number: number, secret: multiplexer.settings.password))
+      effects.writes.append(BridgeState.write(answer, number: number, multiplexer.settings))
     }
     // After the requests, because a mark without its request would lose it.
     for (shard, mark) in output.creationMarks {

@@ -46,7 +46,8 @@ final class RathenaHost {
   var told: (turnedAway: PlainSockets.TurnedAway, at: UInt64)?
 
   /// `nil` on a host that has nothing to do with rAthena.
-  init?(_ loop: Loop, _ settings: Settings, _ certificate: Certificate, entropy: any Entropy) throws(Fault) {
+  init?(_ loop: Loop, _ settings: Settings, _ identity: NodeIdentity, entropy: any Entropy) throws(Fault) {
+    let certificate = identity.certificate
     let roles = certificate.roles
     let isBridge = settings.bridge.isEnabled && roles.contains(.bridge)
     let runsMapServers = !settings.supervisor.rathenaDirectory.isEmpty && roles.contains(.host)
@@ -69,6 +70,7 @@ final class RathenaHost {
     if isBridge {
       duties.bridge = MultiplexerSettings(
         user: settings.bridge.userID, password: try RathenaHost.password(settings.bridge))
+      duties.bridge?.hostSecret = RathenaHost.secret(of: identity.roster.identity)
       duties.bridge?.checksSaves = true
       duties.bridge?.isDatabaseReplicated = hasFailover
       duties.bridge?.policy = PolicySettings(settings.bridge)
@@ -104,6 +106,12 @@ final class RathenaHost {
     sources = PlayerSources(root: settings.supervisor.rathenaDirectory, charServerRoot: settings.operatorTree)
     lookup = loop.nameLookup()
     notes = BridgeNotes(at: SystemClock.wall)
+  }
+
+  /// Ed25519 signatures are deterministic, and this one is never sent.
+  private static func secret(of identity: Identity) -> String {
+    let signature = Array("secret for kept answers".utf8).withUnsafeBytes { identity.signing.sign($0) }
+    return signature.withBytes { $0.suffix(32).map { String($0, radix: 16) }.joined() }
   }
 
   /// `setup` leaves an empty file, and `restore` one with a backup's state.

@@ -31,7 +31,8 @@ final class KeptSaveService: Service {
         saves: $0.count, since: Timestamp(nanoseconds: $0.since), rejection: $0.failure?.text)
     }
     let now = Timestamp(nanoseconds: SystemClock.wall)
-    return .line(KeptSavesReply(at: now, view: bridge.bridgeReporter.view, entries: entries).line())
+    let owed = shell.node.rathena.multiplexer?.owedCharacters ?? []
+    return .line(KeptSavesReply(at: now, view: bridge.bridgeReporter.view, entries: entries, owed: owed).line())
   }
 
   private func settle(_ request: SettleSavesRequest) throws(Fault) {

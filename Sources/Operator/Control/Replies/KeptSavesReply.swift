@@ -29,8 +29,11 @@ package struct KeptSavesReply: Reply, Hashable {
   package let entries: [Entry]
   /// Entries beyond the first 200.
   package let unlisted: Int
+  /// The first 200 characters for whom an answer with value waits, such as an attachment or an egg.
+  package let owed: [UInt32]
 
-  package init(at: Timestamp, view: BridgeView, entries: [Entry]) {
+  package init(at: Timestamp, view: BridgeView, entries: [Entry], owed: [UInt32] = []) {
+    self.owed = Array(owed.prefix(KeptSavesReply.listLimit))
     (self.at, self.view, self.entries) = (at, view, Array(entries.prefix(KeptSavesReply.listLimit)))
     unlisted = entries.count - self.entries.count
   }
