@@ -1,3 +1,4 @@
+import Control
 import Glibc
 import MeshLab
 
@@ -30,15 +31,18 @@ struct PaidRequestRaces {
     kill(charServer, SIGKILL)
     try game.loop.wait(for: "the char-server's end", every: 0.1) { mesh.rathena.process(of: .char) == nil }
     if restartingBridge {
-      // Home may be the player's door.
-      player.disconnect()
+      // So that the egg has to wait.
+      try player.logOut()
       try Host.stopNodes(of: [mesh.home])
       try mesh.home.startNode()
     }
     try mesh.rathena.start([.char])
     try mesh.settle()
-    try purchase.get()
-    if restartingBridge { try logInAgain(player) }
+    _ = try purchase.get()
+    if restartingBridge {
+      try expectUndoRefused(for: player)
+      try logInAgain(player)
+    }
 
     let expected = "1 \(Stage.startingZeny - 100)"
     try game.loop.wait(for: "the egg", every: 0.5) { try player.insist("eggs_and_zeny") == expected }
@@ -47,6 +51,14 @@ struct PaidRequestRaces {
     try logInAgain(player)
     let found = try player.insist("eggs_and_zeny")
     guard found == expected else { throw LabError("the eggs and zeny are \(found) instead of \(expected)") }
+  }
+
+  private func expectUndoRefused(for player: GameClient) throws {
+    let undo = ["setup", "--undo", "--dry-run"]
+    guard (try? mesh.home.control(undo)) == nil else {
+      throw LabError("`setup --undo` would lose the egg of \(player.name)")
+    }
+    try mesh.home.control(undo + ["--discard-waiting"])
   }
 
   private func logInAgain(_ player: GameClient) throws {

@@ -51,7 +51,11 @@ struct SetupCommand: ParsableCommand {
   @Flag(name: .long, help: "Stop the node and restore rAthena, at home or on another host. Keys and data are kept.")
   var undo: Bool = false
 
+  @Flag(name: .long, help: "With --undo, give up the items, zeny and companions that still wait for players.")
+  var discardWaiting: Bool = false
+
   func validate() throws {
+    guard undo || !discardWaiting else { throw ValidationError("--discard-waiting needs --undo.") }
     guard shards.map({ ShardRuleArgument(argument: $0) != nil }) ?? true else {
       throw ValidationError("--shards is auto N, per-map, or a shard file.")
     }

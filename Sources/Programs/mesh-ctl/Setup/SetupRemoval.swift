@@ -14,10 +14,12 @@ struct SetupRemoval: SetupPlan {
   /// `nil` on other hosts.
   private let home: HomeTree?
   private let restarts: Bool
+  private let discardsWaiting: Bool
   let steps: [String]
 
   init(_ command: SetupCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
     (self.node, self.console, restarts) = (node, console, !command.noRestart)
+    discardsWaiting = command.discardWaiting
     let files = node.keyring.files
     root = try node.tree(command.root)
     let stop = "Stop the node" + (node.service.usesSystemd ? " and disable its unit" : "")
@@ -36,14 +38,34 @@ struct SetupRemoval: SetupPlan {
     }
     let file = node.settings.bridge.passwordFile
     try tree.check(password: file.isEmpty ? "" : try RathenaWriteCommand.knownPassword(file) ?? "")
+    if !command.discardWaiting { try SetupRemoval.requireNothingOwed(console) }
+    let discards = command.discardWaiting || node.service.status == nil
+    let loss: [String] = discards ? ["Give up any items, zeny and companions that the node keeps for players"] : []
     steps =
-      [
+      loss + [
         "Move all shards to this machine", stop + ". This saves and disconnects all players",
         node.service.status == nil
           ? "Close all @autotrade shops. To keep them, start the node first" : "Hand the @autotrade shops to rAthena",
       ]
       + (try tree.removal().steps) + ["Restore the server account's password in the login database"]
       + (restarts ? ["Restart login-server and char-server, and start the map-server"] : [])
+  }
+
+  /// Nil if there are none. A node of an earlier release neither knows the request nor keeps answers.
+  private static func owedCharacters(_ console: Console) -> String? {
+    let reply = try? console.connect().ask(.service(KeptSavesRequest()), for: KeptSavesReply.self)
+    guard let owed = reply?.owed, !owed.isEmpty else { return nil }
+    return owed.map { String($0) }.joined(separator: ", ")
+  }
+
+  private static func requireNothingOwed(_ console: Console) throws(Fault) {
+    guard let ids = owedCharacters(console) else { return }
+    throw Fault(
+      .setupBlocked, ["reason": "items, zeny or companions still wait for players", "command": "setup"],
+      notes: [
+        "The characters' ids: \(ids).",
+        "Repeat the command after they have logged in with enough room, or add --discard-waiting.",
+      ])
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
@@ -64,7 +86,7 @@ struct SetupRemoval: SetupPlan {
     return ("rAthena is back to plain operation", notes)
   }
 
-  /// Returns notes about the shops.
+  /// Returns notes for the operator.
   private func switchBack(_ home: HomeTree) throws(Fault) -> [String] {
     let shards = try HomeShards(root: home.root, node, console)
     let isServing = node.service.status != nil && node.settings.bridge.isEnabled
@@ -74,6 +96,7 @@ struct SetupRemoval: SetupPlan {
       do throws(Fault) {
         // The saves of players on other hosts would never arrive, and their shops are not in home's database.
         try shards.waitUntilOwned()
+        if !discardsWaiting { try SetupRemoval.requireNothingOwed(console) }
       } catch {
         shards.restorePins(pinned)
         throw error
@@ -86,6 +109,9 @@ struct SetupRemoval: SetupPlan {
     }
     try LocalNode.uninterrupted { () throws(Fault) in
       if isServing { shards.closeGame() }
+      if isServing, let ids = SetupRemoval.owedCharacters(console) {
+        notes.append("warning: items, zeny or companions did not reach the characters with these ids: \(ids)")
+      }
       shards.restorePins(pinned)
       try SetupRemoval.restore(home, running: home.servers.installed, node, node.configuration) {
         if home.usesMesh, let note = shards.returnShops(of: current) { notes.append(note) }
