@@ -1,7 +1,7 @@
 import GameSQL
 import Wire
 
-/// Proxies of several hosts in virtual time, 40 ms apart. Host 0 is home.
+/// Proxies of several hosts in virtual time, 40 ms apart. Host 0 is home at first.
 final class Rig {
   struct Executed {
     let host: Int
@@ -12,6 +12,8 @@ final class Rig {
 
   private(set) var now: UInt64 = 1_000
   private(set) var hosts: [RigHost] = []
+  private(set) var home: Int? = 0
+  let hasFailover: Bool
   var chance: Chance
   var executed: [Executed] = []
   /// Statements that contain it wait.
@@ -27,7 +29,8 @@ final class Rig {
   private var events = DeadlineQueue<() -> Void>()
 
   /// Host 3 is a volunteer.
-  init(seed: UInt64 = 1) {
+  init(seed: UInt64 = 1, hasFailover: Bool = false) {
+    self.hasFailover = hasFailover
     chance = Chance(seed: seed)
     hosts = (0..<4).map { RigHost(self, number: $0) }
     for host in hosts { host.start() }
@@ -46,6 +49,17 @@ final class Rig {
       for host in hosts { host.settle() }
     }
     now = end
+  }
+
+  /// The bridge changes first, and the database follows.
+  func changeHome(to next: Int) {
+    if let home { hosts[home].proxy?.obey(.isHome(false)) }
+    (home, isDatabaseDown) = (nil, true)
+    run(400)
+    home = next
+    hosts[next].proxy?.obey(.isHome(true))
+    run(1_300)
+    isDatabaseDown = false
   }
 
   func count(_ text: String) -> Int { executed.count { $0.text == text } }
@@ -81,7 +95,7 @@ private final class RigSession: SQLSession {
     let text = String(decoding: jobs[0].job.statement.bytes(characterSet: "latin1"), as: UTF8.self)
     if let locked = rig.locked, text.contains(locked) { return rig.after(100, work) }
     let (job, done) = jobs.removeFirst()
-    if rig.isDatabaseDown, host == 0 { return done(.unreachable("db.internal refuses")) }
+    if rig.isDatabaseDown, host == 0 || rig.hasFailover { return done(.unreachable("db.internal refuses")) }
     let settings = job.settings.statements.map { String(decoding: $0, as: UTF8.self) }
     rig.executed.append(Rig.Executed(host: host, session: number, text: text, settings: settings))
     if text.hasPrefix("UPDATE counter "), let value = Int(text.dropFirst(15)) { rig.counter = value }
@@ -111,6 +125,8 @@ final class RigHost: SQLMachine {
   /// Read by `start`.
   var hasRemoteDatabase = false
   var isProcessAsleep = true
+  /// Whether each was complete.
+  var drains: [Bool] = []
   private(set) var proxy: SQLProxy?
   private(set) var problems: [String] = []
   private(set) var blockedSeconds = 0
@@ -130,7 +146,9 @@ final class RigHost: SQLMachine {
 
   func start() {
     let routing = Routing(ownTables: ["mapreg"], logTables: ["picklog"], isVolunteer: number == 3)
-    let proxy = SQLProxy(self, isHome: number == 0) { [hasRemoteDatabase] _ in (routing, hasRemoteDatabase) }
+    let canBeHome = number < (rig.hasFailover ? 3 : 1)
+    let proxy = SQLProxy(self, isHome: canBeHome) { [hasRemoteDatabase] _ in (routing, hasRemoteDatabase) }
+    if rig.hasFailover, canBeHome { proxy.obey(.isHome(number == rig.home)) }
     self.proxy = proxy
     proxies.append(proxy)
     proxy.obey(.user(user))
@@ -211,8 +229,9 @@ final class RigHost: SQLMachine {
 
   func tell(_ report: ProxyReport) {
     switch report {
-    case .toBridge(let packet) where number != 0:
-      carry(.fromHost(HostID(rawValue: UInt64(number)), isTrusted: number != 3, packet), to: rig.hosts[0])
+    case .toBridge(let packet):
+      guard let home = rig.home, home != number else { return }
+      carry(.fromHost(HostID(rawValue: UInt64(number)), isTrusted: number != 3, packet), to: rig.hosts[home])
     case .toHost(let host, let bytes):
       guard var packet = try? StreamPacket(bytes) else { preconditionFailure("home has sent an invalid packet") }
       if rig.isHomeOlder { packet.readsMarks = false }
@@ -223,6 +242,7 @@ final class RigHost: SQLMachine {
         ?? .failure(SQLRefusal("not approved"))
       rig.after(0) { self.proxy?.obey(.verdict(id: id, verdict)) }
     case .settings(_, let settings): user.settings = settings
+    case .drained(let isComplete): drains.append(isComplete)
     case .problem(_, let text): problems.append(text)
     case .activity(_, _, hasBlocked: true): blockedSeconds += 1
     default: break

@@ -45,7 +45,7 @@ final class Services {
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
     let extensions = ExtensionReports(shell, mapServers: mapServers)
 
-    let (home, saves) = (try HomeService(shell), KeptSaveService(shell, bridge: bridge))
+    let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     // The order matters twice. An event is announced before its consequences are. And `deploy` reports which
     // map-servers are outdated, so `mapServers` must have seen a new world before it.
     all = [

@@ -11,6 +11,7 @@ package final class SQLProxy {
   private let hosts: HostStreams
   private let bridge: BridgeStream
   private let home: HomeClient
+  private var drain: Drain = Drain()
   private var nextSecond: UInt64 = 0
 
   /// - Parameter isHome: this host's database is the operator's.
@@ -38,19 +39,37 @@ package final class SQLProxy {
       if isHome { hosts.received(packet, from: host, isTrusted: isTrusted) }
     case .isHome(let isHome):
       home.hasOperatorDatabase = isHome
-      // The stream leads to the earlier home.
-      if isHome { bridge.reset() }
+      if isHome { takeOver() }
+    case .drain: drain.begin(now: machine.now)
     case .verdict(let id, let verdict): hosts.judged(id, verdict)
     case .pause(let milliseconds): scheduler.pause(for: UInt64(milliseconds))
     }
   }
 
+  private func takeOver() {
+    drain = Drain()
+    scheduler.awaitPromotion()
+    // The stream leads to the earlier home.
+    bridge.reset()
+  }
+
+  private func advanceDrain() {
+    if drain.admission != .open,
+      let report = drain.advance(isIdle: scheduler.isIdle, haveHostsStopped: hosts.haveStopped, now: machine.now)
+    {
+      machine.tell(report)
+    }
+    home.ownAdmission = drain.admission
+    hosts.admit(drain.admission)
+  }
+
   /// Call after each batch of events. Returns when `tick` is due.
   package func settle() -> UInt64 {
+    advanceDrain()
     home.settle()
     if accounts.all.contains(where: \.turn.isLingering) { return machine.now + 1 }
     let isIdle = scheduler.isIdle && home.isIdle && !accounts.all.contains(where: \.server.isBlocked)
-    return isIdle ? nextSecond : machine.now + 20
+    return isIdle && drain.admission == .open ? nextSecond : machine.now + 20
   }
 
   package func tick() {

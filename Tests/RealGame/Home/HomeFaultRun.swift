@@ -17,8 +17,7 @@ final class HomeFaultRun {
   }
 
   /// What map-servers and the char-server correctly report while home is away.
-  private static let symptoms: [KnownLine] =
-    KnownLine.lostLinks + [.warpFailed, .finalStateUnsent, .sqlHomeLost, .doorStalled]
+  private static let symptoms: [KnownLine] = KnownLine.lostLinks + [.warpFailed, .finalStateUnsent, .doorStalled]
 
   private let game: Game
   private let homes: ThreeHomes
@@ -73,7 +72,9 @@ final class HomeFaultRun {
       // Its players have brought zeny and apples into the game.
       expected = try economy.count().total
     }
-    if game.wants("move") || game.wants("deploy") { try round("move") { _ in try moveWhileWatched() } }
+    if game.wants("move") || game.wants("deploy") {
+      try round("move", mayEndScripts: false) { _ in try moveWhileWatched() }
+    }
     game.test("deploy") { try deployElsewhere() }
     if game.wants("faults") {
       try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
@@ -164,7 +165,7 @@ final class HomeFaultRun {
   }
 
   /// Lets everybody play during `body`, and then counts everything.
-  private func round(_ name: String, _ body: (Crowd) throws -> Void) throws {
+  private func round(_ name: String, mayEndScripts: Bool = true, _ body: (Crowd) throws -> Void) throws {
     var server = game.meshed.server
     (server.doors, server.failuresBeforeLogin) = (homes.doors, 2)
     let crowd = try Crowd(economy, server: server, chance: &chance)
@@ -184,7 +185,8 @@ final class HomeFaultRun {
     if let failure { throw LabError("\(name), seed \(game.options.seed): \(failure)") }
     let problems = try audit() + scribes.problems(in: mesh.rathena)
     let difference = mesh.activeHome == nil ? nil : try homes.databaseDifference()
-    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: HomeFaultRun.symptoms)
+    let symptoms: [KnownLine] = HomeFaultRun.symptoms + (mayEndScripts ? [.sqlHomeLost] : [])
+    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: symptoms)
   }
 
   private func audit() throws -> [String] {

@@ -25,14 +25,15 @@ final class HomeService: Service {
   private(set) var charter: HomeCharter?
   private var process: FramedChild<HomeNote>?
   private let hook: HomeHook
+  private let sql: SQLService
   private var ownedEpoch: Epoch?
   private var areServersReady: Bool = false
   private var reported: HomeStatus?
   private var failure: String?
   private var (silentSeconds, lonelySeconds): (Int, Int) = (0, 0)
 
-  init(_ shell: Shell) throws(Fault) {
-    (self.shell, hook) = (shell, HomeHook(shell))
+  init(_ shell: Shell, sql: SQLService) throws(Fault) {
+    (self.shell, self.sql, hook) = (shell, sql, HomeHook(shell))
     guard shell.rathena?.homeRole != nil else { return }
     let folder = HomeFolder(dataFolder: shell.settings.node.dataDirectory)
     charter = try folder.charter()
@@ -121,6 +122,11 @@ final class HomeService: Service {
     sendOwner()
   }
 
+  /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL.
+  func prepareMove(then release: @escaping () -> Void) {
+    if ownedEpoch == nil || otherMembers.isEmpty { release() } else { sql.drain(then: release) }
+  }
+
   // MARK: The role
 
   /// The other home hosts that could take `@bridge` now.
@@ -169,7 +175,8 @@ final class HomeService: Service {
       throw Fault(
         .failoverBlocked, ["reason": "\(name(of: host)) is no current replica that can run rAthena's servers"])
     }
-    move(to: host, .order)
+    guard !sql.isDraining else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
+    prepareMove { [unowned self] in move(to: host, .order) }
   }
 
   private func move(to host: HostID, _ reason: ChangeReason) {

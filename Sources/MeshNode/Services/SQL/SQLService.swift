@@ -22,6 +22,8 @@ final class SQLService: Service {
   private static let topic: UInt8 = 16
   /// Seconds for which `status` shows a failed statement.
   private static let troubleMemory: UInt64 = 60
+  /// Seconds. Only a proxy that has died or hangs takes so long.
+  private static let drainLimit: UInt64 = 14
 
   unowned let shell: Shell
   var becameReady: () -> Void = {}
@@ -35,6 +37,9 @@ final class SQLService: Service {
   private var owned: Set<ShardID> = []
   private var troubles: [ShardID: Trouble] = [:]
   private var second: UInt64 = 0
+  /// At most a move and a stop.
+  private var afterDrain: [() -> Void] = []
+  private var drainDeadline: UInt64 = 0
 
   init(_ shell: Shell, callSites: CallSiteService) {
     self.shell = shell
@@ -69,6 +74,7 @@ final class SQLService: Service {
     troubles = troubles.filter { count - $0.value.lastSecond < SQLService.troubleMemory }
     queryRates = queryRates.compactMapValues { $0 > 0.001 ? $0 * 59 / 60 : nil }
     keepProcess()
+    if count >= drainDeadline { endDrain(isComplete: false) }
   }
 
   func follow(_ event: NodeEvent) {
@@ -95,6 +101,31 @@ final class SQLService: Service {
   }
 
   func stop() { process.take()?.stop() }
+
+  // MARK: Moves of home
+
+  var isDraining: Bool { !afterDrain.isEmpty }
+
+  /// Calls `move` when all hosts have finished their turns, and keep new ones for the next home.
+  func drain(then move: @escaping () -> Void) {
+    guard let process, process.failure == nil else { return move() }
+    afterDrain.append(move)
+    drainDeadline = second + SQLService.drainLimit
+    process.send(.drain)
+  }
+
+  private func endDrain(isComplete: Bool) {
+    guard isDraining else { return }
+    if !isComplete {
+      tell(
+        Announcement(
+          name: EventName(rawValue: "home.problem"), level: .warning, subject: identity.host,
+          text: "home moves although scripts may still use the database: a query is slow, or a host does not answer"))
+    }
+    let moves = afterDrain
+    afterDrain = []
+    for move in moves { move() }
+  }
 
   // MARK: Map-servers
 
@@ -154,6 +185,7 @@ final class SQLService: Service {
     case .settings(let number, let settings):
       for server in users.keys where server.process.rawValue == number { change(server) { $0.settings = settings } }
     case .problem(let shard, let text): note(text, of: shard)
+    case .drained(let isComplete): endDrain(isComplete: isComplete)
     }
   }
 

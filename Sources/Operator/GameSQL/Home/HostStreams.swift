@@ -7,6 +7,8 @@ final class HostStreams {
     let host: TurnHost
     var stream: ReliableStream
     var heardAt: UInt64 = 0
+    var isOlder: Bool = false
+    var hasStopped: Bool = false
     /// Requests whose verdict is due, by the number of the check.
     var unchecked: [UInt64: HomeRequest] = [:]
     /// Turns that the host takes for begun, although they have only read the open table.
@@ -25,14 +27,31 @@ final class HostStreams {
   private let scheduler: TurnScheduler
   private var peers: [HostID: Peer] = [:]
   private var lastCheck: UInt64 = 0
+  private var admission: Admission = .open
 
   init(_ machine: any SQLMachine, _ scheduler: TurnScheduler) { (self.machine, self.scheduler) = (machine, scheduler) }
+
+  /// Whether no host that could confirm it has a statement or an answer on its way.
+  var haveStopped: Bool {
+    peers.values.allSatisfy { $0.stream.peer == 0 || ($0.hasStopped || $0.isOlder) && $0.unchecked.isEmpty }
+  }
+
+  func admit(_ new: Admission) {
+    guard new != admission else { return }
+    admission = new
+    for (id, peer) in peers where peer.stream.peer != 0 {
+      (peer.stream.admission, peer.hasStopped) = (new, false)
+      // A host learns of `open` only from the answer to its own packet, which proves that this host is still home.
+      if new != .open { machine.tell(.toHost(id, peer.stream.heartbeat(stamp: 0).bytes)) }
+    }
+  }
 
   func received(_ bytes: [UInt8], from id: HostID, isTrusted: Bool) {
     guard let packet = try? StreamPacket(bytes), packet.sender != 0 else { return }
     let peer = peer(id, sender: packet.sender, isTrusted: isTrusted)
     (peer.heardAt, peer.host.isSuspect) = (machine.now, false)
     let isCurrent = packet.receiver == peer.stream.own
+    (peer.isOlder, peer.hasStopped) = (!packet.readsMarks, isCurrent && packet.admission == .closed)
     do throws(WireError) {
       for message in isCurrent ? try peer.stream.receive(packet) : [] { handle(try ToHome(message), of: peer, id) }
     } catch {
@@ -70,6 +89,7 @@ final class HostStreams {
       peer.stream.send((isTrusted ? answer : HostStreams.withoutAddress(answer)).bytes)
       flush(peer, to: id)
     }
+    peer.stream.admission = admission
     peers[id] = peer
     return peer
   }

@@ -9,6 +9,8 @@ final class TurnScheduler {
   private static let idleLimit: UInt64 = 3_000
   private static let uncontestedLimit: UInt64 = 60_000
   private static let retryPause: UInt64 = 500
+  /// No game loop waits longer for a script.
+  private static let promotionLimit: UInt64 = 5_000
   private static let outdated: SQLOutcome = .failed(
     "a script that could not wait has changed what this script had read", mayHaveRun: false)
 
@@ -22,6 +24,7 @@ final class TurnScheduler {
   private var currentShare: UInt64 = 0
   private var outage: (reason: String, retryAt: UInt64)?
   private var pausedUntil: UInt64 = 0
+  private var promotedBy: UInt64 = 0
 
   init(_ machine: any SQLMachine) { self.machine = machine }
 
@@ -41,6 +44,11 @@ final class TurnScheduler {
     pausedUntil = machine.now + milliseconds
     advance()
   }
+
+  /// A new home's database refuses connections until it is the primary. Even game loops wait for that.
+  func awaitPromotion() { promotedBy = machine.now + TurnScheduler.promotionLimit }
+
+  private func outlastsOutage(_ request: HomeRequest) -> Bool { request.outlastsOutage || machine.now < promotedBy }
 
   private func isPaused(_ turn: Turn) -> Bool {
     machine.now < pausedUntil && turn.startedAt == nil && turn.pending?.request.blocks == false
@@ -127,7 +135,7 @@ final class TurnScheduler {
     guard let request = turn.pending?.request, !active.contains(where: { mustWait(turn, for: $0) }) else {
       return false
     }
-    if request.outlastsOutage, machine.now < outage?.retryAt ?? 0 { return false }
+    if outlastsOutage(request), machine.now < outage?.retryAt ?? 0 { return false }
     return turn.sessions.contains { $0.serves(request) } || turn.host.sessions.hasRoom
   }
 
@@ -197,7 +205,7 @@ final class TurnScheduler {
     case .failed: end(turn, closesSessions: true)
     case .unreachable(let reason):
       outage = (reason, machine.now + TurnScheduler.retryPause)
-      let triesAgain = turn.isOpen && request.outlastsOutage && !request.continues
+      let triesAgain = turn.isOpen && outlastsOutage(request) && !request.continues
       end(turn)
       guard triesAgain else { break }
       let again = Turn(request, of: turn.host)

@@ -38,6 +38,8 @@ package enum ProxyOrder: Equatable {
   case pause(milliseconds: UInt32)
   /// Only with failover of home: whether this host is the serving bridge, and so grants the turns.
   case isHome(Bool)
+  /// Home is about to move. `ProxyReport.drained` follows within 12 s.
+  case drain
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try bytes.decoded { reader throws(WireError) in
@@ -55,6 +57,7 @@ package enum ProxyOrder: Equatable {
       case 6: return try .verdict(id: reader.u64(), .failure(SQLRefusal(reader.restAsText())))
       case 7: return .pause(milliseconds: try reader.u32())
       case 8: return .isHome(try reader.u8() == 1)
+      case 9: return .drain
       default: throw .invalid
       }
     }
@@ -91,6 +94,7 @@ package enum ProxyOrder: Equatable {
       bytes = [7]
       bytes.put(milliseconds)
     case .isHome(let isHome): bytes = [8, isHome ? 1 : 0]
+    case .drain: bytes = [9]
     }
     return bytes
   }
@@ -117,6 +121,8 @@ package enum ProxyReport: Equatable {
   /// A statement was refused, is lost, or holds up a map-server's start.
   case problem(ShardID, String)
   case settings(server: UInt64, SessionSettings)
+  /// Unless `isComplete`, a statement may still be under way.
+  case drained(isComplete: Bool)
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try bytes.decoded { reader throws(WireError) in
@@ -130,6 +136,7 @@ package enum ProxyReport: Equatable {
       case 5: return try .activity(server: reader.u64(), statements: reader.u32(), hasBlocked: reader.u8() == 1)
       case 6: return try .problem(reader.shardID(), reader.restAsText())
       case 7: return try .settings(server: reader.u64(), reader.settings())
+      case 8: return .drained(isComplete: try reader.u8() == 1)
       default: throw .invalid
       }
     }
@@ -164,6 +171,7 @@ package enum ProxyReport: Equatable {
       bytes = [7]
       bytes.put(server)
       bytes.put(settings)
+    case .drained(let isComplete): bytes = [8, isComplete ? 1 : 0]
     }
     return bytes
   }

@@ -13,8 +13,10 @@ package struct StreamPacket: Equatable {
   package var stamp: UInt64 = 0
   /// The receiver is to continue from `acknowledged`.
   package var hasGap: Bool = false
-  /// False from an older sender, which cannot read a `RunMark`.
+  /// False from an older sender, which cannot read a `RunMark` and ignores `admission`.
   package var readsMarks: Bool = true
+  /// A host answers `closed` in kind once it has no open turn and no open statement.
+  package var admission: Admission = .open
   package var payload: [UInt8] = []
 
   package init() {}
@@ -26,6 +28,7 @@ package struct StreamPacket: Equatable {
       (packet.acknowledged, packet.stamp) = try (reader.u64(), reader.u64())
       let flags = try reader.flags()
       (packet.hasGap, packet.readsMarks, packet.payload) = (flags[0], flags[1], try reader.restAsBytes())
+      packet.admission = flags[3] ? .closed : flags[2] ? .blockingOnly : .open
       return packet
     }
   }
@@ -33,7 +36,7 @@ package struct StreamPacket: Equatable {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.put(sender, receiver, offset, acknowledged, stamp)
-    bytes.put(flags: hasGap, readsMarks)
+    bytes.put(flags: hasGap, readsMarks, admission == .blockingOnly, admission == .closed)
     return bytes + payload
   }
 }
@@ -49,6 +52,8 @@ struct ReliableStream {
   let own: UInt64
   /// 0 until the other end has answered.
   var peer: UInt64
+  /// Goes into each packet.
+  var admission: Admission = .open
   private var frames: SizedFrames
   /// From the offset `acknowledged` on.
   private var outgoing: ArraySlice<UInt8> = []
@@ -106,6 +111,7 @@ struct ReliableStream {
   private mutating func header() -> StreamPacket {
     var packet = StreamPacket()
     (packet.sender, packet.receiver, packet.offset, packet.acknowledged) = (own, peer, sent, received)
+    packet.admission = admission
     reported = received
     return packet
   }

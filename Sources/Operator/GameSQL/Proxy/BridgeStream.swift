@@ -11,6 +11,7 @@ final class BridgeStream {
   var broke: () -> Void = {}
   private(set) var hasAnswered: Bool = false
   private(set) var readsMarks: Bool = false
+  private(set) var admission: Admission = .open
   private unowned let machine: any SQLMachine
   private var stream: ReliableStream
   private var heardAt: UInt64 = 0
@@ -32,6 +33,13 @@ final class BridgeStream {
     flush()
   }
 
+  /// Tells home that it may move, if it has asked. Call while nothing is open on the stream.
+  func confirmStop() {
+    guard admission == .closed, stream.admission != .closed else { return }
+    stream.admission = .closed
+    beat()
+  }
+
   /// Once a second.
   func beat() {
     if stream.peer != 0, machine.now - heardAt >= ReliableStream.silenceLimit { return reset() }
@@ -45,6 +53,8 @@ final class BridgeStream {
       return reset()
     }
     (heardAt, hasAnswered, readsMarks) = (machine.now, true, packet.readsMarks)
+    admission = packet.admission
+    if admission != .closed { stream.admission = .open }
     if packet.stamp != 0 { roundTrips = roundTrips.suffix(29) + [heardAt &- packet.stamp] }
     answers.forEach(answered)
     flush()
@@ -53,7 +63,7 @@ final class BridgeStream {
   private func flush() { for packet in stream.takePackets() { machine.tell(.toBridge(packet.bytes)) } }
 
   func reset() {
-    (stream, roundTrips) = (BridgeStream.newStream(machine), [])
+    (stream, roundTrips, admission) = (BridgeStream.newStream(machine), [], .open)
     broke()
     beat()
   }

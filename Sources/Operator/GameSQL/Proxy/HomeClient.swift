@@ -23,6 +23,8 @@ final class HomeClient {
   var hasRemoteDatabase: Bool = false
   /// This host's own database is the operator's, so it needs the bridge only to take turns with other hosts.
   var hasOperatorDatabase: Bool
+  /// Of this host's own scheduler.
+  var ownAdmission: Admission = .open
   private unowned let machine: any SQLMachine
   private let bridge: BridgeStream
   private let scheduler: TurnScheduler
@@ -49,7 +51,9 @@ final class HomeClient {
   }
 
   var isIdle: Bool { calls.isEmpty }
-  var isReachable: Bool { route != nil }
+  var isReachable: Bool { route != nil && admission != .closed }
+  private var admission: Admission { route == .direct ? ownAdmission : bridge.admission }
+  private var hasOpenTurn: Bool { !turnRoutes.isEmpty || calls.values.contains { $0.route != nil } }
   private var route: Route? {
     bridge.isUp ? .bridge : hasOperatorDatabase || hasRemoteDatabase && !bridge.hasAnswered ? .direct : nil
   }
@@ -68,7 +72,7 @@ final class HomeClient {
     calls[request.id] = Call(request: request, patience: patience, startedAt: machine.now, hear: hear)
     unsent.append(request.id)
     sendWaiting()
-    if request.isDistant || !isReachable { hear(nil) }
+    if request.isDistant || calls[request.id]?.route == nil { hear(nil) }
   }
 
   /// Nothing more is heard of the turn's statement.
@@ -85,6 +89,7 @@ final class HomeClient {
   func settle() {
     sendWaiting()
     while !directAnswers.isEmpty { deliver(directAnswers.removeFirst()) }
+    if bridge.admission == .closed, !hasOpenTurn { bridge.confirmStop() }
   }
 
   func tick() {
@@ -101,7 +106,13 @@ final class HomeClient {
   private func sendWaiting() {
     guard !unsent.isEmpty else { return }
     guard let best = route else { return unsent.removeAll { calls[$0] == nil } }
-    for var request in unsent.compactMap({ calls[$0]?.request }) {
+    let requests = unsent.compactMap { calls[$0]?.request }
+    unsent = []
+    for var request in requests {
+      guard isAdmitted(request) else {
+        unsent.append(request.id)
+        continue
+      }
       let route = turnRoutes[request.turn] == .direct ? .direct : best
       calls[request.id]?.route = route
       // A last statement cannot be cancelled, so a final write lands even if its script has stopped waiting.
@@ -109,7 +120,12 @@ final class HomeClient {
       if route == .bridge, !bridge.readsMarks { request.mark = nil }
       send(.run(request), by: route)
     }
-    unsent = []
+  }
+
+  private func isAdmitted(_ request: HomeRequest) -> Bool {
+    if admission == .open || turnRoutes[request.turn] != nil { return true }
+    // A blocked game loop could not finish its open turns.
+    return request.blocks && (admission == .blockingOnly || hasOpenTurn)
   }
 
   private func send(_ message: ToHome, by route: Route) {
