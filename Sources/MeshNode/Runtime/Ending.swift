@@ -120,6 +120,12 @@ extension Shell {
     guard node.mayReleaseShards(after: &ending.loggedSaves, now: loop.now) else {
       return schedule(ShellTimer.loggedSaves, in: FinalSaves.look)
     }
+    guard let services else { return releaseAllShards() }
+    services.home.prepareMove { [unowned self] in releaseAllShards() }
+  }
+
+  private func releaseAllShards() {
+    guard ending.phase == .leaving else { return }
     ending.releasedAt = loop.now.monotonic
     command(.shards(.releaseAll))
     goOnLeaving()

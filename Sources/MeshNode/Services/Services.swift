@@ -12,6 +12,7 @@ final class Services {
   let control: ControlDesk
   /// The shell carries out the rAthena roles' effects on map-servers through it.
   let mapServers: MapServerService
+  let home: HomeService
   private let all: [any Service]
   private let routes: ControlDesk.Routes
   private let orders: OrderFile
@@ -68,6 +69,7 @@ final class Services {
     doctor.status = routes.status
     control = ControlDesk(shell, routes, services: all)
     (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
+    self.home = home
     routes.status.home = { home.status }
     home.roleChanged = { [unowned self] before in for service in all { service.homeRoleChanged(from: before) } }
   }
