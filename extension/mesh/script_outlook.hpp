@@ -127,7 +127,10 @@ class Outlook {
     /// The run ends elsewhere than at a goal.
     stops = 256,
     reaches_goal = 512,
+    draws = 1024,
   };
+
+  static constexpr const char* drawing_commands[] = {"rand", "groupranditem", "getrandmobid"};
 
   /// Returns the function with this name, or null.
   using Functions = std::function<const Steps*(const std::string&)>;
@@ -215,6 +218,7 @@ class Outlook {
     } else if (is_query || is(step, {"swap", "explode", "sscanf", "getmapxy", "getfreecell", "callsub", "callfunc"})) {
       assigned.insert(step.names.begin(), step.names.end());
     }
+    if (std::count(std::begin(drawing_commands), std::end(drawing_commands), step.command) > 0) traits |= draws;
     if (step.command == "return") traits |= returns;
     if (step.command == "donpcevent" && step.is_literal && step.text) events.insert(*step.text);
     if (is(step, {"setd", "getd"})) traits |= computes_names | shares_state;

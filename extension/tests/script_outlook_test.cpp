@@ -58,6 +58,12 @@ TEST(a_run_ends_where_the_script_waits) {
   CHECK(outlook("select ( query_sql ( .@q$ ) )").has(Outlook::queries));
 }
 
+TEST(a_draw_inside_a_statement_precedes_its_write) {
+  const std::string source = R"(query_sql ( "INSERT rand ( 9 ) + ))";
+  CHECK(outlook(source).has(Outlook::draws));
+  CHECK(outlook(source, 7).has(Outlook::writes) && !outlook(source, 7).has(Outlook::draws));
+}
+
 TEST(an_outlook_follows_jumps_and_calls) {
   CHECK(!outlook("query_sql ( .@q$ ) mes ( )", 4).has(Outlook::queries));
   for (const std::string jump : {"goto ( >0 )", "callsub ( >0 )", "jump_zero ( .@a >0 )", "jump_zero ( 1 .@a + >0 )"}) {

@@ -26,6 +26,18 @@ struct ReplayedEventTests {
         $replay_ends++;
         return;
       }
+      function\tscript\tReplayDraws\t{
+        if ($replay_kind == 4) .@early = rand(1000000);
+        query_sql "INSERT INTO replay_notes (kind, n) VALUES ('early', " + .@early + ")";
+        .@late = rand(1000000);
+        query_sql "SELECT ROW_COUNT()", .@rows;
+        query_sql "INSERT INTO replay_notes (kind, n) VALUES ('late', " + .@late + ")";
+        query_sql "INSERT INTO replay_gate SELECT 'during'";
+        query_sql "SELECT SUM(n) FROM replay_notes", .@sum;
+        if (.@sum == .@early + .@late) query_sql "UPDATE replay_counter SET n = " + .@rows;
+        $replay_ends++;
+        return;
+      }
       geffen,0,0,0\tscript\tReplayWar\t-1,{
       OnTimer2500:
         stopnpctimer;
@@ -38,6 +50,7 @@ struct ReplayedEventTests {
       OnAgitEnd3:
         if ($replay_kind == 1) callfunc "ReplayWrites";
         if ($replay_kind == 3) callfunc "ReplayTransactions";
+        if ($replay_kind >= 4) callfunc "ReplayDraws";
         end;
       }
       -\tscript\tReplayClock\t-1,{
@@ -72,6 +85,10 @@ struct ReplayedEventTests {
     test("replay.timer", leaving: once) { try endByTimer(kind: 1, $0) }
     // The crash rolls the second transaction back.
     test("replay.transaction", leaving: ["0", "transaction 1", "transaction 2"]) { try endByTimer(kind: 3, $0) }
+    // The successor must draw the numbers that the database has.
+    let drawn = ["1", "during", "early", "late"]
+    test("replay.draw-first", leaving: drawn) { try endByTimer(kind: 4, $0) }
+    test("replay.write-first", leaving: drawn) { try endByTimer(kind: 5, $0) }
     // Another shard takes over the clock events of NPCs without a map, and runs the minute again.
     test("replay.clock", leaving: once) { player in
       try player.ask("replay_war 2")

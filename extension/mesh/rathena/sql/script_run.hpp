@@ -41,6 +41,8 @@ struct ScriptRun {
   /// A write has been sent, or is about to be.
   bool has_written = false;
   bool has_queried = false;
+  /// From home, plus the number of draws so far.
+  std::optional<std::uint64_t> seed = {};
   bool locks_npc = false;
   int32 waits = 0;
   std::uint32_t turn = 0;

@@ -80,6 +80,12 @@ class ScriptRuns {
     return runs;
   }
 
+  bool is_in_war_event() const {
+    return std::any_of(runs_.begin(), runs_.end(), [](const auto& entry) {
+      return entry.second.st->state == RUN && entry.second.trigger() == CatchUp::Trigger::war;
+    });
+  }
+
   /// For SQL.
   bool can_wait(const ScriptRun& run) {
     // rAthena frees or uses the script of an item or an achievement when its first run returns.

@@ -6,6 +6,7 @@
 #include "../../fingerprint.hpp"
 #include "../../replication_marks.hpp"
 #include "../../sql_marks.hpp"
+#include "../hooks/seeded_draw.hpp"
 #include "../scripts/mapless_npcs.hpp"
 #include "run_scheduler.hpp"
 #include "sql_results.hpp"
@@ -28,6 +29,11 @@ class ScriptSql : public Module {
     wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
       return suspended_runs.contains(*st) ? suspended_runs.proceed(*st) : run_event(original, *st);
     });
+    for (const char* name : Outlook::drawing_commands) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+        return repeats_draws() ? draw(original, script_runs.of(*st)) : original(st);
+      });
+    }
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -73,10 +79,39 @@ class ScriptSql : public Module {
     return statements_->next(source.value(), MaplessNpcs::running_minute, cannot_wait, is_overdue, microseconds());
   }
 
+  /// Other scripts that cannot wait are too frequent for an extra round trip.
+  bool repeats_draws() const { return statements_ && !other_shards.is_starting() && script_runs.is_in_war_event(); }
+
+  int32 draw(ScriptCommand original, ScriptRun& run) {
+    if (const std::optional<SqlAnswer> failure = fetch_seed(run)) return fail(run, *failure);
+    return run.seed ? draw_with_seed(Fingerprint().add(++*run.seed).value(), original, run.st) : original(run.st);
+  }
+
+  /// The answer gets a receipt like any read, so a successor draws the same numbers and sends the same writes.
+  /// Returns a failure if it has cost the run its turn.
+  std::optional<SqlAnswer> fetch_seed(ScriptRun& run) {
+    if (run.seed || (outlooks.traits_of(*run.st) & Outlook::writes) == 0 || script_runs.can_wait(run)) return {};
+    script_runs.end_stopped();
+    ScriptRun& owner = script_runs.owner_of_turn(run);
+    const bool had_turn = owner.turn != 0;
+    const SqlQuery request{caller_of(*run.st), "SELECT RAND(), UUID()", false, true, false, mark_of(run, true)};
+    SqlAnswer answer = sql_link.take(sql_link.ask(owner.turn, request));
+    // A script that does not come to its write must not depend on the database.
+    run.seed = answer.kind == SqlAnswer::Kind::rows ? Fingerprint().add_text(answer.text).value() : generator();
+    if (!answer.is_failure()) return {};
+    if (had_turn) return answer;
+    ScriptRuns::release_turn(owner);
+    return {};
+  }
+
   int32 query(script_state& st, bool is_for_logs) {
     scheduler_.observe_scripts();
     script_runs.end_stopped();
     ScriptRun& run = script_runs.of(st);
+    // Between two of the script's statements, the seed's query would change `ROW_COUNT()`.
+    if (repeats_draws() && (outlooks.traits_of(st) & Outlook::draws) != 0) {
+      if (const std::optional<SqlAnswer> failure = fetch_seed(run)) return fail(run, *failure);
+    }
     SqlQuery request{caller_of(st), script_getstr(&st, 2), is_for_logs, !script_runs.can_wait(run)};
     if (request.blocks || is_harmless_sql(request.statement) || !run.may_be_replayed()) return send(run, request);
     return replicate(run, [this, &run, request] { return send(run, request); });

@@ -1,12 +1,9 @@
 // Every shard runs the start-up events of NPCs without a map. With the same random numbers, they act as one event.
 #pragma once
 
-#include <random>
-
+#include "../../script_outlook.hpp"
+#include "../hooks/seeded_draw.hpp"
 #include "../scripts/other_shards.hpp"
-
-/// Older versions export this from random.cpp without a declaration.
-extern std::mt19937 generator;
 
 namespace mesh {
 
@@ -15,7 +12,7 @@ namespace mesh {
 class StartUpDraws : public Module {
  public:
   void install() override {
-    for (const char* name : {"rand", "groupranditem", "getrandmobid"}) {
+    for (const char* name : Outlook::drawing_commands) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
         return is_common_start_up(*st) ? draw(original, st) : original(st);
       });
@@ -66,10 +63,7 @@ class StartUpDraws : public Module {
     // A deploy reaches the shards at different times, and standbys draw before they know any shared value.
     if (scripts_ == other_shards.scripts_checksum()) place.add_text(shared_values.get(seed_key));
     const std::uint64_t count = ++draws_[place.value()];
-    const std::mt19937 own = std::exchange(generator, std::mt19937(static_cast<uint32>(place.add(count).value())));
-    const int32 result = original(st);
-    generator = own;
-    return result;
+    return draw_with_seed(place.add(count).value(), original, st);
   }
 
   /// Of the running start-up or reload.

@@ -1,0 +1,20 @@
+// Runs a script command with chosen random numbers, and leaves those of the game as they were.
+#pragma once
+
+#include <random>
+
+#include "wrap.hpp"
+
+/// Older versions export this from random.cpp without a declaration.
+extern std::mt19937 generator;
+
+namespace mesh {
+
+inline int32 draw_with_seed(std::uint64_t seed, ScriptCommand command, script_state* st) {
+  const std::mt19937 own = std::exchange(generator, std::mt19937(static_cast<uint32>(seed)));
+  const int32 result = command(st);
+  generator = own;
+  return result;
+}
+
+}  // namespace mesh
