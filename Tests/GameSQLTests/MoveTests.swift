@@ -26,7 +26,8 @@ struct MoveTests {
     }
   }
 
-  @Test("no script fails, and each write happens once", arguments: [0, 15, 30, 70, 110, 190] as [UInt64], [false, true])
+  @Test(
+    "no script fails, and each write happens once", arguments: [0, 15, 30, 70, 110, 190] as [UInt64], [false, true])
   func underLoad(delay: UInt64, blocks: Bool) {
     for host in rig.hosts.prefix(3) { count(on: host, turn: 30, blocks: blocks) }
     for next in [1, 0] {

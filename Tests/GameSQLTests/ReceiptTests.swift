@@ -101,6 +101,20 @@ struct ReceiptTests {
     #expect([rig.count(write), rig.count(other)] == [1, 1])
   }
 
+  @Test("the next home has the receipts of a shard that has failed together with home", arguments: [1, 2])
+  func homeFails(successor: Int) {
+    let rig = Rig(hasFailover: true)
+    let texts = [read, write, "BEGIN", other]
+    let first = Server(rig, host: 0)
+    for text in texts { first.ask(text) }
+    (first.host.isCut, rig.counter) = (true, 9)
+    rig.changeHome(to: 1)
+    let second = first.crash(to: successor)
+    #expect(texts.map(second.ask) == ["0", "0", "9", "9"])
+    // The crash has rolled the transaction back.
+    #expect([rig.count(write), rig.count(other)] == [1, 2])
+  }
+
   enum Difference: CaseIterable { case replicated, caughtUp, source, minute, shard, sameServer, couldWait }
 
   @Test("a write that is no repetition runs", arguments: Difference.allCases)

@@ -7,6 +7,7 @@ package final class SQLProxy {
   private let survey: Survey
   private let isHome: Bool
   private let accounts: ProxyAccounts = ProxyAccounts()
+  private let receipts: Receipts = Receipts()
   private let scheduler: TurnScheduler
   private let hosts: HostStreams
   private let bridge: BridgeStream
@@ -17,7 +18,7 @@ package final class SQLProxy {
   /// - Parameter isHome: this host's database is the operator's.
   package init(_ machine: any SQLMachine, isHome: Bool, survey: @escaping Survey) {
     (self.machine, self.isHome, self.survey) = (machine, isHome, survey)
-    (scheduler, bridge) = (TurnScheduler(machine), BridgeStream(machine))
+    (scheduler, bridge) = (TurnScheduler(machine, receipts), BridgeStream(machine))
     hosts = HostStreams(machine, scheduler)
     home = HomeClient(machine, bridge, scheduler, hasOperatorDatabase: isHome)
   }
@@ -39,6 +40,8 @@ package final class SQLProxy {
       if isHome { hosts.received(packet, from: host, isTrusted: isTrusted) }
     case .isHome(let isHome):
       home.hasOperatorDatabase = isHome
+      home.copyReceipts { [unowned hosts] in hosts.share($0) }
+      bridge.adopt = receipts.adopt
       if isHome { takeOver() }
     case .drain: drain.begin(now: machine.now)
     case .verdict(let id, let verdict): hosts.judged(id, verdict)
@@ -83,6 +86,6 @@ package final class SQLProxy {
     guard machine.now >= nextSecond else { return }
     nextSecond = machine.now + 1_000
     for account in accounts.all { account.server.reportActivity() }
-    if !accounts.all.isEmpty { bridge.beat() }
+    if !accounts.all.isEmpty || bridge.adopt != nil { bridge.beat() }
   }
 }

@@ -37,6 +37,7 @@ enum SQLProxyFuzz {
       sql, packet([22] + sql) + packet(execution), packet([3] + "SET NAMES gbk".utf8),
       SizedFrames.framed(query + sql) + SizedFrames.framed([3, 1, 0, 0, 0]),
       SizedFrames.framed(ToHome.run(HomeRequest(SQLStatement(sql))).bytes), FromHome(id: 1, .done(result)).bytes,
+      ReceiptCopy(HomeRequest(SQLStatement(sql)), .done(result)).bytes,
       ProxyOrder.user(user).bytes, ProxyReport.problem(user.shard, "é").bytes, stream([]),
     ]
   }
@@ -51,6 +52,7 @@ enum SQLProxyFuzz {
     let message = [UInt8](bytes)
     keep(StatementOutline(SQLStatement(message)).tables.joined())
     if let answer = try? FromHome(message) { precondition((try? FromHome(answer.bytes)) == answer) }
+    if let copy = try? ReceiptCopy(message) { precondition((try? ReceiptCopy(copy.bytes))?.bytes == copy.bytes) }
     if let order = try? ProxyOrder(message) { precondition((try? ProxyOrder(order.bytes)) == order) }
     let machine = Machine()
     if let report = try? ProxyReport(message) { machine.tell(report) }

@@ -7,6 +7,7 @@ final class HostStreams {
     let host: TurnHost
     var stream: ReliableStream
     var heardAt: UInt64 = 0
+    var wantsCopies: Bool = false
     var isOlder: Bool = false
     var hasStopped: Bool = false
     /// Requests whose verdict is due, by the number of the check.
@@ -46,12 +47,20 @@ final class HostStreams {
     }
   }
 
+  func share(_ copy: ReceiptCopy) {
+    for (id, peer) in peers where peer.wantsCopies && peer.stream.peer != 0 {
+      peer.stream.send(copy.bytes)
+      flush(peer, to: id)
+    }
+  }
+
   func received(_ bytes: [UInt8], from id: HostID, isTrusted: Bool) {
     guard let packet = try? StreamPacket(bytes), packet.sender != 0 else { return }
     let peer = peer(id, sender: packet.sender, isTrusted: isTrusted)
     (peer.heardAt, peer.host.isSuspect) = (machine.now, false)
     let isCurrent = packet.receiver == peer.stream.own
     (peer.isOlder, peer.hasStopped) = (!packet.readsMarks, isCurrent && packet.admission == .closed)
+    if packet.wantsCopies, isTrusted { peer.wantsCopies = true }
     do throws(WireError) {
       for message in isCurrent ? try peer.stream.receive(packet) : [] { handle(try ToHome(message), of: peer, id) }
     } catch {

@@ -20,9 +20,9 @@ final class Receipts {
     fileprivate var shard: ShardID
     fileprivate var isTrusted: Bool
 
-    init?(_ request: HomeRequest, _ kind: StatementKind, of host: TurnHost) {
+    init?(_ request: HomeRequest, _ kind: StatementKind, isTrusted: Bool) {
       guard let mark = request.mark, [.harmless, .rows, .write].contains(kind) else { return nil }
-      (self.mark, shard, isTrusted, isWrite) = (mark, request.shard, host.isTrusted, kind != .harmless)
+      (self.mark, shard, self.isTrusted, isWrite) = (mark, request.shard, isTrusted, kind != .harmless)
       digest = StatementDigest(request.statement, sentAt: mark.time / 1_000_000)
       key = Key(source: mark.source, isLog: request.isLog, statement: digest.hash)
     }
@@ -34,6 +34,7 @@ final class Receipts {
   /// A turn's answers that are not receipts yet. They become so with a write that no transaction can take back.
   struct Drafts {
     fileprivate var receipts: [Receipt] = []
+    fileprivate var copies: [ReceiptCopy] = []
     fileprivate var size: Int = 0
     fileprivate var hasWrite: Bool = false
     fileprivate var hasKept: Bool = false
@@ -86,9 +87,10 @@ final class Receipts {
 
   /// Oldest first.
   private var receipts: [Key: [Receipt]] = [:]
+  private var copies: Shelf = Shelf()
 
   /// In bytes.
-  private static func sizeLimit(of host: TurnHost) -> Int { host.isTrusted ? 4 << 20 : 1 << 20 }
+  private static func sizeLimit(isTrusted: Bool) -> Int { isTrusted ? 4 << 20 : 1 << 20 }
 
   /// The answer that a crashed map-server got for this statement. The receipt passes to the asker, who may crash too.
   func redeem(_ claim: Claim) -> SQLOutcome? {
@@ -104,15 +106,18 @@ final class Receipts {
 
   /// Call for each statement that has run.
   func note(_ outcome: SQLOutcome, of pending: Turn.Pending, in turn: Turn) {
-    let (outline, limit) = (pending.outline, Receipts.sizeLimit(of: turn.host))
+    let (outline, limit) = (pending.outline, Receipts.sizeLimit(isTrusted: turn.host.isTrusted))
     if outline.kind == .temporary { turn.drafts.temporaryTables.formUnion(outline.tables.prefix(1)) }
     let isTemporary = outline.tables.first.map(turn.drafts.temporaryTables.contains) == true
     if let claim = pending.claim, claim.mark.needsReceipt, !(claim.isWrite && isTemporary) {
       let receipt = Receipt(claim, outcome)
+      let isCopied = turn.host.copyReceipt != nil
+      let size = receipt.size + (isCopied ? pending.request.statement.size : 0)
       // Answers to reads must leave room for those to writes.
-      if turn.drafts.size + receipt.size <= (claim.isWrite ? limit : limit / 4) {
+      if turn.drafts.size + size <= (claim.isWrite ? limit : limit / 4) {
         turn.drafts.receipts.append(receipt)
-        turn.drafts.size += receipt.size
+        turn.drafts.size += size
+        if isCopied { turn.drafts.copies.append(ReceiptCopy(pending.request, outcome)) }
         turn.drafts.hasWrite = turn.drafts.hasWrite || claim.isWrite && outcome.isDone
       }
     }
@@ -120,7 +125,16 @@ final class Receipts {
       turn.drafts.hasWrite || turn.drafts.hasKept && outline.readsSession
     else { return }
     for receipt in turn.drafts.receipts { keep(receipt, on: &turn.host.shelf, limit: limit) }
+    for copy in turn.drafts.copies { turn.host.copyReceipt?(copy) }
     turn.drafts = Drafts(hasKept: true, temporaryTables: turn.drafts.temporaryTables)
+  }
+
+  /// For the case that this host becomes home.
+  func adopt(_ copy: ReceiptCopy) {
+    guard let claim = Claim(copy.request, StatementOutline(copy.request.statement).kind, isTrusted: true) else {
+      return
+    }
+    keep(Receipt(claim, copy.outcome), on: &copies, limit: Receipts.sizeLimit(isTrusted: true))
   }
 
   private func keep(_ receipt: Receipt, on shelf: inout Shelf, limit: Int) {

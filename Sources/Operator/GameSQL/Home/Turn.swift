@@ -3,6 +3,8 @@ final class TurnHost {
   let isTrusted: Bool
   let sessions: SessionPool
   var reply: (FromHome) -> Void = { _ in }
+  /// Set for home's own map-servers, if home has failover.
+  var copyReceipt: ((ReceiptCopy) -> Void)?
   /// Grows by the time that this host's turns take. The host with the lowest value is served first.
   var share: UInt64 = 0
   /// One of its turns has expired. It gets no other until it is heard again.
@@ -27,7 +29,7 @@ final class Turn {
 
     init(_ request: HomeRequest, of host: TurnHost, at now: UInt64) {
       (self.request, outline, arrivedAt) = (request, StatementOutline(request.statement), now)
-      claim = Receipts.Claim(request, outline.kind, of: host)
+      claim = Receipts.Claim(request, outline.kind, isTrusted: host.isTrusted)
       tables = if let claim, outline.tables.isEmpty, outline.kind == .write { [claim.name] } else { outline.tables }
     }
 

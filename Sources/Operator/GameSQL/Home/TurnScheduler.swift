@@ -15,7 +15,7 @@ final class TurnScheduler {
     "a script that could not wait has changed what this script had read", mayHaveRun: false)
 
   private unowned let machine: any SQLMachine
-  private let receipts: Receipts = Receipts()
+  private let receipts: Receipts
   /// In the order of their start.
   private var active: [Turn] = []
   /// In the order of arrival.
@@ -26,7 +26,7 @@ final class TurnScheduler {
   private var pausedUntil: UInt64 = 0
   private var promotedBy: UInt64 = 0
 
-  init(_ machine: any SQLMachine) { self.machine = machine }
+  init(_ machine: any SQLMachine, _ receipts: Receipts) { (self.machine, self.receipts) = (machine, receipts) }
 
   var isIdle: Bool { active.isEmpty && queue.isEmpty }
 

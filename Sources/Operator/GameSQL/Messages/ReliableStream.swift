@@ -17,6 +17,8 @@ package struct StreamPacket: Equatable {
   package var readsMarks: Bool = true
   /// A host answers `closed` in kind once it has no open turn and no open statement.
   package var admission: Admission = .open
+  /// The sender may become home, and asks for each `ReceiptCopy`.
+  package var wantsCopies: Bool = false
   package var payload: [UInt8] = []
 
   package init() {}
@@ -29,6 +31,7 @@ package struct StreamPacket: Equatable {
       let flags = try reader.flags()
       (packet.hasGap, packet.readsMarks, packet.payload) = (flags[0], flags[1], try reader.restAsBytes())
       packet.admission = flags[3] ? .closed : flags[2] ? .blockingOnly : .open
+      packet.wantsCopies = flags[4]
       return packet
     }
   }
@@ -36,7 +39,7 @@ package struct StreamPacket: Equatable {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.put(sender, receiver, offset, acknowledged, stamp)
-    bytes.put(flags: hasGap, readsMarks, admission == .blockingOnly, admission == .closed)
+    bytes.put(flags: hasGap, readsMarks, admission == .blockingOnly, admission == .closed, wantsCopies)
     return bytes + payload
   }
 }

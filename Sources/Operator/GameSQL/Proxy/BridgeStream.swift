@@ -7,6 +7,8 @@ final class BridgeStream {
   private static let nearRoundTrip: UInt64 = 2
 
   var answered: (FromHome) -> Void = { _ in }
+  /// Set if this host may become home.
+  var adopt: ((ReceiptCopy) -> Void)?
   /// Nothing that was sent before will be answered.
   var broke: () -> Void = {}
   private(set) var hasAnswered: Bool = false
@@ -43,21 +45,30 @@ final class BridgeStream {
   /// Once a second.
   func beat() {
     if stream.peer != 0, machine.now - heardAt >= ReliableStream.silenceLimit { return reset() }
-    machine.tell(.toBridge(stream.heartbeat(stamp: machine.now).bytes))
+    var packet = stream.heartbeat(stamp: machine.now)
+    packet.wantsCopies = adopt != nil
+    machine.tell(.toBridge(packet.bytes))
   }
 
   func received(_ bytes: [UInt8]) {
     guard let packet = try? StreamPacket(bytes), packet.receiver == stream.own else { return }
     if stream.peer == 0 { stream.peer = packet.sender }
-    guard packet.sender == stream.peer, let answers = try? stream.receive(packet).map({ try FromHome($0) }) else {
-      return reset()
-    }
+    guard packet.sender == stream.peer, let messages = try? stream.receive(packet),
+      let answers = try? messages.compactMap(read)
+    else { return reset() }
     (heardAt, hasAnswered, readsMarks) = (machine.now, true, packet.readsMarks)
     admission = packet.admission
     if admission != .closed { stream.admission = .open }
     if packet.stamp != 0 { roundTrips = roundTrips.suffix(29) + [heardAt &- packet.stamp] }
     answers.forEach(answered)
     flush()
+  }
+
+  /// Returns `nil` for a message that answers no statement.
+  private func read(_ message: [UInt8]) throws -> FromHome? {
+    guard message.starts(with: ReceiptCopy.header) else { return try FromHome(message) }
+    adopt?(try ReceiptCopy(message))
+    return nil
   }
 
   private func flush() { for packet in stream.takePackets() { machine.tell(.toBridge(packet.bytes)) } }

@@ -58,6 +58,8 @@ final class HomeClient {
     bridge.isUp ? .bridge : hasOperatorDatabase || hasRemoteDatabase && !bridge.hasAnswered ? .direct : nil
   }
 
+  func copyReceipts(to share: @escaping (ReceiptCopy) -> Void) { own.copyReceipt = share }
+
   /// For a turn or a connection.
   func newNumber() -> UInt64 {
     lastNumber += 1
