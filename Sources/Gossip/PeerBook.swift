@@ -31,8 +31,9 @@ struct PeerBook {
       }
       switch table[slot].status {
       case .alive, .suspect: living.append(peer(slot))
-      case .dead: others.append(peer(slot))
-      case .left, .revoked: break
+      // A host also leaves in order to restart.
+      case .dead, .left: others.append(peer(slot))
+      case .revoked: break
       }
     }
     let start = chance.below(max(1, table.live.count))

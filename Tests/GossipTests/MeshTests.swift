@@ -249,6 +249,20 @@ import Wire
     #expect(mesh.nodes[0].membership.member(mesh.nodes[2].host)?.endpoint == moved)
   }
 
+  @Test func aRestartFindsPeersThatWereStoppedMeanwhile() {
+    let mesh = TestMesh.joined(3, seed: 54)
+    #expect(mesh.run(until: 60) { mesh.nodes[0].peerBook.count == 2 })
+    for index in [1, 2] { mesh.input(.command(.leave), to: index) }
+    mesh.run(until: 70)
+    mesh.crash(0)
+    for index in [1, 2] {
+      mesh.nodes[index].hasEnded = false
+      mesh.restart(index, through: [3 - index])
+    }
+    mesh.restart(0)
+    #expect(mesh.run(until: 30) { mesh.allAgree })
+  }
+
   @Test func leavesAndComesBackInANewLife() {
     let mesh = TestMesh.joined(8, seed: 53)
     mesh.run(until: 10)
