@@ -12,10 +12,11 @@ extension Rig {
   /// Plays home's servers for all frames that they have been sent. Returns the saves that the database has accepted.
   @discardableResult
   fileprivate mutating func work(
-    without absent: SQLMarker.Server? = nil, hasLibrary: Bool = true, failure: ([UInt8]) -> SQLFailure? = { _ in nil }
+    without absent: SQLMarker.Server? = nil, hasLibrary: Bool = true, until end: [UInt8]? = nil,
+    failure: ([UInt8]) -> SQLFailure? = { _ in nil }
   ) -> [[UInt8]] {
     var (accepted, last): ([[UInt8]], SQLFailure?) = ([], nil)
-    while !upstream.isEmpty {
+    while !upstream.isEmpty, upstream.first != end {
       let frame = upstream.removeFirst()
       if let marker = frame.withUnsafeBytes(SQLMarker.init), marker.server != absent {
         var answer = marker.answer(last.take())
@@ -123,9 +124,20 @@ extension Rig {
     #expect(rig.commandsDown(StreamID(1)) == [Command.authRefused])
   }
 
-  @Test func aStorageIsNotLoadedOverItsRejectedSave() {
-    var rig = rejected(Made.saveStorage(player.key, table: 3, item: 501))
-    #expect(rig.readers(of: Made.storageAnswer(player.key, table: 3, item: 502)).isEmpty)
+  @Test(arguments: [true, false]) func aLoadWaitsForItsRejectedSave(isStorage: Bool) {
+    var rig = rejected(isStorage ? Made.saveStorage(player.key, table: 3, item: 501) : player.variable("coins", 1))
+    let request =
+      isStorage ? Made.askStorage(player.key, table: 3) : Made.askRegistry(player.key).dropLast(3) + [0, 0, 1]
+    let answer =
+      isStorage
+      ? Made.storageAnswer(player.key, table: 3, item: 502) : Made.registry(player.key, scope: 3, isText: false)
+    rig.send(request)
+    rig.upstream = []
+    #expect(rig.readers(of: answer).isEmpty && !rig.upstream.contains(request))
+    rig.tick()
+    rig.work(until: request)
+    #expect(rig.upstream.first == request && !rig.multiplexer.hasKeptSaves)
+    #expect(rig.readers(of: answer).count == 1)
   }
 
   @Test(arguments: [true, false]) func onlyAServerWithTheLibraryShowsTheCure(hasLibrary: Bool) {

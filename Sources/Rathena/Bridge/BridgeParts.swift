@@ -14,6 +14,7 @@ struct BridgeParts {
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
+  var postponedLoads: PostponedLoads = PostponedLoads()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
   /// False once this bridge is about to stop.

@@ -128,19 +128,15 @@ struct CharServerFrames {
       }
       return
     }
+    let isPostponed = SaveKeeping.postpones(load: frame, route, &parts, &step)
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
+    if isPostponed { return }
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
       let account = try? frame.u32(at: offset)
       let row = account.flatMap { parts.presence.row(account: $0) }
       if let row {
-        guard !parts.backend.upstream.checks.isOutdated(frame, for: row.player) else {
-          // An entry cannot finish without the variables.
-          guard frame.command == Command.registry, let stream = parts.backend.shards.servingStream(of: row.reign)
-          else { return }
-          return step.kick(row.player.account, from: stream)
-        }
         parts.backend.cache.learn(answer: frame, about: row.player, layout: step.dialect.character)
       } else if let player = account.flatMap({ parts.policy.accounts[$0]?.player }) {
         parts.backend.cache.learnMembership(from: frame, of: player.character, layout: step.dialect.character)

@@ -38,7 +38,10 @@ package struct Multiplexer {
     dispatch(input, &step)
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
     if step.wakesDoors || step.wakesMapServers { SaveKeeping.dropSuperseded(&parts, &step) }
-    if step.wakesMapServers { settleMapServers(&step) }
+    if step.wakesMapServers {
+      settleMapServers(&step)
+      SaveKeeping.resumeLoads(&parts, &step)
+    }
     if parts.backend.upstream.needsFlush { parts.flush(&step) }
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
@@ -190,6 +193,7 @@ package struct Multiplexer {
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
     parts.creations.stopServing()
+    parts.postponedLoads = PostponedLoads()
     parts.relay = Relay()
     hosts.stopServing()
     parts.policy.forgetPlayers()

@@ -34,6 +34,34 @@ enum SaveKeeping {
     return true
   }
 
+  /// True if the answer loads something that is older than a rejected save.
+  static func postpones(load answer: Frame, _ route: AnswerRoute, _ parts: inout BridgeParts, _ step: inout Step)
+    -> Bool
+  {
+    guard case .account(let offset) = route, let account = try? answer.u32(at: offset),
+      let row = parts.presence.row(account: account), let target = PostponedLoads.target(of: answer, for: row.player),
+      parts.backend.upstream.checks.isRejected(target)
+    else { return false }
+    // A host asks again on each new stream.
+    if let request = parts.backend.upstream.requests.question(repeating: answer),
+      let stream = parts.backend.shards.servingStream(of: row.reign)
+    {
+      parts.postponedLoads.postpone(PostponedLoads.Load(request: request, stream: stream), for: target, &step)
+    }
+    return true
+  }
+
+  static func resumeLoads(_ parts: inout BridgeParts, _ step: inout Step) {
+    for load in parts.postponedLoads.takeDue(parts.backend.upstream.checks) {
+      load.request.asFrame(.toCharServer) { request in
+        guard let reign = parts.backend.servers[load.stream]?.reign, let ids = try? request.subject(),
+          parts.presence.isHere(ids, at: reign)
+        else { return }
+        _ = parts.take(request, stream: load.stream, reign: reign, &step)
+      }
+    }
+  }
+
   /// Once a second.
   static func tick(_ parts: inout BridgeParts, _ step: inout Step) {
     let changes = parts.backend.upstream.checks.expire(now: step.now, identify: parts.identifier)

@@ -34,12 +34,20 @@ package struct EntryQuestions<Asker> {
     if let character = ids.character { ofCharacter[character, default: []].append(number) }
   }
 
-  /// False when nobody has asked, or has been answered already.
-  @discardableResult
-  package mutating func end(by answer: Frame) -> Bool {
+  /// The request that gets this answer again. Nil for all but the last frame of a kind of variables.
+  package func request(repeating answer: Frame) -> [UInt8]? {
+    guard answer.command == Command.registry else { return number(answeredBy: answer).flatMap { questions[$0]?.bytes } }
+    // The login-server can answer after its question has ended.
+    guard let scope = (try? answer.u8(at: 12)).flatMap(ScriptVariables.Scope.init) else { return nil }
+    var request = written(2) { $0.command(Command.askRegistry) } + answer.bytes[4..<12] + [0, 0, 0]
+    request[scope.wish] = 1
+    return request
+  }
+
+  private func number(answeredBy answer: Frame) -> Int? {
     guard let command = EntryQuestion.answers[answer.command], let route = FrameCatalogue.route(of: answer.command)
     else {
-      return false
+      return nil
     }
     let table = command == Command.askStorage ? try? answer.u8(at: 4) : nil
     let candidates: [Int]? =
@@ -48,11 +56,16 @@ package struct EntryQuestions<Asker> {
       case .character(let offset): (try? answer.u32(at: offset)).flatMap { ofCharacter[$0] }
       default: nil
       }
-    let number = candidates?.first {
+    return candidates?.first {
       questions[$0].map { $0.command == command && (table == nil || $0.bytes[2] == table) } == true
     }
-    guard let number else { return false }
-    if command == Command.askRegistry {
+  }
+
+  /// False when nobody has asked, or has been answered already.
+  @discardableResult
+  package mutating func end(by answer: Frame) -> Bool {
+    guard let number = number(answeredBy: answer) else { return false }
+    if answer.command == Command.registry {
       questions[number]?.bytes.withdrawRegistry(toldBy: answer)
       // The login-server is asked for one of the three: it answers later.
       guard questions[number]?.bytes[10...].allSatisfy({ $0 == 0 }) == true else { return true }

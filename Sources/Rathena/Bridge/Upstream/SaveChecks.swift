@@ -25,15 +25,6 @@ struct SaveChecks {
     }
   }
 
-  /// Whether the answer loads something that is older than a rejected save.
-  func isOutdated(_ answer: Frame, for player: PlayerKey) -> Bool {
-    switch answer.command {
-    case Command.storage: isRejected(SaveTarget(Command.saveStorage, of: player.character))
-    case Command.registry: isRejected(SaveTarget(Command.saveRegistry, of: player.character))
-    default: false
-    }
-  }
-
   func connectionReady(_ step: inout Step) { if settings.checksSaves { watch.greet(&step) } }
 
   mutating func connectionLost() {

@@ -97,6 +97,8 @@ struct UpstreamRequests {
     entryQuestions.note(frame, of: Asker(stream: stream, request: request))
   }
 
+  func question(repeating answer: Frame) -> [UInt8]? { entryQuestions.request(repeating: answer) }
+
   mutating func endQuestion(answeredBy frame: Frame) { entryQuestions.end(by: frame) }
 
   mutating func endSettledQuestions() {
