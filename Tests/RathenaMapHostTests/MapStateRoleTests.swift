@@ -23,7 +23,8 @@ private struct HostRig {
 
   /// - Parameter inherited: the shard's state as an earlier owner has left it.
   init(
-    epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), revision: LinkRevision = .current, first: [MapHostInput] = []
+    epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), revision: LinkRevision = .current, first: [MapHostInput] = [],
+    hasSynced: Bool = true
   ) {
     (self.epoch, log, host) = (Epoch(epoch), inherited, MapHost(host: mesh.ownHost))
     mesh.admit(1, .host, class: 0)
@@ -31,6 +32,7 @@ private struct HostRig {
     mesh.members = [mesh.ownHost, HostRig.peer]
     mesh.stored = inherited.entries()
     for input in first + [.begin, .acting(HostRig.shard, self.epoch), .bridgeOpened(HostRig.peer)] { handle(input) }
+    if hasSynced { acknowledge() }
   }
 
   var link: PlainConnectionID { PlainConnectionID(PlainConnectionID.acceptedBit | process) }
@@ -179,6 +181,19 @@ private struct HostRig {
     var successor = HostRig(epoch: 2, inherited: rig.log)
     #expect(rig.takeSent() == expected)
     #expect(successor.takeSent() == expected)
+  }
+
+  @Test func savesWaitForTheDisksAndRecordsDoNot() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([], state)
+    rig.commit([seller, buyer])
+    #expect(rig.effects.barriers.map(\.isDurable) == [false, true])
+    var successor = HostRig(epoch: 2, inherited: rig.log, hasSynced: false)
+    #expect(successor.effects.barriers.map(\.isDurable) == [true])
+    #expect(successor.takeSent().isEmpty)
+    successor.acknowledge()
+    #expect(successor.takeSent() == [seller, buyer])
   }
 
   @Test func aStoppingHostLogsTheLastBatchOfAPausedShard() {

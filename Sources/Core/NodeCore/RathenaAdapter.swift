@@ -423,9 +423,11 @@ extension Node {
     let hasWrites = !effects.rathena.writes.isEmpty
     var barriers = effects.rathena.barriers[...]
     for (index, write) in effects.rathena.writes.enumerated() {
-      let barrier = barriers.first?.write == index ? barriers.removeFirst().number : nil
+      let barrier = barriers.first?.write == index ? barriers.removeFirst() : nil
       guard write.shard != .bridge || rathena.isActive else { continue }
-      waitingWrites.write(write, barrier: barrier, in: &shards, now: now, into: &effects.shards)
+      waitingWrites.write(
+        write, barrier: barrier?.number, isDurable: barrier?.isDurable == true, in: &shards, now: now,
+        into: &effects.shards)
     }
     effects.rathena.writes.clear()
     effects.rathena.barriers.clear()

@@ -47,12 +47,12 @@ struct WaitingWrites {
 
   /// The acknowledgement of a write with a barrier becomes an outcome.
   mutating func write(
-    _ write: StateWrite, barrier: UInt64?, in shards: inout ShardHost, now: Now, into effects: inout ShardEffects
+    _ write: StateWrite, barrier: UInt64?, isDurable: Bool, in shards: inout ShardHost, now: Now,
+    into effects: inout ShardEffects
   ) {
     let (shard, key, value) = write
     var request = WriteRequest(entryClass: .normal, change: value == nil ? .delete : .put, key: key, value: value ?? [])
-    // Other shards' logs depend on these entries, and can outlive a failure of all replicas of the bridge's shard.
-    if shard == .bridge, barrier != nil { (request.entryClass, request.needsMinimum) = (.critical, false) }
+    if isDurable { (request.entryClass, request.needsMinimum) = (.critical, false) }
     if queues[shard] == nil, offer(request, barrier, shard, &shards, now, &effects) { return }
     guard queues[shard]?.bytes ?? 0 < LinkQueues.bridgeLimit else { return outcomes.append(.failed(shard)) }
     queues[shard, default: Queue()].requests.append((request, barrier))

@@ -24,7 +24,7 @@ struct CommitGate {
   mutating func hold(_ hosts: [HostID], _ effects: inout RathenaEffects) {
     assert(effects.writes.last?.shard == .bridge, "the caller has written what the messages depend on")
     lastBarrier += 1
-    effects.barriers.append((effects.writes.count - 1, lastBarrier))
+    effects.barriers.append((effects.writes.count - 1, lastBarrier, isDurable: true))
     for host in hosts { lines[host, default: Line()].latest = lastBarrier }
   }
 

@@ -67,6 +67,8 @@ struct MapState {
     }
     // The marker of a torn batch goes after its saves.
     write((expanded.erased + recovery.erased).map { ($0, nil) }, &effects)
+    // The last batches may be only in memory.
+    if !kept.isEmpty, journal.hasState, !isDamaged { commit([], now: mesh.now, &effects) }
     return kept
   }
 
@@ -195,20 +197,22 @@ struct MapState {
     }
     let writes = outbox.flatMap { saves.translate(($0.key, $0.value), asDifference: asDifferences) }
     commit(
-      batch.replacesAll ? nil : changes, with: writes, savesAfter: saveCount > 0 ? savesAfter : nil, now: now, &effects)
+      batch.replacesAll ? nil : changes, with: writes, savesAfter: saveCount > 0 ? savesAfter : nil,
+      isDurable: saveCount > 0, now: now, &effects)
   }
 
-  /// - Parameter changes: nil for all records.
+  /// `changes` is nil for all records. Saves wait for a durable commit: if the database had them and all replicas lost the
+  /// batch, the next owner would restore the older records and saves beside them.
   private mutating func commit(
-    _ changes: [MapRecordChange]?, with saves: [LoggedSaves.Write] = [], savesAfter: UInt64? = nil, now: Now,
-    _ effects: inout RathenaEffects
+    _ changes: [MapRecordChange]?, with saves: [LoggedSaves.Write] = [], savesAfter: UInt64? = nil,
+    isDurable: Bool = true, now: Now, _ effects: inout RathenaEffects
   ) {
     guard !needsRewrite else { return }
     let transaction = journal.write(changes, epoch: reign.epoch, savesAfter: savesAfter)
     write(transaction.parts.map { ($0.key, $0.value) } + saves.filter { $0.value != nil }, &effects)
     write([(transaction.commit.key, transaction.commit.value)], &effects)
     lastBarrier += 1
-    effects.barriers.append((effects.writes.count - 1, lastBarrier))
+    effects.barriers.append((effects.writes.count - 1, lastBarrier, isDurable))
     unacknowledged.append((lastBarrier, now.monotonic))
     // A save that this batch replaces is needed until the batch counts.
     write(saves.filter { $0.value == nil } + transaction.erased.map { ($0, nil) }, &effects)

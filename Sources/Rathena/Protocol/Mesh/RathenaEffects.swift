@@ -117,8 +117,8 @@ package struct RathenaEffects {
   package var toHosts: [(host: HostID, message: MessageRange)] = []
   package var toPlayerLinks: [(host: HostID, message: MessageRange)] = []
   package var writes: [StateWrite] = []
-  /// Writes, by their index, whose acknowledgement the map host awaits.
-  package var barriers: [(write: Int, number: UInt64)] = []
+  /// Writes, by their index, whose acknowledgement a role awaits. A durable one is acknowledged from the replicas' disks.
+  package var barriers: [(write: Int, number: UInt64, isDurable: Bool)] = []
   package var commands: [MeshCommand] = []
   package var deadlines: [Deadline] = []
 
