@@ -51,12 +51,12 @@ struct HostFrames {
       frame, from: stream, epoch: epoch, until: step.time &+ ParkedFrames.patience, &parts, &step)
     {
       if refusal == .noRoom, isCounted { return leaveOut(shard, &parts, &step) }
-      if isCounted, !SaveKeeping.mayRefuse(frame, sequence, from: Sender(stream), for: refusal, &parts, &step) {
+      if isCounted, !SaveDecisions.mayRefuse(frame, sequence, from: Sender(stream), for: refusal, &parts, &step) {
         return leaveOut(shard, &parts, &step)
       }
       refusals.refuse(frame, from: stream, refusal, &parts, &step)
     } else if frame.command == Command.saveGuildStorage, parts.backend.shards.isWitnessed(sequence, of: reign) {
-      SaveKeeping.dropSuperseded(byStorage: frame, &parts, &step)
+      SaveDecisions.dropSuperseded(byStorage: frame, &parts, &step)
     } else if frame.command == Command.userList, sequence > 0, let users = try? UserListFrame(frame).players {
       parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
     }
@@ -87,7 +87,7 @@ struct HostFrames {
     }
     if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }
     if let refusal {
-      if let frame, !SaveKeeping.mayRefuse(frame, sequence, from: sender, for: refusal, &parts, &step) {
+      if let frame, !SaveDecisions.mayRefuse(frame, sequence, from: sender, for: refusal, &parts, &step) {
         return leaveOut(reign.shard, &parts, &step)
       }
       step.counters.leftSavesRefused &+= 1

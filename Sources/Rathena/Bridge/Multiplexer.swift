@@ -37,7 +37,7 @@ package struct Multiplexer {
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
-    if step.wakesDoors || step.wakesMapServers { SaveKeeping.dropSuperseded(&parts, &step) }
+    if step.wakesDoors || step.wakesMapServers { SaveDecisions.dropSuperseded(&parts, &step) }
     if step.wakesMapServers {
       settleMapServers(&step)
       SaveKeeping.resumeLoads(&parts, &step)
@@ -123,7 +123,7 @@ package struct Multiplexer {
       guard isLinked, isActive else { return }
       charServer.probeServers(&step)
       SaveKeeping.tick(&parts, &step)
-    case .keptSaves(let order): SaveKeeping.obey(order, &hosts, &parts, &step)
+    case .keptSaves(let order): SaveDecisions.obey(order, &hosts, &parts, &step)
     case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):
       parts.backend.upstream.noteStored(mail: stamps, at: step.now.wall)
