@@ -19,7 +19,8 @@ extension ErrorCode {
     severity: .notice,
     """
     Writes to the node's data folder have taken at least 250 ms for most of the last ten seconds. Play goes on, but \
-    failovers and moves take longer, and a power loss of all hosts loses more. Stop other disk work, or use a faster disk.
+    logins, crossings, failovers and moves take longer, and a power loss of all hosts loses more. Stop other disk work, \
+    or use a faster disk.
     """)
 
   package static let databaseSlow: ErrorCode = ErrorCode(
