@@ -1,5 +1,6 @@
 import Foundation
 import MeshSim
+import NodeCore
 import RathenaBridge
 import RathenaDoor
 import RathenaMapHost
@@ -81,7 +82,17 @@ import Wire
   @Test(.enabled(if: Sabotage.reachesTheCore)) func anEntryThatIsNotStoredFirstLosesSaves() throws {
     let seed = try #require(
       (UInt64(9)...300).first { GameSoak.run(seed: $0, kind: .economy, planted: .entryNotCommitted).violation != nil })
+    print("an entry that is not stored first is seen in world \(seed)")
     #expect(GameSoak.run(seed: seed, kind: .economy).violation == nil)
+  }
+
+  @Test(.enabled(if: Sabotage.reachesTheCore)) func savesAheadOfTheDisksDoubleValue() throws {
+    func play(_ seed: UInt64, _ bugs: JointBugs) -> Violation? {
+      let faults: [GameFault] = [.blackout(after: Nanoseconds.seconds(2))]
+      return GameSoak.run(seed: seed, kind: .economy, sabotage: Sabotage(joints: bugs), faults: faults).violation
+    }
+    let seed = try #require((UInt64(1)...40).first { play($0, .savesAheadOfDisks)?.check == 51 })
+    #expect(play(seed, []) == nil)
   }
 
   /// 85: all replicas of `@bridge` end before their disks have an entry. 6026: a host stops while its shards are paused.

@@ -10,6 +10,8 @@ package struct JointBugs: OptionSet, Hashable, Sendable {
   package static let livesNotTold = JointBugs(rawValue: 1 << 0)
   /// The steward's directory reaches the screens and not the shards.
   package static let directoryNotPlaced = JointBugs(rawValue: 1 << 1)
+  /// A shard's saves leave for the bridge while the replicas have their batch only in memory.
+  package static let savesAheadOfDisks: JointBugs = JointBugs(rawValue: 1 << 2)
 }
 
 extension Node {

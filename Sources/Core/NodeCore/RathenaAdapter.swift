@@ -425,9 +425,9 @@ extension Node {
     for (index, write) in effects.rathena.writes.enumerated() {
       let barrier = barriers.first?.write == index ? barriers.removeFirst() : nil
       guard write.shard != .bridge || rathena.isActive else { continue }
+      let isDurable = barrier?.isDurable == true && !(breaks(.savesAheadOfDisks) && write.shard != .bridge)
       waitingWrites.write(
-        write, barrier: barrier?.number, isDurable: barrier?.isDurable == true, in: &shards, now: now,
-        into: &effects.shards)
+        write, barrier: barrier?.number, isDurable: isDurable, in: &shards, now: now, into: &effects.shards)
     }
     effects.rathena.writes.clear()
     effects.rathena.barriers.clear()

@@ -41,6 +41,8 @@ package enum GameFault: Hashable, Sendable {
   case endBridge(for: UInt64, isKilled: Bool)
   /// A replica of `@bridge` stops, and the voters' disks take this long to record that.
   case pauseBridgeShard(for: UInt64)
+  /// All disks take up to this long for a write, and then all hosts lose their power together.
+  case blackout(after: UInt64)
   /// The database rejects the saves of every third player, from this one on.
   case rejectSaves(player: Int, for: UInt64)
   case acceptSaves
@@ -79,6 +81,7 @@ extension GameFault: CustomStringConvertible {
     case .endBridge(let span, let isKilled): "\(isKilled ? "kill" : "stop") the bridge for \(seconds(span)) s"
     case .pauseBridgeShard(let span): "pause @bridge for \(seconds(span)) s"
     case .rejectSaves(let player, let span): "reject the saves of player \(player) and others for \(seconds(span)) s"
+    case .blackout(let span): "slow disks for \(seconds(span)) s, and then no power"
     case .acceptSaves: "accept all saves"
     case .ban(let player): "ban player \(player)"
     case .logOut(let player): "player \(player) logs out"
@@ -179,6 +182,14 @@ extension Simulation {
         schedule(.mendStore(voter), at: time + span)
       }
       apply(.stopHost(replica, for: 4 * span), game)
+    case .blackout(let span):
+      game.ledger.unrest(until: time + span + Nanoseconds.seconds(1))
+      for host in machines.indices {
+        apply(.slowStore(host, span))
+        let loss = GameFault.killHost(host, for: Nanoseconds.seconds(1), losesPower: true)
+        queue.insert(.whole(.game(.fault(loss))), at: time + span)
+        schedule(.mendStore(host), at: time + span)
+      }
     case .rejectSaves(let player, let span):
       game.ledger.unrest(until: time + span)
       reject(stride(from: player, to: game.players.count, by: 3).map { game.characters[$0].player.character }, game)

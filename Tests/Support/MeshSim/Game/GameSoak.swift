@@ -47,12 +47,13 @@ package enum GameSoak {
   static let leaving = Nanoseconds.seconds(45)
 
   /// - Parameter faults: what happens, in a world with three voters and two bridges; `nil`: whatever the seed says.
-  package static func run(seed: UInt64, kind: Kind = .game, planted: DoorBugs = [], faults: [GameFault]? = nil)
-    -> GameSoakResult
-  {
+  package static func run(
+    seed: UInt64, kind: Kind = .game, planted: DoorBugs = [], sabotage: Sabotage = Sabotage(), faults: [GameFault]? = nil
+  ) -> GameSoakResult {
     var chance = Chance(seed: mix64(seed ^ 0x6761_6d65))
     var settings = WorldSettings(seed: mix64(seed), hosts: 3 + chance.below(3))
     settings.profile = .lanFast
+    settings.sabotage = sabotage
     var whole = WholeSettings()
     whole.shards = 4
     whole.clients = 0
@@ -92,6 +93,9 @@ package enum GameSoak {
         if chance.below(2) == 0, let last = plan.last {
           let start = max(world.time, last.at - chance.below(Nanoseconds.seconds(8)))
           plan.append((start, .rejectSaves(player: chance.below(3), for: chance.below(Nanoseconds.seconds(20)))))
+        }
+        if isBrief, chance.below(8) == 0 {
+          plan.append((world.time + chance.below(faulty), .blackout(after: chance.below(Nanoseconds.seconds(2)))))
         }
       }
       for (at, fault) in plan.sorted(by: { $0.at < $1.at }) {
