@@ -169,6 +169,21 @@ import Wire
     #expect(next.upstream.contains(save) == !volunteers)
   }
 
+  /// The first release stores no account records, and ends a row at the final save.
+  @Test(arguments: [true, false])
+  func aVolunteerHandsInSavesFromBeforeAnUpgradeOnlyForPlayersAtDoors(isAtDoor: Bool) {
+    var rig = Rig.stage(serving: 0)
+    let successor = Made.reign(1, host: 9, epoch: 2)
+    let login = KnownLogin(player: Made.doorPlayer(1), loginID2: 88, sex: 1, clientAddress: 0, group: 0, savePoint: nil)
+    rig.ownersCatchUp = false
+    rig.handle(.host(successor.host, HostTrust(trustClass: 1)))
+    rig.handle(.owner(successor.shard, successor))
+    rig.handle(.restoreLogins(isAtDoor ? [login] : []))
+    rig.handle(.restore([]))
+    save.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 10)) }
+    #expect(rig.commandsUp.contains(Command.saveCharacter) == isAtDoor && rig.multiplexer.hasKeptSaves != isAtDoor)
+  }
+
   /// The state places the player on shard 2, and has lost the later stay on shard 1, which has made `save`.
   private func lostStay(volunteers: Bool = false) -> Rig {
     var rig = Rig.stage(serving: 2)

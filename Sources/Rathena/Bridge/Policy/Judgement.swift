@@ -112,10 +112,11 @@ struct Judgement {
     if let player = sessions.departures.player(ids, whoLeft: shard, within: span, at: time) { return player }
     // A new bridge has not seen the player leave, and a new owner hands in saves of players who are long gone.
     let isRecovering = sender.stream == nil && !scene.backend.shards[shard].isCaughtUp
-    guard isRecovering || time &- sessions.activeSince <= span, let record = policy.accounts.record(of: ids),
-      record.shard == shard
+    guard isRecovering || time &- sessions.activeSince <= span, let record = policy.accounts.record(of: ids)
     else { return nil }
-    return record.player
+    // A bridge without records has not stored which shard a player has left who waits at a door.
+    let isUnplaced = record.isInherited && record.shard == nil && sessions.logins[record.player.account] != nil
+    return record.shard == shard || isRecovering && isUnplaced ? record.player : nil
   }
 
   private func isVisitor(_ player: PlayerKey) -> Bool { visitor(PlayerIDs(player)) != nil }

@@ -249,10 +249,12 @@ struct Policy {
 
   /// Players whom a bridge without records has let in are taken as they are, until their next login.
   mutating func inherit(_ rows: [PresenceRow], sessions: Sessions, _ step: inout Step) {
-    for row in rows where accounts.record(of: PlayerIDs(row.player)) == nil {
-      var record = AccountRecord(row.player)
-      (record.shard, record.isInherited, record.hasShop) = (row.reign.shard, true, true)
-      record.isGM = sessions.logins[row.player.account].map { !settings.playerGroups.contains($0.group) } ?? false
+    let atDoors = sessions.logins.players.filter { sessions.presence.row(account: $0.account) == nil }
+    for player in rows.map(\.player) + atDoors where accounts.record(of: PlayerIDs(player)) == nil {
+      var record = AccountRecord(player)
+      record.shard = sessions.presence.row(account: player.account)?.reign.shard
+      (record.isInherited, record.hasShop) = (true, record.shard != nil)
+      record.isGM = sessions.logins[player.account].map { !settings.playerGroups.contains($0.group) } ?? false
       record.exposure = .known
       accounts.set(record, &step)
     }

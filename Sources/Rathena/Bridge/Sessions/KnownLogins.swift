@@ -66,6 +66,8 @@ struct KnownLogins {
 
   subscript(account: UInt32) -> KnownLogin? { logins[account] }
 
+  var players: [PlayerKey] { logins.values.map(\.player.key).sorted { $0.account < $1.account } }
+
   /// False when there is no room: he plays, but cannot be re-entered.
   mutating func set(_ login: KnownLogin) -> Bool {
     let account = login.player.key.account
