@@ -217,6 +217,21 @@ import Wire
     #expect(!next.multiplexer.hasKeptSaves && next.taken.last?.reign == Rig.reign(1))
   }
 
+  @Test func aWrittenSaveIsAcknowledgedOnlyByItsOwnProof() {
+    var next = lostStay()
+    let quests = Made.frame(Command.saveQuests, size: 8, [4: player.character])
+    for frame in [Made.save(player, final: true, size: CharStatus.usualSize), quests] {
+      next.up(one, Rig.reign(1), frame)
+    }
+    next.up(StreamID(2), Rig.reign(2), Made.users([]))
+    next.forget()
+    next.handle(.keptSaves(.write(owner: player.account)))
+    next.down(Made.saveAnswer(player))
+    #expect(next.upstream.contains(quests) && next.taken.isEmpty)
+    next.prove()
+    #expect(next.taken.last?.reign == Rig.reign(1))
+  }
+
   @Test func aSaveThatThePolicyRefusesStaysKept() {
     var next = lostStay(volunteers: true)
     next.up(one, Rig.reign(1), Made.frame(0x3082, size: 80, [4: player.account, 16: 11]))

@@ -80,6 +80,7 @@ enum SaveDecisions {
       }
       rest.append(save)
     }
+    parts.backend.upstream.noteLateSaves()
     releaseUnjudged(of: owner, except: rest, refusal: cause, &parts, &step)
   }
 

@@ -28,6 +28,8 @@ struct Upstream {
     var provesAfterBacklog: Bool = false
     var pace: BacklogPace = BacklogPace()
     var sync: Sync = .none
+    /// Proofs up to this request acknowledge nothing while later saves of their reign are unproven.
+    var outdatedProofs: UInt64 = 0
     var newGuilds: NewGuilds = NewGuilds()
     var guildWrites: GuildWrites = GuildWrites()
   }
@@ -384,6 +386,9 @@ struct Upstream {
     (step.wakesDoors, step.wakesMapServers) = (true, true)
   }
 
+  /// Saves have been submitted whose sequences the proofs under way already cover.
+  mutating func noteLateSaves() { progress.outdatedProofs = requests.asked + 1 }
+
   mutating func retryRejected(presence: Presence, _ step: inout Step) {
     if isReady, checks.hasRejections { checks.retry(presence: presence, &requests, link, &step) }
   }
@@ -401,7 +406,8 @@ struct Upstream {
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
     while let entry = sent.popFirst(provenBy: checks.watch.limit(requests.settled)) {
-      proven[entry.reign] = max(proven[entry.reign] ?? 0, entry.proof?.handled ?? 0)
+      let handled = entry.proof.flatMap { $0.request > progress.outdatedProofs ? $0.handled : nil }
+      proven[entry.reign] = max(proven[entry.reign] ?? 0, handled ?? 0)
       for reign in entry.reigns.dropFirst() { proven[reign] = proven[reign] ?? 0 }
     }
     guard !proven.isEmpty else { return false }
