@@ -285,6 +285,17 @@ struct ReEntryTests {
     }
   }
 
+  @Test func aKickCountsInTheFirstSecondOfAMapServer() {
+    var rig = Rig.stage(serving: 2)
+    rig.pass(Nanoseconds.milliseconds(100))
+    rig.handle(.door(door, .holds(Made.doorPlayer(1))))
+    rig.enter(player, at: 1)
+    rig.handle(.door(door, Self.reenter(.dismissed)))
+    rig.up(one, Rig.reign(1), Made.save(player, final: true))
+    rig.pass(Nanoseconds.seconds(2))
+    #expect(verdicts(rig) == [.refused] && !rig.commandsUp.contains(Command.changeServer))
+  }
+
   /// The first bridge that was back took him for somebody who had been sent away, and he was disconnected.
   @Test("sent away while no bridge heard of it: nobody can tell whether his map-server had stopped, and he comes back")
   func dismissedUnheard() {

@@ -140,8 +140,8 @@ struct DoorRequests {
       // Somebody else has logged in since, or the login is unknown.
       guard let login = sessions.returningLogin(of: player)
       else { return sessions.answer(door, .refused, &step) }
-      if cause == .dismissed, sessions.doors[door]?.isStranded == false {
-        guard isDismissingAll(from, at: request.since, backend.shards) else { return }
+      if cause == .dismissed, let session = sessions.doors[door], !session.isStranded {
+        guard isDismissingAll(from, enteredAt: session.enteredAt, at: request.since, backend.shards) else { return }
         sessions.doors.update(door) { $0.isStranded = true }
       }
       let (goal, shard) = backend.shards.destination(from: place, in: from.shard, isDead: isDead, login.savePoint)
@@ -173,9 +173,9 @@ struct DoorRequests {
   }
 
   /// The map-server that sent a player away is stopping, or another one has taken its place since.
-  private func isDismissingAll(_ reign: Reign, at time: UInt64, _ shards: ShardTable) -> Bool {
+  private func isDismissingAll(_ reign: Reign, enteredAt: UInt64, at time: UInt64, _ shards: ShardTable) -> Bool {
     let entry = shards[reign.shard]
-    let isNew = time < entry.servingSince &+ settings.dismissalWait
+    let isNew = enteredAt <= entry.servingSince && time < entry.servingSince &+ settings.dismissalWait
     let isEnding = !shards.isCurrent(shards.reignToday(reign)) || entry.serving == nil || entry.isStopping || isNew
     return isEnding && !settings.breaks(.stopNotSeen)
   }

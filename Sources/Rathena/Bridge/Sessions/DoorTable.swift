@@ -23,6 +23,8 @@ struct DoorTable {
     var isOnHisWay = false
     /// His map-server sends him away, and does not mean him: it stops, or the char-server has refused to let him cross.
     var isStranded = false
+    /// When a map-server has last admitted the player.
+    var enteredAt: UInt64 = 0
     var change: DoorChanges.Notes = DoorChanges.Notes()
     var eviction: Evictions.Notes = Evictions.Notes()
   }

@@ -359,7 +359,7 @@ struct Sessions {
       player: DoorPlayer(key: accepted.player, loginID1: accepted.loginID1), loginID2: accepted.loginID2,
       sex: (try? status?.sex) ?? request.sex, clientAddress: request.clientAddress, group: accepted.group,
       savePoint: status?.savePoint, device: Array(accepted.device))
-    arrive(login.player)
+    arrive(login.player, at: step.time)
     dismissed.remove(account)
     remember(login, &step)
     backend.cache.learn(entry: accepted, layout: step.dialect.character)
@@ -381,13 +381,15 @@ struct Sessions {
     vouched[account] = nil
     set(PresenceRow(player: request.player, reign: stream.reign), &step)
     // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
-    arrive(login.player)
+    arrive(login.player, at: step.time)
     diary.note(account, .served(stream.reign), at: step.now.wall)
     return entry
   }
 
-  private mutating func arrive(_ player: DoorPlayer) {
-    if let door = doors.holder(of: player) { doors.update(door) { ($0.isOnHisWay, $0.isStranded) = (false, false) } }
+  private mutating func arrive(_ player: DoorPlayer, at time: UInt64) {
+    if let door = doors.holder(of: player) {
+      doors.update(door) { ($0.isOnHisWay, $0.isStranded, $0.enteredAt) = (false, false, time) }
+    }
     changes.finish(player, doors)
   }
 
