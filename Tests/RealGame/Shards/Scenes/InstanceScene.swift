@@ -20,6 +20,14 @@ final class InstanceScene: ShardScene {
         instance_announce 0, "the warden is on floor " + 'floor, bc_map;
         end;
       }
+      // A slow login makes the timers that it has started due at once.
+      -\tscript\tParitySlowLogin\t-1,{
+      OnPCLoginEvent:
+        if (strcharinfo(3) != "\(template)") end;
+        freeloop 1;
+        for (.@end = gettimetick(0) + 10; gettimetick(0) < .@end;) .@rounds++;
+        end;
+      }
       """,
     verbs: [
       "icreate": """

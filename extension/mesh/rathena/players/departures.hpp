@@ -33,6 +33,9 @@ class Departures : public Module {
     if (index == 0) return pc_setpos(&sd, mapindex_name2id(destination.c_str()), x, y, effect) == SETPOS_OK;
     if (sd.state.autotrade || sd.sc.cant.warp) return false;
     end_if_superseded(sd);
+    // The node's script returns an entering player to the save point. On a single map-server, that precedes every warp.
+    pc_setreg(&sd, add_str("@mesh_return"), 0);
+    pc_deleventtimer(&sd, "MeshEntry::OnReturn");
     const bool fits = x >= 0 && y >= 0 && x <= INT16_MAX && y <= INT16_MAX;
     const auto [entry, is_new] = warps_.try_emplace(sd.status.account_id, sd);
     entry->second.to = {index, static_cast<int16>(fits ? x : 0), static_cast<int16>(fits ? y : 0), effect};

@@ -33,8 +33,7 @@ class UnfinishedWarp {
     if (process_ == this_process() || origin_ != template_of(sd) || remote_map_index(destination_) == 0) return;
     // A volunteer must not lead its visitors into the instance of others.
     if (!is_believed(source) && !RemoteMaps::is_served(destination_)) return;
-    // The node's script would send a player on an instance's template to the save point.
-    if (move_player(sd, destination_, x_, y_, CLR_OUTSIGHT)) pc_setreg(&sd, add_str("@mesh_return"), 0);
+    move_player(sd, destination_, x_, y_, CLR_OUTSIGHT);
   }
 
  private:
