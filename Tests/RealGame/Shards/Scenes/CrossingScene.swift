@@ -34,6 +34,7 @@ final class CrossingScene: ShardScene {
       "timer": #"addtimer atoi(getarg(0)), "ParitySession::OnRing";"#,
       "events": #"return parity_logins + " logins, " + parity_logouts + " logouts";"#,
       "savepoint": #"return getsavepoint(0) + " " + getsavepoint(1) + "," + getsavepoint(2);"#,
+      "patience": "ignoretimeout 1;",
       "wealth": #"return countitem(909) + " items, " + Zeny + " zeny";"#,
       "journey": """
       .@fare = 7;
@@ -93,6 +94,21 @@ final class CrossingScene: ShardScene {
         let ann = try cast.player("Ann", at: .prontera)
         let guide = try ann.see("the guide") { $0.unit(named: "Parity Guide") }
         try cast.arrive(ann, on: "geffen") { try ann.converse(with: guide.id) }
+        return try cast.ask(ann, "wealth")
+      },
+      ShardRow("patience", "`ignoretimeout` after a crossing") { cast in
+        let ann = try cast.player("Ann", at: .geffen)
+        try cast.ask(ann, "patience")
+        try cast.stage.warp(ann, to: .prontera)
+        let guide = try ann.see("the guide") { $0.unit(named: "Parity Guide") }
+        ann.click(guide.id)
+        try ann.receive(0x00b5)
+        // rAthena ends an unanswered dialogue after 60 s.
+        for _ in 0..<7 {
+          try cast.stage.loop.run(for: 9)
+          try ann.catchUp()
+        }
+        try cast.arrive(ann, on: "geffen") { ann.send(GamePacket(0x00b9, .u32(guide.id))) }
         return try cast.ask(ann, "wealth")
       },
       ShardRow("nosave", "the saved place of a player who leaves at once after a warp from a `nosave` map") { cast in

@@ -32,7 +32,7 @@ class SessionSwitches {
 #ifdef VIP_ENABLE
     value.number(27, sd.vip.disableshowrate ? 1 : 2);
 #endif
-    return value.flag(25, sd.ud.state.blockedskill).number(26, sd.instance_mode);
+    return value.flag(25, sd.ud.state.blockedskill).number(26, sd.instance_mode).flag(28, state.ignoretimeout);
   }
 
   /// Throws `BadRecord`.
@@ -59,7 +59,8 @@ class SessionSwitches {
         cannot_move_(value.flag(24)),
         cannot_cast_(value.flag(25)),
         instance_mode_(value.number<uint8>(26, 0, IM_MAX - 1)),
-        rate_display_(value.number<uint8>(27, 0, 2)) {
+        rate_display_(value.number<uint8>(27, 0, 2)),
+        ignores_timeout_(value.flag(28)) {
     for (const Reader& item : value.messages(3, AUTOLOOTITEM_SIZE)) loot_items_.push_back(item.number<t_itemid>(1));
     for (const std::string_view name : value.elements(12, MAX_IGNORE_LIST)) {
       require(!name.empty() && name.size() < NAME_LENGTH, "an ignored name is invalid");
@@ -108,6 +109,7 @@ class SessionSwitches {
     state.block_action = blocked_actions_ & ~PCBLOCK_IMMUNE;
     sd.ud.state.blockedmove = cannot_move_;
     sd.ud.state.blockedskill = cannot_cast_;
+    state.ignoretimeout = ignores_timeout_;
     if (may("monsterignore")) state.block_action |= blocked_actions_ & PCBLOCK_IMMUNE;
   }
 
@@ -148,6 +150,7 @@ class SessionSwitches {
   uint8 instance_mode_;
   /// `@showrate`: 1 for off, 2 for on.
   [[maybe_unused]] uint8 rate_display_;
+  bool ignores_timeout_;
 };
 
 }  // namespace mesh
