@@ -79,11 +79,13 @@ import Wire
     #expect(found != nil)
   }
 
-  @Test(.enabled(if: Sabotage.reachesTheCore)) func anEntryThatIsNotStoredFirstLosesSaves() throws {
-    let seed = try #require(
-      (UInt64(9)...300).first { GameSoak.run(seed: $0, kind: .economy, planted: .entryNotCommitted).violation != nil })
-    print("an entry that is not stored first is seen in world \(seed)")
-    #expect(GameSoak.run(seed: seed, kind: .economy).violation == nil)
+  /// The hosts send their saves as those of 0.2.0 do. Hosts that wait for their disks rarely show this bug.
+  @Test(.enabled(if: Sabotage.reachesTheCore)) func anEntryThatIsNotStoredFirstLosesSaves() {
+    func fails(_ seed: UInt64, _ bugs: DoorBugs) -> Bool {
+      let sabotage = Sabotage(joints: .savesAheadOfDisks)
+      return GameSoak.run(seed: seed, kind: .economy, planted: bugs, sabotage: sabotage).violation != nil
+    }
+    #expect((UInt64(85)...300).contains { fails($0, .entryNotCommitted) && !fails($0, []) })
   }
 
   @Test(.enabled(if: Sabotage.reachesTheCore)) func savesAheadOfTheDisksDoubleValue() throws {
