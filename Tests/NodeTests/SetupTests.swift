@@ -41,6 +41,7 @@ extension NodeTests {
               $0.host.name == "prt" && $0.state == .serving
             } == true
           })
+        try checkUndoWithoutAnAnswer(scene)
         try checkUndoAndSecondSetup(scene)
 
         try scene.succeed(0, "setup", "--undo", "--yes")
@@ -51,6 +52,14 @@ extension NodeTests {
         #expect(!FileManager.default.fileExists(atPath: scene.node(1) + "/data/database/data/server.pid"))
         #expect(try scene.succeed(0, "setup", "--undo").output == "nothing was changed\n")
       }
+    }
+
+    private func checkUndoWithoutAnAnswer(_ scene: SetupScene) throws {
+      let unusable = scene.folder + "/" + String(repeating: "x", count: ControlClient.pathLimit)
+      try scene.expect(.socketPathTooLong, 0, "setup", "--undo", "--dry-run", "--socket", unusable)
+      try scene.succeed(0, "setup", "--undo", "--dry-run", "--socket", unusable, "--discard-waiting")
+      let stopped = try scene.succeed(0, "setup", "--undo", "--dry-run", "--socket", scene.folder + "/none")
+      #expect((stopped.output + stopped.errors).contains("checked"), stopped.comment)
     }
 
     private func checkUndoAndSecondSetup(_ scene: SetupScene) throws {

@@ -38,9 +38,12 @@ struct SetupRemoval: SetupPlan {
     }
     let file = node.settings.bridge.passwordFile
     try tree.check(password: file.isEmpty ? "" : try RathenaWriteCommand.knownPassword(file) ?? "")
-    if !command.discardWaiting { try SetupRemoval.requireNothingOwed(console) }
-    let discards = command.discardWaiting || node.service.status == nil
-    let loss: [String] = discards ? ["Give up any items, zeny and companions that the node keeps for players"] : []
+    var loss: [String] = ["Give up any items, zeny and companions that the node keeps for players"]
+    if !command.discardWaiting {
+      let owed = try SetupRemoval.owedCharacters(console)
+      try SetupRemoval.requireNone(owed)
+      loss = owed == nil ? [loss[0] + ". They cannot be checked while no bridge serves here"] : []
+    }
     steps =
       loss + [
         "Move all shards to this machine", stop + ". This saves and disconnects all players",
@@ -51,15 +54,32 @@ struct SetupRemoval: SetupPlan {
       + (restarts ? ["Restart login-server and char-server, and start the map-server"] : [])
   }
 
-  /// Nil if there are none. A node of an earlier release neither knows the request nor keeps answers.
-  private static func owedCharacters(_ console: Console) -> String? {
-    let reply = try? console.connect().ask(.service(KeptSavesRequest()), for: KeptSavesReply.self)
-    guard let owed = reply?.owed, !owed.isEmpty else { return nil }
-    return owed.map { String($0) }.joined(separator: ", ")
+  /// Nil if no bridge serves here. That is no error, because a stopped or half-finished setup must be removable.
+  private static func owedCharacters(_ console: Console) throws(Fault) -> [String]? {
+    do throws(Fault) {
+      let reply = try console.connect().ask(.service(KeptSavesRequest()), for: KeptSavesReply.self)
+      return reply.view.role == .active ? reply.owed.map { String($0) } : nil
+    } catch {
+      if error.code == ErrorCode.noNode.rawValue { return nil }
+      // A node of an earlier release neither knows the request nor keeps answers.
+      if error.code == ErrorCode.badRequest.rawValue { return [] }
+      var fault = error
+      fault.notes.append("Items, zeny or companions may wait for players. --discard-waiting skips this check.")
+      throw fault
+    }
   }
 
-  private static func requireNothingOwed(_ console: Console) throws(Fault) {
-    guard let ids = owedCharacters(console) else { return }
+  /// The game is closed by now, so a failed request no longer stops the command.
+  private func lossWarning() -> String? {
+    guard let owed = try? SetupRemoval.owedCharacters(console) else {
+      return "warning: could not check whether items, zeny or companions still waited for players"
+    }
+    let ids = owed.joined(separator: ", ")
+    return owed.isEmpty ? nil : "warning: items, zeny or companions did not reach the characters with these ids: \(ids)"
+  }
+
+  private static func requireNone(_ owed: [String]?) throws(Fault) {
+    guard let ids = owed?.joined(separator: ", "), !ids.isEmpty else { return }
     throw Fault(
       .setupBlocked, ["reason": "items, zeny or companions still wait for players", "command": "setup"],
       notes: [
@@ -96,7 +116,7 @@ struct SetupRemoval: SetupPlan {
       do throws(Fault) {
         // The saves of players on other hosts would never arrive, and their shops are not in home's database.
         try shards.waitUntilOwned()
-        if !discardsWaiting { try SetupRemoval.requireNothingOwed(console) }
+        if !discardsWaiting { try SetupRemoval.requireNone(SetupRemoval.owedCharacters(console)) }
       } catch {
         shards.restorePins(pinned)
         throw error
@@ -109,9 +129,7 @@ struct SetupRemoval: SetupPlan {
     }
     try LocalNode.uninterrupted { () throws(Fault) in
       if isServing { shards.closeGame() }
-      if isServing, let ids = SetupRemoval.owedCharacters(console) {
-        notes.append("warning: items, zeny or companions did not reach the characters with these ids: \(ids)")
-      }
+      if let warning = lossWarning() { notes.append(warning) }
       shards.restorePins(pinned)
       try SetupRemoval.restore(home, running: home.servers.installed, node, node.configuration) {
         if home.usesMesh, let note = shards.returnShops(of: current) { notes.append(note) }
