@@ -140,6 +140,28 @@ extension Rig {
     #expect(rig.readers(of: answer).count == 1)
   }
 
+  @Test func aPostponedLoadOutlastsAFullBacklog() {
+    var rig = Rig.trustStage(class: 0) { ($0.checksSaves, $0.waitingLimit) = (true, 1_000) }
+    for person in [player, other] { rig.login(person) }
+    rig.forget()
+    rig.send(player.variable("coins", 1))
+    rig.work { _ in trigger }
+    let request: [UInt8] = Made.askRegistry(player.key).dropLast(3) + [0, 0, 1]
+    rig.send(request)
+    rig.upstream = []
+    #expect(rig.readers(of: Made.registry(player.key, scope: 3, isText: false)).isEmpty)
+    // Unanswered saves stall the link. Frames that are shorter than the request then fill the backlog.
+    for number in 0..<200 { guard rig.send(other.variable("v\(number)", 1)) == .passed else { break } }
+    for _ in 0..<200 { rig.send(Made.frame(0x2afc, size: 10, [2: other.account, 6: other.character])) }
+    rig.handle(.keptSaves(.discard(owner: player.account)))
+    #expect(rig.multiplexer.counters.noRoom > 0 && !rig.upstream.contains(request))
+    for _ in 0..<5 {
+      rig.work(until: request)
+      rig.tick(after: 1)
+    }
+    #expect(rig.upstream.count { $0 == request } == 1)
+  }
+
   @Test(arguments: [true, false]) func onlyAServerWithTheLibraryShowsTheCure(hasLibrary: Bool) {
     var rig = rejected(player.save())
     rig.handle(.upstreamClosed)

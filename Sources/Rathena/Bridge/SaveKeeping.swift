@@ -32,7 +32,8 @@ enum SaveKeeping {
   static func postpones(load answer: Frame, _ route: AnswerRoute, _ parts: inout BridgeParts, _ step: inout Step)
     -> Bool
   {
-    guard case .account(let offset) = route, let account = try? answer.u32(at: offset),
+    guard parts.backend.upstream.checks.hasRejections, case .account(let offset) = route,
+      let account = try? answer.u32(at: offset),
       let row = parts.presence.row(account: account), let target = PostponedLoads.target(of: answer, for: row.player),
       parts.backend.upstream.checks.isRejected(target)
     else { return false }
@@ -46,12 +47,15 @@ enum SaveKeeping {
   }
 
   static func resumeLoads(_ parts: inout BridgeParts, _ step: inout Step) {
-    for load in parts.postponedLoads.takeDue(parts.backend.upstream.checks) {
+    for (target, load) in parts.postponedLoads.takeDue(parts.backend.upstream.checks) {
       load.request.asFrame(.toCharServer) { request in
         guard let reign = parts.backend.servers[load.stream]?.reign, let ids = try? request.subject(),
           parts.presence.isHere(ids, at: reign)
         else { return }
-        _ = parts.take(request, stream: load.stream, reign: reign, &step)
+        // The host has been told that the request is handled, so only the next tick can repeat it.
+        if parts.take(request, stream: load.stream, reign: reign, &step) == .noRoom {
+          parts.postponedLoads.postpone(load, for: target, &step)
+        }
       }
     }
   }
@@ -63,6 +67,7 @@ enum SaveKeeping {
     parts.sessions.reviewUnreported(&parts.backend, &step)
     repairVolunteersTexts(&parts, &step)
     parts.backend.upstream.retryRejected(presence: parts.presence, &step)
+    resumeLoads(&parts, &step)
   }
 
   /// A volunteer could otherwise lock any visitor out. The operator finds the original in `refused-saves.log`.

@@ -28,7 +28,9 @@ struct PostponedLoads {
     loads[target] = others + [load]
   }
 
-  mutating func takeDue(_ checks: SaveChecks) -> [Load] {
-    loads.keys.filter { !checks.isRejected($0) }.sorted().flatMap { loads.removeValue(forKey: $0) ?? [] }
+  mutating func takeDue(_ checks: SaveChecks) -> [(target: SaveTarget, load: Load)] {
+    loads.keys.filter { !checks.isRejected($0) }.sorted().flatMap { target in
+      (loads.removeValue(forKey: target) ?? []).map { (target: target, load: $0) }
+    }
   }
 }
