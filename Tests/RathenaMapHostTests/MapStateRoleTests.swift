@@ -196,6 +196,16 @@ private struct HostRig {
     #expect(successor.takeSent() == [seller, buyer])
   }
 
+  @Test func aSingleSaveWaitsForTheDisksToo() {
+    var rig = HostRig()
+    rig.start()
+    rig.commit([seller])
+    #expect(rig.effects.barriers.map(\.isDurable) == [true])
+    #expect(rig.takeSent().isEmpty)
+    rig.acknowledge()
+    #expect(rig.takeSent() == [seller])
+  }
+
   @Test func aStoppingHostLogsTheLastBatchOfAPausedShard() {
     var rig = HostRig()
     rig.start()
@@ -218,6 +228,7 @@ private struct HostRig {
         (rig.log, rig.effects) = (WriteLog(), RathenaEffects())
         allocation_counter_start()
         if hasExtension { rig.commit([frame]) } else { rig.say(frame) }
+        rig.acknowledge()
         _ = allocation_counter_stop()
         #expect(!rig.log.writes.isEmpty)
         return allocation_counter_bytes()
@@ -321,6 +332,7 @@ private struct HostRig {
       sent.count == 2 && sent.last == CharLinkMessage.FromHost.marker(stream: 1, cut: 7, hasRecords: true).encoded())
     #expect(rig.host.events.contains { if case .marked(_, 7, [state[1]]) = $0 { true } else { false } })
     rig.commit([Made.save(Made.player(3))])
+    rig.acknowledge()
     rig.commit([Made.save(Made.player(4))], [state[2]])
     rig.handle(.bridge(.endCut(6)))
     #expect(rig.effects.takeToBridge().isEmpty)
@@ -471,10 +483,12 @@ private struct HostRig {
     for index in 100..<3_000 { save[index] = UInt8(chance.below(256)) }
     rig.start()
     rig.commit([save])
+    rig.acknowledge()
     _ = rig.takeSent()
     let before = rig.log.writes.count
     save[53] += 1
     rig.commit([save])
+    rig.acknowledge()
     let sent: Int = rig.effects.toBridge.map(\.count).reduce(0, +)
     let logged: [UInt8] = rig.log.writes[before...].flatMap { $0.value ?? [] }
     #expect(sent < 50)

@@ -191,14 +191,14 @@ struct MapState {
   ) {
     let (changes, dropped) = journal.apply(batch.changes, replacesAll: batch.replacesAll)
     if dropped > 0 { events.append(.full(dropped: dropped)) }
-    let saveCount = outbox.count { $0.value != nil }
-    guard !needsRewrite, !changes.isEmpty || batch.replacesAll || saveCount > 1 else {
+    let hasSaves = outbox.contains { $0.value != nil }
+    guard !needsRewrite, !changes.isEmpty || batch.replacesAll || hasSaves else {
       return log(outbox, asDifferences: asDifferences, &effects)
     }
     let writes = outbox.flatMap { saves.translate(($0.key, $0.value), asDifference: asDifferences) }
     commit(
-      batch.replacesAll ? nil : changes, with: writes, savesAfter: saveCount > 0 ? savesAfter : nil,
-      isDurable: saveCount > 0, now: now, &effects)
+      batch.replacesAll ? nil : changes, with: writes, savesAfter: hasSaves ? savesAfter : nil,
+      isDurable: hasSaves, now: now, &effects)
   }
 
   /// `changes` is nil for all records. Saves wait for a durable commit: if the database had them and all replicas lost the
