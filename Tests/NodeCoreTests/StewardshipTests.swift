@@ -2,6 +2,7 @@ import Gossip
 import Hashing
 import MapShard
 import NodeCore
+import RathenaProtocol
 import SecureChannel
 import Testing
 import Wire
@@ -75,6 +76,28 @@ import Wire
     let refused = stage.node.shards.counters.limitsHit
     stage.command(.steward(.carry(own)))
     #expect(stage.node.shards.counters.limitsHit == refused + 1 && frames().isEmpty)
+  }
+
+  @Test func aMoveOfHomeWaitsForTheShell() throws {
+    let (stage, steward) = try Stage.acquainted(TestNetwork())
+    var world = try world()
+    world.voters.voters = [VoterSeat(host: steward.host, store: 7_002)]
+    stage.command(.steward(.activate(world)))
+    stage.script.lives[steward.host] = Life(rawValue: 7_002)
+    func isHeld(_ shard: ShardID, to host: HostID) throws -> Bool {
+      let wish = MoveWish(shard: shard, to: host, reason: .placement, plan: 1)
+      let body = try #require(StewardMessage.move(wish).encoded())
+      stage.channelSays(.linkFrame(steward.host, .register, body))
+      return stage.node.stewardship.heldHomeMove != nil
+    }
+    #expect(try !isHeld(.bridge, to: steward.host))
+    stage.command(.steward(.holdHomeMoves))
+    #expect(try !isHeld(ShardID(rawValue: 1), to: steward.host))
+    #expect(try isHeld(.bridge, to: steward.host))
+    #expect(try !isHeld(.bridge, to: stage.host), "the steward has withdrawn its wish")
+    #expect(try isHeld(.bridge, to: steward.host))
+    stage.command(.steward(.releaseHomeMove))
+    #expect(stage.node.stewardship.heldHomeMove == nil)
   }
 
   /// A voter is not in every round of three: the steward hears from owners what it has missed, and reads it.

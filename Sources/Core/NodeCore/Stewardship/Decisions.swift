@@ -181,7 +181,7 @@ extension Node {
     let reason = action.reason.change ?? .placement
     let wish = MoveWish(shard: action.shard, to: target, reason: reason, plan: action.plan)
     if owner == membership.host {
-      move(wish, now: now, into: &effects)
+      moveOrHold(wish, now: now, into: &effects)
     } else {
       send(.move(wish), to: owner, now: now, into: &effects)
     }

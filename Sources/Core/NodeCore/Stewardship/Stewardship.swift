@@ -33,6 +33,9 @@ package struct Stewardship {
   var queries: QueryReports = QueryReports()
   var doors: DoorDrains = DoorDrains()
   var hasOtherTree: Bool = false
+  var holdsHomeMoves: Bool = false
+  /// The steward's latest wish for `@bridge`, until `StewardCommand.releaseHomeMove`.
+  package internal(set) var heldHomeMove: MoveWish?
   /// `nil`: all of this host's standbys.
   var currentStandbys: Set<ShardID>?
 
@@ -166,6 +169,9 @@ package enum StewardCommand: Sendable {
   case carry([UInt8])
   /// A person wants to know what the steward sees.
   case look
+  /// From now on, the steward's moves of `@bridge` wait until the shell has drained scripts' SQL.
+  case holdHomeMoves
+  case releaseHomeMove
 }
 
 extension Node {
@@ -204,6 +210,8 @@ extension Node {
     case .grades(let grades): stewardship.grades = grades
     case .carry(let order): carry(order, now: now, into: &effects)
     case .look: look(now: now, into: &effects)
+    case .holdHomeMoves: stewardship.holdsHomeMoves = true
+    case .releaseHomeMove: if let wish = stewardship.heldHomeMove.take() { move(wish, now: now, into: &effects) }
     }
     if stewardship.world != nil, !stewardship.hasTimers {
       stewardship.hasTimers = true
@@ -211,6 +219,15 @@ extension Node {
       schedule(.decide, at: now.monotonic &+ Stewardship.decisionPeriod, into: &effects)
     }
     decideIfDue(now: now, into: &effects)
+  }
+
+  mutating func moveOrHold(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
+    // No shard moves during a fresh start, so scripts would be held up for nothing.
+    if wish.shard == RathenaRoles.bridgeShard, stewardship.holdsHomeMoves, rathena.duties.freshStart == nil {
+      stewardship.heldHomeMove = wish.to == membership.host ? nil : wish
+      if stewardship.heldHomeMove != nil { return }
+    }
+    move(wish, now: now, into: &effects)
   }
 
   /// After each turn: the set of voters may have changed.
@@ -402,7 +419,7 @@ extension Node {
         stewardship.counters.notFromSteward &+= 1
         return
       }
-      move(wish, now: now, into: &effects)
+      moveOrHold(wish, now: now, into: &effects)
     case .order(let order):
       // Nobody makes this host send on what is not meant for it.
       guard StewardMessage.target(of: order)?.1 == membership.host else { return }

@@ -63,6 +63,7 @@ final class HomeService: Service {
       reviewRole()
     }
     gather(.rathena(.database(.unwritable)))
+    gather(.command(.steward(.holdHomeMoves)))
     keepProcess()
   }
 
@@ -75,6 +76,9 @@ final class HomeService: Service {
     lonelySeconds = isAlone ? lonelySeconds + 1 : 0
     if max(silentSeconds, lonelySeconds) >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
       move(to: next, .mapServer)
+    }
+    if shell.node.stewardship.heldHomeMove != nil, !sql.isDraining {
+      prepareMove { [unowned self] in gather(.command(.steward(.releaseHomeMove))) }
     }
     keepProcess()
     sendOwner()
