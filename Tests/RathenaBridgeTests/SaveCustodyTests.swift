@@ -279,6 +279,44 @@ import Wire
     #expect(rig.multiplexer.keptTargets(of: Rig.reign(1)) == [SaveTarget(Command.saveCharacter, of: player.character)])
   }
 
+  /// The player is on shard 2, and `shard` sends a save of another build.
+  private func otherBuild(class trustClass: UInt8 = 0, from shard: UInt64 = 2) -> Rig {
+    var rig = Rig.trustStage(class: trustClass)
+    rig.send(Made.users([]), from: 1)
+    rig.enter(player, at: 2)
+    #expect(rig.send(Made.save(player, size: 180), from: shard) == .refused(.otherBuild))
+    return rig
+  }
+
+  @Test func aLiveSaveOfAnotherBuildIsKeptUntilANewerOnePasses() {
+    var rig = otherBuild()
+    rig.send(Made.frame(Command.saveQuests, size: 8, [4: player.character]))
+    #expect(rig.multiplexer.keptTargets(of: Rig.reign(2)) == [SaveTarget(Command.saveCharacter, of: player.character)])
+    #expect(rig.send(Made.save(player)) == .passed)
+    #expect(!rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test func aSaveOfAnotherBuildIsNotKeptForAVolunteerOrAnEarlierStay() {
+    #expect(!otherBuild(class: 1).multiplexer.hasKeptSaves)
+    #expect(!otherBuild(from: 1).multiplexer.hasKeptSaves)
+  }
+
+  @Test func anOrderToWriteLeavesThePlayerInTheGame() {
+    var rig = otherBuild()
+    rig.handle(.keptSaves(.write(owner: player.account)))
+    #expect(rig.multiplexer.keptSaves.map(\.refusal) == [.otherBuild])
+    #expect(rig.row(player)?.state == .playing)
+  }
+
+  @Test func aMalformedSaveIsKept() {
+    var rig = Rig.trustStage(class: 0)
+    rig.enter(player, at: 2)
+    var next = nextBridge(after: rig)
+    let cut = Made.frame(Command.saveCharacter, size: 12, [4: player.account, 8: player.character])
+    #expect(next.send(cut) == .refused(.malformed))
+    #expect(next.multiplexer.keptSaves.map(\.owner) == [player.account])
+  }
+
   private let storage: [UInt8] = Made.frame(Command.saveGuildStorage, size: 80, [8: 5])
 
   /// The state has the storage of guild 5 on shard 2, and has lost the later loan to shard 1.

@@ -59,6 +59,8 @@ struct HostFrames {
       SaveDecisions.dropSuperseded(byStorage: frame, &parts, &step)
     } else if frame.command == Command.userList, sequence > 0, let users = try? UserListFrame(frame).players {
       parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
+    } else {
+      SaveDecisions.dropSuperseded(by: frame, of: reign, &parts, &step)
     }
     guard isCounted else { return }
     if !SaveKind.isKept(frame.command) { parts.backend.shards.witness(sequence, of: reign) }
@@ -96,6 +98,7 @@ struct HostFrames {
       if let frame { refusals.journal(frame, of: reign, from: nil, refusal, &step) }
     } else {
       step.counters.leftSavesPassed &+= 1
+      if let frame { SaveDecisions.dropSuperseded(by: frame, of: reign, &parts, &step) }
     }
     // Nothing is known of a forgotten reign, but its host is to forget the save too, unless it is kept.
     guard handled != .forgotten else {

@@ -11,14 +11,32 @@ package enum KeptSaveOrder: Hashable, Sendable {
 enum SaveDecisions {
   static func dropSuperseded(_ parts: inout BridgeParts, _ step: inout Step) {
     for account in parts.sessions.unjudged.superseded(by: parts.presence, parts.backend.shards) {
-      releaseUnjudged(of: account, &parts, &step)
+      drop(of: account, &parts, &step) { !$0.isOfKnownStay }
     }
   }
 
   /// The holder has made this save under the present bridge, so it is the newest.
   static func dropSuperseded(byStorage save: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
-    guard let target = SaveTarget(save), let saves = parts.sessions.unjudged.cases[target.owner]?.saves else { return }
-    releaseUnjudged(of: target.owner, except: saves.filter { $0.target != target }, &parts, &step)
+    guard let target = SaveTarget(save) else { return }
+    drop(of: target.owner, &parts, &step) { $0.target == target }
+  }
+
+  /// A save that has passed replaces the earlier ones of its host and shard.
+  static func dropSuperseded(by save: Frame, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard !parts.sessions.unjudged.cases.isEmpty, let target = SaveTarget(save), let kind = SaveKind(save)?.replaced
+    else { return }
+    let player = (try? save.subject()).flatMap(parts.identifier)
+    drop(of: player?.account ?? target.owner, &parts, &step) {
+      $0.isOfKnownStay && $0.kind == kind && $0.reign.shard == reign.shard && $0.reign.host == reign.host
+        && $0.reign.epoch <= reign.epoch
+    }
+  }
+
+  private static func drop(
+    of owner: UInt32, _ parts: inout BridgeParts, _ step: inout Step, where isSuperseded: (UnjudgedSaves.Save) -> Bool
+  ) {
+    guard let saves = parts.sessions.unjudged.cases[owner]?.saves, saves.contains(where: isSuperseded) else { return }
+    releaseUnjudged(of: owner, except: saves.filter { !isSuperseded($0) }, &parts, &step)
   }
 
   /// Keeps a refused save unless it is superseded or forged. False if there is no room, and the host must send it again.
@@ -28,14 +46,20 @@ enum SaveDecisions {
   ) -> Bool {
     guard let target = SaveTarget(frame) else { return true }
     let reign = sender.reign
-    var isWitnessed = false
+    let isTrusted = !parts.policy.isVolunteer(sender.host) && !parts.policy.isVolunteer(reign.host)
+    var (isWitnessed, isOfKnownStay) = (false, false)
     switch refusal {
     // These rest on the bridge's state, which is complete only for its own time.
     case .notHere, .unauthorised(.notVisitor), .unauthorised(.notOwner), .unauthorised(.storageNotOpen):
       isWitnessed = parts.backend.shards.isWitnessed(sequence, of: reign)
-    // These say nothing about the age of a recovered save.
-    case .staleReign, .otherBuild, .unauthorised(.trustClass): guard sender.stream == nil else { return true }
-    default: return true
+    // Only a recovered save of a forgotten reign gets here, and nothing tells its age.
+    case .staleReign: break
+    // Any other refusal is about the save's content or its sender, and does not show that there is a newer save.
+    case _ where isTrusted:
+      isOfKnownStay = belongsToKnownStay(frame, target, from: sender, parts)
+      isWitnessed = !isOfKnownStay && parts.backend.shards.isWitnessed(sequence, of: reign)
+    case .otherBuild, .unauthorised(.trustClass): guard sender.stream == nil else { return true }
+    default: guard !parts.policy.isVolunteer(reign.host) else { return true }
     }
     let player = (try? frame.subject()).flatMap(parts.identifier)
     let owner = player?.account ?? target.owner
@@ -43,13 +67,21 @@ enum SaveDecisions {
       return true
     }
     step.wakesDoors = true
-    let isTrusted = !parts.policy.isVolunteer(sender.host) && !parts.policy.isVolunteer(reign.host)
-    if parts.sessions.unjudged.keep(frame, to: target, of: player, in: reign, isTrusted: isTrusted, at: step.now.wall) {
-      return true
-    }
+    let isKept = parts.sessions.unjudged.keep(
+      frame, to: target, of: player, in: reign, isTrusted: isTrusted, isOfKnownStay: isOfKnownStay, at: step.now.wall)
+    if isKept { return true }
     step.hitLimit(.waitingFrames)
     // A volunteer that sends more than an outbox holds must not stop the shard's next owner.
     return !isTrusted
+  }
+
+  private static func belongsToKnownStay(
+    _ save: Frame, _ target: SaveTarget, from sender: Sender, _ parts: BridgeParts
+  ) -> Bool {
+    if target.command == Command.saveGuildStorage {
+      return (parts.guildStorages.holder(of: target.owner) ?? sender.reign.shard) == sender.reign.shard
+    }
+    return save.rule.flatMap { try? PresenceFence(scene: parts.scene, sender: sender).admits(save, $0) } ?? false
   }
 
   private static func releaseUnjudged(
@@ -86,7 +118,8 @@ enum SaveDecisions {
 
   /// Enters the save's stay or loan in the bridge's state. False while another shard has the guild's storage open.
   private static func recognize(_ save: UnjudgedSaves.Save, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
-    if let player = save.player {
+    // A stay that still goes on must keep its row.
+    if let player = save.player, !save.isOfKnownStay || parts.presence.row(account: player.account)?.state != .playing {
       parts.sessions.recognize(player, at: save.reign, shards: parts.backend.shards, &step)
       // The char-server can drop an autosave of an offline character.
       if save.target.command == Command.saveCharacter { parts.backend.upstream.link.setOnline(player, &step) }

@@ -17,7 +17,7 @@ package struct HandledMark: Hashable, Comparable, Sendable {
 /// `docs/internals/rathena-link.md`.
 ///
 /// A character goes on only after the bridge has its saves. So a superseded save is at or below its shard's mark, and a later
-/// one belongs to a stay that the state has lost.
+/// one belongs to a stay that the state has lost. Saves of a known stay that cannot be passed on wait here too.
 struct UnjudgedSaves {
   struct Save {
     let frame: PackedFrame
@@ -27,7 +27,9 @@ struct UnjudgedSaves {
     let reign: Reign
     /// Of a class 0 host.
     let isTrusted: Bool
-    fileprivate let kind: SaveKind?
+    /// The state confirms its stay, so the player's presence does not supersede it.
+    let isOfKnownStay: Bool
+    let kind: SaveKind?
 
     var isOfGuild: Bool { target.command == Command.saveGuildStorage }
   }
@@ -91,12 +93,13 @@ struct UnjudgedSaves {
 
   /// False without room.
   mutating func keep(
-    _ frame: Frame, to target: SaveTarget, of player: PlayerKey?, in reign: Reign, isTrusted: Bool, at wall: UInt64
+    _ frame: Frame, to target: SaveTarget, of player: PlayerKey?, in reign: Reign, isTrusted: Bool,
+    isOfKnownStay: Bool, at wall: UInt64
   ) -> Bool {
     guard costs[reign.shard] ?? 0 < limit else { return false }
     let save = Save(
       frame: PackedFrame(frame), player: player, target: target, reign: reign, isTrusted: isTrusted,
-      kind: SaveKind(frame)?.replaced)
+      isOfKnownStay: isOfKnownStay, kind: SaveKind(frame)?.replaced)
     let owner = player?.account ?? target.owner
     var entry = cases.removeValue(forKey: owner) ?? Case(since: wall)
     if save.kind != nil, let older = entry.saves.firstIndex(where: { $0.kind == save.kind && $0.reign == reign }) {
@@ -118,7 +121,7 @@ struct UnjudgedSaves {
     return entry.saves.map(\.reign).filter { reigns.insert($0).inserted }
   }
 
-  /// The accounts that a map-server has confirmed as playing. That stay is the later one.
+  /// The accounts that a map-server has confirmed as playing. That stay is later than any that the state has lost.
   func superseded(by presence: Presence, _ shards: ShardTable) -> [UInt32] {
     cases.keys.filter { account in
       guard let row = presence.row(account: account), row.state == .playing else { return false }
