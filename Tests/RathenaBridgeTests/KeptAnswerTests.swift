@@ -93,6 +93,27 @@ import Wire
     #expect(books?.lines.first { $0.asset == .zeny }.map { $0.total + $0.pending } ?? 0 == (hasTaken ? 900 : 0))
   }
 
+  @Test func reEntriesAtAVolunteerThatWithholdsTheReceiptEarnOneCredit() {
+    var rig = stage()
+    rig.logout(player)
+    for round in UInt32(0)..<3 {
+      rig.handle(.chosen(player.key, Made.map("map2")))
+      rig.handle(.door(player.door, .enter(player.doorPlayer)))
+      rig.send(Made.authRequest(player.key))
+      rig.down(Made.authAccepted(player.key, value: 900 * round, size: 8_856))
+      if round == 0 {
+        announce(Command.attachment, &rig)
+        rig.down(attachment)
+      }
+      rig.send(Made.save(player.key, final: true, value: 900 * (round + 1), size: 8_856))
+      rig.prove()
+      rig.handle(.door(player.door, .closed))
+    }
+    #expect(delivered(to: 2, rig).count == 3)
+    let books = rig.multiplexer.firewall.figures(now: rig.now).first { $0.host == Rig.reign(2).host }
+    #expect(books?.lines.first { $0.asset == .zeny }.map { $0.total + $0.pending } == 1_800)
+  }
+
   @Test(arguments: [true, false]) func theBridgeEndsTheEscrowForAVolunteer(isAnnounced: Bool) {
     let mark = VariableMark.mail.frame(for: player.key, index: 5, value: 5)
     var rig = stage(isReplicated: true)
