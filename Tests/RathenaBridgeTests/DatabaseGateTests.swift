@@ -67,6 +67,17 @@ import Wire
     #expect(after == [0x388b] && checks == 1)
   }
 
+  @Test mutating func drainingDelaysTheNextLinkForTenChecksAtMost() {
+    rig.up(Made.frame(Command.takeAttachment, [2: player.character, 6: 5]))
+    for result in Array(repeating: DatabaseState.unwritable, count: 20) + Array(repeating: .writable, count: 11) {
+      #expect(resets == 0)
+      rig.handle(.checkDatabase)
+      rig.handle(.database(result))
+      _ = toCharServer()
+    }
+    #expect(resets == 1)
+  }
+
   @Test mutating func aCheckThatBeganEarlierProvesNothing() {
     rig.handle(.checkDatabase)
     logOut()

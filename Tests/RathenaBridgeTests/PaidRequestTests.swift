@@ -6,7 +6,8 @@ import Wire
 @testable import RathenaTestSupport
 
 @Suite struct PaidRequestTests {
-  private static let creations: [UInt16] = [0x3070, 0x307c, 0x3080, 0x3090]
+  private static let creations: [UInt16] = [0x3070, 0x307c, 0x3080, 0x3081, 0x3090, 0x3091]
+  private static let unrepeatable: [UInt16] = [0x304a, 0x304d, 0x3051, 0x3055]
   private let player: Person = .visitor
   private let pet: UInt16 = 0x3080
 
@@ -14,6 +15,11 @@ import Wire
     switch command {
     case pet: Made.frame(command, [2: player.account, 6: player.character])
     case 0x3090: Made.frame(command, size: 80, [4: player.account, 36: player.character])
+    case 0x3081: Made.frame(command, [2: player.account, 6: player.character, 10: 7])
+    case 0x3091: Made.frame(command, [2: player.account, 6: 7])
+    case Command.takeAttachment: Made.frame(command, [2: player.character, 6: 5])
+    case Command.sendMail: Made.frame(command, size: 1_032, [4: player.account, 12: player.character])
+    case Command.openAuction: Made.frame(command, size: 240, [8: player.character])
     case Command.bid: Made.frame(command, size: 40, [4: player.character, 12: 900])
     default: Made.frame(command, size: 80, [8: player.character])
     }
@@ -22,7 +28,12 @@ import Wire
   private func answer(_ command: UInt16) -> [UInt8] {
     switch command {
     case pet: Made.frame(0x3880, [2: player.account, 8: 7])
-    case 0x3090: Made.frame(0x3890, size: 80, [4: player.account])
+    case 0x3081: Made.frame(0x3881, size: 80, [4: player.account, 17: 7])
+    case 0x3090, 0x3091: Made.frame(Command.mirrored(command), size: 80, [4: player.account])
+    case Command.takeAttachment: Made.frame(0x384a, size: 16, [4: player.character, 8: 5, 12: 900])
+    case Command.sendMail: Made.frame(0x384d, size: 1_028, [8: player.character])
+    case Command.openAuction: Made.frame(0x3851, size: 240, [8: player.character])
+    case Command.bid: Made.frame(0x3855, [2: player.character, 6: 900])
     default: Made.frame(Command.mirrored(command), size: 80, [9: player.character])
     }
   }
@@ -64,6 +75,60 @@ import Wire
     rig.handle(.upstreamClosed)
     rig.connect()
     #expect(!rig.upstream.contains(request(command)))
+  }
+
+  @Test func aRepeatedLoadFollowsThePetsSave() {
+    let save = Made.frame(0x3082, size: 80, [4: player.account, 16: 7])
+    var rig = stage()
+    rig.send(save)
+    rig.relay(announcement(0x3081), from: 2)
+    rig.send(request(0x3081))
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    #expect(rig.commandsUp.filter { $0 == 0x3081 || $0 == 0x3082 } == [0x3082, 0x3081, 0x3082, 0x3081])
+  }
+
+  @Test func theLoadOfAnEntryIsNotKept() {
+    var rig = stage(asking: 0x3081)
+    rig.send(Made.frame(0x3081, [2: player.account, 6: player.character, 10: 8]))
+    #expect(rig.readers(of: Made.frame(0x3881, size: 80, [4: player.account, 17: 8])) == [2])
+    #expect(rig.answers.values.map(\.frame) == [request(0x3081)])
+  }
+
+  @Test(arguments: unrepeatable, [true, false])
+  func anUnansweredRequestIsRecordedAndNotRepeated(command: UInt16, isAnswered: Bool) {
+    var rig = stage(asking: command)
+    #expect(rig.taken.isEmpty)
+    if isAnswered { rig.down(answer(command)) }
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    #expect(rig.commandsUp.count { $0 == command } == 1 && !rig.taken.isEmpty)
+    #expect(rig.journal.map(\.bytes) == (isAnswered ? [] : [request(command)]))
+  }
+
+  @Test(arguments: unrepeatable) func anAbandonedLinkStillBringsItsAnswer(command: UInt16) {
+    var rig = stage(asking: command)
+    answer(command).prefix(5).withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }
+    #expect(rig.upstreamCloses == 0 && !rig.multiplexer.isLinked)
+    rig.down(Array(answer(command).dropFirst(5)))
+    #expect(delivered(rig) == [answer(command)] && rig.upstreamCloses == 1)
+    #expect(rig.journal.isEmpty && rig.taken.isEmpty)
+  }
+
+  @Test(arguments: [true, false]) func drainingEndsWithTheLastKeepaliveOrTheBridgesTerm(isServing: Bool) {
+    var rig = stage(asking: Command.takeAttachment)
+    [UInt8]().withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }
+    #expect(rig.upstreamCloses == 0 && rig.commandsUp.last == Command.keepalive)
+    if isServing { rig.down([0x24, 0x2b]) } else { rig.handle(.active(false)) }
+    #expect(rig.upstreamCloses == 1 && rig.journal.map(\.bytes) == [request(Command.takeAttachment)])
+  }
+
+  @Test(arguments: [true, false]) func aRecoveredRequestForAnAttachmentIsRecordedByALaterBridge(isFirst: Bool) {
+    var rig = Rig.stage(serving: isFirst ? 2 : 0)
+    if !isFirst { rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2))) }
+    handIn(request(Command.takeAttachment), &rig)
+    #expect(!rig.commandsUp.contains(Command.takeAttachment))
+    #expect(rig.journal.map(\.bytes) == (isFirst ? [] : [request(Command.takeAttachment)]))
   }
 
   @Test func anAnswerFromAFailingDatabaseDoesNotCount() {

@@ -169,6 +169,18 @@ private struct HostRig {
     #expect(successor.takeSent() == (isAnnounced ? [request, buyer] : [buyer]))
   }
 
+  @Test func aHatchingAndARequestForAnAttachmentAreLoggedButNotTheLoadOfAnEntry() {
+    // The rig announces for character 0.
+    let (hatching, entry) = (paid(0x3081, size: 14, [2: 1, 10: 7]), paid(0x3081, size: 14, [2: 2, 6: 2, 10: 8]))
+    let collecting = paid(Command.takeAttachment, size: 11, [2: 3, 6: 5])
+    var rig = HostRig()
+    rig.start()
+    rig.announce(0x3081)
+    rig.commit([hatching, entry, collecting, buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [hatching, collecting, buyer])
+  }
+
   @Test func mailsToOneCharacterGetDifferentDates() {
     func mail(to receiver: UInt32, at time: UInt32) -> [UInt8] {
       paid(Command.sendMail, size: 1_032, [8 + 32: receiver, 8 + 624: time])

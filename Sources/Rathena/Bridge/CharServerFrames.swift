@@ -11,6 +11,8 @@ struct CharServerFrames {
   private var probe: ServerProbe = ServerProbe()
   /// The char-server has refused the last link.
   private var wasRefused: Bool = false
+  /// Unanswered keepalives on a link that is being drained. The last one was sent after all requests.
+  private var lastKeepalives: Int = 0
 
   func outage(isLinked: Bool) -> HomeServerOutage? {
     isLinked ? probe.outage : wasRefused ? .charServerRefuses : .charServerAway
@@ -21,7 +23,7 @@ struct CharServerFrames {
   mutating func receiveUpstream(
     _ bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    guard let connection = parts.backend.upstream.link.connection else { return }
+    guard let connection = parts.backend.upstream.link.connection else { return drain(bytes, &parts, &step) }
     parts.backend.upstream.link.heard(at: step.time)
     // Taken out of the state while its frames are handled, so that it is not copied.
     var cutter = cutter
@@ -42,16 +44,18 @@ struct CharServerFrames {
     guard parts.backend.upstream.link.connection == connection else { return }
     self.cutter = cutter
     if parts.backend.upstream.releaseProven(shards: parts.backend.shards, &step) { parts.flush(&step) }
+    parts.creations.sendLoads(parts.sessions, &parts.backend, &step)
   }
 
   /// Passes on only the handovers, and takes none of them as proof of a save.
   mutating func abandonUpstream(
     after bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    guard parts.backend.upstream.link.connection != nil else { return }
+    guard parts.backend.upstream.link.connection != nil else { return drain(bytes, &parts, &step) }
     var cutter = cutter
     cutter.table = step.dialect.toMapServer
-    try? cutter.cut(bytes) { bytes in
+    let cut: Void? = try? cutter.cut(bytes) { bytes in
+      if Command.of(bytes) == Command.keepaliveAnswer { _ = parts.backend.upstream.requests.removeRequest(.keepalive) }
       guard let frame = try? Frame(bytes, table: step.dialect.toMapServer),
         CharServerFrames.handovers.contains(frame.command)
       else { return }
@@ -60,24 +64,50 @@ struct CharServerFrames {
       guard case .asker(let kind)? = FrameCatalogue.route(of: frame.command) else {
         return receive(frame, &hosts, &parts, &step)
       }
+      parts.backend.upstream.requests.unrepeatable.end(by: frame)
       let asker = parts.backend.upstream.requests.removeRequest(kind)?.stream
       if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: asker, &parts, &step) }
     }
+    guard cut != nil, !parts.backend.upstream.requests.unrepeatable.isEmpty else { return reset(&parts, &step) }
+    parts.backend.upstream.requests.ping(&step)
+    endLink(&parts, &step)
+    self.cutter = cutter
+  }
+
+  /// A char-server that has waited for its database still carries out the requests that it has read.
+  private mutating func drain(_ bytes: UnsafeRawBufferPointer, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard parts.backend.upstream.isDraining else { return }
+    var keepalives = 0
+    let cut: Void? = try? cutter.cut(bytes) { bytes in
+      guard let frame = try? Frame(bytes, table: step.dialect.toMapServer) else { return }
+      if frame.command == Command.keepaliveAnswer { keepalives += 1 }
+      AnswerDelivery.receive(late: frame, &parts, &step)
+    }
+    lastKeepalives -= keepalives
+    if cut == nil || lastKeepalives <= 0 || !parts.backend.upstream.isDraining { reset(&parts, &step) }
+  }
+
+  private mutating func reset(_ parts: inout BridgeParts, _ step: inout Step) {
     step.effects.closesUpstream = true
     closeUpstream(&parts, &step)
   }
 
   mutating func giveUpUpstream(_ event: MultiplexerEvent, _ parts: inout BridgeParts, _ step: inout Step) {
     step.report(event)
-    step.effects.closesUpstream = true
-    closeUpstream(&parts, &step)
+    reset(&parts, &step)
     if case .upstreamRefused = event { wasRefused = true }
   }
 
-  /// Requests without a key are dropped on both sides. Map-servers, players and the backlog are kept.
   mutating func closeUpstream(_ parts: inout BridgeParts, _ step: inout Step) {
-    guard let loss = parts.backend.upstream.close(&step) else { return }
     cutter = FrameCutter(table: .toMapServer)
+    parts.backend.upstream.requests.unrepeatable.giveUp(&step)
+    endLink(&parts, &step)
+  }
+
+  /// Requests without a key are dropped on both sides. Map-servers, players and the backlog are kept.
+  private mutating func endLink(_ parts: inout BridgeParts, _ step: inout Step) {
+    guard let loss = parts.backend.upstream.close(&step) else { return }
+    lastKeepalives = loss.requests.count { $0.kind == .keepalive }
     (probe, wasRefused) = (ServerProbe(), false)
     step.counters.unanswered &+= UInt64(loss.requests.count)
     for entry in loss.requests { giveUp(entry, &parts, &step) }
@@ -131,6 +161,7 @@ struct CharServerFrames {
     let isPostponed = SaveKeeping.postpones(load: frame, route, &parts, &step)
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
+    let request = parts.backend.upstream.requests.unrepeatable.end(by: frame)
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
@@ -148,8 +179,8 @@ struct CharServerFrames {
       if frame.command == Command.bonusScripts {
         step.sendUp(upTo: frame.count) { $0.frame(frame, command: Command.saveBonusScripts) }
       }
-      forward(
-        frame, toPlayer: (try? frame.u32(at: offset)).flatMap { parts.presence.row(character: $0) }, &parts, &step)
+      let row = (try? frame.u32(at: offset)).flatMap { parts.presence.row(character: $0) }
+      forward(frame, toPlayer: row, askedIn: request?.reign, &parts, &step)
     case .asker(.auth): receiveEntry(frame, &parts, &step)
     case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
@@ -221,7 +252,10 @@ struct CharServerFrames {
     step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
   }
 
-  private func forward(_ frame: Frame, toPlayer row: PresenceRow?, _ parts: inout BridgeParts, _ step: inout Step) {
+  private func forward(
+    _ frame: Frame, toPlayer row: PresenceRow?, askedIn reign: Reign? = nil, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
     parts.policy.learn(answer: frame, for: row?.player, &step)
     if AnswerDelivery.takes(creation: frame, &parts, &step) || AnswerDelivery.takes(frame, &parts, &step) { return }
@@ -238,7 +272,7 @@ struct CharServerFrames {
       parts.sessions.abandonCrossing(of: account, &parts.backend, &step)
     case Command.attachment where stream == nil:
       ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) {
-        parts.backend.upstream.send($0, stream: nil, reign: nil, &step)
+        parts.backend.upstream.send($0, stream: nil, reign: reign, &step)
       }
     case Command.attachment:
       if let row { AnswerDelivery.noteForwarded(attachment: frame, to: row, &parts, &step) }

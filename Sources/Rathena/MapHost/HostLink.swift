@@ -40,8 +40,8 @@ package struct HostLink {
   var templates: Set<LinkMapName> = []
   /// The map-server's shop tables are outdated, so the shops that it asks for may have closed since.
   var refusesShops: Bool = false
-  /// The commands of creations that the present input may keep like saves.
-  var keptCreations: [UInt16] = []
+  /// Of the present input. Announced requests for companions are kept like saves.
+  var announcements: [RelayMessage] = []
   var loadedMaps: Set<LinkMapName> = []
 
   var bridge = Bridge.away

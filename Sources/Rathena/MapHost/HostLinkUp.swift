@@ -106,7 +106,7 @@ extension HostLink {
       counters.droppedAway &+= 1
       return
     }
-    if SaveKind.isKept(frame.command) || keptCreations.contains(frame.command) {
+    if SaveKind.isKept(frame.command) || PaidRequest.isAnnouncedCompanion(frame, by: announcements) {
       let sequence = nextSequence()
       let isSent = bridge == .there
       counters.saves &+= 1
@@ -121,7 +121,7 @@ extension HostLink {
     if bridge == .there {
       keepUntilAnswered(frame)
       sendToBridge(frame.bytes, sequence: nextSequence(), into: &effects)
-      guard let kind = PaidRequest(frame.command), kind != .creation, let sent = effects.toBridge.last else { return }
+      guard PaidRequest(frame.command)?.isForCompanion == false, let sent = effects.toBridge.last else { return }
       return effects.paid.append(HostLinkEffects.Save(message: sent.message, sequence: sent.sequence, isSent: true))
     }
     if let refund = Refund.answer(to: frame) {

@@ -345,12 +345,12 @@ package struct MapServerLinks {
   }
 
   /// Only an extension that announces a request recognises a second answer to it.
-  private func keptCreations(
+  private func announcements(
     in batch: ExtensionLink.Batch?, of id: PlainConnectionID, _ mesh: any MeshView
-  ) -> [UInt16] {
-    let commands = (batch?.relays ?? []).compactMap { PaidRequest.creationCommand(announcedBy: $0) }
-    guard !commands.isEmpty, let shard = entries[id]?.link.reign.shard else { return [] }
-    return mayLogRequests(of: shard, mesh) ? commands : []
+  ) -> [RelayMessage] {
+    let messages = (batch?.relays ?? []).filter { $0.topic == RelayTopic.answer.rawValue }
+    guard !messages.isEmpty, let shard = entries[id]?.link.reign.shard else { return [] }
+    return mayLogRequests(of: shard, mesh) ? messages : []
   }
 
   // MARK: The bridge
@@ -461,8 +461,8 @@ package struct MapServerLinks {
   ) {
     var said = HostLinkEffects(buffer: effects.buffer)
     let sequenceBefore = entries[id]?.link.sequence ?? 0
-    let creations = keptCreations(in: batch, of: id, mesh)
-    entries[id]?.link.keptCreations = creations
+    let announced = announcements(in: batch, of: id, mesh)
+    entries[id]?.link.announcements = announced
     entries[id]?.link.handle(input, into: &said)
     // Not the entry itself: a second reference would copy its tables at the next change.
     guard let reign = entries[id]?.link.reign, let number = entries[id]?.number, let process = entries[id]?.process,

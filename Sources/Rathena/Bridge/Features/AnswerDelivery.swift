@@ -27,6 +27,16 @@ enum AnswerDelivery {
     return true
   }
 
+  /// For a frame from a link that the bridge has abandoned. A request whose answer reaches nobody stays open.
+  static func receive(late frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard let request = parts.backend.upstream.requests.unrepeatable.request(answeredBy: frame) else { return }
+    if !takes(frame, &parts, &step) {
+      guard let stream = parts.backend.servers.linked(request.stream) else { return }
+      step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
+    }
+    parts.backend.upstream.requests.unrepeatable.end(by: frame)
+  }
+
   /// A volunteer could withhold its own mark, and would find the attachment in the mail again after a takeover.
   static func noteForwarded(attachment: Frame, to row: PresenceRow, _ parts: inout BridgeParts, _ step: inout Step) {
     guard parts.settings.isDatabaseReplicated, parts.policy.isVolunteer(row.reign.host) else { return }
@@ -69,8 +79,10 @@ enum AnswerDelivery {
     guard let number = VariableMark.answer.value(in: frame), let character = try? frame.subject().character else {
       return false
     }
+    guard parts.answers.noteReceipt(number, of: character, &step) else { return true }
+    parts.creations.cancelLoad(number)
     // The host must keep the receipt until no later bridge can find the answer.
-    if parts.answers.noteReceipt(number, of: character, &step) { step.effects.awaitingCommit.append(sender.host) }
+    step.effects.awaitingCommit.append(sender.host)
     return true
   }
 

@@ -13,20 +13,26 @@ enum PaidRequests {
   /// Whether this recovered frame does no harm if an earlier bridge has already passed it on.
   static func survivesRepetition(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
     switch PaidRequest(command) {
-    case .creation: true
-    // `StoredMail` leaves out what has arrived before.
-    case .mail: settings.isDatabaseReplicated
+    case .creation, .load: true
+    // `StoredMail` leaves out what has arrived before, and the database puts an attachment back.
+    case .mail, .attachment: settings.isDatabaseReplicated
     case .auction: false
     case nil: SaveKind.isKept(command)
     }
+  }
+
+  static func isUnrepeatable(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
+    PaidRequest(command) != nil && !survivesRepetition(command, settings)
   }
 
   static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
     -> Outcome
   {
     guard let kind = PaidRequest(frame.command) else { return .send }
+    // The attachment of a recovered request is still in its mail, and the player can ask again.
+    if kind == .attachment { return stream == nil ? .handled : .send }
     let player = (try? frame.subject()).flatMap(parts.identifier)
-    if kind == .creation { return create(frame, for: player, stream: stream, reign: reign, &parts, &step) }
+    if kind.isForCompanion { return keep(frame, for: player, stream: stream, reign: reign, &parts, &step) }
     // An earlier bridge may have refunded a mail that this one has not witnessed.
     guard stream == nil, let player, parts.backend.shards.isWitnessed(step.sequence, of: reign) else { return .send }
     // The announcement was lost with the host or its link.
@@ -37,24 +43,32 @@ enum PaidRequests {
     return isRefunded == true ? .handled : .refused
   }
 
-  private static func create(
+  private static func keep(
     _ frame: Frame, for player: PlayerKey?, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts,
     _ step: inout Step
   ) -> Outcome {
     if let stream, parts.backend.servers[stream]?.hasRelay != true { return .send }
+    let announced = player.flatMap {
+      parts.answers.takeAnnouncement(of: Command.mirrored(frame.command), for: PlayerIDs($0))
+    }
+    // Hosts log only announced requests.
+    let (isPaid, isLoad) = (announced != nil || stream == nil, PaidRequest(frame.command) == .load)
+    // The loads of an entry must not cost a commit.
+    guard isPaid || !isLoad else { return .send }
     guard parts.creations.accept(step.sequence, of: reign, &step) || stream != nil else { return .handled }
     delayAcknowledgement(of: reign, parts, &step)
     // Without a number, nothing would tell a second answer from the first.
     let unkept: Outcome = stream == nil ? .refused : .send
-    guard let player else { return unkept }
-    // Hosts log only announced requests.
-    let isAnnounced = parts.answers.takeAnnouncement(of: Command.mirrored(frame.command), for: PlayerIDs(player)) != nil
-    guard isAnnounced || stream == nil else { return .send }
+    guard let player, isPaid else { return unkept }
     let number = KeptAnswer.number(ofRequest: step.sequence, in: reign, secret: parts.settings.password)
     guard !parts.answers.contains(number, of: player.character) else { return .handled }
     let request = KeptAnswer(number: number, player: player, frame: Array(frame.bytes))
     guard parts.answers.add(request, &step) else { return unkept }
     parts.creations.ask([request], &parts.backend.upstream, &step)
+    if isLoad {
+      parts.backend.upstream.hastenSaves(of: player, &step)
+      parts.creations.sendLoads(parts.sessions, &parts.backend, &step)
+    }
     return .handled
   }
 

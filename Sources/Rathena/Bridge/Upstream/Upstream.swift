@@ -60,6 +60,8 @@ struct Upstream {
   }
 
   var isReady: Bool { link.isReady }
+  /// The bridge has abandoned the link, but its socket stays open for the answers that carry value.
+  var isDraining: Bool { link.connection == nil && !requests.unrepeatable.isEmpty }
   var hasBacklog: Bool { !waiting.isEmpty }
   var needsFlush: Bool { progress.needsFlush }
   var backlog: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
@@ -126,6 +128,8 @@ struct Upstream {
     waiting.removeAll()
     sent.removeAll()
     requests.forgetQuestions()
+    if isDraining { step.effects.closesUpstream = true }
+    requests.unrepeatable.giveUp(&step)
     checks.stopServing()
     guard isReady, !settings.breaks(.leftoversArrive) else { return }
     requests.ping(&step)
@@ -272,6 +276,7 @@ struct Upstream {
       size += entry.frame.frameSize
       try? entry.frame.unpacked(table: step.dialect.toCharServer) { frame in
         guard isStillMeant(frame, from: entry.stream.flatMap { servers[$0] }, presence: presence) else { return }
+        if entry.proof != nil, PaidRequests.isUnrepeatable(frame.command, settings) { return }
         let mayRepeat = entry.stream == nil || entry.proof != nil
         if mayRepeat, storedMail.takes(frame, madeAt: entry.at, layout: step.dialect.mail) { return }
         pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
@@ -331,8 +336,9 @@ struct Upstream {
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
     if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
-    let isRepeatableMail = settings.isDatabaseReplicated && frame.command == Command.sendMail
-    guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || isRepeatableMail else { return }
+    // The host keeps these until their proof, so that the next bridge can repeat or record them.
+    let hasValue = frame.command == Command.sendMail || PaidRequests.isUnrepeatable(frame.command, settings)
+    guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || hasValue else { return }
     let handled = sentThrough(reigns[0], shards) ?? 0
     if sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
     // A final save is a request itself. Other saves are proven by the next request.
@@ -401,6 +407,7 @@ struct Upstream {
   /// Releases the saves that the latest answers have proven. True when that has made room to send the backlog.
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
     requests.endSettledQuestions()
+    requests.unrepeatable.end(provenBy: requests.settled)
     if progress.newGuilds.end(provenBy: requests.settled), hasBacklog { progress.needsFlush = true }
     if progress.pace.noteAnswers(through: requests.settled, at: step.time) { progress.needsFlush = true }
     let hadRoom = hasRoomToSend

@@ -9,6 +9,8 @@ struct UpstreamRequests {
     let request: UInt64
   }
 
+  var unrepeatable: UnrepeatableRequests = UnrepeatableRequests()
+
   private let settings: MultiplexerSettings
   private var expected: ExpectedAnswers = ExpectedAnswers()
   private var entryQuestions: EntryQuestions<Asker> = EntryQuestions()
@@ -33,6 +35,9 @@ struct UpstreamRequests {
   mutating func send(
     _ frame: Frame, stream: StreamID?, reign: Reign?, door: DoorID? = nil, on link: UpstreamLink, _ step: inout Step
   ) {
+    if let reign, PaidRequests.isUnrepeatable(frame.command, settings) {
+      unrepeatable.note(frame, stream: stream, reign: reign, proof: asked + 1)
+    }
     var entry = ExpectedAnswers.Entry(.keepalive, stream: stream, reign: reign, door: door)
     switch frame.command {
     case Command.authRequest:
