@@ -55,7 +55,7 @@ struct PaidRequestRaces {
     try mesh.settle()
     try purchase.get()
     if restartingBridge {
-      try expectUndoRefused(for: player)
+      try mesh.home.expectUndoRefused(toKeep: "the egg of \(player.name)")
       try logInAgain(players)
     }
 
@@ -81,14 +81,6 @@ struct PaidRequestRaces {
     }
   }
 
-  private func expectUndoRefused(for player: GameClient) throws {
-    let undo = ["setup", "--undo", "--dry-run"]
-    guard (try? mesh.home.control(undo)) == nil else {
-      throw LabError("`setup --undo` would lose the egg of \(player.name)")
-    }
-    try mesh.home.control(undo + ["--discard-waiting"])
-  }
-
   private func logInAgain(_ players: [GameClient]) throws {
     for player in players {
       try game.loop.wait(for: "the logout", every: 0.2) {
@@ -97,5 +89,13 @@ struct PaidRequestRaces {
       }
     }
     try game.meshed.reconnect()
+  }
+}
+
+extension Host {
+  func expectUndoRefused(toKeep value: String) throws {
+    let undo = ["setup", "--undo", "--dry-run"]
+    guard (try? control(undo)) == nil else { throw LabError("`setup --undo` would lose \(value)") }
+    try control(undo + ["--discard-waiting"])
   }
 }

@@ -74,6 +74,7 @@ struct RejectedSaveTests {
       try victim.logOut()
       try awaitRow("0", from: "SELECT online FROM `char` WHERE char_id = \(victim.character)")
       try awaitWarning(of: .trigger)
+      try mesh.home.expectUndoRefused(toKeep: "the save of \(victim.name)")
       try mesh.home.control(["bridge", "saves", "--discard", "\(victim.account)", "--yes"])
       try enterWithWinnings(victim, "01111")
       try leave(victim)

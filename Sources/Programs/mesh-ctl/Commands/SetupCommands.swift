@@ -51,7 +51,7 @@ struct SetupCommand: ParsableCommand {
   @Flag(name: .long, help: "Stop the node and restore rAthena, at home or on another host. Keys and data are kept.")
   var undo: Bool = false
 
-  @Flag(name: .long, help: "With --undo, give up the items, zeny and companions that still wait for players.")
+  @Flag(name: .long, help: "With --undo, give up the saves, items, zeny and companions that still wait for players.")
   var discardWaiting: Bool = false
 
   func validate() throws {

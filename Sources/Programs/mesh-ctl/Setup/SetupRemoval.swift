@@ -38,11 +38,11 @@ struct SetupRemoval: SetupPlan {
     }
     let file = node.settings.bridge.passwordFile
     try tree.check(password: file.isEmpty ? "" : try RathenaWriteCommand.knownPassword(file) ?? "")
-    var loss: [String] = ["Give up any items, zeny and companions that the node keeps for players"]
+    var loss: [String] = ["Give up any saves, items, zeny and companions that the node keeps for players"]
     if !command.discardWaiting {
-      let owed = try SetupRemoval.owedCharacters(console)
-      try SetupRemoval.requireNone(owed)
-      loss = owed == nil ? [loss[0] + ". They cannot be checked while no bridge serves here"] : []
+      let waiting = try WaitingValue.ask(console)
+      try waiting?.requireNone()
+      loss = waiting == nil ? [loss[0] + ". They cannot be checked while no bridge serves here"] : []
     }
     steps =
       loss + [
@@ -52,40 +52,6 @@ struct SetupRemoval: SetupPlan {
       ]
       + (try tree.removal().steps) + ["Restore the server account's password in the login database"]
       + (restarts ? ["Restart login-server and char-server, and start the map-server"] : [])
-  }
-
-  /// Nil if no bridge serves here. That is no error, because a stopped or half-finished setup must be removable.
-  private static func owedCharacters(_ console: Console) throws(Fault) -> [String]? {
-    do throws(Fault) {
-      let reply = try console.connect().ask(.service(KeptSavesRequest()), for: KeptSavesReply.self)
-      return reply.view.role == .active ? reply.owed.map { String($0) } : nil
-    } catch {
-      if error.code == ErrorCode.noNode.rawValue { return nil }
-      // A node of an earlier release neither knows the request nor keeps answers.
-      if error.code == ErrorCode.badRequest.rawValue { return [] }
-      var fault = error
-      fault.notes.append("Items, zeny or companions may wait for players. --discard-waiting skips this check.")
-      throw fault
-    }
-  }
-
-  /// The game is closed by now, so a failed request no longer stops the command.
-  private func lossWarning() -> String? {
-    guard let owed = try? SetupRemoval.owedCharacters(console) else {
-      return "warning: could not check whether items, zeny or companions still waited for players"
-    }
-    let ids = owed.joined(separator: ", ")
-    return owed.isEmpty ? nil : "warning: items, zeny or companions did not reach the characters with these ids: \(ids)"
-  }
-
-  private static func requireNone(_ owed: [String]?) throws(Fault) {
-    guard let ids = owed?.joined(separator: ", "), !ids.isEmpty else { return }
-    throw Fault(
-      .setupBlocked, ["reason": "items, zeny or companions still wait for players", "command": "setup"],
-      notes: [
-        "The characters' ids: \(ids).",
-        "Repeat the command after they have logged in with enough room, or add --discard-waiting.",
-      ])
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
@@ -116,7 +82,7 @@ struct SetupRemoval: SetupPlan {
       do throws(Fault) {
         // The saves of players on other hosts would never arrive, and their shops are not in home's database.
         try shards.waitUntilOwned()
-        if !discardsWaiting { try SetupRemoval.requireNone(SetupRemoval.owedCharacters(console)) }
+        if !discardsWaiting { try WaitingValue.ask(console)?.requireNone() }
       } catch {
         shards.restorePins(pinned)
         throw error
@@ -129,7 +95,8 @@ struct SetupRemoval: SetupPlan {
     }
     try LocalNode.uninterrupted { () throws(Fault) in
       if isServing { shards.closeGame() }
-      if let warning = lossWarning() { notes.append(warning) }
+      // The game is closed by now, so a failed request no longer stops the command.
+      notes += (try? WaitingValue.ask(console))?.warnings ?? [WaitingValue.uncheckedWarning]
       shards.restorePins(pinned)
       try SetupRemoval.restore(home, running: home.servers.installed, node, node.configuration) {
         if home.usesMesh, let note = shards.returnShops(of: current) { notes.append(note) }
