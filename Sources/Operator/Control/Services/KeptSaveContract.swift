@@ -58,7 +58,8 @@ extension ErrorCode {
     A host has saves of a stay that the bridge has no record of. This happens if all disks with the bridge's state were \
     full or lost, or after a bridge of an earlier release. The mesh keeps the saves, and these players cannot log in \
     unless only a volunteer has reported the stay. `mesh-ctl bridge saves --write all` writes the saves of your own \
-    hosts. For a volunteer's saves, name the account if you trust that host. `--discard` gives saves up.
+    hosts. For a volunteer's saves, name the account if you trust that host. `--discard` gives saves up. Saves of your \
+    own hosts are also kept if they are malformed or of another build.
     """)
 
   package static let homeSQLFailed: ErrorCode = ErrorCode(
