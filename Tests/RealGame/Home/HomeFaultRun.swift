@@ -67,11 +67,10 @@ final class HomeFaultRun {
       guard gated >= DatabaseSuite.roundTrip * 1_000 else { throw LabError("replies do not wait for a replica") }
     }
     game.test("stalled-door", expecting: [.doorStalled], stallLoginDoor)
-    if game.wants("rejected") {
-      RejectedSaveTests(game: game).play(.trigger)
-      // Its players have brought zeny and apples into the game.
-      expected = try economy.count().total
-    }
+    if game.wants("rejected") { RejectedSaveTests(game: game).play(.trigger) }
+    game.test("refunded-mail", tolerating: KnownLine.lostLinks, RefundedMailTest(game: game, homes: homes).play)
+    // Their players have brought zeny and apples into the game.
+    expected = try economy.count().total
     if game.wants("move") || game.wants("deploy") {
       try round("move", mayEndScripts: false) { _ in try moveWhileWatched() }
     }
