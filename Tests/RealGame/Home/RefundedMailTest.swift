@@ -32,15 +32,15 @@ struct RefundedMailTest {
     guard delivered.isEmpty else { throw LabError("the apple is DUPLICATED: its mail was refunded and delivered") }
   }
 
+  /// Kills the char-server, and holds its successor before that listens.
   private func withoutCharServer(at host: Host, _ body: () throws -> Void) throws {
+    func send(_ signal: Int32) { for process in host.machine.processes(named: "char-server") { kill(process, signal) } }
     var isOver = false
     defer { isOver = true }
-    game.loop.repeating(every: 0.05) {
-      for process in isOver ? [] : host.machine.processes(named: "char-server") { kill(process, SIGKILL) }
+    send(SIGKILL)
+    game.loop.repeating(every: 0.02) {
+      send(isOver ? SIGCONT : SIGSTOP)
       return !isOver
-    }
-    try game.loop.wait(for: "the warning about the char-server", every: 0.2) {
-      try host.run(["status"]).output.contains("M401")
     }
     try body()
   }
