@@ -181,6 +181,19 @@ private struct HostRig {
     #expect(successor.takeSent() == [hatching, collecting, buyer])
   }
 
+  @Test func aRefundedMailIsNotHandedIn() throws {
+    let mails = [77, 78, 79].map { paid(Command.sendMail, size: 1_032, [4: 1, 12: 2, 8 + 624: $0]) }
+    var rig = HostRig()
+    rig.start()
+    rig.commit(mails)
+    rig.acknowledge()
+    let refund = try #require(mails[1].asFrame(.toCharServer, Refund.answer) ?? nil)
+    refund.withUnsafeBytes { rig.handle(.bridge(.frame(stream: 1, $0))) }
+    rig.commit([buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [mails[0], mails[2], buyer])
+  }
+
   @Test func mailsToOneCharacterGetDifferentDates() {
     func mail(to receiver: UInt32, at time: UInt32) -> [UInt8] {
       paid(Command.sendMail, size: 1_032, [8 + 32: receiver, 8 + 624: time])

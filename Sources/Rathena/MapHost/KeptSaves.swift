@@ -98,6 +98,15 @@ struct KeptSaves {
     return removed
   }
 
+  /// Returns the mail's sequence.
+  mutating func remove(_ mail: MailStamp, layout: MailLayout) -> UInt64? {
+    let entry = entries.last { entry in
+      guard let frame = entry.frame, frame.bytes.withUnsafeBytes(Command.of) == Command.sendMail else { return false }
+      return (try? frame.unpacked(table: .toCharServer) { MailStamp($0, layout: layout) }) == mail
+    }
+    return entry.flatMap { empty($0.sequence) }
+  }
+
   private mutating func empty(_ sequence: UInt64) -> UInt64? {
     let place = place(after: sequence) - 1
     guard entries.indices.contains(place), entries[place].sequence == sequence, let frame = entries[place].frame else {

@@ -424,7 +424,13 @@ package struct MapServerLinks {
   mutating func receive(_ message: CharLinkMessage.FromBridge, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch message {
     case .frame(let stream, let bytes):
-      if let id = connection(stream) { handle(.bridge(bytes), id, mesh, &effects) }
+      guard let id = connection(stream) else { return }
+      if let frame = try? Frame(bytes, table: .toMapServer), let mail = MailStamp(refund: frame, layout: dialect.mail),
+        let shard = entries[id]?.link.reign.shard
+      {
+        handle(.refunded(mail, shard, dialect.mail), mesh, &effects)
+      }
+      handle(.bridge(bytes), id, mesh, &effects)
     case .comeAlong(let stream, let save):
       if let id = connection(stream) { handle(.comeAlong(save), id, mesh, &effects) }
     case .taken(let reign, let sequence, let targets):

@@ -63,6 +63,11 @@ package struct SaveOutbox {
       return keep(bytes, reign, sequence, isSent: isSent, isMerged: isMerged, into: &effects)
     case .taken(let reign, let sequence, let targets):
       return take(reign, through: sequence, except: Set(targets), into: &effects)
+    case .refunded(let mail, let shard, let layout):
+      for reign in sortedReigns where reign.shard == shard {
+        if let sequence = kept[reign]?.remove(mail, layout: layout) { erase(SaveKey(reign, sequence), into: &effects) }
+      }
+      return
     case .bridgeOpened:
       isBridgeThere = true
       jobs = Deque(owned.values.sorted { $0.shard < $1.shard }.map { .left($0) })

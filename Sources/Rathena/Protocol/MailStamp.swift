@@ -15,9 +15,22 @@ package struct MailStamp: Hashable, Sendable {
 
   /// Nil for any other frame than a 304d.
   package init?(_ mail: Frame, layout: MailLayout) {
-    guard mail.command == Command.sendMail, let sender = try? mail.u32(at: MailStamp.header + layout.senderName - 4),
-      let receiver = try? mail.u32(at: MailStamp.header + layout.receiver),
-      let time = try? mail.u32(at: MailStamp.header + layout.timestamp)
+    guard mail.command == Command.sendMail else { return nil }
+    self.init(mail, at: MailStamp.header, layout)
+  }
+
+  /// Nil for any other frame than a 384d that reports a failure.
+  package init?(refund: Frame, layout: MailLayout) {
+    guard refund.command == Command.mirrored(Command.sendMail), (try? refund.u32(at: Frame.variableHeader)) == 0 else {
+      return nil
+    }
+    self.init(refund, at: Frame.variableHeader, layout)
+  }
+
+  private init?(_ frame: Frame, at start: Int, _ layout: MailLayout) {
+    guard let sender = try? frame.u32(at: start + layout.senderName - 4),
+      let receiver = try? frame.u32(at: start + layout.receiver),
+      let time = try? frame.u32(at: start + layout.timestamp)
     else { return nil }
     self.init(sender: sender, receiver: receiver, time: time)
   }
