@@ -70,7 +70,9 @@ extension Node {
   package func gameHealth(now: Now) -> GameHealth? {
     guard let world = worlds.store.active?.world else { return health.recentReport(now: now) }
     guard var evidence = rathena.healthEvidence else {
-      return health.recentReport(now: now) ?? (expectsHealthReports ? GameHealth(troubles: [.noBridge]) : nil)
+      let hasLeft = rathena.bridge.flatMap(membership.status) == .left
+      return (hasLeft ? nil : health.recentReport(now: now))
+        ?? (expectsHealthReports ? GameHealth(troubles: [.noBridge]) : nil)
     }
     evidence.shards = world.shards.filter { !$0.maps.isEmpty }.map(\.id)
     evidence.doors = (hosts?.admitted ?? []).filter { host in
