@@ -193,6 +193,30 @@ import Wire
     #expect(rig.answers.count == (isFirst ? 1 : 0))
   }
 
+  @Test(arguments: [true, false]) func aPauseOfTheBridgeDoesNotRepeatAMail(wasStored: Bool) {
+    let mails = [77, 78].map { (time: UInt32) in
+      Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: time])
+    }
+    var rig = Rig.stage(serving: 2) { $0.isDatabaseReplicated = true }
+    if wasStored { rig.handle(.storedMail([MailStamp(sender: player.character, receiver: 0, time: 77)])) }
+    handIn(mails[0], &rig)
+    rig.handle(.active(false))
+    rig.handle(.active(true))
+    handIn(mails[0], &rig)
+    handIn(mails[1], sequence: 51, &rig)
+    #expect(rig.upstream.filter(mails.contains) == (wasStored ? [mails[1]] : mails))
+  }
+
+  @Test(arguments: [true, false]) func anAttachmentForAPausedBridgeEndsALinkWithEscrow(isReplicated: Bool) {
+    var rig = Rig.stage(serving: 2) { $0.isDatabaseReplicated = isReplicated }
+    rig.login(player)
+    rig.send(request(Command.takeAttachment))
+    rig.handle(.active(false))
+    #expect(rig.upstreamCloses == 0)
+    rig.down(answer(Command.takeAttachment))
+    #expect(rig.upstreamCloses == (isReplicated ? 1 : 0))
+  }
+
   @Test func aBidThatAnotherBridgeMayHavePlacedIsNotRepeated() {
     var rig = Rig.stage(serving: 0) { $0.isDatabaseReplicated = true }
     rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2)))

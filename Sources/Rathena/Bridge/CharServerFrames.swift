@@ -151,6 +151,8 @@ struct CharServerFrames {
     let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)
     if route == .bridge { return receiveHandshake(frame, &parts, &step) }
     guard parts.isActive else {
+      // Only a new link puts it back into its mail, and a paused bridge would keep this one.
+      if frame.command == Command.attachment, parts.settings.isDatabaseReplicated { return reset(&parts, &step) }
       parts.creations.takeRequest(answeredBy: frame)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
       if frame.command == Command.keepaliveAnswer {

@@ -1,18 +1,34 @@
+import DequeModule
 import RathenaProtocol
 import Wire
 
-/// The mail that a replicated database had when the present link began.
+/// The mail that a replicated database had when the present link began, or when the bridge last stopped serving on it.
 ///
 /// A mail without an answer is sent again on the next link, like a save. This type leaves it out if it has arrived before.
 struct StoredMail {
+  /// As many as are read from the database.
+  private static let limit: Int = 4_096
+
+  /// Read from the database or sent since, oldest first.
+  private var stamps: Deque<MailStamp> = []
   private var counts: [MailStamp: Int] = [:]
   private var readAt: UInt64 = 0
 
   init() {}
 
-  init(_ stamps: [MailStamp], at wall: UInt64) {
-    (counts, readAt) = (Dictionary(stamps.map { ($0, 1) }, uniquingKeysWith: +), wall)
+  init(_ newestFirst: [MailStamp], at wall: UInt64) {
+    (stamps, readAt) = (Deque(newestFirst.reversed()), wall)
+    recount()
   }
+
+  mutating func noteSent(_ frame: Frame, layout: MailLayout) {
+    guard let stamp = MailStamp(frame, layout: layout) else { return }
+    if stamps.count >= StoredMail.limit { stamps.removeFirst() }
+    stamps.append(stamp)
+  }
+
+  /// After a pause of the bridge, hosts hand in their unacknowledged mail on the same link.
+  mutating func recount() { counts = Dictionary(stamps.map { ($0, 1) }, uniquingKeysWith: +) }
 
   /// The mark after which the database no longer puts this 384a back into its mail. Nil for another frame.
   static func endOfEscrow(for answer: Frame, of player: PlayerKey) -> [UInt8]? {

@@ -127,6 +127,7 @@ struct Upstream {
     (merger, scratch, progress.pace) = (SaveMerger(), ScratchVariable(), BacklogPace())
     waiting.removeAll()
     sent.removeAll()
+    storedMail.recount()
     requests.forgetQuestions()
     if isDraining { step.effects.closesUpstream = true }
     requests.unrepeatable.giveUp(&step)
@@ -335,7 +336,10 @@ struct Upstream {
     let packed = checks.send(frame, stream: stream, reigns: reigns, &requests, link, &step)
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
-    if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
+    if settings.isDatabaseReplicated {
+      progress.guildWrites.follow(frame, &step)
+      storedMail.noteSent(frame, layout: step.dialect.mail)
+    }
     // The host keeps these until their proof, so that the next bridge can repeat or record them.
     let hasValue = frame.command == Command.sendMail || PaidRequests.isUnrepeatable(frame.command, settings)
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || hasValue else { return }
