@@ -140,6 +140,17 @@ extension Rig {
     #expect(rig.readers(of: answer).count == 1)
   }
 
+  @Test func boundItemsAreNotTakenFromAnOutdatedInventory() {
+    var rig = rejected(Made.saveStorage(player.key, table: 1, item: 501))
+    rig.send(player.save(final: true))
+    rig.work()
+    let retrieval = Made.frame(Command.returnBoundItems, [2: player.character, 6: player.account], u16: [10: 7])
+    #expect(rig.send(retrieval) == .refused(.notHere))
+    rig.tick()
+    rig.work()
+    #expect(rig.send(retrieval) == .passed)
+  }
+
   @Test func aPostponedLoadOutlastsAFullBacklog() {
     var rig = Rig.trustStage(class: 0) { ($0.checksSaves, $0.waitingLimit) = (true, 1_000) }
     for person in [player, other] { rig.login(person) }

@@ -276,6 +276,8 @@ struct HostFrames {
     case Command.allOffline: parts.sessions.setAllOffline(at: stream.reign, &parts.backend, &step)
     case Command.authRequest: return try enter(frame, at: stream, &parts, &step)
     case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &parts, &step)
+    // The char-server would take the items from an older inventory, and the kept save would then bring them back.
+    case Command.returnBoundItems where SaveKeeping.keepsItems(ofSubjectOf: frame, parts): return .notHere
     case Command.changeServer, Command.backToCharSelect:
       let stated = try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer, step.dialect)
       return stated.asFrame(step.dialect.toCharServer) {
