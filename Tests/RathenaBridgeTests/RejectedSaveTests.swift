@@ -220,6 +220,25 @@ extension Rig {
     #expect(rig.send(player.save()) == .passed && rig.send(other.save()) == .withheld)
   }
 
+  @Test(arguments: [true, false]) func theLastHolderGetsNoOutdatedGuildStorage(isReported: Bool) {
+    let (guild, content) = (player.things, [UInt8](repeating: 0, count: 24 + 6 * 77))
+    let wish = StorageMessage(.open, guild: guild).relayed
+    let answer = Made.frame(Command.guildStorage, size: 13 + content.count, [8: guild])
+    var rig = stage()
+    rig.handle(.streamExtended(StreamID(2), isLogged: true, hasRelay: true))
+    rig.send(GuildStorageFrames.save(guild, content))
+    rig.send(GuildStorageFrames.closed(guild))
+    if isReported { rig.work { _ in trigger } }
+    rig.handle(.relay(wish, StreamID(2)))
+    #expect(rig.commandsUp.contains(Command.askGuildStorage) != isReported)
+    rig.work { _ in trigger }
+    if !isReported { #expect(rig.readers(of: answer).isEmpty) }
+    rig.tick()
+    rig.work()
+    rig.handle(.relay(wish, StreamID(2)))
+    #expect(rig.readers(of: answer) == [2])
+  }
+
   @Test func aLockedRowIsNotTriedAgainSoon() {
     var rig = rejected(player.save(), for: SQLFailure(number: 1_205, table: "char", message: "timeout"))
     rig.tick(after: 30)
