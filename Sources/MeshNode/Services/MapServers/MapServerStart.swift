@@ -123,7 +123,7 @@ struct MapServerStart: Sendable {
 
   /// A map-server could not listen, and would end with a word that nobody reads.
   private static func isFree(_ port: UInt16) -> Bool {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
     guard descriptor >= 0 else { return false }
     defer { close(descriptor) }
     // As rAthena does: what an earlier process has left behind is no obstacle.
