@@ -5,7 +5,7 @@ import Testing
 
 @Suite(.enabled(if: LabDatabase.isInstalled)) struct WriteCheckTests {
   private func makeCheck(as user: String, port: UInt16) -> WriteCheck {
-    let target = WriteCheck.Target(address: "game", characterTable: "char") {
+    let target = WriteCheck.Target(address: "game", characterTable: "char", mailTable: "mail") {
       () throws(DatabaseFailure) -> any DatabaseConnection in try LogBench.connect("game", as: user, port: port)
     }
     return WriteCheck { target }
@@ -24,6 +24,9 @@ import Testing
     let ordinary = makeCheck(as: "ordinary", port: server.port)
     let privileged = makeCheck(as: LabDatabase.user, port: server.port)
     #expect(ordinary.run() == WriteCheck.Answer(address: "game", problem: nil))
+    #expect(WriteCheck.mail(in: ordinary.readMail()) == nil)
+    try server.rows("CREATE TABLE game.mail SELECT 1 id, 2 send_id, 3 dest_id, 4 time UNION SELECT 2, 5, 6, 7")
+    #expect(WriteCheck.mail(in: ordinary.readMail())?.map { [$0, $1, $2] } == [[5, 6, 7], [2, 3, 4]])
 
     try server.rows("SET GLOBAL read_only = 1")
     #expect(ordinary.run().problem?.contains("read-only") == true)

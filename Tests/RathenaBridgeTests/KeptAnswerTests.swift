@@ -27,7 +27,7 @@ import Wire
   }
 
   private func delivered(to shard: UInt64, _ rig: Rig) -> [[UInt8]] {
-    rig.relays[StreamID(shard), default: []].filter { KeptAnswer.command(in: $0) != nil }.map { Array($0.body[8...]) }
+    rig.relays[StreamID(shard), default: []].compactMap(KeptAnswer.frame).map(Array.init)
   }
 
   private func receipt(_ rig: Rig) throws -> [UInt8] {

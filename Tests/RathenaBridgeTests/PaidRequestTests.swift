@@ -7,7 +7,7 @@ import Wire
 
 @Suite struct PaidRequestTests {
   private static let creations: [UInt16] = [0x3070, 0x307c, 0x3080, 0x3081, 0x3090, 0x3091]
-  private static let unrepeatable: [UInt16] = [0x304a, 0x304d, 0x3051, 0x3055]
+  private static let unrepeatable: [UInt16] = [0x304a, 0x3051, 0x3055]
   private let player: Person = .visitor
   private let pet: UInt16 = 0x3080
 
@@ -62,7 +62,7 @@ import Wire
   }
 
   private func delivered(_ rig: Rig) -> [[UInt8]] {
-    rig.relays[StreamID(2), default: []].filter { KeptAnswer.command(in: $0) != nil }.map { Array($0.body[8...]) }
+    rig.relays[StreamID(2), default: []].compactMap(KeptAnswer.frame).map(Array.init)
   }
 
   @Test(arguments: creations) func aCreationIsRepeatedUntilItHasAnAnswer(command: UInt16) {
@@ -95,7 +95,7 @@ import Wire
     #expect(rig.answers.values.map(\.frame) == [request(0x3081)])
   }
 
-  @Test(arguments: unrepeatable, [true, false])
+  @Test(arguments: unrepeatable + [Command.sendMail], [true, false])
   func anUnansweredRequestIsRecordedAndNotRepeated(command: UInt16, isAnswered: Bool) {
     var rig = stage(asking: command)
     #expect(rig.taken.isEmpty)

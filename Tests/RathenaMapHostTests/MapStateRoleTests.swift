@@ -181,14 +181,26 @@ private struct HostRig {
     #expect(successor.takeSent() == [hatching, collecting, buyer])
   }
 
-  @Test func aRefundedMailIsNotHandedIn() throws {
+  @Test func aScriptsMailThatWaitsForTheBridgeOutlivesItsMapServer() {
+    let mail = paid(Command.sendMail, size: 1_032, [8 + 32: 5, 8 + 624: 77])
+    var rig = HostRig()
+    rig.start()
+    rig.handle(.bridgeClosed)
+    rig.commit([mail, buyer])
+    rig.end(hasCrashed: false)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [buyer, mail])
+  }
+
+  @Test(arguments: [true, false]) func aRefundedMailIsNotHandedIn(isKept: Bool) throws {
     let mails = [77, 78, 79].map { paid(Command.sendMail, size: 1_032, [4: 1, 12: 2, 8 + 624: $0]) }
     var rig = HostRig()
     rig.start()
     rig.commit(mails)
     rig.acknowledge()
     let refund = try #require(mails[1].asFrame(.toCharServer, Refund.answer) ?? nil)
-    refund.withUnsafeBytes { rig.handle(.bridge(.frame(stream: 1, $0))) }
+    let kept = KeptAnswer(number: 1, player: Made.player(1), frame: refund)
+    refund.withUnsafeBytes { rig.handle(.bridge(isKept ? .relay(stream: 1, kept.message) : .frame(stream: 1, $0))) }
     rig.commit([buyer])
     var successor = HostRig(epoch: 2, inherited: rig.log)
     #expect(successor.takeSent() == [mails[0], mails[2], buyer])

@@ -76,7 +76,7 @@ package enum RathenaInput {
   case checkDatabase
   case database(DatabaseState)
   /// See `MultiplexerInput.storedMail`.
-  case storedMail([MailStamp])
+  case storedMail([MailStamp]?)
   /// For the shell of another home host; at most `CharLinkMessage.requestLimit` bytes. Dropped without a link, and lost
   /// with one.
   case toHome(HostID, [UInt8])

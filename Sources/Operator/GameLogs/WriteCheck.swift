@@ -1,5 +1,6 @@
 package import Database
 import RathenaTree
+import Wire
 
 /// Finds out whether the char-server's database accepts writes, without changing or locking anything while it does.
 ///
@@ -8,15 +9,20 @@ package final class WriteCheck {
   /// The problem of a tree without a database, such as the demo's.
   package static let noDatabase: String = "conf/inter_athena.conf has no char_server_ip"
 
+  /// The messages that `mesh-logs` answers with `run` and with `readMail`.
+  package static let (checkRequest, mailRequest): ([UInt8], [UInt8]) = ([0], [1])
+
   package struct Target {
     fileprivate let address: String
     fileprivate let characterTable: String
+    fileprivate let mailTable: String
     fileprivate let connect: () throws(DatabaseFailure) -> any DatabaseConnection
 
     package init(
-      address: String, characterTable: String, connect: @escaping () throws(DatabaseFailure) -> any DatabaseConnection
+      address: String, characterTable: String, mailTable: String,
+      connect: @escaping () throws(DatabaseFailure) -> any DatabaseConnection
     ) {
-      (self.address, self.characterTable, self.connect) = (address, characterTable, connect)
+      (self.address, self.characterTable, self.mailTable, self.connect) = (address, characterTable, mailTable, connect)
     }
   }
 
@@ -59,6 +65,26 @@ package final class WriteCheck {
     } catch {
       open.take()?.connection.close()
       return Answer(address: address, problem: error.description)
+    }
+  }
+
+  /// Uses the connection of the last check. Empty if the mail cannot be read.
+  package func readMail() -> [UInt8] {
+    guard let open, let list = try? open.connection.newestMail(in: Quoting.sqlName(open.target.mailTable)) else {
+      return []
+    }
+    return written(4 + 12 * list.count) { writer in
+      writer.u32(UInt32(list.count))
+      for (sender, receiver, time) in list { for number in [sender, receiver, time] { writer.u32(number) } }
+    }
+  }
+
+  /// The senders, receivers and dates in an answer of `readMail`.
+  package static func mail(in answer: [UInt8]) -> [(UInt32, UInt32, UInt32)]? {
+    answer.withUnsafeBytes { bytes in
+      var reader = Reader(bytes)
+      guard let count = try? reader.u32(), bytes.count == 4 + 12 * Int(count) else { return nil }
+      return try? (0..<count).map { _ in try (reader.u32(), reader.u32(), reader.u32()) }
     }
   }
 

@@ -10,8 +10,6 @@ import RathenaTree
 /// 2 items, and 4 for the receipt.
 package struct GameTables {
   package static let triggers: [String] = ["mesh_escrow_marks", "mesh_escrow_returns"]
-  /// More than can be under way.
-  private static let storedMailLimit: Int = 4_096
   /// A host that sends no receipts could otherwise get its attachments again at any later takeover.
   private static let escrowSeconds: Int = 600
   private static let (escrow, items): (String, String) = (
@@ -48,11 +46,7 @@ package struct GameTables {
     if try kept != columns(of: game.attachments) || !GameTables.triggers.allSatisfy(installed.contains) {
       try installEscrow()
     }
-    let query = "SELECT send_id, dest_id, time FROM \(game.mail) ORDER BY id DESC LIMIT \(GameTables.storedMailLimit)"
-    return try connection.rows(query).map { row in
-      let numbers = row.map { UInt32(truncatingIfNeeded: $0.flatMap { Int64($0) } ?? 0) }
-      return HomeNote.Mail(sender: numbers[0], receiver: numbers[1], time: numbers[2])
-    }
+    return try connection.newestMail(in: game.mail).map { HomeNote.Mail(sender: $0, receiver: $1, time: $2) }
   }
 
   package func expireEscrow() throws(DatabaseFailure) {

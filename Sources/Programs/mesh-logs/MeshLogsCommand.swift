@@ -53,7 +53,7 @@ struct MeshLogsCommand: ParsableCommand {
     signal(SIGPIPE, SIG_IGN)
     if checkWrites {
       let check = WriteCheck(findTarget: findCharacters)
-      return try serve { _ in check.run().bytes }
+      return try serve { $0 == WriteCheck.mailRequest ? check.readMail() : check.run().bytes }
     }
     if variables {
       let store = VariableStore(open: openVariables)
@@ -137,7 +137,9 @@ struct MeshLogsCommand: ParsableCommand {
   private func findCharacters() throws(DatabaseFailure) -> WriteCheck.Target {
     let database = try configured { () throws(Fault) in try CharacterDatabase(of: rathena) }
     guard let database else { throw DatabaseFailure(WriteCheck.noDatabase) }
-    return WriteCheck.Target(address: database.address, characterTable: database.tableName) {
+    return WriteCheck.Target(
+      address: database.address, characterTable: database.tableName, mailTable: database.mailTableName
+    ) {
       () throws(DatabaseFailure) -> any DatabaseConnection in try database.connect()
     }
   }

@@ -410,7 +410,11 @@ package struct Bridge {
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
       let packed = try? PackedFrame(stored: bytes, table: .toCharServer)
       let whole = packed.map { save in written(save.frameSize) { save.write(into: &$0) } } ?? [UInt8](bytes)
-      whole.withUnsafeBytes { run(.leftSave($0, earlier, sequence: sequence), mesh, &effects) }
+      let mayCheckMail =
+        Command.of(bytes) == Command.sendMail && sender.revision >= .keptSaves && mesh.otherBridges.isEmpty
+      whole.withUnsafeBytes {
+        run(.leftSave($0, earlier, sequence: sequence, mayCheckMail: mayCheckMail), mesh, &effects)
+      }
     case .caughtUp(let shard, let epoch): run(.caughtUp(reign(shard, epoch)), mesh, &effects)
     case .close(let number): if let id = streams.close(host, number) { run(.streamClosed(id), mesh, &effects) }
     case .gone(let shard, let epoch): mapServerEnded(reign(shard, epoch), mesh, &effects)

@@ -35,7 +35,7 @@ package enum BridgeInput {
   /// Answers `BridgeEvent.databaseCheck`.
   case database(DatabaseState)
   /// See `MultiplexerInput.storedMail`.
-  case storedMail([MailStamp])
+  case storedMail([MailStamp]?)
   case probeServers
   /// See `GameCut`. The number must be new.
   case beginCut(UInt64)

@@ -66,6 +66,12 @@ struct CharServerFrames {
       }
       parts.backend.upstream.requests.unrepeatable.end(by: frame)
       let asker = parts.backend.upstream.requests.removeRequest(kind)?.stream
+      if kind == .mail {
+        // A refund elsewhere would leave the mail in the asker's log. The next link repeats the mail instead.
+        let sender = frame.beneficiary.flatMap { parts.presence.row(of: $0) }
+        guard let sender, sender.reign == asker.flatMap({ parts.backend.servers[$0]?.reign }) else { return }
+        parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
+      }
       if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: asker, &parts, &step) }
     }
     guard cut != nil, !parts.backend.upstream.requests.unrepeatable.isEmpty else { return reset(&parts, &step) }
@@ -163,7 +169,8 @@ struct CharServerFrames {
     let isPostponed = SaveKeeping.postpones(load: frame, route, &parts, &step)
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
-    let request = parts.backend.upstream.requests.unrepeatable.end(by: frame)
+    parts.backend.upstream.requests.unrepeatable.end(by: frame)
+    parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
@@ -182,7 +189,7 @@ struct CharServerFrames {
         step.sendUp(upTo: frame.count) { $0.frame(frame, command: Command.saveBonusScripts) }
       }
       let row = (try? frame.u32(at: offset)).flatMap { parts.presence.row(character: $0) }
-      forward(frame, toPlayer: row, askedIn: request?.reign, &parts, &step)
+      forward(frame, toPlayer: row, &parts, &step)
     case .asker(.auth): receiveEntry(frame, &parts, &step)
     case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
@@ -254,10 +261,7 @@ struct CharServerFrames {
     step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
   }
 
-  private func forward(
-    _ frame: Frame, toPlayer row: PresenceRow?, askedIn reign: Reign? = nil, _ parts: inout BridgeParts,
-    _ step: inout Step
-  ) {
+  private func forward(_ frame: Frame, toPlayer row: PresenceRow?, _ parts: inout BridgeParts, _ step: inout Step) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
     parts.policy.learn(answer: frame, for: row?.player, &step)
     if AnswerDelivery.takes(creation: frame, &parts, &step) || AnswerDelivery.takes(frame, &parts, &step) { return }
@@ -274,7 +278,7 @@ struct CharServerFrames {
       parts.sessions.abandonCrossing(of: account, &parts.backend, &step)
     case Command.attachment where stream == nil:
       ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) {
-        parts.backend.upstream.send($0, stream: nil, reign: reign, &step)
+        parts.backend.upstream.send($0, stream: nil, reign: nil, &step)
       }
     case Command.attachment:
       if let row { AnswerDelivery.noteForwarded(attachment: frame, to: row, &parts, &step) }

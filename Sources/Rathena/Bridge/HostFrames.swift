@@ -70,7 +70,8 @@ struct HostFrames {
 
   /// Handles a save that an owner had received before it ended, handed in by the shard's present owner.
   mutating func recover(
-    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, _ parts: inout BridgeParts, _ step: inout Step
+    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, mayCheckMail: Bool, _ parts: inout BridgeParts,
+    _ step: inout Step
   ) {
     let handled = parts.backend.shards.handled(of: reign)
     guard parts.isActive, handled != .unheardOf else {
@@ -83,7 +84,7 @@ struct HostFrames {
     var refusal: FrameRefusal? = .malformed
     if let frame {
       let mayRepeat =
-        !PaidRequests.survivesRepetition(frame.command, parts.settings)
+        !PaidRequests.mayRecover(frame, mayCheckMail: mayCheckMail, parts, layout: step.dialect.mail)
         && !parts.backend.shards.isWitnessed(sequence, of: reign)
       refusal = handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &parts, &step)
     }

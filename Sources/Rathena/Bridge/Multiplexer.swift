@@ -126,8 +126,8 @@ package struct Multiplexer {
     case .keptSaves(let order): SaveDecisions.obey(order, &hosts, &parts, &step)
     case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):
-      parts.backend.upstream.noteStored(mail: stamps, at: step.now.wall)
-      parts.attachments = UnsavedAttachments()
+      parts.backend.upstream.storedMail.noteRead(stamps, at: step.now.wall)
+      if settings.isDatabaseReplicated { parts.attachments = UnsavedAttachments() }
     case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &parts, &step)
     case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
@@ -141,14 +141,16 @@ package struct Multiplexer {
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
     case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
-    case .restoreAnswer(let answer): parts.answers.restore(answer)
+    case .restoreAnswer(let answer):
+      parts.answers.restore(answer)
+      answer.frame.asFrame(.toMapServer) { parts.backend.upstream.storedMail.note(answer: $0, layout: step.dialect.mail) }
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &parts, &step)
-    case .leftSave(let bytes, let reign, let sequence):
+    case .leftSave(let bytes, let reign, let sequence, let mayCheckMail):
       step.sequence = sequence
-      hosts.recover(bytes, of: reign, sequence: sequence, &parts, &step)
+      hosts.recover(bytes, of: reign, sequence: sequence, mayCheckMail: mayCheckMail, &parts, &step)
     case .caughtUp(let reign):
       guard owner(of: reign.shard) == reign, !parts.backend.shards[reign.shard].isFull else { return }
       parts.backend.shards.update(reign.shard) { $0.isCaughtUp = true }

@@ -86,9 +86,9 @@ package enum MultiplexerInput {
   case upstreamClosed
   /// Follows `upstreamOpened`. The char-server may not have noticed that its connection to the database is lost.
   case databaseMayHaveRestarted
-  /// With a replicated database, before the first answer on each link: the newest mail that the database has. Attachments
-  /// that no map-server has acknowledged are back in their mails by now.
-  case storedMail([MailStamp])
+  /// Before each link is ready: the newest mail that the database has, or nil while that is unknown. In a replicated database,
+  /// attachments that no map-server has acknowledged are back in their mails by now.
+  case storedMail([MailStamp]?)
   /// Once a second. See `ServerProbe`.
   case probeServers
   /// The link must end. The char-server may have sent these last bytes while its database accepted no writes.
@@ -107,7 +107,8 @@ package enum MultiplexerInput {
   case frame(UnsafeRawBufferPointer, StreamID, Epoch, sequence: UInt64)
   /// A save that a host's outbox has kept of an earlier reign of a shard that it owns now, under the reign and sequence that
   /// it was logged with; rising within a reign. The caller has checked that the sender is the owner.
-  case leftSave(UnsafeRawBufferPointer, Reign, sequence: UInt64)
+  /// `mayCheckMail`: no other bridge shares the char-server, and the host forgets a mail that has been refunded.
+  case leftSave(UnsafeRawBufferPointer, Reign, sequence: UInt64, mayCheckMail: Bool = false)
   /// The owner has handed in all that was left when its reign began; only now its map-server is let in. Said once in a
   /// reign, and again to each bridge.
   case caughtUp(Reign)

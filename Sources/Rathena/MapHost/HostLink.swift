@@ -97,7 +97,7 @@ package struct HostLink {
       if !cutter.remainder.isEmpty, !loggingOut.isEmpty, users.count > 0 {
         effects.events.append(.finalSavesCutOff(players: users.count))
       }
-      end()
+      end(into: &effects)
     case .bridgeOpened: openBridge(into: &effects)
     case .bridgeClosed: closeBridge(into: &effects)
     case .bridge(let bytes): receiveOfBridge(bytes, into: &effects)
@@ -112,7 +112,12 @@ package struct HostLink {
     }
   }
 
-  mutating func end() {
+  mutating func end(into effects: inout HostLinkEffects) {
+    // The saves of a script that has sent a reward outlive this link, so its mail must too.
+    for mail in held.frames where mail.withUnsafeBytes(Command.of) == Command.sendMail {
+      let message = mail.withUnsafeBytes { effects.buffer.store($0) }
+      effects.saves.append(HostLinkEffects.Save(message: message, sequence: nextSequence(), isSent: false))
+    }
     state = .gone
     bridge = .away
     held = HeldFrames()
@@ -126,7 +131,7 @@ package struct HostLink {
   mutating func closeMapServer(_ event: HostLinkEvent, into effects: inout HostLinkEffects) {
     effects.events.append(event)
     effects.closesMapServer = true
-    end()
+    end(into: &effects)
   }
 
   // MARK: messages

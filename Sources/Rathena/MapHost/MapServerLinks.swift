@@ -425,11 +425,7 @@ package struct MapServerLinks {
     switch message {
     case .frame(let stream, let bytes):
       guard let id = connection(stream) else { return }
-      if let frame = try? Frame(bytes, table: .toMapServer), let mail = MailStamp(refund: frame, layout: dialect.mail),
-        let shard = entries[id]?.link.reign.shard
-      {
-        handle(.refunded(mail, shard, dialect.mail), mesh, &effects)
-      }
+      forgetMail(answeredBy: bytes, on: id, mesh, &effects)
       handle(.bridge(bytes), id, mesh, &effects)
     case .comeAlong(let stream, let save):
       if let id = connection(stream) { handle(.comeAlong(save), id, mesh, &effects) }
@@ -447,13 +443,26 @@ package struct MapServerLinks {
       guard let id = connection(stream), entries[id]?.hasExtension == true, entries[id]?.link.state == .serving else {
         return
       }
-      if let command = KeptAnswer.command(in: message) { counted.toMapServer[command, default: 0] &+= 1 }
+      KeptAnswer.frame(in: message)?.withUnsafeBytes {
+        counted.toMapServer[Command.of($0), default: 0] &+= 1
+        forgetMail(answeredBy: $0, on: id, mesh, &effects)
+      }
       effects.write(ExtensionMessage.relay(message), to: id)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
     case .endCut(let cut): endCut(cut, mesh, &effects)
     case .verdict, .order, .blocks, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply, .mark:
       break  // of doors and moves
     }
+  }
+
+  private mutating func forgetMail(
+    answeredBy frame: UnsafeRawBufferPointer, on id: PlainConnectionID, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) {
+    guard let mail = MailStamp(answer: frame, layout: dialect.mail), let shard = entries[id]?.link.reign.shard else {
+      return
+    }
+    handle(.answered(mail, shard, dialect.mail), mesh, &effects)
   }
 
   private func connection(_ stream: UInt32) -> PlainConnectionID? { entries.first { $0.value.number == stream }?.key }

@@ -63,7 +63,7 @@ package struct SaveOutbox {
       return keep(bytes, reign, sequence, isSent: isSent, isMerged: isMerged, into: &effects)
     case .taken(let reign, let sequence, let targets):
       return take(reign, through: sequence, except: Set(targets), into: &effects)
-    case .refunded(let mail, let shard, let layout):
+    case .answered(let mail, let shard, let layout):
       for reign in sortedReigns where reign.shard == shard {
         if let sequence = kept[reign]?.remove(mail, layout: layout) { erase(SaveKey(reign, sequence), into: &effects) }
       }

@@ -15,8 +15,8 @@ package enum SaveOutboxInput {
   case frame(UnsafeRawBufferPointer, Reign, sequence: UInt64, isSent: Bool, isMerged: Bool = false)
   /// The bridge has told how far it got.
   case taken(Reign, sequence: UInt64, except: [SaveTarget] = [])
-  /// The sender gets this mail's content back, so no later bridge may deliver the mail.
-  case refunded(MailStamp, ShardID, MailLayout)
+  /// The mail is stored or refunded, so no later bridge may deliver it.
+  case answered(MailStamp, ShardID, MailLayout)
   /// The link to the bridge that serves: there, or broken.
   case bridgeOpened
   case bridgeClosed

@@ -60,9 +60,9 @@ package struct KeptAnswer: Hashable, Sendable {
     return message
   }
 
-  /// The command of the frame in `message`. Nil for a message of another topic.
-  package static func command(in message: RelayMessage) -> UInt16? {
-    message.topic == RelayTopic.answer.rawValue ? message.body.dropFirst(8).withUnsafeBytes(Command.of) : nil
+  /// Nil for a message of another topic.
+  package static func frame(in message: RelayMessage) -> ArraySlice<UInt8>? {
+    message.topic == RelayTopic.answer.rawValue ? message.body.dropFirst(8) : nil
   }
 
   // MARK: In the bridge's state

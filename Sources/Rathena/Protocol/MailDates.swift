@@ -1,6 +1,6 @@
 import Wire
 
-/// Gives each mail of one map-server its own `MailStamp`. After a failover of home, a stored mail would otherwise be taken
+/// Gives each mail of one map-server its own `MailStamp`. After a failure at home, a stored mail would otherwise be taken
 /// for a second one with the same sender, receiver and second.
 package struct MailDates {
   /// By the stamp without its time.

@@ -19,12 +19,11 @@ package struct MailStamp: Hashable, Sendable {
     self.init(mail, at: MailStamp.header, layout)
   }
 
-  /// Nil for any other frame than a 384d that reports a failure.
-  package init?(refund: Frame, layout: MailLayout) {
-    guard refund.command == Command.mirrored(Command.sendMail), (try? refund.u32(at: Frame.variableHeader)) == 0 else {
-      return nil
-    }
-    self.init(refund, at: Frame.variableHeader, layout)
+  /// Nil for any other bytes than a 384d, which confirms or refunds a mail.
+  package init?(answer: UnsafeRawBufferPointer, layout: MailLayout) {
+    guard Command.of(answer) == Command.mirrored(Command.sendMail), let frame = try? Frame(answer, table: .toMapServer)
+    else { return nil }
+    self.init(frame, at: Frame.variableHeader, layout)
   }
 
   private init?(_ frame: Frame, at start: Int, _ layout: MailLayout) {

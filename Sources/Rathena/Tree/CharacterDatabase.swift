@@ -20,8 +20,20 @@ package struct CharacterDatabase {
   }
 
   package var tableName: String { inter["char_db"]?.value ?? "char" }
+  package var mailTableName: String { inter["mail_db"]?.value ?? "mail" }
 
   package func connect() throws(DatabaseFailure) -> MariaDBConnection {
     try MariaDBConnection(inter, prefix: CharacterDatabase.prefix)
+  }
+}
+
+extension DatabaseConnection {
+  /// The sender, receiver and date of the last 4,096 mails, newest first. That is more than can be under way.
+  /// The caller quotes the table's name.
+  package func newestMail(in table: String) throws(DatabaseFailure) -> [(UInt32, UInt32, UInt32)] {
+    try rows("SELECT send_id, dest_id, time FROM \(table) ORDER BY id DESC LIMIT 4096").map { row in
+      let numbers = row.map { UInt32(truncatingIfNeeded: $0.flatMap { Int64($0) } ?? 0) }
+      return (numbers[0], numbers[1], numbers[2])
+    }
   }
 }

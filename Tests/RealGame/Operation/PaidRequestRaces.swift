@@ -67,17 +67,8 @@ struct PaidRequestRaces {
     let found = try player.insist("eggs_and_zeny")
     guard found == expected else { throw LabError("the eggs and zeny are \(found) instead of \(expected)") }
     try game.loop.wait(for: "the pet", every: 0.5) { try breeder.insist("hatched") == "1002" }
-    // A mail that was still in the bridge's backlog is delivered.
-    try game.loop.wait(for: "the mail, either delivered or recorded", every: 0.5) {
-      let rows = try mesh.rathena.query("SELECT id FROM mail WHERE send_id = \(sender.character)")
-      return rows.isEmpty == isMailRecorded(of: sender)
-    }
-  }
-
-  private func isMailRecorded(of sender: GameClient) -> Bool {
-    Files.text(mesh.home.nodeFolder + "/data/refused-saves.log").split(separator: "\n").contains { line in
-      let entry = JSONLine.decode(RefusedSaveEntry.self, from: line.utf8)
-      return entry?.command == "304d" && entry?.account == UInt32(sender.account)
+    try game.loop.wait(for: "exactly one mail", every: 0.5) {
+      try mesh.rathena.query("SELECT id FROM mail WHERE send_id = \(sender.character)").count == 1
     }
   }
 

@@ -11,10 +11,8 @@ final class Couple {
     case guildStorage = "guild storage"
   }
 
-  /// A mail that was sent or collected, whether or not the client saw that succeed.
+  /// A mail that was collected, whether or not the client saw that succeed.
   struct Delivery {
-    let action: Action
-    let title: String
     let content: Economy.Holdings
     let time: ClosedRange<Double>
   }
@@ -227,10 +225,10 @@ final class Couple {
 
   // MARK: Mail
 
-  private func deliver(_ action: Action, title: String, _ body: () throws -> Void) rethrows {
+  private func deliver(title: String, _ body: () throws -> Void) rethrows {
     let (start, numbers) = (LabClock.now, title.split(separator: " ").compactMap { Int($0) })
     let content = numbers.count == 3 ? [numbers[0]: numbers[1], Economy.zeny: numbers[2]] : [:]
-    defer { deliveries.append(Delivery(action: action, title: title, content: content, time: start...LabClock.now)) }
+    defer { deliveries.append(Delivery(content: content, time: start...LabClock.now)) }
     try body()
   }
 
@@ -242,9 +240,7 @@ final class Couple {
     let zeny = someZeny(of: player)
     let title = "\(item) \(amount) \(zeny)"
     defer { lastMail = LabClock.now }
-    try deliver(.sendMail, title: title) {
-      try player.sendMail(title, to: receiver, zeny: zeny, item: item, amount: amount)
-    }
+    try player.sendMail(title, to: receiver, zeny: zeny, item: item, amount: amount)
     return true
   }
 
@@ -260,7 +256,7 @@ final class Couple {
         player.send(GamePacket(0x09f5, .u8(0), .u64(id)))
         continue
       }
-      try deliver(.collectMail, title: title) {
+      try deliver(title: title) {
         try player.collectMail(id, hasZeny: flags & 0x2 != 0, hasItems: flags & 0x4 != 0)
       }
       hasCollected = true

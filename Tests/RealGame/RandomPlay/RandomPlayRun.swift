@@ -1,5 +1,4 @@
 import Control
-import FoundationEssentials
 import Glibc
 import MeshLab
 import Wire
@@ -105,23 +104,14 @@ final class RandomPlayRun {
       tolerating: faults.contains(where: \.isCrash) ? [.warpFailed] : [])
   }
 
-  /// The stated exceptions: a crash may lose an attachment that is being collected, and home's crash a mail that is being sent.
-  /// Hosts send mail to the dead bridge until they notice the crash. Such a mail must be among the refused saves.
+  /// The stated exception: the bridge's crash may lose an attachment that is being collected.
   private func mailAtRisk(_ deliveries: [Couple.Delivery], _ strikes: [Strike]) -> Economy.Holdings {
-    let (window, refused) = (RandomPlayRun.mailWindow, refusedFrames())
+    let window = RandomPlayRun.mailWindow
     return deliveries.filter { delivery in
       strikes.contains { fault, time in
-        let isNear = delivery.time.overlaps(time - window...time + window)
-        guard delivery.action == .sendMail else { return fault.isCrash && isNear }
-        return fault == .homePower && (isNear || refused.contains { $0.firstRange(of: delivery.title.utf8) != nil })
+        fault == .homePower && delivery.time.overlaps(time - window...time + window)
       }
     }.reduce([:]) { $0.merging($1.content, uniquingKeysWith: +) }
-  }
-
-  private func refusedFrames() -> [[UInt8]] {
-    Files.text(game.mesh.home.nodeFolder + "/data/refused-saves.log").split(separator: "\n").compactMap { line in
-      JSONLine.decode(RefusedSaveEntry.self, from: line.utf8).flatMap { Data(base64Encoded: $0.frame) }.map(Array.init)
-    }
   }
 
   /// The next round starts from what this one has left, so that each fault is blamed only for its own damage.
@@ -134,7 +124,7 @@ final class RandomPlayRun {
       guard change != 0 else { return nil }
       let what = "\(abs(change)) " + (key == Economy.zeny ? "zeny" : "of item \(key)")
       guard change > 0 || -change > atRisk[key] ?? 0 else {
-        Report.write("figure: \(what) lost in mail that was under way at a crash")
+        Report.write("figure: \(what) lost in an attachment that was being collected at home's crash")
         return nil
       }
       return "\(what) \(change > 0 ? "DUPLICATED" : "lost") (now: \(count.whereabouts(of: key)))"

@@ -40,6 +40,7 @@ enum GameLogsFuzz {
     if let shop = try? Shop(message), let again = shop.bytes { precondition((try? Shop(again)) == shop) }
     if let report = try? ShopReport(message) { precondition((try? ShopReport(report.bytes)) == report) }
     if let receipt = try? ShopReceipt(message) { precondition((try? ShopReceipt(receipt.bytes)) == receipt) }
+    if let mail = WriteCheck.mail(in: message) { precondition(message.count == 4 + 12 * mail.count) }
     precondition(WriteCheck.Answer(WriteCheck.Answer(message).bytes) == WriteCheck.Answer(message))
     var framing = SizedFrames(limit: LogDelivery.sizeLimit)
     for framed in (try? framing.append(bytes)) ?? [] { keep((try? LogDelivery(framed))?.name ?? "") }

@@ -23,7 +23,7 @@ enum KeptSavesFuzz {
     }
     for case let answer? in [try? KeptAnswer(input), KeptAnswer(stored: Array(input), secret: "p1")] {
       precondition(KeptAnswer(stored: answer.stored(secret: "p1"), secret: "p1") == answer)
-      keep(Int(KeptAnswer.command(in: answer.message) ?? 0))
+      keep(KeptAnswer.frame(in: answer.message)?.count ?? 0)
     }
   }
 }

@@ -6,6 +6,7 @@ import KeyStore
 import Logging
 import NodeCore
 import RathenaBridge
+import RathenaProtocol
 import Wire
 
 /// Checks the char-server's database whenever the bridge asks, through a `mesh-logs` process.
@@ -44,7 +45,11 @@ final class DatabaseService: Service {
   }
 
   /// Closes the gate before the link to the char-server is up.
-  func start() { if knownAddress != nil { gather(.rathena(.database(.writable))) } }
+  func start() {
+    guard knownAddress != nil else { return }
+    gather(.rathena(.storedMail(nil)))
+    gather(.rathena(.database(.writable)))
+  }
 
   func tick(_ count: UInt64) {
     guard let helper else { return }
@@ -54,7 +59,17 @@ final class DatabaseService: Service {
 
   func follow(_ event: NodeEvent) {
     guard case .rathena(.bridge(.databaseCheck)) = event else { return }
-    helper?.ask([0]) { [unowned self] result in
+    guard knownAddress != nil, shell.node.rathena.multiplexer?.isLinked == false else { return check() }
+    // The gate holds the char-server's welcome until this check, so the last read comes after the previous link's end.
+    helper?.ask(WriteCheck.mailRequest) { [unowned self] result in
+      let mail = (try? result.get()).flatMap(WriteCheck.mail)
+      gather(.rathena(.storedMail(mail?.map { MailStamp(sender: $0, receiver: $1, time: $2) })))
+      check()
+    }
+  }
+
+  private func check() {
+    helper?.ask(WriteCheck.checkRequest) { [unowned self] result in
       switch result {
       case .success(let bytes): judge(WriteCheck.Answer(bytes))
       case .failure(let failure): judge(WriteCheck.Answer(address: "", problem: failure.reason))

@@ -10,19 +10,22 @@ enum PaidRequests {
     case refused
   }
 
-  /// Whether this recovered frame does no harm if an earlier bridge has already passed it on.
-  static func survivesRepetition(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
-    switch PaidRequest(command) {
-    case .creation, .load: true
-    // `StoredMail` leaves out what has arrived before, and the database puts an attachment back.
-    case .mail, .attachment: settings.isDatabaseReplicated
-    case .auction: false
-    case nil: SaveKind.isKept(command)
-    }
+  /// Whether nothing shows if such a request has arrived. A replicated database puts an attachment back.
+  static func isUnrepeatable(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
+    PaidRequest(command) == .auction || PaidRequest(command) == .attachment && !settings.isDatabaseReplicated
   }
 
-  static func isUnrepeatable(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
-    PaidRequest(command) != nil && !survivesRepetition(command, settings)
+  /// Whether this recovered frame does no harm if an earlier bridge has already passed it on.
+  static func mayRecover(_ frame: Frame, mayCheckMail: Bool, _ parts: BridgeParts, layout: MailLayout) -> Bool {
+    guard frame.command == Command.sendMail else { return !isUnrepeatable(frame.command, parts.settings) }
+    return parts.settings.isDatabaseReplicated
+      || mayCheckMail && parts.backend.upstream.storedMail.isChecked
+        && ReturnedAttachment.receiver(of: frame, layout: layout) == nil
+  }
+
+  static func record(unanswered request: Frame, of reign: Reign, _ step: inout Step) {
+    step.counters.count(.staleReign)
+    Refusals().journal(request, of: reign, from: nil, .staleReign, &step)
   }
 
   static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)

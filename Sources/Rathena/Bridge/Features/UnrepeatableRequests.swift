@@ -29,15 +29,14 @@ struct UnrepeatableRequests {
   mutating func note(_ frame: Frame, stream: StreamID?, reign: Reign, proof: UInt64) {
     let subject = Subject(
       answer: Command.mirrored(frame.command),
-      character: frame.command == Command.sendMail ? try? frame.u32(at: 12) : try? frame.subject().character,
+      character: try? frame.subject().character,
       mail: frame.command == Command.takeAttachment ? try? frame.u32(at: 6) : nil)
     requests.append(Request(frame: Array(frame.bytes), subject: subject, proof: proof, stream: stream, reign: reign))
   }
 
   func request(answeredBy answer: Frame) -> Request? { index(of: answer).map { requests[$0] } }
 
-  @discardableResult
-  mutating func end(by answer: Frame) -> Request? { index(of: answer).map { requests.remove(at: $0) } }
+  mutating func end(by answer: Frame) { if let index = index(of: answer) { requests.remove(at: index) } }
 
   /// The char-server says nothing about a mail that has no attachment, for example.
   mutating func end(provenBy settled: UInt64) {
@@ -47,9 +46,8 @@ struct UnrepeatableRequests {
   /// No answer can come any more, so only the operator can find out what has become of them.
   mutating func giveUp(_ step: inout Step) {
     for request in exchange(&requests, with: []) {
-      step.counters.count(.staleReign)
       request.frame.asFrame(step.dialect.toCharServer) {
-        Refusals().journal($0, of: request.reign, from: nil, .staleReign, &step)
+        PaidRequests.record(unanswered: $0, of: request.reign, &step)
       }
     }
   }

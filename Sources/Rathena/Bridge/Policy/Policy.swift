@@ -81,7 +81,9 @@ struct Policy {
     guard let rule = rule(for: frame) else { return isVolunteer ? .refuse(.unauthorised(.customFrame)) : .pass }
     guard rule.size.admits(frame) else { return .refuse(.malformed) }
     guard !scene.backend.cache.isOfOtherBuild(frame) else { return .refuse(.otherBuild) }
-    let isAdmitted = try PresenceFence(scene: scene, sender: sender).admits(frame, rule)
+    // The payment has gone along with a sender who has crossed since.
+    let isPaidMail = isRecovered && !isVolunteer && frame.command == Command.sendMail
+    let isAdmitted = isPaidMail ? true : try PresenceFence(scene: scene, sender: sender).admits(frame, rule)
     if isAdmitted, !isVolunteer {
       // The shard's log may have been on a volunteer's host.
       guard isRecovered, hasVolunteers || hosts[sender.reign.host] == nil else {
@@ -99,7 +101,7 @@ struct Policy {
     guard isAdmitted else {
       // A map-server reports on a player who has just crossed, and all of them on one who has left a guild.
       let isEcho = frame.command == Command.returnBoundItems || judgement.visitor(judgement.subject) != nil
-      return rule.subject.place == .notElsewhere && !rule.isSave && isEcho ? .drop : .refuse(.notHere)
+      return rule.subject.place == .notElsewhere && !rule.isSave && !isRecovered && isEcho ? .drop : .refuse(.notHere)
     }
     let outcome = try judgement.outcome(of: rule.authority)
     var verdict = Verdict.pass

@@ -2,33 +2,44 @@ import DequeModule
 import RathenaProtocol
 import Wire
 
-/// The mail that a replicated database had when the present link began, or when the bridge last stopped serving on it.
+/// The mail that the database had when the present link began, or when the bridge last stopped serving on it.
 ///
 /// A mail without an answer is sent again on the next link, like a save. This type leaves it out if it has arrived before.
 struct StoredMail {
+  enum Verdict { case missing, arrived, unknown }
+
   /// As many as are read from the database.
   private static let limit: Int = 4_096
 
-  /// Read from the database or sent since, oldest first.
-  private var stamps: Deque<MailStamp> = []
+  private let isReplicated: Bool
+  /// Whether this host reads the database's mail before each link.
+  private(set) var isChecked: Bool
+  /// Read from the database or sent since, oldest first. Nil if the last read has failed.
+  private var stamps: Deque<MailStamp>? = []
   private var counts: [MailStamp: Int] = [:]
   private var readAt: UInt64 = 0
+  /// A refunded or deleted mail is not in the database, and its proof can come much later than its answer.
+  private var answered: NewestEntries<MailStamp, Bool> = NewestEntries(atLeast: StoredMail.limit)
 
-  init() {}
+  init(isReplicated: Bool) { (self.isReplicated, isChecked) = (isReplicated, isReplicated) }
 
-  init(_ newestFirst: [MailStamp], at wall: UInt64) {
-    (stamps, readAt) = (Deque(newestFirst.reversed()), wall)
+  mutating func noteRead(_ newestFirst: [MailStamp]?, at wall: UInt64) {
+    (isChecked, stamps, readAt) = (true, newestFirst.map { Deque($0.reversed()) }, wall)
     recount()
   }
 
   mutating func noteSent(_ frame: Frame, layout: MailLayout) {
     guard let stamp = MailStamp(frame, layout: layout) else { return }
-    if stamps.count >= StoredMail.limit { stamps.removeFirst() }
-    stamps.append(stamp)
+    if stamps?.count == StoredMail.limit { stamps?.removeFirst() }
+    stamps?.append(stamp)
+  }
+
+  mutating func note(answer: Frame, layout: MailLayout) {
+    if let stamp = MailStamp(answer: answer.bytes, layout: layout) { answered.set(true, for: stamp) }
   }
 
   /// After a pause of the bridge, hosts hand in their unacknowledged mail on the same link.
-  mutating func recount() { counts = Dictionary(stamps.map { ($0, 1) }, uniquingKeysWith: +) }
+  mutating func recount() { counts = Dictionary((stamps ?? []).map { ($0, 1) }, uniquingKeysWith: +) }
 
   /// The mark after which the database no longer puts this 384a back into its mail. Nil for another frame.
   static func endOfEscrow(for answer: Frame, of player: PlayerKey) -> [UInt8]? {
@@ -38,13 +49,19 @@ struct StoredMail {
     return VariableMark.mail.frame(for: player, index: mail, value: (zeny > 0 ? 5 : 4) + (hasItems ? 2 : 0))
   }
 
-  /// True if the database has this mail's content, so that the frame must not be sent.
-  mutating func takes(_ frame: Frame, madeAt wall: UInt64, layout: MailLayout) -> Bool {
-    guard let stamp = MailStamp(frame, layout: layout) else { return false }
-    // The database has put that attachment back into its first mail.
-    if ReturnedAttachment.receiver(of: frame, layout: layout) != nil { return wall < readAt }
-    guard let count = counts[stamp] else { return false }
+  /// For a mail that is recovered, or that this bridge has sent on an earlier link.
+  mutating func judge(_ mail: Frame, wasSent: Bool, madeAt wall: UInt64, layout: MailLayout) -> Verdict {
+    // `PaidRequests.mayRecover` admits a mail that cannot be checked only if no other bridge has had it.
+    let unchecked: Verdict = wasSent ? .unknown : .missing
+    guard let stamp = MailStamp(mail, layout: layout) else { return unchecked }
+    if ReturnedAttachment.receiver(of: mail, layout: layout) != nil {
+      // It has no date. A replicated database has put that attachment back into its first mail.
+      return !isReplicated ? unchecked : wall < readAt ? .arrived : .missing
+    }
+    if answered[stamp] != nil { return .arrived }
+    guard isChecked else { return unchecked }
+    guard let count = counts[stamp] else { return stamps == nil ? .unknown : .missing }
     counts[stamp] = count > 1 ? count - 1 : nil
-    return true
+    return .arrived
   }
 }

@@ -43,12 +43,12 @@ struct Upstream {
   var link: UpstreamLink
   var requests: UpstreamRequests
   var checks: SaveChecks
+  var storedMail: StoredMail
 
   private let settings: MultiplexerSettings
   private var progress: Progress = Progress()
   private var merger: SaveMerger = SaveMerger()
   private var scratch: ScratchVariable = ScratchVariable()
-  private var storedMail: StoredMail = StoredMail()
   private var waiting: WaitingFrames = WaitingFrames()
   private var sent: WaitingFrames = WaitingFrames()
 
@@ -57,6 +57,7 @@ struct Upstream {
     link = UpstreamLink(settings: settings)
     requests = UpstreamRequests(settings: settings)
     checks = SaveChecks(settings: settings)
+    storedMail = StoredMail(isReplicated: settings.isDatabaseReplicated)
   }
 
   var isReady: Bool { link.isReady }
@@ -104,8 +105,6 @@ struct Upstream {
     sent.removeAll()
     return loss
   }
-
-  mutating func noteStored(mail stamps: [MailStamp], at wall: UInt64) { storedMail = StoredMail(stamps, at: wall) }
 
   /// Handles a keepalive, proof or leftovers timer. False when the char-server has been silent for too long.
   mutating func isAlive(after timer: MultiplexerTimer, isActive: Bool, _ step: inout Step) -> Bool {
@@ -228,7 +227,7 @@ struct Upstream {
     {
       step.counters.droppedUnneeded &+= 1
     } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, progress.newGuilds.proof(awaitedBy: frame) == nil {
-      if stream == nil, storedMail.takes(frame, madeAt: step.now.wall, layout: step.dialect.mail) { return true }
+      if stream == nil, couldDouble(frame, of: reign, wasSent: false, madeAt: step.now.wall, &step) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
@@ -277,9 +276,10 @@ struct Upstream {
       size += entry.frame.frameSize
       try? entry.frame.unpacked(table: step.dialect.toCharServer) { frame in
         guard isStillMeant(frame, from: entry.stream.flatMap { servers[$0] }, presence: presence) else { return }
-        if entry.proof != nil, PaidRequests.isUnrepeatable(frame.command, settings) { return }
         let mayRepeat = entry.stream == nil || entry.proof != nil
-        if mayRepeat, storedMail.takes(frame, madeAt: entry.at, layout: step.dialect.mail) { return }
+        if mayRepeat, couldDouble(frame, of: entry.reign, wasSent: entry.proof != nil, madeAt: entry.at, &step) {
+          return
+        }
         pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
         if frame.command == Command.saveCharacter { progress.pace.noteSave() }
         if let player = returnedPlayer(after: frame, presence: presence) { link.setOnline(player, &step) }
@@ -302,6 +302,18 @@ struct Upstream {
     } else if hasRoomToSend {
       step.schedule(.flush, after: 0, token: link.life)
     }
+  }
+
+  /// For a frame that is recovered or was sent on an earlier link. Records a mail whose fate is unknown.
+  private mutating func couldDouble(
+    _ frame: Frame, of reign: Reign, wasSent: Bool, madeAt wall: UInt64, _ step: inout Step
+  ) -> Bool {
+    guard frame.command == Command.sendMail else {
+      return wasSent && PaidRequests.isUnrepeatable(frame.command, settings)
+    }
+    let verdict = storedMail.judge(frame, wasSent: wasSent, madeAt: wall, layout: step.dialect.mail)
+    if verdict == .unknown { PaidRequests.record(unanswered: frame, of: reign, &step) }
+    return verdict != .missing
   }
 
   /// Nil unless the backlog begins with the save of a new guild's founder.
@@ -336,10 +348,8 @@ struct Upstream {
     let packed = checks.send(frame, stream: stream, reigns: reigns, &requests, link, &step)
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
-    if settings.isDatabaseReplicated {
-      progress.guildWrites.follow(frame, &step)
-      storedMail.noteSent(frame, layout: step.dialect.mail)
-    }
+    if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
+    storedMail.noteSent(frame, layout: step.dialect.mail)
     // The host keeps these until their proof, so that the next bridge can repeat or record them.
     let hasValue = frame.command == Command.sendMail || PaidRequests.isUnrepeatable(frame.command, settings)
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || hasValue else { return }

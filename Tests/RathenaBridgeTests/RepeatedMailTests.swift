@@ -1,0 +1,78 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// With a single home, a mail without an answer is delivered once if the bridge can read the database.
+@Suite struct RepeatedMailTests {
+  enum Table: CaseIterable { case lacksIt, hasIt, unreadable }
+
+  private let player: Person = .visitor
+
+  private var mail: [UInt8] {
+    Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77])
+  }
+  private var refund: [UInt8] { Made.frame(0x384d, size: 1_028, [8: player.character, 4 + 624: 77]) }
+
+  private func link(_ rig: inout Rig, reading table: Table) {
+    let stamp = MailStamp(sender: player.character, receiver: 5, time: table == .hasIt ? 77 : 76)
+    rig.forget()
+    rig.handle(.storedMail(table == .unreadable ? nil : [stamp]))
+    rig.connect()
+  }
+
+  private func expectOutcome(of table: Table, _ rig: Rig) {
+    #expect(rig.upstream.count { $0 == mail } == (table == .lacksIt ? 1 : 0))
+    #expect(rig.journal.map(\.bytes) == (table == .unreadable ? [mail] : []))
+  }
+
+  /// It has no link yet, and the sender has crossed from shard 2 to shard 1.
+  private func nextBridge(mayCheckMail: Bool = true) -> Rig {
+    var rig = Rig.stage(serving: 0)
+    rig.handle(.upstreamClosed)
+    rig.handle(.storedMail(nil))
+    for shard in [Rig.reign(1), Rig.reign(2)] { rig.handle(.owner(shard.shard, shard)) }
+    rig.handle(.restore([PresenceRow(player: player.key, reign: Rig.reign(1))]))
+    mail.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 50, mayCheckMail: mayCheckMail)) }
+    return rig
+  }
+
+  @Test(arguments: Table.allCases) func theNextLinkRepeatsIt(table: Table) {
+    var rig = Rig.stage(serving: 2)
+    rig.login(player)
+    rig.send(mail)
+    rig.handle(.upstreamClosed)
+    link(&rig, reading: table)
+    expectOutcome(of: table, rig)
+  }
+
+  @Test(arguments: Table.allCases) func theNextBridgeRepeatsIt(table: Table) {
+    var rig = nextBridge()
+    link(&rig, reading: table)
+    expectOutcome(of: table, rig)
+  }
+
+  @Test func theMailOfAnOlderHostIsOnlyRecorded() {
+    expectOutcome(of: .unreadable, nextBridge(mayCheckMail: false))
+  }
+
+  @Test func aRefundThatWaitsForItsPlayerEndsTheMail() {
+    var rig = nextBridge()
+    rig.handle(.restoreAnswer(KeptAnswer(number: 1, player: player.key, frame: refund)))
+    link(&rig, reading: .lacksIt)
+    expectOutcome(of: .hasIt, rig)
+  }
+
+  @Test(arguments: [true, false]) func aMailThatAFailingDatabaseRefusesIsRefundedOrRepeated(isSenderThere: Bool) {
+    var rig = Rig.stage(serving: 2)
+    rig.login(player)
+    rig.send(mail)
+    if !isSenderThere { rig.handle(.streamClosed(StreamID(2))) }
+    refund.withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }
+    #expect(rig.downstream.values.joined().contains(refund) == isSenderThere)
+    link(&rig, reading: .lacksIt)
+    expectOutcome(of: isSenderThere ? .hasIt : .lacksIt, rig)
+  }
+}
