@@ -7,9 +7,13 @@ struct DatabaseOutageTests {
   static let content: SceneContent = SceneContent(verbs: [
     "win": "Zeny += 1; getitem \(apple), 1; prizes += 1; #prizes += 1; ##prizes += 1;",
     "learn": "skill atoi(getarg(0)), 1;",
+    "grant_skill": "skill \(grantedSkill), atoi(getarg(0)), SKILL_PERM_GRANT;",
+    "renew_quest": "if (isbegin_quest(\(timedQuest))) erasequest \(timedQuest); setquest \(timedQuest);",
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
   static let apple: Int = 512
+  static let grantedSkill: Int = 28
+  private static let timedQuest: Int = 2_069
   /// Full Throttle, which has a long cooldown.
   private static let skill: Int = 5_014
 
@@ -49,6 +53,7 @@ struct DatabaseOutageTests {
       try mesh.rathena.startDatabase()
     }
     test("database.start", expecting: [.startWithoutDatabase], tolerating: [.databaseUnreachable], startMapServer)
+    test("database.renewed-quest", expecting: [.databaseReadOnly], renewQuest)
     test("database.repeated-save", expecting: [.cooldownRepeated], repeatSave)
     game.test("database.mail", expecting: [.databaseReadOnly, .bridgeLost], refusedMail)
   }
@@ -93,6 +98,25 @@ struct DatabaseOutageTests {
     try game.awaitLine(.startWithoutDatabase)
     try mesh.unpin(shard)
     try mesh.rathena.startDatabase()
+  }
+
+  /// The save without the quest is replaced while it waits.
+  private func renewQuest(_ players: [GameClient]) throws {
+    let query = "SELECT time FROM quest WHERE char_id = \(players[0].character) AND quest_id = \(Self.timedQuest)"
+    try players[0].ask("renew_quest")
+    try game.loop.wait(for: "the saved quest", upTo: 30, every: 0.2) { try !mesh.rathena.query(query).isEmpty }
+    let first = try mesh.rathena.query(query).joined()
+    // A quest's time counts whole seconds.
+    try game.loop.run(for: 1.5)
+    try mesh.rathena.query("SET GLOBAL read_only = 1")
+    try players[0].ask("renew_quest")
+    try winAndLeave(players)
+    try awaitWarning()
+    try expectNoEntry(of: players[0])
+    try mesh.rathena.query("SET GLOBAL read_only = 0")
+    try game.loop.wait(for: "the quest's new time", upTo: 60, every: 0.2) {
+      try !mesh.rathena.query(query + " AND time > \(first)").isEmpty
+    }
   }
 
   /// The bridge ends after the char-server has written the final saves, and before a check has confirmed them.

@@ -16,6 +16,7 @@ struct RejectedSaveTests {
       "rejected.no-library", expecting: [.charServerLost], tolerating: KnownLine.lostLinks + [.loginServerAway],
       startWithoutLibrary)
     SaveObstacle.all.forEach(play)
+    game.test("rejected.undone-change", expecting: [SaveObstacle.skillLevel.line], undoChange)
     game.test("rejected.discard", expecting: [SaveObstacle.trigger.line], discard)
     game.test("rejected.restart", expecting: [SaveObstacle.trigger.line, .bridgeLost]) {
       try suffer(.trigger) {
@@ -63,6 +64,33 @@ struct RejectedSaveTests {
       obstacle.damage.replacing("$character", with: "\(victim.character)")
         .replacing("$account", with: "\(victim.account)"))
     return victim
+  }
+
+  /// The rejected save has deleted the skills, and the next one has the skills that the char-server remembers.
+  private func undoChange() throws {
+    defer { game.meshed.dismissAll() }
+    try mesh.settle()
+    let victim = try newVictim(of: .skillLevel)
+    let level = "SELECT lv FROM skill WHERE char_id = \(victim.character) AND id = \(DatabaseOutageTests.grantedSkill)"
+    func save(level: Int) throws {
+      try victim.ask("grant_skill \(level)")
+      // rAthena saves a character whose quests change.
+      try victim.ask("renew_quest")
+    }
+    let outcome = Result {
+      try save(level: 1)
+      try awaitRow("1", from: level)
+      try save(level: 2)
+      try awaitWarning(of: .skillLevel)
+      try awaitRow("", from: level)
+      try save(level: 1)
+      try awaitRow("1", from: level)
+      try awaitOK(hasNotice: false)
+      try awaitRow("1", from: "SELECT online FROM `char` WHERE char_id = \(victim.character)")
+      try leave(victim)
+    }
+    try mesh.rathena.query(SaveObstacle.skillLevel.cure)
+    try outcome.get()
   }
 
   /// The player gets back in without the zeny, although the database still objects.

@@ -15,6 +15,12 @@ struct SaveObstacle {
     name: "trigger", table: "char", message: "the audit objects", line: .triggerObjects, isPersonal: true,
     damage: objection(to: "UPDATE ON `char`", if: "NEW.char_id = $character AND NEW.zeny != OLD.zeny"))
 
+  static let skillLevel: Self = Self(
+    name: "skill-level", table: "skill", message: "the audit objects", line: .triggerObjects, isPersonal: true,
+    damage: objection(
+      to: "INSERT ON skill",
+      if: "NEW.char_id = $character AND NEW.id = \(DatabaseOutageTests.grantedSkill) AND NEW.lv = 2"))
+
   static let all: [Self] = [
     trigger,
     Self(
