@@ -86,11 +86,68 @@ extension Rig {
   }
 
   @Test func aNewerSaveSupersedesTheRejectedOne() {
-    var rig = rejected(player.save())
-    rig.send(player.save(partner: 0))
+    var rig = rejected(Made.saveStorage(player.key, table: 3, item: 501))
+    rig.send(Made.saveStorage(player.key, table: 3, item: 502))
     rig.work()
     rig.tick()
     #expect(rig.work().isEmpty && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test(arguments: [true, false], [true, false])
+  func theNewestStatusIsRepeatedAfterAReload(isReported: Bool, isFinal: Bool) {
+    var (rig, failure): (Rig, SQLFailure?) = (stage(), trigger)
+    rig.send(player.save())
+    if isReported { rig.work { _ in failure.take() } }
+    rig.send(player.save(final: isFinal))
+    rig.work { _ in failure.take() }
+    if isFinal { rig.handle(.door(player.door, .closed)) }
+    #expect(rig.multiplexer.hasKeptSaves)
+    rig.forget()
+    rig.tick(after: 1)
+    let order = [Command.characterOffline, Command.changeServer, Command.characterOnline, Command.saveCharacter]
+    let (sent, wanted) = (rig.commandsUp.filter(order.contains), order.filter { !isFinal || $0 != order[2] })
+    #expect(sent == wanted)
+    #expect(rig.work() == [player.save(final: isFinal)] && !rig.multiplexer.hasKeptSaves)
+  }
+
+  /// Quests 1, 2 and so on, with these times.
+  private func quests(_ times: UInt32..., command: UInt16 = Command.saveQuests) -> [UInt8] {
+    var fields = [4: player.character]
+    for (index, time) in times.enumerated() {
+      fields[8 + 24 * index] = UInt32(index + 1)
+      fields[12 + 24 * index] = time
+    }
+    return Made.frame(command, size: 8 + 24 * times.count, fields)
+  }
+
+  @Test func onlyAQuestWithANewTimeIsErasedFirst() {
+    var rig = stage()
+    rig.down(quests(0, 50, 60, command: Command.quests))
+    for time: UInt32 in [60, 70, 70] { rig.send(quests(0, 50, time)) }
+    let wanted = [quests(0, 50, 60), quests(0, 50), quests(0, 50, 70), quests(0, 50, 70)]
+    #expect(rig.work() == wanted)
+  }
+
+  @Test func aNewLinkTrustsNoQuestTime() {
+    var rig = stage()
+    rig.send(quests(0, 50))
+    rig.handle(.upstreamClosed)
+    rig.forget()
+    rig.connect()
+    let sent = rig.upstream.filter { $0.command == Command.saveQuests }
+    #expect(sent == [quests(0), quests(0, 50)])
+  }
+
+  @Test func questsAreErasedAgainAfterAReplacedSaveHasFailed() {
+    var (rig, count) = (stage(), 0)
+    for _ in 0..<2 { rig.send(quests(0, 50)) }
+    rig.work { _ in
+      count += 1
+      return count <= 2 ? trigger : nil
+    }
+    rig.tick()
+    #expect(rig.work() == [quests(0), quests(0, 50)])
+    #expect(!rig.multiplexer.hasKeptSaves)
   }
 
   @Test(arguments: ["coins", "keys"]) func aRepetitionNeverUndoesALaterChangeOfAVariable(later: String) {

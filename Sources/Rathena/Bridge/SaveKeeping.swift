@@ -20,8 +20,10 @@ package struct KeptSaveSight: Hashable, Sendable {
 
 /// What follows for sessions and acknowledgements from rejected saves.
 enum SaveKeeping {
-  /// True if the frame answers an `SQLMarker`.
+  /// True if the frame answers an `SQLMarker` or the reload of a character.
   static func takes(answer: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    if SavePreludes.answersReload(answer) { return true }
+    if parts.isActive { parts.backend.upstream.checks.learn(from: answer, step.dialect.fields) }
     guard answer.command == Command.registry, let marker = SQLMarker(answer.bytes) else { return false }
     let changes = parts.backend.upstream.checks.read(answer, to: marker, now: step.now, identify: parts.identifier)
     follow(changes, &parts, &step)

@@ -10,6 +10,7 @@ struct SaveChecks {
   private let settings: MultiplexerSettings
   private(set) var watch: SQLWatch = SQLWatch()
   private(set) var unwritten: UnwrittenSaves = UnwrittenSaves()
+  private var preludes: SavePreludes = SavePreludes()
 
   init(settings: MultiplexerSettings) { self.settings = settings }
 
@@ -28,12 +29,14 @@ struct SaveChecks {
   func connectionReady(_ step: inout Step) { if settings.checksSaves { watch.greet(&step) } }
 
   mutating func connectionLost() {
-    watch = SQLWatch()
+    (watch, preludes) = (SQLWatch(), SavePreludes())
     unwritten.connectionLost()
   }
 
   /// The hosts resend their saves to the next bridge.
-  mutating func stopServing() { unwritten = UnwrittenSaves() }
+  mutating func stopServing() { (unwritten, preludes) = (UnwrittenSaves(), SavePreludes()) }
+
+  mutating func learn(from answer: Frame, _ layouts: FrameLayouts) { preludes.learn(from: answer, layouts) }
 
   /// Sends any frame, and follows it if it is a save. Returns the copy that it keeps, for the caller to share.
   mutating func send(
@@ -46,6 +49,7 @@ struct SaveChecks {
     }
     let isSuspect = unwritten.count(of: target) > 0
     let asked = watch.ask(about: frame, to: target, isSuspect: isSuspect, provenBy: requests.asked + 1, &step) {
+      preludes.eraseRenewedQuests(before: frame, &$0)
       requests.send(frame, stream: stream, reign: reigns[0], on: link, &$0)
     }
     return asked.map { unwritten.noteSent(frame, to: target, of: reigns, ticket: $0.ticket, reports: $0.reports) }
@@ -61,7 +65,10 @@ struct SaveChecks {
     watch.expire(at: now.monotonic).compactMap { unwritten.note($0, now: now, identify: identify) }
   }
 
-  mutating func discard(_ target: SaveTarget) { unwritten.remove(target) }
+  mutating func discard(_ target: SaveTarget) {
+    unwritten.remove(target)
+    preludes.forget(target)
+  }
 
   mutating func repairTexts(_ repair: (PackedFrame, Reign) -> PackedFrame?) { unwritten.repairTexts(repair) }
 
@@ -72,12 +79,18 @@ struct SaveChecks {
     defer { self.watch = watch }
     for target in unwritten.due(at: step.time).prefix(SaveChecks.retriedTargets) where size < settings.flushSlice {
       let row = unwritten.rejections[target]?.player.flatMap { presence.row(account: $0.account) }
+      let isPlaying = row?.state == .playing
+      preludes.forget(target)
       size += unwritten.retry(target) { save in
         var bytes = written(save.frameSize, save.write)
         // The char-server surely writes an offline character only from a final save.
-        if target.command == Command.saveCharacter { bytes[SaveFrame.finalOffset] = row?.state == .playing ? 0 : 1 }
+        if target.command == Command.saveCharacter { bytes[SaveFrame.finalOffset] = isPlaying ? 0 : 1 }
         let asked = bytes.asFrame(.toCharServer) { frame in
           watch.ask(about: frame, to: target, isSuspect: true, provenBy: requests.asked + 1, &step) {
+            if target.command == Command.saveCharacter, let player = try? SaveFrame(frame).player {
+              SavePreludes.reload(player, isPlaying: isPlaying && row?.player == player, on: link, &$0)
+            }
+            preludes.eraseRenewedQuests(before: frame, &$0)
             requests.send(frame, stream: nil, reign: nil, on: link, &$0)
           }
         }

@@ -54,7 +54,7 @@ struct UnwrittenSaves {
   {
     let save = Save(
       frame: PackedFrame(frame), kind: SaveKind(frame)?.replaced, ticket: ticket, missingReports: reports,
-      isAccepted: true)
+      isAccepted: rejections[target] == nil || !SavePreludes.isNeededToCure(target))
     var queue = queues.removeValue(forKey: target) ?? Queue(ids: (try? frame.subject()) ?? PlayerIDs())
     if save.kind != nil, let older = queue.saves.firstIndex(where: { $0.kind == save.kind }) {
       bytes -= queue.saves.remove(at: older).frame.bytes.count
@@ -82,7 +82,7 @@ struct UnwrittenSaves {
   mutating func note(_ report: SQLWatch.Report, now: Now, identify: (PlayerIDs) -> PlayerKey?) -> Change? {
     let target = report.target
     guard let index = queues[target]?.saves.firstIndex(where: { $0.ticket == report.ticket && $0.missingReports > 0 })
-    else { return nil }
+    else { return note(replaced: report, now: now, identify: identify) }
     queues[target]?.saves[index].missingReports -= 1
     if let failure = failure(in: report) {
       queues[target]?.saves[index].isAccepted = false
@@ -91,6 +91,8 @@ struct UnwrittenSaves {
       }
       return reject(target, for: failure, now: now, identify: identify)
     }
+    // The obstacle seems gone, so the repetition need not wait.
+    if SavePreludes.isNeededToCure(target) { rejections[target]?.retryAt = now.monotonic }
     while let first = queues[target]?.saves.first, first.isAccepted, first.missingReports == 0 {
       queues[target]?.saves.removeFirst()
       bytes -= first.frame.bytes.count
@@ -99,6 +101,15 @@ struct UnwrittenSaves {
     let change = rejections[target] == nil ? Change.written(target) : .cured(reigns(of: target))
     remove(target)
     return change
+  }
+
+  private mutating func note(replaced report: SQLWatch.Report, now: Now, identify: (PlayerIDs) -> PlayerKey?) -> Change?
+  {
+    guard SavePreludes.isNeededToCure(report.target), case .failed(let failure) = report.outcome,
+      let newest = queues[report.target]?.saves.indices.last
+    else { return nil }
+    queues[report.target]?.saves[newest].isAccepted = false
+    return reject(report.target, for: failure, now: now, identify: identify)
   }
 
   private func failure(in report: SQLWatch.Report) -> SQLFailure? {
