@@ -110,6 +110,13 @@ extension Rig {
     #expect(rig.work() == [player.save(final: isFinal)] && !rig.multiplexer.hasKeptSaves)
   }
 
+  @Test func aReloadHasTheLengthOfAForksFrame() {
+    var rig = rejected(player.save())
+    rig.handle(.dialect(LinkDialect(toCharServer: [Command.changeServer: 87])))
+    rig.tick()
+    #expect(rig.upstream.last { $0.command == Command.changeServer }?.count == 87)
+  }
+
   /// Quests 1, 2 and so on, with these times.
   private func quests(_ times: UInt32..., command: UInt16 = Command.saveQuests) -> [UInt8] {
     var fields = [4: player.character]

@@ -32,11 +32,15 @@ struct SavePreludes {
     step.sendUp(upTo: 10) { $0.characterFrame(Command.characterOffline, player) }
     // Without a copy, an emptied hotkey or friend list would count as unchanged. The char-server loads one before it
     // refuses this crossing of account 0 to nowhere.
-    step.sendUp(upTo: 53) {
-      $0.command(Command.changeServer)
-      $0.zeros(12)
-      $0.u32(player.character)
-      $0.zeros(35)
+    if case .fixed(let size) = step.dialect.toCharServer.length(of: Command.changeServer),
+      size >= ChangeServerFrame.answerSize
+    {
+      step.sendUp(upTo: size) {
+        $0.command(Command.changeServer)
+        $0.zeros(12)
+        $0.u32(player.character)
+        $0.zeros(size - $0.count)
+      }
     }
     if isPlaying { link.setOnline(player, &step) }
   }
