@@ -58,6 +58,19 @@ import Wire
     expectOutcome(of: .unreadable, nextBridge(mayCheckMail: false))
   }
 
+  @Test func anAttachmentThatTheBridgeReturnsIsRecorded() {
+    var rig = Rig.stage(serving: 2)
+    rig.login(player)
+    rig.send(Made.frame(Command.takeAttachment, [2: player.character, 6: 5]))
+    rig.handle(.streamClosed(StreamID(2)))
+    rig.down(Made.frame(Command.attachment, size: 401, [4: player.character, 8: 5, 12: 900]))
+    #expect(rig.commandsUp.contains(Command.sendMail))
+    rig.handle(.upstreamClosed)
+    link(&rig, reading: .lacksIt)
+    #expect(!rig.commandsUp.contains(Command.sendMail))
+    #expect(rig.journal.map(\.bytes.command) == [Command.sendMail])
+  }
+
   @Test func aRefundThatWaitsForItsPlayerEndsTheMail() {
     var rig = nextBridge()
     rig.handle(.restoreAnswer(KeptAnswer(number: 1, player: player.key, frame: refund)))

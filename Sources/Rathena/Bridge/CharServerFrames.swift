@@ -169,6 +169,7 @@ struct CharServerFrames {
     let isPostponed = SaveKeeping.postpones(load: frame, route, &parts, &step)
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
+    let request = parts.backend.upstream.requests.unrepeatable.request(answeredBy: frame)
     parts.backend.upstream.requests.unrepeatable.end(by: frame)
     parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
     parts.backend.upstream.completeSaves(after: frame, &step)
@@ -189,7 +190,7 @@ struct CharServerFrames {
         step.sendUp(upTo: frame.count) { $0.frame(frame, command: Command.saveBonusScripts) }
       }
       let row = (try? frame.u32(at: offset)).flatMap { parts.presence.row(character: $0) }
-      forward(frame, toPlayer: row, &parts, &step)
+      forward(frame, toPlayer: row, askedIn: request?.reign, &parts, &step)
     case .asker(.auth): receiveEntry(frame, &parts, &step)
     case .asker(.changeServer): receiveCrossing(frame, &parts, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &parts, &step)
@@ -261,7 +262,10 @@ struct CharServerFrames {
     step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
   }
 
-  private func forward(_ frame: Frame, toPlayer row: PresenceRow?, _ parts: inout BridgeParts, _ step: inout Step) {
+  private func forward(
+    _ frame: Frame, toPlayer row: PresenceRow?, askedIn reign: Reign? = nil, _ parts: inout BridgeParts,
+    _ step: inout Step
+  ) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
     parts.policy.learn(answer: frame, for: row?.player, &step)
     if AnswerDelivery.takes(creation: frame, &parts, &step) || AnswerDelivery.takes(frame, &parts, &step) { return }
@@ -277,8 +281,15 @@ struct CharServerFrames {
       // No map-server has a player whose client vanished during a crossing, so none would answer the kick.
       parts.sessions.abandonCrossing(of: account, &parts.backend, &step)
     case Command.attachment where stream == nil:
-      ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) {
-        parts.backend.upstream.send($0, stream: nil, reign: nil, &step)
+      ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) { mail -> Void in
+        // Only a submitted mail is recorded if the link ends before its answer.
+        if let reign,
+          parts.backend.upstream.submit(
+            mail, stream: nil, reign: reign, shards: parts.backend.shards, overtakes: true, &step)
+        {
+          return
+        }
+        parts.backend.upstream.send(mail, stream: nil, reign: nil, &step)
       }
     case Command.attachment:
       if let row { AnswerDelivery.noteForwarded(attachment: frame, to: row, &parts, &step) }

@@ -143,7 +143,9 @@ package struct Multiplexer {
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
     case .restoreAnswer(let answer):
       parts.answers.restore(answer)
-      answer.frame.asFrame(.toMapServer) { parts.backend.upstream.storedMail.note(answer: $0, layout: step.dialect.mail) }
+      answer.frame.asFrame(.toMapServer) {
+        parts.backend.upstream.storedMail.note(answer: $0, layout: step.dialect.mail)
+      }
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence
