@@ -198,7 +198,8 @@ private struct HostRig {
     rig.start()
     rig.commit(mails)
     rig.acknowledge()
-    let refund = try #require(mails[1].asFrame(.toCharServer, Refund.answer) ?? nil)
+    let answer = try mails[1].withUnsafeBytes { try Refund.answer(to: Frame($0, table: .toCharServer)) }
+    let refund = try #require(answer)
     let kept = KeptAnswer(number: 1, player: Made.player(1), frame: refund)
     refund.withUnsafeBytes { rig.handle(.bridge(isKept ? .relay(stream: 1, kept.message) : .frame(stream: 1, $0))) }
     rig.commit([buyer])
