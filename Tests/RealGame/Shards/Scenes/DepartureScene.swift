@@ -36,7 +36,17 @@ final class DepartureScene: ShardScene {
       }
 
       """
-    }.joined() + "prt_fild08,\(portal.x),\(portal.y),0\twarp\tParityDeparture\t0,0,geffen,119,59",
+    }.joined() + """
+      prt_fild08,\(portal.x),\(portal.y),0\twarp\tParityDeparture\t0,0,geffen,119,59
+      -\tscript\tParityBacklog\t-1,{
+        // A volunteer may hand over only the labels of timers.
+        addtimer 1, "ParityBacklog::OnPrize";
+        end;
+      OnPrize:
+        getitem \(prize), 1;
+        end;
+      }
+      """,
     verbs: [
       "lay": "makepet 1002;",
       "blink": #"warp "Random", 0, 0;"#,
@@ -44,6 +54,10 @@ final class DepartureScene: ShardScene {
       "crowd": #"return getareausers("prt_fild08", 170, 370, 170, 370);"#,
       "hire": #"getitem \#(prize), 1; mercenary_create 6017, 1800000; warp "geffen", 119, 59;"#,
       "perish": "unitkill getcharid(3);",
+      "backlog": #"doevent "ParityBacklog::OnPrize"; doevent "ParityBacklog::OnPrize"; warp "geffen", 119, 59;"#,
+      "brood": "bpet;",
+      // This also gives the owner what the pet already carries.
+      "scavenge": "petloot 30; return getpetinfo(PETINFO_CLASS);",
       "belongings": """
       return countitem(\(prize)) + " prizes, " + countitem(\(pebble)) + " pebbles, " + countitem(\(wing)) + " wings, "
         + countitem(\(egg)) + " eggs, " + Zeny + " zeny";
@@ -83,7 +97,7 @@ final class DepartureScene: ShardScene {
     }
   }
 
-  var rows: [ShardRow] { bursts + waits + failures }
+  var rows: [ShardRow] { bursts + leftovers + waits + failures }
 
   // MARK: Bursts
 
@@ -187,6 +201,34 @@ final class DepartureScene: ShardScene {
     let packets = try before.map { try $0.packet(of: ann) } + departure(ann) + after.map { try $0.packet(of: ann) }
     try cast.arrive(ann, on: map) { ann.send(packets) }
     return try outcome(of: ann, awaiting: before, cast)
+  }
+
+  // MARK: What no save contains
+
+  private var leftovers: [ShardRow] {
+    let prize = DepartureScene.prize
+    return [
+      ShardRow("pet-loot", "what a pet has picked up before a warp") { cast in
+        let ann = try cast.player("Ann", at: .prontera, items: [prize: 3])
+        try ann.ask("lay")
+        let hatching = GamePacket(0x01a7, .u16(try ann.slot(of: DepartureScene.egg)))
+        try ann.ask("brood")
+        ann.send(hatching)
+        try cast.stage.loop.wait(for: "the pet", every: 0.1) { try ann.insist("scavenge") == "1002" }
+        try ann.drop(3, of: prize)
+        try ann.wait(for: "the pet to take the prizes") { ann.view.groundItem(prize) == nil }
+        try cast.stage.warp(ann, to: .geffen)
+        _ = try ann.insist("scavenge")
+        return try ann.ask("count \(prize)") + " prizes"
+      },
+      ShardRow("queued-events", "two events that wait for a script that warps") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        try cast.arrive(ann, on: "geffen") { ann.say("@parity none backlog") }
+        try cast.stage.loop.wait(for: "both prizes", every: 0.1) { try ann.insist("count \(prize)") == "2" }
+        try cast.pause()
+        return try ann.ask("count \(prize)") + " prizes"
+      },
+    ]
   }
 
   // MARK: A slow char-server
