@@ -66,8 +66,6 @@ class DoorChanges : public Module {
     is_under_way_ = false;
     if (sd.state.vending) vending_closevending(&sd);
     if (sd.state.buyingstore) buyingstore_close(&sd);
-    // A pet's loot is saved nowhere.
-    if (sd.pd != nullptr) pet_lootitem_drop(either(*sd.pd), &sd);
     if (origin.instance_id > 0) instance_delusers(origin.instance_id);
     unit_remove_map_pc(&sd, CLR_OUTSIGHT);
     pc_clean_skilltree(&sd);

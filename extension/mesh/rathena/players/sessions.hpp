@@ -264,6 +264,8 @@ class Sessions : public Module {
     const bool is_crossing = sd.state.warping && sd.state.changemap && sd.state.pmap == block(sd).m &&
                              session_isActive(sd.fd) && !sd.state.autotrade;
     for (const Listener& listener : is_crossing ? on_departure : on_logout) listener(sd);
+    // Also for a player who is warped after losing the client.
+    if (sd.state.warping) take_pet_loot(sd);
     if (!is_crossing) {
       SessionCaptcha::excuse_logout(sd);
       return true;
@@ -274,6 +276,17 @@ class Sessions : public Module {
     if (sd.status.clan_id != 0) clan_member_left(either(sd));
     if (sd.bg_queue_id > 0) bg_queue_leave(&sd, false);
     return false;
+  }
+
+  /// At a crossing, rAthena gives the loot to the owner only after the last save.
+  static void take_pet_loot(map_session_data& sd) {
+    if (sd.pd == nullptr) return;
+    // A new item runs the conditions of achievements, which would free a script that waits beneath the gate's.
+    script_state* const gate = std::exchange(sd.st, nullptr);
+    const int32 gate_npc = std::exchange(sd.npc_id, 0);
+    pet_lootitem_drop(either(*sd.pd), &sd);
+    sd.st = gate;
+    sd.npc_id = gate_npc;
   }
 
   void record(map_session_data& sd, Session& session) {
