@@ -75,6 +75,22 @@ class SessionState {
   /// Whether an encoded session has parts that only class 0 is believed about.
   static bool has_rights(const Reader& value) { return value.has(grants) || value.has(stay) || value.has(captcha); }
 
+  /// Before a crossing. rAthena turns only one queued event at a time into a timer, and only timers travel.
+  static void schedule_queued_events(map_session_data& sd) {
+    constexpr int32 interval = 100;
+    int32 delay = interval;
+    for (auto& slot : sd.eventqueue) {
+      const std::string event = slot;
+      slot[0] = '\0';
+      const std::string label = event.substr(event.rfind(':') + 1);
+      // rAthena drops a touch once the player has left the NPC's area.
+      if (event.empty() || label == "OnTouch" || label == "OnTouch_") continue;
+      if (!pc_addeventtimer(&sd, delay += interval, event.c_str())) {
+        report("Dropped the event " + event + " at a crossing: its player has no free timer");
+      }
+    }
+  }
+
   /// Ends the timers that rAthena would leave running for a player who crosses.
   static void stop_timers(map_session_data& sd) {
     AttachedTimer::stop(sd);

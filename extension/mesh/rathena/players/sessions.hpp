@@ -166,6 +166,7 @@ class Sessions : public Module {
 
   void depart(map_session_data& sd, Session& session, bool stays) {
     same_map_.cancel(sd);
+    SessionState::schedule_queued_events(sd);
     Departure& departure = session.departure.emplace();
     departure.session = session.arrival ? session.arrival->state.bytes()
                                         : SessionState::encode(sd, session.stated_group, stays).bytes();
