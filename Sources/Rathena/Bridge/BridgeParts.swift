@@ -51,7 +51,12 @@ struct BridgeParts {
     case .pass: return submit(frame, stream: stream, reign: reign, &step)
     case .replace(let bytes):
       return bytes.asFrame(.toCharServer) { submit($0, stream: stream, reign: reign, &step) } ?? .malformed
-    case .refund: if let stream { refund(frame, to: stream, &step) }
+    case .refund:
+      if let stream {
+        refund(frame, to: stream, &step)
+      } else {
+        PaidRequests.record(unanswered: frame, of: reign, &step)
+      }
     case .withhold: break
     case .noRoom: return .noRoom
     case nil: return .malformed
