@@ -98,9 +98,9 @@ import Wire
   }
 
   /// 85: all replicas of `@bridge` end before their disks have an entry. 6026: a host stops while its shards are paused.
-  /// 60078: the bridge stops before it has heard of the end of its map-servers.
-  @Test(arguments: [(.economy, 85), (.moves, 6_026), (.moves, 60_078)] as [(GameSoak.Kind, UInt64)])
-  func slowDisksLoseNothing(kind: GameSoak.Kind, seed: UInt64) {
+  /// 60078: the bridge stops before it has heard of the end of its map-servers. 60392: a map-server with players makes a new link.
+  @Test(arguments: [(.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392)] as [(GameSoak.Kind, UInt64)])
+  func rareRacesPassAllChecks(kind: GameSoak.Kind, seed: UInt64) {
     let result = GameSoak.run(seed: seed, kind: kind)
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }

@@ -151,6 +151,18 @@ struct BelongingsTests {
     #expect(rig.upstream.filter { $0.command == Command.sendMail } == [mail, mail])
   }
 
+  @Test func aMapServersNextLinkListsItsPlayersAtOnce() {
+    var first = HostLinkRig.serving()
+    first.up(Made.users([player]))
+    first.handle(.mapServerClosed)
+    var next = HostLinkRig()
+    next.link.succeed(first.link)
+    next.answers = true
+    next.handle(.bridgeOpened)
+    for frame in [HostLinkRig.login, HostLinkRig.maps] { next.up(frame) }
+    #expect(next.toBridge.map(\.bytes).filter { $0.command == Command.userList } == [Made.users([player])])
+  }
+
   @Test("who has made a guild and joined a party comes with both, until a save has them")
   func memberships() {
     var rig = Rig.stage(serving: 1)

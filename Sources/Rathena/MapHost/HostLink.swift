@@ -78,6 +78,15 @@ package struct HostLink {
     self.sequence = sequence
   }
 
+  /// Takes over from the previous link of the same process. The bridge gets a list of users before the map-server has
+  /// sent its own, and would take everybody for gone.
+  package mutating func succeed(_ previous: HostLink) {
+    inherit(previous.guildStorages)
+    (placement, mailDates, users) = (previous.placement, previous.mailDates, previous.users)
+    // Their entries have ended with the link.
+    for player in previous.arrivals.unlisted { users.remove(account: player.account) }
+  }
+
   /// The bridge has taken the map-server in again and waits for what the outbox has kept.
   package var isResending: Bool { bridge == .resending }
 

@@ -54,7 +54,7 @@ package struct MapServerLinks {
   private var bridgeRevision: LinkRevision = .first
   package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
-  private var unlinked: [ShardID: (process: ProcessNumber, open: OpenGuildStorages, placement: EntryPlacement)] = [:]
+  private var unlinked: [ShardID: (process: ProcessNumber, link: HostLink)] = [:]
   private var dialect: LinkDialect = .stock
   var permits: PermitTable?
   private var templates: Set<LinkMapName> = []
@@ -116,10 +116,7 @@ package struct MapServerLinks {
     let sequence = links(of: shard).compactMap { entries[$0]?.link }.filter { $0.reign == reign }.map(\.sequence).max()
     var link = HostLink(reign: reign, after: max(sequence ?? 0, seats[shard]?.sequence ?? 0))
     (link.dialect, link.templates) = (dialect, templates)
-    if let left = unlinked.removeValue(forKey: shard), left.process == process {
-      link.inherit(left.open)
-      link.placement = left.placement
-    }
+    if let left = unlinked.removeValue(forKey: shard), left.process == process { link.succeed(left.link) }
     entries[id] = Entry(link: link, process: process, number: lastNumber)
     if isBridgeThere { openStream(id, mesh, &effects) }
   }
@@ -169,7 +166,7 @@ package struct MapServerLinks {
     if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), mesh, &effects) }
     handle(.mapServerClosed, id, mesh, &effects)
     if let entry = entries[id], seats[shard] != nil {
-      unlinked[shard] = (entry.process, entry.link.guildStorages, entry.link.placement)
+      unlinked[shard] = (entry.process, entry.link)
     }
     if let counts = entries[id]?.link.frameCounts { counted.add(counts) }
     if let link = entries.removeValue(forKey: id)?.link, let seat = seats[shard], seat.reign == link.reign {
