@@ -12,7 +12,8 @@ struct DatabaseOutageTests {
     "winnings": "return \"\" + Zeny % 10 + countitem(\(apple)) + prizes + #prizes + ##prizes;",
   ])
   static let apple: Int = 512
-  static let grantedSkill: Int = 28
+  /// A passive one. For any other, rAthena looks at skills whose items the small world lacks.
+  static let grantedSkill: Int = 4
   private static let timedQuest: Int = 2_069
   /// Full Throttle, which has a long cooldown.
   private static let skill: Int = 5_014
