@@ -29,7 +29,7 @@ class Hook<Result (*)(Arguments...)> {
   }
 
  private:
-  static constexpr std::size_t capacity = 296;
+  static constexpr std::size_t capacity = 304;
 
   static std::array<std::pair<Function, Wrapper>, capacity>& slots() {
     static std::array<std::pair<Function, Wrapper>, capacity> all;

@@ -83,6 +83,16 @@ class Departures : public Module {
   }
 
   /// The players who must not be left to rAthena's own crossing.
+  static std::set<map_session_data*> busy_players() {
+    std::set<map_session_data*> players = waiting_players();
+    each_entry(st_db, [&](DBKey, DBData* data) {
+      const auto* st = static_cast<const script_state*>(db_data2ptr(data));
+      if (map_session_data* sd = st->state == RUN ? map_id2sd(st->rid) : nullptr) players.insert(sd);
+    });
+    return players;
+  }
+
+  /// Those who await an answer or a crossing.
   static std::set<map_session_data*> waiting_players() {
     std::set<map_session_data*> players;
     requests_.each_since(gettick() - deadline, [&](std::uint32_t id, bool is_account) {

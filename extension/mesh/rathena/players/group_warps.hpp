@@ -14,6 +14,8 @@ class GroupWarps : public Module {
     wrap("warpguild", &in_guild);
     wrap("areawarp", &in_area);
     wrap("mapwarp", &on_map);
+    wrap("maprespawnguildid", &in_castle);
+    wrap("instance_destroy", &in_instance);
   }
 
  private:
@@ -57,22 +59,13 @@ class GroupWarps : public Module {
   static void wrap(const char* name, Rule rule) {
     wrap_script_command(name, [rule](ScriptCommand original, script_state* st) {
       std::deque<Hiding> hidden;
-      for (map_session_data* sd : players_who_must_wait()) {
+      for (map_session_data* sd : Departures::busy_players()) {
         const std::optional<Target> target = rule(st, *sd);
         if (!target || remote_map_index(target->map) == 0) continue;
         if (move_player(*sd, target->map, target->x, target->y)) hidden.emplace_back(*sd, rule == &in_party);
       }
       return original(st);
     });
-  }
-
-  static std::set<map_session_data*> players_who_must_wait() {
-    std::set<map_session_data*> players = Departures::waiting_players();
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      const auto* st = static_cast<const script_state*>(db_data2ptr(data));
-      if (map_session_data* sd = st->state == RUN ? map_id2sd(st->rid) : nullptr) players.insert(sd);
-    });
-    return players;
   }
 
   static bool stands_on(const map_session_data& sd, const char* map) {
@@ -83,13 +76,32 @@ class GroupWarps : public Module {
     return {script_getstr(st, index), script_getnum(st, index + 1), script_getnum(st, index + 2)};
   }
 
+  static Target save_point(const map_session_data& sd) {
+    return {sd.status.save_point.map, sd.status.save_point.x, sd.status.save_point.y};
+  }
+
+  static std::optional<Target> in_castle(script_state* st, map_session_data& sd) {
+    enum Flag { members = 1, others = 2 };
+    const int32 guild = sd.status.guild_id;
+    const int32 groups = (guild == script_getnum(st, 3) ? members : others) | (guild == 0 ? others : 0);
+    const bool is_there = !Departures::is_pending(sd) && stands_on(sd, script_getstr(st, 2));
+    return is_there && (script_getnum(st, 4) & groups) != 0 ? std::optional(save_point(sd)) : std::nullopt;
+  }
+
+  static std::optional<Target> in_instance(script_state* st, map_session_data& sd) {
+    const int32 own = map_getmapdata(block(sd).m)->instance_id;
+    if (own == 0 || block(sd).prev == nullptr) return std::nullopt;
+    const int32 named = script_hasdata(st, 2) ? script_getnum(st, 2) : script_instancegetid(st);
+    return own == named ? std::optional(save_point(sd)) : std::nullopt;
+  }
+
   static std::optional<Target> for_member(script_state* st, map_session_data& sd) {
     if (map_getmapflag(block(sd).m, MF_NORETURN)) return std::nullopt;
     const Target named = target_at(st, 2);
     if (named.map == "SavePointAll" || named.map == "SavePoint") {
       const map_session_data* owner = named.map == "SavePoint" ? map_id2sd(st->rid) : &sd;
       if (owner == nullptr) return std::nullopt;
-      return Target{owner->status.save_point.map, owner->status.save_point.x, owner->status.save_point.y};
+      return save_point(*owner);
     }
     if (map_getmapflag(block(sd).m, MF_NOWARP) || !RemoteMaps::rules_of(named.map).admits(sd)) return std::nullopt;
     return named;
