@@ -185,7 +185,7 @@ private struct HostRig {
     let mail = paid(Command.sendMail, size: 1_032, [8 + 32: 5, 8 + 624: 77])
     var rig = HostRig()
     rig.start()
-    rig.handle(.bridgeClosed)
+    rig.handle(.bridgeClosed(isLost: true))
     rig.commit([mail, buyer])
     rig.end(hasCrashed: false)
     var successor = HostRig(epoch: 2, inherited: rig.log)
