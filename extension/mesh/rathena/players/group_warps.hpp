@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../scripts/script_values.hpp"
+#include "../state/instances.hpp"
 #include "departures.hpp"
 
 namespace mesh {
@@ -91,7 +92,7 @@ class GroupWarps : public Module {
   static std::optional<Target> in_instance(script_state* st, map_session_data& sd) {
     const int32 own = map_getmapdata(block(sd).m)->instance_id;
     if (own == 0 || block(sd).prev == nullptr) return std::nullopt;
-    const int32 named = script_hasdata(st, 2) ? script_getnum(st, 2) : script_instancegetid(st);
+    const int32 named = script_hasdata(st, 2) ? script_getnum(st, 2) : script_instancegetid(st, IM_NONE);
     return own == named ? std::optional(save_point(sd)) : std::nullopt;
   }
 
