@@ -241,6 +241,7 @@ extension Rig {
     var rig = rejected(player.save())
     rig.handle(.upstreamClosed)
     rig.connect()
+    rig.work(hasLibrary: hasLibrary)
     rig.tick()
     rig.work(hasLibrary: hasLibrary)
     #expect(rig.multiplexer.hasKeptSaves != hasLibrary && rig.multiplexer.unwatchedServers.isEmpty == hasLibrary)
