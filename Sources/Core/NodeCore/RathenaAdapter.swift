@@ -206,6 +206,15 @@ extension Node {
     }
   }
 
+  mutating func moveOrHold(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
+    // No shard moves during a fresh start, so scripts would be held up for nothing.
+    if wish.shard == RathenaRoles.bridgeShard, stewardship.holdsHomeMoves, rathena.duties.freshStart == nil {
+      stewardship.heldHomeMove = wish.to == membership.host ? nil : wish
+      if stewardship.heldHomeMove != nil { return }
+    }
+    move(wish, now: now, into: &effects)
+  }
+
   /// The steward wants a shard of this host elsewhere, or here after all.
   mutating func move(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
     if wish.to == membership.host { waitingWrites.cancelMove(of: wish.shard) }

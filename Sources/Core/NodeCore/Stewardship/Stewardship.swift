@@ -221,15 +221,6 @@ extension Node {
     decideIfDue(now: now, into: &effects)
   }
 
-  mutating func moveOrHold(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
-    // No shard moves during a fresh start, so scripts would be held up for nothing.
-    if wish.shard == RathenaRoles.bridgeShard, stewardship.holdsHomeMoves, rathena.duties.freshStart == nil {
-      stewardship.heldHomeMove = wish.to == membership.host ? nil : wish
-      if stewardship.heldHomeMove != nil { return }
-    }
-    move(wish, now: now, into: &effects)
-  }
-
   /// After each turn: the set of voters may have changed.
   mutating func noteVoters(now: Now, into effects: inout NodeEffects) {
     stewardship.voterSet = shards.voterSetNumber
