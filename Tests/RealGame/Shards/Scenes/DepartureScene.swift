@@ -21,9 +21,9 @@ final class DepartureScene: ShardScene {
     "unitwarp": #"unitwarp 0, "geffen", 119, 59;"#,
     "areawarp": #"areawarp "prt_fild08", 169, 369, 171, 371, "geffen", 119, 59;"#,
     "warpparty": #"warpparty "geffen", 119, 59, getcharid(1);"#,
-    "go": #"atcommand "@go 2"; Zeny -= 100;"#,
-    "recall": #"atcommand "@load"; Zeny -= 100;"#,
-    "eject": #"maprespawnguildid "prt_fild08", 0, 2; Zeny -= 100;"#,
+    "go": #"atcommand "@go 2"; getitem \#(prize), 1;"#,
+    "recall": #"atcommand "@load"; getitem \#(prize), 1;"#,
+    "eject": #"maprespawnguildid "prt_fild08", 0, 2; getitem \#(prize), 1;"#,
     "twice": #"warp "payon", 179, 100; warp "geffen", 119, 59;"#,
     "back": #"warp "payon", 179, 100; warp "prontera", 156, 180;"#,
   ]
