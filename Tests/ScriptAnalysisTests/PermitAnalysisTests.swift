@@ -76,6 +76,11 @@ import WorldData
     #expect(try shards(code, .timer, "A::OnA") == "")
   }
 
+  @Test(arguments: [("points++;", "aa"), ("getitem 1,1;", "")])
+  func aHarmlessQueuedEventMayLeaveItsShardAsATimer(code: String, expected: String) throws {
+    #expect(try shards(#"doevent "A::OnA"; end; OnA: "# + code, .timer, "A::OnA") == expected)
+  }
+
   @Test(arguments: [
     ("initnpctimer; end; OnTimer1: end;", ""), ("initnpctimer 1; end; OnTimer1: end;", "aa bb cc"),
     ("attachnpctimer; end; OnTimer1: getitem 1,1;", "aa"),

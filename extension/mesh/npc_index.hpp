@@ -64,7 +64,7 @@ class NpcIndex {
   static constexpr std::size_t longest_name = 50;
 
   void add_file(std::uint32_t file, std::string_view text) {
-    add_timer_labels(text);
+    for (const char* command : {"addtimer", "doevent"}) add_timer_labels(text, command);
     for (std::size_t start = skip_blanks(text, 0); start < text.size();) {
       std::size_t end = std::min(text.find('\n', start), text.size());
       const std::string_view line = text.substr(start, end - start);
@@ -102,7 +102,7 @@ class NpcIndex {
     return source != nullptr && source < &definition ? original_of(*source) : definition;
   }
 
-  /// Whether some `addtimer` statement names the event's label, or the start of it. rAthena also makes a timer of a
+  /// Whether some `addtimer` or `doevent` names the event's label, or the start of it. rAthena also makes a timer of a
   /// player event that has waited for another script; the bridge passes those only if they are harmless.
   bool is_timer_event(std::string_view event) const {
     const std::string label = lower_case(event.substr(after(event, "::", 0)));
@@ -129,8 +129,8 @@ class NpcIndex {
   }
 
   /// A label that the script completes at run time ends with `*`.
-  void add_timer_labels(std::string_view text) {
-    for (std::size_t at = after(text, "addtimer", 0); at < text.size(); at = after(text, "addtimer", at)) {
+  void add_timer_labels(std::string_view text, std::string_view command) {
+    for (std::size_t at = after(text, command, 0); at < text.size(); at = after(text, command, at)) {
       const std::string_view statement = text.substr(at, text.find_first_of(";\n", at) - at);
       const std::string_view rest = statement.substr(after(statement, "::", 0));
       const std::size_t end = rest.find('"');

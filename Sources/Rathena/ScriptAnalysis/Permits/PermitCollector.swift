@@ -269,11 +269,13 @@ private struct PermitCollector {
       events.append(Permit.generatedNPC + "::" + (value.cut(at: "::")?.after ?? NamePattern.anything))
     }
     switch row.name {
-    case "doevent", "bindatcmd": break
-    case "addtimer":
+    case "bindatcmd": break
+    case "addtimer", "doevent":
       let isHarmless =
         !handlers.isEmpty && !handlers.contains { Self.needsClassZero(acts(from: [$0.label], of: $0.npc)) }
-      for event in events { grant(.timer, event, isHarmless ? .all : scope) }
+      // The event of `doevent` waits for its script, and becomes a timer if that script warps.
+      let isQueued = row.name == "doevent"
+      for event in events where isHarmless || !isQueued { grant(.timer, event, isHarmless && !isQueued ? .all : scope) }
     default:
       for event in events { grant(.event, event, place) }
       // Without a player, the copy passes the event to the original, under any label of that place.

@@ -42,11 +42,9 @@ final class DepartureScene: ShardScene {
     }.joined() + """
       prt_fild08,\(portal.x),\(portal.y),0\twarp\tParityDeparture\t0,0,geffen,119,59
       -\tscript\tParityBacklog\t-1,{
-        // A volunteer may hand over only the labels of timers.
-        addtimer 1, "ParityBacklog::OnPrize";
         end;
       OnPrize:
-        getitem \(prize), 1;
+        backlog_points += 1;
         end;
       }
       """,
@@ -58,6 +56,7 @@ final class DepartureScene: ShardScene {
       "hire": #"getitem \#(prize), 1; mercenary_create 6017, 1800000; warp "geffen", 119, 59;"#,
       "perish": "unitkill getcharid(3);",
       "backlog": #"doevent "ParityBacklog::OnPrize"; doevent "ParityBacklog::OnPrize"; warp "geffen", 119, 59;"#,
+      "backlog_points": "return backlog_points;",
       "brood": "bpet;",
       // This also gives the owner what the pet already carries.
       "scavenge": "petloot 30; return getpetinfo(PETINFO_CLASS);",
@@ -227,9 +226,9 @@ final class DepartureScene: ShardScene {
       ShardRow("queued-events", "two events that wait for a script that warps") { cast in
         let ann = try cast.player("Ann", at: .prontera)
         try cast.arrive(ann, on: "geffen") { ann.say("@parity none backlog") }
-        try cast.stage.loop.wait(for: "both prizes", every: 0.1) { try ann.insist("count \(prize)") == "2" }
+        try cast.stage.loop.wait(for: "both events", every: 0.1) { try ann.insist("backlog_points") == "2" }
         try cast.pause()
-        return try ann.ask("count \(prize)") + " prizes"
+        return try ann.ask("backlog_points") + " points"
       },
     ]
   }
