@@ -68,6 +68,7 @@ final class HomeFaultRun {
     }
     game.test("stalled-door", expecting: [.doorStalled], stallLoginDoor)
     if game.wants("rejected") { RejectedSaveTests(game: game).play(.trigger) }
+    // A move ends both servers and the bridge's link at once, so their order decides who reports a lost link.
     game.test("refunded-mail", tolerating: KnownLine.lostLinks, RefundedMailTest(game: game, homes: homes).play)
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total
