@@ -256,6 +256,16 @@ private struct HostRig {
     #expect(successor.start() == [boss])
   }
 
+  @Test func aStoppingHostKeepsTheLastSavesOfAPausedStockServer() {
+    var rig = HostRig()
+    rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place]))
+    rig.handle(.held(HostRig.shard))
+    rig.say(Made.save(Made.player(1), value: 8))
+    #expect(rig.host.links.outbox.count == 0)
+    rig.handle(.ending)
+    #expect(rig.host.links.outbox.count == 1)
+  }
+
   @Test(.enabled(if: allocation_counter_works() == 1, "the sanitizer has malloc's place"), arguments: [true, false])
   func theCostOfASaveDoesNotGrowWithThePlayers(hasExtension: Bool) {
     func bytesAllocated(amongPlayers count: UInt32) -> UInt64 {

@@ -29,8 +29,11 @@ struct WaitingWrites {
   private var lastRequest: UInt64 = WaitingWrites.firstRequest
   private var outcomes: [Outcome] = []
 
-  /// Writes that wait for room, and barriers that wait for the replicas.
-  var count: Int { queues.values.reduce(0) { $0 + $1.requests.count } + unanswered.values.count { $0.barrier != nil } }
+  /// Writes that wait for room or for the replicas. A serving bridge writes all the time, so only its barriers count.
+  var count: Int {
+    queues.values.reduce(0) { $0 + $1.requests.count }
+      + unanswered.values.count { $0.shard != .bridge || $0.barrier != nil }
+  }
 
   mutating func forget(_ shard: ShardID) {
     queues[shard] = nil

@@ -188,7 +188,7 @@ package struct MapServerLinks {
   /// A standby speaks of nobody; who serves does so while its shard may act, and its log keeps up.
   private func mayPass(_ id: PlainConnectionID) -> Bool {
     guard entries[id]?.link.state == .serving, let shard = entries[id]?.link.reign.shard else { return true }
-    if isEnding, entries[id]?.hasExtension == true { return seats[shard] != nil }
+    if isEnding { return seats[shard] != nil }
     return seats[shard]?.mayAct ?? false && !outlet.isFull(shard)
   }
 
@@ -260,7 +260,7 @@ package struct MapServerLinks {
     }
   }
 
-  /// The map-servers are about to stop. The last batches of a paused shard are read now, and wait for its log instead.
+  /// The map-servers are about to stop. The last saves of a paused shard are read now, and wait for its log instead.
   mutating func end(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isEnding = true
     for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }

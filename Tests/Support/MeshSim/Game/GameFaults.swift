@@ -110,10 +110,6 @@ extension Simulation {
       if let part = mapServer(playing: shard) { signal(part, .terminate, game) }
     case .breakLinks(let host):
       game.ledger.unrest(until: time)
-      game.ledger.breaks[host] = time + Nanoseconds.seconds(3)
-      if machines[host].process?.isLeaving == true {
-        game.ledger.trouble(until: time + Nanoseconds.seconds(1), at: host)
-      }
       for other in machines.indices where other != host { apply(.breakStreams(host, other)) }
     case .thaw(let number): if let part = game.parts[number] { signal(part, .thaw, game) }
     case .killCharServer(let span):
@@ -129,7 +125,6 @@ extension Simulation {
       schedule(.restart(host), at: time + span)
     case .stopHost(let host, let span):
       game.ledger.unrest(until: time + span)
-      if let end = game.ledger.breaks[host], time < end { game.ledger.trouble(until: end, at: host) }
       apply(.leave(host))
       queue.insert(.whole(.game(.fault(.startHost(host)))), at: time + span)
     case .startHost(let host):

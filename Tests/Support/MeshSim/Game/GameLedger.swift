@@ -35,8 +35,6 @@ struct GameLedger {
   var longestFreeze: UInt64 = 0
   /// A frozen node passes on neither saves nor what its players have gained.
   var nodeFreezes: [Range<UInt64>] = []
-  /// By machine: until then it may have no link. One that is stopped then can leave its saves with nobody.
-  var breaks: [Int: UInt64] = [:]
   /// By machine.
   var troubles: [Int: UInt64] = [:]
 
