@@ -1,4 +1,5 @@
 import EventLoop
+import MeshLab
 import MeshNode
 import RathenaTree
 import Testing
@@ -14,18 +15,20 @@ extension ShellTests {
       let endpoint = try plainServer.listen(on: .loopback(port: 0), for: .mapDoor, limit: 1)
       var port = StockMapPort(endpoint, limit: 8)
       func answers() -> Bool { Reachability.failure(host: "127.0.0.1", port: endpoint.port) == nil }
+      // A child that another test is starting shares all sockets until its program runs.
+      func closes() -> Bool { LabClock.wait(upTo: 10) { !answers() } }
 
       let failures = (1...2).map { port.keep(isServed: true, at: $0, sockets) }
       #expect(failures[0]?.contains("plain map-server") == true && failures[1] == nil)
       plainServer.closeAll()
-      #expect(!answers())
+      #expect(closes())
       let steps: [(isServed: Bool, at: UInt64, answers: Bool)] = [
         (true, 3, true), (false, 3 + StockMapPort.grace, true), (false, 4 + StockMapPort.grace, false),
         (true, 5 + StockMapPort.grace, true),
       ]
       for step in steps {
         let failure = port.keep(isServed: step.isServed, at: step.at, sockets)
-        #expect(failure == nil && answers() == step.answers, "\(step)")
+        #expect(failure == nil && (step.answers ? answers() : closes()), "\(step)")
       }
     }
 
