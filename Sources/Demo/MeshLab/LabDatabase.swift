@@ -44,6 +44,7 @@ package final class LabDatabase {
   }
 
   package func start() throws(LabError) {
+    // Linux can share CPU time by session. In the caller's, the database would compete with each client's thread.
     process = try LabProcess(
       name: "mariadbd", executable: LabDatabase.server,
       arguments: LabDatabase.options(in: folder) + [
@@ -51,7 +52,7 @@ package final class LabDatabase {
         "--init-file=\(folder)/start.sql", "--performance-schema=off", "--skip-name-resolve",
         // A killed server keeps its commits, as with the default, but none waits for the disk.
         "--innodb-flush-log-at-trx-commit=2",
-      ], logPath: folder + "/server.log")
+      ], logPath: folder + "/server.log", hasOwnSession: true)
     guard LabClock.wait(upTo: 30, for: { (try? rows("SELECT 1")) != nil }) else {
       throw LabError("the database does not answer: \(process?.logTail() ?? "")")
     }

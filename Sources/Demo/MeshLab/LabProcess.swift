@@ -20,7 +20,8 @@ package final class LabProcess {
   /// Starts `executable` with `arguments`; standard output and error are appended to `logPath`, or errors to a file of
   /// their own.
   package init(
-    name: String, executable: String, arguments: [String], logPath: String, errorPath: String? = nil
+    name: String, executable: String, arguments: [String], logPath: String, errorPath: String? = nil,
+    hasOwnSession: Bool = false
   ) throws(LabError) {
     self.name = name
     self.logPath = logPath
@@ -30,6 +31,7 @@ package final class LabProcess {
     defer { if errors != log { close(errors) } }
     var launch = Launch([executable] + arguments)
     (launch.output, launch.errors) = (.descriptor(log), .descriptor(errors))
+    if hasOwnSession { launch.group = .session }
     identifier = try LabTraces.all.withLock { found throws(LabError) in
       do throws(Launch.Failure) {
         let child = try launch.start()
