@@ -16,7 +16,8 @@ struct RunCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(commandName: "run", abstract: "Run the suites.")
 
   @OptionGroup var options: RunOptions
-  @Option(help: "The most suites that run at the same time.") var jobs: Int = 8
+  @Option(help: "The most suites that run at the same time.")
+  var jobs: Int = min(8, sysconf(Int32(_SC_NPROCESSORS_ONLN)) + 1)
   @Option(help: "The folder for each suite's output.") var logs: String
 
   func validate() throws {
