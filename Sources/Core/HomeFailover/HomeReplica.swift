@@ -16,7 +16,8 @@ package struct HomeReplica {
   private static let retryPause: UInt64 = 1_000
 
   private enum Mode {
-    case down, missing, broken, unsealed, sealing
+    case down, missing, broken, unsealed
+    case sealing(since: UInt64)
     case sealed(SealedLog)
     /// `goal`: an owner catches up to there. `applied` is nil until replication has started.
     case following(Promise, goal: LogPosition?, applied: LogPosition?)
@@ -208,7 +209,7 @@ package struct HomeReplica {
     default: break
     }
     if case .unsealed = mode {
-      mode = .sealing
+      mode = .sealing(since: now)
       effects.append(.seal)
     }
     guard now >= retryAt, !isCloning, let promise else { return }
@@ -227,6 +228,8 @@ package struct HomeReplica {
       else { return }
       return handOver(to: next, now, &effects)
     case .promoting: return
+    // After a long catch-up, the wait for the first votes is over.
+    case .sealing(let since) where now - since < HomeReplica.lastVoteWait: return
     case .following(_, let goal?, _):
       // The source may be gone.
       let hasSource = others.contains {
