@@ -74,6 +74,7 @@ struct ScreensTests {
     }
     #expect("a\u{1b}[2J\nb\u{202e}c".printable() == "a\\x1b[2J\\xab\\x202ec")
     #expect("abcdef".printable(limit: 3) == "abc…")
+    #expect("a\u{7f}bc".printable(limit: 6) == "a\\x7fb…")
   }
 
   @Test func onTheTerminalLinesFit() {

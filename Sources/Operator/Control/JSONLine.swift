@@ -45,16 +45,18 @@ extension String {
     var result = ""
     var count = 0
     for scalar in unicodeScalars {
-      guard count < limit else { return result + "…" }
-      count += 1
       let isControl = scalar.value < 0x20 || (0x7f...0x9f).contains(scalar.value)
       // Bidirectional overrides reorder what a person reads.
       let isOverride = (0x202a...0x202e).contains(scalar.value) || (0x2066...0x2069).contains(scalar.value)
       if isControl || isOverride {
-        result += "\\x" + String(scalar.value, radix: 16)
+        let escape = "\\x" + String(scalar.value, radix: 16)
+        result += escape
+        count += escape.count
       } else {
         result.unicodeScalars.append(scalar)
+        count += 1
       }
+      guard count <= limit else { return String(result.unicodeScalars.prefix(max(0, limit))) + "…" }
     }
     return result
   }
