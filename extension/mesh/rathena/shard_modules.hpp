@@ -14,7 +14,6 @@
 #include "players/name_requests.hpp"
 #include "players/party_roster.hpp"
 #include "players/player_lists.hpp"
-#include "players/postponed_travel.hpp"
 #include "players/presence.hpp"
 #include "players/private_airship.hpp"
 #include "players/recall_skills.hpp"
@@ -31,8 +30,6 @@ inline void add_shard_modules(std::vector<std::unique_ptr<Module>>& modules, Pla
   modules.push_back(std::make_unique<RemoteMaps>());
   modules.push_back(std::make_unique<DatabasesWithMaps>());
   modules.push_back(std::make_unique<Presence>());
-  // A command that follows a warp must replace it before it crosses.
-  modules.push_back(std::make_unique<PostponedTravel>());
   modules.push_back(std::make_unique<Departures>());
   modules.push_back(std::make_unique<ScriptWarps>());
   modules.push_back(std::make_unique<GroupWarps>());

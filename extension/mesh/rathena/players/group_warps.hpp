@@ -17,6 +17,7 @@ class GroupWarps : public Module {
     wrap("mapwarp", &on_map);
     wrap("maprespawnguildid", &in_castle);
     wrap("instance_destroy", &in_instance);
+    wrap_script_command("warpwaitingpc", &from_waiting_room);
   }
 
  private:
@@ -67,6 +68,29 @@ class GroupWarps : public Module {
       }
       return original(st);
     });
+  }
+
+  /// rAthena takes the room's first player in each round, so hiding that player would stop the others.
+  static int32 from_waiting_room(ScriptCommand original, script_state* st) {
+    const npc_data* npc = map_id2nd(st->oid);
+    const chat_data* room = npc != nullptr ? map_id2cd(npc->chat_id) : nullptr;
+    const Target named = target_at(st, 2);
+    const bool is_return = named.map == "SavePoint";
+    if (room == nullptr || (!is_return && remote_map_index(named.map) == 0)) return original(st);
+    constexpr int32 count_bits = 0x7f;
+    const int32 wanted = script_hasdata(st, 5) ? script_getnum(st, 5) : room->trigger & count_bits;
+    const auto fee = static_cast<int32>(room->zeny);
+    int32 sent = 0;
+    while (sent < wanted && room->users > 0) {
+      map_session_data& first = *room->usersd[0];
+      if (first.status.zeny < fee || (is_return && map_getmapflag(block(first).m, MF_NOTELEPORT))) break;
+      if (fee > 0) pc_payzeny(&first, fee, LOG_TYPE_NPC, {});
+      mapreg_setreg(reference_uid(add_str("$@warpwaitingpc"), sent++), block(first).id);
+      const Target target = is_return ? save_point(first) : named;
+      move_player(first, target.map, target.x, target.y, is_return ? CLR_TELEPORT : CLR_OUTSIGHT);
+    }
+    mapreg_setreg(add_str("$@warpwaitingpcnum"), sent);
+    return SCRIPT_CMD_SUCCESS;
   }
 
   static bool stands_on(const map_session_data& sd, const char* map) {

@@ -46,7 +46,7 @@ inline map_session_data* addressee_of(const RelayMessage& message) {
   return map_charid2sd(message.target_id());
 }
 
-/// A proxy is on no map and has no items, so it must never be warped, saved or given to a script.
+/// A proxy is on no map and has no items, so it must never cross, be saved or be given to a script.
 class ProxyPlayer {
  public:
   explicit ProxyPlayer(const RemotePlayer& player) : sd_(new (calloc(1, sizeof(map_session_data))) map_session_data()) {

@@ -3,6 +3,7 @@
 
 #include "departures.hpp"
 #include "proxy_player.hpp"
+#include "warp_trial.hpp"
 
 namespace mesh {
 
@@ -19,6 +20,8 @@ class TravelCommands : public Module {
     // The name depends on rAthena's version.
     for (const char* name : {"mapmove", "warp"}) wrap_at_command(name, &warp);
     wrap_at_command("jumpto", &jump_to);
+    wrap_travel("go", 0, 247);
+    wrap_travel("load", 7, 249);
     for (const char* name : {"where", "changegm"}) wrap_at_command(name, &with_proxy);
   }
 
@@ -45,6 +48,21 @@ class TravelCommands : public Module {
     if (!move_player(*sd, destination, x, y)) return answer(1, -1);
     Departures::ask_for_free_cell(*sd);
     return answer(0, 0);
+  }
+
+  /// rAthena would end the running script of the player, so the rest of it would neither charge nor pay.
+  /// `success` and `refusal` are numbers of messages.
+  static void wrap_travel(const char* name, int32 success, int32 refusal) {
+    wrap_at_command(name, [=](AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
+      const auto to = Departures::busy_players().count(sd) > 0 ? try_warp(original, *sd, command, text) : std::nullopt;
+      if (!to) return original(fd, sd, command, text);
+      const std::string destination = mapindex_id2name(to->map);
+      const bool is_barred =
+          RemoteMaps::rules_of(destination).forbids_warp_to && !pc_has_permission(sd, PC_PERM_WARP_ANYWHERE);
+      if (!is_barred && !move_player(*sd, destination, to->x, to->y)) return original(fd, sd, command, text);
+      clif_displaymessage(fd, msg_txt(sd, is_barred ? refusal : success));
+      return is_barred ? -1 : 0;
+    });
   }
 
   static int32 jump_to(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
