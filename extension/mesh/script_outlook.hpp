@@ -128,6 +128,9 @@ class Outlook {
     stops = 256,
     reaches_goal = 512,
     draws = 1024,
+    /// May give its player items, zeny, points or experience.
+    pays = 2048,
+    talks = 4096,
   };
 
   static constexpr const char* drawing_commands[] = {"rand", "groupranditem", "getrandmobid"};
@@ -205,7 +208,19 @@ class Outlook {
     return is(step, {"goto", "callsub"}) || (step.command == "jump_zero" && !is_always_true);
   }
 
+  static bool is_payment(const Step& step) {
+    if (is(step, {"set", "setr"}) && !step.names.empty()) {
+      const std::string& target = step.names.front();
+      return target == "zeny" || target == "#cashpoints" || target == "#kafrapoints";
+    }
+    return is(step, {"getitem", "getitem2", "getitem3", "getitem4", "getnameditem", "getgroupitem", "getrandgroupitem",
+                     "getexp", "getexp2", "mail", "makepet"}) ||
+           begins_with(step.command, "getitembound") || begins_with(step.command, "rentitem");
+  }
+
   void note(const Step& step) {
+    if (is_payment(step)) traits |= pays;
+    if (is(step, {"mes", "menu", "select", "prompt", "input"})) traits |= talks;
     for (const std::string& name : step.names) {
       used.insert(name);
       if (is_shared_variable(name)) traits |= shares_state;

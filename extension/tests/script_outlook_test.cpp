@@ -64,6 +64,14 @@ TEST(a_draw_inside_a_statement_precedes_its_write) {
   CHECK(outlook(source, 7).has(Outlook::writes) && !outlook(source, 7).has(Outlook::draws));
 }
 
+TEST(an_outlook_tells_payments_from_questions_about_them) {
+  for (const char* source : {"getitem ( 501 1 )", "rentitem2 ( 501 )", "set ( Zeny 5 )", "setr ( #CASHPOINTS 5 )"}) {
+    CHECK(outlook(source).has(Outlook::pays) && !outlook(source).has(Outlook::talks));
+  }
+  const Outlook greeting = outlook("set ( .@z Zeny ) mes ( getitemname ( 501 ) )");
+  CHECK(greeting.has(Outlook::talks) && !greeting.has(Outlook::pays));
+}
+
 TEST(an_outlook_follows_jumps_and_calls) {
   CHECK(!outlook("query_sql ( .@q$ ) mes ( )", 4).has(Outlook::queries));
   for (const std::string jump : {"goto ( >0 )", "callsub ( >0 )", "jump_zero ( .@a >0 )", "jump_zero ( 1 .@a + >0 )"}) {

@@ -41,10 +41,22 @@ final class DepartureScene: ShardScene {
       """
     }.joined() + """
       prt_fild08,\(portal.x),\(portal.y),0\twarp\tParityDeparture\t0,0,geffen,119,59
+      prt_fild08,166,370,4\tscript\tParityFerry\t4_F_KAFRA1,{
+        end;
+      OnOpen:
+        waitingroom "Ferry", 5, "ParityFerry::OnFull", 4, 120;
+      OnFull:
+        end;
+      OnBoard:
+        warpwaitingpc "geffen", 119, 59;
+        getitem \(prize), $@warpwaitingpcnum + ($@warpwaitingpc[0] == getcharid(3));
+        delwaitingroom;
+        end;
+      }
       -\tscript\tParityBacklog\t-1,{
         end;
       OnPrize:
-        backlog_points += 1;
+        getitem \(prize), 1;
         end;
       }
       """,
@@ -56,7 +68,10 @@ final class DepartureScene: ShardScene {
       "hire": #"getitem \#(prize), 1; mercenary_create 6017, 1800000; warp "geffen", 119, 59;"#,
       "perish": "unitkill getcharid(3);",
       "backlog": #"doevent "ParityBacklog::OnPrize"; doevent "ParityBacklog::OnPrize"; warp "geffen", 119, 59;"#,
-      "backlog_points": "return backlog_points;",
+      "errand": #"atcommand "@go 2"; errand$ = strcharinfo(3);"#,
+      "ferry": #"donpcevent "ParityFerry::OnOpen";"#,
+      "embark": #"doevent "ParityFerry::OnBoard";"#,
+      "errand_map": "return errand$;",
       "brood": "bpet;",
       // This also gives the owner what the pet already carries.
       "scavenge": "petloot 30; return getpetinfo(PETINFO_CLASS);",
@@ -226,9 +241,22 @@ final class DepartureScene: ShardScene {
       ShardRow("queued-events", "two events that wait for a script that warps") { cast in
         let ann = try cast.player("Ann", at: .prontera)
         try cast.arrive(ann, on: "geffen") { ann.say("@parity none backlog") }
-        try cast.stage.loop.wait(for: "both events", every: 0.1) { try ann.insist("backlog_points") == "2" }
+        try cast.stage.loop.wait(for: "both events", every: 0.1) { try ann.insist("count \(prize)") == "2" }
         try cast.pause()
-        return try ann.ask("backlog_points") + " points"
+        return try ann.ask("count \(prize)") + " prizes"
+      },
+      ShardRow("after-go", "the map that a script sees after `@go`") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        try cast.arrive(ann, on: "geffen") { ann.say("@parity none errand") }
+        return try ann.insist("errand_map") + " at " + ann.ask("place")
+      },
+      ShardRow("waiting-room", "the rest of a script whose player leaves by `warpwaitingpc`") { cast in
+        let ann = try DepartureScene.traveller(cast)
+        try ann.ask("ferry")
+        let room = try ann.receive(0x00d7) { $0.text(after: "Ferry") != nil }
+        try ann.request(GamePacket(0x00d9, .u32(room.u32(at: 8)), .text("", size: 8)), answer: 0x00db)
+        try cast.arrive(ann, on: "geffen") { ann.say("@parity none embark") }
+        return try ann.insist("belongings") + " at " + ann.ask("place")
       },
     ]
   }

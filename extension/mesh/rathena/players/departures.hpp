@@ -5,6 +5,7 @@
 
 #include "../../paid_requests.hpp"
 #include "remote_maps.hpp"
+#include "../sql/outlooks.hpp"
 #include "../sql/suspended_runs.hpp"
 
 namespace mesh {
@@ -219,6 +220,20 @@ class Departures : public Module {
     clif_changemap(either(sd), block(sd).m, block(sd).x, block(sd).y);
   }
 
+  /// False if an event would open a dialogue, which the crossing would end.
+  static bool has_queued_reward(const map_session_data& sd) {
+    // The first event of the queue has become a timer of this length.
+    constexpr t_tick queue_delay = 100;
+    unsigned traits = 0;
+    for (const char* event : sd.eventqueue) traits |= outlooks.traits_of_event(event);
+    for (const int32 id : sd.eventtimer) {
+      const TimerData* timer = get_timer(id);
+      if (timer == nullptr || timer->data == 0 || timer->tick > gettick() + queue_delay) continue;
+      traits |= outlooks.traits_of_event(reinterpret_cast<const char*>(timer->data));
+    }
+    return (traits & (Outlook::pays | Outlook::writes)) != 0 && (traits & Outlook::talks) == 0;
+  }
+
   static void advance(std::uint32_t account) {
     map_session_data* sd = map_id2sd(static_cast<int32>(account));
     if (sd == nullptr) return void(warps_.erase(account));
@@ -229,10 +244,13 @@ class Departures : public Module {
     uint32 address = 0;
     uint16 port = 0;
     const bool is_reachable = map_mapname2ipport(warp.to.map, &address, &port) == 0;
-    if ((awaits_answer(*sd) || !is_reachable) && gettick() - warp.ordered_at < deadline) return;
-    warps_.erase(account);
+    const bool may_wait = gettick() - warp.ordered_at < deadline;
+    if (may_wait && (awaits_answer(*sd) || !is_reachable)) return;
     // A warp ends any dialogue.
     if (sd->npc_id != 0) npc_event_dequeue(sd);
+    // No other host takes such an event from a volunteer.
+    if (may_wait && relay.trust_class() != 0 && has_queued_reward(*sd)) return;
+    warps_.erase(account);
     if (!is_reachable) return turn_back(*sd, warp);
     // A ban that began after the warp applies at the destination.
     sd->sc.cant.warp = 0;

@@ -92,6 +92,12 @@ class Outlooks {
     return next == code.end() || next->command == "end";
   }
 
+  /// None for an event that this shard does not have.
+  unsigned traits_of_event(const std::string& event) {
+    const Outlook* outlook = of_event(event);
+    return outlook != nullptr ? outlook->traits : 0;
+  }
+
   /// Whether an event of this shard, or one that it names, may write to the database.
   bool event_writes(const std::string& first) {
     std::vector<std::string> events{first};
