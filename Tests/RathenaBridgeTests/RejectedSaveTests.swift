@@ -215,6 +215,30 @@ extension Rig {
     #expect(rig.send(retrieval) == .passed)
   }
 
+  @Test(arguments: [true, false]) func boundItemsWaitForTheReportOnTheInventory(isWritten: Bool) {
+    var rig = stage()
+    rig.send(Made.saveStorage(player.key, table: 1, item: 501))
+    rig.send(player.save(final: true))
+    let retrieval = Made.frame(Command.returnBoundItems, [2: player.character, 6: player.account], u16: [10: 7])
+    rig.send(retrieval)
+    #expect(!rig.upstream.contains(retrieval))
+    rig.send(other.save())
+    let accepted = rig.work(until: retrieval) { $0.command == Command.saveStorage && !isWritten ? trigger : nil }
+    #expect(rig.upstream.contains(retrieval) == isWritten)
+    #expect((accepted + rig.work()).contains(other.save()))
+  }
+
+  @Test(arguments: [true, false]) func aStatusThatReplacesAnUnreportedOneFollowsAReload(isReplaced: Bool) {
+    var rig = stage()
+    rig.send(player.save())
+    rig.handle(.upstreamClosed)
+    if isReplaced { rig.send(player.save()) }
+    rig.forget()
+    rig.connect()
+    let order = [Command.characterOffline, Command.changeServer, Command.saveCharacter]
+    #expect(rig.commandsUp.filter(order.contains) == (isReplaced ? order : [Command.saveCharacter]))
+  }
+
   @Test func aPostponedLoadOutlastsAFullBacklog() {
     var rig = Rig.trustStage(class: 0) { ($0.checksSaves, $0.waitingLimit) = (true, 1_000) }
     for person in [player, other] { rig.login(person) }

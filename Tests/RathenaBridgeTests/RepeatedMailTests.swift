@@ -58,6 +58,23 @@ import Wire
     expectOutcome(of: .unreadable, nextBridge(mayCheckMail: false))
   }
 
+  @Test(arguments: [LinkRevision.homes, .keptSaves]) func theAuthorsReleaseCountsToo(revision: LinkRevision) {
+    var rig = BridgeRig { $0.admit(3, .host, class: 0, revision: revision) }
+    rig.handle(.storedMail([]))
+    let earlier = Made.reign(2, host: 3, epoch: 0)
+    let stored = mail.asFrame(.toCharServer) { PackedFrame($0).bytes }
+    stored?.withUnsafeBytes { rig.receive(.left(earlier, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
+    let counters = rig.bridge.multiplexer.counters
+    #expect((revision == .keptSaves ? counters.leftSavesPassed : counters.leftSavesRefused) == 1)
+  }
+
+  @Test func aRefundThatNobodyCanReceiveIsRecorded() {
+    var rig = nextBridge()
+    link(&rig, reading: .lacksIt)
+    rig.down(refund)
+    #expect(rig.journal.map(\.bytes) == [refund])
+  }
+
   @Test func anAttachmentThatTheBridgeReturnsIsRecorded() {
     var rig = Rig.stage(serving: 2)
     rig.login(player)

@@ -207,6 +207,14 @@ struct ResponseTests {
     #expect(rig.created(.zeny) == 70 && rig.findings.map(\.rule) == [.scriptMail] && !rig.isQuarantined)
   }
 
+  @Test("a mail that an earlier bridge may have delivered is not held for a release")
+  func repeatedMail() throws {
+    var rig = Rig(.quarantine)
+    rig.firewall.settings.rateResponse = .quarantine
+    #expect(try rig.send(mail(from: 0, to: 9, zeny: 70), mayBeRepeated: true) == .refund)
+    #expect(!rig.firewall.isAwaitingDisk)
+  }
+
   @Test("a copied unique item is found once both are saved with it, and leaves the copy's next save")
   func duplicate() throws {
     var (rig, owner, cheat) = (Rig(), Player(1), Player(2))

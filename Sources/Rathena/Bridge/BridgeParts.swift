@@ -46,8 +46,10 @@ struct BridgeParts {
   }
 
   /// Sends a frame to the char-server, or keeps it for later. `stream` is nil for a recovered save.
-  mutating func take(_ frame: Frame, stream: StreamID?, reign: Reign, _ step: inout Step) -> FrameRefusal? {
-    switch gate.inspect(frame, from: stream, in: reign, policy, backend.shards, &step) {
+  mutating func take(_ frame: Frame, stream: StreamID?, reign: Reign, mayBeRepeated: Bool = false, _ step: inout Step)
+    -> FrameRefusal?
+  {
+    switch gate.inspect(frame, from: stream, in: reign, mayBeRepeated: mayBeRepeated, policy, backend.shards, &step) {
     case .pass: return submit(frame, stream: stream, reign: reign, &step)
     case .replace(let bytes):
       return bytes.asFrame(.toCharServer) { submit($0, stream: stream, reign: reign, &step) } ?? .malformed

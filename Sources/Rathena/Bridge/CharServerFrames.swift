@@ -169,8 +169,7 @@ struct CharServerFrames {
     let isPostponed = SaveKeeping.postpones(load: frame, route, &parts, &step)
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
-    let request = parts.backend.upstream.requests.unrepeatable.request(answeredBy: frame)
-    parts.backend.upstream.requests.unrepeatable.end(by: frame)
+    let request = parts.backend.upstream.requests.unrepeatable.end(by: frame)
     parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
@@ -323,7 +322,12 @@ struct CharServerFrames {
     }
     // A map-server's request to load a companion has the same answer.
     if entry?.stream == nil, AnswerDelivery.takes(creation: frame, &parts, &step) { return }
-    if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: entry?.stream, &parts, &step) }
+    if AnswerDelivery.takes(frame, &parts, &step) { return }
+    let isRefund = kind == .mail && (try? frame.u32(at: 4)) == 0
+    if isRefund, let reign = entry?.reign, parts.backend.servers.linked(entry?.stream) == nil {
+      PaidRequests.record(unanswered: frame, of: reign, &step)
+    }
+    forward(frame, to: entry?.stream, &parts, &step)
   }
 
   /// 2afd and 2b27.

@@ -256,7 +256,8 @@ struct HostFrames {
     } catch {
       return .malformed
     }
-    return parts.take(frame, stream: sender.stream, reign: sender.reign, &step)
+    let mayBeRepeated = sender.stream == nil && !parts.backend.shards.isWitnessed(step.sequence, of: sender.reign)
+    return parts.take(frame, stream: sender.stream, reign: sender.reign, mayBeRepeated: mayBeRepeated, &step)
   }
 
   private mutating func carryOut(

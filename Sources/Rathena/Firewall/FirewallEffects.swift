@@ -55,15 +55,18 @@ package struct Origin: Sendable {
   let reign: Reign
   let isTrusted: Bool
   let isRelayed: Bool
+  let mayBeRepeated: Bool
 
   /// - Parameters:
   ///   - isTrusted: the frame comes from class 0, which is only observed.
   ///   - isRelayed: another untrusted host recovered the frame from the shard's log and could have forged it, so the frame
   ///     must not quarantine `reign.host`.
-  package init(_ reign: Reign, isTrusted: Bool, isRelayed: Bool = false) {
+  ///   - mayBeRepeated: an earlier bridge may have handled the frame.
+  package init(_ reign: Reign, isTrusted: Bool, isRelayed: Bool = false, mayBeRepeated: Bool = false) {
     self.reign = reign
     self.isTrusted = isTrusted
     self.isRelayed = isRelayed
+    self.mayBeRepeated = mayBeRepeated
   }
 
   var host: HostID { reign.host }

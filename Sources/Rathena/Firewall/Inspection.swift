@@ -145,6 +145,8 @@ struct Inspection {
 
   /// Holds the frame by itself.
   private mutating func holdFrame(for player: PlayerKey, by rule: FirewallFinding.Rule) -> FirewallVerdict {
+    // A release would deliver the mail without the bridge's check against the database.
+    if origin.mayBeRepeated, frame.command == Command.sendMail { return .refund }
     guard hasRoom() else { return .noRoom }
     var save = HeldSave(host: origin.host, rule: rule, player: player)
     save.frame = PackedStruct(frame.bytes)

@@ -5,7 +5,7 @@ package import Wire
 /// The char-links of this host's map-servers, and the saves that wait for the char-server. Each map-server speaks with a
 /// `HostLink`; what it has to say goes to the bridge.
 ///
-/// A frame goes out only while its shard may act. The bytes of a map-server whose shard is held wait here.
+/// A frame goes out only while its shard may act. The bytes of a map-server whose shard is held wait here, until `end`.
 package struct MapServerLinks {
   /// One map-server for each shard, and links of theirs that are just being replaced.
   package static let limit: Int = 1_024
@@ -261,6 +261,7 @@ package struct MapServerLinks {
   }
 
   /// The map-servers are about to stop. The last saves of a paused shard are read now, and wait for its log instead.
+  /// A stock map-server's frames also go to the bridge, which refuses those of a term that has ended.
   mutating func end(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isEnding = true
     for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }

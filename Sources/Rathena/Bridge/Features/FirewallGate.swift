@@ -26,11 +26,12 @@ struct FirewallGate {
 
   /// Nil for a malformed frame. `stream` is nil for a save that the shard's present owner has recovered.
   mutating func inspect(
-    _ frame: Frame, from stream: StreamID?, in reign: Reign, _ policy: Policy, _ shards: ShardTable, _ step: inout Step
+    _ frame: Frame, from stream: StreamID?, in reign: Reign, mayBeRepeated: Bool, _ policy: Policy,
+    _ shards: ShardTable, _ step: inout Step
   ) -> FirewallVerdict? {
     guard Firewall.inspects(frame.command) else { return .pass }
     let sender = stream == nil ? shards[reign.shard].owner?.host ?? reign.host : reign.host
-    let origin = FirewallGate.origin(reign, sender: sender, policy)
+    let origin = FirewallGate.origin(reign, sender: sender, mayBeRepeated: mayBeRepeated, policy)
     let verdict = try? firewall.inspect(frame, from: origin, now: step.now, into: &step.effects.firewall)
     if case .withhold = verdict, frame.command == Command.saveCharacter, let save = try? SaveFrame(frame), save.isFinal
     {
@@ -39,9 +40,11 @@ struct FirewallGate {
     return verdict
   }
 
-  private static func origin(_ reign: Reign, sender: HostID, _ policy: Policy) -> Origin {
+  private static func origin(_ reign: Reign, sender: HostID, mayBeRepeated: Bool = false, _ policy: Policy) -> Origin {
     let isRelayed = sender != reign.host && policy.isVolunteer(sender)
-    return Origin(reign, isTrusted: !isRelayed && !policy.isVolunteer(reign.host), isRelayed: isRelayed)
+    return Origin(
+      reign, isTrusted: !isRelayed && !policy.isVolunteer(reign.host), isRelayed: isRelayed,
+      mayBeRepeated: mayBeRepeated)
   }
 
   /// The field check has removed the value, so `inspect` will not see it.

@@ -54,11 +54,6 @@ struct GuildStorages {
     return isReachable && makeRoom(for: guild, &step) ? nil : "It cannot be reached now. Try again later."
   }
 
-  /// The database then has older contents, with items that members have taken out.
-  private func hasRejectedSave(_ guild: UInt32, _ backend: Backend) -> Bool {
-    backend.upstream.checks.isRejected(SaveTarget(Command.saveGuildStorage, of: guild))
-  }
-
   private func isTaken(_ guild: UInt32, _ backend: Backend) -> Bool {
     guard let holder = holders[guild], holder.state != .closed else { return false }
     // A shard that has left the world closes nothing any more.
@@ -87,7 +82,7 @@ struct GuildStorages {
     guard holders[guild]?.state == .asked(request.stream) else { return false }
     holders[guild]?.state = .closed
     // The last holder's request does not wait for the report on its save.
-    guard let answer, !hasRejectedSave(guild, backend) else { return false }
+    guard let answer, !backend.upstream.hasRejectedStorage(ofGuild: guild) else { return false }
     let server = request.stream.flatMap { backend.servers[$0] }
     // The answer for a disbanded guild names no guild.
     guard (try? answer.u32(at: 8)) == guild else {
@@ -160,7 +155,7 @@ struct GuildStorages {
     guard server != nil || returned[guild] != nil, backend.upstream.isReady, !backend.upstream.hasBacklog else {
       return
     }
-    guard !hasRejectedSave(guild, backend) else { return }
+    guard !backend.upstream.hasRejectedStorage(ofGuild: guild) else { return }
     let shard = server?.reign.shard ?? .bridge
     // As in `obstacle`.
     guard holders[guild]?.shard == shard || !backend.upstream.hasUnprovenStorage(ofGuild: guild) else {

@@ -36,7 +36,8 @@ struct UnrepeatableRequests {
 
   func request(answeredBy answer: Frame) -> Request? { index(of: answer).map { requests[$0] } }
 
-  mutating func end(by answer: Frame) { if let index = index(of: answer) { requests.remove(at: index) } }
+  @discardableResult
+  mutating func end(by answer: Frame) -> Request? { index(of: answer).map { requests.remove(at: $0) } }
 
   /// The char-server says nothing about a mail that has no attachment, for example.
   mutating func end(provenBy settled: UInt64) {

@@ -45,6 +45,14 @@ struct SavePreludes {
     if isPlaying { link.setOnline(player, &step) }
   }
 
+  /// For a save whose predecessor's report has been lost with a link.
+  static func reload(before frame: Frame, _ presence: Presence, on link: UpstreamLink, _ step: inout Step) {
+    guard frame.command == Command.saveCharacter, let save = try? SaveFrame(frame),
+      save.isFinal || presence.row(account: save.player.account)?.player == save.player
+    else { return }
+    reload(save.player, isPlaying: !save.isFinal, on: link, &step)
+  }
+
   static func answersReload(_ frame: Frame) -> Bool {
     frame.command == Command.changeServerAnswer && (try? frame.u32(at: 2)) == 0
   }

@@ -23,6 +23,13 @@ struct StoredMail {
 
   init(isReplicated: Bool) { (self.isReplicated, isChecked) = (isReplicated, isReplicated) }
 
+  /// Another bridge's link could still deliver the mail, and an older host leaves a refunded mail in the log.
+  /// Only a link shows a host's release, so an absent author counts as older while any linked host is.
+  static func mayCheck(mailOf author: HostID, from sender: MeshHost, _ mesh: any MeshView) -> Bool {
+    let authors = author == mesh.ownHost || mesh.isLinked(to: author) ? [author] : mesh.linkedHosts
+    return mesh.otherBridges.isEmpty && ([sender] + authors.map(mesh.host)).allSatisfy { $0.revision >= .keptSaves }
+  }
+
   mutating func noteRead(_ newestFirst: [MailStamp]?, at wall: UInt64) {
     (isChecked, stamps, readAt) = (true, newestFirst.map { Deque($0.reversed()) }, wall)
     recount()

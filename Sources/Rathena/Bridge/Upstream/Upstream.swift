@@ -79,8 +79,12 @@ struct Upstream {
 
   func hasUnprovenStorage(ofGuild guild: UInt32) -> Bool {
     let kind = SaveKind(guildStorage: guild)
-    return waiting.contains(kind) || sent.contains(kind)
-      || checks.isRejected(SaveTarget(Command.saveGuildStorage, of: guild))
+    return waiting.contains(kind) || sent.contains(kind) || hasRejectedStorage(ofGuild: guild)
+  }
+
+  /// The database then has older contents, with items that members have taken out.
+  func hasRejectedStorage(ofGuild guild: UInt32) -> Bool {
+    checks.isRejected(SaveTarget(Command.saveGuildStorage, of: guild))
   }
 
   /// Saves that wait in a round do not count, so the caller ends those rounds first.
@@ -226,7 +230,7 @@ struct Upstream {
     if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && VariableMark.mail.value(in: frame) != nil
     {
       step.counters.droppedUnneeded &+= 1
-    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, progress.newGuilds.proof(awaitedBy: frame) == nil {
+    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, proof(awaitedBy: frame) == nil {
       if stream == nil, couldDouble(frame, of: reign, wasSent: false, madeAt: step.now.wall, &step) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
@@ -280,6 +284,10 @@ struct Upstream {
         if mayRepeat, couldDouble(frame, of: entry.reign, wasSent: entry.proof != nil, madeAt: entry.at, &step) {
           return
         }
+        guard checks.unwrittenInventory(editedBy: frame) == nil else { return step.counters.count(.notHere) }
+        if entry.replacesSentSave, settings.checksSaves {
+          SavePreludes.reload(before: frame, presence, on: link, &step)
+        }
         pass(frame, stream: entry.stream, reigns: entry.reigns, shards: shards, &step)
         if frame.command == Command.saveCharacter { progress.pace.noteSave() }
         if let player = returnedPlayer(after: frame, presence: presence) { link.setOnline(player, &step) }
@@ -316,10 +324,21 @@ struct Upstream {
     return verdict != .missing
   }
 
-  /// Nil unless the backlog begins with the save of a new guild's founder.
+  /// Nil unless the backlog's first frame must wait for an answer.
   private func awaitedProof(_ dialect: LinkDialect) -> UInt64? {
-    guard !progress.newGuilds.isEmpty else { return nil }
-    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { progress.newGuilds.proof(awaitedBy: $0) }
+    guard !progress.newGuilds.isEmpty || beginsWithBoundItems else { return nil }
+    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { proof(awaitedBy: $0) }
+  }
+
+  private var beginsWithBoundItems: Bool {
+    waiting.first?.frame.bytes.withUnsafeBytes(Command.of) == Command.returnBoundItems
+  }
+
+  /// The save of a new guild's founder waits for the guild's id, and the removal of bound items for a save's report.
+  private func proof(awaitedBy frame: Frame) -> UInt64? {
+    // A report comes without a further request.
+    if let target = checks.unwrittenInventory(editedBy: frame), !checks.isRejected(target) { return requests.asked }
+    return progress.newGuilds.proof(awaitedBy: frame)
   }
 
   /// A question about a player is void once the player has left that map-server: the next one would get the answer.
@@ -422,7 +441,9 @@ struct Upstream {
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
     requests.endSettledQuestions()
     requests.unrepeatable.end(provenBy: requests.settled)
-    if progress.newGuilds.end(provenBy: requests.settled), hasBacklog { progress.needsFlush = true }
+    if progress.newGuilds.end(provenBy: requests.settled) && hasBacklog || beginsWithBoundItems {
+      progress.needsFlush = true
+    }
     if progress.pace.noteAnswers(through: requests.settled, at: step.time) { progress.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]

@@ -24,6 +24,8 @@ struct WaitingFrames {
     fileprivate let save: SaveKind?
     /// Nil for what has not been sent.
     var proof: Proof?
+    /// It has replaced a sent save, of which the database may have only a part.
+    fileprivate(set) var replacesSentSave: Bool = false
     /// Of those that it has replaced after they were sent: they are on their way all the same.
     fileprivate var replacedBytes = 0
     fileprivate var frameBytes: Int { frame.frameSize + replacedBytes }
@@ -122,6 +124,7 @@ struct WaitingFrames {
     if let old = entry.save.flatMap({ newest.removeValue(forKey: $0.replaced) }), let replaced = entries[old - popped] {
       entries[old - popped] = nil
       discount(replaced)
+      if replaced.proof != nil || replaced.replacesSentSave { entry.replacesSentSave = true }
       if entry.proof != nil { entry.replacedBytes = replaced.frameBytes }
       // Whoever made that one is through with it when the char-server has this one.
       for reign in replaced.reigns where !entry.reigns.contains(reign) { entry.reigns.append(reign) }
