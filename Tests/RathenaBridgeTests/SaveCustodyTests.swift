@@ -374,6 +374,31 @@ import Wire
     #expect(!next.multiplexer.hasKeptSaves && !next.upstream.contains(save))
   }
 
+  @Test func aNewEntrySupersedesAVolunteersKeptSaveAtOnce() {
+    var next = lostStay(volunteers: true)
+    next.up(StreamID(2), Rig.reign(2), Made.users([]))
+    next.handle(.chosen(player, Made.map("map2")))
+    next.handle(.door(door, .enter(Made.doorPlayer(1))))
+    next.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    #expect(next.multiplexer.hasKeptSaves)
+    next.down(Made.authAccepted(player, size: CharStatus.usualSize))
+    #expect(next.row(player)?.state == .playing && !next.multiplexer.hasKeptSaves)
+  }
+
+  @Test func aCrossingThatIsAnsweredDuringAMoveNeedsNoDecision() {
+    var rig = Rig.stage(serving: 2)
+    rig.handle(.door(door, .holds(Made.doorPlayer(1))))
+    rig.enter(player, at: 1)
+    let crossing = Made.changeServer(player, map: "map2", address: Made.door(2))
+    for frame in [Made.save(player), crossing] { rig.up(one, Rig.reign(1), frame) }
+    rig.ownersCatchUp = false
+    rig.handle(.owner(Rig.reign(1).shard, Made.reign(1, host: 9, epoch: 2)))
+    rig.down(Made.changeAnswer(crossing))
+    var next = nextBridge(after: rig)
+    Made.save(player).withUnsafeBytes { next.handle(.leftSave($0, Rig.reign(1), sequence: 4)) }
+    #expect(next.journal.count == 1 && !next.multiplexer.hasKeptSaves)
+  }
+
   @Test func aSaveFromBeforeALogoutNeedsNoDecision() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)

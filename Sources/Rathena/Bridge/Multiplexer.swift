@@ -37,7 +37,9 @@ package struct Multiplexer {
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
     parts.gate.advance(&parts.sessions, &parts.backend, &step)
-    if step.wakesDoors || step.wakesMapServers { SaveDecisions.dropSuperseded(&parts, &step) }
+    if step.wakesDoors || step.wakesMapServers || step.effects.presence.count > changedRows {
+      SaveDecisions.dropSuperseded(&parts, &step)
+    }
     if step.wakesMapServers {
       settleMapServers(&step)
       SaveKeeping.resumeLoads(&parts, &step)
@@ -209,6 +211,8 @@ package struct Multiplexer {
   private mutating func setOwner(of shard: ShardID, to reign: Reign?, _ step: inout Step) {
     step.wakesDoors = true
     let old = owner(of: shard)
+    // A crossing can be answered before the next owner has caught up, and the mark stands still until then.
+    if isActive, old != reign { parts.sessions.unjudged.advanceMark(of: shard, in: parts.backend.shards, &step) }
     guard parts.backend.shards.setOwner(of: shard, to: reign) else { return }
     if old?.host != reign?.host { parts.policy.ownerChanged(of: shard) }
     parts.backend.servers.followOwners(in: parts.backend.shards)
