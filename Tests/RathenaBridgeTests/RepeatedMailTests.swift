@@ -62,7 +62,7 @@ import Wire
     var rig = BridgeRig { $0.admit(3, .host, class: 0, revision: revision) }
     rig.handle(.storedMail([]))
     let earlier = Made.reign(2, host: 3, epoch: 0)
-    let stored = mail.asFrame(.toCharServer) { PackedFrame($0).bytes }
+    let stored = mail.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
     stored?.withUnsafeBytes { rig.receive(.left(earlier, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
     let counters = rig.bridge.multiplexer.counters
     #expect((revision == .keptSaves ? counters.leftSavesPassed : counters.leftSavesRefused) == 1)

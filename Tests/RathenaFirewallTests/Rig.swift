@@ -175,7 +175,9 @@ struct Rig {
   }
 
   @discardableResult
-  mutating func send(_ bytes: [UInt8], from host: HostID = Rig.host, mayBeRepeated: Bool = false) throws -> FirewallVerdict {
+  mutating func send(_ bytes: [UInt8], from host: HostID = Rig.host, mayBeRepeated: Bool = false) throws
+    -> FirewallVerdict
+  {
     let origin = Origin(Rig.reign(host), isTrusted: isTrusted, isRelayed: isRelayed, mayBeRepeated: mayBeRepeated)
     return try bytes.withFrame(.toCharServer) { try firewall.inspect($0, from: origin, now: now, into: &effects) }
   }
