@@ -100,9 +100,11 @@ import Wire
   /// 85: all replicas of `@bridge` end before their disks have an entry. 6026: a host stops while its shards are paused.
   /// 60078: the bridge stops before it has heard of the end of its map-servers. 60392: a map-server with players makes a new link.
   /// 61043: a host stops while it has no link to the next owner of its shards.
+  /// 61818: a player crosses into an emptied shard whose move waits for a link.
   @Test(
-    arguments: [(.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392), (.breaks, 61_043)]
-      as [(GameSoak.Kind, UInt64)])
+    arguments: [
+      (.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392), (.breaks, 61_043), (.breaks, 61_818),
+    ] as [(GameSoak.Kind, UInt64)])
   func rareRacesPassAllChecks(kind: GameSoak.Kind, seed: UInt64) {
     let result = GameSoak.run(seed: seed, kind: kind)
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")

@@ -498,7 +498,10 @@ package struct Bridge {
     for order in moves.advance(multiplexer, at: mesh.now.monotonic) {
       switch order {
       case .leave(let reign): doors.tell(.leave(reign, atOnce: false), &effects)
-      case .empty(let reign): effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
+      case .empty(let reign):
+        effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
+        // The move can take seconds, and a player who entered meanwhile could not be saved after it.
+        if !multiplexer.isMapServerGone(reign.shard) { run(.ending(reign), mesh, &effects) }
       case .stop(let reign):
         effects.send(.stop(reign.shard, reign.epoch), to: reign.host)
         evacuate(reign, mesh, &effects)
