@@ -31,10 +31,16 @@ struct Election {
       votes.count >= 2 || votes.count + emptyHosts == HomeReplica.hostCount || bugs.breaks(.electsAlone)
       || bugs.breaks(.emptyHostVotes) && emptyHosts > 0
     let own = votes.first { $0.host == owner }?.log
+    let canServe = reports[owner]?.canServe == true
+    // The primary of the latest term has every confirmed write, also after a crash.
+    if let own, !own.isExact, isQuorum, canServe, reports.values.count(where: \.canServe) == 1,
+      votes.allSatisfy({ $0.host == owner || $0.log.isExact && $0.log.position.lastTerm <= own.position.lastTerm })
+    {
+      return .promote(own)
+    }
     // A crashed primary would make both others clone.
     if votes.count(where: \.log.isExact) >= 2 { votes.removeAll { !$0.log.isExact } }
     guard isQuorum, let best = votes.max(by: isWorse) else { return .undecided }
-    let canServe = reports[owner]?.canServe == true
     if let own, canServe {
       if best.host == owner || bugs.breaks(.ignoresLongerLog) { return .promote(own) }
       if own.isExact, best.log.isExact, own.position.isPrefix(of: best.log.position), !cannotCatchUp {

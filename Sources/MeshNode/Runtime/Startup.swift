@@ -3,6 +3,7 @@ package import Control
 import EventLoop
 import Glibc
 import Gossip
+import HomeHost
 import KeyStore
 import Logging
 import NodeCore
@@ -48,6 +49,8 @@ package enum Startup {
     try Hardened.process(log)
     let lock = try DataLock(folder: settings.node.dataDirectory)
     defer { lock.release() }
+    try HomeChange(HomeFolder(dataFolder: settings.node.dataDirectory)).recoverBeforeStart(
+      options: NodeSetup.options(directory: options.folder, configuration: options.configuration, options.assignments))
     let database = try PrivateDatabase(settings, log: log)
     defer { database?.stop() }
     var parts = try assemble(settings, options)

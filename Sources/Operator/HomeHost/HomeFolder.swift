@@ -9,6 +9,7 @@ import Wire
 /// ```
 /// data/home/          0700
 ///   charter           offered: the next one, while `mesh-ctl home enable` hands it out
+///   change/           while `home enable` or `home undo` is under way (`HomeChange`)
 ///   promise           the newest term that this host has voted in
 ///   database/         MariaDB's files; incoming/ is a clone under way, and previous/ the files that the last one replaced
 ///   admin.cnf         the operator's account, at the port that leads to the primary
@@ -60,6 +61,17 @@ package struct HomeFolder: Sendable {
   }
 
   package func store(_ promise: Promise) throws(Fault) { try PrivateFile.replace(promiseFile, with: promise.bytes) }
+
+  /// Of the tables' files, in bytes.
+  package func databaseSize() throws(Fault) -> UInt64 {
+    try FolderWalk.names(in: path + "/database").reduce(0) { total, name in
+      let schema = "\(path)/database/\(name)"
+      return ((try? FolderWalk.names(in: schema)) ?? []).reduce(total) { total, file in
+        var status = stat()
+        return total + (stat("\(schema)/\(file)", &status) == 0 ? UInt64(status.st_size) : 0)
+      }
+    }
+  }
 
   /// Makes this host one without a database and a promise. The database's files stay as `previous`.
   package func setDatabaseAside() throws(Fault) {

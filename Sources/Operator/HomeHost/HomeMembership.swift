@@ -27,8 +27,24 @@ package enum HomeMembership {
     }
   }
 
+  /// Stores a charter on a host that is no home host yet, or returns the obstacle. It blocks.
+  ///
+  /// A database of another charter lacks what other hosts have confirmed since, so it must not vote.
+  package static func accept(_ charter: HomeCharter, into folder: HomeFolder) -> String? {
+    guard (try? folder.charter())?.stamp != charter.stamp else { return nil }
+    if let obstacle = charDoorObstacle(port: charter.charPort) { return obstacle }
+    do throws(Fault) {
+      close(folder.lock())
+      try folder.setDatabaseAside()
+      try folder.store(charter)
+      return nil
+    } catch {
+      return "reports: " + error.sentence
+    }
+  }
+
   /// Why this host's char door could not listen.
-  package static func charDoorObstacle(port: UInt16) -> String? {
+  private static func charDoorObstacle(port: UInt16) -> String? {
     guard let address = ThisMachine.outgoingAddress()?.addressText else { return "has no IPv4 address" }
     let isTaken = [address, "127.0.0.1"].contains { Reachability.failure(host: $0, port: port) == nil }
     return isTaken ? "has another program on the char-server's port \(port)" : nil
@@ -42,12 +58,6 @@ package enum HomeMembership {
     guard let address = settings.bridge.charDoor?.host ?? ThisMachine.outgoingAddress()?.addressText else {
       throw Fault(.failoverBlocked, ["reason": "this machine has no IPv4 address"])
     }
-    if try folder.charter()?.database != charter.database {
-      guard !settings.home.isEnabled else {
-        throw Fault(.failoverBlocked, ["reason": "this host still has another game's failover"])
-      }
-      try folder.setDatabaseAside()
-    }
     try PrivateFile.replace(folder.linkPasswordFile, with: Array((charter.linkPassword + "\n").utf8))
     var file = file
     for key in sharedSettings(settings) { file.remove(String(key.prefix { $0 != "=" })) }
@@ -60,13 +70,12 @@ package enum HomeMembership {
     try file.write()
   }
 
-  /// The database's files stay.
+  /// The charter and the database stay, because home may still ask this host to replicate.
   package static func leave(_ settings: Settings, _ file: NodeConfigurationFile) throws(Fault) {
     var file = file
     for section in HomeCharter.homeSections { file.remove(section) }
     try file.write()
-    let folder = HomeFolder(dataFolder: settings.node.dataDirectory)
-    for path in [folder.charterFile, folder.linkPasswordFile] { unlink(path) }
+    unlink(HomeFolder(dataFolder: settings.node.dataDirectory).linkPasswordFile)
     // These copies of the operator's renewals would give hosts their old roles again.
     guard !PrivateFile.exists(settings.node.keysDirectory + "/operator") else { return }
     let renewals = settings.node.keysDirectory + "/renewals"

@@ -67,6 +67,26 @@ package struct NodeService {
     try process?.stop(within: NodeService.stopTime)
   }
 
+  /// Also for a node that is stopping already, which a second signal would end without its last saves. Returns when the
+  /// MariaDB servers in the data folder have ended too.
+  package func finishStop(dataFolder: String) throws(Fault) {
+    if let status, status.own.state != .leaving { try stop() }
+    let owner = String(decoding: try TreePath.content("lock", in: dataFolder, limit: 64) ?? [], as: UTF8.self)
+    var remaining: RunningProcess?
+    _ = Polling.wait(upTo: NodeService.stopTime, every: .milliseconds(100)) {
+      remaining = RunningProcess.all().first { process in
+        switch process.name {
+        case "mesh-node": owner == "\(process.identifier)\n" && process.isRunning
+        case "mariadbd": process.directory?.hasPrefix(dataFolder + "/") == true
+        default: false
+        }
+      }
+      return remaining == nil
+    }
+    guard let remaining else { return }
+    throw Fault(.setupFailed, ["reason": "\(remaining.name) (process \(remaining.identifier)) does not end"])
+  }
+
   package func stopAndDisable() throws(Fault) {
     try stop()
     if usesSystemd { try systemctl("disable", "--quiet", SystemInstallation.unit) }

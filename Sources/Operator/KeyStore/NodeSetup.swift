@@ -53,6 +53,12 @@ package struct NodeSetup: Sendable {
     ["\(directory)/\(configurationName)", "\(rathenaFolder)/\(configurationName)"].first(where: PrivateFile.exists)
   }
 
+  /// The words with which another of the mesh's programs finds the same settings.
+  package static func options(directory: String?, configuration: String?, _ assignments: [String]) -> [String] {
+    let values: [(String, String?)] = [("dir", directory), ("config", configuration)] + assignments.map { ("set", $0) }
+    return values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
+  }
+
   package static func quoted(_ text: String) -> String {
     "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
   }

@@ -76,7 +76,8 @@ struct Keyring {
   /// Signs what the operator says of a host from now on, and for a year ahead unless its time is `limited`. The node of this
   /// machine renews its certificate by itself with that.
   func sign(
-    _ draft: CertificateDraft, of network: Network, by signer: OperatorSigner, limited: Bool, now: Timestamp
+    _ draft: CertificateDraft, of network: Network, by signer: OperatorSigner, limited: Bool, now: Timestamp,
+    into renewals: PreparedRenewals? = nil
   ) throws(Fault) -> Certificate {
     let certificate = try draft.certificate(of: network, by: signer, self, from: now.seconds)
     var ahead: [Certificate] = []
@@ -87,7 +88,7 @@ struct Keyring {
         ahead.append(try next.certificate(of: network, by: signer, self, from: start))
       }
     }
-    try files.renewals.save(ahead, of: certificate.hostID)
+    try (renewals ?? files.renewals).save(ahead, of: certificate.hostID)
     return certificate
   }
 

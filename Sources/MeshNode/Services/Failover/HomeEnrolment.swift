@@ -12,22 +12,27 @@ import Wire
 
 /// Makes a running class 0 host a home host when `mesh-ctl home enable` asks, and a plain host again when its certificate
 /// loses the roles. The node restarts if that changes its settings.
+///
+/// A host with the charter but without the roles only replicates, for as long as the owner of `@bridge` asks.
 final class HomeEnrolment: Service {
   private static let answerLimit: UInt64 = Nanoseconds.seconds(20)
+  /// Longer than a restart of home's node, so that the replicas are ready when it returns.
+  private static let replicationLease: UInt64 = Nanoseconds.seconds(120)
 
   unowned let shell: Shell
   private let home: HomeService
   private let lane: Lane
   private var waiting: [HostID: (connection: ControlConnection, offer: [UInt8]?, until: UInt64)] = [:]
-  private var hasTriedToLeave: Bool = false
+  private var hasTriedToChange: Bool = false
+  /// Nil unless this host replicates for another one without being a home host.
+  private var leaseEnd: UInt64?
 
   init(_ shell: Shell, home: HomeService) { (self.shell, self.home, lane) = (shell, home, shell.loop.lane(waiting: 4)) }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard let request = request as? HomeSurveyRequest else { return nil }
     let host = try shell.host(named: request.name)
-    let charter =
-      request.offers ? try HomeFolder(dataFolder: settings.node.dataDirectory).charter(isOffered: true) : nil
+    let charter = request.offers ? try folder.charter(isOffered: true) ?? folder.charter() : nil
     giveUp(on: host)
     waiting[host] = (connection, charter?.bytes, loop.now.monotonic + HomeEnrolment.answerLimit)
     ask(host, offer: charter?.bytes)
@@ -36,8 +41,15 @@ final class HomeEnrolment: Service {
 
   func follow(_ event: NodeEvent) {
     guard case .rathena(.fromHome(let host, let bytes)) = event else { return }
+    let isHomeHost = identity.roster.certificate(of: host)?.roles.contains(HomeCharter.roles) == true
     switch bytes.first.flatMap(HomeTopic.init) {
-    case .survey where identity.roster.certificate(of: host)?.roles.contains(HomeCharter.roles) == true:
+    case .replicate where isHomeHost && !settings.home.isEnabled && !shell.ending.hasBegun:
+      guard let charter = home.charter ?? (try? folder.charter()), bytes == HomeEnrolment.request(for: charter) else {
+        return
+      }
+      leaseEnd = loop.now.monotonic + HomeEnrolment.replicationLease
+      home.replicate(charter, leads: false)
+    case .survey where isHomeHost:
       survey(for: host, offer: bytes.count > 1 ? Array(bytes.dropFirst()) : nil)
     case .surveyReply:
       guard let reply = JSONLine.decode(HomeSurveyReply.self, from: bytes.dropFirst()) else { return }
@@ -51,16 +63,43 @@ final class HomeEnrolment: Service {
     for (host, entry) in waiting where count % 2 == 0 {
       if loop.now.monotonic < entry.until { ask(host, offer: entry.offer) } else { giveUp(on: host) }
     }
-    guard settings.home.isEnabled, !hasRoles, !hasTriedToLeave, !shell.ending.hasBegun else { return }
-    hasTriedToLeave = true
+    guard !shell.ending.hasBegun else { return }
+    if let charter = home.charter, home.ownsBridge {
+      for host in charter.hostIDs where host != identity.host && memberState(of: host) == .alive {
+        gather(.rathena(.toHome(host, HomeEnrolment.request(for: charter))))
+      }
+    }
+    if !settings.home.isEnabled, home.charter != nil,
+      leaseEnd.map({ $0 < loop.now.monotonic }) ?? !PrivateFile.exists(folder.charterFile)
+    {
+      stopReplicating()
+    }
+    followRoles()
+  }
+
+  private static func request(for charter: HomeCharter) -> [UInt8] {
+    [HomeTopic.replicate.rawValue] + Array("\(charter.stamp)".utf8)
+  }
+
+  private func stopReplicating() {
+    leaseEnd = nil
+    home.replicate(nil, leads: false)
+  }
+
+  /// The roles let a host own `@bridge`, so its settings must agree with them.
+  private func followRoles() {
+    guard settings.home.isEnabled ? !hasRoles : hasRoles && leaseEnd != nil, !hasTriedToChange else { return }
+    hasTriedToChange = true
     do throws(Fault) {
+      if hasRoles, let charter = home.charter { return try join(charter) }
       try HomeMembership.leave(settings, configurationFile())
       restart(because: "this host is no longer a home host")
     } catch {
-      announce(.error, "this host is no longer a home host, but its settings cannot be changed: \(error.sentence)")
+      announce(.error, "this host's roles have changed, but its settings cannot be changed: \(error.sentence)")
     }
   }
 
+  private var folder: HomeFolder { HomeFolder(dataFolder: settings.node.dataDirectory) }
   private var hasRoles: Bool { identity.certificate.roles.contains(HomeCharter.roles) }
 
   private func ask(_ host: HostID, offer: [UInt8]?) {
@@ -81,46 +120,54 @@ final class HomeEnrolment: Service {
 
   private func survey(for asker: HostID, offer: [UInt8]?) {
     guard !shell.ending.hasBegun else { return }
-    lane.run({ [folder = settings.node.dataDirectory] in ReplicaServer.survey(dataFolder: folder) }) {
-      [weak self] reply in
+    let isOwn = asker == identity.host
+    let charter = offer.flatMap(HomeCharter.init).flatMap { $0.hostIDs.contains(identity.host) ? $0 : nil }
+    let isNewcomer = !settings.home.isEnabled && !isOwn
+    if isNewcomer, let charter, charter.stamp != home.charter?.stamp { stopReplicating() }
+    lane.run({ [folder] in
+      var reply = ReplicaServer.survey(dataFolder: folder.dataFolder)
+      if isNewcomer, let charter, reply.problems.isEmpty, let problem = HomeMembership.accept(charter, into: folder) {
+        reply.problems.append(problem)
+      }
+      return reply
+    }) { [weak self] (reply: HomeSurveyReply?) in
       guard let self, var reply, !shell.ending.hasBegun else { return }
-      reply.charter = home.charter?.stamp
-      if settings.supervisor.databasePort == 0, !settings.supervisor.rathenaDirectory.isEmpty {
+      (reply.charter, reply.hasDatabaseOnlyMode) = (settings.home.isEnabled ? home.charter?.stamp : nil, true)
+      if isNewcomer, settings.supervisor.databasePort == 0, !settings.supervisor.rathenaDirectory.isEmpty {
         reply.problems.append("has map-servers without a private database; set the host up with `mesh-ctl join`")
       }
-      var hasJoined = false
+      if offer != nil, charter == nil { reply.problems.append("cannot read the offer; upgrade that host") }
       do throws(Fault) {
-        if let offer, reply.problems.isEmpty { hasJoined = try adopt(offer, isOwn: asker == identity.host) }
+        if let charter, reply.problems.isEmpty { try adopt(charter, isOwn: isOwn) }
       } catch {
-        reply.problems.append(error.sentence)
+        reply.problems.append("reports: " + error.sentence)
       }
-      guard asker != identity.host else {
-        return waiting.removeValue(forKey: asker)?.connection.send(reply.line()) ?? ()
-      }
+      guard !isOwn else { return waiting.removeValue(forKey: asker)?.connection.send(reply.line()) ?? () }
       gather(.rathena(.toHome(asker, [HomeTopic.surveyReply.rawValue] + JSONLine.encode(reply))))
-      if hasJoined { restart(because: "this host becomes a home host") }
     }
   }
 
-  /// Returns whether the node must restart. Does nothing until this host has its roles; the asker repeats the offer.
-  private func adopt(_ offer: [UInt8], isOwn: Bool) throws(Fault) -> Bool {
-    guard let charter = HomeCharter(offer), charter.hostIDs.contains(identity.host) else {
-      throw Fault(.failoverBlocked, ["reason": "this release cannot read the offer"])
+  /// Does nothing until this host has its roles; the asker repeats the offer.
+  private func adopt(_ charter: HomeCharter, isOwn: Bool) throws(Fault) {
+    guard hasRoles else { return }
+    guard settings.home.isEnabled else { return isOwn ? home.replicate(charter, leads: true) : try join(charter) }
+    guard charter.stamp != home.charter?.stamp else { return }
+    guard charter.database == home.charter?.database else {
+      throw Fault(.failoverBlocked, ["reason": "this host still has another game's failover"])
     }
-    guard charter.stamp != home.charter?.stamp, hasRoles else { return false }
-    if home.charter?.database == charter.database, HomeMembership.sharedSettings(settings) == charter.settings {
-      try HomeFolder(dataFolder: settings.node.dataDirectory).store(charter)
-      home.adopt(charter)
-      return false
+    if HomeMembership.sharedSettings(settings) == charter.settings {
+      try folder.store(charter)
+      return home.adopt(charter)
     }
     guard !isOwn else {
       throw Fault(.failoverBlocked, ["reason": "restart this node, so that it reads its changed settings"])
     }
-    if home.charter == nil, let obstacle = HomeMembership.charDoorObstacle(port: charter.charPort) {
-      throw Fault(.failoverBlocked, ["reason": "\(identity.name) \(obstacle)"])
-    }
+    try join(charter)
+  }
+
+  private func join(_ charter: HomeCharter) throws(Fault) {
     try HomeMembership.join(charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile())
-    return true
+    restart(because: "this host becomes a home host")
   }
 
   private func restart(because reason: String) {

@@ -6,4 +6,6 @@ enum HomeTopic: UInt8 {
   case survey = 1
   /// A `HomeSurveyReply` as JSON.
   case surveyReply = 2
+  /// Followed by a charter's stamp in decimal: a host that has stored this charter is to replicate.
+  case replicate = 3
 }

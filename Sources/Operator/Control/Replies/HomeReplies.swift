@@ -100,6 +100,8 @@ package struct HomeSurveyReply: Reply, Hashable {
   package var freeBytes: UInt64 = 0
   /// The stamp of the charter with which its node runs.
   package var charter: UInt64?
+  /// It can replicate without the roles of a home host.
+  package var hasDatabaseOnlyMode: Bool?
 
   package init() {}
 }

@@ -18,7 +18,7 @@ package struct ReplySchema: Sendable {
       ReplySchema(EventsReply.self, "events"), ReplySchema(DoctorReply.self, "doctor", "rathena check"),
       ReplySchema(NetworkReply.self, "network create"), ReplySchema(InitReply.self, "init"),
       ReplySchema(AdmitReply.self, "admit"), ReplySchema(AcceptReply.self, "accept"),
-      ReplySchema(SetupReply.self, "setup", "join", "restore", "rathena start", "home enable", "home undo"),
+      ReplySchema(SetupReply.self, "setup", "join", "restore", "rathena start", "home enable", "home undo", "home recover"),
       ReplySchema(InviteReply.self, "invite"),
       ReplySchema(KeyReply.self, "key"), ReplySchema(CertificatesReply.self), ReplySchema(RenewReply.self, "renew"),
       ReplySchema(RevokeReply.self, "revoke"), ReplySchema(LeaveReply.self, "leave"),

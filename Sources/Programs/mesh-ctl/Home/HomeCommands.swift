@@ -1,5 +1,7 @@
 import ArgumentParser
 import Control
+import Glibc
+import HomeHost
 import KeyStore
 
 struct HomeCommand: ParsableCommand {
@@ -12,7 +14,10 @@ struct HomeCommand: ParsableCommand {
       Home runs the database, the login-server and the char-server. With failover, two more hosts replicate the database, \
       and one of them takes over when home is lost.
       """,
-    subcommands: [HomeStatusCommand.self, HomeEnableCommand.self, HomeMoveCommand.self, HomeUndoCommand.self],
+    subcommands: [
+      HomeStatusCommand.self, HomeEnableCommand.self, HomeMoveCommand.self, HomeUndoCommand.self,
+      HomeRecoverCommand.self,
+    ],
     defaultSubcommand: HomeStatusCommand.self)
 }
 
@@ -37,6 +42,15 @@ struct HomeStatusCommand: ParsableCommand {
   }
 }
 
+struct OwnDatabaseOptions: ParsableArguments {
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "A MariaDB option file with an administrator of your own server (default: root with sudo, or rAthena's account).",
+      valueName: "file"))
+  var clientOptions: String?
+}
+
 struct HomeEnableCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "enable", abstract: "Make two more class 0 hosts able to be home, or replace one of them.",
@@ -50,6 +64,7 @@ struct HomeEnableCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
   @OptionGroup var operatorOptions: OperatorOptions
+  @OptionGroup var database: OwnDatabaseOptions
 
   @Argument(help: ArgumentHelp("The two other hosts, by name or id.", valueName: "host"))
   var hosts: [String]
@@ -63,8 +78,10 @@ struct HomeEnableCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      try HomeEnabling(self, LocalNode(command: "home enable", console), console).run(
-        order, command: "home enable", console)
+      let home = try HomeRecovery(command: "home enable", clientOptions: database.clientOptions, console)
+      try home.awaitLock()
+      for note in try home.finish() { console.say(note) }
+      return try HomeEnabling(self, home, console).run(order, command: "home enable", console)
     }
   }
 }
@@ -122,11 +139,54 @@ struct HomeUndoCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
   @OptionGroup var operatorOptions: OperatorOptions
+  @OptionGroup var database: OwnDatabaseOptions
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      try HomeUndoing(operatorOptions, LocalNode(command: "home undo", console), console).run(
-        order, command: "home undo", console)
+      let home = try HomeRecovery(command: "home undo", clientOptions: database.clientOptions, console)
+      try home.awaitLock()
+      try home.resumeGame()
+      return try HomeUndoing(operatorOptions, home, console).run(order, command: "home undo", console)
+    }
+  }
+}
+
+struct HomeRecoverCommand: ParsableCommand {
+  enum Caller: String, ExpressibleByArgument {
+    /// A change of home that has just begun, and has the lock.
+    case command
+    case node
+  }
+
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "recover", abstract: "Complete or revert an interrupted `home enable` or `home undo`.",
+    discussion: """
+        mesh-ctl home recover
+      This runs by itself after a failure, after Ctrl-C and at the node's start. Run it only if a message tells you to.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var database: OwnDatabaseOptions
+
+  @Option(name: .long, help: .private)
+  var caller: Caller?
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      // The reader of the interrupted command's output may be gone.
+      signal(SIGPIPE, SIG_IGN)
+      let home = try HomeRecovery(command: "home recover", clientOptions: database.clientOptions, console)
+      try home.awaitLock(isSilent: caller == .command)
+      let isPending = home.change.isPending
+      guard isPending || caller == nil else { return .ok }
+      if isPending { console.say("A change of home was interrupted.") }
+      let notes = try home.finish(isNodeStarting: caller == .node)
+      let reply = SetupReply(
+        applied: isPending, plan: [],
+        result: isPending ? "the game runs with \(try home.layout())" : "no change of home was interrupted",
+        notes: notes)
+      console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
+      return .ok
     }
   }
 }

@@ -3,6 +3,7 @@ import Configuration
 import Control
 import Database
 import GameFiles
+import HomeFailover
 import HomeHost
 import HostSetup
 import KeyStore
@@ -10,118 +11,123 @@ import RathenaTree
 import SecureChannel
 import Wire
 
-/// Turns a single home into the first of three. If that fails, the game goes on with the operator's own database.
+/// Turns a single home into the first of three. All three have a copy of the database before the game pauses.
 struct HomeConversion {
-  let facts: DatabaseMove.Facts
+  let survey: DatabaseMove.Survey
   private let node: LocalNode
   private let console: Console
-  private let root: String
-  private let move: DatabaseMove
-  private let servers: GameServers
+  private let home: HomeRecovery
   /// Home's map-servers become like those of the other hosts, because the database may be elsewhere from now on.
   private let mapTree: HostTree
 
-  init(_ node: LocalNode, _ console: Console) throws(Fault) {
-    (self.node, self.console) = (node, console)
-    root = try PrivateFile.whole(node.settings.supervisor.rathenaDirectory)
-    servers = try GameServers(root: root)
-    try HomeConversion.check(root, servers, node, console)
-    move = try DatabaseMove(root: root)
-    facts = try move.facts()
-    mapTree = try HostTree(
-      root: ReceivedTree.root(inNodeFolder: node.directory), isReceived: true, settings: node.settings,
-      needsExtension: true, newPassword: RathenaWriteCommand.newPassword())
+  /// Nil only with an obstacle.
+  init?(_ node: LocalNode, _ home: HomeRecovery, _ console: Console, _ obstacles: inout Obstacles) {
+    HomeConversion.check(home, node, console, &obstacles)
+    let survey = obstacles.check { () throws(Fault) in try home.move.survey() }
+    for fault in survey?.obstacles ?? [] { obstacles.add(fault) }
+    let mapTree = obstacles.check { () throws(Fault) in
+      try HostTree(
+        root: ReceivedTree.root(inNodeFolder: node.directory), isReceived: true, settings: node.settings,
+        needsExtension: true, newPassword: RathenaWriteCommand.newPassword())
+    }
+    guard let survey, let mapTree else { return nil }
+    (self.node, self.home, self.console, self.survey, self.mapTree) = (node, home, console, survey, mapTree)
   }
 
-  private static func check(_ root: String, _ servers: GameServers, _ node: LocalNode, _ console: Console) throws(Fault)
-  {
-    let again = ["Run `mesh-ctl setup --extension` first."]
-    guard try CharServerSettings(of: root).managedPassword != nil, node.settings.supervisor.interConfiguration.isEmpty,
-      node.settings.supervisor.databasePort == 0, Set(servers.installed).isSuperset(of: [.login, .char])
-    else { throw HomePeers.blocked("this home was not made by `setup`, with all of rAthena's servers", notes: again) }
-    guard try ExtensionBuild(root: root) == nil else {
-      throw HomePeers.blocked("the map-server lacks this release's extension", notes: again)
+  private static func check(_ home: HomeRecovery, _ node: LocalNode, _ console: Console, _ obstacles: inout Obstacles) {
+    let (root, supervisor, again) = (home.root, node.settings.supervisor, ["Run `mesh-ctl setup --extension` first."])
+    obstacles.check { () throws(Fault) in
+      guard try CharServerSettings(of: root).managedPassword != nil, supervisor.interConfiguration.isEmpty,
+        supervisor.databasePort == 0, Set(home.servers.installed).isSuperset(of: [.login, .char])
+      else { throw HomePeers.blocked("this home was not made by `setup`, with all of rAthena's servers", notes: again) }
+      guard try ExtensionBuild(root: root) == nil else {
+        throw HomePeers.blocked("the map-server lacks this release's extension", notes: again)
+      }
     }
-    let (network, world) = try (node.keyring.files.network(), console.newestWorld())
-    guard try Publication(of: root, after: world, in: network, console).isDeployed else {
-      throw HomePeers.blocked("\(root) has changes that are not deployed", notes: ["Run `mesh-ctl deploy` first."])
+    obstacles.check { () throws(Fault) in
+      let (network, world) = try (node.keyring.files.network(), console.newestWorld())
+      guard try Publication(of: root, after: world, in: network, console).isDeployed else {
+        throw HomePeers.blocked("\(root) has changes that are not deployed", notes: ["Run `mesh-ctl deploy` first."])
+      }
     }
-    if let unit = try servers.services().first {
+    obstacles.check { () throws(Fault) in
+      guard let unit = try home.servers.services().first else { return }
       throw HomePeers.blocked(
         "systemd runs rAthena (\(unit.printable()))", notes: ["Disable that unit, and run `mesh-ctl rathena start`."])
+    }
+    obstacles.check { () throws(Fault) in
+      guard let host = try HomePeers(node, console).holders().first?.certificate else { return }
+      throw HomePeers.blocked("\(host.name) has the roles bridge and home", notes: ["Run `mesh-ctl home undo` first."])
     }
     let first = node.settings.home.ports.database
     for port in first..<first + UInt16(HomePorts.count) where Reachability.failure(host: "127.0.0.1", port: port) == nil
     {
-      throw HomePeers.blocked(
-        "another program has the port \(port)", notes: ["Choose another range with --set home.first_port=PORT."])
+      obstacles.add(
+        HomePeers.blocked(
+          "another program has the port \(port)", notes: ["Choose another range with --set home.first_port=PORT."]))
     }
   }
 
-  var steps: [String] {
-    let (names, ports) = (move.databases.map(\.server.database).joined(separator: ", "), node.settings.home.ports)
-    return [
-      "Stop this node and rAthena's servers. Players at this host's door are disconnected, and logins wait until the end",
-      "Copy \(names) (\(Figures.bytes(facts.bytes))) into a MariaDB server that the node runs, and convert "
-        + "\(Plural.of(facts.converted, "table")) to InnoDB",
-      "In your own MariaDB server, add \(DatabaseMove.oldSuffix) to the names of the account and character tables. "
-        + "Websites stop working until you change their database port to \(ports.sqlDoor)",
+  func steps(others: String) -> [String] {
+    survey.steps + [
+      "Let \(others) clone that copy. The game goes on until then",
+      "Stop this node and rAthena's servers for some seconds. Players at this host's door are disconnected, and logins wait",
+      "Close the moved tables in your own MariaDB server, and copy their last changes. "
+        + "Websites get an error until you change their database port to \(node.settings.home.ports.sqlDoor)",
       "Point rAthena to the new server, in conf/import/inter_conf.txt",
+      "Run this host's map-servers from \(mapTree.root) with a small private database, as the other hosts do, "
+        + "so that they go on while another host is home",
+      "Start the node, which runs login-server, char-server and web-server from now on",
     ]
-      + move.staying.map {
-        "Leave \($0.server.database) on \($0.server.host), which all three hosts must be able to reach"
-      }
-      + mapTree.steps + ["Start the node, which runs login-server, char-server and web-server from now on"]
   }
 
   func newCharter() throws(Fault) -> HomeCharter {
     let password = try (RathenaWriteCommand.newPassword() + RathenaWriteCommand.newPassword()).filter {
       $0.isLetter || $0.isNumber
     }
-    let charServer = try CharServerSettings(of: root)
+    let charServer = try CharServerSettings(of: home.root)
     return HomeCharter(
       database: .random(in: 1 ... .max >> 11), stamp: 0, hosts: [], password: password,
       linkPassword: charServer.managedPassword ?? "", charPort: node.settings.bridge.charDoor?.port ?? charServer.port,
-      serverOptions: facts.serverOptions, runsEvents: facts.runsEvents)
+      serverOptions: survey.serverOptions, runsEvents: survey.runsEvents)
   }
 
-  func apply(_ charter: HomeCharter) throws(Fault) {
-    let (folder, ports) = (
-      HomeFolder(dataFolder: try PrivateFile.whole(node.settings.node.dataDirectory)), node.settings.home.ports
-    )
-    let server = ReplicaServer(folder, charter, ports: ports, host: try node.keyring.files.certificate().hostID)
-    console.say("stopping the node and rAthena's servers ...")
-    try LocalNode.uninterrupted { () throws(Fault) in
-      var configuration = node.configuration
-      do throws(Fault) {
-        try node.service.stop()
-        for server in [GameServers.Server.web, .char, .login] { try servers.stop(server) }
-        try move.copy(into: server) { console.say($0) }
-        try mapTree.apply(to: &configuration)
-        try folder.store(charter)
-        try move.setRetired(true)
-        try move.pointTree(root, to: ports.database)
-        configuration.set("home.rathena_dir", text: root)
-        try configuration.write()
-      } catch {
-        throw restored(after: error)
-      }
-      try node.start(with: configuration)
+  /// Within `HomeRecovery.perform`.
+  func apply(_ charter: HomeCharter, others: [Certificate]) throws(Fault) {
+    let (own, peers) = (try node.keyring.files.certificate(), HomePeers(node, console))
+    let server = ReplicaServer(home.folder, charter, ports: node.settings.home.ports, host: own.hostID)
+    var configuration = node.configuration
+    try mapTree.apply(to: &configuration)
+    configuration.set("home.rathena_dir", text: home.root)
+    try home.folder.store(charter)
+    for host in others { try peers.offerCharter(to: host) }
+    try home.move.copy(into: server) { console.say($0) }
+    try peers.offerCharter(to: own)
+    try peers.awaitHosts("cloning the copy to the other hosts ...") {
+      $0.home?.hosts.count { $0.role == .replica } == 2
     }
-  }
 
-  private func restored(after failure: Fault) -> Fault {
-    var fault = failure
+    let servers = home.servers.initiallyRunning + [.login, .char]
+    try home.change.beginSwitch(servers: servers)
+    try home.stopGame()
+    try server.extendLastTerm { () throws(Fault) in
+      console.say("closing your own database ...")
+      try home.move.close(naming: server.ports.sqlDoor)
+      try home.move.catchUp(into: server) { console.say($0) }
+    }
+    let promise = try home.folder.promise()
+    try configuration.write()
     do throws(Fault) {
-      try DatabaseMove.restoreTree(root)
-      try move.setRetired(false)
-      for server in servers.initiallyRunning where server != .map { try servers.start(server) }
-      try node.start(with: node.configuration)
-      fault.notes.append(
-        "The game runs with your own database, as before. Repeat the command, or run `mesh-ctl home undo`.")
+      try home.resumeGame()
     } catch {
-      fault.notes.append("Returning to your own database has failed too: \(error.sentence)")
+      try home.change.beginSwitch(servers: servers)
+      try home.stopGame()
+      // Without a new term, the replicated database has no write that the operator's own lacks.
+      if try home.folder.promise() == promise {
+        try DatabaseMove.restoreTree(home.root)
+        try node.configuration.write()
+      }
+      throw error
     }
-    return fault
   }
 }

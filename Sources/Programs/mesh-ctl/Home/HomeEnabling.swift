@@ -11,16 +11,13 @@ import RathenaTree
 import SecureChannel
 import Wire
 
-/// `mesh-ctl home enable`. The other two hosts join first, with empty databases, so the game pauses only for the conversion.
+/// `mesh-ctl home enable`: switches failover on, or changes its hosts or settings.
 struct HomeEnabling: SetupPlan {
-  /// Without progress.
-  private static let patience: Duration = .seconds(600)
-
   private let command: HomeEnableCommand
   private let node: LocalNode
   private let console: Console
   private let peers: HomePeers
-  private let folder: HomeFolder
+  private let home: HomeRecovery
   private let others: [Certificate]
   /// Hosts that have been home hosts until now.
   private let replaced: [Certificate]
@@ -30,78 +27,84 @@ struct HomeEnabling: SetupPlan {
   private let conversion: HomeConversion?
   let steps: [String]
 
-  init(_ command: HomeEnableCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
-    (self.command, self.node, self.console, peers) = (command, node, console, HomePeers(node, console))
-    folder = HomeFolder(dataFolder: try PrivateFile.whole(node.settings.node.dataDirectory))
-    let own = try node.keyring.files.certificate()
+  init(_ command: HomeEnableCommand, _ home: HomeRecovery, _ console: Console) throws(Fault) {
+    let node = try home.node()
+    let peers = HomePeers(node, console)
+    (self.command, self.node, self.console, self.peers, self.home) = (command, node, console, peers, home)
+    let (own, isFirst) = (try node.keyring.files.certificate(), !node.settings.home.isEnabled)
     let isSource = (try console.connect().ask(.service(GameFilesRequest())) as GameFilesReply).isSource
-    guard node.settings.hasOperatorTree, isSource || !node.settings.home.isEnabled && node.settings.bridge.isEnabled
-    else {
+    guard isSource || isFirst && node.settings.bridge.isEnabled else {
       throw HomePeers.blocked("this host is not home")
     }
-    let others = try HomeEnabling.find(command.hosts, besides: own, peers)
+    console.say("checking the hosts and the database ...")
+    var obstacles = Obstacles()
+    let others = command.hosts.compactMap { name in
+      obstacles.check { () throws(Fault) in try HomeEnabling.find(name, peers) }
+    }
+    if Set(([own] + others).map(\.hostID)).count <= others.count {
+      obstacles.add(HomePeers.blocked("name two different hosts besides this one"))
+    }
+    conversion = isFirst ? HomeConversion(node, home, console, &obstacles) : nil
+    // InnoDB needs more room than MyISAM, and a clone exists beside the files that it replaces.
+    let bytes = isFirst ? 6 * (conversion?.survey.bytes ?? 0) : try 2 * home.folder.databaseSize()
+    HomeEnabling.checkMachines(others, space: bytes + (1 << 30), isFirst: isFirst, home.folder, peers, &obstacles)
+    try obstacles.requireNone()
     self.others = others
     replaced = try peers.holders().map(\.certificate).filter { host in !others.contains { $0.hostID == host.hostID } }
-    conversion = node.settings.home.isEnabled ? nil : try HomeConversion(node, console)
-    charter = try HomeEnabling.charter(for: [own] + others, conversion, folder, node.settings)
-    try HomeEnabling.checkMachines(others, bytes: conversion?.facts.bytes ?? 0, folder, peers)
+    charter = try HomeEnabling.charter(for: [own] + others, conversion, home.folder, node.settings)
     voters = try peers.voterChange(to: [own] + others)
     let names = others.map(\.name).joined(separator: " and ")
-    let isNew = try folder.charter()?.stamp != charter.stamp || conversion != nil
-    var steps = conversion == nil ? [] : ["Back the game up to \(command.backup ?? node.directory + "/backups")"]
+    var steps = isFirst ? ["Back the game up to \(command.backup ?? node.directory + "/backups")"] : []
     if voters != nil { steps.append("Make \(own.name), \(names) the voters") }
     steps += replaced.map { "Take the roles bridge and home from \($0.name)" }
-    if isNew {
+    if try home.folder.charter()?.stamp != charter.stamp {
+      steps +=
+        conversion?.steps(others: names)
+        ?? ["Restart the databases and rAthena's servers. Logins and saves wait for some seconds"]
       steps.append("Give \(names) the roles bridge and home. A node that gets new roles or settings restarts")
       steps.append("Copy rAthena's folder to them, with all its passwords, and keep the copies current")
-      steps +=
-        conversion?.steps ?? ["Restart the databases and rAthena's servers. Logins and saves wait for some seconds"]
     }
-    self.steps = steps + ["Wait until \(names) have cloned the database"]
+    self.steps = steps + ["Wait until \(names) can take over"]
   }
 
   // MARK: Checks
 
-  private static func find(_ names: [String], besides own: Certificate, _ peers: HomePeers) throws(Fault)
-    -> [Certificate]
-  {
-    let known = try peers.certificates()
-    let hosts = try names.map { name throws(Fault) in
-      let found = known.filter { $0.certificate.name == name || $0.certificate.hostID.description == name }
-      guard !found.isEmpty else { throw Fault(.hostUnknown, ["name": name.printable(limit: 40)]) }
-      let living = found.filter(\.isAlive).map(\.certificate)
-      guard let host = living.first, living.count == 1, host.trustClass == 0 else {
-        throw HomePeers.blocked("\(name.printable(limit: 40)) does not name one running host of class 0")
-      }
-      return host
+  private static func find(_ name: String, _ peers: HomePeers) throws(Fault) -> Certificate {
+    let found = try peers.certificates().filter {
+      [$0.certificate.name, $0.certificate.hostID.description].contains(name)
     }
-    guard Set(([own] + hosts).map(\.hostID)).count == 3 else {
-      throw HomePeers.blocked("name two different hosts besides this one")
+    guard !found.isEmpty else { throw Fault(.hostUnknown, ["name": name.printable(limit: 40)]) }
+    let living = found.filter(\.isAlive).map(\.certificate)
+    guard let host = living.first, living.count == 1, host.trustClass == 0 else {
+      throw HomePeers.blocked("\(name.printable(limit: 40)) does not name one running host of class 0")
     }
-    return hosts
+    return host
   }
 
-  private static func checkMachines(_ others: [Certificate], bytes: UInt64, _ folder: HomeFolder, _ peers: HomePeers)
-    throws(Fault)
-  {
+  private static func checkMachines(
+    _ others: [Certificate], space: UInt64, isFirst: Bool, _ folder: HomeFolder, _ peers: HomePeers,
+    _ obstacles: inout Obstacles
+  ) {
     let own = ReplicaServer.survey(dataFolder: folder.dataFolder)
-    // InnoDB needs more room than MyISAM, and a clone exists beside the files that it replaces.
-    let needed = 6 * bytes + (1 << 30)
-    var problems: [String] = []
-    for (name, survey) in [("this machine", own)]
-      + (try others.map { host throws(Fault) in (host.name, try peers.survey(host)) })
-    {
-      problems += survey.problems.map { "\(name) \($0.printable(limit: 300))" }
-      if let series = survey.mariadb, let ours = own.mariadb, series != ours {
-        problems.append("\(name) has MariaDB \(series.printable(limit: 20)) instead of \(ours)")
+    var surveys = [("this machine", own)]
+    for host in others {
+      obstacles.check { () throws(Fault) in
+        let survey = try peers.survey(host)
+        surveys.append((host.name, survey))
+        if isFirst { try HomePeers.requireDatabaseOnlyMode(survey, of: host.name) }
       }
-      if survey.freeBytes < needed { problems.append("\(name) needs \(Figures.bytes(needed)) of free disk space") }
     }
-    guard let first = problems.first else { return }
-    throw Fault(.failoverBlocked, ["reason": first], evidence: Array(problems.dropFirst()))
+    for (name, survey) in surveys {
+      var problems = survey.problems.map { $0.printable(limit: 300) }
+      if let series = survey.mariadb, let ours = own.mariadb, series != ours {
+        problems.append("has MariaDB \(series.printable(limit: 20)) instead of \(ours)")
+      }
+      if survey.freeBytes < space { problems.append("needs \(Figures.bytes(space)) of free disk space") }
+      for problem in problems { obstacles.add(HomePeers.blocked("\(name) \(problem)")) }
+    }
   }
 
-  /// An interrupted run has left its charter, which the other hosts may have adopted.
+  /// An interrupted replacement has left its charter, which the other hosts may have adopted.
   private static func charter(
     for hosts: [Certificate], _ conversion: HomeConversion?, _ folder: HomeFolder, _ settings: Settings
   )
@@ -109,7 +112,7 @@ struct HomeEnabling: SetupPlan {
   {
     let (running, offered) = try (conversion == nil ? folder.charter() : nil, folder.charter(isOffered: true))
     let fresh = try conversion?.newCharter()
-    guard var charter = offered ?? running ?? fresh else {
+    guard var charter = fresh ?? offered ?? running else {
       throw HomePeers.blocked("\(folder.charterFile) is missing")
     }
     let (ids, shared) = (Set(hosts.map(\.hostID)), HomeMembership.sharedSettings(settings))
@@ -131,64 +134,51 @@ struct HomeEnabling: SetupPlan {
       command.operatorOptions, of: network, command: "home enable", console
     ) { $0 }
     if conversion != nil { try backUp() }
-    try folder.store(charter, isOffered: true)
-    if let signer {
-      if let voters { try peers.changeVoters(to: voters, by: signer) }
-      for host in replaced { try peers.certify(host, asHome: false, by: signer) }
-      for host in others { try peers.certify(host, asHome: true, by: signer) }
-    }
-    signer = nil
-    // The present replica goes last, because home answers nobody without it.
-    let present = try folder.charter()?.hostIDs ?? []
-    for host in others.filter({ !present.contains($0.hostID) }) + others.filter({ present.contains($0.hostID) }) {
-      try peers.awaitCharter(at: host, stamp: charter.stamp)
-    }
+    if let signer, let voters { try peers.changeVoters(to: voters, by: signer) }
+    var warnings: [String] = []
     if let conversion {
-      try conversion.apply(charter)
-    } else {
-      try peers.awaitCharter(at: keyring.files.certificate(), stamp: charter.stamp)
+      unlink(home.folder.offeredCharterFile)
+      warnings = try home.perform { () throws(Fault) in
+        if let signer = signer.take() {
+          for host in others {
+            try peers.sign(host, asHome: true, at: console.now.seconds, by: signer, into: home.change.certificates)
+          }
+        }
+        try conversion.apply(charter, others: others)
+      }
+    } else if let signer = signer.take() {
+      try changeHosts(signer)
     }
-    unlink(folder.offeredCharterFile)
-    try awaitReplicas()
-    return ("\(charter.hosts.map(\.shown).joined(separator: ", ")) can be home", try notes())
+    try peers.awaitHosts("waiting until the other hosts have the database and rAthena's folder ...") { reply in
+      guard let home = reply.home, reply.warnings.isEmpty else { return false }
+      return reply.isServing || home.primary?.id != node.service.status?.own.id
+    }
+    return ("\(charter.hosts.map(\.shown).joined(separator: ", ")) can be home", try notes() + warnings)
   }
 
   /// In a process of its own, because a backup keeps the lock of deploys.
   private func backUp() throws(Fault) {
-    let options = console.options
-    let values = [("dir", options.dir), ("config", options.config)] + options.settings.map { ("set", $0) }
     let words = ["backup", "run", command.backup ?? node.directory + "/backups", "--quiet", "--no-input"]
     console.say("backing up ...")
-    try Subprocess(
-      [ProgramFolder.path + "/mesh-ctl"] + words + values.compactMap { name, value in value.map { "--\(name)=\($0)" } },
-      output: .standardError
-    ).finish(within: .seconds(12 * 3_600))
-  }
-
-  private func awaitReplicas() throws(Fault) {
-    var (shown, since) = ("", ContinuousClock.now)
-    var reply: HomeReply?
-    _ = Polling.wait(upTo: .seconds(24 * 3_600), every: .milliseconds(500)) {
-      reply = try? console.homeStatus()
-      let hosts = reply?.home?.hosts ?? []
-      let state = hosts.map { host in
-        "\(host.host.shown) \(host.role.rawValue)" + (host.clonedBytes.map { " (\(Figures.bytes($0)))" } ?? "")
-          + (host.role == .replica && !host.canServe ? " (copying rAthena's folder)" : "")
-      }.joined(separator: ", ")
-      if state != shown, !state.isEmpty { console.say(state) }
-      if state != shown { (shown, since) = (state, .now) }
-      return isComplete(reply) || .now - since > HomeEnabling.patience
+    try Account.root.run { () throws(Fault) in
+      try Subprocess([ProgramFolder.path + "/mesh-ctl"] + words + home.options, output: .standardError)
+        .finish(within: .seconds(12 * 3_600))
     }
-    guard !isComplete(reply) else { return }
-    throw Fault(
-      .failoverBlocked, ["reason": "the three hosts are not ready yet"],
-      evidence: reply?.warnings.map(\.sentence) ?? [],
-      notes: ["The nodes keep trying. `mesh-ctl home status` on each host shows its problem."])
   }
 
-  private func isComplete(_ reply: HomeReply?) -> Bool {
-    guard let reply, let home = reply.home, reply.warnings.isEmpty else { return false }
-    return reply.isServing || home.primary?.id != node.service.status?.own.id
+  private func changeHosts(_ signer: OperatorSigner) throws(Fault) {
+    try home.folder.store(charter, isOffered: true)
+    for host in replaced { try peers.certify(host, asHome: false, by: signer) }
+    for host in others { try peers.certify(host, asHome: true, by: signer) }
+    let present = try home.folder.charter()?.hostIDs ?? []
+    for host in others where !present.contains(host.hostID) { try peers.awaitCharter(at: host, stamp: charter.stamp) }
+    // Home answers nobody from the present replica's change until its own.
+    try LocalNode.uninterrupted { () throws(Fault) in
+      for host in others.filter({ present.contains($0.hostID) }) + [try node.keyring.files.certificate()] {
+        try peers.awaitCharter(at: host, stamp: charter.stamp)
+      }
+      unlink(home.folder.offeredCharterFile)
+    }
   }
 
   private func notes() throws(Fault) -> [String] {

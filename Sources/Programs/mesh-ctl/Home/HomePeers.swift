@@ -1,5 +1,7 @@
 import ArgumentParser
+import Configuration
 import Control
+import Glibc
 import HomeHost
 import KeyStore
 import MapShard
@@ -10,6 +12,8 @@ import Wire
 struct HomePeers {
   /// A node moves its players and shards away before it restarts.
   private static let restartTime: Duration = .seconds(300)
+  /// Without a change of the hosts' roles.
+  private static let (patience, cloneTime): (Duration, Duration) = (.seconds(600), .seconds(12 * 3_600))
 
   private let node: LocalNode
   private let console: Console
@@ -44,6 +48,15 @@ struct HomePeers {
   /// Gives or takes the roles of a home host. A host that is away gets its certificate when it returns.
   func certify(_ host: Certificate, asHome: Bool, by signer: OperatorSigner) throws(Fault) {
     guard host.roles.contains(HomeCharter.roles) != asHome else { return }
+    try send(sign(host, asHome: asHome, at: console.now.seconds, by: signer))
+  }
+
+  /// - Parameter store: for a certificate that is not to be used yet.
+  @discardableResult
+  func sign(
+    _ host: Certificate, asHome: Bool, at seconds: UInt64, by signer: OperatorSigner,
+    into store: PreparedRenewals? = nil
+  ) throws(Fault) -> Certificate {
     let network = try node.keyring.files.network()
     guard (try? Keyring.verify(host, of: network, at: Timestamp(seconds: host.notAfter))) != nil else {
       throw HomePeers.blocked("the certificate of \(host.name) is not the operator's")
@@ -51,9 +64,69 @@ struct HomePeers {
     var draft = CertificateDraft(renewing: host, lifetime: try console.certificateLifetime(nil))
     draft.roles = asHome ? host.roles.union(HomeCharter.roles) : host.roles.subtracting(HomeCharter.roles)
     // Of two certificates, the one that begins later counts.
-    _ = Polling.wait(upTo: .seconds(2)) { console.now.seconds > host.notBefore }
-    let signed = try node.keyring.sign(draft, of: network, by: signer, limited: false, now: console.now)
-    let _: RenewReply = try console.connect().ask(.renew(certificates: [signed.bytes]))
+    let start = Timestamp(seconds: max(seconds, host.notBefore + 1))
+    return try node.keyring.sign(draft, of: network, by: signer, limited: false, now: start, into: store)
+  }
+
+  func send(_ certificate: Certificate) throws(Fault) {
+    _ = Polling.wait(upTo: .seconds(3)) { console.now.seconds >= certificate.notBefore }
+    let _: RenewReply = try console.connect().ask(.renew(certificates: [certificate.bytes]))
+  }
+
+  /// Makes home hosts of those that only replicate. Their nodes restart one at a time, so that home keeps a replica.
+  func admit(with store: PreparedRenewals) throws(Fault) {
+    let stamp = try HomeFolder(dataFolder: node.settings.node.dataDirectory).charter()?.stamp
+    for (host, isAlive) in try certificates() {
+      let signed = try store.certificates(of: host.hostID)
+      guard let first = signed.first else { continue }
+      if isAlive { try awaitReplication(before: host) }
+      try node.keyring.files.renewals.save(signed, of: host.hostID)
+      try send(signed.last { $0.notBefore <= console.now.seconds } ?? first)
+      if isAlive { try awaitCharter(at: host, stamp: stamp) }
+    }
+  }
+
+  /// Until each running host of the three has the primary's database.
+  func awaitReplication(before host: Certificate) throws(Fault) {
+    let living = try certificates().filter(\.isAlive).map(\.certificate.hostID.description)
+    try awaitHosts("checking the replicas before \(host.name) restarts ...") { reply in
+      reply.home?.hosts.allSatisfy { [.primary, .replica].contains($0.role) || !living.contains($0.host.id) } == true
+    }
+  }
+
+  /// Shows each change of the three hosts until they are ready.
+  func awaitHosts(_ title: String, isReady: (HomeReply) -> Bool) throws(Fault) {
+    console.say(title)
+    var (shown, since) = ("", ContinuousClock.now)
+    while true {
+      let reply = try? console.homeStatus()
+      if let reply, isReady(reply) { return }
+      let hosts = reply?.home?.hosts ?? []
+      let state = hosts.map { "\($0.host.shown) \($0.role.rawValue)" }.joined(separator: ", ")
+      if state != shown, !state.isEmpty {
+        console.say("  \(state) ...")
+        (shown, since) = (state, .now)
+      }
+      guard .now - since < (hosts.contains { $0.role == .cloning } ? HomePeers.cloneTime : HomePeers.patience) else {
+        throw Fault(
+          .failoverBlocked, ["reason": "the three hosts are not ready"],
+          evidence: reply?.warnings.map(\.sentence) ?? [],
+          notes: ["The log of each node shows its problem."])
+      }
+      usleep(300_000)
+    }
+  }
+
+  /// The host stores the charter, and then replicates for as long as this one asks.
+  func offerCharter(to host: Certificate) throws(Fault) {
+    guard let problem = try survey(host, offers: true).problems.first else { return }
+    throw HomePeers.blocked("\(host.name) \(problem.printable(limit: 300))")
+  }
+
+  /// A node of release 0.2.0 replicates only while it can take over.
+  static func requireDatabaseOnlyMode(_ survey: HomeSurveyReply, of name: String) throws(Fault) {
+    guard survey.hasDatabaseOnlyMode != true else { return }
+    throw blocked("\(name) runs an older release", notes: ["Upgrade \(name) first."])
   }
 
   /// Returns when the host's node runs with the offered charter of this stamp, or with none for nil.
@@ -65,7 +138,7 @@ struct HomePeers {
       return reply.map { $0.charter == stamp || stamp != nil && !$0.problems.isEmpty } ?? false
     }
     if stamp != nil, let problem = reply?.problems.first {
-      throw HomePeers.blocked("\(host.name): \(problem.printable(limit: 300))")
+      throw HomePeers.blocked("\(host.name) \(problem.printable(limit: 300))")
     }
     guard isDone else {
       throw HomePeers.blocked("\(host.name) has not changed; see its node's log, and repeat the command")
@@ -85,6 +158,7 @@ struct HomePeers {
   }
 
   func changeVoters(to set: VoterSetDescription, by signer: OperatorSigner) throws(Fault) {
+    console.say("changing the voters ...")
     _ = try VotersSetCommand.publish(set, reason: "home enable", signer: signer, console)
     try node.wait(for: "the new voters", upTo: .seconds(120), .word(.voters)) { (reply: VotersReply) in
       reply.number >= set.number && reply.voters.allSatisfy { $0.state == .voting } ? nil : reply.verdict

@@ -1,7 +1,6 @@
 import Backups
 import Configuration
 import Control
-import Glibc
 import HomeHost
 import HostSetup
 import KeyStore
@@ -9,51 +8,66 @@ import RathenaTree
 import SecureChannel
 import Wire
 
-/// `mesh-ctl home undo`. The other two hosts leave first, so that neither takes over while this one is stopped.
+/// `mesh-ctl home undo`. The other two hosts lose their roles first, so that neither takes over while this one is stopped.
+/// They go on replicating until then.
 struct HomeUndoing: SetupPlan {
   private let options: OperatorOptions
   private let node: LocalNode
   private let console: Console
   private let peers: HomePeers
-  private let folder: HomeFolder
+  private let home: HomeRecovery
   private let others: [(certificate: Certificate, isAlive: Bool)]
+  /// Nil if failover is off at this host.
+  private let server: ReplicaServer?
   let steps: [String]
 
-  init(_ options: OperatorOptions, _ node: LocalNode, _ console: Console) throws(Fault) {
-    (self.options, self.node, self.console, peers) = (options, node, console, HomePeers(node, console))
-    folder = HomeFolder(dataFolder: try PrivateFile.whole(node.settings.node.dataDirectory))
-    let (settings, isResuming) = (node.settings, PrivateFile.exists(HomeUndoing.mark(in: folder)))
-    guard settings.hasOperatorTree, settings.operatorTree != HomeFolder.copiedTree(inNodeFolder: node.directory) else {
+  init(_ options: OperatorOptions, _ home: HomeRecovery, _ console: Console) throws(Fault) {
+    let node = try home.node()
+    let peers = HomePeers(node, console)
+    (self.options, self.node, self.console, self.peers, self.home) = (options, node, console, peers, home)
+    guard node.settings.operatorTree != HomeFolder.copiedTree(inNodeFolder: node.directory) else {
       throw HomePeers.blocked(
         "your own database server is not on this machine",
         notes: [
           "Run the command where you ran `home enable`. If that machine is lost, `backup` and `restore` make a single home."
         ])
     }
-    if settings.home.isEnabled, !isResuming, try !console.homeStatus().isServing {
-      throw HomePeers.blocked("this host is not home at present", notes: ["Use `mesh-ctl home move` first."])
-    }
-    if settings.home.isEnabled { try DatabaseMove.requireOwnServer(folder) }
-    others = isResuming && node.service.status == nil ? [] : try peers.holders()
+    let others = try peers.holders()
+    self.others = others
     let leaving = others.map { "Take the roles bridge and home from \($0.certificate.name), and restart its node" }
+    guard node.settings.home.isEnabled, let charter = try home.folder.charter() else {
+      (server, steps) = (nil, leaving)
+      return
+    }
+    let server = ReplicaServer(
+      home.folder, charter, ports: node.settings.home.ports, host: try node.keyring.files.certificate().hostID)
+    console.say("checking the hosts and the databases ...")
+    var obstacles = Obstacles()
+    obstacles.check { () throws(Fault) in try HomeUndoing.requirePrimary(node, console) }
+    for (host, isAlive) in others where isAlive {
+      obstacles.check { () throws(Fault) in try HomePeers.requireDatabaseOnlyMode(peers.survey(host), of: host.name) }
+    }
+    let survey = obstacles.check { () throws(Fault) in try home.move.surveyReturn(from: server) }
+    for fault in survey?.obstacles ?? [] { obstacles.add(fault) }
+    try obstacles.requireNone()
+    self.server = server
     steps =
-      !settings.home.isEnabled
-      ? leaving
-      : ["Save and disconnect all players"] + leaving + [
-        "Stop this node, and replace the game's tables in your own MariaDB server with the present ones",
-        "Point rAthena to that server again, and start login-server, char-server, web-server and the node",
-      ]
+      leaving + ["Save and disconnect all players, and stop this node"] + (survey?.steps ?? [])
+      + ["Point rAthena to your own server again, and start login-server, char-server, web-server and the node"]
   }
 
-  /// Exists from the moment at which this host's database is known to be the newest.
-  private static func mark(in folder: HomeFolder) -> String { folder.path + "/undoing" }
+  /// Only the primary is sure to have every confirmed write.
+  private static func requirePrimary(_ node: LocalNode, _ console: Console) throws(Fault) {
+    guard try console.homeStatus().home?.primary?.id != node.keyring.files.certificate().hostID.description else {
+      return
+    }
+    throw HomePeers.blocked("this host is not home at present", notes: ["Use `mesh-ctl home move` first."])
+  }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
-    if !others.isEmpty { try dismissOthers() }
-    if node.settings.home.isEnabled { try LocalNode.uninterrupted(switchBack) }
-    for file in [folder.offeredCharterFile, folder.charterFile, HomeUndoing.mark(in: folder)] { unlink(file) }
-    try node.wait(for: "the char-server", upTo: .seconds(120), .bridge(.status)) { (reply: BridgeReply) in
-      reply.charServer?.linked == true ? nil : reply.verdict.sentence
+    let warnings = try home.perform { () throws(Fault) in
+      if !others.isEmpty { try dismissOthers() }
+      if let server { try switchBack(from: server) }
     }
     return (
       "this machine is the only home again",
@@ -62,24 +76,26 @@ struct HomeUndoing: SetupPlan {
         "At boot, run `mesh-ctl rathena start` and start web-server, but no map-server.",
         "The three hosts keep their copies of the database in data/home, and the other two that of rAthena in home-rathena. "
           + "You can delete them.",
-      ]
+      ] + warnings
     )
   }
 
   private func dismissOthers() throws(Fault) {
     try node.keyring.withOperator(options, of: node.keyring.files.network(), command: "home undo", console) {
       signer throws(Fault) in
-      if node.settings.home.isEnabled, !PrivateFile.exists(HomeUndoing.mark(in: folder)) {
-        try closeGame()
-        try PrivateFile.replace(HomeUndoing.mark(in: folder), with: [])
+      for (host, isAlive) in others {
+        if server != nil, isAlive { try peers.awaitReplication(before: host) }
+        let start = max(console.now.seconds, host.notBefore + 1)
+        try peers.sign(host, asHome: true, at: start + 1, by: signer, into: home.change.certificates)
+        try peers.send(peers.sign(host, asHome: false, at: start, by: signer))
+        if isAlive { try peers.awaitCharter(at: host, stamp: nil) }
       }
-      for host in others { try peers.certify(host.certificate, asHome: false, by: signer) }
     }
-    for host in others where host.isAlive { try peers.awaitCharter(at: host.certificate, stamp: nil) }
   }
 
   /// Shops stay in the list of players, so this waits until the list is steady.
   private func closeGame() throws(Fault) {
+    console.say("saving all players ...")
     let _: BridgeReply = try console.connect().ask(.bridge(.close))
     var counts: [Int?] = []
     _ = Polling.wait(upTo: .seconds(30), every: .milliseconds(300)) {
@@ -88,24 +104,17 @@ struct HomeUndoing: SetupPlan {
     }
   }
 
-  private func switchBack() throws(Fault) {
-    let root = node.settings.operatorTree
-    guard let charter = try folder.charter() else { throw HomePeers.blocked("\(folder.charterFile) is missing") }
-    try PrivateFile.replace(HomeUndoing.mark(in: folder), with: [])
-    console.say("stopping the node ...")
-    try node.service.stop()
-    close(folder.lock())
-    let ports = node.settings.home.ports
-    try DatabaseMove.restoreTree(root)
-    try DatabaseMove(root: root).copyBack(
-      from: ReplicaServer(folder, charter, ports: ports, host: node.keyring.files.certificate().hostID)
-    ) { console.say($0) }
+  private func switchBack(from server: ReplicaServer) throws(Fault) {
+    try peers.awaitReplication(before: node.keyring.files.certificate())
+    try HomeUndoing.requirePrimary(node, console)
+    try home.change.beginSwitch(servers: home.servers.installed)
+    try closeGame()
+    try home.stopGame()
+    try home.move.copyBack(from: server) { console.say($0) }
+    try DatabaseMove.restoreTree(home.root)
     var configuration = node.configuration
     for key in HomeCharter.firstHomeKeys { configuration.remove(key) }
-    configuration.set("supervisor.rathena_dir", text: root)
+    configuration.set("supervisor.rathena_dir", text: home.root)
     try configuration.write()
-    let servers = try GameServers(root: root)
-    for server in servers.installed where server != .map { try servers.start(server) }
-    try node.start(with: configuration)
   }
 }
