@@ -118,10 +118,23 @@ final class Rathena {
     try Command.demand(["rm", "-rf", tree.root, folder], folder: machine.folder)
     try Files.makeFolder(folder)
     database = try machine.visit { try LabDatabase(folder: folder, port: port) }
-    try Files.append(
-      "[client]\nsocket=\(folder)/socket\nuser=\(LabDatabase.user)\npassword=\(LabDatabase.password)\n",
-      to: folder + "/admin.cnf")
-    return folder + "/admin.cnf"
+    return try administratorFile()
+  }
+
+  func administratorFile() throws -> String {
+    let file = database.folder + "/admin.cnf"
+    try Files.replace(
+      file,
+      with: "[client]\nsocket=\(database.folder)/socket\nuser=\(LabDatabase.user)\npassword=\(LabDatabase.password)\n")
+    return file
+  }
+
+  var databasePort: UInt16 { database.port }
+
+  /// Sets a global variable of the operator's server, now and at each start.
+  func keepDatabaseSetting(_ assignment: String) throws {
+    try query("SET GLOBAL " + assignment)
+    try Files.append("SET GLOBAL \(assignment);\n", to: database.folder + "/start.sql")
   }
 
   /// Each row is one line, with tabs between its columns. Any thread may call this.

@@ -4,7 +4,8 @@ import MeshLab
 import RathenaProtocol
 import Wire
 
-/// Fifty players trade, mail and use storages, and three run SQL scripts, while home fails. The hosts are 40 ms apart.
+/// Fifty players trade, mail and use storages, three run SQL scripts, and a website votes, while home fails.
+/// The hosts are 40 ms apart.
 final class HomeFaultRun {
   static var plan: GamePlan {
     var plan = DatabaseSuite.plan(with: [Economy.content, Scribes.content, DatabaseOutageTests.content])
@@ -23,6 +24,7 @@ final class HomeFaultRun {
   private let homes: ThreeHomes
   private let economy: Economy
   private let scribes: Scribes
+  private let database: LivedInDatabase
   private var chance: Chance
   private var expected: Economy.Holdings
   private var actions: [Couple.Action: Int] = [:]
@@ -33,6 +35,7 @@ final class HomeFaultRun {
       game, try ThreeHomes(game), try Economy(game), Chance(seed: game.options.seed)
     )
     scribes = try Scribes(game.meshed, places: economy.towns.map(\.place))
+    database = try LivedInDatabase(game)
     expected = try economy.count().total
   }
 
@@ -44,10 +47,12 @@ final class HomeFaultRun {
   /// Each fault ten times.
   static func playLong(_ game: Game) throws { try fromAfar(game) { try $0.playRounds(10) } }
 
+  /// `home enable` and `home undo`, interrupted at every step.
+  static func playInterruptions(_ game: Game) throws { try fromAfar(game) { try $0.interruptChanges() } }
+
   private static func fromAfar(_ game: Game, _ play: (HomeFaultRun) throws -> Void) throws {
     try game.playFromAfar {
       let run = try HomeFaultRun(game)
-      try run.round("enable") { _ in try run.homes.enable() }
       try play(run)
       let counts = Couple.Action.allCases.map { "\($0.rawValue) \(run.actions[$0] ?? 0)" }
       Report.write("figure: \(counts.joined(separator: ", ")), confirmed script writes \(run.scribes.confirmedCount)")
@@ -61,6 +66,8 @@ final class HomeFaultRun {
 
   private func playCommands() throws {
     let first = mesh.home
+    game.test("obstacles", expectAllObstacles)
+    try round("enable") { _ in try enableWhileWatched() }
     game.test("gate") {
       let (gated, direct) = try homes.writeTimes()
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
@@ -88,10 +95,12 @@ final class HomeFaultRun {
     homes.forget()
     try mesh.restore(backup.path, options: homes.key + ["--address", first.machine.address])
     scribes.forget()
+    try database.noteRestore()
     try round("restore") { _ in }
   }
 
   private func playRounds(_ count: Int) throws {
+    try round("enable") { _ in try homes.enable() }
     for number in 0..<count where game.wants("round-\(number)") {
       try round("round-\(number)") { crowd in
         for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
@@ -99,7 +108,58 @@ final class HomeFaultRun {
     }
   }
 
+  private func interruptChanges() throws {
+    for interruption in InterruptedChanges.Interruption.allCases where game.wants(interruption.rawValue) {
+      try round(interruption.rawValue) { _ in
+        try InterruptedChanges(game: game, homes: homes).play(interruption) {
+          try awaitLogin(of: game.meshed.newAccount(.poor(at: .prontera)))
+          try awaitWrites()
+          if let problem = try lostWrites().first { throw LabError(problem) }
+        }
+      }
+    }
+  }
+
   // MARK: Steps
+
+  /// A host that does not exist, a key that InnoDB refuses, and a function that rAthena's account cannot read.
+  private func expectAllObstacles() throws {
+    try mesh.rathena.query("CREATE TABLE cp_odd (a INT, b INT AUTO_INCREMENT, PRIMARY KEY (a, b)) ENGINE = MyISAM")
+    defer { _ = try? mesh.rathena.query("DROP TABLE cp_odd") }
+    let options = mesh.home.machine.folder + "/game.cnf"
+    try Files.replace(options, with: "[client]\nuser=game\npassword=\(LabDatabase.password)\n")
+    let result = try mesh.home.run(
+      ["home", "enable", "--yes", homes.replicas[0].name, "nowhere", "--client-options", options] + homes.key)
+    guard result.status != 0, ["nowhere", "cp_odd", "cp_twice"].allSatisfy({ result.errors.contains($0) }) else {
+      throw LabError("the plan lacks an obstacle: \(result.errors)")
+    }
+  }
+
+  private func enableWhileWatched() throws {
+    var (count, since, longest, isWatching) = (scribes.confirmedCount, LabClock.now, 0.0, true)
+    defer { isWatching = false }
+    game.loop.repeating(every: 0.1) { [scribes] in
+      longest = max(longest, LabClock.now - since)
+      if count != scribes.confirmedCount { (count, since) = (scribes.confirmedCount, LabClock.now) }
+      return isWatching
+    }
+    try homes.enable()
+    Report.write("figure: during `home enable`, players' scripts could not write for \(longest.shown) s")
+  }
+
+  private func awaitLogin(of user: String) throws {
+    let newcomer = game.loop.addClient(user: user, server: game.meshed.server)
+    defer { game.loop.remove(newcomer) }
+    try game.loop.wait(for: "the login of a new player", upTo: 240, every: 0.3) { (try? newcomer.logIn()) != nil }
+  }
+
+  private func awaitWrites() throws {
+    let (written, voted) = (scribes.confirmedCount, database.confirmedCount)
+    try game.loop.wait(for: "more script writes", upTo: 120) { scribes.confirmedCount > written }
+    try game.loop.wait(for: "more writes of the website", upTo: 120) { database.confirmedCount > voted }
+  }
+
+  private func lostWrites() throws -> [String] { try scribes.problems(in: mesh.rathena) + database.problems() }
 
   /// Connects to the login-server as its door does, and sends no address. The next login must succeed.
   private func stallLoginDoor() throws {
@@ -153,9 +213,7 @@ final class HomeFaultRun {
     let repair = try homes.strike(fault)
     try homes.awaitHome(among: survivors)
     Report.note("\(mesh.home.name) is home after \((LabClock.now - start).shown) s")
-    let newcomer = game.loop.addClient(user: user, server: game.meshed.server)
-    defer { game.loop.remove(newcomer) }
-    try game.loop.wait(for: "the login of a new player", upTo: 240, every: 0.3) { (try? newcomer.logIn()) != nil }
+    try awaitLogin(of: user)
     loginTimes[fault, default: []].append(LabClock.now - start)
     try game.loop.run(for: 3 * chance.unit())
     try repair()
@@ -170,20 +228,21 @@ final class HomeFaultRun {
     (server.doors, server.failuresBeforeLogin) = (homes.doors, 2)
     let crowd = try Crowd(economy, server: server, chance: &chance)
     try scribes.begin(at: server)
+    try database.begin()
     var failure: (any Error)?
     do {
       try crowd.awaitActions(2, on: game.loop)
       try body(crowd)
-      let written = scribes.confirmedCount
       try crowd.awaitActions(2, on: game.loop)
-      try game.loop.wait(for: "more script writes", upTo: 120) { scribes.confirmedCount > written }
+      try awaitWrites()
     } catch {
       failure = error
     }
     actions.merge(try crowd.dismiss().actions, uniquingKeysWith: +)
     try scribes.dismiss()
+    try database.dismiss()
     if let failure { throw LabError("\(name), seed \(game.options.seed): \(failure)") }
-    let problems = try audit() + scribes.problems(in: mesh.rathena)
+    let problems = try audit() + lostWrites()
     let difference = mesh.activeHome == nil ? nil : try homes.databaseDifference()
     let symptoms: [KnownLine] = HomeFaultRun.symptoms + (mayEndScripts ? [.sqlHomeLost] : [])
     game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: symptoms)

@@ -41,10 +41,11 @@ final class Scribes {
   func forget() { forgotten = confirmedCount }
 
   func problems(in rathena: Rathena) throws -> [String] {
+    let confirmed = shared.confirmed.withLock { $0.dropFirst(forgotten) }
     let rows = try rathena.query("SELECT number FROM home_writes").compactMap { Int($0) }
     let counts = Dictionary(rows.map { ($0, 1) }, uniquingKeysWith: +)
     let (lost, repeated) = (
-      shared.confirmed.withLock { $0.dropFirst(forgotten) }.filter { counts[$0] == nil }, counts.filter { $1 > 1 }.keys
+      confirmed.filter { counts[$0] == nil }, counts.filter { $1 > 1 }.keys
     )
     return (lost.isEmpty ? [] : ["the confirmed writes \(lost.prefix(5)) are lost"])
       + (repeated.isEmpty ? [] : ["the writes \(repeated.sorted().prefix(5)) are there twice"])

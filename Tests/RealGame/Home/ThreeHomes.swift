@@ -17,9 +17,12 @@ final class ThreeHomes {
   private let game: Game
   /// As from a backup.
   private let keyFile: String
+  /// For the operator's own database server.
+  private let administrator: [String]
 
   init(_ game: Game) throws {
     (self.game, keyFile) = (game, game.mesh.home.machine.folder + "/operator-key")
+    administrator = ["--client-options", try game.mesh.rathena.administratorFile()]
     try Command.demand(
       ["cp", "-p", game.mesh.home.nodeFolder + "/keys/operator", keyFile], folder: game.mesh.home.machine.folder)
   }
@@ -27,10 +30,17 @@ final class ThreeHomes {
   private var mesh: Mesh { game.mesh }
   var key: [String] { ["--operator-key", keyFile] + mesh.passphrase }
   var replicas: [Host] { mesh.hosts.filter { $0 !== mesh.home } }
+  var enabling: [String] { ["home", "enable", "--yes"] + replicas.map(\.name) + key + administrator }
+  var undoing: [String] { ["home", "undo", "--yes"] + key + administrator }
 
   func enable() throws {
     mesh.hasFailover = true
-    try mesh.home.control(["home", "enable", "--yes"] + replicas.map(\.name) + key)
+    try mesh.home.control(enabling)
+    try adopt()
+  }
+
+  /// The game has three homes now.
+  func adopt() throws {
     game.meshed.loginDoors = doors
     setLiving(mesh.hosts)
     try awaitWhole()
@@ -39,11 +49,11 @@ final class ThreeHomes {
   func undo() throws {
     // After a power loss, nothing has started the operator's own server.
     if mesh.rathena.databaseProcess == nil {
-      let refusal = try mesh.home.run(["home", "undo", "--yes"] + key).errors
+      let refusal = try mesh.home.run(undoing).errors
       guard refusal.contains("Start that server") else { throw LabError("`home undo` did not refuse: \(refusal)") }
       try mesh.rathena.startDatabase()
     }
-    try mesh.home.control(["home", "undo", "--yes"] + key)
+    try mesh.home.control(undoing)
     forget()
   }
 
@@ -135,11 +145,11 @@ final class ThreeHomes {
 
   // MARK: Databases
 
-  /// Compares all tables of the three databases. Nobody may play meanwhile.
+  /// Compares all tables of the three databases. Nobody may play meanwhile; the event's table keeps changing.
   func databaseDifference() throws -> String? {
     let listing = """
       SELECT CONCAT('`', table_schema, '`.`', table_name, '`') FROM information_schema.tables
-      WHERE table_schema IN ('ragnarok', 'mesh_home') AND table_name != 'progress' AND table_type = 'BASE TABLE'
+      WHERE table_schema IN ('ragnarok', 'mesh_home') AND table_name NOT IN ('progress', 'cp_ticks') AND table_type = 'BASE TABLE'
       """
     let statement = "CHECKSUM TABLE " + (try mesh.rathena.query(listing)).joined(separator: ", ")
     var difference: String?
