@@ -500,8 +500,10 @@ package struct Bridge {
       case .leave(let reign): doors.tell(.leave(reign, atOnce: false), &effects)
       case .empty(let reign):
         effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
-        // The move can take seconds, and a player who entered meanwhile could not be saved after it.
-        if !multiplexer.isMapServerGone(reign.shard) { run(.ending(reign), mesh, &effects) }
+        // An older host admits players during the move, and they could not be saved after it.
+        if mesh.host(reign.host).revision < .keptSaves, !multiplexer.isMapServerGone(reign.shard) {
+          run(.ending(reign), mesh, &effects)
+        }
       case .stop(let reign):
         effects.send(.stop(reign.shard, reign.epoch), to: reign.host)
         evacuate(reign, mesh, &effects)

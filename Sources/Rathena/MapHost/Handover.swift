@@ -7,6 +7,17 @@ package struct PlannedHandovers: Sendable {
   /// Until one is begun anew. A stock map-server is ready after two to ten seconds, and a small host loads several of them one
   /// after the other; then players have `Bridge.leavingTime`.
   static let limit: UInt64 = Nanoseconds.seconds(300)
+  /// Well below the 5 s after which the players who have left come back.
+  private static let retryPause: UInt64 = Nanoseconds.milliseconds(250)
+  /// A connection that the bridge never learns of must not keep a shard here for ever.
+  private static let retryLimit: UInt64 = Nanoseconds.seconds(30)
+
+  enum Postponement {
+    /// The bridge is to be asked again.
+    case retry(token: UInt32, at: UInt64)
+    /// The handover has ended, and the map-server must be stopped.
+    case overdue
+  }
 
   private struct Entry {
     let wish: ShardMove
@@ -14,6 +25,7 @@ package struct PlannedHandovers: Sendable {
     let token: UInt32
     /// The bridge that serves now knows of it.
     var isTold: Bool = true
+    var postponedSince: UInt64?
   }
 
   private var entries: [ShardID: Entry] = [:]
@@ -40,6 +52,23 @@ package struct PlannedHandovers: Sendable {
     guard let entry = entries[shard], entry.epoch == epoch else { return nil }
     entries[shard] = nil
     return entry.wish
+  }
+
+  /// The map-server is not empty after all. Nil when no handover is under way.
+  mutating func postpone(_ shard: ShardID, _ epoch: Epoch, now: Now) -> Postponement? {
+    guard let entry = entries[shard], entry.epoch == epoch else { return nil }
+    let since = entry.postponedSince ?? now.monotonic
+    guard now.monotonic &- since < PlannedHandovers.retryLimit else {
+      entries[shard] = nil
+      return .overdue
+    }
+    entries[shard]?.postponedSince = since
+    return .retry(token: entry.token, at: now.monotonic &+ PlannedHandovers.retryPause)
+  }
+
+  /// Nil when that handover has ended.
+  func plan(of shard: ShardID, token: UInt32) -> (epoch: Epoch, next: HostID)? {
+    entries[shard].flatMap { $0.token == token ? ($0.epoch, $0.wish.to) : nil }
   }
 
   /// The next owner has no map-server ready, or somebody does not leave. Players stay where they are: what they win after the

@@ -71,10 +71,12 @@ package enum MapHostEvent: Sendable {
 /// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
 /// their shards.
 package struct MapHost {
-  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked, cut }
+  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry }
 
   /// Of the output that a new door gets in one message.
   private static let replayPart: Int = 32 << 10
+  /// At least `ShardSettings.moveLimit`. By then a move has been cancelled, or the shard is held until its outcome is known.
+  private static let moveLimit: UInt64 = Nanoseconds.seconds(2)
 
   package private(set) var links: MapServerLinks
   private var isRunning: Bool = false
@@ -84,6 +86,8 @@ package struct MapHost {
   /// Shards whose players wait until the map-server has admitted the players before them.
   private var crowded: Set<ShardID> = []
   private var handovers: PlannedHandovers = PlannedHandovers()
+  /// Shards that admit nobody before this time, because they may move at any moment.
+  private var closedUntil: [ShardID: UInt64] = [:]
   private var standbys: Standbys = Standbys()
   /// Reigns for which another host was asked to load a map-server, because this host's is being replaced.
   private var successors: [ShardID: Epoch] = [:]
@@ -135,7 +139,9 @@ package struct MapHost {
       if links.seats[shard]?.reign == reign { return links.resume(shard, mesh, &effects) }
       links.begin(reign, mesh, &effects)
     case .held(let shard): links.hold(shard)
-    case .lost(let shard): links.lose(shard, mesh, &effects)
+    case .lost(let shard):
+      closedUntil[shard] = nil
+      links.lose(shard, mesh, &effects)
     case .logged(let shard, let barrier): links.logged(shard, through: barrier, mesh, &effects)
     case .writeFailed(let shard): links.logged(shard, through: nil, mesh, &effects)
     case .writesDropped(let shard): links.rewrite(shard, mesh, &effects)
@@ -205,6 +211,9 @@ package struct MapHost {
       guard let bridge, mesh.isCongested(bridge) || links.isWaitingForLog else { return links.sendMore(mesh, &effects) }
       effects.schedule(timer.kind, for: .mapHost, at: mesh.now.monotonic &+ Nanoseconds.milliseconds(10))
     case .handover: handovers.giveUp(shard, token: timer.token)
+    case .handoverRetry:
+      guard links.isBridgeThere, let (epoch, next) = handovers.plan(of: shard, token: timer.token) else { return }
+      effects.sendToBridge(.moving(shard, epoch, to: next))
     case .ping: ping(mesh, &effects)
     case .entrance: admitPlayers(to: shard, mesh, &effects)
     case .emptying: stopWhenEmpty(shard, mesh, &effects)
@@ -224,8 +233,7 @@ package struct MapHost {
     _ message: CharLinkMessage.FromBridge, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     switch message {
-    case .empty(let shard, let epoch):
-      if let move = handovers.finish(shard, epoch) { effects.commands.append(.move(move)) }
+    case .empty(let shard, let epoch): finishHandover(of: shard, epoch, mesh, &effects)
     case .kill(let shard, let epoch):
       if links.seats[shard]?.reign.epoch == epoch { effects.actions.append(.kill(shard)) }
     case .stop(let shard, let epoch):
@@ -234,7 +242,7 @@ package struct MapHost {
       // The other host's standby is ready sooner than a new process here.
       guard links.seats[shard]?.reign.epoch == epoch, !links.serves(shard) else { return }
       handovers.forget(shard)
-      effects.commands.append(.move(ShardMove(shard, to: next, cause: .mapServerEnded)))
+      moveIfEmpty(ShardMove(shard, to: next, cause: .mapServerEnded), mesh, &effects)
     case .mark(let stream, let cut):
       guard links.mark(stream, cut: cut, &effects) else { return }
       effects.schedule(TimerKind.cut.rawValue, for: .mapHost, subject: cut, at: mesh.now.monotonic &+ CutLimits.host)
@@ -252,8 +260,9 @@ package struct MapHost {
     case .open(let number, let shard, _):
       let isDoor = mesh.host(host).roles.contains(.door)
       if !isDoor { events.append(.notADoor(host)) }
+      let isOpen = links.serves(shard) && mesh.now.monotonic >= closedUntil[shard] ?? 0
       // A map-server counts its users in 16 bits.
-      guard isDoor, links.serves(shard), !players.contains(stream), players.count < LinkLimits.players else {
+      guard isDoor, isOpen, !players.contains(stream), players.count < LinkLimits.players else {
         return effects.send(.ended(number), to: host)
       }
       players.add(stream, to: shard)
@@ -336,7 +345,7 @@ package struct MapHost {
     guard links.erased == nil else { return }
     guard links.serves(shard), let epoch = links.seats[shard]?.reign.epoch else {
       // Players wait for a standby that is about to serve here, and the next owner may have none.
-      if !links.isBridgeThere || !links.loaded.contains(shard) { effects.commands.append(.move(move)) }
+      if !links.isBridgeThere || !links.loaded.contains(shard) { moveIfEmpty(move, mesh, &effects) }
       return
     }
     // Without a bridge the players cannot be handed over, and their unsaved progress would be lost.
@@ -346,6 +355,35 @@ package struct MapHost {
     effects.schedule(
       TimerKind.handover.rawValue, for: .mapHost, subject: shard.rawValue, token: token,
       at: mesh.now.monotonic &+ PlannedHandovers.limit)
+  }
+
+  /// The bridge has seen the map-server empty, but a player may have been on the way, or have entered since.
+  private mutating func finishHandover(
+    of shard: ShardID, _ epoch: Epoch, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard isOccupied(shard) else {
+      if let move = handovers.finish(shard, epoch) { moveIfEmpty(move, mesh, &effects) }
+      return
+    }
+    guard links.seats[shard]?.reign.epoch == epoch else { return }
+    switch handovers.postpone(shard, epoch, now: mesh.now) {
+    case .retry(let token, let time):
+      effects.schedule(TimerKind.handoverRetry.rawValue, for: .mapHost, subject: shard.rawValue, token: token, at: time)
+    case .overdue: evacuate(shard, epoch, mesh, &effects)
+    case nil: break
+    }
+  }
+
+  /// Every move starts here. A player who is in the map-server when its shard goes could not be saved.
+  private mutating func moveIfEmpty(_ move: ShardMove, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard !isOccupied(move.shard) else { return }
+    if links.seats[move.shard] != nil { closedUntil[move.shard] = mesh.now.monotonic &+ MapHost.moveLimit }
+    effects.commands.append(.move(move))
+  }
+
+  /// Whether a player is entering the shard's map-server, is in it, or has left without a final save yet.
+  private func isOccupied(_ shard: ShardID) -> Bool {
+    links.seats[shard]?.isGone == false && (players.hasStream(to: shard) || links.playersToEvacuate(from: shard) > 0)
   }
 
   /// The first request makes another host load a map-server. The keeper asks again, and then the players leave: for that
@@ -359,6 +397,13 @@ package struct MapHost {
       return effects.send(.prepare(shard), toPeer: next)
     }
     successors[shard] = nil
+    evacuate(shard, epoch, mesh, &effects)
+  }
+
+  /// Sends all players away at once, and stops the map-server.
+  private mutating func evacuate(
+    _ shard: ShardID, _ epoch: Epoch, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
     effects.sendToBridge(.leaving(shard, epoch))
     emptying[shard] = FinalSaves()
     stopWhenEmpty(shard, mesh, &effects)

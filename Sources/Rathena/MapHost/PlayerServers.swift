@@ -28,6 +28,7 @@ package struct PlayerServers: Sendable {
 
   package func contains(_ stream: PlayerStream) -> Bool { entries[stream] != nil }
   package func connection(of stream: PlayerStream) -> PlainConnectionID? { entries[stream]?.connection }
+  func hasStream(to shard: ShardID) -> Bool { entries.values.contains { $0.shard == shard } }
   func shard(of stream: PlayerStream) -> ShardID? { entries[stream]?.shard }
   func stream(on connection: PlainConnectionID) -> PlayerStream? { streamOfConnection[connection] }
 

@@ -1,0 +1,128 @@
+import MapShard
+import RathenaMapHost
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// The owner of a shard with a stock map-server, which has asked the bridge to empty it for a move.
+private struct MoveRig {
+  static let shard: ShardID = ShardID(rawValue: 1)
+  static let epoch: Epoch = Epoch(1)
+  static let peer: HostID = HostID(rawValue: 2)
+  static let move: ShardMove = ShardMove(shard, to: peer, cause: .planned(reason: 1, plan: 1))
+
+  var effects: RathenaEffects = RathenaEffects()
+  private var mesh: FakeMesh = FakeMesh()
+  private var host: MapHost = MapHost(host: HostID(rawValue: 1))
+  private let link: PlainConnectionID = PlainConnectionID(PlainConnectionID.acceptedBit | 1)
+
+  init() {
+    mesh.admit(2, [.bridge, .door, .host], class: 0)
+    handle(.begin)
+    handle(.acting(MoveRig.shard, MoveRig.epoch))
+    handle(.bridgeOpened(MoveRig.peer))
+    handle(.mapServer(link, MoveRig.shard, ProcessNumber(1)))
+    up(Made.login(.virtual))
+    for frame in [[UInt8](hex: "f92a 00"), Made.welcome] { down(frame) }
+    handle(.move(MoveRig.move))
+    _ = effects.takeToBridge()
+  }
+
+  var moves: [ShardMove] { effects.commands.compactMap { if case .move(let move) = $0 { move } else { nil } } }
+  var isStopped: Bool { effects.actions.contains { if case .stop = $0 { true } else { false } } }
+
+  mutating func handle(_ input: MapHostInput) { host.handle(input, in: mesh, into: &effects) }
+  mutating func charLink(_ input: SocketInput) { _ = host.handle(input, on: link, in: mesh, into: &effects) }
+  mutating func up(_ frame: [UInt8]) { frame.withUnsafeBytes { charLink(.received($0)) } }
+  mutating func down(_ frame: [UInt8]) { frame.withUnsafeBytes { handle(.bridge(.frame(stream: 1, $0))) } }
+  mutating func reportEmpty() { handle(.bridge(.empty(MoveRig.shard, MoveRig.epoch))) }
+  mutating func open(_ stream: UInt64) {
+    handle(.stream(.open(stream, MoveRig.shard, MoveRig.epoch), from: MoveRig.peer))
+  }
+
+  mutating func wait(_ span: UInt64) {
+    mesh.now.monotonic += span
+    let (time, deadlines) = (mesh.now.monotonic, effects.deadlines)
+    effects.deadlines = deadlines.filter { $0.at > time }
+    for deadline in deadlines where deadline.at <= time { handle(.deadline(deadline.timer)) }
+  }
+}
+
+@Suite struct PlannedMoveTests {
+  @Test(arguments: [true, false])
+  func aPlayerOnTheWayPostponesTheMove(isCancelled: Bool) {
+    var rig = MoveRig()
+    rig.open(7)
+    rig.reportEmpty()
+    #expect(rig.moves.isEmpty)
+    if isCancelled { rig.handle(.move(ShardMove(MoveRig.shard, to: HostID(rawValue: 1), cause: MoveRig.move.cause))) }
+    rig.wait(Nanoseconds.milliseconds(250))
+    let request = CharLinkMessage.FromHost.moving(MoveRig.shard, MoveRig.epoch, to: MoveRig.peer).encoded()
+    #expect(rig.effects.takeToBridge().contains(request) == !isCancelled)
+    rig.handle(.stream(.leave(7), from: MoveRig.peer))
+    rig.reportEmpty()
+    #expect(rig.moves == (isCancelled ? [] : [MoveRig.move]))
+  }
+
+  @Test func theMoveWaitsForTheFinalSaveOfAPlayerWithoutAConnection() {
+    var rig = MoveRig()
+    let player = Made.player(1)
+    rig.up(Made.authRequest(player))
+    rig.down(Made.authAccepted(player))
+    rig.reportEmpty()
+    #expect(rig.moves.isEmpty)
+    rig.up(Made.save(player, final: true))
+    rig.reportEmpty()
+    #expect(rig.moves == [MoveRig.move])
+  }
+
+  @Test(arguments: [true, false])
+  func nobodyEntersUntilTheMoveHasFailed(isProposed: Bool) {
+    var rig = MoveRig()
+    rig.wait(Nanoseconds.seconds(20))
+    rig.reportEmpty()
+    #expect(rig.moves == [MoveRig.move])
+    rig.wait(ShardSettings().moveLimit - 1)
+    rig.open(7)
+    #expect(rig.effects.takeToPlayerLinks() == [PlayerMessage.ended(7).encoded()])
+    if isProposed {
+      rig.handle(.held(MoveRig.shard))
+      rig.wait(Nanoseconds.seconds(20))
+      rig.open(8)
+      rig.handle(.acting(MoveRig.shard, Epoch(2)))
+    }
+    #expect(rig.effects.opened.isEmpty)
+    rig.wait(1)
+    rig.open(9)
+    #expect(rig.effects.opened.count == 1)
+  }
+
+  @Test func aMapServerWithPlayersKeepsItsShardWhileItReconnects() {
+    var rig = MoveRig()
+    rig.open(7)
+    rig.charLink(.closed)
+    rig.handle(.move(MoveRig.move))
+    #expect(rig.moves.isEmpty)
+    rig.handle(.mapServerGone(MoveRig.shard))
+    rig.handle(.move(MoveRig.move))
+    #expect(rig.moves == [MoveRig.move])
+  }
+
+  @Test func aConnectionThatNeverEntersDoesNotBlockTheMoveForEver() {
+    var rig = MoveRig()
+    rig.open(7)
+    for _ in 1...30 {
+      rig.reportEmpty()
+      rig.wait(Nanoseconds.seconds(1))
+    }
+    #expect(!rig.isStopped)
+    rig.reportEmpty()
+    #expect(rig.isStopped && rig.moves.isEmpty)
+    rig.charLink(.closed)
+    rig.handle(.mapServerGone(MoveRig.shard))
+    rig.handle(.bridge(.successor(MoveRig.shard, MoveRig.epoch, MoveRig.peer)))
+    #expect(rig.moves.map(\.to) == [MoveRig.peer])
+  }
+}
