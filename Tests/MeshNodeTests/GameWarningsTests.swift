@@ -6,11 +6,13 @@ import Testing
 import Wire
 
 @Suite struct GameWarningsTests {
+  private static let own: HostID = HostID(rawValue: 1)
   private static let host: HostID = HostID(rawValue: 2)
   private let name: HostName = HostName(id: GameWarningsTests.host.description, name: "gef-2")
 
   private func warnings(_ trouble: GameHealth.Trouble, besides known: [Warning] = []) -> [Warning] {
-    GameHealth(troubles: [trouble]).warnings(besides: known, hosts: { _ in name }, shards: { _ in "town" })
+    GameHealth(troubles: [trouble]).warnings(
+      at: Self.own, besides: known, hosts: { _ in name }, shards: { _ in "town" })
   }
 
   @Test func everyTroubleSpoilsTheVerdictAndNamesACommand() {
@@ -33,5 +35,10 @@ import Wire
     let elsewhere = Warning(.sqlFailed, subject: HostName(id: "1", name: "home"))
     let found = warnings(.warning(158, at: Self.host), besides: [elsewhere])
     #expect(found.map(\.sentence) == ["gef-2 reports M158, SQL without an answer"])
+    #expect(found.map(\.reportedCode) == ["M158"])
+  }
+
+  @Test func aHostDoesNotReferToItself() {
+    #expect(warnings(.warning(453, at: Self.own), besides: [Warning(.homeHostUnfit, subject: name)]) == [])
   }
 }

@@ -28,6 +28,9 @@ extension BridgeReply {
     guard let bridge = view.bridge else {
       return Verdict(health: .degraded, sentence: "no host is the bridge; this one would be")
     }
+    guard charServer != nil else {
+      return Verdict(health: .ok, sentence: "stands by for \(bridge.inSentence), which runs the char-server")
+    }
     let (health, sentence) = charServerPart
     return Verdict(health: health, sentence: "stands by for \(bridge.shown); \(sentence)")
   }

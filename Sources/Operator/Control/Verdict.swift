@@ -16,7 +16,7 @@ extension Verdict {
     var sentence = standing
     // The worst warning is the reason; the rest is below the verdict.
     if let worst = warnings.first(where: { $0.health > .ok }) {
-      sentence += "; " + worst.sentence
+      sentence += "; " + worst.sentenceWithEffect
     }
     self.init(health: health, sentence: sentence)
   }

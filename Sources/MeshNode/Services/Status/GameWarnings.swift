@@ -5,8 +5,9 @@ package import Wire
 
 extension GameHealth {
   /// The troubles in words, except those that one of this host's `known` warnings already describes better.
-  package func warnings(besides known: [Warning], hosts: (HostID) -> HostName, shards: (ShardID) -> String) -> [Warning]
-  {
+  package func warnings(
+    at own: HostID, besides known: [Warning], hosts: (HostID) -> HostName, shards: (ShardID) -> String
+  ) -> [Warning] {
     func isKnown(_ code: ErrorCode?, of host: HostID? = nil) -> Bool {
       known.contains {
         $0.code == code?.rawValue && (host == nil || $0.subject == nil || $0.subject?.id == host?.description)
@@ -27,12 +28,14 @@ extension GameHealth {
         return nil
       case .silentDoor(let host):
         if isKnown(.hostDead, of: host) { return nil }
-        return Warning(.doorSilent, ["host": hosts(host).shown], subject: hosts(host))
+        return Warning(.doorSilent, ["host": hosts(host).inSentence], subject: hosts(host))
       case .warning(let number, let host):
         let code = ErrorCode.allCases.first { UInt16($0.rawValue.dropFirst()) == number }
-        if isKnown(code, of: host) { return nil }
+        if host == own || isKnown(code, of: host) { return nil }
         let problem = code.map { "\($0.rawValue), \($0.text.title)" } ?? "M\(number)"
-        return Warning(.hostWarns, ["host": hosts(host).shown, "problem": problem], subject: hosts(host))
+        var warning = Warning(.hostWarns, ["host": hosts(host).inSentence, "problem": problem], subject: hosts(host))
+        warning.reportedCode = code?.rawValue
+        return warning
       }
     }
     if let first = down.min() {

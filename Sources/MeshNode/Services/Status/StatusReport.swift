@@ -51,12 +51,14 @@ final class StatusService: Service {
     let play = players.playTally(reports, health)
     let risks: [Warning] = (play?.warnings ?? []) + worlds.worldWarnings(views, reports, now: now)
     let known = warnings(views, agreement, now: now) + (shards?.warnings ?? []) + sources.flatMap(\.warnings) + risks
+    let all = known + (health?.warnings(at: identity.host, besides: known, hosts: hostName, shards: name(of:)) ?? [])
+    let home = home()
+    let situation = Situation(shell, views: views, home: home, health: health, warnings: all)
     var reply = StatusReply(
       at: Timestamp(nanoseconds: now.wall), network: shell.networkName, hosts: counts, view: agreement,
-      own: ownHost(now: now), shards: shards,
-      warnings: known + (health?.warnings(besides: known, hosts: hostName, shards: name(of:)) ?? []))
+      own: ownHost(now: now), shards: shards, warnings: Diagnosis(all, in: situation).warnings)
     reply.play = play?.counts
-    reply.home = home()
+    reply.home = home
     reply.extensions = extensions.entries
     reply.own.commit = ProductVersion.commit
     return reply
@@ -111,14 +113,14 @@ final class StatusService: Service {
     {
       warnings.append(
         Warning(
-          .hostSuspect, ["host": name(of: view.host), "address": "\(view.endpoint)"], subject: hostName(view.host),
-          since: since(view)))
+          .hostSuspect, ["host": hostName(view.host).inSentence, "address": "\(view.endpoint)"],
+          subject: hostName(view.host), since: since(view)))
     }
     for view in views.filter({ $0.status == .dead }).prefix(StatusService.warningsOfAKind) {
       warnings.append(
         Warning(
-          .hostDead, ["host": name(of: view.host), "address": "\(view.endpoint)"], subject: hostName(view.host),
-          since: since(view)))
+          .hostDead, ["host": hostName(view.host).inSentence, "address": "\(view.endpoint)"],
+          subject: hostName(view.host), since: since(view)))
     }
     if agreement.differingSeconds > 10, agreement.agreeing < agreement.heard {
       warnings.append(Warning(.viewsDiffer, ["agreeing": "\(agreement.agreeing)", "all": "\(agreement.heard)"]))

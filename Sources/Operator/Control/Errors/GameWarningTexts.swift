@@ -2,7 +2,7 @@
 extension ErrorCode {
   static let gameWarningErrors: [ErrorCode] = [
     .bridgeSilent, .charServerDown, .loginServerDown, .nothingServed, .shardDown, .doorsClosed, .doorSilent,
-    .hostWarns, .mapsLeftOut, .databaseUnchecked,
+    .hostWarns, .mapsLeftOut, .databaseUnchecked, .webServerDown,
   ]
 
   package static let bridgeSilent: ErrorCode = ErrorCode(
@@ -10,7 +10,8 @@ extension ErrorCode {
     help: "systemctl restart mesh-node  # at home", severity: .unhealthy,
     """
     The serving bridge reports every second, and this host has heard nothing for three. Start home's node. If it runs, \
-    `mesh-ctl doctor` here finds a blocked link, and `mesh-ctl voters` shows whether the bridge has a majority.
+    `mesh-ctl doctor` here finds a blocked link, and `mesh-ctl voters` shows whether the bridge has a majority. With \
+    failover of home, another host takes over, and `mesh-ctl home status` shows what it waits for.
     """)
 
   package static let charServerDown: ErrorCode = ErrorCode(
@@ -79,5 +80,13 @@ extension ErrorCode {
     """
     The bridge has never reached the database with the `char_server_` settings of `conf/inter_athena.conf`, for example \
     because they name a container. Make them work on this machine too. The bridge tries again every 30 seconds.
+    """)
+
+  package static let webServerDown: ErrorCode = ErrorCode(
+    "M459", "web-server down", "guild emblems, saved client settings and party booking do not work: {reason}",
+    help: "mesh-ctl rathena start --restart  # after removing the cause",
+    """
+    With failover of home, the node runs rAthena's web-server. Logins, play and saves do not need it. The command \
+    restarts all of home's servers, so logins wait for some seconds.
     """)
 }

@@ -44,11 +44,14 @@ package struct HomeStatus: Codable, Hashable, Sendable {
   package func warnings(own: HostName) -> [Warning] {
     let whole: [Warning] =
       primary == nil ? [Warning(.noHome)] : hosts.contains { $0.role == .replica } ? [] : [Warning(.homeWithoutReplica)]
-    return whole
+    // Home goes on without its web-server, so that says nothing about a takeover.
+    let ofWeb = primary?.id == own.id ? problems.first { $0.contains("web-server") } : nil
+    let web: [Warning] = ofWeb.map { [Warning(.webServerDown, ["reason": $0], subject: own)] } ?? []
+    return whole + web
       + hosts.compactMap { entry in
-        let problem = entry.host.id == own.id ? problems.first.map { "has a problem: \($0)" } : nil
+        let problem = entry.host.id == own.id ? problems.first { $0 != ofWeb }.map { "has a problem: \($0)" } : nil
         return (problem ?? obstacle(of: entry)).map {
-          Warning(.homeHostUnfit, ["host": entry.host.shown, "problem": $0], subject: entry.host)
+          Warning(.homeHostUnfit, ["host": entry.host.afterNoun, "problem": $0], subject: entry.host)
         }
       }
   }
@@ -66,7 +69,7 @@ package struct HomeStatus: Codable, Hashable, Sendable {
   /// For the line of `mesh-ctl status`.
   var parts: [String] {
     hosts.map { entry in
-      "\(entry.host.shown) \(entry.role.rawValue)" + (entry.lagSeconds.map { " (lag \(Figures.short($0)))" } ?? "")
+      "\(entry.host.afterNoun) \(entry.role.rawValue)" + (entry.lagSeconds.map { " (lag \(Figures.short($0)))" } ?? "")
     }
   }
 }

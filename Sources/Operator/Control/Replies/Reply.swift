@@ -53,4 +53,8 @@ package struct HostName: Codable, Hashable, Sendable {
 
   /// The name, or the id without one.
   package var shown: String { name?.printable(limit: 31) ?? id }
+  /// `setup` names the first host `home`, which a reader would take for the role.
+  package var inSentence: String { name == "home" ? "the host \(afterNoun)" : shown }
+  /// The same, where the sentence has the word "host" already.
+  var afterNoun: String { name == "home" ? "\"home\"" : shown }
 }

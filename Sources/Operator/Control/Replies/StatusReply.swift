@@ -17,7 +17,9 @@ package struct StatusReply: Reply, Hashable {
   package var connections: PlayerConnections?
   /// `nil` unless this host is one of the three that can be home.
   package var home: HomeStatus?
-  /// Worst first, then by code, then by subject.
+  /// With failover of home: `@bridge`, whose owner is home.
+  package var homeShard: MapsReply.Shard?
+  /// Worst first, then causes before consequences, then by code, then by subject.
   package var warnings: [Warning]
 
   /// The verdict follows from the rest; see `Verdict.init(…)`.
@@ -227,6 +229,23 @@ package struct Warning: Codable, Hashable, Sendable {
   /// The host it is about, when it is about one.
   package var subject: HostName?
   package var since: Timestamp?
+  /// What the fault means for players, if that is known: `the game goes on`.
+  package var effect: String?
+  /// The warning from which this one follows.
+  package var cause: Key?
+  /// Of M407: the code of the other host's warning.
+  package var reportedCode: String?
+
+  package struct Key: Codable, Hashable, Sendable {
+    package var code: String
+    /// The id of the subject.
+    package var host: String?
+  }
+
+  package var key: Key { Key(code: code, host: subject?.id) }
+  package var sentenceWithEffect: String { sentence + (effect.map { "; " + $0 } ?? "") }
+
+  package func isOne(of codes: [ErrorCode]) -> Bool { codes.contains { $0.rawValue == code } }
 
   /// Fills `{name}` in the code's sentence and command.
   package init(
@@ -252,6 +271,7 @@ package struct Warning: Codable, Hashable, Sendable {
 
   static func isWorse(_ left: Warning, _ right: Warning) -> Bool {
     if left.health != right.health { return left.health > right.health }
+    if (left.cause == nil) != (right.cause == nil) { return left.cause == nil }
     if left.code != right.code { return left.code < right.code }
     return (left.subject?.shown ?? "", left.sentence) < (right.subject?.shown ?? "", right.sentence)
   }

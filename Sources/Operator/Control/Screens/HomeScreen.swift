@@ -13,7 +13,7 @@ package struct HomeScreen {
     }
     let replicas = Plural.of(home.hosts.count { $0.role == .replica }, "replica")
     return terminal.verdict(
-      "home", reply.health, home.primary.map { "\($0.shown) is home, with \(replicas)" } ?? "no host is home")
+      "home", reply.health, home.primary.map { "\($0.inSentence) is home, with \(replicas)" } ?? "no host is home")
   }
 
   package var text: String {

@@ -29,7 +29,10 @@ package enum StatusScreen {
         ])
     }
     if !reply.warnings.isEmpty { text += "\n" }
-    for warning in reply.warnings { text += WarningLines.text(warning, at: reply.at, terminal) }
+    for warning in reply.warnings where warning.cause == nil {
+      text += WarningLines.text(warning, at: reply.at, terminal)
+      text += WarningLines.folded(reply.warnings.filter { $0.cause == warning.key }, at: reply.at, terminal)
+    }
     return text
   }
 
@@ -113,13 +116,25 @@ package enum StatusScreen {
 enum WarningLines {
   static func text(_ warning: Warning, at now: Timestamp, _ terminal: Terminal) -> String {
     let since = warning.since.map { " since \(terminal.when($0, today: now))" } ?? ""
+    let effect = warning.effect.map { "; " + $0 } ?? ""
     let mark = terminal.paint(warning.health == .ok ? nil : terminal.colour(of: warning.health), "!")
     let code = warning.code.printable(limit: 8)
     let indent = 2 + 1 + 1 + code.count + 2
     let lines = terminal.wrap(
-      (warning.sentence + since).printable(), first: terminal.width - indent, rest: terminal.width - indent)
+      (warning.sentence + since + effect).printable(), first: terminal.width - indent, rest: terminal.width - indent)
     let blanks = String(repeating: " ", count: indent)
     return "  \(mark) \(code)  \(lines[0])\n" + lines.dropFirst().map { "\(blanks)\($0)\n" }.joined()
       + "\(blanks)\(warning.command.printable())\n"
+  }
+
+  /// A pipe gets every warning in full, because a script may search for one.
+  static func folded(_ consequences: [Warning], at now: Timestamp, _ terminal: Terminal) -> String {
+    guard !consequences.isEmpty else { return "" }
+    let heading = String(repeating: " ", count: 10) + Plural.of(consequences.count, "consequence")
+    guard terminal.wide || !terminal.isTerminal else { return terminal.paint(.dim, heading + "; see --wide") + "\n" }
+    var narrower = terminal
+    narrower.width -= 8
+    let lines = consequences.flatMap { text($0, at: now, narrower).split(separator: "\n") }
+    return heading + ":\n" + lines.map { "        \($0)\n" }.joined()
   }
 }

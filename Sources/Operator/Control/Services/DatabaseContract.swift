@@ -12,7 +12,8 @@ extension ErrorCode {
     The database is stopped, read-only or silent. Start it, or end read-only mode with `SET GLOBAL read_only = 0`. Play \
     continues meanwhile, and the bridge writes the saves when the database is back. The bridge uses the `char_server_` \
     settings of `conf/inter_athena.conf`. If those settings work only for the char-server, delete the file \
-    `checked-database` in the node's data folder and restart the node. The bridge then trusts the char-server's answers.
+    `checked-database` in the node's data folder and restart the node. The bridge then trusts the char-server's answers. \
+    All this applies to a single home. With failover of home, the node runs the database: see `mesh-ctl home status`.
     """)
 
   package static let sqlFailed: ErrorCode = ErrorCode(
