@@ -63,6 +63,9 @@ class FakeNode(socketserver.ThreadingUnixStreamServer):
         warnings = [{"code": "M012", "health": "degraded", "command": "mesh-ctl members --state dead",
                      "subject": self.hosts[number],
                      "sentence": f"{self.hosts[number]['name']} does not answer on 192.0.2.9:7000"} for number in dead[:8]]
+        warnings += [{"code": "M113", "health": "degraded", "command": "mesh-ctl maps --state short",
+                      "cause": {"code": "M012", "host": self.hosts[number]["id"]},
+                      "sentence": f"{len(dead)} of {count} shards have fewer replicas than wanted"} for number in dead[:1]]
         own = {**self.hosts[0], "state": "member", "address": "192.0.2.1:7000", "roles": ["host"], "profile": "wan",
                "version": "1", "certificate_not_before": now(), "certificate_not_after": now(),
                "sent_bytes": int(time.monotonic() * 2e5),

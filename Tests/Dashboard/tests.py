@@ -132,6 +132,11 @@ def test_markup_in_names_stays_text(folder, stack, browser):
                   "client-traffic", "client-findings"):
         browser.expect(f"#{panel}", MARKUP[:20])
     browser.expect("#warnings", "last week's peak")
+    browser.expect("#warnings summary", "1 consequence")
+    assert "fewer replicas" not in browser.text("#warnings")
+    browser.click("#warnings summary")
+    node.dead.add(3)
+    browser.expect("#warnings", "2 of 5 shards have fewer replicas")
     assert browser.run("document.images.length") == 1
     check_page(browser, dashboard.url, "markup")
     check_metrics(dashboard.url)

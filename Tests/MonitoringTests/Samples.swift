@@ -27,6 +27,7 @@ struct Scene {
   /// The map-server that the bridge has, with 12 players.
   var serving: (host: Int, epoch: UInt64)? = (2, 1)
   var sentBytes: UInt64 = 0
+  var homeShard: MapsReply.Shard?
 
   func observation(at now: Timestamp) -> Observation {
     let network = NetworkName(name: "izlude", id: "00")
@@ -34,9 +35,10 @@ struct Scene {
       id: host(1).id, name: "h1", state: .member, address: "192.0.2.1:7000", roles: [], trustClass: 0, contributor: 0,
       generation: 1, refutation: 0, profile: "lan", version: "1", processId: 1, uptimeSeconds: 1,
       certificateNotBefore: monday, certificateNotAfter: monday, sentBytes: sentBytes)
-    let status = StatusReply(
+    var status = StatusReply(
       at: now, network: network, hosts: HostCounts(alive: 3), view: ViewAgreement(digest: "", agreeing: 3, heard: 3),
       own: own, warnings: warnings)
+    status.homeShard = homeShard
     var shard = MapsReply.Shard(
       name: "prontera", maps: ["prontera"], state: .acting, epoch: epoch, owner: host(owner), copies: [host(owner)],
       learners: [], wanted: 1, pinned: nil, why: nil)

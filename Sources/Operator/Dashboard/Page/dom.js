@@ -43,7 +43,7 @@ export function byId(id) {
 }
 
 /**
- * Changes only what differs, which keeps the focus, the selection and the scroll position.
+ * Changes only what differs, which keeps the focus, the selection, the scroll position and what is unfolded.
  * @param {Element} shown
  * @param {Element} wanted
  */
@@ -55,6 +55,7 @@ function patchChildren(shown, wanted) {
     if (!old) {
       shown.append(child);
     } else if (old instanceof Element && child instanceof Element && old.nodeName === child.nodeName) {
+      if (old instanceof HTMLDetailsElement) child.toggleAttribute("open", old.open);
       for (const name of old.getAttributeNames()) if (!child.hasAttribute(name)) old.removeAttribute(name);
       for (const { name, value } of child.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
       patchChildren(old, child);

@@ -80,6 +80,19 @@ function showConnections({ connections, play, host }) {
     busiest);
 }
 
+/**
+ * @param {Warning} warning
+ * @param {Warning[]} all Those that follow from `warning` are folded beneath it.
+ * @returns {Element}
+ */
+function warningItem({ code, health, sentence, effect, command, subject }, all) {
+  const consequences = all.filter(({ cause }) => cause && cause.code === code && cause.host === (subject && subject.id));
+  return html("li", {}, state(health === "ok" ? "neutral" : health, code), text(sentence, effect && `; ${effect}`),
+    html("code", {}, command),
+    consequences.length > 0 && html("details", {}, html("summary", {}, format.plural(consequences.length, "consequence")),
+      html("ul", { class: "list" }, ...consequences.map(consequence => warningItem(consequence, [])))));
+}
+
 /** @param {Overview} overview */
 export function showOverview(overview) {
   const { verdict, network = "athena-mesh" } = overview;
@@ -87,9 +100,7 @@ export function showOverview(overview) {
   show("network", network);
   show("verdict",
     html("p", { class: `banner ${verdict.health}` }, state(verdict.health, HEALTH_WORDS[verdict.health]), " ", verdict.sentence));
-  show("warnings", ...overview.warnings.map(warning =>
-    html("li", {}, state(warning.health === "ok" ? "neutral" : warning.health, warning.code), text(warning.sentence),
-      html("code", {}, warning.command))));
+  show("warnings", ...overview.warnings.filter(({ cause }) => !cause).map(warning => warningItem(warning, overview.warnings)));
   showTiles(overview);
   showConnections(overview);
 }
@@ -132,7 +143,7 @@ export function showFailovers(failovers, now) {
       players && format.plural(players, "player"), reason,
     ];
     return html("li", {}, muted(format.time(failover.started_at)), state(level(failover), failover.ended_at ? failover.kind : "down"),
-      text(html("b", {}, failover.shard), " ", details.filter(Boolean).join(" · ")));
+      text(html("b", {}, failover.shard === "@home" ? "Role of home" : failover.shard), " ", details.filter(Boolean).join(" · ")));
   });
   show("failovers", canvas("Timeline of failovers", "timeline", rule(100), ...marks), ends(format.time(start), "now"),
     items.length ? scrollingList("Failovers", items) : html("p", {}, "None since the dashboard started."));

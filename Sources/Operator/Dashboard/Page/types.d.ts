@@ -6,7 +6,10 @@ type Child = Node | string | number | false | null | undefined;
 
 interface HostName { id: string; name?: string }
 interface Verdict { health: Health; sentence: string }
-interface Warning { code: string; health: Health; sentence: string; command: string }
+interface Warning {
+  code: string; health: Health; sentence: string; command: string;
+  subject?: HostName; effect?: string; cause?: { code: string; host?: string };
+}
 
 interface PlayerConnections {
   good: number; fair: number; poor: number;

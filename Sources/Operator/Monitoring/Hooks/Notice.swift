@@ -26,7 +26,7 @@ package struct Notice: Encodable, Hashable, Sendable {
   }
 
   init(raising warning: Warning, at: Timestamp) {
-    self.init(.raised, at: at, health: warning.health, text: warning.sentence)
+    self.init(.raised, at: at, health: warning.health, text: warning.sentenceWithEffect)
     (code, host, command) = (warning.code, warning.subject, warning.command)
   }
 

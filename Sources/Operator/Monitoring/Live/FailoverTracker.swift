@@ -11,6 +11,9 @@ package struct Failover: Encodable, Hashable, Sendable {
     case outage
   }
 
+  /// In place of a shard's name, for a takeover of home.
+  static let homeName: String = "@home"
+
   package let shard: String
   package let from: HostName?
   package let players: Int?
@@ -24,9 +27,11 @@ package struct Failover: Encodable, Hashable, Sendable {
   package var reason: String?
 
   var sentence: String {
-    let hosts = from == to ? " on \(to?.shown ?? "?")" : " from \(from?.shown ?? "?") to \(to?.shown ?? "?")"
+    let subject = shard == Failover.homeName ? "the role of home" : shard
+    let (old, new) = (from?.inSentence ?? "?", to?.inSentence ?? "?")
+    let hosts = from == to ? " on \(new)" : " from \(old) to \(new)"
     let verb = kind == .move ? "moved" : kind == .failover ? "failed over" : "is served again"
-    return "\(shard) \(verb)\(hosts)" + (outageSeconds.map { " after \(Figures.short($0)) without service" } ?? "")
+    return "\(subject) \(verb)\(hosts)" + (outageSeconds.map { " after \(Figures.short($0)) without service" } ?? "")
       + (players.map { ", with \(Plural.of($0, "player"))" } ?? "") + (reason.map { " (\($0))" } ?? "")
   }
 }

@@ -47,8 +47,10 @@ package struct Monitor: Sendable {
     journal.append(events)
     shards = ShardRow.rows(of: observation)
     if recent.sample(observation) { average(observation, at: now) }
-    let complete = failovers.observe(shards, at: now)
-    for failover in complete { failoverCounts.add(failover) }
+    let home = ShardRow.home(in: observation.status).map { [$0] } ?? []
+    let complete = failovers.observe(shards + home, at: now)
+    // The metrics, and the alert rule on them, are about shards.
+    for failover in complete where failover.shard != Failover.homeName { failoverCounts.add(failover) }
     return announce(complete.filter { $0.kind != .move }.map { Notice($0, at: now) }, at: now)
   }
 

@@ -86,10 +86,7 @@ package struct PublicStatus: Encodable, Sendable {
     let players: Int?
   }
 
-  private static let outages: [ErrorCode] = [
-    .bridgeSilent, .charServerDown, .loginServerDown, .databaseUnwritable, .shardDown, .doorsClosed, .noHome,
-    .homeWithoutReplica,
-  ]
+  private static let outages: [ErrorCode] = ErrorCode.homeOutages + [.shardDown, .doorsClosed]
 
   let schema: String = "mesh.public-status/1"
   let at: Timestamp
@@ -108,7 +105,7 @@ package struct PublicStatus: Encodable, Sendable {
     let served = shards.count(where: \.up)
     let isBridgeWell =
       (monitor.observation?.bridge?.verdict.health ?? .ok) == .ok
-      && !monitor.warnings.contains { warning in PublicStatus.outages.contains { $0.rawValue == warning.code } }
+      && !monitor.warnings.contains { $0.isOne(of: PublicStatus.outages) }
     state =
       monitor.observation == nil
       ? .unknown : served == 0 ? .down : served == shards.count && isBridgeWell ? .up : .partial

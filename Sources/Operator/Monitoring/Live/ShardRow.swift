@@ -20,13 +20,29 @@ package struct ShardRow: Encodable, Hashable, Sendable {
     let bridge = observation.bridge.flatMap { $0.view.role == .active ? $0 : nil }
     let servers = bridge.map { Dictionary(grouping: $0.servers, by: \.shard) }
     return (observation.maps?.shards ?? []).map { shard in
-      var row = ShardRow(
-        name: shard.name, isServed: shard.state == .acting || shard.state == .moving, epoch: shard.epoch,
-        owner: shard.owner, maps: shard.maps.count, replicas: shard.copies.count, replicasWanted: shard.wanted,
-        why: shard.why, epochReason: shard.epochReason, failedOver: shard.failedOver)
+      var row = ShardRow(shard)
       if let servers { row.add(servers[shard.name] ?? []) }
       return row
     }
+  }
+
+  /// Home as a shard that is served while players can log in. Nil without failover of home.
+  static func home(in status: StatusReply) -> ShardRow? {
+    guard var row = status.homeShard.map(ShardRow.init) else { return nil }
+    let outage = status.warnings.first { $0.isOne(of: ErrorCode.homeOutages) }
+    // The bridge moves before the database does.
+    let hasDatabase = status.home.map { $0.primary?.id == row.owner?.id } ?? true
+    row.name = Failover.homeName
+    row.isServed = row.isServed && hasDatabase && outage == nil
+    row.why = outage?.sentence ?? row.why
+    return row
+  }
+
+  private init(_ shard: MapsReply.Shard) {
+    (name, epoch, owner) = (shard.name, shard.epoch, shard.owner)
+    isServed = shard.state == .acting || shard.state == .moving
+    (maps, replicas, replicasWanted) = (shard.maps.count, shard.copies.count, shard.wanted)
+    (why, epochReason, failedOver) = (shard.why, shard.epochReason, shard.failedOver)
   }
 
   private mutating func add(_ servers: [BridgeReply.MapServer]) {
