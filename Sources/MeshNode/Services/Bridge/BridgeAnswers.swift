@@ -39,9 +39,10 @@ final class BridgeService: Service {
     }
   }
 
-  /// The serving bridge's troubles are part of `GameHealth`.
+  /// The serving bridge's troubles are part of `GameHealth`, and a standby home's are part of `HomeStatus`.
   var warnings: [Warning] {
     let roles = shell.node.rathena
+    guard shell.rathena?.homeRole == nil else { return [] }
     guard !roles.isActive, roles.bridge != nil, roles.multiplexer?.isLinked == false else { return [] }
     return [Warning(.bridgeTroubled, ["verdict": bridgeReporter.status.verdict.sentence])]
   }
@@ -89,6 +90,7 @@ final class BridgeService: Service {
       charServer: "\(charServer.host):\(charServer.port)",
       hosts: { self.hostName($0) },
       shards: { shards[$0] ?? BridgeReporter.Shard(name: $0.description, maps: 0) })
+    reporter.expectsCharServer = shell.rathena?.homeRole != .replica
     reporter.processes = mapServers.reports
     return reporter
   }

@@ -15,6 +15,8 @@ package struct BridgeReporter {
   package var processes: [MapServerReport] = []
   /// Where the char-server is, as it is configured.
   package var charServer: String
+  /// False on a standby home, which starts its char-server only when it takes over.
+  package var expectsCharServer: Bool = true
   package var hosts: (HostID) -> HostName
   package var shards: (ShardID) -> Shard
 
@@ -57,7 +59,7 @@ package struct BridgeReporter {
   package var status: BridgeReply {
     BridgeReply(
       at: at, view: view, activeSince: notes.activeSince.map(Timestamp.init(nanoseconds:)),
-      charServer: sight.multiplexer.map(link), servers: bridge.map(servers) ?? ownServers,
+      charServer: expectsCharServer ? sight.multiplexer.map(link) : nil, servers: bridge.map(servers) ?? ownServers,
       maps: sight.multiplexer.map { multiplexer in
         let counts = multiplexer.mapCounts
         return BridgeReply.Maps(world: counts.world, announced: counts.announced, leftOut: counts.leftOut)

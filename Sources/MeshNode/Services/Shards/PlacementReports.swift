@@ -2,6 +2,7 @@ package import Control
 import EventLoop
 import MapShard
 import NodeCore
+import RathenaProtocol
 import SecureChannel
 package import Wire
 import WorldData
@@ -70,14 +71,22 @@ final class PlacementService: Service {
   }
 
   func shardReport(_ shard: WorldShard, _ names: ShardNames, wanted: Int) -> MapsReply.Shard {
-    let (entry, state, why) = sight(of: shard.id)
+    shardReport(shard.id, name: shard.name.text, maps: names.maps(of: shard), wanted: wanted)
+  }
+
+  var bridgeReport: MapsReply.Shard {
+    shardReport(.bridge, name: name(of: ShardID.bridge), maps: [], wanted: wantedCopies)
+  }
+
+  private func shardReport(_ shard: ShardID, name: String, maps: [String], wanted: Int) -> MapsReply.Shard {
+    let (entry, state, why) = sight(of: shard)
     var report = MapsReply.Shard(
-      name: shard.name.text, maps: names.maps(of: shard), state: state, epoch: entry.epoch.rawValue,
+      name: name, maps: maps, state: state, epoch: entry.epoch.rawValue,
       owner: entry.owner.map(hostName), copies: entry.members.map(hostName),
       learners: entry.learners.filter { memberState(of: $0) == .alive }.map(hostName),
       wanted: wanted,
       pinned: entry.pin.map(hostName), why: why)
-    let move = placementHistory.moves(of: shard.id).first { $0.epoch == entry.epoch }
+    let move = placementHistory.moves(of: shard).first { $0.epoch == entry.epoch }
     let reason = entry.epoch > .none && entry.reason.beginsReign ? entry.reason : move?.reason
     report.epochReason = reason?.words
     report.failedOver = reason?.isFailure

@@ -59,6 +59,7 @@ final class StatusService: Service {
       own: ownHost(now: now), shards: shards, warnings: Diagnosis(all, in: situation).warnings)
     reply.play = play?.counts
     reply.home = home
+    reply.homeShard = situation.hasFailover ? placement.bridgeReport : nil
     reply.extensions = extensions.entries
     reply.own.commit = ProductVersion.commit
     return reply
