@@ -110,20 +110,22 @@ package final class DatabaseDump {
 
   /// A file keeps the password out of the list of processes.
   static func options(for login: GameDatabase.Login, including other: String?) -> [UInt8] {
-    func line(_ key: String, _ value: some Sequence<UInt8>) -> [UInt8] {
-      let escaped = value.flatMap {
-        $0 == UInt8(ascii: "\\") || $0 == UInt8(ascii: "\"") ? [UInt8(ascii: "\\"), $0] : [$0]
-      }
-      return Array("\(key)=\"".utf8) + escaped + Array("\"\n".utf8)
-    }
     let server = login.server
     // rAthena accepts any certificate, and reaches `localhost` through the socket whatever the port is.
     let header = "[client]\nloose-skip-ssl-verify-server-cert\nport=\(server.port)\n"
     // MySQL's program would otherwise write replication positions, which another server refuses.
     let footer = "[mysqldump]\nloose-set-gtid-purged=OFF\n" + (other.map { "!include \($0)\n" } ?? "")
     let socket = server.host == "localhost" ? "protocol=socket\n" : ""
-    return Array((header + socket).utf8) + line("host", server.host.utf8) + line("user", server.user.utf8)
-      + line("password", login.password) + Array(footer.utf8)
+    return Array((header + socket).utf8) + option("host", server.host.utf8) + option("user", server.user.utf8)
+      + option("password", login.password) + Array(footer.utf8)
+  }
+
+  static func option(_ key: String, _ value: some Sequence<UInt8>) -> [UInt8] {
+    let escaped = value.flatMap { byte -> [UInt8] in
+      if byte == UInt8(ascii: "\n") { return Array(#"\n"#.utf8) }
+      return #"\""#.utf8.contains(byte) ? [UInt8(ascii: "\\"), byte] : [byte]
+    }
+    return Array("\(key)=\"".utf8) + escaped + Array("\"\n".utf8)
   }
 
   /// Fails for settings that the game does not use.

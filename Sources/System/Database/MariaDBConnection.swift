@@ -58,6 +58,23 @@ package final class MariaDBConnection: DatabaseConnection {
     }
   }
 
+  /// Takes the address and the account from the group `[client]` of an option file.
+  ///
+  /// - Parameter server: gives the default database, and names the server in failures.
+  package init(_ server: MariaDBServer, optionFile: String, answerSeconds: UInt32) throws(DatabaseFailure) {
+    self.server = server
+    library = try MariaDBLibrary()
+    guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
+    self.session = session
+    setOptions(allowsSocket: true, collation: nil, answerSeconds: answerSeconds)
+    _ = library.setOption(session, MYSQL_READ_DEFAULT_FILE, optionFile)
+    guard library.connect(session, nil, nil, nil, server.database, 0, nil, 0) != nil else {
+      let failure = failure
+      library.close(session)
+      throw failure
+    }
+  }
+
   private func setOptions(allowsSocket: Bool, collation: UInt8?, answerSeconds: UInt32?) {
     func set(_ option: mysql_option, _ number: UInt32) {
       withUnsafePointer(to: number) { _ = library.setOption(session, option, $0) }

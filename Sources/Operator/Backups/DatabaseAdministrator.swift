@@ -1,0 +1,90 @@
+package import Control
+package import Database
+import Glibc
+import KeyStore
+package import RathenaTree
+
+/// The best account that this process has on the server of a game database. All methods block.
+package struct DatabaseAdministrator: CustomStringConvertible {
+  package enum Source: Hashable {
+    case optionFile(String)
+    case root(socket: String)
+    case game
+  }
+
+  package static let advice: String = "Use sudo, or name a database administrator with --client-options FILE."
+
+  package private(set) var source: Source
+  private let login: GameDatabase.Login
+
+  /// - Parameter clientOptions: the absolute path of an option file, whose settings replace those of `login`.
+  package init(of login: GameDatabase.Login, clientOptions: String?) throws(Fault) {
+    (self.login, source) = (login, clientOptions.map(Source.optionFile) ?? .game)
+    if let clientOptions {
+      // MariaDB would pass over a file that it cannot read.
+      close(try run { () throws(Fault) in try BackupManifest.File.open(clientOptions) })
+    } else if Account.startedAsRoot, let identity, let socket = identity[0], socket.hasPrefix("/") {
+      source = .root(socket: socket)
+      // A server in a container or on another machine may name the same path as one that runs here.
+      if self.identity != identity { source = .game }
+    }
+  }
+
+  package var description: String {
+    switch source {
+    case .optionFile(let path): "the account in \(path.printable())"
+    case .root: "the database's root account"
+    case .game: "rAthena's account \(login.server.user.printable())"
+    }
+  }
+
+  /// The content of a file for `--defaults-file`. The program must be started inside `run`.
+  package var options: [UInt8] {
+    switch source {
+    case .optionFile(let path): DatabaseDump.options(for: login, including: path)
+    case .game: DatabaseDump.options(for: login, including: nil)
+    case .root(let socket):
+      DatabaseDump.options(for: login, including: nil)
+        + Array("[client]\nhost=localhost\nprotocol=socket\nuser=root\npassword=\"\"\n".utf8)
+        + DatabaseDump.option("socket", socket.utf8)
+    }
+  }
+
+  /// Acts as the Unix user who may use the account.
+  package func run<Value>(_ body: () throws(Fault) -> Value) throws(Fault) -> Value {
+    try (source == .game ? Account.current : .root).run(body)
+  }
+
+  /// The caller closes the connection. Its default database is that of the login.
+  package func connect(answerSeconds: UInt32 = 3_600) throws(DatabaseFailure) -> MariaDBConnection {
+    guard source != .game else { return try login.connect(answerSeconds: answerSeconds) }
+    let result: Result<MariaDBConnection, DatabaseFailure>
+    do throws(Fault) {
+      result = try run { () throws(Fault) in
+        let scratch = try TemporaryFolder()
+        defer { withExtendedLifetime(scratch) {} }
+        let file = scratch.path + "/client.cnf"
+        try PrivateFile.replace(file, with: options)
+        return Result { () throws(DatabaseFailure) in
+          try MariaDBConnection(login.server, optionFile: file, answerSeconds: answerSeconds)
+        }
+      }
+    } catch {
+      throw DatabaseFailure(error.sentence)
+    }
+    return try result.get()
+  }
+
+  /// Starts `mariadb` or `mariadb-dump` with this account.
+  package func start(_ program: String, _ arguments: [String], stream: ClientProcess.Stream? = nil) throws(Fault)
+    -> ClientProcess
+  {
+    try run { () throws(Fault) in try ClientProcess([program] + arguments, options: options, stream: stream) }
+  }
+
+  private var identity: [String?]? {
+    guard let connection = try? connect(answerSeconds: 15) else { return nil }
+    defer { connection.close() }
+    return try? connection.rows("SELECT @@socket, @@hostname, @@port, @@datadir").first
+  }
+}
