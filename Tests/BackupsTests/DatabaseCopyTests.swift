@@ -51,9 +51,9 @@ struct DatabaseCopyTests {
 
       var skipped: [String] = []
       let backup = try bench.makeBackup { draft in
-        for database in databases {
-          let dump = try DatabaseDump(database, number: 1, clientOptions: nil, into: draft) { skipped.append($0) }
-          guard let dump else { continue }
+        let survey = try DatabaseSurvey(databases, clientOptions: nil, replica: nil, into: draft)
+        skipped = survey.notes.filter { $0.hasPrefix("warning: left out") }
+        for dump in survey.dumps {
           #expect(dump.locksTables == (engine == "MyISAM"))
           try dump.start()
           while try !dump.hasFixedItsView() { usleep(200) }
@@ -64,13 +64,14 @@ struct DatabaseCopyTests {
       }
       #expect(skipped.count == 1 && skipped.joined().contains("absent"))
 
-      let load = try DatabaseLoad(backup, clientOptions: bench.folder + "/admin.cnf")
+      let load = try DatabaseLoad(backup.manifest.databases[0], of: backup, clientOptions: bench.folder + "/admin.cnf")
       #expect(throws: Fault.self) { try load.requireEmpty() }
       #expect(throws: Fault.self) { try load.requireUnused(by: databases) }
       try server.rows("DROP DATABASE game; DROP USER ro, narrow")
       try load.requireEmpty()
       try load.requireUnused(by: databases)
-      for _ in 0..<2 { try load.load(for: databases) }
+      for _ in 0..<2 { try load.loadTables() }
+      for _ in 0..<2 { try DatabaseLoad.open([load], for: databases) }
       #expect(try server.rows(DatabaseCopyTests.content, in: "game") == before)
       #expect(try server.rows("INSERT INTO zeny VALUES (3); SELECT * FROM zeny", in: "game") == ["100", "6"])
       #expect(try server.rows("SELECT * FROM picklog", in: "game").count == (hasLogRows ? 2 : 0))

@@ -61,6 +61,6 @@ package struct Archive {
     let input = try backup.open(part.rawValue)
     defer { close(input) }
     let words = ["tar", "--extract", "--gzip", "--file=-", "--no-same-owner", "--preserve-permissions"]
-    try Tool.start(words, in: folder, input: input, log: log).finish(within: Tool.timeLimit)
+    try Tool.start(Tool.tether + words, in: folder, input: input, log: log).finish(within: Tool.timeLimit)
   }
 }

@@ -25,6 +25,9 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package let name: String
     package let wasOnThisMachine: Bool
     package let accounts: [Account]
+    /// These two are the same for all databases of a server. Backups of release 0.2.0 lack them.
+    package let serverAccounts: ServerAccounts?
+    package let serverSettings: ServerSettings?
     /// In the order of loading.
     package var files: [String] = []
   }

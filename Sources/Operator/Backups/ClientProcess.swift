@@ -2,20 +2,14 @@ package import Control
 import KeyStore
 import RathenaTree
 
-/// A running `mariadb` or `mariadb-dump`. It ends with this object or this process, so that it cannot disturb a repeated
-/// command. It may run as root, and therefore opens no file in the node's folders. All methods block.
+/// A running `mariadb` or `mariadb-dump`, which ends with this object. It may run as root, and therefore opens no file in the
+/// node's folders. All methods block.
 package final class ClientProcess {
   /// A descriptor, which the caller closes.
   package enum Stream {
     case input(Int32)
     case output(Int32)
   }
-
-  /// The kernel's signal at a parent's death would not reach root's program from a parent that acts as another user.
-  private static let watch: String = """
-    (while kill -0 $$; do kill -0 $PPID || kill $$; sleep 0.2; done) <&- >&- 2>&- &
-    exec "$@"
-    """
 
   private let name: String
   private let owner: Account = .current
@@ -39,7 +33,7 @@ package final class ClientProcess {
       case nil: (nil, "")
       }
     process = try Tool.start(
-      ["sh", "-c", ClientProcess.watch + redirection, "sh"] + words, input: descriptor, log: folder + "/log")
+      Tool.tether + ["sh", "-c", #"exec "$@""# + redirection, "sh"] + words, input: descriptor, log: folder + "/log")
   }
 
   deinit {

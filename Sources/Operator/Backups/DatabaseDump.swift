@@ -2,7 +2,7 @@ package import Control
 import Database
 import Glibc
 import KeyStore
-package import RathenaTree
+import RathenaTree
 
 /// Copies one of the game's databases with `mariadb-dump`. All methods block.
 ///
@@ -23,45 +23,20 @@ package final class DatabaseDump {
   private let logTables: [String]
   /// Of this database's files.
   private let stem: String
-  private var process: Subprocess?
+  private let administrator: DatabaseAdministrator
+  private var process: ClientProcess?
 
-  /// `nil` for a database that the game does not need and that cannot be reached; `skipped` then gets the reason.
-  ///
-  /// - Parameter clientOptions: an option file whose settings replace the tree's account.
-  package init?(
-    _ database: GameDatabase, number: Int, clientOptions: String?, into draft: BackupDraft, skipped: (String) -> Void
+  init(
+    _ entry: BackupManifest.Database, number: Int, logTables: [String], locksTables: Bool,
+    as administrator: DatabaseAdministrator, into draft: BackupDraft
   ) throws(Fault) {
     guard let program = Tool.find(["mariadb-dump", "mysqldump"]) else {
       throw Fault(.backupFailed, ["reason": "mariadb-dump is missing; install the package mariadb-client"])
     }
-    // The program would pass over a file that it cannot read.
-    if let clientOptions { close(try BackupManifest.File.open(clientOptions)) }
-    let tables: [[String?]]
-    do throws(DatabaseFailure) {
-      let connection = try database.logins[0].connect()
-      defer { connection.close() }
-      tables = try connection.rows(
-        "SELECT table_name, engine FROM information_schema.tables WHERE table_schema = DATABASE() AND engine IS NOT NULL"
-      )
-    } catch {
-      let reason = "the database \(error.description.printable(limit: 300))"
-      guard database.isOptional else { throw Fault(.backupFailed, ["reason": "cannot read " + reason]) }
-      skipped(reason)
-      return nil
-    }
-    (self.draft, self.program, stem) = (draft, program, "database-\(number)")
-    logTables = tables.compactMap { $0[0] }.filter(database.logTables.contains)
-    locksTables = tables.contains { !database.logTables.contains($0[0] ?? "") && $0[1] != "InnoDB" }
-    let server = database.server
-    entry = BackupManifest.Database(
-      host: server.host, port: server.port, name: server.database, wasOnThisMachine: database.isOnThisMachine,
-      accounts: database.logins.compactMap { try? DatabaseDump.account(of: $0) })
-    try PrivateFile.replace(optionFile, with: DatabaseDump.options(for: database.logins[0], including: clientOptions))
+    (self.entry, self.logTables, self.locksTables) = (entry, logTables, locksTables)
+    (self.administrator, self.draft, self.program, stem) = (administrator, draft, program, "database-\(number)")
   }
 
-  deinit { cancel() }
-
-  private var optionFile: String { "\(draft.scratch)/\(stem).cnf" }
   private var log: String { "\(draft.scratch)/\(stem).log" }
 
   /// Starts to copy the game's tables.
@@ -74,17 +49,17 @@ package final class DatabaseDump {
 
   /// Whether later writes stay out of the copy.
   package func hasFixedItsView() throws(Fault) -> Bool {
-    if let process, let status = process.status {
-      guard status == 0 else { throw process.failure() }
-      return true
+    guard process?.hasEnded == true else {
+      return try process?.messages().firstRange(of: DatabaseDump.firstTableLine) != nil
     }
-    return try TreePath.content(log, in: "/", limit: 64 << 20)?.firstRange(of: DatabaseDump.firstTableLine) != nil
+    try awaitProcess()
+    return true
   }
 
-  package func cancel() { process.take()?.stop(within: .seconds(5)) }
+  package func cancel() { process = nil }
 
   /// The locks have ended when this returns.
-  package func awaitGameTables() throws(Fault) { try process?.finish(within: Tool.timeLimit) }
+  package func awaitGameTables() throws(Fault) { try awaitProcess() }
 
   /// Copies the log tables, and adds the database to the draft.
   package func finish(withLogRows hasLogRows: Bool) throws(Fault) {
@@ -92,7 +67,7 @@ package final class DatabaseDump {
     if !logTables.isEmpty {
       names.append(stem + "-logs.sql")
       process = try dump(["--skip-lock-tables"] + (hasLogRows ? [] : ["--no-data"]), tables: logTables, to: names[1])
-      try process?.finish(within: Tool.timeLimit)
+      try awaitProcess()
     }
     for name in names {
       try Tool.start(["nice", "gzip", "-1", name], in: draft.folder, log: log).finish(within: Tool.timeLimit)
@@ -102,10 +77,27 @@ package final class DatabaseDump {
     draft.manifest.databases.append(entry)
   }
 
-  private func dump(_ options: [String], tables: [String] = [], to name: String) throws(Fault) -> Subprocess {
-    let words =
-      [program, "--defaults-file=" + optionFile, "--result-file=\(draft.folder)/\(name)"] + DatabaseDump.commonOptions
-    return try Tool.start(words + options + ["--", entry.name] + tables, log: log)
+  private func dump(_ options: [String], tables: [String] = [], to name: String) throws(Fault) -> ClientProcess {
+    let path = "\(draft.folder)/\(name)"
+    let output = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+    guard output >= 0 else { throw TreeWriter.failure(path) }
+    defer { close(output) }
+    return try administrator.start(
+      program, DatabaseDump.commonOptions + options + ["--", entry.name] + tables, stream: .output(output))
+  }
+
+  private func awaitProcess() throws(Fault) {
+    do throws(Fault) {
+      try process?.finish()
+    } catch {
+      guard error.evidence.contains(where: { $0.contains(" privileges to ") || $0.contains(" denied ") }) else {
+        throw error
+      }
+      let reason = "may not read all of the database \(entry.name.printable()) with \(administrator)"
+      var fault = Fault(.programFailed, ["program": program, "reason": reason], evidence: error.evidence)
+      (fault.help, fault.notes) = (nil, [DatabaseAdministrator.advice])
+      throw fault
+    }
   }
 
   /// A file keeps the password out of the list of processes.

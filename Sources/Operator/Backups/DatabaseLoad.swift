@@ -1,91 +1,137 @@
 package import Control
 import Database
-import Glibc
-import KeyStore
 package import RathenaTree
 
-/// Loads a backup's databases as the server's administrator, and creates rAthena's accounts. All methods block.
+/// Brings one of a backup's databases onto a server. All methods block, and can be repeated.
+///
+/// The steps are `loadTables`, `open` and `startEvents`. Only the first writes rows, and no client sees them before the second.
 package struct DatabaseLoad {
-  private let backup: Backup
-  private let client: [String]
-  private let hasOptions: Bool
+  private let entry: BackupManifest.Database
+  private let manifest: BackupManifest
+  private let client: LoadClient
+  private let dumps: [DumpOutline]
+  private let accounts: ServerAccounts
+  private let settings: ServerSettings?
+  /// The server's accounts; `nil` if ours has rights only on databases, as at a hosting company.
+  private let existing: Set<AccountName>?
 
-  /// - Parameter clientOptions: an option file with the administrator's account. Without one, the client logs in as
-  ///   this process's user, which for root works on Debian's MariaDB.
-  package init(_ backup: Backup, clientOptions: String?) throws(Fault) {
-    guard let program = Tool.find(["mariadb", "mysql"]) else {
-      throw Fault(.restoreBlocked, ["reason": "the program mariadb is missing; install the package mariadb-client"])
+  /// - Parameter clientOptions: an option file with the administrator's account.
+  package init(_ entry: BackupManifest.Database, of backup: Backup, clientOptions: String?) throws(Fault) {
+    (self.entry, manifest) = (entry, backup.manifest)
+    let client = try LoadClient(for: entry, clientOptions: clientOptions)
+    do throws(Fault) {
+      settings = try client.rows(ServerSettings.query).first.flatMap(ServerSettings.init)
+    } catch {
+      throw Fault(
+        .restoreBlocked, ["reason": "the database server cannot be used"], evidence: error.evidence,
+        notes: ["Start it. " + DatabaseAdministrator.advice])
     }
-    (self.backup, hasOptions) = (backup, clientOptions != nil)
-    client =
-      [program] + (clientOptions.map { ["--defaults-extra-file=" + $0] } ?? [])
-      + ["--batch", "--skip-column-names", "--binary-mode", "--max-allowed-packet=1G", "--connect-timeout=10"]
+    existing = (try? client.rows(ServerAccounts.existingQuery)).map { Set($0.map { AccountName($0[0]) }) }
+    dumps = try entry.files.enumerated().map { file throws(Fault) in
+      try DumpOutline(file.element, number: file.offset, of: backup)
+    }
+    let group = backup.manifest.databases.filter(entry.sharesServer)
+    var accounts = entry.serverAccounts ?? ServerAccounts(of: group.map(\.name), accounts: group.flatMap(\.accounts))
+    accounts.definers = Set(accounts.definers + dumps.flatMap(\.definers)).sorted()
+    (self.client, self.accounts) = (client, accounts)
   }
 
-  /// Fails unless each database is missing or empty.
+  // MARK: Plan
+
+  package var accountNames: [AccountName] { existing == nil ? [] : accounts.names }
+
+  /// What the restore leaves to the operator.
+  package var advice: [String] {
+    let lines =
+      existing.map { accounts.leftBehind(for: .ordinary, existing: $0) }
+      ?? ["Create the database's accounts yourself, because the given account may not"]
+    guard let settings else { return lines }
+    if let earlier = entry.serverSettings { return lines + earlier.advice(for: settings) }
+    let hasIdleEvents = !settings.runsEvents && dumps.contains { !$0.timeZones.isEmpty }
+    return lines + [
+      "Compare the database server's sql_mode and time zone with the earlier ones, which this backup lacks"
+    ]
+      + (hasIdleEvents
+        ? ["The database server runs no events. " + ServerSettings.advice(adding: ["event_scheduler=ON"])] : [])
+  }
+
+  /// Fails unless the database is missing or empty.
   package func requireEmpty() throws(Fault) {
-    for database in backup.manifest.databases {
-      guard database.wasOnThisMachine || hasOptions else {
-        throw Fault(
-          .restoreBlocked, ["reason": "the database \(database.name.printable()) is on \(database.host.printable())"],
-          notes: ["Name that server's administrator account with --client-options FILE."])
-      }
-      let name = Quoting.sqlBytes(database.name.utf8)
-      let count: String
-      do throws(Fault) {
-        count = try administer(
-          "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = CONVERT(\(name) USING utf8)",
-          at: database)
-      } catch {
-        throw Fault(
-          .restoreBlocked, ["reason": "the database server cannot be used"], evidence: error.evidence,
-          notes: ["Start it and use sudo, or name an administrator account with --client-options FILE."])
-      }
-      guard count.split(separator: "\n").last == "0" else { throw DatabaseLoad.occupied(database.name) }
+    guard try names(of: "table").isEmpty else { throw occupied }
+  }
+
+  package func requireTimeZones() throws(Fault) {
+    for zone in Set(dumps.flatMap(\.timeZones)).sorted()
+    where try client.rows("SELECT CONVERT_TZ(NOW(), '+00:00', \(Quoting.sqlBytes(zone.utf8))) IS NULL") == [["1"]] {
+      throw Fault(
+        .restoreBlocked, ["reason": "an event needs the time zone \(zone.printable())"],
+        notes: [ServerSettings.zoneAdvice])
     }
   }
 
   /// The tree's settings may lead to another server than the administrator's do.
   package func requireUnused(by databases: [GameDatabase]) throws(Fault) {
-    for database in databases where entry(for: database) != nil && (try? tableCount(database.logins[0])) ?? 0 > 0 {
-      throw DatabaseLoad.occupied(database.server.database)
+    if logins(in: databases).contains(where: { (try? tableCount($0)) ?? 0 > 0 }) { throw occupied }
+  }
+
+  // MARK: Steps
+
+  /// Must not be repeated once `open` has begun.
+  package func loadTables() throws(Fault) {
+    // The first file creates the database.
+    for (index, dump) in dumps.enumerated() {
+      try client.run(in: index == 0 ? nil : entry.name) { write throws(Fault) in try dump.writeTables(to: write) }
     }
   }
 
-  /// Can be repeated.
-  package func load(for databases: [GameDatabase]) throws(Fault) {
-    for database in backup.manifest.databases {
-      // The first file creates the database.
-      for (index, name) in database.files.enumerated() {
-        let words = client(at: database) + (index == 0 ? [] : ["--database=" + database.name])
-        _ = try run(["sh", "-c", #"gzip --decompress | "$@""#, "sh"] + words) { _ throws(Fault) in try backup.open(name)
-        }
-      }
+  /// Gives the tables their names, and creates triggers, routines, accounts and views. Each of these can need the earlier
+  /// ones of another database.
+  package static func open(_ loads: [DatabaseLoad], for databases: [GameDatabase]) throws(Fault) {
+    for load in loads { try load.revealTables() }
+    for load in loads {
+      try load.createAccounts(
+        logins: loads.filter { $0.entry.sharesServer(with: load.entry) }.flatMap { $0.logins(in: databases) })
     }
-    for database in databases {
-      guard let entry = entry(for: database) else { continue }
-      for login in database.logins {
-        guard let account = entry.accounts.first(where: { $0.user == login.server.user }) else { continue }
-        try admit(login, as: account, at: entry)
-      }
+    for load in loads { try load.run(.views) }
+    for load in loads { for login in load.logins(in: databases) { try load.requireAccess(login) } }
+  }
+
+  package func startEvents() throws(Fault) { try run(.events) }
+
+  /// Hands everything to the kernel. MyISAM would mark a table that is still open as crashed after a power loss.
+  package func flush() throws(Fault) {
+    do throws(Fault) {
+      try client.execute(["FLUSH LOCAL TABLES", "FLUSH LOCAL ENGINE LOGS"])
+    } catch {
+      // An account without the right RELOAD must rely on the server's own settings.
+      guard error.evidence.contains(where: { $0.hasPrefix("ERROR 1227 ") }) else { throw error }
     }
   }
 
-  private func admit(
-    _ login: GameDatabase.Login, as account: BackupManifest.Account, at database: BackupManifest.Database
-  )
-    throws(Fault)
-  {
-    guard (try? tableCount(login)) ?? 0 == 0 else { return }
-    let name = Quoting.sqlName(account.user) + "@" + Quoting.sqlName(account.host)
-    let creation = Array("CREATE USER IF NOT EXISTS \(name) IDENTIFIED BY ".utf8)
-    // This statement takes no hexadecimal password, so the server quotes it.
-    let statements = [
-      "SET NAMES utf8mb4, sql_mode = ''",
-      "SET @text = CONCAT(\(Quoting.sqlBytes(creation)), QUOTE(\(Quoting.sqlBytes(login.password))))",
-      "PREPARE creation FROM @text", "EXECUTE creation",
-    ]
-    _ = try administer((statements + account.grants).joined(separator: ";\n"), at: database)
+  private func revealTables() throws(Fault) {
+    let present = Set(try names(of: "table"))
+    let renamings = dumps.flatMap { dump in dump.tables.enumerated().map { (dump.hiddenName(ofTable: $0), $1) } }
+      .filter { present.contains($0.0) }.map { "\($0) TO \($1)" }
+    // A dump replaces everything else by itself.
+    var statements = try names(of: "trigger").map { "DROP TRIGGER \(Quoting.sqlName($0))" }
+    if !renamings.isEmpty {
+      statements += ["SET foreign_key_checks = 0", "RENAME TABLE " + renamings.joined(separator: ", ")]
+    }
+    try run(.definitions, after: statements)
+  }
+
+  private func createAccounts(logins: [GameDatabase.Login]) throws(Fault) {
+    guard let existing else { return }
+    // Scripts may use databases that the operator restores separately.
+    let wide = entry.accounts.flatMap(\.grants).compactMap(Grant.init).filter {
+      $0.coversDatabases && accounts.names.contains($0.grantee) && !existing.contains($0.grantee)
+    }
+    try client.execute(
+      accounts.statements(for: .ordinary, logins: logins, existing: existing)
+        + wide.map { "\($0.text) \($0.grantee.sql)" })
+  }
+
+  private func requireAccess(_ login: GameDatabase.Login) throws(Fault) {
     var reason = "it sees no tables there"
     do throws(DatabaseFailure) {
       if try tableCount(login) > 0 { return }
@@ -93,16 +139,30 @@ package struct DatabaseLoad {
       reason = error.description.printable(limit: 300)
     }
     throw Fault(
-      .restoreBlocked, ["reason": "rAthena's account \(account.user.printable()) cannot use the restored database"],
+      .restoreBlocked,
+      ["reason": "rAthena's account \(login.server.user.printable()) cannot use the restored database"],
       evidence: [reason], notes: ["Correct the account, or the server's port, and repeat the command."])
   }
 
-  private func entry(for database: GameDatabase) -> BackupManifest.Database? {
-    let server = database.server
-    let namesakes = backup.manifest.databases.filter { $0.name == server.database }
-    // With failover of home, the backup comes from the mesh's own server.
-    return namesakes.first { ($0.host, $0.port) == (server.host, server.port) }
-      ?? namesakes.first { backup.manifest.hasFailover && $0.wasOnThisMachine && database.isOnThisMachine }
+  private func run(_ part: DumpReader.Part, after statements: [String] = []) throws(Fault) {
+    try client.execute(statements, in: entry.name, then: dumps.flatMap { $0.script(part) })
+  }
+
+  /// Those that worked when the backup was made.
+  private func logins(in databases: [GameDatabase]) -> [GameDatabase.Login] {
+    let own = databases.filter { database in
+      // With failover of home, the backup comes from the mesh's own server.
+      let hasMoved = manifest.hasFailover && entry.wasOnThisMachine && database.isOnThisMachine
+      let server = database.server
+      return server.database == entry.name && (hasMoved || (server.host, server.port) == (entry.host, entry.port))
+    }
+    return own.flatMap(\.logins).filter { entry.accounts.map(\.user).contains($0.server.user) }
+  }
+
+  private func names(of kind: String) throws(Fault) -> [String] {
+    let schema = "CONVERT(\(Quoting.sqlBytes(entry.name.utf8)) USING utf8)"
+    return try client.rows("SELECT \(kind)_name FROM information_schema.\(kind)s WHERE \(kind)_schema = \(schema)").map
+    { $0[0] }
   }
 
   private func tableCount(_ login: GameDatabase.Login) throws(DatabaseFailure) -> Int {
@@ -111,33 +171,16 @@ package struct DatabaseLoad {
     return try connection.rows("SHOW TABLES").count
   }
 
-  private static func occupied(_ name: String) -> Fault {
+  private var occupied: Fault {
     Fault(
-      .restoreBlocked, ["reason": "the database \(name.printable()) has tables"],
+      .restoreBlocked, ["reason": "the database \(entry.name.printable()) has tables"],
       notes: ["If you no longer need them, drop that database."])
   }
+}
 
-  private func client(at database: BackupManifest.Database) -> [String] {
-    client + (database.wasOnThisMachine ? [] : ["--host=" + database.host, "--port=\(database.port)"])
-  }
-
-  private func administer(_ statements: String, at database: BackupManifest.Database) throws(Fault) -> String {
-    try run(client(at: database)) { scratch throws(Fault) in
-      try PrivateFile.replace(scratch + "/statements.sql", with: Array((statements + ";\n").utf8))
-      return try BackupManifest.File.open(scratch + "/statements.sql")
-    }
-  }
-
-  /// Returns the output.
-  ///
-  /// - Parameter openInput: gets a private folder, and returns a descriptor.
-  private func run(_ words: [String], openInput: (String) throws(Fault) -> Int32) throws(Fault) -> String {
-    try Account.root.run { () throws(Fault) in
-      let scratch = try TemporaryFolder()
-      let input = try openInput(scratch.path)
-      defer { withExtendedLifetime(scratch) { _ = close(input) } }
-      try Tool.start(words, input: input, log: scratch.path + "/log").finish(within: Tool.timeLimit)
-      return String(decoding: try TreePath.content("log", in: scratch.path, limit: 1 << 20) ?? [], as: UTF8.self)
-    }
+extension BackupManifest.Database {
+  /// After the restore.
+  fileprivate func sharesServer(with other: Self) -> Bool {
+    wasOnThisMachine ? other.wasOnThisMachine : (host, port) == (other.host, other.port)
   }
 }

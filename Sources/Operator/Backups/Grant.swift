@@ -41,7 +41,7 @@ struct Grant {
 
   let grantee: AccountName
   /// Up to the grantee.
-  private let words: [String]
+  private var words: [String]
 
   init?(_ line: String) {
     let all = line.splitOutsideQuotes(at: " ")
@@ -57,6 +57,35 @@ struct Grant {
   private var subject: String { words[words.count - 2] }
   private var scope: [String] { subject.splitOutsideQuotes(at: ".") }
 
+  var coversDatabases: Bool { scope.last == "*" }
+
+  /// A server keeps the rights on tables and columns that were dropped, but refuses to grant them.
+  ///
+  /// - Parameter columns: in lower case, by database and table. Other databases than theirs are not checked.
+  func withoutDropped(_ columns: [String: [String: Set<String>]]) -> [Grant] {
+    guard scope.count == 2, !coversDatabases, words[words.count - 3] == "ON", let tables = columns[scope[0].unquoted]
+    else { return [self] }
+    guard let present = tables[scope[1].unquoted] else { return [] }
+    // In `SELECT (a, b), INSERT`, each comma ends a right.
+    var listed: String?
+    return privileges.compactMap { item in
+      let parts = item.splitOutsideQuotes(at: "(")
+      if parts.count > 1 { listed = parts[0] }
+      defer { if item.hasSuffix(")") { listed = nil } }
+      let column = parts[parts.count - 1].splitOutsideQuotes(at: ")")[0].unquoted
+      guard listed == nil || present.contains(column.lowercased()) else { return nil }
+      var single = self
+      single.words = ["GRANT", listed.map { "\($0)(\(Quoting.sqlName(column)))" } ?? item] + words.suffix(3)
+      return single
+    }
+  }
+
+  private var privileges: [String] {
+    words.dropFirst().dropLast(3).joined(separator: " ").splitOutsideQuotes(at: ",").map {
+      String($0.trimmingPrefix(" "))
+    }
+  }
+
   func isLimited(to databases: [String]) -> Bool { databases.contains(scope[0].unquoted.replacing("\\_", with: "_")) }
 
   /// The part of `text` that concerns this database.
@@ -64,8 +93,7 @@ struct Grant {
     guard role == nil, scope.count == 2 else { return nil }
     guard scope[1] == "*" else { return scope[0].unquoted == database ? text : nil }
     guard scope[0] == "*" || Grant.matches(scope[0].unquoted[...], database[...]) else { return nil }
-    let privileges = words.dropFirst().dropLast(3).joined(separator: " ").split(separator: ", ").map(String.init)
-      .filter(Grant.databasePrivileges.contains)
+    let privileges = privileges.filter(Grant.databasePrivileges.contains)
     return privileges.isEmpty ? nil : "GRANT \(privileges.joined(separator: ", ")) ON \(Quoting.sqlName(database)).* TO"
   }
 

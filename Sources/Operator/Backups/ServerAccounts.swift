@@ -31,8 +31,13 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
   /// In the order in which MariaDB tries them for a local client.
   private static let localHosts: [String] = ["localhost", "127.0.0.1", "%"]
   /// No password has this hash, so unlocking alone admits nobody.
+  private static let noPassword: String = "'*\(String(repeating: "0", count: 40))'"
+  /// MariaDB reads only the first comment, and MySQL only the second.
   private static let locked: String =
-    "IDENTIFIED WITH mysql_native_password AS '*\(String(repeating: "0", count: 40))' ACCOUNT LOCK"
+    "/*M! IDENTIFIED BY PASSWORD \(noPassword) */ /*!80018 IDENTIFIED BY RANDOM PASSWORD */ ACCOUNT LOCK"
+  /// For `existing`. It leaves out the stand-ins, which an interrupted run may have left without rights.
+  package static let existingQuery: String =
+    "SELECT CONCAT(user, '@', host) FROM mysql.user WHERE NOT BINARY authentication_string <=> \(noPassword)"
 
   /// Of views, routines, triggers and events.
   package var definers: [AccountName] = []
@@ -64,12 +69,15 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
         lines += try connection.rows("SHOW GRANTS FOR \(name.sql)").compactMap { $0[0] }
         if !name.isRole { creations[name] = try connection.rows("SHOW CREATE USER \(name.sql)")[0][0] }
       } catch {
-        isComplete = false
+        // 1141: the server itself ignores this row, as it does host names with `skip_name_resolve`.
+        if connection.errorCode != 1_141 { isComplete = false }
       }
     }
-    // A lost connection must not pass for missing rights.
-    try connection.execute("DO 1")
-    addEntries(Set(lines).sorted().compactMap(Grant.init), creations: creations, ofGame: ofGame)
+    // This also fails for a lost connection, which must not pass for missing rights.
+    let columns = try ServerAccounts.columns(of: databases, on: connection)
+    // Without an administrator's rights, a table may only seem to be gone.
+    let grants = Set(lines).sorted().compactMap(Grant.init).flatMap { $0.withoutDropped(isComplete ? columns : [:]) }
+    addEntries(grants, creations: creations, ofGame: ofGame)
   }
 
   /// For a backup that knows only rAthena's accounts.
@@ -105,7 +113,20 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
       ? words.joined(separator: " ") : nil
   }
 
-  static func definerQuery(_ databases: [String]) -> String {
+  private static func columns(of databases: [String], on connection: MariaDBConnection) throws(DatabaseFailure)
+    -> [String: [String: Set<String>]]
+  {
+    var columns: [String: [String: Set<String>]] = [:]
+    for database in databases {
+      let schema = "CONVERT(\(Quoting.sqlBytes(database.utf8)) USING utf8)"
+      let rows = try connection.rows(
+        "SELECT table_name, column_name FROM information_schema.columns WHERE table_schema = \(schema)")
+      columns[database] = rows.reduce(into: [:]) { $0[$1[0] ?? "", default: []].insert($1[1]?.lowercased() ?? "") }
+    }
+    return columns
+  }
+
+  private static func definerQuery(_ databases: [String]) -> String {
     let names = databases.map { Quoting.sqlBytes($0.utf8) }.joined(separator: ", ")
     return [("views", "table"), ("routines", "routine"), ("triggers", "trigger"), ("events", "event")].map {
       "SELECT BINARY definer FROM information_schema.\($0) WHERE BINARY \($1)_schema IN (\(names))"
@@ -145,8 +166,10 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
     var lines = isComplete ? [] : ["Accounts that could not be read, such as a website's, must be created again"]
     lines += sentence(
       "These accounts are locked until you run ALTER USER name IDENTIFIED BY 'password' ACCOUNT UNLOCK",
-      others.filter { $0.authentication == nil })
-    lines += sentence("These accounts get only their rights on the copied databases", entries.filter(\.hasOtherRights))
+      others.filter { $0.authentication == nil && !existing.contains($0.name) })
+    lines += sentence(
+      "These accounts get only their rights on the copied databases",
+      entries.filter { $0.hasOtherRights && (target == .replicated || !$0.isOfGame) })
     guard target == .replicated else { return lines }
     return lines
       + sentence(

@@ -104,6 +104,9 @@ package final class MariaDBConnection: DatabaseConnection {
 
   private var failure: DatabaseFailure { failure(library.error(session)) }
 
+  /// The server's number for the failure of the last statement.
+  package var errorCode: UInt32 { library.errorCode(session) }
+
   /// Valid until `close`.
   package var raw: RawSession { RawSession(library: library, session: session) }
 

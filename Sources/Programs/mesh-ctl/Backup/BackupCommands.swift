@@ -96,7 +96,10 @@ struct BackupRunCommand: ParsableCommand {
         reply = try BackupRun(options, console).make(in: folder)
       } catch {
         try? tellNode(path: nil, problem: ([error.sentence] + error.evidence.suffix(1)).joined(separator: ": "))
-        throw error
+        var fault = error
+        // The program's log has gone with the unfinished backup.
+        if fault.code == ErrorCode.programFailed.rawValue { fault.place = nil }
+        throw fault
       }
       do throws(Fault) {
         try tellNode(path: reply.path, problem: reply.problem)
@@ -173,6 +176,7 @@ struct BackupVerifyCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let backup = try Backup(at: folder)
+      console.say("checking \(folder.printable()) ...")
       try backup.verify()
       return console.show(backup.reply)
     }

@@ -3,6 +3,7 @@ import Configuration
 import Control
 import GameFiles
 import Glibc
+import HomeHost
 import KeyStore
 import RathenaTree
 import SecureChannel
@@ -44,8 +45,10 @@ struct BackupRun {
     let manifest = BackupManifest(
       network: network.name, host: try keyring.files.certificate().name, at: console.now, settings: explicitSettings)
     let draft = try BackupDraft(manifest, in: parent)
-    var notes: [String] = []
-    let dumps = try prepareDumps(into: draft) { notes.append("warning: left out \($0)") }
+    let survey = try DatabaseSurvey(
+      GameDatabase.all(of: root), clientOptions: options.clientOptions.map(PrivateFile.whole),
+      replica: manifest.hasFailover ? replica() : nil, into: draft)
+    let (dumps, notes) = (survey.dumps, survey.notes)
     try addFiles(to: draft, in: parent)
     console.say("copying the database and the map state ...")
     let snapshot = try GameSnapshot(dumps, console)
@@ -53,6 +56,7 @@ struct BackupRun {
     draft.manifest.variables = snapshot.state.variables
     try draft.add(snapshot.mapState, as: .mapState)
     try draft.add(.entries(BackupRun.records, of: setup.folder.data), as: .records)
+    console.say("copying the logs and compressing ...")
     for dump in dumps { try dump.finish(withLogRows: !options.noLogs) }
     let backup = try draft.finish(keeping: options.keep)
 
@@ -77,16 +81,9 @@ struct BackupRun {
     return Dictionary(uniqueKeysWithValues: set.map { setting, _ in (setting.path, setting.text(in: setup.settings)) })
   }
 
-  private func prepareDumps(into draft: BackupDraft, skipped: (String) -> Void) throws(Fault) -> [DatabaseDump] {
-    let clientOptions = try options.clientOptions.map(PrivateFile.whole)
-    var dumps: [DatabaseDump] = []
-    for database in try GameDatabase.all(of: root) {
-      let dump = try DatabaseDump(
-        database, number: dumps.count + 1, clientOptions: clientOptions, into: draft, skipped: skipped)
-      if let dump { dumps.append(dump) }
-    }
-    guard !dumps.isEmpty else { throw Fault(.backupFailed, ["reason": "conf/inter_athena.conf names no database"]) }
-    return dumps
+  private func replica() throws(Fault) -> DatabaseSurvey.Replica {
+    let folder = HomeFolder(dataFolder: try PrivateFile.whole(setup.folder.data))
+    return (setup.settings.home.ports.database, folder.path + "/own.cnf")
   }
 
   /// What only a deploy or the operator changes.

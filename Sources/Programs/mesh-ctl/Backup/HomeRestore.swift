@@ -15,9 +15,9 @@ import WorldData
 /// The network keeps its name and operator key, so players' `mesh-connect.conf` stays valid. It gets a new secret, so no
 /// earlier host can bring newer state into the restored game.
 struct HomeRestore: SetupPlan {
-  /// How far an interrupted run has come. A repeated one must not load the databases over what players have done since.
+  /// How far an interrupted run has come. A repeated one must not load the databases over what others have written since.
   private enum Stage: String {
-    case unpacking, loading, starting
+    case unpacking, loading, opening, starting
   }
 
   private let command: RestoreCommand
@@ -27,9 +27,11 @@ struct HomeRestore: SetupPlan {
   private let world: World
   private let root: String
   private let account: Account
-  private let databases: DatabaseLoad
+  private let databases: [DatabaseLoad]
   private let settings: RestoredSettings
   private let stage: Stage?
+  /// What is left to the operator.
+  private let advice: [String]
   let steps: [String]
 
   init(_ command: RestoreCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
@@ -38,48 +40,63 @@ struct HomeRestore: SetupPlan {
     let manifest = backup.manifest
     root = try Account.root.run { () throws(Fault) in try LocalNode.absolute(command.root) }
     stage = try HomeRestore.stage(of: backup, into: root, node)
-    if stage == nil { try HomeRestore.requireEmptyMachine(root: root, node) }
-    guard backup.has(.operatorKey) || command.operatorOptions.operatorKey != nil else {
-      throw Fault(.restoreBlocked, ["reason": "the backup has no operator key"], notes: ["Give --operator-key FILE."])
+    var obstacles = Obstacles()
+    if stage == nil {
+      obstacles.check { () throws(Fault) in try HomeRestore.requireNoNetwork(node) }
+      obstacles.check { [root] () throws(Fault) in try HomeRestore.requireEmpty(root) }
+    }
+    if !backup.has(.operatorKey), command.operatorOptions.operatorKey == nil {
+      obstacles.add(
+        Fault(.restoreBlocked, ["reason": "the backup has no operator key"], notes: ["Give --operator-key FILE."]))
     }
     console.say("checking \(backup.folder) ...")
-    try Account.root.run { () throws(Fault) in try backup.verify() }
-    guard let document = try? SignedWorld(backup.content(of: .world)) else {
-      throw Fault(.backupUnusable, ["folder": backup.folder, "reason": "this release cannot read its world"])
-    }
-    (self.backup, world) = (backup, document.world)
+    let checked = obstacles.check { () throws(Fault) in try HomeRestore.verifiedWorld(of: backup) }
+    databases = checked == nil ? [] : HomeRestore.loads(of: backup, command, at: stage, &obstacles)
+    try obstacles.requireNone()
+    guard let checked else { preconditionFailure("a damaged backup is an obstacle") }
+    (self.backup, world) = (backup, checked)
     settings = RestoredSettings(manifest, besides: node.settings)
     account = try node.account(for: PrivateFile.exists(root) ? root : nil)
-    databases = try Account.root.run { () throws(Fault) in
-      try DatabaseLoad(backup, clientOptions: command.clientOptions.map(PrivateFile.whole))
-    }
-    if stage == nil || stage == .unpacking { try databases.requireEmpty() }
+    advice = databases.flatMap(\.advice).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
 
+    let accounts = Set(databases.flatMap(\.accountNames)).sorted().map(\.description).joined(separator: ", ")
     let address =
       command.address?.text ?? settings.address ?? node.settings.network.advertised?.host ?? "rAthena's char_ip"
     let preparations = [
       "Unpack rAthena as of \(manifest.at) into \(root)",
-      "Create and load \(manifest.databases.map { "the database " + $0.name }.joined(separator: " and ")), "
-        + "with rAthena's accounts",
+      "Create and load \(manifest.databases.map { "the database " + $0.name }.joined(separator: " and "))"
+        + (accounts.isEmpty ? "" : ", with the accounts \(accounts)"),
       "Make this machine the home of \(manifest.network) in \(node.directory). The earlier hosts cannot reach it",
     ]
-    steps =
-      (stage == .starting ? [] : preparations) + [
-        node.startStep(as: account), "Start login-server, char-server and web-server",
-        "Serve players at \(address)" + (command.address == nil ? ", as before (see --address)" : ""),
-      ]
+    let start = [
+      node.startStep(as: account), "Start login-server, char-server and web-server",
+      "Serve players at \(address)" + (command.address == nil ? ", as before (see --address)" : ""),
+    ]
+    steps = (stage == .starting ? [] : preparations) + start + advice.map { "Left to you: " + $0 }
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
     let signer = try unlock()
     try node.service.assign(to: account)
-    var notes = settings.warnings
-    if stage != .starting {
+    var notes = settings.warnings + advice.map { "warning: " + $0 }
+    switch stage {
+    case nil, .unpacking:
       try unpack()
-      try loadDatabases()
+      try advance(to: .loading)
+      fallthrough
+    case .loading:
+      console.say("loading the database ...")
+      for database in databases { try database.loadTables() }
+      try advance(to: .opening)
+      fallthrough
+    case .opening:
+      try openDatabases()
+      console.say("restoring the network and the deployed files ...")
       notes += try foundNetwork(signer)
       try replaceAddress()
-      try note(.starting)
+      for database in databases { try database.startEvents() }
+      try advance(to: .starting)
+    case .starting: break
     }
     console.forgetSetup()
     var wishes = HomeSetup.Wishes(root: root, order: command.order, operatorOptions: command.operatorOptions)
@@ -117,13 +134,40 @@ struct HomeRestore: SetupPlan {
     return stage
   }
 
-  private static func requireEmptyMachine(root: String, _ node: LocalNode) throws(Fault) {
+  private static func verifiedWorld(of backup: Backup) throws(Fault) -> World {
+    try Account.root.run { () throws(Fault) in try backup.verify() }
+    guard let document = try? SignedWorld(backup.content(of: .world)) else {
+      throw Fault(.backupUnusable, ["folder": backup.folder, "reason": "this release cannot read its world"])
+    }
+    return document.world
+  }
+
+  private static func loads(
+    of backup: Backup, _ command: RestoreCommand, at stage: Stage?, _ obstacles: inout Obstacles
+  ) -> [DatabaseLoad] {
+    let loads = backup.manifest.databases.compactMap { entry in
+      obstacles.check { () throws(Fault) in
+        let options = try Account.root.run { () throws(Fault) in try command.clientOptions.map(PrivateFile.whole) }
+        return try DatabaseLoad(entry, of: backup, clientOptions: options)
+      }
+    }
+    for load in loads {
+      if stage == nil || stage == .unpacking { obstacles.check(load.requireEmpty) }
+      obstacles.check(load.requireTimeZones)
+    }
+    return loads
+  }
+
+  private static func requireNoNetwork(_ node: LocalNode) throws(Fault) {
     let files = node.keyring.files
     guard !files.hasNetwork, !files.hasOperatorKey, !PrivateFile.exists(files.folder.data + "/store-id") else {
       throw Fault(
         .restoreBlocked, ["reason": "\(node.directory) belongs to a network"],
         notes: ["Stop its node and move the folder away, or give --dir with a new folder."])
     }
+  }
+
+  private static func requireEmpty(_ root: String) throws(Fault) {
     let names = try Account.root.run { () throws(Fault) in
       PrivateFile.exists(root) ? try FolderWalk.names(in: root) : []
     }
@@ -161,8 +205,14 @@ struct HomeRestore: SetupPlan {
     try PrivateFile.replace(HomeRestore.progressFile(node), with: Array(text.utf8))
   }
 
+  /// Neither `tar` nor MyISAM waits for the disk, and a repeated run trusts the stage.
+  private func advance(to stage: Stage) throws(Fault) {
+    for database in databases { try database.flush() }
+    sync()
+    try note(stage)
+  }
+
   private func unpack() throws(Fault) {
-    guard stage != .loading else { return }
     try note(.unpacking)
     console.say("unpacking into \(root) ...")
     try Account.root.run { () throws(Fault) in
@@ -177,13 +227,12 @@ struct HomeRestore: SetupPlan {
       try Archive.unpack(part, of: backup, into: folder, log: node.directory + "/restore.log")
     }
     if backup.manifest.hasFailover { try DatabaseMove.restoreTree(root) }
-    try databases.requireUnused(by: GameDatabase.all(of: root))
-    try note(.loading)
+    for database in databases { try database.requireUnused(by: GameDatabase.all(of: root)) }
   }
 
-  private func loadDatabases() throws(Fault) {
-    console.say("loading the database ...")
-    try databases.load(for: GameDatabase.all(of: root))
+  private func openDatabases() throws(Fault) {
+    console.say("creating the database's triggers, accounts and views ...")
+    try DatabaseLoad.open(databases, for: GameDatabase.all(of: root))
     if backup.manifest.hasFailover { try DatabaseMove(root: root).removeTraces() }
     // Home's tables of these shards list shops that may have closed long ago.
     let outdated = backup.manifest.shards.filter { $0.state != .saved && !$0.wasAtHome }.map(\.id)

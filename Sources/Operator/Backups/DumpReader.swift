@@ -1,0 +1,81 @@
+import Control
+import Glibc
+import KeyStore
+
+/// Sorts the lines of a backup's dump by the step of a restore that runs them. It blocks.
+struct DumpReader {
+  enum Part {
+    /// Settings, which every step needs.
+    case session
+    case tables
+    /// Triggers, routines, and the placeholders that let views name each other.
+    case definitions
+    case views
+    case events
+  }
+
+  typealias Line = UnsafeRawBufferPointer
+
+  private var part: Part = .session
+  private var isInStatement: Bool = false
+  /// Between two `DELIMITER` lines, where the text is the operator's.
+  private var isInProgram: Bool = false
+  /// The real views follow the second `USE`.
+  private var uses: Int = 0
+
+  /// - Parameter body: gets each line with its end, and whether it begins a statement.
+  static func read(_ name: String, of backup: Backup, _ body: (Line, Part, Bool) throws(Fault) -> Void) throws(Fault) {
+    let input = try backup.open(name)
+    defer { close(input) }
+    let (near, far) = try Tool.channel()
+    guard let stream = fdopen(near, "r") else { preconditionFailure("out of memory") }
+    defer { fclose(stream) }
+    let gzip: Subprocess
+    do {
+      defer { close(far) }
+      gzip = try Subprocess(["gzip", "--decompress"], input: input, output: .descriptor(far))
+    }
+    defer { gzip.stop(within: .seconds(5)) }
+    var (reader, capacity) = (DumpReader(), 0)
+    var buffer: UnsafeMutablePointer<CChar>?
+    defer { free(buffer) }
+    while case let count = getline(&buffer, &capacity, stream), count > 0 {
+      let line = Line(start: buffer, count: count)
+      let isFirst = !reader.isInStatement && !reader.isInProgram
+      if let part = reader.sort(line) { try body(line, part, isFirst) }
+    }
+    guard feof(stream) != 0 else { throw gzip.failure("cannot be read: \(String(cString: strerror(errno)))") }
+    try gzip.finish(within: Tool.timeLimit)
+  }
+
+  /// `nil` for a comment.
+  private mutating func sort(_ line: Line) -> Part? {
+    if isInProgram {
+      isInProgram = !line.begins("DELIMITER ;\n")
+      return part
+    }
+    if !isInStatement {
+      if line.begins("--", "\n") { return nil }
+      // It turns the client's sandbox on, and has no semicolon.
+      if line.begins("/*M!999999", "/*!999999") { return .session }
+      if line.begins("USE ") { uses += 1 }
+      part = part(beginningWith: line)
+      isInProgram = line.begins("DELIMITER ;;")
+    }
+    isInStatement = !line.suffix(2).elementsEqual(";\n".utf8)
+    return part
+  }
+
+  private func part(beginningWith line: Line) -> Part {
+    if line.begins("/*!50106 ") { return .events }
+    if line.begins("DELIMITER ") { return part == .events ? .events : .definitions }
+    if line.begins("/*!50001 ") { return uses > 1 ? .views : .definitions }
+    if line.begins("/*!50003 ", "/*!50032 ", "ALTER DATABASE ") { return .definitions }
+    let statement = line.begins("/*") ? Line(rebasing: line.drop { $0 != UInt8(ascii: " ") }.dropFirst()) : line
+    return statement.begins("SET ") ? .session : .tables
+  }
+}
+
+extension DumpReader.Line {
+  func begins(_ texts: String...) -> Bool { texts.contains { starts(with: $0.utf8) } }
+}
