@@ -77,7 +77,7 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
-    "Monitoring", "Dashboard",
+    "Monitoring", "Dashboard", "Synchronization",
     "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database",
   ],
   "Fuzz": [

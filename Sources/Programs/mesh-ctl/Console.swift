@@ -59,6 +59,7 @@ final class Console {
 
   /// Text for people: where it is longer than the terminal, through the pager that they use.
   func page(_ text: String) {
+    WaitClock.stop()
     let lines = text.utf8.count { $0 == 0x0a }
     guard terminal.isTerminal, lines >= terminal.height, isatty(STDIN_FILENO) == 1, !options.watch, !options.noPager,
       environment["TERM"] != "dumb", let command = Pager.command(environment), Pager.show(text, with: command)
@@ -67,7 +68,12 @@ final class Console {
 
   /// A word to the person, not data.
   func say(_ text: String) {
-    if !options.quiet { Console.write(text + "\n", to: STDERR_FILENO) }
+    guard !options.quiet else { return }
+    Console.write(text + "\n", to: STDERR_FILENO)
+    // Such a line announces a step, whose time is shown until the next output.
+    if text.hasSuffix(" ..."), !options.json {
+      WaitClock.start(.init(isInPlace: errorTerminal.isTerminal && environment["TERM"] != "dumb"))
+    }
   }
 
   func report(_ fault: Fault) {
@@ -80,7 +86,12 @@ final class Console {
     let path = try socketPath()
     do throws(Fault) {
       let client = try ControlClient(socket: path, timeout: timeout ?? options.timeout.duration)
-      client.onSlow = { [self] in say("waiting for the node on \(path) ...") }
+      client.onSlow = { [self] in
+        guard WaitClock.current == nil else { return }
+        say("waiting for the node on \(path) ...")
+        // No output marks the end of this wait.
+        WaitClock.stop()
+      }
       return client
     } catch {
       guard error.code == ErrorCode.noNode.rawValue, !path.hasPrefix("/") else { throw error }
@@ -151,6 +162,7 @@ final class Console {
   }
 
   static func write(_ text: String, to descriptor: Int32) {
+    WaitClock.stop()
     var bytes = Array(text.utf8)[...]
     while !bytes.isEmpty {
       let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }

@@ -42,6 +42,7 @@ struct Deploy {
   }
 
   func run() throws(Fault) -> DeployReply {
+    console.say("reading \(root) ...")
     var records = try TreeRecords(of: root, console)
     var isKept = false
     // Otherwise home's tree would differ from the world.
@@ -87,6 +88,7 @@ struct Deploy {
       return reply
     }
     let signer = try unlock()
+    console.say("publishing ...")
     isKept = true
     try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, cost, previous: nil) }
     (reply.applied, reply.version) = (true, built.world.version)
@@ -106,6 +108,7 @@ struct Deploy {
     let (before, after) = (Set(deployed.files), Set(target.files))
     let paths = Set(before.symmetricDifference(after).map(\.path)).sorted()
     reply.changes = paths.map { "restore " + $0.printable(limit: 255) }
+    console.say("reading \(root) ...")
     // The node keeps fewer worlds than releases, so the catalogue comes from the file of that deploy.
     let hasFile = PrivateFile.exists(try worldPath(target.version))
     let catalogue = hasFile ? try WorldFile(worldPath(target.version)).world.catalogue : world.catalogue
@@ -124,6 +127,7 @@ struct Deploy {
       return reply
     }
     let signer = try unlock()
+    console.say("restoring the files ...")
     try LocalNode.uninterrupted { () throws(Fault) in
       reply.notes = try restore(target)
       let publication = try Publication(of: root, after: world, in: network, console)
@@ -137,6 +141,7 @@ struct Deploy {
   }
 
   func discard() throws(Fault) -> DeployReply {
+    console.say("reading \(root) ...")
     let publication = try Publication(of: root, after: world, in: network, console)
     guard let deployed = publication.deployed else {
       throw Fault(.deployBlocked, ["reason": "version \(world.version) was published without its files"])

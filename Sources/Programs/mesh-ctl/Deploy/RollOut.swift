@@ -45,7 +45,7 @@ struct RollOut {
       }
       if text != last.shown, now - last.shownAt >= .seconds(2) {
         (last.shown, last.shownAt) = (text, now)
-        console.say(text)
+        console.say(text + " ...")
       }
       usleep(50_000)
     }

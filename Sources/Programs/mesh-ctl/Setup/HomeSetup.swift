@@ -139,6 +139,7 @@ struct HomeSetup: SetupPlan {
     }
     for (key, value) in ThisMachine().lowered(node.settings.hostRequirements) { configuration.set(key, value) }
     if !tree.usesMesh { configuration.removeGame() }
+    console.say("starting the node and reading the game's files ...")
     try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])
     let world = HomeWorld(
       root: tree.root, shards: wishes.shards, predecessor: wishes.predecessor?.world, node: node, console: console)

@@ -47,8 +47,10 @@ struct HomeWorld {
     if built.world.tree?.profile == nil { built.world.tree?.profile = predecessor?.tree?.profile }
     // A rollback then undoes the last real deploy.
     let previous = predecessor == nil ? nil : publication.deployed?.previous
+    let key = try signer()
+    console.say("publishing the world ...")
     let document = try publication.sign(
-      built.world, objects: built.objects, with: signer(), previous: previous, to: path)
+      built.world, objects: built.objects, with: key, previous: previous, to: path)
     _ = try WorldPublishCommand.publish(path, with: document, console)
   }
 

@@ -93,6 +93,7 @@ struct SetupRemoval: SetupPlan {
       let count = Plural.of(shards.ids.count - current.count, "shard")
       notes.append("warning: this machine did not serve \(count), whose @autotrade shops stay closed")
     }
+    console.say("switching to plain rAthena ...")
     try LocalNode.uninterrupted { () throws(Fault) in
       if isServing { shards.closeGame() }
       // The game is closed by now, so a failed request no longer stops the command.
