@@ -40,7 +40,7 @@ private final class Relay: Sendable {
   }
 }
 
-@Suite("Three mesh-home processes with real MariaDB servers", .enabled(if: LabDatabase.isInstalled))
+@Suite("Three mesh-home processes with real MariaDB servers", .serialized, .enabled(if: LabDatabase.isInstalled))
 final class HomeProgramTests {
   private let folder: String
   private let hosts = (1...3).map { HostID(rawValue: $0) }
@@ -97,14 +97,14 @@ final class HomeProgramTests {
     try server(number).folder.store(charter)
   }
 
-  private func start(_ number: Int) throws {
+  private func start(_ number: Int, isDatabaseOnly: Bool = false) throws {
     var pair: [Int32] = [-1, -1]
     try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &pair) == 0)
     let programs = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent().path
     let root = "\(folder)/\(number)"
     var launch = Launch([
       programs + "/mesh-home", "--host=\(hosts[number])", "--dir=\(root)", "--data=\(root)/data", "--keys=\(root)/keys",
-      "--rathena=\(root)/tree", "--first-port=\(server(number).ports.database)",
+      isDatabaseOnly ? "--database-only" : "--rathena=\(root)/tree", "--first-port=\(server(number).ports.database)",
     ])
     launch.input = .descriptor(pair[1])
     processes[number] = try launch.start()
@@ -116,6 +116,31 @@ final class HomeProgramTests {
     guard let process = processes.removeValue(forKey: number) else { return }
     kill(process, SIGKILL)
     waitpid(process, nil, 0)
+  }
+
+  /// As a node does.
+  private func stop(_ number: Int) throws {
+    shutdown(try #require(relay.sockets.withLock { $0[hosts[number]] }), Int32(SHUT_WR))
+    if let process = processes.removeValue(forKey: number) { waitpid(process, nil, 0) }
+    try #require(LabClock.wait(upTo: 60) { relay.sockets.withLock { $0[hosts[number]] == nil } })
+    relay.statuses.withLock { $0[hosts[number]] = nil }
+  }
+
+  /// As `home enable` does, while the first host's `mesh-home` is stopped.
+  private func writeBetweenTerms(_ statements: [String]) throws {
+    let first = server(0)
+    let alone = try Subprocess(
+      first.words(replicates: true), in: first.folder.path, output: .log(first.folder.databaseLog))
+    defer { alone.stop(within: .seconds(120)) }
+    try #require(LabClock.wait(upTo: 120) { (try? first.connect(within: 5).close()) != nil })
+    let session = try ReplicaSession(first, answerSeconds: 60)
+    defer { session.connection.close() }
+    try session.extendLastTerm()
+    let writer = try first.connect(within: 60)
+    defer { writer.close() }
+    for statement in statements { try writer.execute(statement) }
+    #expect(throws: DatabaseFailure.self) { try session.extendLastTerm() }
+    #expect(try session.seal(hasServed: true).isExact)
   }
 
   private func awaitRoles(_ roles: [HomeStatus.Role], seenBy number: Int) throws {
@@ -151,6 +176,25 @@ final class HomeProgramTests {
     guard let connection = try? connect(to: server(number).ports.database) else { return [] }
     defer { connection.close() }
     return ((try? connection.rows("SELECT number FROM notes ORDER BY number")) ?? []).compactMap { $0[0] }
+  }
+
+  @Test func replicasOfTheDatabaseAloneFollowAWholeHomeWithoutAnotherClone() throws {
+    for number in 0..<3 { try start(number, isDatabaseOnly: true) }
+    relay.send(.owner(epoch: 1, address: ""), to: hosts[0])
+    try awaitRoles([.primary, .replica, .replica], seenBy: 0)
+    #expect(relay.statuses.withLock { $0[hosts[0]]?.hosts.map(\.canServe) } == [true, false, false])
+    #expect(throws: DatabaseFailure.self) { try connect(to: server(0).ports.sqlDoor).close() }
+    // A clone would replace these folders.
+    let marks = [1, 2].map { server($0).folder.path + "/database/mark" }
+    for mark in marks { try PrivateFile.replace(mark, with: []) }
+
+    try stop(0)
+    try writeBetweenTerms(["INSERT INTO ragnarok.notes VALUES (1)"])
+    try start(0)
+    relay.send(.owner(epoch: 2, address: ""), to: hosts[0])
+    try run("INSERT INTO notes VALUES (2)", through: 0)
+    #expect(LabClock.wait(upTo: 60) { (0..<3).allSatisfy { notes(at: $0) == ["1", "2"] } })
+    #expect(marks.allSatisfy { PrivateFile.exists($0) })
   }
 
   @Test func aTakeoverKeepsTheConfirmedWritesAndDropsTheOthers() throws {

@@ -57,6 +57,15 @@ package struct ReplicaSession {
     return SealedLog(applied, isExact: true)
   }
 
+  /// For the last primary, started without `mesh-home`: the replicas get this session's and new sessions' writes in the
+  /// next term. Until `seal(hasServed: true)`, the database counts as a crashed primary's.
+  package func extendLastTerm() throws(DatabaseFailure) {
+    let log = try seal(hasServed: false)
+    guard log.isExact else { throw DatabaseFailure("the database was not sealed when it stopped") }
+    let term = log.position.lastTerm
+    try beginWriting(in: term, after: log.position.sequence(in: term))
+  }
+
   package func follow() throws(DatabaseFailure) {
     try connection.execute("RESET SLAVE ALL")
     try connection.execute(
@@ -100,9 +109,7 @@ package struct ReplicaSession {
       try restartLog(at: base)
     }
     try connection.execute("RESET SLAVE ALL")
-    try record(0, in: term)
-    // A session keeps the domain with which it has begun.
-    try connection.execute("SET GLOBAL gtid_domain_id = \(term), SESSION gtid_domain_id = \(term)")
+    try beginWriting(in: term, after: 0)
     try endOtherSessions()
     try connection.execute("SET GLOBAL read_only = 0")
     // Only a write of the term itself shows that a replica has all earlier ones.
@@ -124,6 +131,12 @@ package struct ReplicaSession {
   package func record(_ sequence: UInt64, in term: UInt32) throws(DatabaseFailure) {
     try executeUnlogged("REPLACE INTO progress VALUES (1, \(term), \(sequence))")
     try flush()
+  }
+
+  private func beginWriting(in term: UInt32, after sequence: UInt64) throws(DatabaseFailure) {
+    try record(sequence, in: term)
+    // A session keeps the domain with which it has begun.
+    try connection.execute("SET GLOBAL gtid_domain_id = \(term), SESSION gtid_domain_id = \(term)")
   }
 
   /// The redo log is flushed only if the setting asks for that at this moment.

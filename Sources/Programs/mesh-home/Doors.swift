@@ -61,12 +61,16 @@ final class Doors {
       let server = servers.readyGame.flatMap { SocketConduit(around.loop, port: $0.charPort, from: alias) }
       toServers.join(client, server, gate: gate)
     }
-    keep("replication", at: .loopback(port: ports.source)) { [unowned self] client, _ in
-      replication.join(client, source.flatMap { tunnels.open(.replication, at: $0.host, term: $0.term) })
-    }
+    listenForReplication()
     guard let game else { return }
     keep("logins", at: publicAddress(game.login)) { [unowned self] in lead($0, to: .login, from: $1) }
     keep("the web-server", at: publicAddress(game.web)) { [unowned self] in lead($0, to: .web, from: $1) }
+  }
+
+  func listenForReplication() {
+    keep("replication", at: .loopback(port: around.site.ports.source)) { [unowned self] client, _ in
+      replication.join(client, source.flatMap { tunnels.open(.replication, at: $0.host, term: $0.term) })
+    }
   }
 
   /// For a tunnel of another host.
@@ -75,6 +79,7 @@ final class Doors {
     switch (service, route()) {
     case (.replication, _): toOthers.join(client, SocketConduit(loop, port: ports.database))
     case (.clone, .here): toOthers.join(client, Cloning.sender(around))
+    case _ where around.site.isDatabaseOnly: client.reset()
     case (.files, .here): toOthers.join(client, FileMirror.sender(around))
     case (.sql, .here): toDatabase.join(client, SocketConduit(loop, port: ports.database), gate: gate)
     case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.readyGame != nil:

@@ -30,7 +30,7 @@ final class HomeShell {
     unsetenv("NOTIFY_SOCKET")
     guard let loop = try? Loop() else { throw Fault(.failoverBlocked, ["reason": "no event loop can be made"]) }
     try site.server.writeClientOptions()
-    try FileMirror.prepare(site)
+    if !site.isDatabaseOnly { try FileMirror.prepare(site) }
     core = HomeReplica(own: site.own, others: site.others, promise: try site.folder.promise())
     around = Surroundings(site, loop)
     (gate, tunnels, database) = (HeldReplies(), Tunnels(around), DatabaseRunner(around))
@@ -47,7 +47,7 @@ final class HomeShell {
     node.writeLimit = 256 << 20
     around.tell = { if node.write(SizedFrames.framed($0.bytes)) == .refused { node.close() } }
     connectParts()
-    fitness.check { [unowned self] in doors.listen(for: fitness.game) }
+    if !around.site.isDatabaseOnly { fitness.check { [unowned self] in doors.listen(for: fitness.game) } }
     database.start()
     tick(0)
     around.loop.run(self)
@@ -73,11 +73,15 @@ final class HomeShell {
 
   private func tick(_ count: UInt64) {
     guard node != nil else { return }
-    // A tree that is being edited must not cost a running home its role.
-    feed(.canServe((fitness.isFit || servers.readyGame != nil) && !servers.isFailing))
+    if around.site.isDatabaseOnly {
+      doors.listenForReplication()
+    } else {
+      // A tree that is being edited must not cost a running home its role.
+      feed(.canServe((fitness.isFit || servers.readyGame != nil) && !servers.isFailing))
+      if case .there(let primary, let term) = doors.route() { mirror.tick(primary: primary, term: term) }
+    }
     feed(.tick)
     statusMaker.sample(core, around.site, now: around.now)
-    if case .there(let primary, let term) = doors.route() { mirror.tick(primary: primary, term: term) }
     if count % 2 == 0 {
       around.tell(.status(JSONLine.encode(statusMaker.status(core, around, clonedBytes: cloning.receivedBytes))))
     }
@@ -118,7 +122,7 @@ final class HomeShell {
     case .promote(let term, let log): database.promote(term: term, from: log)
     case .serve:
       around.log("this host's database is the primary of term \(term)")
-      servers.start()
+      if !site.isDatabaseOnly { servers.start() }
     case .stopServing:
       around.log("this host's database is no longer the primary")
       gate.discard()
@@ -146,6 +150,7 @@ final class HomeShell {
     switch order {
     case .owner(let epoch, let address):
       servers.address = address.isEmpty ? nil : address
+      if around.site.isDatabaseOnly { feed(.canServe(epoch != nil)) }
       feed(.owner(epoch: epoch))
     case .packet(let host, let bytes):
       if let report = tunnels.receive(bytes, from: host) { feed(.report(report, from: host)) }

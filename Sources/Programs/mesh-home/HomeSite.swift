@@ -9,8 +9,10 @@ struct HomeSite: Sendable {
   let server: ReplicaServer
   let nodeFolder: String
   let keysFolder: String
+  /// Empty if this host only replicates the database, and runs no game.
   let tree: String
 
+  var isDatabaseOnly: Bool { tree.isEmpty }
   var folder: HomeFolder { server.folder }
   var ports: HomePorts { server.ports }
   var others: [HostID] { server.charter.hostIDs.filter { $0 != own } }

@@ -26,7 +26,10 @@ struct MeshHomeCommand: ParsableCommand {
   var keys: String
 
   @Option(help: ArgumentHelp("The tree with rAthena's servers.", valueName: "folder"))
-  var rathena: String
+  var rathena: String?
+
+  @Flag(help: "Replicate the database, and run none of rAthena's servers.")
+  var databaseOnly: Bool = false
 
   @Option(help: ArgumentHelp("The value of home.first_port.", valueName: "port"))
   var firstPort: UInt16
@@ -36,6 +39,7 @@ struct MeshHomeCommand: ParsableCommand {
     guard fstat(STDIN_FILENO, &input) == 0, input.st_mode & S_IFMT == S_IFSOCK, let own = HostID(host) else {
       throw ValidationError("only mesh-node starts this program")
     }
+    guard databaseOnly == (rathena == nil) else { throw ValidationError("give either --rathena or --database-only") }
     // A service manager may signal all processes at once, and the node still has to hand home over.
     signal(SIGTERM, SIG_IGN)
     do throws(Fault) {
@@ -44,10 +48,14 @@ struct MeshHomeCommand: ParsableCommand {
       guard let charter = try folder.charter(), charter.hostIDs.contains(own) else {
         throw Fault(.failoverBlocked, ["reason": "\(folder.charterFile) does not name this host"])
       }
-      try PrivateFile.makeFolder(rathena)
+      var tree = ""
+      if let rathena {
+        try PrivateFile.makeFolder(rathena)
+        tree = try PrivateFile.whole(rathena)
+      }
       let site = try HomeSite(
         own: own, server: ReplicaServer(folder, charter, ports: HomePorts(first: firstPort), host: own),
-        nodeFolder: PrivateFile.whole(dir), keysFolder: PrivateFile.whole(keys), tree: PrivateFile.whole(rathena))
+        nodeFolder: PrivateFile.whole(dir), keysFolder: PrivateFile.whole(keys), tree: tree)
       try HomeShell(site).run()
     } catch {
       let line = "mesh-home: \(error.sentence)\n"

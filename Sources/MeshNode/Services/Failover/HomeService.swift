@@ -13,7 +13,7 @@ import SecureChannel
 import Wire
 
 /// On a home host: runs `mesh-home`, tells it who owns `@bridge`, carries its packets, and lets the bridge link only while
-/// this host's database is the primary.
+/// this host's database is the primary. While `home enable` copies the database, other hosts run it too; see `replicate`.
 final class HomeService: Service {
   /// Seconds without a status, after which this host gives `@bridge` away, and after which it restarts `mesh-home`.
   private static let (handOverLimit, hangLimit): (Int, Int) = (5, 20)
@@ -21,12 +21,13 @@ final class HomeService: Service {
   unowned let shell: Shell
   /// After a change of `RathenaHost.homeRole`.
   var roleChanged: (_ before: HomeRole) -> Void = { _ in }
-  /// Nil unless this host takes part.
+  /// Nil unless this host takes part, or replicates.
   private(set) var charter: HomeCharter?
   private var process: FramedChild<HomeNote>?
   private let hook: HomeHook
   private let sql: SQLService
   private var ownedEpoch: Epoch?
+  private var leadsReplication: Bool = false
   private var areServersReady: Bool = false
   private var reported: HomeStatus?
   private var failure: String?
@@ -34,7 +35,7 @@ final class HomeService: Service {
 
   init(_ shell: Shell, sql: SQLService) throws(Fault) {
     (self.shell, self.sql, hook) = (shell, sql, HomeHook(shell))
-    guard shell.rathena?.homeRole != nil else { return }
+    guard takesPart else { return }
     let folder = HomeFolder(dataFolder: shell.settings.node.dataDirectory)
     charter = try folder.charter()
     guard charter != nil else {
@@ -42,8 +43,15 @@ final class HomeService: Service {
     }
   }
 
+  /// This host is home, and its bridge is linked to the char-server.
+  var isServing: Bool { shell.rathena?.homeRole == .serving && shell.node.rathena.multiplexer?.isLinked == true }
+  var ownsBridge: Bool { ownedEpoch != nil }
   /// Nil unless this host takes part.
-  var status: HomeStatus? {
+  var status: HomeStatus? { takesPart ? processStatus : nil }
+  private var takesPart: Bool { shell.rathena?.homeRole != nil }
+  private var isHome: Bool { takesPart && ownsBridge }
+
+  private var processStatus: HomeStatus? {
     guard let charter else { return nil }
     let hosts = charter.hosts.map { HomeStatus.Host(host: $0, role: .waiting, canServe: false) }
     var status = reported ?? HomeStatus(hosts: hosts, term: 0, sqlPort: settings.home.ports.sqlDoor, problems: [])
@@ -54,7 +62,6 @@ final class HomeService: Service {
   var warnings: [Warning] { status?.warnings(own: hostName(identity.host)) ?? [] }
 
   func start() {
-    guard charter != nil else { return }
     process = FramedChild(loop, name: "mesh-home", sizeLimit: HomeOrder.sizeLimit) { try HomeNote($0) }
     process?.hear = { [unowned self] in hear($0) }
     process?.failed = { [unowned self] reason in
@@ -62,15 +69,19 @@ final class HomeService: Service {
       (failure, reported, areServersReady) = (reason, nil, false)
       reviewRole()
     }
+    guard takesPart else { return }
     gather(.rathena(.database(.unwritable)))
     gather(.command(.steward(.holdHomeMoves)))
     keepProcess()
   }
 
   func tick(_ count: UInt64) {
-    guard let process, shell.ending.phase != .closing else { return }
+    guard let process, charter != nil, shell.ending.phase != .closing else { return }
     silentSeconds += 1
     if silentSeconds % HomeService.hangLimit == 0, process.isRunning { process.fail("mesh-home does not answer") }
+    keepProcess()
+    sendOwner()
+    guard takesPart else { return }
     // A replaced host that returns has its roles for a while, but the others ignore it.
     let isAlone = shell.rathena?.homeRole == .takingOver && reported?.hosts.count { $0.role == .away } == 2
     lonelySeconds = isAlone ? lonelySeconds + 1 : 0
@@ -80,8 +91,6 @@ final class HomeService: Service {
     if shell.node.stewardship.heldHomeMove != nil, !sql.isDraining {
       prepareMove { [unowned self] in gather(.command(.steward(.releaseHomeMove))) }
     }
-    keepProcess()
-    sendOwner()
     if shell.rathena?.homeRole == .serving, let status { hook.report(status) }
   }
 
@@ -106,10 +115,8 @@ final class HomeService: Service {
       send(.restartServers)
     default: return nil
     }
-    let isServing = shell.rathena?.homeRole == .serving && shell.node.rathena.multiplexer?.isLinked == true
-    return .line(
-      HomeReply(at: Timestamp(nanoseconds: loop.now.wall), home: status, isServing: isServing, warnings: warnings)
-        .line())
+    let now = Timestamp(nanoseconds: loop.now.wall)
+    return .line(HomeReply(at: now, home: processStatus, isServing: isServing, warnings: warnings).line())
   }
 
   func stop() {
@@ -118,8 +125,20 @@ final class HomeService: Service {
   }
 
   /// Goes on with other hosts, whose charter is on disk.
-  func adopt(_ charter: HomeCharter) {
-    (self.charter, reported, areServersReady, silentSeconds) = (charter, nil, false, 0)
+  func adopt(_ charter: HomeCharter) { restartProcess(with: charter) }
+
+  /// On a host that takes no part yet: replicates the database of this charter, which is on disk. The game is not affected.
+  ///
+  /// - Parameter charter: nil stops the database cleanly.
+  /// - Parameter leads: this host's database is the primary while it owns `@bridge`.
+  func replicate(_ charter: HomeCharter?, leads: Bool) {
+    guard !takesPart else { return }
+    leadsReplication = leads
+    if charter?.stamp == self.charter?.stamp { sendOwner() } else { restartProcess(with: charter) }
+  }
+
+  private func restartProcess(with charter: HomeCharter?) {
+    (self.charter, reported, failure, areServersReady, silentSeconds) = (charter, nil, nil, false, 0)
     process?.stop()
     reviewRole()
     keepProcess()
@@ -128,7 +147,7 @@ final class HomeService: Service {
 
   /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL.
   func prepareMove(then release: @escaping () -> Void) {
-    if ownedEpoch == nil || otherMembers.isEmpty { release() } else { sql.drain(then: release) }
+    if !isHome || otherMembers.isEmpty { release() } else { sql.drain(then: release) }
   }
 
   // MARK: The role
@@ -149,7 +168,7 @@ final class HomeService: Service {
 
   private func sendOwner() {
     let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : settings.bridge.charDoor?.host ?? ""
-    send(.owner(epoch: ownedEpoch?.rawValue, address: address))
+    send(.owner(epoch: takesPart || leadsReplication ? ownedEpoch?.rawValue : nil, address: address))
   }
 
   private func reviewRole() {
@@ -162,9 +181,9 @@ final class HomeService: Service {
   }
 
   private func requireHome() throws(Fault) {
-    guard ownedEpoch == nil else { return }
+    guard !isHome else { return }
     let reason =
-      charter == nil
+      !takesPart
       ? "this host takes no part in a failover"
       : "run this command at home, which is \(status?.primary?.shown ?? "nobody just now")"
     throw Fault(.failoverBlocked, ["reason": reason])
@@ -184,13 +203,13 @@ final class HomeService: Service {
   }
 
   private func move(to host: HostID, _ reason: ChangeReason) {
-    if ownedEpoch != nil { gather(.command(.shards(.move(.bridge, to: host, reason: reason, plan: 0, request: 0)))) }
+    if isHome { gather(.command(.shards(.move(.bridge, to: host, reason: reason, plan: 0, request: 0)))) }
   }
 
   // MARK: The process
 
   private func keepProcess() {
-    guard let process, !process.isRunning else { return }
+    guard let process, charter != nil, !process.isRunning else { return }
     let (node, folder) = (settings.node, HomeFolder(dataFolder: settings.node.dataDirectory))
     var zone: [String] = []
     do throws(Fault) {
@@ -204,8 +223,8 @@ final class HomeService: Service {
       "/usr/bin/env",
       zone + [
         ProgramFolder.path + "/mesh-home", "--host=\(identity.host)", "--dir=\(shell.options.nodeDirectory)",
-        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--rathena=\(settings.home.rathenaDirectory)",
-        "--first-port=\(settings.home.firstPort)",
+        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--first-port=\(settings.home.firstPort)",
+        takesPart ? "--rathena=\(settings.home.rathenaDirectory)" : "--database-only",
       ])
   }
 
