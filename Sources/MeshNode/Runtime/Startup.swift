@@ -74,6 +74,9 @@ package enum Startup {
         "the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
     }
     if case .failed(let fault) = outcome { tell(fault, parts.settings.node.logFormat, shell.output.log) }
+    // After a restart, it is the next `mesh-home` that waits.
+    if case .restarting = outcome { return outcome }
+    shell.services?.home.awaitEnd()
     return outcome
   }
 

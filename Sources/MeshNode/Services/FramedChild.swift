@@ -49,11 +49,14 @@ final class FramedChild<Message>: StreamClient {
     ending = ending.filter(\.isOpen) + (child.take().map { [$0] } ?? [])
   }
 
-  /// The node stops, and waits for no process.
-  func close() {
+  /// The node's loop stops, and waits for no process. Returns those that have not ended yet.
+  @discardableResult
+  func close() -> [pid_t] {
     stop()
+    let processes = ending.filter(\.isOpen).map(\.processID)
     for child in ending { child.close() }
     ending = []
+    return processes
   }
 
   func fail(_ reason: String) {

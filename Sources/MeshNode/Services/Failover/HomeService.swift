@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import Glibc
 import HomeFailover
 import HomeHost
 import KeyStore
@@ -17,6 +18,8 @@ import Wire
 final class HomeService: Service {
   /// Seconds without a status, after which this host gives `@bridge` away, and after which it restarts `mesh-home`.
   private static let (handOverLimit, hangLimit): (Int, Int) = (5, 20)
+  /// `mesh-home` gives its database a minute to stop.
+  private static let stopLimit: Duration = .seconds(65)
 
   unowned let shell: Shell
   /// After a change of `RathenaHost.homeRole`.
@@ -24,6 +27,7 @@ final class HomeService: Service {
   /// Nil unless this host takes part, or replicates.
   private(set) var charter: HomeCharter?
   private var process: FramedChild<HomeNote>?
+  private var endingProcesses: [pid_t] = []
   private let hook: HomeHook
   private let sql: SQLService
   private var ownedEpoch: Epoch?
@@ -120,8 +124,16 @@ final class HomeService: Service {
   }
 
   func stop() {
-    process.take()?.close()
+    endingProcesses = process.take()?.close() ?? []
     hook.stop()
+  }
+
+  /// After the loop's end. Blocks until MariaDB has stopped, which systemd would kill when the node exits.
+  func awaitEnd() {
+    let hasEnded = Polling.wait(upTo: HomeService.stopLimit, every: .milliseconds(20)) {
+      endingProcesses.allSatisfy { waitpid($0, nil, WNOHANG) != 0 }
+    }
+    if !hasEnded { shell.output.log.error("mesh-home has not stopped in time", metadata: ["event": "home.failed"]) }
   }
 
   /// Goes on with other hosts, whose charter is on disk.
