@@ -41,6 +41,20 @@ import Wire
     #expect(rig.upstream.contains(player.variable("mesh_mail")) == isReplicated)
   }
 
+  @Test func experienceIsWrittenAlsoIfTheLinkHasNotSeenItsGuild() {
+    var rig = stage()
+    takeOver(&rig)
+    rig.forget()
+    let experience = Made.frame(
+      0x303a, size: 26, [4: player.things, 8: player.account, 12: player.character], u16: [16: 1])
+    for _ in 0..<2 { rig.send(experience) }
+    #expect(rig.upstream.count { $0.command == Command.askGuild } == 1)
+    rig.down(player.guild())
+    #expect(rig.upstream.count { $0.command == 0x303e } == 1)
+    rig.send(experience)
+    #expect(rig.upstream.count { $0.command == 0x303e } == 2)
+  }
+
   @Test func aGuildsChangeIsFollowedByItsNoticeWhoseEchoNobodyGets() throws {
     var rig = stage()
     rig.send(Made.frame(0x303c, [2: player.things, 6: 10_000, 10: player.account]))

@@ -394,7 +394,7 @@ struct Upstream {
 
   /// True if the frame only answers what this type has added to the map-servers' frames.
   mutating func takes(ownAnswer frame: Frame, _ step: inout Step) -> Bool {
-    settings.isDatabaseReplicated && progress.guildWrites.takes(frame, layout: step.dialect.guild)
+    settings.isDatabaseReplicated && progress.guildWrites.takes(frame, &step)
   }
 
   /// Puts the id of a new guild into the saves that its founder has made since the request.
