@@ -25,10 +25,12 @@ package struct ReplicaSession {
     try connection.execute("SET SESSION wait_timeout = 31536000, sql_mode = ''")
   }
 
+  package var events: ScheduledEvents { ScheduledEvents(on: connection) }
+
   /// The first statement after a clone.
   package func adopt(clonedAt position: LogPosition) throws(DatabaseFailure) {
     try restartLog(at: position)
-    try executeUnlogged("DELETE FROM progress")
+    try connection.executeUnlogged("DELETE FROM progress")
     try flush()
   }
 
@@ -42,7 +44,7 @@ package struct ReplicaSession {
     try connection.execute("STOP SLAVE")
     if hasServed {
       try connection.execute("SET GLOBAL gtid_slave_pos = '\(try position("gtid_binlog_pos"))'")
-      try executeUnlogged("DELETE FROM progress")
+      try connection.executeUnlogged("DELETE FROM progress")
     }
     let applied = try position("gtid_slave_pos")
     if let row = try connection.rows("SELECT term, sequence FROM progress").first {
@@ -114,7 +116,6 @@ package struct ReplicaSession {
     try connection.execute("SET GLOBAL read_only = 0")
     // Only a write of the term itself shows that a replica has all earlier ones.
     try connection.execute("REPLACE INTO terms VALUES (\(term), NOW())")
-    if server.charter.runsEvents { try connection.execute("SET GLOBAL event_scheduler = ON") }
     return base
   }
 
@@ -129,7 +130,7 @@ package struct ReplicaSession {
 
   /// Puts the primary's writes up to this sequence on disk, and notes that.
   package func record(_ sequence: UInt64, in term: UInt32) throws(DatabaseFailure) {
-    try executeUnlogged("REPLACE INTO progress VALUES (1, \(term), \(sequence))")
+    try connection.executeUnlogged("REPLACE INTO progress VALUES (1, \(term), \(sequence))")
     try flush()
   }
 
@@ -144,10 +145,6 @@ package struct ReplicaSession {
     try connection.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 1")
     try connection.execute("FLUSH LOCAL ENGINE LOGS")
     try connection.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 2")
-  }
-
-  private func executeUnlogged(_ statement: String) throws(DatabaseFailure) {
-    try connection.execute("SET STATEMENT sql_log_bin = 0 FOR " + statement)
   }
 
   private func restartLog(at position: LogPosition) throws(DatabaseFailure) {
@@ -180,5 +177,12 @@ package struct ReplicaSession {
       usleep(5_000)
     }
     throw DatabaseFailure("a session does not end")
+  }
+}
+
+extension MariaDBConnection {
+  /// The replicas do not get this statement.
+  func executeUnlogged(_ statement: String) throws(DatabaseFailure) {
+    try execute("SET STATEMENT sql_log_bin = 0 FOR " + statement)
   }
 }

@@ -27,6 +27,7 @@ final class DatabaseRunner {
   private var phase: UInt64 = 0
   private var term: (number: UInt32, base: LogPosition)?
   private var hasServed: Bool = false
+  private var recordedEvents: ScheduledEvents.State?
 
   init(_ around: Surroundings) {
     self.around = around
@@ -115,17 +116,31 @@ final class DatabaseRunner {
   }
 
   func promote(term number: UInt32, from log: SealedLog) {
-    (phase, hasServed) = (phase + 1, true)
-    run({ session throws(DatabaseFailure) in try session.promote(term: number, from: log) }) { [unowned self] base in
+    (phase, hasServed, recordedEvents) = (phase + 1, true, nil)
+    run { [site = around.site] session throws(DatabaseFailure) in
+      let base = try session.promote(term: number, from: log)
+      return (base, site.isDatabaseOnly ? [] : try session.events.resume(runsAtFirst: site.server.charter.runsEvents))
+    } then: { [unowned self] (base: LogPosition, problems: [String]) in
+      for problem in problems { around.tell(.event(isProblem: true, problem)) }
       term = (number, base)
       report(.promoted(base: base))
     }
   }
 
+  /// A change of an event is recorded first, so that the gate confirms the two together.
   func measure() {
     guard let term else { return }
-    run(on: measuring, { session throws(DatabaseFailure) in try session.end(of: term.number, base: term.base) }) {
-      [unowned self] in report(.measured($0))
+    run(on: measuring) { [isDatabaseOnly = around.site.isDatabaseOnly] session throws(DatabaseFailure) in
+      (try session.end(of: term.number, base: term.base), isDatabaseOnly ? nil : session.events.state())
+    } then: { [unowned self] (end: UInt64, events: ScheduledEvents.State?) in
+      guard let events, events != recordedEvents else { return report(.measured(end)) }
+      recordedEvents = events
+      run { session throws(DatabaseFailure) in
+        try session.events.record(events)
+        return try session.end(of: term.number, base: term.base)
+      } then: { [unowned self] in
+        report(.measured($0))
+      }
     }
   }
 
