@@ -17,11 +17,17 @@ final class FileMirror {
 
   /// Milliseconds between two copies of the firewall's files. The other files are copied in every sixth round.
   private static let period: UInt64 = 10_000
-  /// Exit code 24 means that a file has vanished during the copy.
+  /// Exit code 24 means that a file has vanished during the copy. The node's systemd unit forbids set-id bits.
   private static let receiving: String = """
     exec 3<&0 </dev/null; RSYNC_CONNECT_PROG='cat <&3 & exec cat >&3' \
-    nice rsync --recursive --times --perms --compress --delay-updates --mkpath --timeout=300 "$@" || [ $? = 24 ]
+    nice rsync --recursive --times --perms --chmod=ug-s --compress --delay-updates --mkpath --timeout=300 "$@" \
+    || [ $? = 24 ]
     """
+  /// A link that leads nowhere would fail the tree's copy, and keep rsync from deleting files. Two senders may run at once.
+  private static let sending: String = #"""
+    nice find -L "$1" -name .git -prune -o -type l -printf '- /%P\0' 2>/dev/null | tr '*[\\\n\0' '????\n' >dangling.$$
+    mv dangling.$$ dangling; exec nice rsync --daemon --config=rsyncd.conf >&0
+    """#
 
   private let around: Surroundings
   private let tunnels: Tunnels
@@ -29,6 +35,8 @@ final class FileMirror {
   private var isRunning: Bool = false
   private var nextAt: UInt64 = 0
   private var round: Int = 0
+  /// Of this round: the jobs that have not begun, and the sources that have failed.
+  private var (pending, failed): (ArraySlice<Job>, [String]) = ([], [])
   private var hasFailed: Bool = false
 
   init(_ around: Surroundings, _ tunnels: Tunnels) { (self.around, self.tunnels) = (around, tunnels) }
@@ -53,23 +61,27 @@ final class FileMirror {
     }
     // Only for the tree, whose links may lead out of it. Older versions of rsync follow them without this setting.
     text += "insecure links = yes\n"
+    text += "exclude from = \(site.folder.path.replacing("%", with: "%%"))/dangling\n"
     try PrivateFile.replace(site.folder.path + "/rsyncd.conf", with: Array(text.utf8))
   }
 
   static func sender(_ around: Surroundings) -> (any Conduit)? {
-    SocketConduit(around, script: "exec nice rsync --daemon --config=rsyncd.conf >&0", log: "copy.log")
+    SocketConduit(around, script: sending, [around.site.tree], log: "copy.log")
   }
 
   /// While another host is the primary.
   func tick(primary: HostID, term: UInt32) {
     guard !isRunning, around.now >= nextAt else { return }
-    isRunning = true
+    (isRunning, pending, failed) = (true, jobs(from: primary)[...], [])
     truncate(around.site.folder.path + "/copy.log", 0)
-    copy(jobs(from: primary)[...], from: primary, term: term)
+    copyNext(from: primary, term: term)
   }
 
   /// The new primary has more urgent work.
-  func pause() { nextAt = around.now + (PrivateFile.exists(around.site.folder.treeMark) ? FileMirror.period : 0) }
+  func pause() {
+    (pending, failed) = ([], failed + pending.map(\.source))
+    nextAt = around.now + (PrivateFile.exists(around.site.folder.treeMark) ? FileMirror.period : 0)
+  }
 
   private func jobs(from host: HostID) -> [Job] {
     let (site, data) = (around.site, around.site.folder.dataFolder)
@@ -92,23 +104,25 @@ final class FileMirror {
     ]
   }
 
-  private func copy(_ jobs: ArraySlice<Job>, from host: HostID, term: UInt32) {
-    guard let job = jobs.first else { return finish(problem: nil) }
-    let failure =
-      "copying \(job.source) from \(around.site.name(of: host)) has failed; see \(around.site.folder.path)/copy.log"
-    let words = job.options + ["rsync://home/" + job.source, job.target + "/"]
-    let receiver = SocketConduit(around, script: FileMirror.receiving, words, log: "copy.log") {
-      [unowned self] isCopied in
+  private func copyNext(from host: HostID, term: UInt32) {
+    guard let job = pending.popFirst() else { return finish(from: host) }
+    let ended = { [unowned self] (isCopied: Bool) in
       splices.reset()
-      if isCopied { copy(jobs.dropFirst(), from: host, term: term) } else { finish(problem: failure) }
+      if !isCopied { failed.append(job.source) }
+      copyNext(from: host, term: term)
     }
-    guard let receiver else { return finish(problem: failure) }
+    let words = job.options + ["rsync://home/" + job.source, job.target + "/"]
+    let receiver = SocketConduit(around, script: FileMirror.receiving, words, log: "copy.log", exited: ended)
+    guard let receiver else { return ended(false) }
     splices.join(receiver, tunnels.open(.files, at: host, term: term))
   }
 
-  private func finish(problem: String?) {
+  private func finish(from host: HostID) {
+    let problem = failed.first.map {
+      "copying \($0) from \(around.site.name(of: host)) has failed; see \(around.site.folder.path)/copy.log"
+    }
     let mark = around.site.folder.treeMark
-    if problem == nil, !PrivateFile.exists(mark) { try? PrivateFile.replace(mark, with: []) }
+    if !failed.contains("tree/"), !PrivateFile.exists(mark) { try? PrivateFile.replace(mark, with: []) }
     // A takeover interrupts a copy, so only the second failure in a row is a problem.
     around.setProblem(of: "files", hasFailed ? problem : nil)
     (isRunning, hasFailed, nextAt) = (false, problem != nil, around.now + FileMirror.period)
