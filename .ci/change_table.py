@@ -157,7 +157,7 @@ TABLE: list[Row] = [
         DEPLOY),
     Row("Sources/", "Operator/Backups/ Programs/mesh-ctl/Backup/ MeshNode/Services/Backups/", "random-play home"),
     Row("Sources/", "Core/HomeFailover/ Operator/HomeHost/ Programs/mesh-home/ Programs/mesh-sockets/ "
-        "Programs/mesh-ctl/Home/ MeshNode/Services/Failover/", "home"),
+        "Programs/mesh-ctl/Home/ MeshNode/Services/Failover/", "home", modules="HomeFailoverTests"),
     Row("Sources/Programs/mesh-sql-errors/", "", "bad-days home", "package", modules="HomeFailoverTests"),
     Row("Sources/", "Operator/GameLogs/ Programs/mesh-logs/ MeshNode/Services/GameLogs/ MeshNode/Services/Shops/ "
         "MeshNode/Services/Variables/", "database shops bad-days"),

@@ -172,10 +172,41 @@ final class HomeProgramTests {
     try connection.execute(statement)
   }
 
-  private func notes(at number: Int) -> [String] {
+  private func rows(_ query: String, at number: Int) -> [String] {
     guard let connection = try? connect(to: server(number).ports.database) else { return [] }
     defer { connection.close() }
-    return ((try? connection.rows("SELECT number FROM notes ORDER BY number")) ?? []).compactMap { $0[0] }
+    return ((try? connection.rows(query)) ?? []).compactMap { $0[0] }
+  }
+
+  private func notes(at number: Int) -> [String] { rows("SELECT number FROM notes ORDER BY number", at: number) }
+
+  /// A client that has connected, and ends with 0 at the first byte that it gets.
+  private func awaitGreeting(at port: UInt16, asOtherUser: Bool = false) throws -> LabProcess {
+    let script = "until exec 3<>/dev/tcp/127.0.0.1/\(port); do sleep 0.1; done; echo joined; read -rN1 <&3"
+    let client = try LabProcess(
+      name: "client", executable: "/usr/bin/setpriv",
+      arguments: (asOtherUser ? ["--reuid=65534"] : []) + ["bash", "-c", script], logPath: "\(folder)/client-\(port)")
+    try #require(LabClock.wait(upTo: 60) { client.logTail().contains("joined") })
+    return client
+  }
+
+  private func createEvents() throws {
+    func event(_ name: String, _ schedule: String) -> String {
+      "CREATE DEFINER = site@localhost EVENT \(name) ON SCHEDULE \(schedule) DO INSERT INTO runs VALUES ('\(name)', @@server_id)"
+    }
+    let statements = [
+      "CREATE TABLE runs (name TEXT, host BIGINT)", "GRANT ALL ON ragnarok.* TO site@localhost IDENTIFIED BY 'site'",
+      "SET GLOBAL event_scheduler = ON", event("often", "EVERY 1 SECOND"), event("paused", "EVERY 1 SECOND DISABLE"),
+      event("daily", "EVERY 1 DAY STARTS NOW() + INTERVAL 1 HOUR"), "ALTER EVENT daily DISABLE",
+    ]
+    for statement in statements { try run(statement, through: 0) }
+  }
+
+  private func expectEvents(at number: Int) {
+    let ran = "SELECT DISTINCT name FROM runs WHERE host = @@server_id"
+    #expect(LabClock.wait(upTo: 60) { rows(ran, at: number) == ["often"] })
+    let states = "SELECT CONCAT(name, ' ', status) FROM mysql.event WHERE definer = 'site@localhost' ORDER BY name"
+    #expect(rows(states, at: number) == ["daily DISABLED", "often ENABLED", "paused DISABLED"])
   }
 
   @Test func replicasOfTheDatabaseAloneFollowAWholeHomeWithoutAnotherClone() throws {
@@ -198,6 +229,10 @@ final class HomeProgramTests {
   }
 
   @Test func aTakeoverKeepsTheConfirmedWritesAndDropsTheOthers() throws {
+    // Neither keeps the tree from being copied.
+    try #require(symlink("\(folder)/nowhere", "\(folder)/0/tree/dangling") == 0)
+    try FileManager.default.removeItem(atPath: "\(folder)/0/tree/log")
+    try PrivateFile.replace("\(folder)/0/tree/log", with: [])
     for number in 0..<3 { try start(number) }
     relay.send(.owner(epoch: 1, address: ""), to: hosts[0])
     try awaitRoles([.primary, .replica, .replica], seenBy: 2)
@@ -206,6 +241,10 @@ final class HomeProgramTests {
     #expect(LabClock.wait(upTo: 120) { PrivateFile.exists(server(1).folder.treeMark) })
     #expect(try String(contentsOfFile: "\(folder)/1/data/firewall/incidents.log", encoding: .utf8) == "xxx")
     #expect(try String(contentsOfFile: "\(folder)/1/keys/identity", encoding: .utf8) == "1")
+    if geteuid() == 0 {
+      #expect(try awaitGreeting(at: server(1).ports.source, asOtherUser: true).waitForEnding(within: 60) == .exited(1))
+    }
+    try createEvents()
 
     // Without a replica, a write gets no answer.
     let lonely = try connect(through: 0, answerSeconds: 5)
@@ -216,11 +255,15 @@ final class HomeProgramTests {
 
     crash(0)
     for number in [1, 2] { try start(number) }
+    try #require(LabClock.wait(upTo: 240) { [1, 2].allSatisfy { rows("SELECT 1", at: $0) == ["1"] } })
+    let early = try awaitGreeting(at: server(2).ports.sqlDoor)
     relay.send(.owner(epoch: 2, address: ""), to: hosts[1])
+    #expect(early.waitForEnding(within: 60) == .exited(0))
     try awaitRoles([.away, .primary, .replica], seenBy: 1)
     try run("INSERT INTO notes VALUES (3)", through: 1)
     try start(0)
     try awaitRoles([.replica, .primary, .replica], seenBy: 1)
     #expect(LabClock.wait(upTo: 60) { (0..<3).allSatisfy { notes(at: $0) == ["1", "3"] } })
+    expectEvents(at: 1)
   }
 }

@@ -4,19 +4,14 @@ import Database
 import Glibc
 import KeyStore
 import RathenaTree
+package import Wire
 
 /// What a home host must know of the operator's tree. Reading it blocks.
 package struct HomeGame: Sendable {
-  /// Where a door listens for one of rAthena's servers.
-  package struct PublicPort: Hashable, Sendable {
-    package let port: UInt16
-    /// The server has listened on loopback only, for example behind a reverse proxy.
-    package let isLocal: Bool
-  }
-
-  package let login: PublicPort
+  /// Where this host's door listens instead of the server.
+  package let login: Endpoint
   /// Nil without a web-server.
-  package let web: PublicPort?
+  package let web: Endpoint?
   package let charPort: UInt16
   /// Quoted, with their databases.
   let (accounts, characters, variables, mail, attachments): (String, String, String, String, String)
@@ -38,10 +33,10 @@ package struct HomeGame: Sendable {
     func settings(_ server: String) throws(Fault) -> ServerConfiguration {
       try ServerConfiguration("conf/\(server)_athena.conf", of: root, dialect: .plain)
     }
-    func publicPort(_ settings: ServerConfiguration, _ key: String, usual: UInt16) -> PublicPort {
-      PublicPort(
-        port: settings[key].map { UInt16(truncatingIfNeeded: strtol($0.value, nil, 10)) } ?? usual,
-        isLocal: ["127.", "localhost"].contains { settings["bind_ip"]?.value.hasPrefix($0) == true })
+    func publicPort(_ settings: ServerConfiguration, _ key: String, usual: UInt16) -> Endpoint {
+      Endpoint(
+        ipv4: settings["bind_ip"].flatMap { HomeGame.ownAddress(named: $0.value) } ?? INADDR_ANY,
+        port: settings[key].map { UInt16(truncatingIfNeeded: strtol($0.value, nil, 10)) } ?? usual)
     }
     let (inter, loginSettings, game) = try (settings("inter"), settings("login"), database(of: "char_server"))
     func table(_ key: String, _ usual: String) -> String { game + "." + Quoting.sqlName(inter[key]?.value ?? usual) }
@@ -56,10 +51,25 @@ package struct HomeGame: Sendable {
     charPort = try CharServerSettings(of: root).port
   }
 
+  /// Nil unless this host has that address. All three share the tree, whose `bind_ip` may name only one of them.
+  private static func ownAddress(named name: String) -> UInt32? {
+    var (hints, list): (addrinfo, UnsafeMutablePointer<addrinfo>?) = (addrinfo(), nil)
+    hints.ai_family = AF_INET
+    guard getaddrinfo(String(name.prefix { !$0.isWhitespace }), nil, &hints, &list) == 0, let found = list?.pointee
+    else { return nil }
+    defer { freeaddrinfo(list) }
+    let probe = socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    defer { close(probe) }
+    guard bind(probe, found.ai_addr, found.ai_addrlen) == 0 || errno != EADDRNOTAVAIL else { return nil }
+    return found.ai_addr.withMemoryRebound(to: sockaddr_in.self, capacity: 1) {
+      UInt32(bigEndian: $0.pointee.sin_addr.s_addr)
+    }
+  }
+
   /// The tables whose absence stops a website.
   package var keyTables: [String] { [accounts, characters] }
 
-  /// For `--char-config`. The short autosave writes guilds' experience within about a second.
+  /// For `--char-config`.
   ///
   /// - Parameter address: nil keeps the tree's `char_ip`.
   package func charSettings(address: String?, ports: HomePorts) -> String {
@@ -68,7 +78,6 @@ package struct HomeGame: Sendable {
     import: conf/char_athena.conf
     login_ip: 127.0.0.1
     login_port: \(ports.loginServer)
-    autosave_time: 1
     console: off
 
     """ + (address.map { "char_ip: \($0)\n" } ?? "")

@@ -24,7 +24,13 @@ protocol Conduit: AnyObject {
   func end()
   /// Like `end`, and reads nothing more.
   func finish()
+  /// The way to the server has broken.
+  func abandon()
   func reset()
+}
+
+extension Conduit {
+  func abandon() { finish() }
 }
 
 final class SocketConduit: Conduit, StreamClient {

@@ -1,6 +1,7 @@
 import Configuration
 import Database
 import EventLoop
+import Glibc
 import HomeFailover
 import HomeHost
 import Wire
@@ -14,13 +15,17 @@ final class Doors {
   }
 
   private final class Port: ListenerClient {
+    private let admits: (_ peer: Endpoint) -> Bool
     private let take: (SocketConduit, _ address: UInt32) -> Void
 
-    init(_ take: @escaping (SocketConduit, UInt32) -> Void) { self.take = take }
+    init(admits: @escaping (Endpoint) -> Bool, _ take: @escaping (SocketConduit, UInt32) -> Void) {
+      (self.admits, self.take) = (admits, take)
+    }
 
     func accepted(_ stream: EventLoop.Stream, by listener: Listener) -> (any StreamClient)? {
+      guard let peer = stream.peer, admits(peer) else { return nil }
       let conduit = SocketConduit(accepted: stream)
-      take(conduit, stream.peer?.ipv4 ?? 0)
+      take(conduit, peer.ipv4)
       return conduit
     }
 
@@ -38,6 +43,7 @@ final class Doors {
   private let tunnels: Tunnels
   private let servers: ServerRunner
   private let gate: HeldReplies
+  private let lobbies: [TunnelService: Lobby]
   private var listeners: [String: (Endpoint, Listener)] = [:]
   private let (toDatabase, toServers, bridgeLink, toOthers, replication):
     (SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup) =
@@ -47,15 +53,17 @@ final class Doors {
 
   init(_ around: Surroundings, _ tunnels: Tunnels, _ servers: ServerRunner, gate: HeldReplies) {
     (self.around, self.tunnels, self.servers, self.gate) = (around, tunnels, servers, gate)
+    // A login is a few short packets, and repeating it does no harm.
+    lobbies = [
+      .login: Lobby(around, for: "logins", repeatLimit: 4_096), .web: Lobby(around, for: "the web-server"),
+      .sql: Lobby(around, for: "SQL"),
+    ]
   }
 
   /// Opens the ports that are not open yet.
   func listen(for game: HomeGame?) {
     let ports = around.site.ports
-    func publicAddress(_ port: HomeGame.PublicPort?) -> Endpoint? {
-      port.map { $0.isLocal ? .loopback(port: $0.port) : Endpoint(ipv4: 0, port: $0.port) }
-    }
-    keep("SQL", at: .loopback(port: ports.sqlDoor)) { [unowned self] in lead($0, to: .sql, from: $1) }
+    keep("SQL", at: .loopback(port: ports.sqlDoor), isPublic: true) { [unowned self] in lead($0, to: .sql, from: $1) }
     keep("the bridge", at: .loopback(port: ports.bridgeLink)) { [unowned self] client, _ in link(client) }
     keep("the char door", at: .loopback(port: ports.charClients)) { [unowned self] client, alias in
       let server = servers.readyGame.flatMap { SocketConduit(around.loop, port: $0.charPort, from: alias) }
@@ -63,8 +71,8 @@ final class Doors {
     }
     listenForReplication()
     guard let game else { return }
-    keep("logins", at: publicAddress(game.login)) { [unowned self] in lead($0, to: .login, from: $1) }
-    keep("the web-server", at: publicAddress(game.web)) { [unowned self] in lead($0, to: .web, from: $1) }
+    keep("logins", at: game.login, isPublic: true) { [unowned self] in lead($0, to: .login, from: $1) }
+    keep("the web-server", at: game.web, isPublic: true) { [unowned self] in lead($0, to: .web, from: $1) }
   }
 
   func listenForReplication() {
@@ -75,18 +83,13 @@ final class Doors {
 
   /// For a tunnel of another host.
   func serve(_ client: any Conduit, _ service: TunnelService, from address: UInt32) {
-    let (loop, ports) = (around.loop, around.site.ports)
     switch (service, route()) {
-    case (.replication, _): toOthers.join(client, SocketConduit(loop, port: ports.database))
+    case (.replication, _): toOthers.join(client, SocketConduit(around.loop, port: around.site.ports.database))
     case (.clone, .here): toOthers.join(client, Cloning.sender(around))
     case _ where around.site.isDatabaseOnly: client.reset()
     case (.files, .here): toOthers.join(client, FileMirror.sender(around))
-    case (.sql, .here): toDatabase.join(client, SocketConduit(loop, port: ports.database), gate: gate)
-    case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.readyGame != nil:
-      let server = SocketConduit(
-        loop, port: service == .login ? ports.loginServer : ports.webServer, from: Doors.doorSource)
-      server?.write(withUnsafeBytes(of: address.bigEndian, Array.init))
-      toServers.join(client, server, gate: gate)
+    case (.sql, .here), (.login, .here), (.web, .here):
+      lobbies[service]?.admit(client) { [unowned self] in joinHere($0, service, from: address) }
     default: client.reset()
     }
   }
@@ -104,8 +107,26 @@ final class Doors {
   }
 
   private func lead(_ client: SocketConduit, to service: TunnelService, from address: UInt32) {
-    guard case .there(let host, let term) = route() else { return serve(client, service, from: address) }
-    toOthers.join(client, tunnels.open(service, at: host, term: term, address: address))
+    lobbies[service]?.admit(client) { [unowned self] client in
+      guard case .there(let host, let term) = route() else { return joinHere(client, service, from: address) }
+      toOthers.join(client, tunnels.open(service, at: host, term: term, address: address))
+      return true
+    }
+  }
+
+  /// False unless that server is ready on this host.
+  private func joinHere(_ client: any Conduit, _ service: TunnelService, from address: UInt32) -> Bool {
+    let (loop, ports) = (around.loop, around.site.ports)
+    switch (service, route()) {
+    case (.sql, .here): toDatabase.join(client, SocketConduit(loop, port: ports.database), gate: gate)
+    case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.web.isReady:
+      let server = SocketConduit(
+        loop, port: service == .login ? ports.loginServer : ports.webServer, from: Doors.doorSource)
+      server?.write(withUnsafeBytes(of: address.bigEndian, Array.init))
+      toServers.join(client, server, gate: gate)
+    default: return false
+    }
+    return true
   }
 
   /// The char-server must have finished with the previous link before its mail is counted.
@@ -129,14 +150,23 @@ final class Doors {
     }
   }
 
-  private func keep(_ purpose: String, at endpoint: Endpoint?, _ take: @escaping (SocketConduit, UInt32) -> Void) {
+  /// - Parameter isPublic: the server behind the port checks its clients. The other ports are for this user only.
+  private func keep(
+    _ purpose: String, at endpoint: Endpoint?, isPublic: Bool = false, _ take: @escaping (SocketConduit, UInt32) -> Void
+  ) {
     guard listeners[purpose]?.0 != endpoint else { return }
     listeners.removeValue(forKey: purpose)?.1.close()
     guard let endpoint else { return }
+    let admits = { [around] (peer: Endpoint) -> Bool in
+      if isPublic || LocalSockets.user(at: peer, connectedTo: endpoint.port) == geteuid() { return true }
+      around.count("closed a connection for \(purpose): the kernel does not list it as this user's")
+      return false
+    }
     do throws(UVError) {
       listeners[purpose] = (
-        endpoint, try around.loop.listen(on: endpoint, limit: Doors.connectionLimit, client: Port(take))
+        endpoint, try around.loop.listen(on: endpoint, limit: Doors.connectionLimit, client: Port(admits: admits, take))
       )
+      if isPublic { around.log("listening on \(endpoint) for \(purpose)") }
       around.setProblem(of: "port for " + purpose, nil)
     } catch {
       around.setProblem(of: "port for " + purpose, "cannot listen on \(endpoint) for \(purpose): \(error.message)")

@@ -81,6 +81,7 @@ final class HomeShell {
       if case .there(let primary, let term) = doors.route() { mirror.tick(primary: primary, term: term) }
     }
     feed(.tick)
+    servers.web.tick()
     statusMaker.sample(core, around.site, now: around.now)
     if count % 2 == 0 {
       around.tell(.status(JSONLine.encode(statusMaker.status(core, around, clonedBytes: cloning.receivedBytes))))

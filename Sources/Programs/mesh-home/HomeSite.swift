@@ -19,5 +19,6 @@ struct HomeSite: Sendable {
   /// The tree is the mesh's copy, and not one that the operator has made.
   var hasCopiedTree: Bool { tree == HomeFolder.copiedTree(inNodeFolder: nodeFolder) }
 
+  func log(of server: String) -> String { "\(tree)/log/\(server).log" }
   func name(of host: HostID) -> String { server.charter.hosts.first { HostID($0.id) == host }?.shown ?? "\(host)" }
 }

@@ -20,6 +20,7 @@ final class ServerRunner {
   var address: String?
   /// Of the running servers, once they accept connections.
   private(set) var readyGame: HomeGame?
+  let web: WebRunner
   private let around: Surroundings
   private let control: SessionLane
   private let files: Lane
@@ -32,6 +33,7 @@ final class ServerRunner {
 
   init(_ around: Surroundings, control: SessionLane) {
     (self.around, self.control, files) = (around, control, around.loop.lane(waiting: .max))
+    web = WebRunner(around)
   }
 
   var isFailing: Bool { failures.count { around.now - $0 < ServerRunner.restPeriod } >= ServerRunner.failureLimit }
@@ -72,6 +74,7 @@ final class ServerRunner {
 
   private func halt() {
     (run, readyGame) = (run + 1, nil)
+    web.stop()
     readinessChanged()
     // The char-server writes its guilds when it ends. The login-server would clear the web tokens.
     for (name, process) in processes {
@@ -121,7 +124,15 @@ final class ServerRunner {
     readyGame = game
     around.setProblem(of: "servers", nil)
     readinessChanged()
-    if game.web != nil { spawn("web-server", port: around.site.ports.webServer) }
+    if game.web != nil { web.start() }
+    watchForHangs()
+  }
+
+  private func watchForHangs() {
+    if let name = processes.first(where: { $0.value.checkForHang() })?.key {
+      return fail("the \(name) has hung for \(HangWatch.limit) s; \(hint(name))")
+    }
+    around.after(1_000) { [unowned self, run] in if run == self.run { watchForHangs() } }
   }
 
   private func awaitSocket(
@@ -140,13 +151,13 @@ final class ServerRunner {
     }
   }
 
-  private func hint(_ name: String) -> String { "see \(around.site.tree)/log/\(name).log" }
+  private func hint(_ name: String) -> String { "see \(around.site.log(of: name))" }
 
   private func spawn(_ name: String, _ arguments: [String] = [], port: UInt16?) {
     do throws(UVError) {
-      processes[name] = try ServerProcess(name, arguments, port: port, around) { [unowned self, run] exit in
+      processes[name] = try ServerProcess(name, arguments, port: port, around) { [unowned self, run] _, exit in
         processes[name] = nil
-        if run == self.run { ended(name, port: port, "the \(name) \(ServerRunner.describe(exit)); \(hint(name))") }
+        if run == self.run { fail("the \(name) \(ServerRunner.describe(exit)); \(hint(name))") }
         while processes.isEmpty, !waiting.isEmpty { waiting.removeFirst()() }
       }
     } catch {
@@ -157,12 +168,5 @@ final class ServerRunner {
   private static func describe(_ exit: ChildExit) -> String {
     guard case .code(let code) = exit, let loss = LostWrite(rawValue: code) else { return "has ended (\(exit))" }
     return "has lost a write: \(loss.cause)"
-  }
-
-  /// The game goes on without the web-server.
-  private func ended(_ name: String, port: UInt16?, _ reason: String) {
-    guard name == "web-server" else { return fail(reason) }
-    around.tell(.event(isProblem: true, reason))
-    around.after(30_000) { [unowned self, run] in if run == self.run { spawn(name, port: port) } }
   }
 }

@@ -82,6 +82,8 @@ final class Splice {
     case .ended, .closed:
       guard !hasServerEnded else { return }
       hasServerEnded = true
+      // Behind the gate, it is the server itself that has closed.
+      if gate == nil, case .closed = event { return close { $0.abandon() } }
       reply { $0.close { $0.finish() } }
     }
     pace()

@@ -9,6 +9,7 @@ final class Surroundings {
   var tell: (HomeNote) -> Void = { _ in }
   /// By the part that has it.
   private var problemsByPart: [String: String] = [:]
+  private var counts: [String: Int] = [:]
   private var timers: [UInt64: () -> Void] = [:]
   private var lastTimer: UInt64 = 0
 
@@ -27,6 +28,13 @@ final class Surroundings {
   func fire(_ timer: Wire.Timer) { timers.removeValue(forKey: timer.subject)?() }
 
   func log(_ text: String) { tell(.event(isProblem: false, text)) }
+
+  /// Logs the 1st, 2nd, 4th, 8th and so on of these problems. The text is one of a few fixed ones.
+  func count(_ text: String) {
+    let count = counts[text, default: 0] + 1
+    counts[text] = count
+    if count.nonzeroBitCount == 1 { tell(.event(isProblem: true, "\(text) (\(count) so far)")) }
+  }
 
   /// A new problem is also logged. Nil ends the part's problem.
   func setProblem(of part: String, _ text: String?) {
