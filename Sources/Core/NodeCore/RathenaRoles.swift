@@ -422,10 +422,10 @@ package struct RathenaRoles {
       switch try CharLinkMessage.FromHost(bytes) {
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
       case .home(let body):
-        let (sender, own) = (mesh.host(host), mesh.host(mesh.ownHost))
-        guard sender.trustClass == 0, own.trustClass == 0,
-          [sender, own].contains(where: { $0.roles.contains([.bridge, .home]) })
-        else { return countRefusal(host, .home) }
+        // Hosts replicate before they get the roles. The receiver checks the roles, or the charter.
+        guard mesh.host(host).trustClass == 0, mesh.host(mesh.ownHost).trustClass == 0 else {
+          return countRefusal(host, .home)
+        }
         events.append(.fromHome(host, [UInt8](body)))
       case .open(let stream, let shard, let epoch, _) where !admitsServer(shard, host, epoch, mesh):
         effects.send(.close(stream: stream, isOutdated: false), to: host)

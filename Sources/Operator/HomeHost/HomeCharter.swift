@@ -1,3 +1,4 @@
+import Configuration
 package import Control
 package import Wire
 
@@ -50,6 +51,11 @@ package struct HomeCharter: Codable, Hashable, Sendable {
 
   package var bytes: [UInt8] { JSONLine.encode(self) }
   package var hostIDs: [HostID] { hosts.compactMap { HostID($0.id) } }
+
+  /// For a node that does not run with these settings yet.
+  package var firstPort: Int {
+    settings.compactMap { Int($0.trimmingPrefix("home.first_port=")) }.first ?? HomeOptions().firstPort
+  }
 
   /// The password goes into SQL and option files, and each setting becomes a line of a file.
   private var isValid: Bool {

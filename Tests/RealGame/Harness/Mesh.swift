@@ -63,15 +63,15 @@ final class Mesh {
   }
 
   /// Wipes every machine, and restores the backup on home's.
-  func restore(_ backup: String, options: [String]? = nil) throws {
+  func restore(_ backup: String, options: [String]? = nil, isInterrupted: Bool = false) throws {
     for host in hosts { try host.machine.powerOff() }
     for host in hosts {
       try Command.demand(["rm", "-r", host.nodeFolder], folder: host.machine.folder)
       try host.machine.reconnect()
     }
     let administrator = try rathena.wipe()
-    try home.control(
-      ["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase))
+    let words = ["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase)
+    if isInterrupted { try InterruptedRestore(mesh: self, loop: loop).play(words) } else { try home.control(words) }
   }
 
   /// Returns how the command ended, because some deploys must fail.

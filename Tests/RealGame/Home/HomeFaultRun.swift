@@ -77,6 +77,9 @@ final class HomeFaultRun {
     if game.wants("rejected") { RejectedSaveTests(game: game).play(.trigger) }
     // A move ends both servers and the bridge's link at once, so their order decides who reports a lost link.
     game.test("refunded-mail", tolerating: KnownLine.lostLinks, RefundedMailTest(game: game, homes: homes).play)
+    let faults = ServerFaultTests(game: game, homes: homes)
+    game.test("web-restart", faults.killWebServer)
+    game.test("hung-server", tolerating: KnownLine.lostLinks, faults.hangLoginServer)
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total
     if game.wants("move") || game.wants("deploy") {
@@ -93,7 +96,7 @@ final class HomeFaultRun {
     }
     guard game.wants("restore") else { return }
     homes.forget()
-    try mesh.restore(backup.path, options: homes.key + ["--address", first.machine.address])
+    try mesh.restore(backup.path, options: homes.key + ["--address", first.machine.address], isInterrupted: true)
     scribes.forget()
     try database.noteRestore()
     try round("restore") { _ in }
@@ -101,6 +104,7 @@ final class HomeFaultRun {
 
   private func playRounds(_ count: Int) throws {
     try round("enable") { _ in try homes.enable() }
+    if game.wants("first-home") { try round("first-home", destroyFirstHome) }
     for number in 0..<count where game.wants("round-\(number)") {
       try round("round-\(number)") { crowd in
         for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
@@ -203,7 +207,24 @@ final class HomeFaultRun {
     try mesh.settle()
   }
 
-  private func suffer(_ fault: ThreeHomes.Fault, _ crowd: Crowd) throws {
+  private func destroyFirstHome(_ crowd: Crowd) throws {
+    let (emblem, survivors) = (try EmblemTest(game), homes.replicas)
+    try emblem.upload()
+    try suffer(.destroy, crowd) {
+      try emblem.download()
+      try awaitOneMessage(at: survivors)
+    }
+  }
+
+  private func awaitOneMessage(at hosts: [Host]) throws {
+    var said: [[Warning]] = []
+    try game.loop.wait(for: "one message instead of \(said)", upTo: 100, every: 0.5) {
+      said = try hosts.map { try ($0.ask(.status) as StatusReply).warnings.filter { $0.cause == nil && $0.health > .ok } }
+      return said.allSatisfy { $0.map(\.effect) == ["\(mesh.home.name) is home now, and the game goes on"] }
+    }
+  }
+
+  private func suffer(_ fault: ThreeHomes.Fault, _ crowd: Crowd, beforeRepair: () throws -> Void = {}) throws {
     let (survivors, user) = (
       fault == .power ? mesh.hosts : homes.replicas, try game.meshed.newAccount(.poor(at: .prontera))
     )
@@ -216,6 +237,7 @@ final class HomeFaultRun {
     try awaitLogin(of: user)
     loginTimes[fault, default: []].append(LabClock.now - start)
     try game.loop.run(for: 3 * chance.unit())
+    try beforeRepair()
     try repair()
     try homes.awaitWhole()
     Report.note("the mesh is whole")

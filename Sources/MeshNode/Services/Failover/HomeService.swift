@@ -221,7 +221,7 @@ final class HomeService: Service {
   // MARK: The process
 
   private func keepProcess() {
-    guard let process, charter != nil, !process.isRunning else { return }
+    guard let process, let charter, !process.isRunning else { return }
     let (node, folder) = (settings.node, HomeFolder(dataFolder: settings.node.dataDirectory))
     var zone: [String] = []
     do throws(Fault) {
@@ -235,7 +235,7 @@ final class HomeService: Service {
       "/usr/bin/env",
       zone + [
         ProgramFolder.path + "/mesh-home", "--host=\(identity.host)", "--dir=\(shell.options.nodeDirectory)",
-        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--first-port=\(settings.home.firstPort)",
+        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--first-port=\(takesPart ? settings.home.firstPort : charter.firstPort)",
         takesPart ? "--rathena=\(settings.home.rathenaDirectory)" : "--database-only",
       ])
   }

@@ -175,12 +175,12 @@ struct HomeRecoverCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       // The reader of the interrupted command's output may be gone.
       signal(SIGPIPE, SIG_IGN)
-      let home = try HomeRecovery(command: "home recover", clientOptions: database.clientOptions, console)
+      let home = try HomeRecovery(command: "home recover", clientOptions: database.clientOptions, isNodeStarting: caller == .node, console)
       try home.awaitLock(isSilent: caller == .command)
       let isPending = home.change.isPending
       guard isPending || caller == nil else { return .ok }
       if isPending { console.say("A change of home was interrupted.") }
-      let notes = try home.finish(isNodeStarting: caller == .node)
+      let notes = try home.finish()
       let reply = SetupReply(
         applied: isPending, plan: [],
         result: isPending ? "the game runs with \(try home.layout())" : "no change of home was interrupted",

@@ -150,7 +150,8 @@ struct HomeEnabling: SetupPlan {
       try changeHosts(signer)
     }
     try peers.awaitHosts("waiting until the other hosts have the database and rAthena's folder ...") { reply in
-      guard let home = reply.home, reply.warnings.isEmpty else { return false }
+      // Many trees have a web-server that nobody has configured. `status` reports it.
+      guard let home = reply.home, reply.warnings.allSatisfy({ $0.isOne(of: [.webServerDown]) }) else { return false }
       return reply.isServing || home.primary?.id != node.service.status?.own.id
     }
     return ("\(charter.hosts.map(\.shown).joined(separator: ", ")) can be home", try notes() + warnings)

@@ -20,10 +20,12 @@ struct HomeRecovery {
   let options: [String]
   private let command: String
   private let console: Console
+  /// The node has called, and waits for the end of the switch.
+  private let isNodeStarting: Bool
 
-  init(command: String, clientOptions: String?, _ console: Console) throws(Fault) {
-    (self.command, self.console) = (command, console)
-    let settings = try LocalNode(command: command, console).settings
+  init(command: String, clientOptions: String?, isNodeStarting: Bool = false, _ console: Console) throws(Fault) {
+    (self.command, self.console, self.isNodeStarting) = (command, console, isNodeStarting)
+    let settings = try LocalNode(command: command, startsNode: !isNodeStarting, console).settings
     guard settings.hasOperatorTree else { throw HomePeers.blocked("this host is not home") }
     folder = HomeFolder(dataFolder: try PrivateFile.whole(settings.node.dataDirectory))
     (change, root) = (HomeChange(folder), try PrivateFile.whole(settings.operatorTree))
@@ -39,7 +41,7 @@ struct HomeRecovery {
   /// With the configuration that is on disk now.
   func node() throws(Fault) -> LocalNode {
     console.forgetSetup()
-    return try LocalNode(command: command, console)
+    return try LocalNode(command: command, startsNode: !isNodeStarting, console)
   }
 
   /// Keeps the lock until this process ends.
@@ -88,8 +90,7 @@ struct HomeRecovery {
     for server in [GameServers.Server.web, .char, .login] { try servers.stop(server) }
   }
 
-  /// - Parameter isNodeStarting: the node has called, and waits for the end of the switch.
-  func resumeGame(isNodeStarting: Bool = false) throws(Fault) {
+  func resumeGame() throws(Fault) {
     guard change.isPending else { return }
     let node = try node()
     if change.isSwitching {
@@ -117,9 +118,9 @@ struct HomeRecovery {
   }
 
   /// Returns notes for the operator, once players can log in.
-  func finish(isNodeStarting: Bool = false) throws(Fault) -> [String] {
+  func finish() throws(Fault) -> [String] {
     guard change.isPending else { return [] }
-    try resumeGame(isNodeStarting: isNodeStarting)
+    try resumeGame()
     let node = try node()
     let hasFailover = node.settings.home.isEnabled
     // Without the charter, the node stops its copy of the database, and the other hosts stop theirs.

@@ -15,7 +15,7 @@ struct LocalNode {
   private let command: String
   private let console: Console
 
-  init(command: String, _ console: Console) throws(Fault) {
+  init(command: String, startsNode: Bool = true, _ console: Console) throws(Fault) {
     (self.command, self.console) = (command, console)
     let setup = try console.setup()
     settings = setup.settings
@@ -24,7 +24,7 @@ struct LocalNode {
     service = NodeService(
       directory: directory, socket: setup.folder.controlSocket,
       options: named.flatMap { option, value in value.map { [option, $0] } ?? [] })
-    guard !service.isPackaged || Account.startedAsRoot else {
+    guard !startsNode || !service.isPackaged || Account.startedAsRoot else {
       throw Fault(
         .setupBlocked, ["reason": "the package's node needs root to be set up", "command": command],
         notes: ["Use sudo, or give --dir FOLDER for a node of your own user."])
