@@ -4,6 +4,7 @@ import EventLoop
 import Glibc
 import Gossip
 import Hashing
+import HostSetup
 import MapShard
 import NodeCore
 import SecureChannel

@@ -38,21 +38,33 @@ package struct ThisMachine {
     return valid.isEmpty ? "host" : String(decoding: valid, as: UTF8.self)
   }
 
-  /// The address from which this machine would speak to a far one. Nothing is sent: connecting a UDP socket only asks the
-  /// routing table. 192.0.2.1 is an address for documents (RFC 5737).
-  package static func outgoingAddress(port: UInt16 = 0) -> Endpoint? {
+  /// The IPv4 address from which this machine would speak to a far one. Without a default route, it is the address from
+  /// which it speaks to `peers`, or else its only one.
+  package static func outgoingAddress(
+    port: UInt16 = 0, peers: [Endpoint] = [], interfaces: [Endpoint] = HostAddresses.all(),
+    route: (Endpoint) -> Endpoint? = source(towards:)
+  ) -> Endpoint? {
+    func isUsable(_ address: Endpoint) -> Bool { address.isIPv4 && [.privateRange, .global].contains(address.reach) }
+    // 192.0.2.1 is an address for documents (RFC 5737).
+    let targets = [Endpoint(ipv4: 0xc000_0201, port: 0)] + peers.filter(isUsable)
+    let own = interfaces.filter(isUsable)
+    return (targets.compactMap(route).first ?? (own.count == 1 ? own[0] : nil))?.withPort(port)
+  }
+
+  /// Nothing is sent: connecting a UDP socket only asks the routing table.
+  package static func source(towards target: Endpoint) -> Endpoint? {
     let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     defer { if descriptor >= 0 { close(descriptor) } }
     var address = sockaddr_in()
     address.sin_family = sa_family_t(AF_INET)
     address.sin_port = UInt16(9).bigEndian
-    address.sin_addr.s_addr = UInt32(0xc000_0201).bigEndian
+    address.sin_addr.s_addr = target.ipv4.bigEndian
     var size = socklen_t(MemoryLayout<sockaddr_in>.size)
     let found = withUnsafeMutablePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
         descriptor >= 0 && connect(descriptor, $0, size) == 0 && getsockname(descriptor, $0, &size) == 0
       }
     }
-    return found ? Endpoint(ipv4: UInt32(bigEndian: address.sin_addr.s_addr), port: port) : nil
+    return found ? Endpoint(ipv4: UInt32(bigEndian: address.sin_addr.s_addr), port: 0) : nil
   }
 }

@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import Glibc
 import Gossip
+import HostSetup
 import NodeCore
 import SecureChannel
 import Wire

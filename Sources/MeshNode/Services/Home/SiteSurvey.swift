@@ -1,4 +1,5 @@
 import Configuration
+import HostSetup
 import NodeCore
 import RathenaProtocol
 import Wire

@@ -1,12 +1,12 @@
 import Glibc
-import Wire
+package import Wire
 
 /// The addresses of this machine's interfaces that are up, without ports; loopback only when there is nothing else.
-enum HostAddresses {
+package enum HostAddresses {
   /// More than a machine has that is no router of thousands.
   static let limit = 64
 
-  static func all() -> [Endpoint] {
+  package static func all() -> [Endpoint] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard getifaddrs(&list) == 0 else { return [] }
     defer { freeifaddrs(list) }
