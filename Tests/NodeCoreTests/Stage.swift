@@ -35,10 +35,12 @@ final class TestNetwork {
     return identity
   }
 
-  func certificate(for key: HostKey, from start: UInt64 = begins - 1_000) throws -> Certificate {
+  func certificate(for key: HostKey, from start: UInt64 = begins - 1_000, roles: Roles = .host) throws
+    -> Certificate
+  {
     try CertificateRequest(
-      network: network.id, serial: entropy.u64() | 1, notBefore: start, notAfter: start + 7 * 86_400, roles: .host,
-      trustClass: 1, ringSeed: [UInt8](repeating: 7, count: 16), key: key, name: "host"
+      network: network.id, serial: entropy.u64() | 1, notBefore: start, notAfter: start + 7 * 86_400, roles: roles,
+      trustClass: roles.contains(.home) ? 0 : 1, ringSeed: [UInt8](repeating: 7, count: 16), key: key, name: "host"
     ).signed(by: signer)
   }
 
@@ -78,10 +80,12 @@ final class Stage {
   var known: KnownPeer { KnownPeer(key: identity.key, host: host, endpoint: endpoint) }
 
   /// - Parameter recovered: what an earlier life of it has left of its shards.
-  init(_ network: TestNetwork, number: UInt16, recovered: RecoveredShards = RecoveredShards()) throws {
+  init(_ network: TestNetwork, number: UInt16, roles: Roles = .host, recovered: RecoveredShards = RecoveredShards())
+    throws
+  {
     self.network = network
     identity = try network.identity()
-    certificate = try network.certificate(for: identity.key)
+    certificate = try network.certificate(for: identity.key, roles: roles)
     roster = Roster(network: network.network, identity: identity)
     guard
       let facts = HostFacts(
@@ -91,7 +95,7 @@ final class Stage {
       roster: roster, certificate: certificate, facts: facts,
       version: RosterSigner.firstVersion(after: 0, at: now, draw: UInt64(number)))
     let membership = Membership(
-      host: identity.hostID, roles: .host, settings: .lanFast, signer: signer, persistedGeneration: 0,
+      host: identity.hostID, roles: roles, settings: .lanFast, signer: signer, persistedGeneration: 0,
       seed: UInt64(number))
     let shards = ShardHost(
       me: MapShard.Member(host: identity.hostID, life: Life(rawValue: UInt64(number))), store: UInt64(number),

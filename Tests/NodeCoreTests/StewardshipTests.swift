@@ -43,6 +43,23 @@ import Wire
     #expect(stage.node.stewardship.voters == [HostID(rawValue: 7)])
   }
 
+  @Test(arguments: [true, false])
+  func aHostWhoseVotersAreGoneLinksToAHome(meetsHomeFirst: Bool) throws {
+    let network = try TestNetwork()
+    let (own, home) = (try Stage(network, number: 7_001), try Stage(network, number: 7_002, roles: [.host, .home]))
+    own.start()
+    home.start(through: [own.known])
+    if meetsHomeFirst { Stage.exchange(home, own) }
+    own.command(.steward(.activate(try world())))
+    for _ in 0..<80 {
+      Stage.exchange(home, own)
+      for stage in [own, home] { stage.run(milliseconds: 100) }
+    }
+    let commands = own.script.takeCommands()
+    let isLinked = commands.contains { if case .wantLink(home.host, true) = $0 { true } else { false } }
+    #expect(isLinked)
+  }
+
   /// What is told is bounded by what the operator has signed and by what this host sees itself.
   @Test(arguments: [(2, 1, 2), (2, 2, 2), (1, 7, 3), (1, 1, 1), (0, 0, 1)] as [(Int, Int, Int)])
   func theMinimumIsTheWorlds(holders: Int, told: Int, minimum: Int) throws {

@@ -246,7 +246,9 @@ extension Node {
 
   /// Links to the voters stay: reports, records and the register's answers go over them.
   private mutating func wantVoters(now: Now, into effects: inout NodeEffects) {
-    wantLinks(to: stewardship.voters, now: now, into: &effects)
+    // A world names only the first voters, who may all have been replaced. Any link brings the present set.
+    let hasVoter = stewardship.voters.contains { $0 == membership.host || stewardship.living.contains($0) }
+    wantLinks(to: stewardship.voters + (hasVoter ? [] : livingHomes), now: now, into: &effects)
   }
 
   mutating func wantLinks(to hosts: [HostID], now: Now, into effects: inout NodeEffects) {
@@ -280,6 +282,7 @@ extension Node {
     case .decide:
       schedule(.decide, at: now.monotonic &+ Stewardship.decisionPeriod, into: &effects)
       noteHolders(now: now, into: &effects)
+      wantVoters(now: now, into: &effects)
       stewardship.stopFollowingTheSilent(now: now.monotonic)
       stewardship.forgetOldSight(now: now.monotonic)
       orderDoorsClosed(now: now, into: &effects)

@@ -9,13 +9,15 @@ extension CertifiedHost {
 
 /// Finds three voters, so that the first world does not depend on home alone.
 extension Node {
+  var livingHomes: [HostID] {
+    stewardship.living.filter { hosts?.certified($0)?.roles.contains(.home) == true }.sorted()
+  }
+
   /// Before the first world there are no voters to report to. A candidate reports to home instead, which needs its store id
   /// to name it. The report has no weight, so that nothing is placed on a host without a world.
   mutating func offerSeat(_ own: HostReport, now: Now, into effects: inout NodeEffects) {
     guard let hosts, hosts.certified(membership.host)?.maySuggestAsVoter == true else { return }
-    let homes = hosts.admitted.filter {
-      stewardship.living.contains($0) && hosts.certified($0)?.roles.contains(.home) == true
-    }
+    let homes = livingHomes
     wantLinks(to: homes, now: now, into: &effects)
     let report = HostReport(weight: 0, resources: own.resources, isDraining: false, world: 0, store: shards.store)
     for home in homes { send(.report(report), to: home, now: now, into: &effects) }
