@@ -19,8 +19,23 @@ private struct ClaimRig {
   }
 
   mutating func claim(by host: UInt64, from door: DoorID = door, _ player: DoorPlayer = player) -> [DoorVerdict] {
+    verdicts(on: .claim(player, from: door), of: host)
+  }
+
+  /// Another bridge takes over from the stored state, before it has a char-server.
+  mutating func handOver(to host: HostID) {
+    var stored = Dictionary(uniqueKeysWithValues: rig.mesh.stored.map { ($0.key, $0.value) })
+    for write in rig.effects.writes { stored[write.key] = write.value }
+    var mesh = rig.mesh
+    (mesh.ownHost, mesh.stored) = (host, stored.sorted { $0.key.lexicographicallyPrecedes($1.key) })
+    rig = BridgeRig(serves: false) { $0 = mesh }
+    rig.charServer(.closed)
+    rig.handle(.serve(true))
+  }
+
+  mutating func verdicts(on report: DoorReport, of host: UInt64) -> [DoorVerdict] {
     _ = rig.effects.takeToHosts()
-    rig.receive(.door(number: 1, .claim(player, from: door)), from: HostID(rawValue: host))
+    rig.receive(.door(number: 1, report), from: HostID(rawValue: host))
     return rig.effects.takeToHosts().compactMap { message in
       message.withUnsafeBytes {
         if case .verdict(_, let verdict)? = try? CharLinkMessage.FromBridge($0) { verdict } else { nil }
@@ -40,6 +55,26 @@ private struct ClaimRig {
     claims.rig.handle(.linkDown(HostID(rawValue: 4)))
     #expect(claims.claim(by: 5) == [.refused])
     #expect(claims.claim(by: 5, from: DoorID(host: HostID(rawValue: 4), number: 1)) == [.granted])
+  }
+
+  @Test(arguments: [false, true])
+  func aBridgeThatWasAddedAfterTheLoginGrantsTheSession(duringRestart: Bool) {
+    var claims = ClaimRig()
+    let added = claims.rig.mesh.admit(6, .bridge, class: 0)
+    if duringRestart { claims.handOver(to: claims.rig.mesh.ownHost) } else { claims.rig.handle(.hostChanged(added)) }
+    claims.handOver(to: added)
+    #expect(claims.claim(by: 4) == [.granted])
+  }
+
+  @Test func aDoorThatWasCutOffDoesNotTakeItsPlayerBack() {
+    var claims = ClaimRig()
+    claims.handOver(to: claims.rig.mesh.ownHost)
+    #expect(claims.claim(by: 4) == [.granted])
+    let place = DoorPlace(map: Made.map("map2"), x: 1, y: 1)
+    let reEntry = DoorReport.reenter(ClaimRig.player, from: BridgeRig.reign, place: place, isDead: false, cause: .lost)
+    for report in [.holds(ClaimRig.player), reEntry] { #expect(claims.verdicts(on: report, of: 3) == [.refused]) }
+    #expect(claims.verdicts(on: .closed, of: 3) == [])
+    #expect(claims.claim(by: 4) == [.granted], "the new door still holds the player")
   }
 
   @Test func aDeadDoorNeedNotHaveLostItsLink() {

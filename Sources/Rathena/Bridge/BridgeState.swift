@@ -96,21 +96,37 @@ package enum BridgeState {
   static func write(_ change: MultiplexerEffects.LoginChange, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch change {
     case .set(let known):
-      let bytes = written(KnownLogin.sizeLimit) { known.write(into: &$0) }
-      for bridge in [mesh.ownHost] + mesh.otherBridges {
-        guard let sealed = mesh.seal(bytes, for: bridge) else {
-          effects.commands.append(.countLostEntry)
-          continue
-        }
-        effects.writes.append(
-          (shard, key(login) { $0.u32(known.player.key.account) } + written(8) { $0.hostID(bridge) }, sealed))
-      }
+      for bridge in [mesh.ownHost] + mesh.otherBridges { write(known, for: bridge, mesh, &effects) }
     case .removed(let account):
       // Some entries may be for hosts that are no longer bridges.
       for entry in mesh.entries(of: shard, prefix: key(login) { $0.u32(account) }) {
         effects.writes.append((shard, entry.key, nil))
       }
     }
+  }
+
+  /// A host that has become a bridge since a player's login has no entry, and would refuse that player's next re-entry.
+  static func shareLogins(of multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let bridges = mesh.otherBridges
+    guard multiplexer.isActive, !bridges.isEmpty else { return }
+    let stored = Set(mesh.entries(of: shard, prefix: login).map(\.key))
+    for known in multiplexer.parts.sessions.logins.sorted {
+      for bridge in bridges where !stored.contains(key(of: known, for: bridge)) {
+        write(known, for: bridge, mesh, &effects)
+      }
+    }
+  }
+
+  private static func write(
+    _ known: KnownLogin, for bridge: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    let bytes = written(KnownLogin.sizeLimit) { known.write(into: &$0) }
+    guard let sealed = mesh.seal(bytes, for: bridge) else { return effects.commands.append(.countLostEntry) }
+    effects.writes.append((shard, key(of: known, for: bridge), sealed))
+  }
+
+  private static func key(of known: KnownLogin, for bridge: HostID) -> [UInt8] {
+    key(login) { $0.u32(known.player.key.account) } + written(8) { $0.hostID(bridge) }
   }
 
   /// The inputs that give a multiplexer the state of the previous bridge.

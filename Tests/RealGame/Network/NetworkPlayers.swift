@@ -33,10 +33,10 @@ final class NetworkPlayers {
         return try stage.newAccount(.init(place: .init(place.map, place.x + index % 3, place.y)))
       }
     }
-    if usesConnect { try startConnect() }
+    if usesConnect { try NetworkPlayers.startConnect(on: machines, game) }
   }
 
-  private func startConnect() throws {
+  static func startConnect(on machines: [Machine], _ game: Game) throws {
     let home = game.mesh.home
     let settings = try home.control(["connect-config", "--server", "\(home.machine.address):\(Rathena.loginPort)"])
     for machine in machines {

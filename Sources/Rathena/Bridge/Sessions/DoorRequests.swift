@@ -32,16 +32,21 @@ struct DoorRequests {
     case .movable, .intent: break
     case .closed: sessions.close(door, &backend, &step)
     case .holds(let player), .tookOver(let player):
+      guard !lost.isClaimed(player, from: door) else { return sessions.answer(door, .refused, &step) }
       lost.noteHeld(player)
       if !sessions.doors.open(door, player) { step.hitLimit(.doors) }
     case .claim(let player, let former):
       let holder = sessions.doors.holder(of: player)
       let hasFailed = holder == former && hasFailedWithItsShard(former, sessions, backend.shards)
       let verdict = hasFailed ? .granted : lost.judge(player, from: former, by: door, holder: holder)
-      if verdict == .granted { receive(.holds(player), of: door, &sessions, &backend, &step) }
+      if verdict == .granted {
+        receive(.holds(player), of: door, &sessions, &backend, &step)
+        lost.noteClaimed(player, from: former)
+      }
       if hasFailed { giveUp(former, &sessions, &backend, &step) }
       step.effects.doors.append(DoorAnswer(door: door, verdict: verdict))
     case .enter(let player), .reenter(let player, _, _, _, _):
+      guard !lost.isClaimed(player, from: door) else { return sessions.answer(door, .refused, &step) }
       lost.noteHeld(player)
       let finalSaves = report.from.map { backend.shards[$0.shard].finalSaves } ?? 0
       let isKnown = sessions.doors[door]?.player == player

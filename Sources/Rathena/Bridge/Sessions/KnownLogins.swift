@@ -66,7 +66,8 @@ struct KnownLogins {
 
   subscript(account: UInt32) -> KnownLogin? { logins[account] }
 
-  var players: [PlayerKey] { logins.values.map(\.player.key).sorted { $0.account < $1.account } }
+  var sorted: [KnownLogin] { logins.values.sorted { $0.player.key.account < $1.player.key.account } }
+  var players: [PlayerKey] { sorted.map(\.player.key) }
 
   /// False when there is no room: he plays, but cannot be re-entered.
   mutating func set(_ login: KnownLogin) -> Bool {

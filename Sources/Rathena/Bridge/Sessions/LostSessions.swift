@@ -4,6 +4,8 @@ import RathenaProtocol
 struct LostSessions {
   /// By account. The door is nil for a login that an earlier bridge has left.
   private var lost: [UInt32: (player: DoorPlayer, door: DoorID?)] = [:]
+  /// The sessions that clients have left behind. A door that was only cut off reports them when it is back.
+  private var claimed: NewestEntries<DoorID, DoorPlayer> = NewestEntries(atLeast: Presence.limit)
 
   mutating func add(_ player: DoorPlayer, at door: DoorID?) { lost[player.key.account] = (player, door) }
 
@@ -13,6 +15,10 @@ struct LostSessions {
   mutating func noteHeld(_ player: DoorPlayer) {
     if lost[player.key.account]?.player == player { lost[player.key.account] = nil }
   }
+
+  mutating func noteClaimed(_ player: DoorPlayer, from former: DoorID) { claimed.set(player, for: former) }
+
+  func isClaimed(_ player: DoorPlayer, from door: DoorID) -> Bool { claimed[door] == player }
 
   /// The answer to `DoorReport.claim`.
   func judge(_ player: DoorPlayer, from former: DoorID, by claimant: DoorID, holder: DoorID?) -> DoorVerdict {
