@@ -84,6 +84,7 @@ package struct Bridge {
       doors.spares.linkUp(mesh.host(host), &effects)
     case .hostChanged(let host):
       updateTrust(of: mesh.host(host), mesh, &effects)
+      if mesh.host(host).roles.contains(.bridge) { BridgeState.shareLogins(of: multiplexer, mesh, &effects) }
       replayDeferredMessages(of: [host], mesh, &effects)
     case .linkDown(let host):
       admission.linkDown(host)
@@ -247,6 +248,7 @@ package struct Bridge {
       from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, settings, &effects)
     if let beginning { inputs += BridgeState.adopt(beginning, settings, &effects) }
     for input in inputs + [.active(true)] { run(input, mesh, &effects) }
+    BridgeState.shareLogins(of: multiplexer, mesh, &effects)
     events.append(.active(true))
     for host in mesh.linkedHosts {
       introduce(to: host, mesh, &effects)
