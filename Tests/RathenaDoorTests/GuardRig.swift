@@ -33,6 +33,7 @@ struct GuardRig {
   /// What the map-server answers to a login.
   var welcome = MapDoorRig.accountID + MapDoorRig.accepted
   var charServerConnections = 0
+  var isTakingOver: Bool = false
   private var effects = RathenaEffects()
   private var deadlines: [Deadline] = []
   private var nextTick: UInt64
@@ -83,7 +84,8 @@ struct GuardRig {
     clients.append(Client(id: id))
     if door.admits(id, to: port, from: Endpoint(address: address, port: 1), isRelay: isRelay, in: mesh, into: &effects)
     {
-      door.handle(port == .map ? .player(id, from: nil) : .charClient(id, from: nil), in: mesh, into: &effects)
+      let input: DoorInput = port == .map ? .player(id, from: nil) : .charClient(id, from: nil, waits: isTakingOver)
+      door.handle(input, in: mesh, into: &effects)
     }
     settle()
     return clients.count - 1

@@ -118,9 +118,11 @@ package struct RathenaRoles {
       case .player:
         let address = peer.flatMap(LinkAddress.init)?.ipv4
         door.handle(.player(id, from: alias, address: address, side: site.side(of: peer)), in: mesh, into: &effects)
-      // A char-server that knows no map-server would move the character to a town for good.
-      case .charClient where ownBridge?.acceptsLogins == false: effects.actions.append(.close(id))
-      case .charClient: door.handle(.charClient(id, from: alias, side: site.side(of: peer)), in: mesh, into: &effects)
+      case .charClient:
+        // A char-server that knows no map-server would move the character to a town for good.
+        let waits = ownBridge?.acceptsLogins == false
+        guard !waits || startsCharServer else { return effects.actions.append(.close(id)) }
+        door.handle(.charClient(id, from: alias, side: site.side(of: peer), waits: waits), in: mesh, into: &effects)
       }
     case .opened(let id): handle(.opened, on: id, mesh, &effects)
     case .received(let id, let bytes): handle(.received(bytes), on: id, mesh, &effects)
@@ -178,6 +180,11 @@ package struct RathenaRoles {
         body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
       }
     }
+  }
+
+  /// With failover of home, the serving bridge's host runs the char-server itself, so an outage is short.
+  private var startsCharServer: Bool {
+    isActive && duties.bridge?.isDatabaseReplicated == true && ownBridge?.isClosed == false
   }
 
   private mutating func changeClosure(_ effects: inout RathenaEffects, _ change: (inout GameClosure) -> Void) {
@@ -371,6 +378,9 @@ package struct RathenaRoles {
   mutating func settle(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     mapHost.settle(in: mesh, into: &effects)
     ownBridge?.settle(into: &effects)
+    if door.awaitsCharServer, ownBridge?.acceptsLogins == true {
+      door.handle(.charServerReady, in: mesh, into: &effects)
+    }
   }
 
   mutating func countLostEntry() {

@@ -52,6 +52,8 @@ package enum CharDoorEnd: Hashable, Sendable {
   /// More than a client sends before the char-server is there, or more came from the char-server than is held.
   case tooMuch
   case noDoor
+  /// The client has waited in vain for the end of a takeover.
+  case noCharServer
 }
 
 package struct CharDoorCounters: Hashable, Sendable {

@@ -56,6 +56,7 @@ package struct Door {
   package init() {}
 
   package var isFull: Bool { sessions.count >= settings.playerLimit }
+  package var awaitsCharServer: Bool { charDoors.hasWaiting }
 
   /// Sorted by account.
   package var guests: [DoorGuest] {
@@ -90,8 +91,11 @@ package struct Door {
 
   package mutating func handle(_ input: DoorInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     switch input {
-    case .charClient(let client, let alias, let side):
-      charDoors.accept(client, from: alias, side: side, mapServers: settings.announcedAddress, &effects)
+    case .charClient(let client, let alias, let side, let waits):
+      charDoors.accept(
+        client, from: alias, side: side, mapServers: settings.announcedAddress,
+        waitingSince: waits ? mesh.now.monotonic : nil, &effects)
+    case .charServerReady: charDoors.admitWaiting(&effects)
     case .player(let client, let alias, let address, let side):
       guard !isFull else { return effects.actions.append(.close(client)) }
       let number = openSession(client, ClientOrigin(alias: alias, address: address, side: side), mesh, &effects)
@@ -138,7 +142,10 @@ package struct Door {
       clients.adopt(rules, isTableMeasured: isTableMeasured)
       settings.sessions.checks = clients.packetRules
     case .blocks(let list): clients.adopt(list, at: mesh.now.monotonic)
-    case .tick(let canReport): checkClients(canReport: canReport && isBridgeReached, mesh, &effects)
+    case .tick(let canReport):
+      charDoors.closeOverdue(now: mesh.now, &effects)
+      noteRejections()
+      checkClients(canReport: canReport && isBridgeReached, mesh, &effects)
     case .linkUp(let host):
       for number in sessions(where: { $0.stream?.isWaiting == true && $0.stream?.reign.host == host }) {
         sessions[number]?.stream?.isWaiting = false

@@ -4,7 +4,9 @@ package import Wire
 
 package enum DoorInput {
   /// For each accepted connection, `Door.admits` comes first.
-  case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown)
+  case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown, waits: Bool = false)
+  /// The clients that wait at the char door may go on.
+  case charServerReady
   /// `address` is the IPv4 address behind the alias.
   case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
   /// Answers one of `questions`. Nil: there is no map door.

@@ -255,6 +255,7 @@ extension CharDoorEnd {
     case .wrongFirstPacket: "its first packet is not that of a client, and would kill a stock char-server"
     case .tooMuch: "it sent more than a client does"
     case .noDoor: "no host has an open map door"
+    case .noCharServer: "it has waited too long for the char-server"
     }
   }
 }
