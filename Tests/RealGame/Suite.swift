@@ -167,6 +167,7 @@ struct Suite {
   private static var long: [Suite] {
     [
       Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
+      Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
       Suite("home-changes", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playInterruptions),
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan

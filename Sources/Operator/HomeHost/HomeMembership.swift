@@ -4,7 +4,7 @@ import Glibc
 package import HostSetup
 import KeyStore
 import RathenaTree
-import Wire
+package import Wire
 
 /// Changes a node's settings when its host becomes a home host, or stops being one. The node must restart afterwards.
 package enum HomeMembership {
@@ -30,9 +30,9 @@ package enum HomeMembership {
   /// Stores a charter on a host that is no home host yet, or returns the obstacle. It blocks.
   ///
   /// A database of another charter lacks what other hosts have confirmed since, so it must not vote.
-  package static func accept(_ charter: HomeCharter, into folder: HomeFolder) -> String? {
+  package static func accept(_ charter: HomeCharter, into folder: HomeFolder, peers: [Endpoint]) -> String? {
     guard (try? folder.charter())?.stamp != charter.stamp else { return nil }
-    if let obstacle = charDoorObstacle(port: charter.charPort) { return obstacle }
+    if let obstacle = charDoorObstacle(port: charter.charPort, peers: peers) { return obstacle }
     do throws(Fault) {
       close(folder.lock())
       try folder.setDatabaseAside()
@@ -44,18 +44,18 @@ package enum HomeMembership {
   }
 
   /// Why this host's char door could not listen.
-  private static func charDoorObstacle(port: UInt16) -> String? {
-    guard let address = ThisMachine.outgoingAddress()?.addressText else { return "has no IPv4 address" }
+  private static func charDoorObstacle(port: UInt16, peers: [Endpoint]) -> String? {
+    guard let address = ThisMachine.outgoingAddress(peers: peers)?.addressText else { return "has no IPv4 address" }
     let isTaken = [address, "127.0.0.1"].contains { Reachability.failure(host: $0, port: port) == nil }
     return isTaken ? "has another program on the char-server's port \(port)" : nil
   }
 
   /// - Parameter directory: the node's folder, as an absolute path.
   package static func join(
-    _ charter: HomeCharter, in directory: String, _ settings: Settings, _ file: NodeConfigurationFile
+    _ charter: HomeCharter, in directory: String, _ settings: Settings, _ file: NodeConfigurationFile, peers: [Endpoint]
   ) throws(Fault) {
     let folder = HomeFolder(dataFolder: try PrivateFile.whole(settings.node.dataDirectory))
-    guard let address = settings.bridge.charDoor?.host ?? ThisMachine.outgoingAddress()?.addressText else {
+    guard let address = settings.bridge.charDoor?.host ?? ThisMachine.outgoingAddress(peers: peers)?.addressText else {
       throw Fault(.failoverBlocked, ["reason": "this machine has no IPv4 address"])
     }
     try PrivateFile.replace(folder.linkPasswordFile, with: Array((charter.linkPassword + "\n").utf8))

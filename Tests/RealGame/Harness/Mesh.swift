@@ -47,10 +47,10 @@ final class Mesh {
   }
 
   @discardableResult
-  func join(_ machine: Machine, trustClass: Int) throws -> Host {
+  func join(_ machine: Machine, trustClass: Int, key: [String]? = nil) throws -> Host {
     let host = try Host(on: machine, trustClass: trustClass, release: release, loop: loop)
     hosts.append(host)
-    try invite(host)
+    try invite(host, key: key)
     return host
   }
 

@@ -50,6 +50,17 @@ final class HomeFaultRun {
   /// `home enable` and `home undo`, interrupted at every step.
   static func playInterruptions(_ game: Game) throws { try fromAfar(game) { try $0.interruptChanges() } }
 
+  /// The first home is destroyed, and the game goes on without it.
+  static func playLoss(_ game: Game) throws {
+    let (player, volunteer) = try (game.network.addMachine("connect"), game.network.addMachine("volunteer"))
+    try fromAfar(game) { run in
+      try run.enableWithoutDefaultRoutes()
+      try run.round("first-home", run.destroyFirstHome)
+      game.test("lost-door", tolerating: symptoms, LostDoorTest(game: game, homes: run.homes, machine: player).play)
+      game.test("join") { try game.mesh.join(volunteer, trustClass: 2, key: run.homes.key) }
+    }
+  }
+
   private static func fromAfar(_ game: Game, _ play: (HomeFaultRun) throws -> Void) throws {
     try game.playFromAfar {
       let run = try HomeFaultRun(game)
@@ -104,7 +115,6 @@ final class HomeFaultRun {
 
   private func playRounds(_ count: Int) throws {
     try round("enable") { _ in try homes.enable() }
-    if game.wants("first-home") { try round("first-home", destroyFirstHome) }
     for number in 0..<count where game.wants("round-\(number)") {
       try round("round-\(number)") { crowd in
         for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
@@ -149,6 +159,14 @@ final class HomeFaultRun {
     }
     try homes.enable()
     Report.write("figure: during `home enable`, players' scripts could not write for \(longest.shown) s")
+  }
+
+  private func enableWithoutDefaultRoutes() throws {
+    let script = "ip route add 198.18.0.0/15 dev wan && ip route del default"
+    for machine in homes.replicas.map(\.machine) {
+      try Command.demand(machine.command(["sh", "-c", script], in: machine.folder), folder: machine.folder)
+    }
+    try round("enable") { _ in try homes.enable() }
   }
 
   private func awaitLogin(of user: String) throws {

@@ -86,6 +86,7 @@ final class LivedInDatabase {
       try rows("SELECT id FROM cp_audit JOIN cp_votes USING (id) WHERE points = 1 GROUP BY id HAVING COUNT(*) = 1"))
     let wrong = confirmed.filter { !counted.contains("\($0)") }
     var problems = wrong.isEmpty ? [] : ["the confirmed votes \(wrong.prefix(5)) are lost or doubled"]
+    _ = try rows("INSERT DELAYED INTO picklog SET time = NOW()")
     let member = try rows("SELECT cp_twice(id), HEX(name) FROM cp_members")
     if member != ["2\tE9C0"] { problems.append("the website's view gives \(member)") }
     if !isRestored, try rows("SELECT HOUR(CONVERT_TZ('2020-01-01', '+00:00', 'Asia/Manila'))") != ["8"] {

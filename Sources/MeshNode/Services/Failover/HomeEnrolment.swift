@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import Gossip
 import HomeHost
 import HostSetup
 import KeyStore
@@ -124,9 +125,9 @@ final class HomeEnrolment: Service {
     let charter = offer.flatMap(HomeCharter.init).flatMap { $0.hostIDs.contains(identity.host) ? $0 : nil }
     let isNewcomer = !settings.home.isEnabled && !isOwn
     if isNewcomer, let charter, charter.stamp != home.charter?.stamp { stopReplicating() }
-    lane.run({ [folder] in
+    lane.run({ [folder, peers = charter.map(otherAddresses) ?? []] in
       var reply = ReplicaServer.survey(dataFolder: folder.dataFolder)
-      if isNewcomer, let charter, reply.problems.isEmpty, let problem = HomeMembership.accept(charter, into: folder) {
+      if isNewcomer, let charter, reply.problems.isEmpty, let problem = HomeMembership.accept(charter, into: folder, peers: peers) {
         reply.problems.append(problem)
       }
       return reply
@@ -166,8 +167,12 @@ final class HomeEnrolment: Service {
   }
 
   private func join(_ charter: HomeCharter) throws(Fault) {
-    try HomeMembership.join(charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile())
+    try HomeMembership.join(charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile(), peers: otherAddresses(in: charter))
     restart(because: "this host becomes a home host")
+  }
+
+  private func otherAddresses(in charter: HomeCharter) -> [Endpoint] {
+    charter.hostIDs.filter { $0 != identity.host }.compactMap { shell.node.membership.member($0)?.endpoint }
   }
 
   private func restart(because reason: String) {
