@@ -3,62 +3,135 @@ import Database
 import Glibc
 package import HomeHost
 import KeyStore
-package import RathenaTree
+import RathenaTree
 
-/// Copies the game's databases from the operator's MariaDB server into a home host's, and back. All methods block.
+/// Moves the game's databases from the operator's MariaDB server into a home host's, and back. All methods block.
+///
+/// Each step may run in another process than the one before; see docs/internals/database-move.md.
 package struct DatabaseMove {
-  package struct Facts {
+  package struct Survey {
     package var bytes: UInt64 = 0
-    /// Tables that are not InnoDB yet.
-    package var converted: Int = 0
     package var serverOptions: [String] = []
     package var runsEvents: Bool = false
+    /// Lines of the plan: what moves, and what stays behind.
+    package var steps: [String] = []
+    package var obstacles: [Fault] = []
   }
 
   /// Added to the names of the key tables that stay behind, so that no website goes on with old rows.
   package static let oldSuffix: String = "_before_failover"
-  /// In the `HomeFolder`: the option file for the operator's own server, which the tree no longer names.
-  private static let ownServerFile: String = "operator.cnf"
-  private static let importAdvice: [String] = [
-    "Replication needs a MariaDB server that the node runs. To bring the game there:",
-    "1. Install mariadb-server on this machine, and stop the game.",
-    #"2. mysqldump --no-tablespaces --routines --databases NAME | sed 's/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/' >game.sql"#,
-    "3. mariadb <game.sql, create rAthena's account, and name that server in conf/import/inter_conf.txt.",
-    "4. Start the game, and repeat this command.",
-  ]
-  private static let dumpOptions: [String] =
-    DatabaseDump.commonOptions + ["--routines", "--events", "--lock-tables", "--databases", "--"]
 
-  /// Those on this machine that can be reached.
-  package let databases: [GameDatabase]
-  /// Optional ones on other machines, which all home hosts go on using.
-  package let staying: [GameDatabase]
+  private let root: String
+  private let folder: HomeFolder
+  private let clientOptions: String?
+  private let databases: [GameDatabase]
   private let game: HomeGame
 
-  package init(root: String) throws(Fault) {
-    let all = try GameDatabase.all(of: root)
-    if let far = all.first(where: { !$0.isOnThisMachine && !$0.isOptional }) {
-      let reason =
-        "the database \(far.server.database.printable()) is on another machine, \(far.server.host.printable())"
-      throw Fault(.failoverBlocked, ["reason": reason], notes: DatabaseMove.importAdvice)
-    }
-    staying = all.filter { !$0.isOnThisMachine }
-    databases = all.filter { $0.isOnThisMachine && (!$0.isOptional || (try? $0.logins[0].connect().close()) != nil) }
+  /// It means the operator's server, also while the tree points to the replicated one.
+  package init(root: String, folder: HomeFolder, clientOptions: String?) throws(Fault) {
+    (self.root, self.folder) = (root, folder)
+    self.clientOptions = try clientOptions.map(PrivateFile.whole)
+    databases = try GameDatabase.all(of: root, withoutFailover: true)
     game = try HomeGame(root: root, ports: nil)
-    guard Set(databases.map(\.server.database)).count == databases.count else {
-      throw Fault(.failoverBlocked, ["reason": "two of the game's databases on different servers have the same name"])
+  }
+
+  package func survey() throws(Fault) -> Survey {
+    MovePlan.outward(usable, of: databases, root: root, clientOptions: clientOptions)
+  }
+
+  /// Creates the replicated database while the game runs.
+  package func copy(into server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
+    let copy = OutwardCopy(try OwnServer.all(for: remember(usable), clientOptions: clientOptions))
+    progress("preparing the new database server ...")
+    try server.create { () throws(Fault) in try copy.begin(into: MoveSession(server), root: root, progress: progress) }
+  }
+
+  /// From now on the operator's server refuses writes to the moved tables, also after its restart.
+  package func close(naming port: UInt16) throws(Fault) {
+    for own in try servers() {
+      try own.fence.cover(MovedTable.all(in: own.fencedSchemas(), on: own.session))
+      try own.fence.close(naming: port)
+    }
+  }
+
+  /// After `close`. The replica's server must run.
+  package func catchUp(into server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
+    progress("copying the last changes ...")
+    try OutwardCopy(servers()).finish(into: MoveSession(server))
+  }
+
+  /// Renames the key tables and drops the journals. The fence stays.
+  package func retire() throws(Fault) {
+    for own in try servers() {
+      for table in try MovedTable.all(in: own.schemas, on: own.session) where game.keyTables.contains(table.name.sql) {
+        let old = ObjectName(table.name.schema, table.name.name + DatabaseMove.oldSuffix)
+        try own.session.runPatiently("DROP TABLE IF EXISTS \(old.sql)")
+        try own.session.runPatiently("RENAME TABLE \(table.name.sql) TO \(old.sql)")
+      }
+      try own.removeObjects(named: ChangeJournal.prefix)
+    }
+  }
+
+  /// Lifts the fence, with rAthena's own accounts.
+  package func reopen() throws(Fault) {
+    for database in try moved() {
+      try WriteFence(in: database.server.database, on: MoveSession(database.logins[0])).lift()
+    }
+  }
+
+  /// Removes the fence and the journals.
+  package func cleanUp() throws(Fault) {
+    for own in try servers() { try own.removeObjects(named: ObjectName.ownPrefix) }
+    unlink(movedFile)
+  }
+
+  /// The replica's server must run.
+  package func surveyReturn(from server: ReplicaServer) throws(Fault) -> Survey {
+    let source = try MoveSession(server)
+    return MovePlan.back(try held(by: source), from: source, clientOptions: clientOptions)
+  }
+
+  /// Replaces the operator's databases, which stay fenced until `reopen`. The replicated ones do not change.
+  package func copyBack(from server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
+    try server.runAlone(options: ["--read-only"]) { () throws(Fault) in
+      let source = try MoveSession(server)
+      let servers = try OwnServer.all(for: remember(held(by: source)), clientOptions: clientOptions)
+      // This transaction is never committed, so only the copy gets the attachments.
+      try source.use { connection throws(DatabaseFailure) in
+        try connection.begin()
+        _ = try GameTables(game, on: connection).returnAttachments()
+      }
+      let copies = try ReturnCopy.all(from: source, to: servers)
+      for copy in copies { try copy.copyTables(naming: server.clientPort, progress: progress) }
+      for copy in copies { try copy.copyPrograms() }
     }
   }
 
   /// Points rAthena to the replicated database.
-  package func pointTree(_ root: String, to port: UInt16) throws(Fault) {
+  package func pointTree(to port: UInt16) throws(Fault) {
     try DatabaseMove.edit(
-      root, databases.flatMap(\.users).flatMap { [($0 + "_ip", "127.0.0.1"), ($0 + "_port", "\(port)")] })
+      root, moved().flatMap(\.users).flatMap { [($0 + "_ip", "127.0.0.1"), ($0 + "_port", "\(port)")] })
   }
 
   /// Points rAthena to the operator's own server again.
   package static func restoreTree(_ root: String) throws(Fault) {
     try edit(root, GameDatabase.prefixes.flatMap { [($0 + "_ip", nil), ($0 + "_port", nil)] })
+  }
+
+  /// Makes a copy of the replicated database fit for a game without failover, whose map-servers write logs with
+  /// `INSERT DELAYED`.
+  package static func removeTraces(root: String) throws(Fault) {
+    let game = try HomeGame(root: root, ports: nil)
+    for database in try GameDatabase.all(of: root).filter(isUsable) {
+      try MoveSession.translate { () throws(DatabaseFailure) in
+        let connection = try database.logins[0].connect(answerSeconds: MoveSession.answerSeconds)
+        defer { connection.close() }
+        if database.users.contains("char_server") { try GameTables(game, on: connection).removeEscrow() }
+        for table in try connection.rows("SHOW TABLES").compactMap({ $0[0] }).filter(database.logTables.contains) {
+          try connection.execute("ALTER TABLE \(Quoting.sqlName(table)) ENGINE = MyISAM")
+        }
+      }
+    }
   }
 
   private static func edit(_ root: String, _ lines: [(key: String, value: String?)]) throws(Fault) {
@@ -67,205 +140,35 @@ package struct DatabaseMove {
     try ImportPlan(wishes, root: root).write()
   }
 
-  /// Refuses any other server than MariaDB.
-  package func facts() throws(Fault) -> Facts {
-    var facts = Facts()
-    for database in databases {
-      let version = try rows("SELECT VERSION()", in: database)[0][0]
-      guard version.contains("MariaDB") else {
-        let reason =
-          "the database server is MySQL \(version.printable(limit: 40)), whose replication differs from MariaDB's"
-        throw Fault(.failoverBlocked, ["reason": reason], notes: DatabaseMove.importAdvice)
-      }
-      let query = """
-        SELECT data_length + index_length, engine FROM information_schema.tables
-        WHERE table_schema = DATABASE() AND engine IS NOT NULL
-        """
-      for table in try rows(query, in: database) {
-        facts.bytes += UInt64(table[0]) ?? 0
-        if table[1] != "InnoDB" { facts.converted += 1 }
-      }
-    }
-    for name in ReplicaServer.copiedVariables {
-      var value = try rows("SELECT @@GLOBAL.\(name.trimmingPrefix("default_"))", in: databases[0])[0][0]
-      // A script's MyISAM table is to become InnoDB instead of failing.
-      if name == "sql_mode" {
-        value = value.split(separator: ",").filter { $0 != "NO_ENGINE_SUBSTITUTION" }.joined(separator: ",")
-      }
-      // A named zone needs tables that the new server lacks. It gets the game's zone instead.
-      if name != "default_time_zone" || value.first == "+" || value.first == "-" {
-        facts.serverOptions.append("--\(name)=\(value)")
-      }
-    }
-    facts.runsEvents = try rows("SELECT @@event_scheduler", in: databases[0])[0][0] == "ON"
-    return facts
+  private static func isUsable(_ database: GameDatabase) -> Bool {
+    database.isOnThisMachine && (!database.isOptional || (try? database.logins[0].connect().close()) != nil)
   }
 
-  /// Creates the replicated database. The operator's own stays as it is.
-  package func copy(into server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
-    let accounts = try accountStatements()
-    try PrivateFile.replace(
-      "\(server.folder.path)/\(DatabaseMove.ownServerFile)",
-      with: DatabaseDump.options(for: databases[0].logins[0], including: nil))
-    try server.create { () throws(Fault) in
-      for database in databases {
-        progress("copying the database \(database.server.database.printable()) ...")
-        try pipe(database, from: "game.cnf", to: "own.cnf", through: "cat", in: server.folder)
-        try compareCounts(of: database, with: server)
-      }
-      try administer(server) { connection throws(DatabaseFailure) in
-        for statement in ["SET sql_mode = ''"] + accounts { try connection.execute(statement) }
-      }
+  private var usable: [GameDatabase] { databases.filter(DatabaseMove.isUsable) }
+
+  private func held(by replica: MoveSession) throws(Fault) -> [GameDatabase] {
+    let (schemas, port) = try (replica.schemas(), replica.value("SELECT @@port"))
+    // An optional setting that is wrong may name the same database as a right one.
+    let pointed = try GameDatabase.all(of: root).filter { "\($0.server.port)" == port }.flatMap(\.users)
+    return databases.filter {
+      schemas.contains($0.server.database) && (pointed.contains($0.users[0]) || DatabaseMove.isUsable($0))
     }
   }
 
-  /// Renames the key tables of the operator's own database, or gives them their names back.
-  package func setRetired(_ isRetired: Bool) throws(Fault) {
-    for (database, table, old) in keyTables {
-      let (from, to) = isRetired ? (table, old) : (old, table)
-      try use(database) { connection throws(DatabaseFailure) in
-        guard (try? connection.rows("SELECT 1 FROM \(from) LIMIT 0")) != nil else { return }
-        try connection.execute("DROP TABLE IF EXISTS \(to)")
-        try connection.execute("RENAME TABLE \(from) TO \(to)")
-      }
-    }
+  /// Names the settings of the copied databases. An optional one whose server is down must not pass for unused.
+  private var movedFile: String { folder.path + "/moved" }
+
+  private func remember(_ moved: [GameDatabase]) throws(Fault) -> [GameDatabase] {
+    try PrivateFile.makeFolder(folder.path)
+    try PrivateFile.replace(movedFile, with: Array(moved.flatMap(\.users).joined(separator: "\n").utf8))
+    return moved
   }
 
-  /// Before anything is stopped for `copyBack`.
-  package static func requireOwnServer(_ folder: HomeFolder) throws(Fault) {
-    do throws(Fault) {
-      try folder.run("mariadb --defaults-file=\(ownServerFile) --connect-timeout=10 --execute='DO 1'")
-    } catch {
-      throw Fault(
-        .failoverBlocked, ["reason": "your own MariaDB server does not accept rAthena's account"],
-        evidence: error.evidence.suffix(1), notes: ["Start that server, and repeat the command."])
-    }
+  private func moved() throws(Fault) -> [GameDatabase] {
+    guard let bytes = try TreePath.content(movedFile, in: ".", limit: 1_024) else { return usable }
+    let prefixes = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+    return databases.filter { prefixes.contains($0.users[0][...]) }
   }
 
-  /// Replaces the tables of the operator's own database with the replicated ones. The tree must name the operator's.
-  package func copyBack(from server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
-    try server.runAlone { () throws(Fault) in
-      try administer(server) { connection throws(DatabaseFailure) in
-        _ = try GameTables(game, on: connection).reconcileMail()
-        try GameTables(game, on: connection).removeEscrow()
-      }
-      for database in databases {
-        progress("copying the database \(database.server.database.printable()) back ...")
-        // rAthena's account may not create an object for another one.
-        let filter = #"LC_ALL=C sed -E '/^(\/\*!|CREATE )/s/DEFINER=`[^`]*`@`[^`]*`//; /^CREATE DATABASE /d'"#
-        try pipe(database, from: "own.cnf", to: "game.cnf", through: filter, in: server.folder)
-        try compareCounts(of: database, with: server)
-      }
-    }
-    for (database, _, old) in keyTables {
-      try use(database) { connection throws(DatabaseFailure) in
-        try connection.execute("DROP TABLE IF EXISTS \(old)")
-      }
-    }
-    try removeTraces()
-  }
-
-  /// Makes a copy of the replicated database fit for a game without failover, whose map-servers write logs with
-  /// `INSERT DELAYED`.
-  package func removeTraces() throws(Fault) {
-    for database in databases {
-      let tables = try rows("SHOW TABLES", in: database).map { $0[0] }.filter(database.logTables.contains)
-      try use(database) { connection throws(DatabaseFailure) in
-        if database.users.contains("char_server") { try GameTables(game, on: connection).removeEscrow() }
-        for table in tables { try connection.execute("ALTER TABLE \(Quoting.sqlName(table)) ENGINE = MyISAM") }
-      }
-    }
-  }
-
-  /// With their quoted names, and the names that they have during failover.
-  private var keyTables: [(database: GameDatabase, table: String, old: String)] {
-    zip(game.keyTables, ["login_server", "char_server"]).compactMap { table, prefix in
-      databases.first { $0.users.contains(prefix) }.map { ($0, table, "\(table.dropLast())\(DatabaseMove.oldSuffix)`") }
-    }
-  }
-
-  /// - Parameters source, target: option files. `game.cnf` names the operator's server.
-  private func pipe(
-    _ database: GameDatabase, from source: String, to target: String, through filter: String, in folder: HomeFolder
-  )
-    throws(Fault)
-  {
-    let file = folder.path + "/game.cnf"
-    try PrivateFile.replace(file, with: DatabaseDump.options(for: database.logins[0], including: nil))
-    defer { unlink(file) }
-    try folder.run(
-      #"mariadb-dump --defaults-file=\#(source) "$@" | \#(filter) | "#
-        + "mariadb --defaults-file=\(target) --binary-mode --max-allowed-packet=1G",
-      DatabaseMove.dumpOptions + [database.server.database])
-  }
-
-  /// A difference means that a website has written meanwhile.
-  private func compareCounts(of database: GameDatabase, with server: ReplicaServer) throws(Fault) {
-    let name = Quoting.sqlName(database.server.database)
-    var counts: [(query: String, count: String)] = []
-    try administer(server) { connection throws(DatabaseFailure) in
-      for row in try connection.rows("SHOW FULL TABLES FROM \(name) WHERE Table_type = 'BASE TABLE'") {
-        let query = "SELECT COUNT(*) FROM \(name).\(Quoting.sqlName(row[0] ?? ""))"
-        counts.append((query, try connection.rows(query)[0][0] ?? ""))
-      }
-    }
-    for (query, count) in counts where try rows(query, in: database) != [[count]] {
-      throw Fault(
-        .failoverBlocked, ["reason": "the database has changed during the copy"],
-        evidence: [query.printable(limit: 200)],
-        notes: ["Stop your websites and other programs that write to it, and repeat the command."])
-    }
-  }
-
-  /// Gives rAthena's accounts their present rights. One with rights on the whole server gets them on the game's databases
-  /// only, because it could otherwise write to a replica.
-  private func accountStatements() throws(Fault) -> [String] {
-    var statements: [String] = []
-    for (database, login) in databases.flatMap({ database in database.logins.map { (database, $0) } }) {
-      guard let account = try? DatabaseDump.account(of: login) else { continue }
-      // Views and triggers name the earlier host as their definer.
-      for host in Set(["127.0.0.1", account.host]).sorted() {
-        let name = Quoting.sqlName(account.user) + "@" + Quoting.sqlName(host)
-        let creation = Quoting.sqlBytes("CREATE USER IF NOT EXISTS \(name) IDENTIFIED BY ".utf8)
-        statements.append("EXECUTE IMMEDIATE CONCAT(\(creation), QUOTE(\(Quoting.sqlBytes(login.password))))")
-        for grant in account.grants where !grant.hasPrefix("GRANT USAGE ") {
-          guard let end = grant.ranges(of: " TO ").last?.lowerBound else { continue }
-          let isLimited = grant[..<end].contains(" ON ") && !grant[..<end].hasSuffix(" ON *.*")
-          let right = isLimited ? String(grant[..<end]) : "GRANT ALL ON \(Quoting.sqlName(database.server.database)).*"
-          statements.append("\(right) TO \(name)")
-        }
-      }
-    }
-    return statements
-  }
-
-  private func rows(_ query: String, in database: GameDatabase) throws(Fault) -> [[String]] {
-    try use(database) { connection throws(DatabaseFailure) in try connection.rows(query).map { $0.map { $0 ?? "" } } }
-  }
-
-  private func use<Value>(_ database: GameDatabase, _ body: (MariaDBConnection) throws(DatabaseFailure) -> Value)
-    throws(Fault) -> Value
-  {
-    try session({ () throws(DatabaseFailure) in try database.logins[0].connect(answerSeconds: 3_600) }, body)
-  }
-
-  private func administer(_ server: ReplicaServer, _ body: (MariaDBConnection) throws(DatabaseFailure) -> Void)
-    throws(Fault)
-  {
-    try session({ () throws(DatabaseFailure) in try server.connect(within: 3_600) }, body)
-  }
-
-  private func session<Value>(
-    _ connect: () throws(DatabaseFailure) -> MariaDBConnection,
-    _ body: (MariaDBConnection) throws(DatabaseFailure) -> Value
-  ) throws(Fault) -> Value {
-    do throws(DatabaseFailure) {
-      let connection = try connect()
-      defer { connection.close() }
-      return try body(connection)
-    } catch {
-      throw Fault(
-        .failoverBlocked, ["reason": "a statement has failed"], evidence: [error.description.printable(limit: 400)])
-    }
-  }
+  private func servers() throws(Fault) -> [OwnServer] { try OwnServer.all(for: moved(), clientOptions: clientOptions) }
 }

@@ -115,6 +115,12 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
   /// The accounts and roles whose rights are known.
   package var names: [AccountName] { entries.map(\.name) }
 
+  /// Leaves out these users, on whichever host.
+  mutating func remove(users: Set<String>) {
+    entries.removeAll { users.contains($0.name.user) }
+    definers.removeAll { users.contains($0.user) }
+  }
+
   /// To be run in one session once the tables and routines exist. They can be repeated. An account that exists keeps its
   /// password and rights, and gains those on the databases.
   ///

@@ -25,12 +25,23 @@ package struct GameTables {
 
   /// While no link of the bridge is open: puts unacknowledged attachments back, and returns the newest mail.
   package func reconcileMail() throws(DatabaseFailure) -> [HomeNote.Mail] {
+    try connection.begin()
+    let kept = try returnAttachments()
+    try connection.execute("COMMIT")
+    let installed = try connection.rows("SHOW TRIGGERS FROM \(game.characterDatabase)").compactMap { $0[0] }
+    if try kept != columns(of: game.attachments) || !GameTables.triggers.allSatisfy(installed.contains) {
+      try installEscrow()
+    }
+    return try connection.newestMail(in: game.mail).map { HomeNote.Mail(sender: $0, receiver: $1, time: $2) }
+  }
+
+  /// Empties the escrow within the caller's transaction, and returns the columns that it keeps of items.
+  package func returnAttachments() throws(DatabaseFailure) -> [String] {
     let (escrow, items) = (GameTables.escrow, GameTables.items)
     let known = try connection.rows("SHOW TABLES FROM \(ReplicaServer.schema)").compactMap { $0[0] }
     let kept = known.contains("escrow_items") ? try columns(of: items) : []
     if !kept.isEmpty {
       let names = kept.filter(try columns(of: game.attachments).contains)
-      try connection.begin()
       try connection.execute(
         "UPDATE \(game.mail) m JOIN \(escrow) e ON e.mail_id = m.id AND e.part = 1 SET m.zeny = e.zeny")
       try connection.execute(
@@ -40,13 +51,8 @@ package struct GameTables {
         JOIN \(escrow) e ON e.mail_id = i.id AND e.part = 2 JOIN \(game.mail) m ON m.id = i.id
         """)
       for table in [escrow, items] { try connection.execute("DELETE FROM \(table)") }
-      try connection.execute("COMMIT")
     }
-    let installed = try connection.rows("SHOW TRIGGERS FROM \(game.characterDatabase)").compactMap { $0[0] }
-    if try kept != columns(of: game.attachments) || !GameTables.triggers.allSatisfy(installed.contains) {
-      try installEscrow()
-    }
-    return try connection.newestMail(in: game.mail).map { HomeNote.Mail(sender: $0, receiver: $1, time: $2) }
+    return kept
   }
 
   package func expireEscrow() throws(DatabaseFailure) {

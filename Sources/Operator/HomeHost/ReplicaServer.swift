@@ -36,6 +36,9 @@ package struct ReplicaServer: Sendable {
     id = ReplicaServer.id(of: host)
   }
 
+  /// Where websites reach the primary.
+  package var clientPort: UInt16 { ports.sqlDoor }
+
   /// Never MariaDB's default. A replica silently skips the writes of a server with its own id.
   static func id(of host: HostID) -> UInt32 { UInt32(truncatingIfNeeded: host.rawValue) | 1 << 31 }
 
@@ -51,6 +54,10 @@ package struct ReplicaServer: Sendable {
     if !packages.isEmpty { reply.problems.append("needs:  apt-get install \(packages.joined(separator: " "))") }
     for path in [ProgramFolder.path + "/mesh-home", socketLibrary, errorLibrary] where !PrivateFile.exists(path) {
       reply.problems.append("lacks \(path); install the mesh again")
+    }
+    let home = HomeFolder(dataFolder: (try? PrivateFile.whole(dataFolder)) ?? dataFolder)
+    if let profile = DatabaseProfile(blocking: home.path) {
+      reply.problems.append("confines MariaDB with AppArmor. \(profile.advice)")
     }
     var disk = statvfs()
     if statvfs(dataFolder, &disk) == 0 { reply.freeBytes = UInt64(disk.f_bavail) * UInt64(disk.f_frsize) }
@@ -120,7 +127,9 @@ package struct ReplicaServer: Sendable {
   /// Makes an empty database with the mesh's accounts and tables, and runs `body` while its server does not replicate.
   package func create(_ body: () throws(Fault) -> Void) throws(Fault) {
     try folder.setDatabaseAside()
-    let options = ["--datadir=./database", "--tmpdir=.", "--skip-test-db"]
+    // A named zone needs tables that `body` has yet to fill.
+    let zone = "--default_time_zone=SYSTEM"
+    let options = ["--datadir=./database", "--tmpdir=.", "--skip-test-db", zone]
     try folder.run(#""$@""#, [PrivateTables.installProgram] + commonOptions + options)
     let accounts = [ReplicaServer.user, ReplicaServer.adminUser].map {
       "GRANT ALL ON *.* TO '\($0)'@'127.0.0.1' IDENTIFIED BY '\(charter.password)' WITH GRANT OPTION;"
@@ -129,7 +138,7 @@ package struct ReplicaServer: Sendable {
     let file = folder.path + "/first.sql"
     try PrivateFile.replace(file, with: Array((accounts + tables + [""]).joined(separator: "\n").utf8))
     defer { unlink(file) }
-    try runAlone(options: ["--init-file=../first.sql"], body)
+    try runAlone(options: ["--init-file=../first.sql", zone], body)
   }
 
   /// Runs `body` while the server runs without the node.

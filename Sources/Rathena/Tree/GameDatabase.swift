@@ -38,7 +38,8 @@ package struct GameDatabase {
   package var server: MariaDBServer { logins[0].server }
   package var isOnThisMachine: Bool { Reachability.isHere(server.host) }
 
-  package static func all(of root: String) throws(Fault) -> [GameDatabase] {
+  /// - Parameter withoutFailover: passes over the addresses that point the tree to the replicated database.
+  package static func all(of root: String, withoutFailover: Bool = false) throws(Fault) -> [GameDatabase] {
     let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(""), of: root)
     let login = try ServerAccount(of: root).database
     let logTables = try Set(
@@ -48,8 +49,13 @@ package struct GameDatabase {
     for prefix in prefixes {
       let settings = prefix == "login_server" || prefix == "ipban_db" ? login : inter
       guard settings[prefix + "_ip"] != nil else { continue }
-      let login = Login(
-        server: MariaDBServer(settings, prefix: prefix), password: settings[prefix + "_pw"]?.bytes ?? [])
+      var server = MariaDBServer(settings, prefix: prefix)
+      // Only failover sets the char-server's port.
+      if withoutFailover, inter["char_server_port"]?.isManaged == true {
+        server.host = settings.all(prefix + "_ip").last { !$0.isManaged }?.value ?? server.host
+        server.port = settings.all(prefix + "_port").last { !$0.isManaged }?.port ?? ImportPlan.Database.stockPort
+      }
+      let login = Login(server: server, password: settings[prefix + "_pw"]?.bytes ?? [])
       guard let index = all.firstIndex(where: { $0.isSame(as: login.server) }) else {
         let isOptional = optionalPrefixes.contains(prefix)
         all.append(GameDatabase(logins: [login], users: [prefix], isOptional: isOptional, logTables: logTables))

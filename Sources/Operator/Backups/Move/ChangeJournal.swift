@@ -1,0 +1,100 @@
+import Control
+
+/// Records in the operator's server which rows change, in a table for each table. All methods block.
+struct ChangeJournal {
+  enum Change {
+    case nothing
+    case rows(locator: MovedTable.Column, list: ObjectName)
+    case allRows
+    /// Also the definition may differ.
+    case unknown
+  }
+
+  static let prefix: String = ObjectName.ownPrefix + "journal"
+  /// A journal that is left behind stops growing after this time.
+  private static let hours: Int = 24
+  /// For each journal in memory. A table whose journal is full is copied whole.
+  private static let byteLimit: Int = 64 << 20
+  /// More than MariaDB needs for a row and its index entry, besides the bytes of a string.
+  private static let rowOverhead: Int = 64
+
+  /// Has the time at which recording ends. A restart of the server empties it.
+  private let deadline: ObjectName
+  private let session: MoveSession
+
+  init(in schema: String, on session: MoveSession) {
+    (deadline, self.session) = (ObjectName(schema, ChangeJournal.prefix), session)
+  }
+
+  private var recording: String { "SELECT 1 FROM \(deadline.sql) WHERE ends_at > UNIX_TIMESTAMP()" }
+
+  func start(_ tables: [MovedTable]) throws(Fault) {
+    try session.run(
+      """
+      CREATE TABLE \(deadline.sql) (ends_at BIGINT PRIMARY KEY) ENGINE = MEMORY MAX_ROWS = 1
+      SELECT UNIX_TIMESTAMP() + \(ChangeJournal.hours * 3_600) ends_at
+      """)
+    // The triggers keep the limit, because the server's own would make the game's write fail.
+    try session.run("SET max_heap_table_size = \(2 * ChangeJournal.byteLimit)")
+    for table in tables where table.isTraceable { try start(table) }
+  }
+
+  /// A journal rolls back exactly if its table does. InnoDB's has no unique key, for which transactions would wait.
+  private func start(_ table: MovedTable) throws(Fault) {
+    let (list, isInMemory) = (list(of: table).sql, table.engine != "InnoDB")
+    let rest = isInMemory ? "UNIQUE USING BTREE (k)) ENGINE = MEMORY" : "KEY (k)) ENGINE = InnoDB"
+    try session.run("CREATE TABLE \(list) (k \(table.locator?.declaration ?? "INT") NULL, \(rest)")
+    let hasRoom = isInMemory ? "(SELECT COUNT(*) FROM \(list)) < \(rowLimit(of: table))" : "TRUE"
+    for (event, rows) in zip(MoveTrigger.events, [["NEW"], ["OLD", "NEW"], ["OLD"]]) {
+      let keys = rows.map { row in table.locator.map { "(\(row).\($0.sql))" } ?? "(0)" }
+      // Writes must go on when the column has been renamed (1054) or the journal is missing (1146).
+      let body = """
+        DECLARE EXIT HANDLER FOR 1054, 1146 BEGIN END;
+        IF EXISTS (\(recording)) AND \(hasRoom) THEN INSERT IGNORE INTO \(list) VALUES \(keys.joined(separator: ", "));
+        END IF;
+        """
+      try trigger(of: table, event).create("AFTER \(event)", body: body, on: session)
+    }
+  }
+
+  func requireUnbroken() throws(Fault) {
+    guard try session.cells(recording, tolerating: [1_146]).isEmpty else { return }
+    throw .blocked(
+      "your MariaDB server has restarted during the copy, or the copy is more than \(ChangeJournal.hours) hours old",
+      "Repeat the command.")
+  }
+
+  /// One for each table, once the fence is closed.
+  func changes(of tables: [MovedTable]) throws(Fault) -> [Change] {
+    let triggers = Set(try MoveTrigger.all(using: [deadline.schema], on: session))
+    return try tables.map { table throws(Fault) in
+      MoveTrigger.events.allSatisfy { triggers.contains(trigger(of: table, $0)) } ? try change(of: table) : .unknown
+    }
+  }
+
+  private func change(of table: MovedTable) throws(Fault) -> Change {
+    let list = list(of: table)
+    let count = Int(try session.value("SELECT COUNT(*) FROM \(list.sql)")) ?? 0
+    if table.engine != "InnoDB", count >= rowLimit(of: table) { return .allRows }
+    // TRUNCATE fires no trigger, but leaves no row that the journal lacks.
+    let rows = "SELECT 1 FROM \(table.name.sql) t"
+    guard count > 0 else { return try session.finds(rows) ? .nothing : .allRows }
+    guard let locator = table.locator,
+      try session.finds("\(rows) WHERE NOT EXISTS (SELECT 1 FROM \(list.sql) j WHERE j.k <=> t.\(locator.sql))")
+    else { return .allRows }
+    return .rows(locator: locator, list: list)
+  }
+
+  /// The index repeats the string.
+  private func rowLimit(of table: MovedTable) -> Int {
+    ChangeJournal.byteLimit / (2 * (table.locator?.width ?? 0) + ChangeJournal.rowOverhead)
+  }
+
+  private func list(of table: MovedTable) -> ObjectName {
+    ObjectName(deadline.schema, "\(ChangeJournal.prefix)_\(table.fingerprint)")
+  }
+
+  private func trigger(of table: MovedTable, _ event: String) -> MoveTrigger {
+    MoveTrigger(name: ObjectName(table.name.schema, "\(list(of: table).name)_\(event.lowercased())"), table: table.name)
+  }
+}

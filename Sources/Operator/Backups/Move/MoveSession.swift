@@ -1,0 +1,148 @@
+import Control
+import Database
+import Glibc
+import HomeHost
+import RathenaTree
+
+/// A connection whose settings let values and definitions pass unchanged. All methods block.
+final class MoveSession {
+  static let answerSeconds: UInt32 = 3_600
+  /// The game's statements queue behind one that waits for a lock, so it waits only briefly.
+  private static let lockSeconds: Int = 2
+  /// A lock timeout, and a deadlock.
+  private static let lockCodes: Set<UInt16> = [1_205, 1_213]
+  private static let systemSchemas: Set<String> = [
+    "mysql", "information_schema", "performance_schema", "sys", ReplicaServer.schema,
+  ]
+
+  private let connection: MariaDBConnection
+
+  init(_ connect: () throws(DatabaseFailure) -> MariaDBConnection) throws(Fault) {
+    connection = try MoveSession.translate(connect)
+    try reset()
+  }
+
+  convenience init(_ server: ReplicaServer) throws(Fault) {
+    try self.init { () throws(DatabaseFailure) in try server.connect(within: MoveSession.answerSeconds) }
+  }
+
+  /// For quick statements.
+  convenience init(_ login: GameDatabase.Login) throws(Fault) {
+    try self.init { () throws(DatabaseFailure) in try login.connect() }
+  }
+
+  deinit { connection.close() }
+
+  /// MySQL skips the comment, so that the plan can tell its version.
+  func reset() throws(Fault) {
+    try run(
+      """
+      SET NAMES utf8mb4, character_set_results = binary, time_zone = '+00:00', autocommit = 1, foreign_key_checks = 0,
+      sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', sql_quote_show_create = 1, sql_safe_updates = 0,
+      sql_big_selects = 1, sql_select_limit = \(UInt64.max), wait_timeout = 86400, net_write_timeout = 3600,
+      lock_wait_timeout = 60, \(WriteFence.pass) = 1
+      /*M! , check_constraint_checks = 0, innodb_strict_mode = 0, max_statement_time = 0,
+      idle_write_transaction_timeout = 0, in_predicate_conversion_threshold = 0 */
+      /*M!101100 , system_versioning_insert_history = 1, explicit_defaults_for_timestamp = 1 */
+      """)
+  }
+
+  /// Returns false if the server refuses the statement with one of `codes`.
+  @discardableResult
+  func run(
+    _ statement: [UInt8], tolerating codes: Set<UInt16> = [], take: (UnsafeRawBufferPointer?) -> Void = { _ in }
+  ) throws(Fault) -> Bool {
+    switch connection.raw.run(statement, take: take) {
+    case .done: return true
+    case .refused(let code, _) where codes.contains(code): return false
+    case .refused(_, let message): throw MoveSession.failure(message.text, in: statement)
+    case .connectionLost(let reason): throw MoveSession.failure(reason, in: statement)
+    }
+  }
+
+  @discardableResult
+  func run(_ statement: String, tolerating codes: Set<UInt16> = []) throws(Fault) -> Bool {
+    try run(Array(statement.utf8), tolerating: codes)
+  }
+
+  /// For a statement that must wait for others' transactions. The game runs between the attempts.
+  func runPatiently(_ statement: String, attempts: Int = 20) throws(Fault) {
+    try limitLockWaits(to: MoveSession.lockSeconds)
+    defer { try? limitLockWaits(to: 60) }
+    for attempt in 0..<attempts {
+      if attempt > 0 { usleep(500_000) }
+      if try run(statement, tolerating: MoveSession.lockCodes) { return }
+    }
+    throw .blocked(
+      "another program keeps a transaction or a table lock open in your database",
+      "Find it with SHOW PROCESSLIST, end it, and repeat the command.")
+  }
+
+  private func limitLockWaits(to seconds: Int) throws(Fault) {
+    try run("SET lock_wait_timeout = \(seconds), innodb_lock_wait_timeout = \(seconds)")
+  }
+
+  /// The cells of all rows; none after one of `codes`. NULL is empty.
+  func cells(_ query: String, tolerating codes: Set<UInt16> = []) throws(Fault) -> [[UInt8]] {
+    var cells: [[UInt8]] = []
+    try run(Array(query.utf8), tolerating: codes) { cells.append($0.map(Array.init) ?? []) }
+    return cells
+  }
+
+  func values(_ query: String) throws(Fault) -> [String] { try cells(query).map(\.text) }
+  func value(_ query: String) throws(Fault) -> String { try values(query).first ?? "" }
+  func finds(_ query: String) throws(Fault) -> Bool { try !cells(query + " LIMIT 1").isEmpty }
+
+  func rows(_ query: String) throws(Fault) -> [[String]] {
+    try use { connection throws(DatabaseFailure) in try connection.rows(query).map { $0.map { $0 ?? "" } } }
+  }
+
+  /// The databases that the account can see, without the server's own.
+  func schemas() throws(Fault) -> [String] {
+    try values("SHOW DATABASES").filter { !MoveSession.systemSchemas.contains($0) }
+  }
+
+  func createSchema(_ schema: String, like source: MoveSession) throws(Fault) {
+    try run(source.cells("SHOW CREATE DATABASE IF NOT EXISTS \(Quoting.sqlName(schema))")[1])
+  }
+
+  func accounts(of schemas: [String], logins: [GameDatabase.Login]) throws(Fault) -> ServerAccounts {
+    try use { connection throws(DatabaseFailure) in try ServerAccounts(of: schemas, logins: logins, on: connection) }
+  }
+
+  func createAccounts(with statements: [String]) throws(Fault) {
+    // A right outlives its column, table or routine, and cannot be granted again then.
+    for statement in statements { try run(statement, tolerating: [1_054, 1_146, 1_305]) }
+    try reset()
+  }
+
+  func use<Value>(_ body: (MariaDBConnection) throws(DatabaseFailure) -> Value) throws(Fault) -> Value {
+    try MoveSession.translate { () throws(DatabaseFailure) in try body(connection) }
+  }
+
+  static func translate<Value>(_ body: () throws(DatabaseFailure) -> Value) throws(Fault) -> Value {
+    do throws(DatabaseFailure) { return try body() } catch { throw failure(error.description, in: []) }
+  }
+
+  /// Only the statement's beginning is shown, because its values may be passwords.
+  private static func failure(_ message: String, in statement: [UInt8]) -> Fault {
+    let beginning = Array(statement.prefix(200).prefix { !"('\n".utf8.contains($0) }).text
+    return Fault(
+      .failoverBlocked, ["reason": "a database server reports an error"],
+      evidence: [message, beginning].filter { !$0.isEmpty }.map { $0.printable(limit: 400) })
+  }
+}
+
+extension Fault {
+  static func blocked(_ reason: String, _ cure: String) -> Fault {
+    Fault(.failoverBlocked, ["reason": reason.printable()], notes: [cure.printable()])
+  }
+}
+
+extension [UInt8] {
+  var text: String { String(decoding: self, as: UTF8.self) }
+
+  func replacingFirst(_ old: String, with new: String) -> [UInt8] {
+    replacing(Array(old.utf8), with: Array(new.utf8), maxReplacements: 1)
+  }
+}

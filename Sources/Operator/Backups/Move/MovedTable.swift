@@ -1,0 +1,173 @@
+import Control
+import Hashing
+import RathenaTree
+
+/// What a move must know of a table or a sequence.
+struct MovedTable {
+  struct Column {
+    private static let numberTypes: Set<String> = ["tinyint", "smallint", "mediumint", "int", "bigint", "decimal"]
+    private static let byteTypes: Set<String> = [
+      "binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob", "geometry", "point", "linestring", "polygon",
+      "multipoint", "multilinestring", "multipolygon", "geometrycollection",
+    ]
+    /// Their text can be ambiguous.
+    private static let countedTypes: Set<String> = ["bit", "enum", "set"]
+    /// Their values compare alike in every session.
+    private static let locatingTypes: Set<String> = numberTypes.union([
+      "char", "varchar", "binary", "varbinary", "date", "datetime", "uuid", "inet4", "inet6",
+    ])
+
+    let name: String
+    let type: String
+    /// The type with its length and collation.
+    var declaration: String = ""
+    var characterSet: String = ""
+    /// In bytes; 0 unless it is a string.
+    var width: Int = 0
+
+    var sql: String { Quoting.sqlName(name) }
+    var canLocate: Bool { Column.locatingTypes.contains(type) }
+    var isNumber: Bool { Column.numberTypes.contains(type) || Column.countedTypes.contains(type) }
+    var hasBytes: Bool { !characterSet.isEmpty || Column.byteTypes.contains(type) }
+
+    /// An expression on the table `t` that loses nothing. The server prints only six digits of a `FLOAT`.
+    var exactValue: String {
+      if Column.countedTypes.contains(type) { return "CAST(t.\(sql) AS UNSIGNED)" }
+      return type == "float" ? "CAST(t.\(sql) AS DOUBLE)" : "t.\(sql)"
+    }
+  }
+
+  /// The others keep their rows in other tables or servers.
+  private static let engines: Set<String> = ["InnoDB", "MyISAM", "Aria", "MEMORY", "CSV", "ARCHIVE"]
+  private static let innoDBColumnLimit: Int = 1_017
+  private static let columnsEnd: String = "\n) ENGINE="
+
+  let name: ObjectName
+  let engine: String
+  let bytes: UInt64
+  /// The next `AUTO_INCREMENT` value, or empty.
+  let counter: String
+  let isSequence: Bool
+  let hasHistory: Bool
+  let definition: [UInt8]
+  /// Those that can be written.
+  private(set) var columns: [Column] = []
+  /// The first column of the primary key or of another index. It need not be unique.
+  private(set) var locator: Column?
+  /// Why the table cannot be replicated.
+  private(set) var obstacle: Fault?
+  /// Triggers see each change of a row.
+  private(set) var isTraceable: Bool
+  private let creationTime: String
+
+  /// Sequences come first, because tables may name them.
+  static func all(in schemas: [String], on session: MoveSession) throws(Fault) -> [MovedTable] {
+    var tables: [MovedTable] = []
+    for schema in schemas {
+      func read(_ columns: String, _ view: String, _ rest: String, key: String = "table_schema") throws(Fault)
+        -> [String: [[String]]]
+      {
+        let query = """
+          SELECT \(columns), table_name FROM information_schema.\(view) WHERE \(key) = \(ObjectName.literal(schema))
+          AND table_name NOT RLIKE '^\(ObjectName.ownPrefix)' \(rest)
+          """
+        return Dictionary(grouping: try session.rows(query)) { $0[$0.count - 1] }
+      }
+      let found = try read(
+        "engine, data_length + index_length, auto_increment, table_type, create_time, create_options", "tables",
+        "AND table_type <> 'VIEW'")
+      let columns = try read(
+        """
+        column_name, data_type, CONCAT_WS(' COLLATE ', column_type, collation_name), character_set_name,
+        character_octet_length, generation_expression, extra
+        """, "columns", "ORDER BY ordinal_position")
+      let indexes = try read(
+        "column_name, index_type = 'BTREE' AND sub_part IS NULL", "statistics",
+        "AND seq_in_index = 1 ORDER BY index_name <> 'PRIMARY', non_unique, index_name")
+      let cascades = try read(
+        "1", "referential_constraints", "AND CONCAT(update_rule, delete_rule) RLIKE 'CASCADE|SET'",
+        key: "constraint_schema")
+      for (name, rows) in found.sorted(by: { $0.key < $1.key }) {
+        var table = try MovedTable(ObjectName(schema, name), rows[0], on: session)
+        table.add(columns[name] ?? [], indexes: indexes[name] ?? [])
+        if cascades[name] != nil { table.isTraceable = false }
+        tables.append(table)
+      }
+    }
+    return tables.filter(\.isSequence) + tables.filter { !$0.isSequence }
+  }
+
+  /// The names and counters alone, which are quicker to read.
+  static func counters(in schemas: [String], on session: MoveSession) throws(Fault) -> [ObjectName: String] {
+    var counters: [ObjectName: String] = [:]
+    for schema in schemas {
+      let query = """
+        SELECT table_name, auto_increment FROM information_schema.tables WHERE table_type <> 'VIEW'
+        AND table_schema = \(ObjectName.literal(schema)) AND table_name NOT RLIKE '^\(ObjectName.ownPrefix)'
+        """
+      for row in try session.rows(query) { counters[ObjectName(schema, row[0])] = row[1] }
+    }
+    return counters
+  }
+
+  private init(_ name: ObjectName, _ row: [String], on session: MoveSession) throws(Fault) {
+    (self.name, engine, bytes, counter, creationTime) = (name, row[0], UInt64(row[1]) ?? 0, row[2], row[4])
+    (isSequence, hasHistory) = (row[3] == "SEQUENCE", row[3] == "SYSTEM VERSIONED")
+    isTraceable = !isSequence && !hasHistory && !row[5].contains("partitioned")
+    definition = engine.isEmpty ? [] : try session.cells("SHOW CREATE TABLE \(name.sql)")[1]
+  }
+
+  private mutating func add(_ rows: [[String]], indexes: [[String]]) {
+    columns = rows.filter { ["", "ROW START", "ROW END"].contains($0[5]) }.map {
+      Column(name: $0[0], type: $0[1], declaration: $0[2], characterSet: $0[3], width: Int($0[4]) ?? 0)
+    }
+    if hasHistory, !rows.contains(where: { $0[5] == "ROW START" }) {
+      columns += ["row_start", "row_end"].map { Column(name: $0, type: "timestamp") }
+    }
+    let candidates = indexes.compactMap { index in columns.first { index[1] == "1" && $0.name == index[0] } }
+    locator = hasHistory ? nil : candidates.first(where: \.canLocate)
+    let counted = rows.first { $0[6].contains("auto_increment") }?[0]
+    if engine.isEmpty {
+      obstacle = .blocked("the table \(name) is damaged", "Drop it, or run:  REPAIR TABLE \(name.sql)")
+    } else if !MovedTable.engines.contains(engine) {
+      obstacle = .blocked(
+        "the table \(name) has the engine \(engine), which cannot be replicated",
+        "Drop it, or run:  ALTER TABLE \(name.sql) ENGINE = InnoDB")
+    } else if let counted, !indexes.contains(where: { $0[0] == counted }) {
+      obstacle = .blocked(
+        "the table \(name) has AUTO_INCREMENT in a later column of its key, which InnoDB refuses",
+        "To number its new rows across the whole table, run:  ALTER TABLE \(name.sql) ADD KEY (\(Quoting.sqlName(counted)))"
+      )
+    } else if rows.count > MovedTable.innoDBColumnLimit {
+      obstacle = .blocked(
+        "the table \(name) has more than InnoDB's \(MovedTable.innoDBColumnLimit) columns", "Split the table.")
+    } else if options.text.contains(" DATA DIRECTORY") {
+      obstacle = .blocked("the table \(name) has a folder of its own", "Create it again without DATA DIRECTORY.")
+    }
+  }
+
+  /// The end of the definition, behind the columns and keys.
+  private var options: [UInt8] {
+    Array(definition[(definition.firstRange(of: Array(MovedTable.columnsEnd.utf8))?.lowerBound ?? 0)...])
+  }
+
+  /// Changes when the table is altered, renamed or created again.
+  var fingerprint: String {
+    let options = options
+    let steady = options.split(separator: UInt8(ascii: " ")).filter { !$0.starts(with: "AUTO_INCREMENT=".utf8) }
+    let bytes = Array((name.sql + creationTime).utf8) + definition.dropLast(options.count) + steady.joined()
+    return String(bytes.withUnsafeBytes { Digest(of: $0).low }, radix: 16)
+  }
+
+  /// Replaces the table on another server with an empty one.
+  func create(on session: MoveSession, engine new: String, constraint: String? = nil) throws(Fault) {
+    if let obstacle { throw obstacle }
+    let options = options
+    var statement = Array(definition.dropLast(options.count)).replacingFirst("CREATE", with: "CREATE OR REPLACE")
+    if let constraint { statement += ", \(constraint)".utf8 }
+    statement += options.replacingFirst(engine, with: new)
+      .replacing(Array(" ENGINE = \(engine)".utf8), with: Array(" ENGINE = \(new)".utf8))
+    try session.run("USE \(Quoting.sqlName(name.schema))")
+    try session.run(statement)
+  }
+}

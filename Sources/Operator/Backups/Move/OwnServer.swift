@@ -1,0 +1,75 @@
+import Control
+import Database
+import RathenaTree
+
+/// The game's databases that one account reaches on a server of the operator's. All methods block.
+struct OwnServer {
+  /// What a move needs on each database.
+  static let rights: [String] = [
+    "SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "TRIGGER", "EVENT", "EXECUTE", "SHOW VIEW",
+  ]
+
+  let session: MoveSession
+  /// The first holds the tables of the fence and the journal.
+  private(set) var databases: [GameDatabase]
+  private let isAdministrator: Bool
+
+  var schemas: [String] { databases.map(\.server.database) }
+  var logins: [GameDatabase.Login] { databases.flatMap(\.logins) }
+  var fence: WriteFence { WriteFence(in: schemas[0], on: session) }
+  var journal: ChangeJournal { ChangeJournal(in: schemas[0], on: session) }
+
+  static func all(for databases: [GameDatabase], clientOptions: String?) throws(Fault) -> [OwnServer] {
+    var servers: [OwnServer] = []
+    for database in databases {
+      if let index = servers.firstIndex(where: { $0.reaches(database.server) }) {
+        servers[index].databases.append(database)
+      } else {
+        servers.append(try OwnServer(database, clientOptions: clientOptions))
+      }
+    }
+    return servers
+  }
+
+  private init(_ database: GameDatabase, clientOptions: String?) throws(Fault) {
+    let administrator = try DatabaseAdministrator(of: database.logins[0], clientOptions: clientOptions)
+    (databases, isAdministrator) = ([database], administrator.source != .game)
+    let game: MoveSession
+    do throws(Fault) {
+      game = try MoveSession(database.logins[0])
+      session = try MoveSession { () throws(DatabaseFailure) in try administrator.connect() }
+    } catch {
+      throw Fault(
+        .failoverBlocked, ["reason": "your own MariaDB server cannot be used"], evidence: error.evidence,
+        notes: ["Start that server or correct the account, and repeat the command."])
+    }
+    let identity = "SELECT @@hostname, @@port, @@datadir"
+    guard try game.cells(identity) == session.cells(identity) else {
+      throw .blocked(
+        "\(administrator) is on another server than the database \(database.server.database)",
+        "Remove the host, port and socket from that file.")
+    }
+  }
+
+  private func reaches(_ other: MariaDBServer) -> Bool {
+    other.port == databases[0].server.port && (isAdministrator || other.user == databases[0].server.user)
+  }
+
+  /// The game's databases, and the others that move with them.
+  func fencedSchemas() throws(Fault) -> [String] {
+    let fenced = Set(try MoveTrigger.all(using: schemas, on: session).map(\.table.schema))
+    return schemas + fenced.subtracting(schemas).sorted()
+  }
+
+  /// Drops the move's triggers and tables whose names begin so.
+  func removeObjects(named prefix: String) throws(Fault) {
+    for trigger in try MoveTrigger.all(using: schemas, on: session) where trigger.name.name.hasPrefix(prefix) {
+      try session.runPatiently("DROP TRIGGER IF EXISTS \(trigger.name.sql)")
+    }
+    for schema in schemas {
+      for table in try session.values("SHOW TABLES FROM \(Quoting.sqlName(schema))") where table.hasPrefix(prefix) {
+        try session.runPatiently("DROP TABLE IF EXISTS \(ObjectName(schema, table).sql)")
+      }
+    }
+  }
+}

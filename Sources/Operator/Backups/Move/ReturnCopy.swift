@@ -1,0 +1,80 @@
+import Control
+import RathenaTree
+
+/// Replaces databases of the operator's server with the replicated ones. All methods block.
+struct ReturnCopy {
+  let own: OwnServer
+  let schemas: [String]
+  private let source: MoveSession
+
+  /// Databases that rAthena's settings do not name go to the first server.
+  static func all(from source: MoveSession, to servers: [OwnServer]) throws(Fault) -> [ReturnCopy] {
+    let others = try source.schemas().filter { !servers.flatMap(\.schemas).contains($0) }
+    return servers.enumerated().map {
+      ReturnCopy(own: $1, schemas: $1.schemas + ($0 == 0 ? others : []), source: source)
+    }
+  }
+
+  /// For the databases that have stayed behind, and whose names the replicated server has used since.
+  func clashes() throws(Fault) -> [Fault] {
+    let unfenced = Set(schemas).subtracting(try own.fencedSchemas()).sorted()
+    // An interrupted copy may have left sequences, and a table that has only the fence's constraint.
+    let foreign = try MovedTable.all(in: unfenced, on: own.session).filter {
+      !$0.isSequence && !$0.definition.text.contains(ObjectName.ownPrefix)
+    }
+    return Set(foreign.map(\.name.schema)).sorted().map {
+      .blocked(
+        "both your own server and the replicated one have a database \($0)", "Drop the one that you no longer need.")
+    }
+  }
+
+  /// Tables that only the operator's server has.
+  func surplus() throws(Fault) -> [ObjectName] {
+    let kept = try MovedTable.counters(in: schemas, on: source)
+    return try MovedTable.counters(in: schemas, on: own.session).keys.filter { kept[$0] == nil }
+  }
+
+  func copyTables(naming port: UInt16, progress: (String) -> Void) throws(Fault) {
+    if let clash = try clashes().first { throw clash }
+    progress("preparing your own database server ...")
+    let (target, tables) = (own.session, try MovedTable.all(in: schemas, on: source))
+    for schema in schemas { try target.createSchema(schema, like: source) }
+    try own.fence.cover(MovedTable.all(in: schemas, on: target).filter { $0.obstacle == nil })
+    try own.fence.close(naming: port)
+    try StoredProgram.makeWay(for: tables, in: schemas, on: target)
+    // All go first, because foreign keys must fit their parents and have unique names.
+    for name in try MovedTable.counters(in: schemas, on: target).keys { try target.run("DROP TABLE \(name.sql)") }
+    for table in tables {
+      // Without failover, map-servers write logs with INSERT DELAYED.
+      let isLog = own.schemas.contains(table.name.schema) && own.databases[0].logTables.contains(table.name.name)
+      try own.fence.create(table, engine: isLog ? "MyISAM" : table.engine)
+    }
+    for schema in schemas {
+      progress("copying the database \(schema.printable()) back ...")
+      for table in tables where table.name.schema == schema { try RowCopy(table, from: source, to: target).copyAll() }
+    }
+  }
+
+  func copyPrograms() throws(Fault) {
+    let programs = try StoredProgram.all(in: schemas, on: source)
+    guard let (accounts, existing) = try newAccounts() else {
+      return try StoredProgram.install(programs, in: schemas, on: own.session) { _ in nil }
+    }
+    let statements = accounts.statements(for: .ordinary, logins: [])
+    try own.session.createAccounts(with: statements)
+    // The replicated server has each user for 127.0.0.1 too.
+    try StoredProgram.install(programs, in: schemas, on: own.session) { definer in
+      existing.contains(definer) ? definer : existing.first { $0.user == definer.user } ?? definer
+    }
+    try own.session.createAccounts(with: statements)
+  }
+
+  /// The users that the operator's server lacks, and its accounts. `nil` without the right to create accounts.
+  func newAccounts() throws(Fault) -> (new: ServerAccounts, existing: [AccountName])? {
+    guard try SessionRights(own.session).areUnlimited else { return nil }
+    let existing = try own.session.values("SELECT CONCAT(user, '@', host) FROM mysql.user").map { AccountName($0) }
+    var accounts = try source.accounts(of: schemas, logins: [])
+    accounts.remove(users: Set(existing.map(\.user)))
+    return (accounts, existing.sorted())
+  }
+}

@@ -1,0 +1,84 @@
+import Control
+
+/// Makes the operator's server refuse every account's writes to the moved tables. All methods block.
+///
+/// Each write takes a shared lock on the row `closed` of an InnoDB table, so an update of that row waits for all writes
+/// in flight. A refused transaction keeps its lock, so `lift` changes another row, which is read without one.
+struct WriteFence {
+  /// A session that sets this variable may write.
+  static let pass: String = "@mesh_move_pass"
+  private static let prefix: String = ObjectName.ownPrefix + "fence"
+
+  private let state: ObjectName
+  private let session: MoveSession
+
+  init(in schema: String, on session: MoveSession) {
+    (state, self.session) = (ObjectName(schema, WriteFence.prefix), session)
+  }
+
+  /// Adds the triggers that these tables lack.
+  func cover(_ tables: [MovedTable]) throws(Fault) {
+    try session.run(
+      """
+      CREATE TABLE IF NOT EXISTS \(state.sql) (step CHAR(6) PRIMARY KEY, times INT NOT NULL, port INT) ENGINE = InnoDB
+      SELECT 'closed' step, 0 times, 0 port UNION SELECT 'lifted', 0, 0
+      """)
+    let known = Dictionary(grouping: try MoveTrigger.all(using: [state.schema], on: session), by: \.table)
+    for table in tables where !table.isSequence { try addTriggers(to: table.name, besides: known[table.name] ?? []) }
+  }
+
+  /// Replaces a table with an empty one that never takes another session's write.
+  func create(_ table: MovedTable, engine: String) throws(Fault) {
+    guard !table.isSequence else { return try table.create(on: session, engine: engine) }
+    try table.create(on: session, engine: engine, constraint: "CONSTRAINT \(WriteFence.prefix) CHECK (0)")
+    try addTriggers(to: table.name, besides: [])
+    try session.runPatiently("ALTER TABLE \(table.name.sql) DROP CONSTRAINT \(WriteFence.prefix)")
+  }
+
+  func close(naming port: UInt16) throws(Fault) {
+    guard try closing() == nil else { return }
+    // The statement of a process that is killed while it waits must not take effect later.
+    try session.run("SET autocommit = 0")
+    try session.runPatiently(
+      "UPDATE \(state.sql) SET times = times + 1, port = \(port) WHERE step = 'closed'", attempts: 2)
+    try session.run("SET autocommit = 1")
+    // InnoDB flushes its log before it deletes a file, whatever `innodb_flush_log_at_trx_commit` says.
+    let scratch = ObjectName(state.schema, ObjectName.ownPrefix + "flush")
+    try session.run("CREATE OR REPLACE TABLE \(scratch.sql) (id INT PRIMARY KEY) ENGINE = InnoDB")
+    try session.run("DROP TABLE \(scratch.sql)")
+  }
+
+  func lift() throws(Fault) {
+    guard let times = try closing() else { return }
+    try session.runPatiently("UPDATE \(state.sql) SET times = \(times) WHERE step = 'lifted'")
+  }
+
+  /// The number of the closing that is in force.
+  func closing() throws(Fault) -> Int? {
+    // The plan sees to it that a database which its account cannot read has no such table.
+    let times = try session.cells("SELECT times FROM \(state.sql) ORDER BY step", tolerating: [1_142, 1_146])
+    return times.first == times.last ? nil : Int(times[0].text)
+  }
+
+  private func addTriggers(to table: ObjectName, besides known: [MoveTrigger]) throws(Fault) {
+    // Error 1146: a table that was dumped and loaded elsewhere has no fence.
+    let body = """
+      DECLARE closings, liftings INT DEFAULT 0;
+      DECLARE message VARCHAR(64);
+      DECLARE EXIT HANDLER FOR 1146 BEGIN END;
+      IF \(WriteFence.pass) IS NULL THEN
+        SELECT times, CONCAT('this database has moved to port ', port) INTO closings, message
+          FROM \(state.sql) WHERE step = 'closed' LOCK IN SHARE MODE;
+        IF closings > 0 THEN SELECT times INTO liftings FROM \(state.sql) WHERE step = 'lifted'; END IF;
+        IF closings > liftings THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = message; END IF;
+      END IF;
+      """
+    for event in MoveTrigger.events {
+      let stem = "\(WriteFence.prefix)_\(event.lowercased())_"
+      guard !known.contains(where: { $0.name.name.hasPrefix(stem) }) else { continue }
+      // A renamed table keeps its triggers, so their names cannot follow from the table's.
+      let name = ObjectName(table.schema, stem + String(UInt64.random(in: 0 ... .max), radix: 16))
+      try MoveTrigger(name: name, table: table).create("BEFORE \(event)", body: body, on: session)
+    }
+  }
+}
