@@ -78,7 +78,7 @@ struct MovePlan {
     var moving = servers.map(\.schemas)
     attempt { _ throws(Fault) in moving = try NamedDatabases.moving(from: servers, root: root) }
     for (own, schemas) in zip(servers, moving) {
-      try require(OwnServer.rights, on: schemas, of: own)
+      try requireRights(on: schemas, of: own)
       attempt { plan throws(Fault) in try plan.addContent(of: schemas, on: own) }
     }
     try addSettings(of: first.session)
@@ -90,9 +90,15 @@ struct MovePlan {
     }
   }
 
-  private mutating func require(_ needed: [String], on schemas: [String], of own: OwnServer) throws(Fault) {
+  private mutating func requireRights(besides further: [String] = [], on schemas: [String], of own: OwnServer)
+    throws(Fault)
+  {
     let rights = try SessionRights(own.session)
-    var found = schemas.compactMap { rights.obstacle(needing: needed, on: $0) }
+    var found = schemas.compactMap { rights.obstacle(needing: OwnServer.rights + further, on: $0) }
+    // Without this right, the routines that it cannot read do not even show.
+    if schemas.contains(where: { rights.obstacle(needing: ["EXECUTE"], on: $0) != nil }) {
+      found[0].notes.append("If other accounts have stored routines, also run:  \(rights.routineGrant)")
+    }
     if try own.session.value("SELECT @@log_bin AND NOT @@log_bin_trust_function_creators") == "1", !rights.includeSuper
     {
       found.append(
@@ -113,10 +119,14 @@ struct MovePlan {
     let tables = try MovedTable.all(in: schemas, on: own.session)
     survey.obstacles += tables.compactMap(\.obstacle)
     let programs = try StoredProgram.all(in: schemas, on: own.session)
-    let account = try SessionRights(own.session).account
+    let rights = try SessionRights(own.session)
     for program in programs {
       guard var obstacle = program.obstacle else { continue }
-      if program.kind != "VIEW" { obstacle.notes.append("Or run:  GRANT SELECT ON mysql.proc TO \(account.sql)".printable()) }
+      if program.isRoutine {
+        obstacle.notes.append("Or run:  \(rights.routineGrant)")
+      } else if rights.obstacle(needing: OwnServer.rights, on: program.name.schema) != nil {
+        continue
+      }
       survey.obstacles.append(obstacle)
     }
     let converted = Plural.of(tables.count { $0.engine != "InnoDB" }, "table")
@@ -163,7 +173,7 @@ struct MovePlan {
   }
 
   private mutating func addReturn(_ copy: ReturnCopy, from source: MoveSession) throws(Fault) {
-    try require(OwnServer.rights + ["CREATE VIEW", "CREATE ROUTINE", "ALTER ROUTINE"], on: copy.schemas, of: copy.own)
+    try requireRights(besides: ["CREATE VIEW", "CREATE ROUTINE", "ALTER ROUTINE"], on: copy.schemas, of: copy.own)
     survey.obstacles += try copy.clashes()
     let (tables, programs) = try (
       MovedTable.all(in: copy.schemas, on: source), StoredProgram.all(in: copy.schemas, on: source)

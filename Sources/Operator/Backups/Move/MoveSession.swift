@@ -111,7 +111,7 @@ final class MoveSession {
   }
 
   func createAccounts(with statements: [String]) throws(Fault) {
-    // A right outlives its column, table or routine, and cannot be granted again then.
+    // A right may name a view or routine that comes later, or a column or table that is gone.
     for statement in statements { try run(statement, tolerating: [1_054, 1_146, 1_305]) }
     try reset()
   }

@@ -47,7 +47,8 @@ enum NamedDatabases {
     // grep ends with 1 if it finds nothing.
     let script = #"find -L npc -type f -exec sh -c 'LC_ALL=C grep -ahF -e "$0" "$@"; [ $? -le 1 ]' "$0" {} +"#
     let patterns = schemas.flatMap { [$0 + ".", $0 + "`."] }.joined(separator: "\n")
-    try Tool.start(["sh", "-c", script, patterns], in: root, log: scratch.path + "/lines").finish(within: Tool.timeLimit)
+    try Tool.start(["sh", "-c", script, patterns], in: root, log: scratch.path + "/lines").finish(
+      within: Tool.timeLimit)
     let lines = try TreePath.content("lines", in: scratch.path, limit: textLimit) ?? []
     return lines.split(separator: 0x0a).map { Array($0).text }.filter {
       !$0.drop(while: \.isWhitespace).hasPrefix("//")

@@ -45,7 +45,7 @@ struct OutwardCopy {
     }
   }
 
-  /// None unless the account can read all five.
+  /// None unless the account can read the database `mysql`.
   static func timeZoneTables(on session: MoveSession) throws(Fault) -> [MovedTable] {
     guard try SessionRights(session).obstacle(needing: ["SELECT"], on: "mysql") == nil else { return [] }
     return try MovedTable.all(in: ["mysql"], on: session).filter { $0.name.name.hasPrefix("time_zone") }

@@ -60,6 +60,10 @@ struct ReturnCopy {
     guard let (accounts, existing) = try newAccounts() else {
       return try StoredProgram.install(programs, in: schemas, on: own.session) { _ in nil }
     }
+    try own.session.run("CREATE TABLE IF NOT EXISTS \(addedUsers) (name VARBINARY(512) PRIMARY KEY) ENGINE = InnoDB")
+    for name in accounts.names + accounts.definers {
+      try own.session.run("REPLACE INTO \(addedUsers) VALUES (\(Quoting.sqlBytes(name.user.utf8)))")
+    }
     let statements = accounts.statements(for: .ordinary, logins: [])
     try own.session.createAccounts(with: statements)
     // The replicated server has each user for 127.0.0.1 too.
@@ -69,12 +73,16 @@ struct ReturnCopy {
     try own.session.createAccounts(with: statements)
   }
 
+  /// Lists the users that an interrupted copy may have created without their rights.
+  private var addedUsers: String { ObjectName(schemas[0], ObjectName.ownPrefix + "users").sql }
+
   /// The users that the operator's server lacks, and its accounts. `nil` without the right to create accounts.
   func newAccounts() throws(Fault) -> (new: ServerAccounts, existing: [AccountName])? {
     guard try SessionRights(own.session).areUnlimited else { return nil }
     let existing = try own.session.values("SELECT CONCAT(user, '@', host) FROM mysql.user").map { AccountName($0) }
     var accounts = try source.accounts(of: schemas, logins: [])
-    accounts.remove(users: Set(existing.map(\.user)))
+    let added = try own.session.cells("SELECT name FROM \(addedUsers)", tolerating: [1_146]).map(\.text)
+    accounts.remove(users: Set(existing.map(\.user)).subtracting(added))
     return (accounts, existing.sorted())
   }
 }

@@ -16,6 +16,9 @@ struct SessionRights {
     lines.contains { $0.hasPrefix("GRANT ALL PRIVILEGES ON *.* ") && $0.contains(" WITH GRANT OPTION") }
   }
 
+  /// Lets it read other accounts' routines.
+  var routineGrant: String { "GRANT SELECT ON mysql.proc TO \(account.sql)".printable() }
+
   var includeSuper: Bool {
     lines.contains { $0.contains(" ON *.* ") && ($0.hasPrefix("GRANT ALL ") || $0.contains(" SUPER")) }
   }

@@ -19,6 +19,7 @@ struct StoredProgram: Hashable {
   private var settings: [String] = []
 
   var isEvent: Bool { kind == "EVENT" }
+  var isRoutine: Bool { kind != "VIEW" && !writesByItself }
   var isEscrow: Bool { kind == "TRIGGER" && GameTables.triggers.contains(name.name) }
   private var identity: String { "\(kind) \(name.sql)" }
 
@@ -53,10 +54,6 @@ struct StoredProgram: Hashable {
     var values = Array(cells.dropFirst())
     definition = values.remove(at: leading.count)
     settings = zip(leading + ["character_set_client", "collation_connection"], values).map { "\($0) = '\($1.text)'" }
-    // A replica disables the events that it receives.
-    for word in ["SLAVE", "REPLICA"] where isEvent {
-      definition = definition.replacingFirst(" PRESERVE DISABLE ON \(word) ", with: " PRESERVE ENABLE ")
-    }
   }
 
   var obstacle: Fault? {
