@@ -107,9 +107,9 @@ struct DatabaseMoveTests {
       #expect(site.isFenced("DELETE FROM login"))
       try lab.move(asAdministrator: false).reopen()
       try site.run("DELETE FROM login")
-      // This account cannot see the triggers in `shop`, which must do no harm without their table.
+      // This account cannot see the triggers in `shop`, so it must leave their table alone.
       try lab.own.rows("GRANT ALL ON game.* TO ro@'%'")
-      try lab.move(asAdministrator: false).cleanUp()
+      #expect(throws: Fault.self) { try lab.move(asAdministrator: false).cleanUp() }
       try site.run("LOCK TABLES shop.orders WRITE; DELETE FROM shop.orders; UNLOCK TABLES")
       try move.cleanUp()
       #expect(try site.values(DatabaseMoveTests.traces) == [])

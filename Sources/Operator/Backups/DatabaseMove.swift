@@ -49,7 +49,7 @@ package struct DatabaseMove {
   /// From now on the operator's server refuses writes to the moved tables, also after its restart.
   package func close(naming port: UInt16) throws(Fault) {
     for own in try servers() {
-      try own.fence.cover(MovedTable.all(in: own.fencedSchemas(), on: own.session))
+      try own.fence.cover(MovedTable.all(in: own.fencedSchemas.names(), on: own.session))
       try own.fence.close(naming: port)
     }
   }

@@ -47,9 +47,9 @@ struct ChangeJournal {
     let hasRoom = isInMemory ? "(SELECT COUNT(*) FROM \(list)) < \(rowLimit(of: table))" : "TRUE"
     for (event, rows) in zip(MoveTrigger.events, [["NEW"], ["OLD", "NEW"], ["OLD"]]) {
       let keys = rows.map { row in table.locator.map { "(\(row).\($0.sql))" } ?? "(0)" }
-      // Writes must go on when the column has been renamed (1054) or the journal is missing (1100, 1146).
+      // Writes must go on when the column has been renamed (1054) or the journal is missing (1146).
       let body = """
-        DECLARE EXIT HANDLER FOR 1054, 1100, 1146 BEGIN END;
+        DECLARE EXIT HANDLER FOR 1054, 1146 BEGIN END;
         IF EXISTS (\(recording)) AND \(hasRoom) THEN INSERT IGNORE INTO \(list) VALUES \(keys.joined(separator: ", "));
         END IF;
         """

@@ -79,6 +79,7 @@ struct MovePlan {
     attempt { _ throws(Fault) in moving = try NamedDatabases.moving(from: servers, root: root) }
     for (own, schemas) in zip(servers, moving) {
       try requireRights(on: schemas, of: own)
+      attempt { _ throws(Fault) in try own.requireSightOfTriggers() }
       attempt { plan throws(Fault) in try plan.addContent(of: schemas, on: own) }
     }
     try addSettings(of: first.session)

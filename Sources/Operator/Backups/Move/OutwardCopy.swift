@@ -13,6 +13,7 @@ struct OutwardCopy {
       progress("starting to record changes ...")
       try own.removeObjects(named: ObjectName.ownPrefix)
       let tables = try MovedTable.all(in: schemas, on: own.session)
+      try own.fencedSchemas.add(schemas)
       try own.fence.cover(tables)
       try own.journal.start(tables)
       for schema in schemas { try target.createSchema(schema, like: own.session) }
@@ -35,8 +36,8 @@ struct OutwardCopy {
   }
 
   func finish(into target: MoveSession) throws(Fault) {
-    var moving = servers.map(\.schemas)
-    moving[0] += try target.schemas().filter { !servers.flatMap(\.schemas).contains($0) }
+    for own in servers { try own.journal.requireUnbroken() }
+    let moving = try servers.map { own throws(Fault) in try own.fencedSchemas.names() }
     let closings = try closings()
     for (own, schemas) in zip(servers, moving) { try copyChanges(of: schemas, from: own, into: target) }
     try copyProgramsAndAccounts(moving, into: target) { _ in true }
@@ -54,7 +55,6 @@ struct OutwardCopy {
   private func closings() throws(Fault) -> [Int?] { try servers.map { own throws(Fault) in try own.fence.closing() } }
 
   private func copyChanges(of schemas: [String], from own: OwnServer, into target: MoveSession) throws(Fault) {
-    try own.journal.requireUnbroken()
     let tables = try MovedTable.all(in: schemas, on: own.session)
     try own.fence.cover(tables)
     let changes = try own.journal.changes(of: tables)

@@ -17,6 +17,8 @@ struct OwnServer {
   var schemas: [String] { databases.map(\.server.database) }
   var logins: [GameDatabase.Login] { databases.flatMap(\.logins) }
   var fence: WriteFence { WriteFence(in: schemas[0], on: session) }
+  /// The databases that may have the move's triggers.
+  var fencedSchemas: NameList { NameList(of: "databases", in: schemas[0], on: session) }
   var journal: ChangeJournal { ChangeJournal(in: schemas[0], on: session) }
 
   static func all(for databases: [GameDatabase], clientOptions: String?) throws(Fault) -> [OwnServer] {
@@ -55,16 +57,24 @@ struct OwnServer {
     other.port == databases[0].server.port && (isAdministrator || other.user == databases[0].server.user)
   }
 
-  /// The game's databases, and the others that move with them.
-  func fencedSchemas() throws(Fault) -> [String] {
-    let fenced = Set(try MoveTrigger.all(using: schemas, on: session).map(\.table.schema))
-    return schemas + fenced.subtracting(schemas).sorted()
+  /// An account does not see every trigger, and one that has lost its tables fails writes under `LOCK TABLES`.
+  func requireSightOfTriggers() throws(Fault) {
+    let rights = try SessionRights(session)
+    for schema in try fencedSchemas.names() {
+      guard var obstacle = rights.obstacle(needing: ["TRIGGER"], on: schema) else { continue }
+      obstacle.notes.insert(DatabaseAdministrator.advice + " Or:", at: 0)
+      throw obstacle
+    }
   }
 
   /// Drops the move's triggers and tables whose names begin so.
   func removeObjects(named prefix: String) throws(Fault) {
+    try requireSightOfTriggers()
     for trigger in try MoveTrigger.all(using: schemas, on: session) where trigger.name.name.hasPrefix(prefix) {
       try session.runPatiently("DROP TRIGGER IF EXISTS \(trigger.name.sql)")
+    }
+    if let left = try MoveTrigger.all(using: schemas, on: session).first(where: { $0.name.name.hasPrefix(prefix) }) {
+      throw .blocked("the trigger \(left.name) could not be dropped", "Repeat the command.")
     }
     for schema in schemas {
       for table in try session.values("SHOW TABLES FROM \(Quoting.sqlName(schema))") where table.hasPrefix(prefix) {

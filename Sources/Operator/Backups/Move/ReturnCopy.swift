@@ -17,12 +17,8 @@ struct ReturnCopy {
 
   /// For the databases that have stayed behind, and whose names the replicated server has used since.
   func clashes() throws(Fault) -> [Fault] {
-    let unfenced = Set(schemas).subtracting(try own.fencedSchemas()).sorted()
-    // An interrupted copy may have left sequences, and a table that has only the fence's constraint.
-    let foreign = try MovedTable.all(in: unfenced, on: own.session).filter {
-      !$0.isSequence && !$0.definition.text.contains(ObjectName.ownPrefix)
-    }
-    return Set(foreign.map(\.name.schema)).sorted().map {
+    let unfenced = Set(schemas).subtracting(try own.schemas + own.fencedSchemas.names()).sorted()
+    return Set(try MovedTable.counters(in: unfenced, on: own.session).keys.map(\.schema)).sorted().map {
       .blocked(
         "both your own server and the replicated one have a database \($0)", "Drop the one that you no longer need.")
     }
@@ -38,6 +34,7 @@ struct ReturnCopy {
     if let clash = try clashes().first { throw clash }
     progress("preparing your own database server ...")
     let (target, tables) = (own.session, try MovedTable.all(in: schemas, on: source))
+    try own.fencedSchemas.add(schemas)
     for schema in schemas { try target.createSchema(schema, like: source) }
     try own.fence.cover(MovedTable.all(in: schemas, on: target).filter { $0.obstacle == nil })
     try own.fence.close(naming: port)
@@ -60,10 +57,7 @@ struct ReturnCopy {
     guard let (accounts, existing) = try newAccounts() else {
       return try StoredProgram.install(programs, in: schemas, on: own.session) { _ in nil }
     }
-    try own.session.run("CREATE TABLE IF NOT EXISTS \(addedUsers) (name VARBINARY(512) PRIMARY KEY) ENGINE = InnoDB")
-    for name in accounts.names + accounts.definers {
-      try own.session.run("REPLACE INTO \(addedUsers) VALUES (\(Quoting.sqlBytes(name.user.utf8)))")
-    }
+    try addedUsers.add((accounts.names + accounts.definers).map(\.user))
     let statements = accounts.statements(for: .ordinary, logins: [])
     try own.session.createAccounts(with: statements)
     // The replicated server has each user for 127.0.0.1 too.
@@ -74,15 +68,14 @@ struct ReturnCopy {
   }
 
   /// Lists the users that an interrupted copy may have created without their rights.
-  private var addedUsers: String { ObjectName(schemas[0], ObjectName.ownPrefix + "users").sql }
+  private var addedUsers: NameList { NameList(of: "users", in: schemas[0], on: own.session) }
 
   /// The users that the operator's server lacks, and its accounts. `nil` without the right to create accounts.
   func newAccounts() throws(Fault) -> (new: ServerAccounts, existing: [AccountName])? {
     guard try SessionRights(own.session).areUnlimited else { return nil }
     let existing = try own.session.values("SELECT CONCAT(user, '@', host) FROM mysql.user").map { AccountName($0) }
     var accounts = try source.accounts(of: schemas, logins: [])
-    let added = try own.session.cells("SELECT name FROM \(addedUsers)", tolerating: [1_146]).map(\.text)
-    accounts.remove(users: Set(existing.map(\.user)).subtracting(added))
+    accounts.remove(users: Set(existing.map(\.user)).subtracting(try addedUsers.names()))
     return (accounts, existing.sorted())
   }
 }

@@ -61,11 +61,11 @@ struct WriteFence {
   }
 
   private func addTriggers(to table: ObjectName, besides known: [MoveTrigger]) throws(Fault) {
-    // Without its table the fence is open, as for a dump that is loaded elsewhere. The error is 1100 under LOCK TABLES.
+    // Without its table the fence is open, as for a dump that is loaded elsewhere.
     let body = """
       DECLARE closings, liftings INT DEFAULT 0;
       DECLARE message VARCHAR(64);
-      DECLARE EXIT HANDLER FOR 1100, 1146 BEGIN END;
+      DECLARE EXIT HANDLER FOR 1146 BEGIN END;
       IF \(WriteFence.pass) IS NULL THEN
         SELECT times, CONCAT('this database has moved to port ', port) INTO closings, message
           FROM \(state.sql) WHERE step = 'closed' LOCK IN SHARE MODE;
