@@ -45,6 +45,7 @@ struct ChangeJournal {
     let rest = isInMemory ? "UNIQUE USING BTREE (k)) ENGINE = MEMORY" : "KEY (k)) ENGINE = InnoDB"
     try session.run("CREATE TABLE \(list) (k \(table.locator?.declaration ?? "INT") NULL, \(rest)")
     let hasRoom = isInMemory ? "(SELECT COUNT(*) FROM \(list)) < \(rowLimit(of: table))" : "TRUE"
+    var statements: [String] = []
     for (event, rows) in zip(MoveTrigger.events, [["NEW"], ["OLD", "NEW"], ["OLD"]]) {
       let keys = rows.map { row in table.locator.map { "(\(row).\($0.sql))" } ?? "(0)" }
       // Writes must go on when the column has been renamed (1054) or the journal is missing (1146).
@@ -53,8 +54,9 @@ struct ChangeJournal {
         IF EXISTS (\(recording)) AND \(hasRoom) THEN INSERT IGNORE INTO \(list) VALUES \(keys.joined(separator: ", "));
         END IF;
         """
-      try trigger(of: table, event).create("AFTER \(event)", body: body, on: session)
+      statements.append(trigger(of: table, event).creation("AFTER \(event)", body: body))
     }
+    try MoveTrigger.change(table.name, with: statements, on: session)
   }
 
   func requireUnbroken() throws(Fault) {

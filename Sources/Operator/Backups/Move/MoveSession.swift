@@ -11,9 +11,6 @@ final class MoveSession {
   private static let lockSeconds: Int = 2
   /// A lock timeout, and a deadlock.
   private static let lockCodes: Set<UInt16> = [1_205, 1_213]
-  /// A wait for a lock kills the table's `INSERT DELAYED` thread. If that was just reading the triggers, MariaDB reports
-  /// a syntax error in them once.
-  private static let syntaxCode: UInt16 = 1_064
   private static let systemSchemas: Set<String> = [
     "mysql", "information_schema", "performance_schema", "sys", ReplicaServer.schema,
   ]
@@ -74,8 +71,7 @@ final class MoveSession {
     defer { try? limitLockWaits(to: 60) }
     for attempt in 0..<attempts {
       if attempt > 0 { usleep(500_000) }
-      let codes = MoveSession.lockCodes.union(attempt < attempts - 1 ? [MoveSession.syntaxCode] : [])
-      if try run(statement, tolerating: codes) { return }
+      if try run(statement, tolerating: MoveSession.lockCodes) { return }
     }
     throw .blocked(
       "another program keeps a transaction or a table lock open in your database",

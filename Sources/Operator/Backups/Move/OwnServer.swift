@@ -7,6 +7,7 @@ struct OwnServer {
   /// What a move needs on each database.
   static let rights: [String] = [
     "SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "TRIGGER", "EVENT", "EXECUTE", "SHOW VIEW",
+    "LOCK TABLES",
   ]
 
   let session: MoveSession
@@ -70,11 +71,9 @@ struct OwnServer {
   /// Drops the move's triggers and tables whose names begin so.
   func removeObjects(named prefix: String) throws(Fault) {
     try requireSightOfTriggers()
-    for trigger in try MoveTrigger.all(using: schemas, on: session) where trigger.name.name.hasPrefix(prefix) {
-      try session.runPatiently("DROP TRIGGER IF EXISTS \(trigger.name.sql)")
-    }
-    if let left = try MoveTrigger.all(using: schemas, on: session).first(where: { $0.name.name.hasPrefix(prefix) }) {
-      throw .blocked("the trigger \(left.name) could not be dropped", "Repeat the command.")
+    let triggers = try MoveTrigger.all(using: schemas, on: session).filter { $0.name.name.hasPrefix(prefix) }
+    for (table, own) in Dictionary(grouping: triggers, by: \.table) {
+      try MoveTrigger.change(table, with: own.map { "DROP TRIGGER \($0.name.sql)" }, on: session)
     }
     for schema in schemas {
       for table in try session.values("SHOW TABLES FROM \(Quoting.sqlName(schema))") where table.hasPrefix(prefix) {

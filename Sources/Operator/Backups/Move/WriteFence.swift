@@ -73,12 +73,14 @@ struct WriteFence {
         IF closings > liftings THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = message; END IF;
       END IF;
       """
+    var statements: [String] = []
     for event in MoveTrigger.events {
       let stem = "\(WriteFence.prefix)_\(event.lowercased())_"
       guard !known.contains(where: { $0.name.name.hasPrefix(stem) }) else { continue }
       // A renamed table keeps its triggers, so their names cannot follow from the table's.
       let name = ObjectName(table.schema, stem + String(UInt64.random(in: 0 ... .max), radix: 16))
-      try MoveTrigger(name: name, table: table).create("BEFORE \(event)", body: body, on: session)
+      statements.append(MoveTrigger(name: name, table: table).creation("BEFORE \(event)", body: body))
     }
+    try MoveTrigger.change(table, with: statements, on: session)
   }
 }
