@@ -28,7 +28,13 @@ private final class Writer: Sendable {
             "UPDATE visits SET place = IF(n % 2, UPPER(place), NULL) WHERE place = 'pé\(one)' LIMIT 2",
             "LOCK TABLES login WRITE; INSERT INTO login VALUES (); DELETE FROM login WHERE id > 1; UNLOCK TABLES",
           ]
-          try client.run(choices[Int(rand_r(&state)) % choices.count])
+          let choice = choices[Int(rand_r(&state)) % choices.count]
+          do {
+            try client.run(choice)
+          } catch {
+            // A table lock kills the server's thread for these rows.
+            guard choice.contains("DELAYED"), client.connection.errorCode == 1_927 else { throw error }
+          }
           try client.run("BEGIN; UPDATE votes SET points = points + 1 WHERE id = 1; SAVEPOINT s; COMMIT")
           votes += 1
           usleep(2_000)
