@@ -100,6 +100,8 @@ package struct ReplicaServer: Sendable {
       // rAthena repeats no statement, and with MyISAM none fails for a lock.
       "--transaction-isolation=READ-COMMITTED", "--innodb-lock-wait-timeout=86400",
       "--idle-write-transaction-timeout=60",
+      // `INSERT DELAYED` then runs as a plain `INSERT`. Only a primary starts its events.
+      "--max-delayed-threads=0", "--event-scheduler=OFF",
     ] + (replicates ? replication : [])
   }
 
@@ -141,11 +143,29 @@ package struct ReplicaServer: Sendable {
     try runAlone(options: ["--init-file=../first.sql", zone], body)
   }
 
+  /// For the last primary, after its node has stopped. The replicas get the writes of `body` in the next term.
+  package func extendLastTerm(_ body: () throws(Fault) -> Void) throws(Fault) {
+    func steer(_ task: (ReplicaSession) throws(DatabaseFailure) -> Void) throws(Fault) {
+      do throws(DatabaseFailure) {
+        let session = try ReplicaSession(self, answerSeconds: 300)
+        defer { session.connection.close() }
+        try task(session)
+      } catch {
+        throw Fault(.failoverBlocked, ["reason": error.description.printable(limit: 300)], at: folder.databaseLog)
+      }
+    }
+    try runAlone(replicates: true) { () throws(Fault) in
+      try steer { session throws(DatabaseFailure) in try session.extendLastTerm() }
+      try body()
+      try steer { session throws(DatabaseFailure) in _ = try session.seal(hasServed: true) }
+    }
+  }
+
   /// Runs `body` while the server runs without the node.
-  package func runAlone(options: [String] = [], _ body: () throws(Fault) -> Void) throws(Fault) {
+  package func runAlone(replicates: Bool = false, options: [String] = [], _ body: () throws(Fault) -> Void) throws(Fault) {
     try writeClientOptions()
     let server = try Subprocess(
-      ["setpriv", "--pdeathsig", "TERM"] + words(replicates: false) + options, in: folder.path,
+      ["setpriv", "--pdeathsig", "TERM"] + words(replicates: replicates) + options, in: folder.path,
       output: .log(folder.databaseLog), isDetached: true)
     defer { server.stop(within: .seconds(600)) }
     let hasAnswered = Polling.wait(upTo: .seconds(600), every: .milliseconds(100)) {

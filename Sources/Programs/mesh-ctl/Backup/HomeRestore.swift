@@ -233,7 +233,7 @@ struct HomeRestore: SetupPlan {
   private func openDatabases() throws(Fault) {
     console.say("creating the database's triggers, accounts and views ...")
     try DatabaseLoad.open(databases, for: GameDatabase.all(of: root))
-    if backup.manifest.hasFailover { try DatabaseMove(root: root).removeTraces() }
+    if backup.manifest.hasFailover { try DatabaseMove.removeTraces(root: root) }
     // Home's tables of these shards list shops that may have closed long ago.
     let outdated = backup.manifest.shards.filter { $0.state != .saved && !$0.wasAtHome }.map(\.id)
     let transfer = try ShopTransfer(of: root)
