@@ -162,7 +162,9 @@ package struct ReplicaServer: Sendable {
   }
 
   /// Runs `body` while the server runs without the node.
-  package func runAlone(replicates: Bool = false, options: [String] = [], _ body: () throws(Fault) -> Void) throws(Fault) {
+  package func runAlone(replicates: Bool = false, options: [String] = [], _ body: () throws(Fault) -> Void)
+    throws(Fault)
+  {
     try writeClientOptions()
     let server = try Subprocess(
       ["setpriv", "--pdeathsig", "TERM"] + words(replicates: replicates) + options, in: folder.path,

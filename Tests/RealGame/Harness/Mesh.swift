@@ -70,7 +70,8 @@ final class Mesh {
       try host.machine.reconnect()
     }
     let administrator = try rathena.wipe()
-    let words = ["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase)
+    let words =
+      ["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase)
     if isInterrupted { try InterruptedRestore(mesh: self, loop: loop).play(words) } else { try home.control(words) }
   }
 

@@ -237,7 +237,9 @@ final class HomeFaultRun {
   private func awaitOneMessage(at hosts: [Host]) throws {
     var said: [[Warning]] = []
     try game.loop.wait(for: "one message instead of \(said)", upTo: 100, every: 0.5) {
-      said = try hosts.map { try ($0.ask(.status) as StatusReply).warnings.filter { $0.cause == nil && $0.health > .ok } }
+      said = try hosts.map {
+        try ($0.ask(.status) as StatusReply).warnings.filter { $0.cause == nil && $0.health > .ok }
+      }
       return said.allSatisfy { $0.map(\.effect) == ["\(mesh.home.name) is home now, and the game goes on"] }
     }
   }

@@ -127,7 +127,9 @@ final class HomeEnrolment: Service {
     if isNewcomer, let charter, charter.stamp != home.charter?.stamp { stopReplicating() }
     lane.run({ [folder, peers = charter.map(otherAddresses) ?? []] in
       var reply = ReplicaServer.survey(dataFolder: folder.dataFolder)
-      if isNewcomer, let charter, reply.problems.isEmpty, let problem = HomeMembership.accept(charter, into: folder, peers: peers) {
+      if isNewcomer, let charter, reply.problems.isEmpty,
+        let problem = HomeMembership.accept(charter, into: folder, peers: peers)
+      {
         reply.problems.append(problem)
       }
       return reply
@@ -167,7 +169,9 @@ final class HomeEnrolment: Service {
   }
 
   private func join(_ charter: HomeCharter) throws(Fault) {
-    try HomeMembership.join(charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile(), peers: otherAddresses(in: charter))
+    try HomeMembership.join(
+      charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile(),
+      peers: otherAddresses(in: charter))
     restart(because: "this host becomes a home host")
   }
 

@@ -235,7 +235,8 @@ final class HomeService: Service {
       "/usr/bin/env",
       zone + [
         ProgramFolder.path + "/mesh-home", "--host=\(identity.host)", "--dir=\(shell.options.nodeDirectory)",
-        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)", "--first-port=\(takesPart ? settings.home.firstPort : charter.firstPort)",
+        "--data=\(node.dataDirectory)", "--keys=\(node.keysDirectory)",
+        "--first-port=\(takesPart ? settings.home.firstPort : charter.firstPort)",
         takesPart ? "--rathena=\(settings.home.rathenaDirectory)" : "--database-only",
       ])
   }

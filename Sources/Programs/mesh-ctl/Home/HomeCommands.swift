@@ -175,7 +175,8 @@ struct HomeRecoverCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       // The reader of the interrupted command's output may be gone.
       signal(SIGPIPE, SIG_IGN)
-      let home = try HomeRecovery(command: "home recover", clientOptions: database.clientOptions, isNodeStarting: caller == .node, console)
+      let home = try HomeRecovery(
+        command: "home recover", clientOptions: database.clientOptions, isNodeStarting: caller == .node, console)
       try home.awaitLock(isSilent: caller == .command)
       let isPending = home.change.isPending
       guard isPending || caller == nil else { return .ok }
