@@ -33,7 +33,7 @@ final class HomeEnrolment: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard let request = request as? HomeSurveyRequest else { return nil }
     let host = try shell.host(named: request.name)
-    let charter = request.offers ? try folder.charter(isOffered: true) ?? folder.charter() : nil
+    let charter = request.offers ? try folder.charter(isOffered: PrivateFile.exists(folder.offeredCharterFile)) : nil
     giveUp(on: host)
     waiting[host] = (connection, charter?.bytes, loop.now.monotonic + HomeEnrolment.answerLimit)
     ask(host, offer: charter?.bytes)
