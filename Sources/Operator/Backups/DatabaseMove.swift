@@ -29,8 +29,7 @@ package struct DatabaseMove {
 
   /// It means the operator's server, also while the tree points to the replicated one.
   package init(root: String, folder: HomeFolder, clientOptions: String?) throws(Fault) {
-    (self.root, self.folder) = (root, folder)
-    self.clientOptions = try clientOptions.map(PrivateFile.whole)
+    (self.root, self.folder, self.clientOptions) = (root, folder, clientOptions)
     databases = try GameDatabase.all(of: root, withoutFailover: true)
     game = try HomeGame(root: root, ports: nil)
   }

@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import Glibc
 import Gossip
 import HomeHost
 import HostSetup
@@ -17,8 +18,8 @@ import Wire
 /// A host with the charter but without the roles only replicates, for as long as the owner of `@bridge` asks.
 final class HomeEnrolment: Service {
   private static let answerLimit: UInt64 = Nanoseconds.seconds(20)
-  /// Longer than a restart of home's node, so that the replicas are ready when it returns.
-  private static let replicationLease: UInt64 = Nanoseconds.seconds(120)
+  /// They count only while the asking host runs, so that its replicas are ready when it returns.
+  private static let leaseSeconds: Int = 120
 
   unowned let shell: Shell
   private let home: HomeService
@@ -26,7 +27,7 @@ final class HomeEnrolment: Service {
   private var waiting: [HostID: (connection: ControlConnection, offer: [UInt8]?, until: UInt64)] = [:]
   private var hasTriedToChange: Bool = false
   /// Nil unless this host replicates for another one without being a home host.
-  private var leaseEnd: UInt64?
+  private var lease: (host: HostID, seconds: Int)?
 
   init(_ shell: Shell, home: HomeService) { (self.shell, self.home, lane) = (shell, home, shell.loop.lane(waiting: 4)) }
 
@@ -48,7 +49,7 @@ final class HomeEnrolment: Service {
       guard let charter = home.charter ?? (try? folder.charter()), bytes == HomeEnrolment.request(for: charter) else {
         return
       }
-      leaseEnd = loop.now.monotonic + HomeEnrolment.replicationLease
+      lease = (host, HomeEnrolment.leaseSeconds)
       home.replicate(charter, leads: false)
     case .survey where isHomeHost:
       survey(for: host, offer: bytes.count > 1 ? Array(bytes.dropFirst()) : nil)
@@ -70,11 +71,10 @@ final class HomeEnrolment: Service {
         gather(.rathena(.toHome(host, HomeEnrolment.request(for: charter))))
       }
     }
-    if !settings.home.isEnabled, home.charter != nil,
-      leaseEnd.map({ $0 < loop.now.monotonic }) ?? !PrivateFile.exists(folder.charterFile)
-    {
-      stopReplicating()
-    }
+    if let host = lease?.host, memberState(of: host) == .alive { lease?.seconds -= 1 }
+    // A home host that has missed `home undo` must find no replica for its outdated database.
+    if lease?.seconds == 0 { unlink(folder.charterFile) }
+    if !settings.home.isEnabled, home.charter != nil, !PrivateFile.exists(folder.charterFile) { stopReplicating() }
     followRoles()
   }
 
@@ -83,13 +83,13 @@ final class HomeEnrolment: Service {
   }
 
   private func stopReplicating() {
-    leaseEnd = nil
+    lease = nil
     home.replicate(nil, leads: false)
   }
 
   /// The roles let a host own `@bridge`, so its settings must agree with them.
   private func followRoles() {
-    guard settings.home.isEnabled ? !hasRoles : hasRoles && leaseEnd != nil, !hasTriedToChange else { return }
+    guard settings.home.isEnabled ? !hasRoles : hasRoles && lease != nil, !hasTriedToChange else { return }
     hasTriedToChange = true
     do throws(Fault) {
       if hasRoles, let charter = home.charter { return try join(charter) }
