@@ -3,6 +3,8 @@ import MeshLab
 
 /// Runs a `mesh-ctl` command again and again, and interrupts it one step later each time.
 final class InterruptedCommand {
+  /// Whether to interrupt at this progress line.
+  var wants: (Substring) -> Bool = { _ in true }
   private let host: Host
   private let words: [String]
   private let loop: GameLoop
@@ -26,7 +28,7 @@ final class InterruptedCommand {
     try loop.wait(for: "the next step after \(output().suffix(300))", upTo: Mesh.loadingLimit, every: 0.1) {
       // An indented line is a state within a step.
       step = output().split(separator: "\n").first {
-        $0.hasSuffix(" ...") && $0.first != " " && !interrupted.contains($0)
+        $0.hasSuffix(" ...") && $0.first != " " && !interrupted.contains($0) && wants($0)
       }
       return step != nil || !process.isRunning
     }

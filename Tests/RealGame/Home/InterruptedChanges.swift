@@ -21,6 +21,8 @@ struct InterruptedChanges {
   func play(_ interruption: Interruption, check: () throws -> Void) throws {
     game.mesh.hasFailover = true
     let commands = [homes.enabling, homes.undoing].map { InterruptedCommand(host: first, words: $0, loop: game.loop) }
+    // For example, `--only home-changes/kill.closing`.
+    for command in commands { command.wants = { game.wants("\(interruption).\($0.replacing(" ", with: "-"))") } }
     var (completed, count): (Set<Int>, Int) = ([], 0)
     while completed.count < commands.count {
       let index = hasFailover ? 1 : 0
@@ -28,7 +30,7 @@ struct InterruptedChanges {
       Report.note("\(["enable", "undo"][index]): \(step.map { "\(interruption) at `\($0)`" } ?? "completed")")
       if step == nil { completed.insert(index) } else { count += 1 }
       try game.loop.wait(for: "the recovery from `\(step ?? "")`", upTo: 240, every: 0.2) {
-        first.machine.processes(named: "mesh-ctl").isEmpty && !Files.exists(first.nodeFolder + "/data/home/change")
+        first.machine.processes(named: "mesh-ctl", with: "recover").isEmpty && !Files.exists(first.nodeFolder + "/data/home/change")
       }
       if hasFailover { try homes.adopt() } else { homes.forget() }
       if game.mesh.home !== first { try homes.move(to: first) }

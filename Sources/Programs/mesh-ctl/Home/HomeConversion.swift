@@ -3,7 +3,6 @@ import Configuration
 import Control
 import Database
 import GameFiles
-import HomeFailover
 import HomeHost
 import HostSetup
 import KeyStore
