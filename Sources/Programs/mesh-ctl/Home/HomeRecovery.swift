@@ -14,10 +14,11 @@ struct HomeRecovery {
   let change: HomeChange
   let root: String
   let move: DatabaseMove
-  /// Knows the arguments with which the operator has started them.
   let servers: GameServers
   /// As words for another `mesh-ctl`.
   let options: [String]
+  /// The running servers then had the arguments of `mesh-home`, and not the operator's.
+  private let hadFailover: Bool
   private let command: String
   private let console: Console
   /// The node has called, and waits for the end of the switch.
@@ -31,7 +32,7 @@ struct HomeRecovery {
     (change, root) = (HomeChange(folder), try PrivateFile.whole(settings.operatorTree))
     let file = try Account.root.run { () throws(Fault) in try clientOptions.map(PrivateFile.whole) }
     move = try DatabaseMove(root: root, folder: folder, clientOptions: file)
-    servers = try GameServers(root: root)
+    (servers, hadFailover) = (try GameServers(root: root), settings.home.isEnabled)
     let global = console.options
     options =
       NodeSetup.options(directory: global.dir, configuration: global.config, global.settings)
@@ -104,6 +105,7 @@ struct HomeRecovery {
         if !Polling.wait(upTo: .seconds(60), every: .seconds(1), until: { (try? move.reopen()) != nil }) {
           try move.reopen()
         }
+        let servers = hadFailover ? try GameServers(root: root) : servers
         for server in try change.servers() { try servers.start(server) }
       }
       try change.endSwitch()
