@@ -205,7 +205,12 @@ struct DatabaseMoveTests {
         #expect(try move.surveyReturn(from: replica).obstacles == [])
         content = try new.content()
       }
-      for _ in 0..<2 { try move.copyBack(from: replica) { _ in } }
+      for _ in 0..<2 {
+        try move.copyBack(from: replica) { step in
+          // An empty table would confirm this statement.
+          if step.hasPrefix("copying") { #expect(throws: (any Error).self) { try site.run("DELETE FROM votes") } }
+        }
+      }
       #expect(try site.values("SELECT zeny, best.* FROM best, mail JOIN mail_attachments USING (id)") == ["50", "4"])
       #expect(site.isFenced("DELETE FROM votes"))
       try lab.running(replica) { new throws in #expect(try new.content() == content) }

@@ -160,11 +160,11 @@ struct MovedTable {
   }
 
   /// Replaces the table on another server with an empty one.
-  func create(on session: MoveSession, engine new: String, constraint: String? = nil) throws(Fault) {
+  func create(on session: MoveSession, engine new: String, as other: ObjectName? = nil) throws(Fault) {
     if let obstacle { throw obstacle }
     let options = options
     var statement = Array(definition.dropLast(options.count)).replacingFirst("CREATE", with: "CREATE OR REPLACE")
-    if let constraint { statement += ", \(constraint)".utf8 }
+    if let other { statement = statement.replacingFirst(Quoting.sqlName(name.name), with: other.sql) }
     statement += options.replacingFirst(engine, with: new)
       .replacing(Array(" ENGINE = \(engine)".utf8), with: Array(" ENGINE = \(new)".utf8))
     try session.run("USE \(Quoting.sqlName(name.schema))")

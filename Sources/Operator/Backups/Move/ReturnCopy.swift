@@ -41,14 +41,13 @@ struct ReturnCopy {
     try StoredProgram.makeWay(for: tables, in: schemas, on: target)
     // All go first, because foreign keys must fit their parents and have unique names.
     for name in try MovedTable.counters(in: schemas, on: target).keys { try target.run("DROP TABLE \(name.sql)") }
-    for table in tables {
-      // Without failover, map-servers write logs with INSERT DELAYED.
-      let isLog = own.schemas.contains(table.name.schema) && own.databases[0].logTables.contains(table.name.name)
-      try own.fence.create(table, engine: isLog ? "MyISAM" : table.engine)
-    }
     for schema in schemas {
       progress("copying the database \(schema.printable()) back ...")
-      for table in tables where table.name.schema == schema { try RowCopy(table, from: source, to: target).copyAll() }
+      for table in tables where table.name.schema == schema {
+        // Without failover, map-servers write logs with INSERT DELAYED.
+        let isLog = own.schemas.contains(schema) && own.databases[0].logTables.contains(table.name.name)
+        try own.fence.load(table, engine: isLog ? "MyISAM" : table.engine, from: source)
+      }
     }
   }
 

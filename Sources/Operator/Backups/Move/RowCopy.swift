@@ -11,9 +11,10 @@ struct RowCopy {
   private let table: MovedTable
   private let source: MoveSession
   private let target: MoveSession
+  private let targetName: ObjectName
 
-  init(_ table: MovedTable, from source: MoveSession, to target: MoveSession) {
-    (self.table, self.source, self.target) = (table, source, target)
+  init(_ table: MovedTable, from source: MoveSession, to target: MoveSession, as name: ObjectName? = nil) {
+    (self.table, self.source, self.target, targetName) = (table, source, target, name ?? table.name)
   }
 
   /// Fills an empty table. Rows that change meanwhile may be missing, old or doubled.
@@ -34,13 +35,13 @@ struct RowCopy {
   }
 
   func replaceAll() throws(Fault) {
-    if try target.finds("SELECT 1 FROM \(table.name.sql)") { try target.run("TRUNCATE TABLE \(table.name.sql)") }
+    if try target.finds("SELECT 1 FROM \(targetName.sql)") { try target.run("TRUNCATE TABLE \(targetName.sql)") }
     try copyAll()
   }
 
   /// Replaces the rows whose locator is in the column `k` of a table of the source.
   func replaceRows(by locator: MovedTable.Column, listedIn list: ObjectName) throws(Fault) {
-    let deletion = "DELETE FROM \(table.name.sql) WHERE \(locator.sql)"
+    let deletion = "DELETE FROM \(targetName.sql) WHERE \(locator.sql)"
     if try source.finds("SELECT 1 FROM \(list.sql) WHERE k <=> NULL") { try target.run(deletion + " <=> NULL") }
     let keys = "SELECT DISTINCT k FROM \(list.sql)"
     try relay(keys + " WHERE k IS NOT NULL", width: 1, between: deletion + " IN (", and: ")") { cell, _, batch in
@@ -60,7 +61,7 @@ struct RowCopy {
     let openings: [[UInt8]] = columns.map { Array(($0.isNumber ? "" : $0.hasBytes ? "_binary'" : "'").utf8) }
     // With its own buffer, the source unlocks the table before the target has taken the rows.
     let query = "SELECT SQL_BUFFER_RESULT \(columns.map(\.exactValue).joined(separator: ", ")) FROM \(rows)"
-    let head = "\(verb) INTO \(table.name.sql) (\(columns.map(\.sql).joined(separator: ", "))) VALUES "
+    let head = "\(verb) INTO \(targetName.sql) (\(columns.map(\.sql).joined(separator: ", "))) VALUES "
     let (quote, backslash) = (UInt8(ascii: "'"), UInt8(ascii: "\\"))
     try relay(query, width: columns.count, between: head, and: "") { cell, column, batch in
       guard !openings[column].isEmpty else { return batch += cell }

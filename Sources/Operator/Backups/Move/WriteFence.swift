@@ -27,12 +27,13 @@ struct WriteFence {
     for table in tables where !table.isSequence { try addTriggers(to: table.name, besides: known[table.name] ?? []) }
   }
 
-  /// Replaces a table with an empty one that never takes another session's write.
-  func create(_ table: MovedTable, engine: String) throws(Fault) {
-    guard !table.isSequence else { return try table.create(on: session, engine: engine) }
-    try table.create(on: session, engine: engine, constraint: "CONSTRAINT \(WriteFence.prefix) CHECK (0)")
-    try addTriggers(to: table.name, besides: [])
-    try session.runPatiently("ALTER TABLE \(table.name.sql) DROP CONSTRAINT \(WriteFence.prefix)")
+  /// Copies a table, which appears whole and fenced. An update of a row that is still missing would fire no trigger.
+  func load(_ table: MovedTable, engine: String, from source: MoveSession) throws(Fault) {
+    let hidden = ObjectName(table.name.schema, ObjectName.ownPrefix + "loading")
+    try table.create(on: session, engine: engine, as: hidden)
+    try RowCopy(table, from: source, to: session, as: hidden).copyAll()
+    if !table.isSequence { try addTriggers(to: hidden, besides: []) }
+    try session.runPatiently("RENAME TABLE \(hidden.sql) TO \(table.name.sql)")
   }
 
   func close(naming port: UInt16) throws(Fault) {
