@@ -30,7 +30,8 @@ struct InterruptedChanges {
       Report.note("\(["enable", "undo"][index]): \(step.map { "\(interruption) at `\($0)`" } ?? "completed")")
       if step == nil { completed.insert(index) } else { count += 1 }
       try game.loop.wait(for: "the recovery from `\(step ?? "")`", upTo: 240, every: 0.2) {
-        first.machine.processes(named: "mesh-ctl", with: "recover").isEmpty && !Files.exists(first.nodeFolder + "/data/home/change")
+        first.machine.processes(named: "mesh-ctl", with: "recover").isEmpty
+          && !Files.exists(first.nodeFolder + "/data/home/change")
       }
       if hasFailover { try homes.adopt() } else { homes.forget() }
       if game.mesh.home !== first { try homes.move(to: first) }
