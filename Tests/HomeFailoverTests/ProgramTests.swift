@@ -197,7 +197,8 @@ final class HomeProgramTests {
     let statements = [
       "CREATE TABLE runs (name TEXT, host BIGINT)", "GRANT ALL ON ragnarok.* TO site@localhost IDENTIFIED BY 'site'",
       "SET GLOBAL event_scheduler = ON", event("often", "EVERY 1 SECOND"), event("paused", "EVERY 1 SECOND DISABLE"),
-      event("daily", "EVERY 1 DAY STARTS NOW() + INTERVAL 1 HOUR"), "ALTER EVENT daily DISABLE",
+      event("daily", "EVERY 1 DAY STARTS NOW() + INTERVAL 1 HOUR"),
+      "ALTER DEFINER = site@localhost EVENT daily DISABLE",
     ]
     for statement in statements { try run(statement, through: 0) }
   }

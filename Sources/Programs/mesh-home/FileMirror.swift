@@ -18,8 +18,9 @@ final class FileMirror {
   /// Milliseconds between two copies of the firewall's files. The other files are copied in every sixth round.
   private static let period: UInt64 = 10_000
   /// Exit code 24 means that a file has vanished during the copy. The node's systemd unit forbids set-id bits.
+  /// rsync notices the end of a failed sender only when both `cat`s have ended.
   private static let receiving: String = """
-    exec 3<&0 </dev/null; RSYNC_CONNECT_PROG='cat <&3 & exec cat >&3' \
+    exec 3<&0 </dev/null; RSYNC_CONNECT_PROG='exec 4<&0; cat <&4 >&3 & cat <&3; kill $! 2>/dev/null' \
     nice rsync --recursive --times --perms --chmod=ug-s --compress --delay-updates --mkpath --timeout=300 "$@" \
     || [ $? = 24 ]
     """
