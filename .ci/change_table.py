@@ -181,7 +181,7 @@ TABLE: list[Row] = [
     scenes("Duplication/", "duplication"),
     scenes("Fields/", "generated-frames"),
     scenes("Figures/", "quickstart bad-days database overload"),
-    scenes("Home/", "home home-faults home-changes home-lost"),
+    scenes("Home/", "home home-faults home-changes home-large home-lost"),
     scenes("Hunt/", "overload"),
     scenes("MapState/", PARITY),
     scenes("MapState/Disturber.swift", f"{PARITY} crawl duplication"),

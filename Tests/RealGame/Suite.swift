@@ -169,6 +169,14 @@ struct Suite {
       Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
       Suite("home-changes", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playInterruptions),
+      Suite("home-large", .full) { _ in
+        var plan = HomeFaultRun.plan
+        // The simulated internet would carry each packet of the clones through the test's process.
+        plan.network = .local
+        return plan
+      } play: { game in
+        try HomeFaultRun.playLarge(game)
+      },
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan
       } play: { game in

@@ -20,17 +20,22 @@ final class HomeFaultRun {
   /// What map-servers and the char-server correctly report while home is away.
   private static let symptoms: [KnownLine] = KnownLine.lostLinks + [.warpFailed, .finalStateUnsent, .doorStalled]
 
+  /// Seconds between a couple's actions, where commands need most of the processor.
+  private static let slowPace: Double = 4
+
   private let game: Game
   private let homes: ThreeHomes
   private let economy: Economy
   private let scribes: Scribes
   private let database: LivedInDatabase
+  private let pause: Double?
   private var chance: Chance
   private var expected: Economy.Holdings
   private var actions: [Couple.Action: Int] = [:]
   private var loginTimes: [ThreeHomes.Fault: [Double]] = [:]
 
-  private init(_ game: Game) throws {
+  private init(_ game: Game, pause: Double?) throws {
+    self.pause = pause
     (self.game, homes, economy, chance) = (
       game, try ThreeHomes(game), try Economy(game), Chance(seed: game.options.seed)
     )
@@ -48,7 +53,21 @@ final class HomeFaultRun {
   static func playLong(_ game: Game) throws { try fromAfar(game) { try $0.playRounds(10) } }
 
   /// `home enable` and `home undo`, interrupted at every step.
-  static func playInterruptions(_ game: Game) throws { try fromAfar(game) { try $0.interruptChanges() } }
+  static func playInterruptions(_ game: Game) throws {
+    try fromAfar(game, pause: slowPace) { try $0.interruptChanges() }
+  }
+
+  /// The three commands and a takeover, with a database of 2 GB.
+  static func playLarge(_ game: Game) throws {
+    try fromAfar(game, pause: slowPace) { run in
+      let rows = try OldRows(addingTo: game.mesh.rathena)
+      try run.round("enable") { crowd in
+        try run.enableWhileWatched()
+        try run.suffer(.cut, crowd, beforeRepair: rows.check)
+      }
+      try run.undoAndRestore(isInterrupted: false, check: rows.check)
+    }
+  }
 
   /// The first home is destroyed, and the game goes on without it.
   static func playLoss(_ game: Game) throws {
@@ -61,9 +80,9 @@ final class HomeFaultRun {
     }
   }
 
-  private static func fromAfar(_ game: Game, _ play: (HomeFaultRun) throws -> Void) throws {
+  private static func fromAfar(_ game: Game, pause: Double? = nil, _ play: (HomeFaultRun) throws -> Void) throws {
     try game.playFromAfar {
-      let run = try HomeFaultRun(game)
+      let run = try HomeFaultRun(game, pause: pause)
       try play(run)
       let counts = Couple.Action.allCases.map { "\($0.rawValue) \(run.actions[$0] ?? 0)" }
       Report.write("figure: \(counts.joined(separator: ", ")), confirmed script writes \(run.scribes.confirmedCount)")
@@ -76,7 +95,6 @@ final class HomeFaultRun {
   }
 
   private func playCommands() throws {
-    let first = mesh.home
     game.test("obstacles", expectAllObstacles)
     try round("enable") { _ in try enableWhileWatched() }
     game.test("gate") {
@@ -100,17 +118,24 @@ final class HomeFaultRun {
     if game.wants("faults") {
       try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
     }
+    try undoAndRestore(isInterrupted: true) {}
+  }
+
+  private func undoAndRestore(isInterrupted: Bool, check: () throws -> Void) throws {
+    let first = mesh.hosts[0]
     let backup: BackupReply = try mesh.home.control(json: ["backup", first.machine.folder + "/../backups"])
     if game.wants("undo") {
       if mesh.home !== first { try homes.move(to: first) }
       try round("undo") { _ in try homes.undo() }
+      try check()
     }
     guard game.wants("restore") else { return }
     homes.forget()
-    try mesh.restore(backup.path, options: homes.key + ["--address", first.machine.address], isInterrupted: true)
+    try mesh.restore(
+      backup.path, options: homes.key + ["--address", first.machine.address], isInterrupted: isInterrupted)
     scribes.forget()
     try database.noteRestore()
-    try round("restore") { _ in }
+    try round("restore") { _ in try check() }
   }
 
   private func playRounds(_ count: Int) throws {
@@ -268,7 +293,7 @@ final class HomeFaultRun {
   private func round(_ name: String, mayEndScripts: Bool = true, _ body: (Crowd) throws -> Void) throws {
     var server = game.meshed.server
     (server.doors, server.failuresBeforeLogin) = (homes.doors, 2)
-    let crowd = try Crowd(economy, server: server, chance: &chance)
+    let crowd = try Crowd(economy, server: server, pause: pause, chance: &chance)
     try scribes.begin(at: server)
     try database.begin()
     var failure: (any Error)?

@@ -19,8 +19,8 @@ final class Crowd {
   private let shared: Shared = Shared()
   private var jobs: [LabJob<Summary>] = []
 
-  init(_ economy: Economy, server: GameServer, chance: inout Chance) throws {
-    let (towns, names, pause) = (economy.towns.map(\.place), try economy.names(), economy.pause)
+  init(_ economy: Economy, server: GameServer, pause: Double? = nil, chance: inout Chance) throws {
+    let (towns, names, pause) = (economy.towns.map(\.place), try economy.names(), pause ?? economy.pause)
     for index in 0..<Economy.playerCount / 2 {
       let (users, seed) = (Array(economy.users[2 * index...2 * index + 1]), chance.next())
       jobs.append(
