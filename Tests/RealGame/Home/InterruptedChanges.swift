@@ -29,10 +29,7 @@ struct InterruptedChanges {
       let step = try commands[index].runToNextStep { try interrupt($0, by: interruption) }
       Report.note("\(["enable", "undo"][index]): \(step.map { "\(interruption) at `\($0)`" } ?? "completed")")
       if step == nil { completed.insert(index) } else { count += 1 }
-      try game.loop.wait(for: "the recovery from `\(step ?? "")`", upTo: 240, every: 0.2) {
-        first.machine.processes(named: "mesh-ctl", with: "recover").isEmpty
-          && !Files.exists(first.nodeFolder + "/data/home/change")
-      }
+      try homes.awaitRecovery(at: first, from: step ?? "")
       if hasFailover { try homes.adopt() } else { homes.forget() }
       if game.mesh.home !== first { try homes.move(to: first) }
       try check()

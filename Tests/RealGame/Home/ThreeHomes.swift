@@ -85,6 +85,13 @@ final class ThreeHomes {
     }
   }
 
+  func awaitRecovery(at host: Host, from step: String) throws {
+    try game.loop.wait(for: "the recovery from `\(step)`", upTo: 240, every: 0.2) {
+      host.machine.processes(named: "mesh-ctl", with: "recover").isEmpty
+        && !Files.exists(host.nodeFolder + "/data/home/change")
+    }
+  }
+
   /// Until each host could take over, and each shard has its replicas.
   func awaitWhole() throws {
     try awaitHome(among: mesh.hosts)
@@ -129,7 +136,7 @@ final class ThreeHomes {
     setLiving(mesh.hosts)
   }
 
-  /// docs/runbooks/home-lost.md
+  /// docs/runbooks/home-lost.md, with `home enable` killed at each of its steps.
   private func replace(_ lost: Host) throws {
     // Not before the takeover, whose time this would add to.
     let tree = lost === mesh.hosts[0] ? [mesh.rathena.tree.root] : []
@@ -137,7 +144,12 @@ final class ThreeHomes {
     try mesh.home.control(["revoke", lost.name, "--reason", "retired", "--confirm", lost.name] + key)
     try lost.machine.reconnect()
     try mesh.invite(lost, key: key)
-    try enable()
+    let command = InterruptedCommand(host: mesh.home, words: enabling, loop: game.loop)
+    while let step = try command.runToNextStep() {
+      try awaitRecovery(at: mesh.home, from: step)
+      try awaitHome(among: [mesh.home])
+    }
+    try adopt()
   }
 
   /// `mesh-connect` races the addresses, so it finds a living host.

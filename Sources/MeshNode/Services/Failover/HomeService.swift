@@ -136,8 +136,11 @@ final class HomeService: Service {
     if !hasEnded { shell.output.log.error("mesh-home has not stopped in time", metadata: ["event": "home.failed"]) }
   }
 
-  /// Goes on with other hosts, whose charter is on disk.
-  func adopt(_ charter: HomeCharter) { restartProcess(with: charter) }
+  /// Goes on with other hosts, whose charter is on disk. The database restarts, so scripts finish their SQL first.
+  func adopt(_ charter: HomeCharter) {
+    guard isHome else { return restartProcess(with: charter) }
+    if !sql.isDraining { sql.drain { [unowned self] in restartProcess(with: charter) } }
+  }
 
   /// On a host that takes no part yet: replicates the database of this charter, which is on disk. The game is not affected.
   ///

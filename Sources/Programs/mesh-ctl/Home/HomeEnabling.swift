@@ -2,7 +2,6 @@ import ArgumentParser
 import Backups
 import Configuration
 import Control
-import Glibc
 import HomeHost
 import HostSetup
 import KeyStore
@@ -89,7 +88,7 @@ struct HomeEnabling: SetupPlan {
     var surveys = [("this machine", own)]
     for host in others {
       obstacles.check { () throws(Fault) in
-        let survey = try peers.survey(host)
+        let survey = try peers.survey(host.shown)
         surveys.append((host.name, survey))
         if isFirst { try HomePeers.requireDatabaseOnlyMode(survey, of: host.name) }
       }
@@ -137,7 +136,6 @@ struct HomeEnabling: SetupPlan {
     if let signer, let voters { try peers.changeVoters(to: voters, by: signer) }
     var warnings: [String] = []
     if let conversion {
-      unlink(home.folder.offeredCharterFile)
       warnings = try home.perform { () throws(Fault) in
         if let signer = signer.take() {
           for host in others {
@@ -172,14 +170,9 @@ struct HomeEnabling: SetupPlan {
     for host in replaced { try peers.certify(host, asHome: false, by: signer) }
     for host in others { try peers.certify(host, asHome: true, by: signer) }
     let present = try home.folder.charter()?.hostIDs ?? []
-    for host in others where !present.contains(host.hostID) { try peers.awaitCharter(at: host, stamp: charter.stamp) }
-    // Home answers nobody from the present replica's change until its own.
-    try LocalNode.uninterrupted { () throws(Fault) in
-      for host in others.filter({ present.contains($0.hostID) }) + [try node.keyring.files.certificate()] {
-        try peers.awaitCharter(at: host, stamp: charter.stamp)
-      }
-      unlink(home.folder.offeredCharterFile)
-    }
+    let first = others.first { !present.contains($0.hostID) } ?? others[0]
+    try peers.awaitCharter(at: first.shown, stamp: charter.stamp)
+    try home.performReplacement()
   }
 
   private func notes() throws(Fault) -> [String] {

@@ -40,9 +40,9 @@ struct HomePeers {
     }
   }
 
-  func survey(_ host: Certificate, offers: Bool = false) throws(Fault) -> HomeSurveyReply {
+  func survey(_ host: HostName, offers: Bool = false) throws(Fault) -> HomeSurveyReply {
     try console.connect(timeout: .seconds(30)).ask(
-      .service(HomeSurveyRequest(of: host.hostID.description, offers: offers)))
+      .service(HomeSurveyRequest(of: host.id, offers: offers)))
   }
 
   /// Gives or takes the roles of a home host. A host that is away gets its certificate when it returns.
@@ -82,7 +82,7 @@ struct HomePeers {
       if isAlive { try awaitReplication(before: host) }
       try node.keyring.files.renewals.save(signed, of: host.hostID)
       try send(signed.last { $0.notBefore <= console.now.seconds } ?? first)
-      if isAlive { try awaitCharter(at: host, stamp: stamp) }
+      if isAlive { try awaitCharter(at: host.shown, stamp: stamp) }
     }
   }
 
@@ -119,8 +119,23 @@ struct HomePeers {
 
   /// The host stores the charter, and then replicates for as long as this one asks.
   func offerCharter(to host: Certificate) throws(Fault) {
-    guard let problem = try survey(host, offers: true).problems.first else { return }
-    throw HomePeers.blocked("\(host.name) \(problem.printable(limit: 300))")
+    try HomePeers.requireAcceptance(survey(host.shown, offers: true), by: host.shown)
+  }
+
+  /// Makes all three hosts run with the offered charter, which one other host has already.
+  ///
+  /// Home is next, because its scripts need a replica with the old charter to finish their SQL. Logins then wait for the third.
+  func spread(_ charter: HomeCharter) throws(Fault) {
+    let own = try node.keyring.files.certificate().shown
+    let others = charter.hosts.filter { $0.id != own.id }
+    try awaitCharter(at: own, stamp: charter.stamp)
+    // A host that has failed must not hold up the other one.
+    for host in others { _ = try? survey(host, offers: true) }
+    for host in others { try awaitCharter(at: host, stamp: charter.stamp) }
+  }
+
+  private static func requireAcceptance(_ reply: HomeSurveyReply, by host: HostName) throws(Fault) {
+    if let problem = reply.problems.first { throw blocked("\(host.shown) \(problem.printable(limit: 300))") }
   }
 
   /// A node of release 0.2.0 replicates only while it can take over.
@@ -130,18 +145,16 @@ struct HomePeers {
   }
 
   /// Returns when the host's node runs with the offered charter of this stamp, or with none for nil.
-  func awaitCharter(at host: Certificate, stamp: UInt64?) throws(Fault) {
-    console.say("waiting for the node of \(host.name) ...")
+  func awaitCharter(at host: HostName, stamp: UInt64?) throws(Fault) {
+    console.say("waiting for the node of \(host.shown) ...")
     var reply: HomeSurveyReply?
     let isDone = Polling.wait(upTo: HomePeers.restartTime, every: .milliseconds(500)) {
       reply = try? survey(host, offers: stamp != nil)
       return reply.map { $0.charter == stamp || stamp != nil && !$0.problems.isEmpty } ?? false
     }
-    if stamp != nil, let problem = reply?.problems.first {
-      throw HomePeers.blocked("\(host.name) \(problem.printable(limit: 300))")
-    }
+    if stamp != nil, let reply { try HomePeers.requireAcceptance(reply, by: host) }
     guard isDone else {
-      throw HomePeers.blocked("\(host.name) has not changed; see its node's log, and repeat the command")
+      throw HomePeers.blocked("\(host.shown) has not changed; see its node's log, and repeat the command")
     }
   }
 

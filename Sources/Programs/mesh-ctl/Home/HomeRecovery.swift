@@ -55,14 +55,26 @@ struct HomeRecovery {
     }
   }
 
-  /// Runs the steps of a change, and ends it. A second process waits meanwhile, and ends it if this one is killed.
-  func perform(_ steps: () throws(Fault) -> Void) throws(Fault) -> [String] {
+  /// A second process waits during the change, and ends it if this one is killed.
+  private func begin() throws(Fault) {
     _ = try Account.root.run { () throws(Fault) in
       try Subprocess(
         [ProgramFolder.path + "/mesh-ctl", "home", "recover", "--caller=command"] + options, output: .standardError,
         isDetached: true)
     }
     try change.begin()
+  }
+
+  /// Gives the offered charter to all three hosts.
+  func performReplacement() throws(Fault) {
+    try begin()
+    _ = try finish()
+  }
+
+  /// Runs the steps that switch failover on or off, and ends the change.
+  func perform(_ steps: () throws(Fault) -> Void) throws(Fault) -> [String] {
+    unlink(folder.offeredCharterFile)
+    try begin()
     do throws(Fault) {
       try steps()
     } catch var fault {
@@ -124,6 +136,14 @@ struct HomeRecovery {
     guard change.isPending else { return [] }
     try resumeGame()
     let node = try node()
+    if let charter = try folder.charter(isOffered: true) {
+      let outcome = Result { () throws(Fault) in try HomePeers(node, console).spread(charter) }
+      // Also after a failure, because the operator may have to name another host.
+      try change.end()
+      try outcome.get()
+      unlink(folder.offeredCharterFile)
+      return []
+    }
     let hasFailover = node.settings.home.isEnabled
     // Without the charter, the node stops its copy of the database, and the other hosts stop theirs.
     if !hasFailover { unlink(folder.charterFile) }

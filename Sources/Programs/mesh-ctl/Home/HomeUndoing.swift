@@ -45,7 +45,9 @@ struct HomeUndoing: SetupPlan {
     var obstacles = Obstacles()
     obstacles.check { () throws(Fault) in try HomeUndoing.requirePrimary(node, console) }
     for (host, isAlive) in others where isAlive {
-      obstacles.check { () throws(Fault) in try HomePeers.requireDatabaseOnlyMode(peers.survey(host), of: host.name) }
+      obstacles.check { () throws(Fault) in
+        try HomePeers.requireDatabaseOnlyMode(peers.survey(host.shown), of: host.name)
+      }
     }
     let survey = obstacles.check { () throws(Fault) in try home.move.surveyReturn(from: server) }
     for fault in survey?.obstacles ?? [] { obstacles.add(fault) }
@@ -88,7 +90,7 @@ struct HomeUndoing: SetupPlan {
         let start = max(console.now.seconds, host.notBefore + 1)
         try peers.sign(host, asHome: true, at: start + 1, by: signer, into: home.change.certificates)
         try peers.send(peers.sign(host, asHome: false, at: start, by: signer))
-        if isAlive { try peers.awaitCharter(at: host, stamp: nil) }
+        if isAlive { try peers.awaitCharter(at: host.shown, stamp: nil) }
       }
     }
   }
