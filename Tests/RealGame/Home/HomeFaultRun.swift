@@ -75,7 +75,10 @@ final class HomeFaultRun {
     try fromAfar(game) { run in
       try run.enableWithoutDefaultRoutes()
       try run.round("first-home", run.destroyFirstHome)
-      game.test("lost-door", tolerating: symptoms, LostDoorTest(game: game, homes: run.homes, machine: player).play)
+      // The cut-off home stops its servers when it returns.
+      game.test(
+        "lost-door", tolerating: KnownLine.lostLinks + [.finalStateUnsent],
+        LostDoorTest(game: game, homes: run.homes, machine: player).play)
       game.test("join") { try game.mesh.join(volunteer, trustClass: 2, key: run.homes.key) }
     }
   }
@@ -108,6 +111,7 @@ final class HomeFaultRun {
     game.test("refunded-mail", tolerating: KnownLine.lostLinks, RefundedMailTest(game: game, homes: homes).play)
     let faults = ServerFaultTests(game: game, homes: homes)
     game.test("web-restart", faults.killWebServer)
+    // The char-server restarts with the login-server.
     game.test("hung-server", tolerating: KnownLine.lostLinks, faults.hangLoginServer)
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total

@@ -55,7 +55,7 @@ struct ExplainCommand: ParsableCommand {
     }
     let members: MembersReply = try client.ask(.members)
     let ring: RingReply? = try unless([.noWorld]) { () throws(Fault) in try client.ask(.shards(.ring)) }
-    guard let member = members.members.first(where: { $0.id == topic || $0.name == topic }) else {
+    guard let member = members.members.called(topic).first else {
       unknown.notes.append(
         ring == nil
           ? "No host is called so either, and maps are not known here: no world is active (mesh-ctl world show)."

@@ -43,7 +43,7 @@ private struct OrderScene {
   }
 
   func member(_ name: String) throws(Fault) -> MemberReport {
-    let found = members.filter { $0.id == name || $0.name == name }
+    let found = members.called(name)
     guard let member = found.first, found.count == 1 else {
       throw Fault(
         .hostUnknown, ["name": name.printable(limit: 40)], evidence: found.map { "\($0.id) is called so" })

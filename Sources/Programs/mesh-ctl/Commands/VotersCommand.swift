@@ -118,7 +118,7 @@ struct VotersSetCommand: ParsableCommand {
     guard before.number > 0 else {
       throw Fault(.votersRefused, ["reason": "this host knows no set yet; the active world has the first one"])
     }
-    let seats = try hosts.map { text throws(Fault) in try seat(text, before) }
+    let seats = try hosts.map { text throws(Fault) in try seat(text, before, members) }
     let previous = before.voters.compactMap { WorldVoter($0.seat) }.map { VoterSeat(host: $0.host, store: $0.store) }
     guard previous.count == before.voters.count else {
       throw Fault(.badReply, ["socket": "the node", "reason": "a seat is not host:store"])
@@ -144,9 +144,10 @@ struct VotersSetCommand: ParsableCommand {
     return set
   }
 
-  private func seat(_ text: String, _ before: VotersReply) throws(Fault) -> VoterSeat {
+  private func seat(_ text: String, _ before: VotersReply, _ members: [MemberReport]) throws(Fault) -> VoterSeat {
     if let voter = WorldVoter(text) { return VoterSeat(host: voter.host, store: voter.store) }
-    let found = before.candidates.filter { $0.host.id == text || $0.host.name == text }
+    var found = before.candidates.filter { $0.host.id == text || $0.host.name == text }
+    if found.count > 1 { found = found.filter { members.called(text).map(\.id).contains($0.host.id) } }
     guard found.count == 1, let voter = found.first.flatMap({ WorldVoter($0.seat) }) else {
       throw Fault(
         .hostUnknown, ["name": text.printable(limit: 40)],
