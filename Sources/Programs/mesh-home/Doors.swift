@@ -45,7 +45,8 @@ final class Doors {
   private let gate: HeldReplies
   private let lobbies: [TunnelService: Lobby]
   private var listeners: [String: (Endpoint, Listener)] = [:]
-  private let (toDatabase, toServers, bridgeLink, toOthers, replication):
+  private let (toLogin, toWeb): (SpliceGroup, SpliceGroup) = (SpliceGroup(), SpliceGroup())
+  private let (toDatabase, toChar, bridgeLink, toOthers, replication):
     (SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup, SpliceGroup) =
       (SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup(), SpliceGroup())
   /// The bridge's connection that waits for its predecessor to end.
@@ -67,7 +68,7 @@ final class Doors {
     keep("the bridge", at: .loopback(port: ports.bridgeLink)) { [unowned self] client, _ in link(client) }
     keep("the char door", at: .loopback(port: ports.charClients)) { [unowned self] client, alias in
       let server = servers.readyGame.flatMap { SocketConduit(around.loop, port: $0.charPort, from: alias) }
-      toServers.join(client, server, gate: gate)
+      toChar.join(client, server, gate: gate)
     }
     listenForReplication()
     guard let game else { return }
@@ -96,14 +97,21 @@ final class Doors {
 
   func serversStopped() {
     nextLink.take()?.reset()
-    toServers.reset()
-    bridgeLink.reset()
+    for group in [toLogin, toWeb, toChar, bridgeLink] { group.reset() }
   }
+
+  func dismissLogins() { dismiss(toLogin, "closed the login-server's connections: one may have made it fail") }
+  func dismissWebClients() { dismiss(toWeb, "closed the web-server's connections: they may keep it from answering") }
 
   /// When the database changes its role.
   func resetDatabase() {
     source = nil
     for group in [toDatabase, replication] { group.reset() }
+  }
+
+  private func dismiss(_ group: SpliceGroup, _ problem: String) {
+    if !group.isEmpty { around.count(problem) }
+    group.dismiss()
   }
 
   private func lead(_ client: SocketConduit, to service: TunnelService, from address: UInt32) {
@@ -119,11 +127,11 @@ final class Doors {
     let (loop, ports) = (around.loop, around.site.ports)
     switch (service, route()) {
     case (.sql, .here): toDatabase.join(client, SocketConduit(loop, port: ports.database), gate: gate)
-    case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.web.isReady:
-      let server = SocketConduit(
-        loop, port: service == .login ? ports.loginServer : ports.webServer, from: Doors.doorSource)
+    case (.login, .here) where servers.readyGame != nil, (.web, .here) where servers.web.takesClients:
+      let (group, port) = service == .login ? (toLogin, ports.loginServer) : (toWeb, ports.webServer)
+      let server = SocketConduit(loop, port: port, from: Doors.doorSource)
       server?.write(withUnsafeBytes(of: address.bigEndian, Array.init))
-      toServers.join(client, server, gate: gate)
+      group.join(client, server, gate: gate)
     default: return false
     }
     return true

@@ -62,6 +62,8 @@ final class HomeShell {
       if servers.readyGame == nil { doors.serversStopped() }
       around.tell(.serving(servers.readyGame != nil))
     }
+    servers.suspectLogins = { [unowned self] in doors.dismissLogins() }
+    servers.web.suspectClients = { [unowned self] in doors.dismissWebClients() }
     doors.route = { [unowned self] in
       guard let primary = core.primary(at: around.now), let term = core.promise?.term else { return .nowhere }
       return core.isPrimary ? .here : .there(primary, term: term)

@@ -16,6 +16,8 @@ final class ServerRunner {
 
   /// From a restart on, the servers' held replies must not leave.
   var readinessChanged: () -> Void = {}
+  /// Before a restart that a login may have caused. The next login-server must not get the same ones.
+  var suspectLogins: () -> Void = {}
   /// At which players reach this host.
   var address: String?
   /// Of the running servers, once they accept connections.
@@ -36,7 +38,8 @@ final class ServerRunner {
     web = WebRunner(around)
   }
 
-  var isFailing: Bool { failures.count { around.now - $0 < ServerRunner.restPeriod } >= ServerRunner.failureLimit }
+  var isFailing: Bool { recentFailures >= ServerRunner.failureLimit }
+  private var recentFailures: Int { failures.count { around.now - $0 < ServerRunner.restPeriod } }
 
   func start() {
     isWanted = true
@@ -130,6 +133,8 @@ final class ServerRunner {
 
   private func watchForHangs() {
     if let name = processes.first(where: { $0.value.checkForHang() })?.key {
+      // Most logins have arrived after the hang began, so they get one more try.
+      if name == "login-server", recentFailures > 0 { suspectLogins() }
       return fail("the \(name) has hung for \(HangWatch.limit) s; \(hint(name))")
     }
     around.after(1_000) { [unowned self, run] in if run == self.run { watchForHangs() } }
@@ -157,7 +162,10 @@ final class ServerRunner {
     do throws(UVError) {
       processes[name] = try ServerProcess(name, arguments, port: port, around) { [unowned self, run] _, exit in
         processes[name] = nil
-        if run == self.run { fail("the \(name) \(ServerRunner.describe(exit)); \(hint(name))") }
+        if run == self.run {
+          if name == "login-server" { suspectLogins() }
+          fail("the \(name) \(ServerRunner.describe(exit)); \(hint(name))")
+        }
         while processes.isEmpty, !waiting.isEmpty { waiting.removeFirst()() }
       }
     } catch {

@@ -52,6 +52,9 @@ final class Splice {
   /// No held reply leaves afterwards.
   func reset() { close { $0.reset() } }
 
+  /// Like `reset`, but the client reads an end, so no door takes it to another server.
+  func dismiss() { close { if $0 === client { $0.finish() } else { $0.reset() } } }
+
   private func close(_ way: (any Conduit) -> Void) {
     guard !isOver else { return }
     isOver = true
@@ -118,5 +121,6 @@ final class SpliceGroup {
   }
 
   func dropClients() { for splice in splices.values { splice.dropClient() } }
+  func dismiss() { for splice in splices.values { splice.dismiss() } }
   func reset() { for splice in splices.values { splice.reset() } }
 }

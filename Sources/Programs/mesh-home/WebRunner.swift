@@ -4,13 +4,18 @@ import Glibc
 import KeyStore
 
 /// Keeps the web-server running and answering. The game goes on without it, so its failure is only reported.
+///
+/// A few slow clients can occupy all its threads. So it counts as hung only if it stays silent without any client.
 final class WebRunner {
   private static let name: String = "web-server"
   /// Milliseconds. The web-server logs each probe.
-  private static let (probePeriod, silenceLimit, retryPause): (UInt64, UInt64, UInt64) = (10_000, 40_000, 10_000)
+  private static let (probePeriod, silenceLimit, retryPause): (UInt64, UInt64, UInt64) = (10_000, 20_000, 10_000)
 
+  /// Must close the connections of all clients.
+  var suspectClients: () -> Void = {}
   /// The running process has answered.
-  private(set) var isReady: Bool = false
+  private var isReady: Bool = false
+  private var isSilent: Bool = false
   private let around: Surroundings
   private let lane: Lane
   private var isWanted: Bool = false
@@ -18,9 +23,12 @@ final class WebRunner {
   private var probe: SocketConduit?
   /// Of the next start, or of the next probe while the process runs.
   private var nextAt: UInt64 = 0
-  private var heardAt: UInt64 = 0
+  /// From there, `silenceLimit` counts.
+  private var waitingSince: UInt64 = 0
 
   init(_ around: Surroundings) { (self.around, lane) = (around, around.loop.lane(waiting: 1)) }
+
+  var takesClients: Bool { isReady && !isSilent }
 
   func start() { (isWanted, nextAt) = (true, 0) }
 
@@ -32,7 +40,11 @@ final class WebRunner {
   func tick() {
     guard isWanted, around.now >= nextAt else { return }
     guard let process else { return spawn() }
-    guard around.now - heardAt < WebRunner.silenceLimit else { return fail("does not answer") }
+    if around.now - waitingSince >= WebRunner.silenceLimit {
+      guard !isSilent else { return fail("does not answer") }
+      (isSilent, waitingSince) = (true, around.now)
+      suspectClients()
+    }
     guard probe == nil else { return }
     guard !isReady else { return ask() }
     // Another user's program may have the port.
@@ -44,7 +56,7 @@ final class WebRunner {
 
   private func spawn() {
     guard PrivateFile.exists("\(around.site.tree)/\(WebRunner.name)") else { return stop() }
-    heardAt = around.now
+    (isSilent, waitingSince) = (false, around.now)
     do throws(UVError) {
       process = try ServerProcess(WebRunner.name, port: around.site.ports.webServer, around) {
         [unowned self] ended, exit in
@@ -65,7 +77,7 @@ final class WebRunner {
       switch event {
       case .drained: return
       case .data:
-        (isReady, heardAt, nextAt) = (true, around.now, around.now + WebRunner.probePeriod)
+        (isReady, isSilent, waitingSince, nextAt) = (true, false, around.now, around.now + WebRunner.probePeriod)
         around.setProblem(of: "web", nil)
       case .ended, .closed: break
       }
