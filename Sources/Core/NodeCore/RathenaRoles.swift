@@ -41,6 +41,7 @@ package struct RathenaRoles {
 
   package var isActive: Bool { ownBridge?.isActive ?? false }
   package var multiplexer: Multiplexer? { ownBridge?.multiplexer }
+  package var playersChangingDoors: Int { ownBridge?.playersChangingDoors ?? 0 }
   package var bridgeCounters: MultiplexerCounters? { ownBridge?.multiplexer.counters }
   /// Nil unless this host is the serving bridge.
   /// By the host of their map-server, while this host is the serving bridge.
@@ -221,7 +222,7 @@ package struct RathenaRoles {
 
   func playersToMove(_ mesh: any MeshView) -> Int {
     guard ownBridge?.isClosed != true else { return 0 }
-    return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, ownBridge?.playersChangingDoors ?? 0)
+    return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, playersChangingDoors)
   }
 
   func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {

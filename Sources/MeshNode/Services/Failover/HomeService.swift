@@ -20,6 +20,8 @@ final class HomeService: Service {
   private static let (handOverLimit, hangLimit): (Int, Int) = (5, 20)
   /// `mesh-home` gives its database a minute to stop.
   private static let stopLimit: Duration = .seconds(65)
+  /// Seconds for which a move waits for players between doors. A client that has quit on its way counts for 30.
+  private static let doorChangeLimit: Int = 5
 
   unowned let shell: Shell
   /// After a change of `RathenaHost.homeRole`.
@@ -35,6 +37,7 @@ final class HomeService: Service {
   private var areServersReady: Bool = false
   private var reported: HomeStatus?
   private var failure: String?
+  private var waitingMove: (secondsLeft: Int, release: () -> Void)?
   private var (silentSeconds, lonelySeconds): (Int, Int) = (0, 0)
 
   init(_ shell: Shell, sql: SQLService) throws(Fault) {
@@ -54,6 +57,7 @@ final class HomeService: Service {
   var status: HomeStatus? { takesPart ? processStatus : nil }
   private var takesPart: Bool { shell.rathena?.homeRole != nil }
   private var isHome: Bool { takesPart && ownsBridge }
+  private var isMoving: Bool { waitingMove != nil || sql.isDraining }
 
   private var processStatus: HomeStatus? {
     guard let charter else { return nil }
@@ -92,7 +96,9 @@ final class HomeService: Service {
     if max(silentSeconds, lonelySeconds) >= HomeService.handOverLimit, let next = otherMembers.randomElement() {
       move(to: next, .mapServer)
     }
-    if shell.node.stewardship.heldHomeMove != nil, !sql.isDraining {
+    if let move = waitingMove.take() {
+      prepareMove(within: move.secondsLeft - 1, then: move.release)
+    } else if shell.node.stewardship.heldHomeMove != nil, !isMoving {
       prepareMove { [unowned self] in gather(.command(.steward(.releaseHomeMove))) }
     }
     if shell.rathena?.homeRole == .serving, let status { hook.report(status) }
@@ -160,9 +166,14 @@ final class HomeService: Service {
     sendOwner()
   }
 
-  /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL.
-  func prepareMove(then release: @escaping () -> Void) {
-    if !isHome || otherMembers.isEmpty { release() } else { sql.drain(then: release) }
+  /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL or a change of doors.
+  func prepareMove(within seconds: Int = HomeService.doorChangeLimit, then release: @escaping () -> Void) {
+    guard isHome, !otherMembers.isEmpty else { return release() }
+    // The drain comes last, because it holds up the game. A node that stops has waited for its players already.
+    guard seconds > 0, !shell.ending.hasBegun, shell.node.rathena.playersChangingDoors > 0 else {
+      return sql.drain(then: release)
+    }
+    waitingMove = (seconds, release)
   }
 
   // MARK: The role
@@ -213,7 +224,7 @@ final class HomeService: Service {
       throw Fault(
         .failoverBlocked, ["reason": "\(name(of: host)) is no current replica that can run rAthena's servers"])
     }
-    guard !sql.isDraining else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
+    guard !isMoving else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
     prepareMove { [unowned self] in move(to: host, .order) }
   }
 
