@@ -126,23 +126,6 @@ final class HomeProgramTests {
     relay.statuses.withLock { $0[hosts[number]] = nil }
   }
 
-  /// As `home enable` does, while the first host's `mesh-home` is stopped.
-  private func writeBetweenTerms(_ statements: [String]) throws {
-    let first = server(0)
-    let alone = try Subprocess(
-      first.words(replicates: true), in: first.folder.path, output: .log(first.folder.databaseLog))
-    defer { alone.stop(within: .seconds(120)) }
-    try #require(LabClock.wait(upTo: 120) { (try? first.connect(within: 5).close()) != nil })
-    let session = try ReplicaSession(first, answerSeconds: 60)
-    defer { session.connection.close() }
-    try session.extendLastTerm()
-    let writer = try first.connect(within: 60)
-    defer { writer.close() }
-    for statement in statements { try writer.execute(statement) }
-    #expect(throws: DatabaseFailure.self) { try session.extendLastTerm() }
-    #expect(try session.seal(hasServed: true).isExact)
-  }
-
   private func awaitRoles(_ roles: [HomeStatus.Role], seenBy number: Int) throws {
     func status() -> HomeStatus? { relay.statuses.withLock { $0[hosts[number]] } }
     try #require(LabClock.wait(upTo: 240) { status()?.hosts.map(\.role) == roles }, "\(relay.statuses.withLock { $0 })")
@@ -221,7 +204,14 @@ final class HomeProgramTests {
     for mark in marks { try PrivateFile.replace(mark, with: []) }
 
     try stop(0)
-    try writeBetweenTerms(["INSERT INTO ragnarok.notes VALUES (1)"])
+    let first = server(0)
+    try first.extendLastTerm { () throws(Fault) in
+      try first.folder.run(#"mariadb --defaults-file=own.cnf -e "$1""#, ["INSERT INTO ragnarok.notes VALUES (1)"])
+      // Until its seal, the database counts as a crashed primary's.
+      let session = try? ReplicaSession(first, answerSeconds: 60)
+      #expect(throws: DatabaseFailure.self) { try session?.extendLastTerm() }
+      session?.connection.close()
+    }
     try start(0)
     relay.send(.owner(epoch: 2, address: ""), to: hosts[0])
     try run("INSERT INTO notes VALUES (2)", through: 0)
