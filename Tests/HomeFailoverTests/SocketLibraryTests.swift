@@ -11,6 +11,8 @@ import Testing
     #include <errno.h>
     #include <fcntl.h>
     #include <stdio.h>
+    #include <stdlib.h>
+    #include <time.h>
     #include <unistd.h>
 
     static struct sockaddr_in own = {.sin_family = AF_INET, .sin_port = 1}, peer;
@@ -58,6 +60,11 @@ import Testing
       FD_SET(listener, &waiting);
       assert(select(listener + 1, &waiting, NULL, NULL, NULL) == 1 && recv(pair[1], &peer, 2, MSG_DONTWAIT) == 1);
       assert(fcntl(listener, F_SETFL, O_NONBLOCK) == 0 && accept(listener, NULL, NULL) < 0 && errno == ECONNABORTED);
+
+      struct timespec before, after;
+      assert(setenv("MESH_SKIP_SECOND", "1", 1) == 0 && clock_gettime(CLOCK_MONOTONIC, &before) == 0);
+      assert(select(0, NULL, NULL, NULL, NULL) == 0 && clock_gettime(CLOCK_MONOTONIC, &after) == 0);
+      assert(after.tv_sec > before.tv_sec);
     }
     """#
 

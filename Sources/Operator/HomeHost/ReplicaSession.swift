@@ -79,9 +79,10 @@ package struct ReplicaSession {
     try connection.execute("START SLAVE")
   }
 
-  /// Waits a moment for a write of the term beyond `known`. Returns a position that is on disk.
+  /// Waits for a write of the term beyond `known`, but briefly, because a seal comes only afterwards.
+  /// Returns a position that is on disk.
   package func awaitWrites(after known: LogPosition?, in term: UInt32) throws(DatabaseFailure) -> LogPosition {
-    if let known { try connection.execute("DO MASTER_GTID_WAIT('\(term)-1-\(known.sequence(in: term) + 1)', 0.25)") }
+    if let known { try connection.execute("DO MASTER_GTID_WAIT('\(term)-1-\(known.sequence(in: term) + 1)', 0.1)") }
     let applied = try position("gtid_slave_pos")
     if applied != known { try flush() }
     return applied

@@ -74,7 +74,7 @@ final class DatabaseRunner {
     } then: { [unowned self] result in
       guard phase == self.phase else { return }
       guard case .success = result else {
-        return around.after(100) { [unowned self] in if phase == self.phase { awaitAnswer() } }
+        return around.after(25) { [unowned self] in if phase == self.phase { awaitAnswer() } }
       }
       (isUp, failedStarts) = (true, 0)
       around.setProblem(of: "database", nil)

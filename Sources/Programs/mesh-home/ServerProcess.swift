@@ -30,6 +30,7 @@ final class ServerProcess: StreamClient {
     }
     var script = "exec 7>&2 2>&1; " + preload("$1", as: 9, "MESH_HEARTBEAT=7 MESH_LISTEN_PORT=\(port ?? 0)")
     if name != "web-server" { script += preload("$2", as: 8, LostWrite.setting) }
+    if name == "char-server" { script += "export MESH_SKIP_SECOND=1; " }
     let libraries = [ReplicaServer.socketLibrary, ReplicaServer.errorLibrary]
     var plan = ChildPlan("sh", ["-c", script + #"shift 2; exec "$0" "$@""#, "./" + name] + libraries + arguments)
     (plan.directory, plan.output, plan.errors) = (around.site.tree, .piped, .piped)

@@ -5,6 +5,9 @@
 // then sees as its peer's. Bans, lock-outs and logs therefore work as without a door.
 //
 // While a server's main loop turns, it sends a byte a second to the socket $MESH_HEARTBEAT.
+//
+// The char-server idles for a second before it connects to the login-server, and a takeover waits for that. With
+// $MESH_SKIP_SECOND, the main loop's first wait therefore ends at once, and the monotonic clock jumps by a second.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -138,7 +141,22 @@ int getpeername(int connection, struct sockaddr *address, socklen_t *size) {
   return 0;
 }
 
-// MARK: The heartbeat
+// MARK: The main loop
+
+static _Atomic bool has_skipped;
+
+static bool skip_second(void) {
+  if (has_skipped || getenv("MESH_SKIP_SECOND") == NULL || gettid() != getpid()) return false;
+  has_skipped = true;
+  return true;
+}
+
+// Without dlsym, because an allocator may ask for the time while it is being loaded.
+int clock_gettime(clockid_t clock, struct timespec *now) {
+  const int status = (int)syscall(SYS_clock_gettime, clock, now);
+  if (status == 0 && clock == CLOCK_MONOTONIC && has_skipped) now->tv_sec += 1;
+  return status;
+}
 
 static void beat(void) {
   static _Thread_local time_t last;
@@ -153,10 +171,10 @@ int select(int count, fd_set *readable, fd_set *writable, fd_set *failed, struct
   static _Thread_local __typeof__(select) *original;
   if (original == NULL) original = dlsym(RTLD_NEXT, "select");
   beat();
-  return original(count, readable, writable, failed, limit);
+  return original(count, readable, writable, failed, skip_second() ? &(struct timeval){0} : limit);
 }
 
 int epoll_wait(int descriptor, struct epoll_event *events, int count, int limit) {
   beat();
-  return epoll_pwait(descriptor, events, count, limit, NULL);
+  return epoll_pwait(descriptor, events, count, skip_second() ? 0 : limit, NULL);
 }
