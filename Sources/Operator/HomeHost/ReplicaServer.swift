@@ -99,7 +99,7 @@ package struct ReplicaServer: Sendable {
       "--enforce-storage-engine=InnoDB", "--innodb-strict-mode=0", "--innodb-flush-log-at-trx-commit=2",
       // rAthena repeats no statement, and with MyISAM none fails for a lock.
       "--transaction-isolation=READ-COMMITTED", "--innodb-lock-wait-timeout=86400",
-      "--idle-write-transaction-timeout=60",
+      "--idle-write-transaction-timeout=60", "--loose-innodb-snapshot-isolation=0",
       // `INSERT DELAYED` then runs as a plain `INSERT`. Only a primary starts its events.
       "--max-delayed-threads=0", "--event-scheduler=OFF",
     ] + (replicates ? replication : [])
@@ -166,8 +166,9 @@ package struct ReplicaServer: Sendable {
     throws(Fault)
   {
     try writeClientOptions()
+    // MariaDB 11.4 and later would spend a second on a new certificate.
     let server = try Subprocess(
-      ["setpriv", "--pdeathsig", "TERM"] + words(replicates: replicates) + options, in: folder.path,
+      ["setpriv", "--pdeathsig", "TERM"] + words(replicates: replicates) + ["--skip-ssl"] + options, in: folder.path,
       output: .log(folder.databaseLog), isDetached: true)
     defer { server.stop(within: .seconds(600)) }
     let hasAnswered = Polling.wait(upTo: .seconds(600), every: .milliseconds(100)) {

@@ -113,6 +113,8 @@ final class HomeFaultRun {
     game.test("web-restart", faults.killWebServer)
     // The char-server restarts with the login-server.
     game.test("hung-server", tolerating: KnownLine.lostLinks, faults.hangLoginServer)
+    game.test("crashed-login", tolerating: KnownLine.lostLinks, faults.crashLoginServer)
+    game.test("busy-web", faults.occupyWebServer)
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total
     if game.wants("move") || game.wants("deploy") {
