@@ -78,8 +78,10 @@ final class FileMirror {
     copyNext(from: primary, term: term)
   }
 
-  /// The new primary has more urgent work.
+  /// The new primary has more urgent work. Earlier failures no longer count, and a primary would never clear them.
   func pause() {
+    hasFailed = false
+    around.setProblem(of: "files", nil)
     (pending, failed) = ([], failed + pending.map(\.source))
     nextAt = around.now + (PrivateFile.exists(around.site.folder.treeMark) ? FileMirror.period : 0)
   }
