@@ -16,16 +16,16 @@ private struct MoveRig {
   var effects: RathenaEffects = RathenaEffects()
   private var mesh: FakeMesh = FakeMesh()
   private var host: MapHost = MapHost(host: HostID(rawValue: 1))
-  private let link: PlainConnectionID = PlainConnectionID(PlainConnectionID.acceptedBit | 1)
+  private var stream: UInt32 = 0
+  private var link: PlainConnectionID { PlainConnectionID(PlainConnectionID.acceptedBit | UInt64(stream)) }
 
   init() {
     mesh.admit(2, [.bridge, .door, .host], class: 0)
     handle(.begin)
     handle(.acting(MoveRig.shard, MoveRig.epoch))
     handle(.bridgeOpened(MoveRig.peer))
-    handle(.mapServer(link, MoveRig.shard, ProcessNumber(1)))
-    up(Made.login(.virtual))
-    for frame in [[UInt8](hex: "f92a 00"), Made.welcome] { down(frame) }
+    logIn(ProcessNumber(1))
+    down(Made.welcome)
     handle(.move(MoveRig.move))
     _ = effects.takeToBridge()
   }
@@ -36,10 +36,23 @@ private struct MoveRig {
   mutating func handle(_ input: MapHostInput) { host.handle(input, in: mesh, into: &effects) }
   mutating func charLink(_ input: SocketInput) { _ = host.handle(input, on: link, in: mesh, into: &effects) }
   mutating func up(_ frame: [UInt8]) { frame.withUnsafeBytes { charLink(.received($0)) } }
-  mutating func down(_ frame: [UInt8]) { frame.withUnsafeBytes { handle(.bridge(.frame(stream: 1, $0))) } }
+  mutating func down(_ frame: [UInt8]) { frame.withUnsafeBytes { handle(.bridge(.frame(stream: stream, $0))) } }
   mutating func reportEmpty() { handle(.bridge(.empty(MoveRig.shard, MoveRig.epoch))) }
   mutating func open(_ stream: UInt64) {
     handle(.stream(.open(stream, MoveRig.shard, MoveRig.epoch), from: MoveRig.peer))
+  }
+
+  /// The map-server stands by until it is welcomed.
+  mutating func logIn(_ process: ProcessNumber) {
+    stream += 1
+    handle(.mapServer(link, MoveRig.shard, process))
+    up(Made.login(.virtual))
+    down([UInt8](hex: "f92a 00"))
+  }
+
+  mutating func admit(_ player: PlayerKey) {
+    up(Made.authRequest(player))
+    down(Made.authAccepted(player))
   }
 
   mutating func wait(_ span: UInt64) {
@@ -69,8 +82,7 @@ private struct MoveRig {
   @Test func theMoveWaitsForTheFinalSaveOfAPlayerWithoutAConnection() {
     var rig = MoveRig()
     let player = Made.player(1)
-    rig.up(Made.authRequest(player))
-    rig.down(Made.authAccepted(player))
+    rig.admit(player)
     rig.reportEmpty()
     #expect(rig.moves.isEmpty)
     rig.up(Made.save(player, final: true))
@@ -106,6 +118,37 @@ private struct MoveRig {
     rig.handle(.move(MoveRig.move))
     #expect(rig.moves.isEmpty)
     rig.handle(.mapServerGone(MoveRig.shard))
+    rig.handle(.move(MoveRig.move))
+    #expect(rig.moves == [MoveRig.move])
+  }
+
+  @Test func theMoveWaitsForAPlayerWhoQuitsWithoutACharLink() {
+    var rig = MoveRig()
+    let player = Made.player(1)
+    rig.open(7)
+    rig.admit(player)
+    rig.charLink(.closed)
+    rig.handle(.stream(.leave(7), from: MoveRig.peer))
+    rig.handle(.move(MoveRig.move))
+    rig.reportEmpty()
+    #expect(rig.moves.isEmpty)
+    rig.logIn(ProcessNumber(1))
+    rig.down(Made.welcome)
+    rig.reportEmpty()
+    #expect(rig.moves.isEmpty)
+    rig.up(Made.save(player, final: true))
+    rig.reportEmpty()
+    #expect(rig.moves == [MoveRig.move])
+  }
+
+  @Test(arguments: [true, false])
+  func thePlayersOfAnEndedMapServerBlockNoMove(isLinkClosedFirst: Bool) {
+    var rig = MoveRig()
+    rig.admit(Made.player(1))
+    if isLinkClosedFirst { rig.charLink(.closed) }
+    rig.handle(.mapServerGone(MoveRig.shard))
+    if !isLinkClosedFirst { rig.charLink(.closed) }
+    rig.handle(.acting(MoveRig.shard, Epoch(2)))
     rig.handle(.move(MoveRig.move))
     #expect(rig.moves == [MoveRig.move])
   }

@@ -383,7 +383,8 @@ package struct MapHost {
 
   /// Whether a player is entering the shard's map-server, is in it, or has left without a final save yet.
   private func isOccupied(_ shard: ShardID) -> Bool {
-    links.seats[shard]?.isGone == false && (players.hasStream(to: shard) || links.playersToEvacuate(from: shard) > 0)
+    guard links.seats[shard]?.isGone == false else { return false }
+    return players.hasStream(to: shard) || links.playersToEvacuate(from: shard) > 0 || links.hasUnlinkedPlayers(shard)
   }
 
   /// The first request makes another host load a map-server. The keeper asks again, and then the players leave: for that

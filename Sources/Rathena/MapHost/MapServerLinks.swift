@@ -165,7 +165,7 @@ package struct MapServerLinks {
     guard let number = entries[id]?.number, let shard = entries[id]?.link.reign.shard else { return }
     if let link = entries[id]?.link, link.isResending { handle(.stopped(link.reign), mesh, &effects) }
     handle(.mapServerClosed, id, mesh, &effects)
-    if let entry = entries[id], seats[shard] != nil {
+    if let entry = entries[id], seats[shard]?.isGone == false {
       unlinked[shard] = (entry.process, entry.link)
     }
     if let counts = entries[id]?.link.frameCounts { counted.add(counts) }
@@ -182,6 +182,7 @@ package struct MapServerLinks {
     states[shard]?.mapServerEnded(hasCrashed: hasCrashed, now: mesh.now, &effects)
     handle(.ended(reign), mesh, &effects)
     seats[shard]?.isGone = true
+    unlinked[shard] = nil
     if isBridgeThere, !outbox.handsIn(reign) { send(.gone(shard, reign.epoch), of: shard, &effects) }
   }
 
@@ -317,6 +318,11 @@ package struct MapServerLinks {
   package func playersToEvacuate(from shard: ShardID? = nil) -> Int {
     entries.values.lazy.filter { !$0.hasExtension && (shard == nil || $0.link.reign.shard == shard) }
       .reduce(0) { $0 + $1.link.userCount }
+  }
+
+  /// The shard's map-server has lost its link with players inside. It saves those who quit only over its next link.
+  func hasUnlinkedPlayers(_ shard: ShardID) -> Bool {
+    unlinked[shard]?.link.userCount ?? 0 > 0 && links(of: shard).isEmpty
   }
 
   /// Those that serve are asked for a sign of life. A frozen one is not: it would have a heap to answer.
