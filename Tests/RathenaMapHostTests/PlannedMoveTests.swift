@@ -153,6 +153,24 @@ private struct MoveRig {
     #expect(rig.moves == [MoveRig.move])
   }
 
+  /// After a restart of home, its steward may ask for a shard back before its bridge is there.
+  @Test func aLoadedStandbyKeepsItsShardUntilTheBridgeIsBack() {
+    var rig = MoveRig()
+    rig.charLink(.closed)
+    rig.handle(.lost(MoveRig.shard))
+    rig.logIn(ProcessNumber(2))
+    rig.handle(.bridgeClosed(isLost: true))
+    rig.handle(.acting(MoveRig.shard, Epoch(3)))
+    rig.handle(.move(MoveRig.move))
+    #expect(rig.moves.isEmpty)
+    rig.handle(.bridgeOpened(MoveRig.peer))
+    for frame in [[UInt8](hex: "f92a 00"), Made.welcome] { rig.down(frame) }
+    rig.handle(.move(MoveRig.move))
+    let request = CharLinkMessage.FromHost.moving(MoveRig.shard, Epoch(3), to: MoveRig.peer).encoded()
+    let sent = rig.effects.takeToBridge()
+    #expect(sent.contains(request) && rig.moves.isEmpty)
+  }
+
   @Test func aConnectionThatNeverEntersDoesNotBlockTheMoveForEver() {
     var rig = MoveRig()
     rig.open(7)

@@ -344,8 +344,8 @@ package struct MapHost {
     // The bridge would ask for the shard back, also from a host that placement prefers.
     guard links.erased == nil else { return }
     guard links.serves(shard), let epoch = links.seats[shard]?.reign.epoch else {
-      // Players wait for a standby that is about to serve here, and the next owner may have none.
-      if !links.isBridgeThere || !links.loaded.contains(shard) { moveIfEmpty(move, mesh, &effects) }
+      // Players wait for a standby that serves as soon as a bridge lets it in, and the next owner may have none.
+      if !links.loaded.contains(shard) { moveIfEmpty(move, mesh, &effects) }
       return
     }
     // Without a bridge the players cannot be handed over, and their unsaved progress would be lost.
