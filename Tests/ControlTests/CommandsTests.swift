@@ -95,6 +95,33 @@ struct CommandsTests {
     #expect(outcome.output == "left\n" && outcome.code == 0)
   }
 
+  @Test(arguments: [true, false])
+  func leavingSaysWhoWillWait(isOnlyBridge: Bool) async throws {
+    var (bridge, members) = (BridgeSamples.healthy, Samples.members)
+    let (own, other) = (bridge.view.host, Samples.gef2)
+    bridge.servers = [
+      .init(shard: "geffen", host: own, state: .serving, epoch: 1, players: 2, maps: 1),
+      .init(shard: "geffen", host: other, state: .standby, epoch: 0, players: 0, maps: 1),
+      .init(shard: "payon", host: own, state: .serving, epoch: 1, players: 1, maps: 1),
+      .init(shard: "alberta", host: own, state: .serving, epoch: 1, players: 0, maps: 1),
+      .init(shard: "morocc", host: other, state: .serving, epoch: 1, players: 5, maps: 1),
+    ]
+    for index in members.members.indices where !isOnlyBridge { members.members[index].roles.append("bridge") }
+    let home = try FakeNode(
+      .answer { [bridge, members] request in
+        switch request {
+        case .bridge: [bridge.line()]
+        case .members: [members.line()]
+        default: [LeaveReply(at: Samples.now, state: .left, drainSeconds: 0).line()]
+        }
+      })
+    defer { withExtendedLifetime(home) {} }
+    let outcome = try await Program.run(["--socket", home.path, "leave"])
+    #expect(outcome.output == "left\n" && outcome.code == 0)
+    #expect(outcome.errors.contains("the only bridge") == isOnlyBridge)
+    #expect(outcome.errors.contains(isOnlyBridge ? "players on geffen, payon wait" : "players on payon wait"))
+  }
+
   @Test func pipedOutputHasNoEscapes() async throws {
     for command in ["status", "members", "events", "doctor"] {
       #expect(try await !run(command).output.utf8.contains(0x1b), "\(command)")

@@ -155,12 +155,19 @@ struct EventsCommand: ParsableCommand {
 struct LeaveCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "leave", abstract: "Stop this node gracefully. Start it again to rejoin.",
-    discussion: "  mesh-ctl leave")
+    discussion: """
+        mesh-ctl leave
+
+      Players on this host's shards wait for another map-server. If this host is the only bridge, they wait until \
+      its node is back. `mesh-ctl drain` moves them beforehand; run `mesh-ctl undrain` after the restart.
+      """)
 
   @OptionGroup var global: GlobalOptions
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      // A node that cannot make the forecast must still stop.
+      for note in (try? LeaveForecast(console.connect()))?.notes ?? [] { console.say("note: \(note)") }
       let client = try console.connect()
       try client.send(.leave)
       guard var reply = try client.next(LeaveReply.self, within: global.timeout.duration) else {
