@@ -59,6 +59,22 @@ struct DatabaseMoveTests {
     UNION SELECT trigger_name FROM information_schema.triggers WHERE trigger_name LIKE 'mesh%'
     """
 
+  private static func expectRetiredTables(_ site: SQLClient) throws {
+    try site.run("CREATE TABLE IF NOT EXISTS votes (id INT, points INT)")
+    for statement in [
+      "UPDATE IGNORE votes SET points = 1 WHERE id = 99", "DELETE FROM shop.orders WHERE id = 99", "TRUNCATE votes",
+      "INSERT INTO votes VALUES (99, 0)", "ALTER TABLE votes ADD n INT", "DO NEXTVAL(tickets)",
+    ] {
+      #expect(throws: DatabaseFailure.self, "\(statement)") { try site.run(statement) }
+    }
+    for table in ["votes WHERE id = 1", "ranks", LivedInDatabase.longName] {
+      let failure = #expect(throws: DatabaseFailure.self) { try site.values("SELECT * FROM \(table)") }
+      #expect(failure?.description.contains("has moved to port 16991") == true)
+    }
+    #expect(try site.values("SELECT id FROM votes_before_failover ORDER BY id") == ["1", "2"])
+    #expect(site.isFenced("DELETE FROM char_before_failover"))
+  }
+
   @Test(arguments: 1...UInt32(tier(quick: 1, full: 4)))
   func everyConfirmedWriteMovesAndComesBack(seed: UInt32) async throws {
     try await onOwnThread {
@@ -80,16 +96,20 @@ struct DatabaseMoveTests {
         INSERT INTO altered VALUES (8); RENAME TABLE renamed TO archive; CREATE TABLE renamed LIKE archive;
         DELETE FROM votes WHERE id = 3; UPDATE prices SET n = 2; ALTER TABLE months TRUNCATE PARTITION a;
         UPDATE `odd ``é'` SET n = NEXTVAL(tickets) WHERE id = 0; UPDATE shop.orders SET id = 2;
+        INSERT INTO loginlog VALUES (20210101, 'a'), (20220101, 'a'); UPDATE emblems SET guild = -guild WHERE guild > 1;
         UPDATE visits SET n = -n WHERE n IN (7, 500); CREATE VIEW latest AS SELECT number FROM altered
         """)
       var content: Set<String> = []
       try lab.running(replica) { new in
         #expect(try new.values("SHOW EVENTS") + new.values("SHOW TRIGGERS") == [])
-        // Only the changed rows are copied again, so this one stays.
+        // Only the changed rows are copied again, so these stay.
         try new.run("INSERT INTO `char` VALUES (-1, 'witness', 0)")
+        try new.run("INSERT INTO loginlog VALUES (20190101, 'a'); INSERT INTO emblems VALUES ('w', 0)")
         try move.close(naming: 16_991)
         for _ in 0..<2 { try move.catchUp(into: replica) { _ in } }
         #expect(try new.values("DELETE FROM `char` WHERE id = -1 RETURNING name") == ["witness"])
+        #expect(try new.values("DELETE FROM loginlog WHERE time = 20190101 RETURNING ip") == ["a"])
+        #expect(try new.values("DELETE FROM emblems WHERE guild = 0 RETURNING world") == ["w"])
         let (votes, refusal) = try writer.end()
         #expect(refusal.hasSuffix("this database has moved to port 16991"))
         #expect(try new.content().symmetricDifference(site.content()) == [])
@@ -99,11 +119,12 @@ struct DatabaseMoveTests {
 
         try move.pointTree(to: replica.ports.database)
         for _ in 0..<2 { try lab.move(asAdministrator: true).retire() }
-        #expect(site.isFenced("DELETE FROM char_before_failover"))
+        try DatabaseMoveTests.expectRetiredTables(site)
         try moved.run("UPDATE `char` SET zeny = 9 LIMIT 1; DROP TABLE archive; CREATE VIEW newest AS SELECT 1")
         try new.run("CREATE USER bot@'%' IDENTIFIED BY 'bot'; GRANT SELECT ON newest TO bot@'%'")
         let back = try move.surveyReturn(from: replica)
-        #expect(back.obstacles == [] && back.steps.joined().contains("game.archive"))
+        #expect(back.obstacles == [] && back.steps.joined().contains("lacks: game.archive_before_failover"))
+        #expect(!back.steps.joined().contains("game.votes"))
         content = try new.content()
       }
 
@@ -186,8 +207,9 @@ struct DatabaseMoveTests {
       let replica = lab.replica(try first.survey())
       try first.copy(into: replica) { _ in }
       try first.pointTree(to: replica.ports.database)
-      try first.retire()
+      // This is how release 0.2.0 left the operator's server.
       try first.cleanUp()
+      try site.run("RENAME TABLE login TO login_before_failover, `char` TO char_before_failover")
       let move = try lab.move(asAdministrator: false)
       var content: Set<String> = []
       try lab.running(replica) { new in
@@ -206,6 +228,8 @@ struct DatabaseMoveTests {
         content = try new.content()
       }
       for _ in 0..<2 {
+        // As after an interrupted undo.
+        try move.retire()
         try move.copyBack(from: replica) { step in
           // An empty table would confirm this statement.
           if step.hasPrefix("copying") { #expect(throws: (any Error).self) { try site.run("DELETE FROM votes") } }

@@ -24,10 +24,14 @@ final class LivedInDatabase {
     CREATE DEFINER = flux@'%' VIEW ranks AS SELECT twice(id) n FROM `char`;
     CREATE DEFINER = flux@'%' VIEW best AS SELECT MIN(n) FROM ranks;
     """
+  static let longName: String = String(repeating: "long", count: 16)
   static let oddities: String = """
     SET NAMES utf8mb4, default_storage_engine = MyISAM, sql_mode = 'NO_AUTO_VALUE_ON_ZERO';
     CREATE TABLE visits (place VARCHAR(9), n INT, KEY (place)) ENGINE = Aria;
     INSERT INTO visits SELECT IF(seq % 500, CONCAT(IF(seq % 2, 'p', 'P'), x'e9', seq % 999), NULL), seq FROM seq_1_to_6000;
+    CREATE TABLE loginlog (time DATETIME NOT NULL, ip VARCHAR(15), KEY (ip)); INSERT INTO loginlog VALUES (20200101, 'a');
+    CREATE TABLE emblems (world CHAR(9), guild INT, PRIMARY KEY (world, guild)) SELECT 'w' world, seq guild FROM seq_1_to_450;
+    CREATE TABLE \(longName) (d DOUBLE NOT NULL) SELECT -1.2345678901234567e-14 d;
     CREATE TABLE ticks (n INT) ENGINE = MEMORY;
     CREATE TABLE ballots (vote INT, FOREIGN KEY (vote) REFERENCES votes (id) ON DELETE CASCADE) ENGINE = InnoDB;
     INSERT INTO ballots VALUES (2), (3);

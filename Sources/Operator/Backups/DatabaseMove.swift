@@ -18,9 +18,6 @@ package struct DatabaseMove {
     package var obstacles: [Fault] = []
   }
 
-  /// Added to the names of the key tables that stay behind, so that no website goes on with old rows.
-  package static let oldSuffix: String = "_before_failover"
-
   private let root: String
   private let folder: HomeFolder
   private let clientOptions: String?
@@ -48,7 +45,7 @@ package struct DatabaseMove {
   /// From now on the operator's server refuses writes to the moved tables, also after its restart.
   package func close(naming port: UInt16) throws(Fault) {
     for own in try servers() {
-      try own.fence.cover(MovedTable.all(in: own.fencedSchemas.names(), on: own.session))
+      try own.fence.cover(own.fencedSchemas.names())
       try own.fence.close(naming: port)
     }
   }
@@ -59,16 +56,15 @@ package struct DatabaseMove {
     try OutwardCopy(servers()).finish(into: MoveSession(server))
   }
 
-  /// Renames the key tables and drops the journals. The fence stays.
+  /// Makes every statement on the tables behind a closed fence fail. Only `copyBack` reverses this.
   package func retire() throws(Fault) {
-    for own in try servers() {
-      for table in try MovedTable.all(in: own.schemas, on: own.session) where game.keyTables.contains(table.name.sql) {
-        let old = ObjectName(table.name.schema, table.name.name + DatabaseMove.oldSuffix)
-        try own.session.runPatiently("DROP TABLE IF EXISTS \(old.sql)")
-        try own.session.runPatiently("RENAME TABLE \(table.name.sql) TO \(old.sql)")
-      }
-      try own.removeObjects(named: ChangeJournal.prefix)
+    let servers = try servers()
+    for own in servers {
+      guard let port = try own.fence.namedPort() else { continue }
+      try RetiredTables.retire(in: own.fencedSchemas.names(), naming: port, on: own.session)
     }
+    // The journals' triggers stay, because each takes several disk flushes to drop, and none fires behind the fence.
+    for own in servers { try own.dropTables(named: ChangeJournal.prefix) }
   }
 
   /// Lifts the fence, with rAthena's own accounts.
@@ -80,7 +76,7 @@ package struct DatabaseMove {
 
   /// Removes the fence and the journals.
   package func cleanUp() throws(Fault) {
-    for own in try servers() { try own.removeObjects(named: ObjectName.ownPrefix) }
+    for own in try servers() { try own.removeObjects() }
     unlink(movedFile)
   }
 

@@ -31,9 +31,11 @@ package struct RawSession {
 
   /// - Parameter take: gets the cells of the first result, row by row. `nil` is NULL.
   package func run(_ statement: [UInt8], take: (UnsafeRawBufferPointer?) -> Void) -> Ending {
-    guard library.query(session, statement.map(CChar.init(truncatingIfNeeded:)), UInt(statement.count)) == 0 else {
-      return failure
+    // The end mark gives an empty statement an address.
+    let status = (statement + [0]).withUnsafeBytes { bytes in
+      bytes.baseAddress.map { library.query(session, $0.assumingMemoryBound(to: CChar.self), UInt(statement.count)) }
     }
+    guard status == 0 else { return failure }
     let columns = library.useResult(session).map { read($0, take) } ?? []
     guard library.errorCode(session) == 0 else { return failure }
     let (affectedRows, insertID) = (library.affectedRows(session), library.insertID(session))

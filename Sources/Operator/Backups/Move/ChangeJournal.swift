@@ -4,7 +4,8 @@ import Control
 struct ChangeJournal {
   enum Change {
     case nothing
-    case rows(locator: MovedTable.Column, list: ObjectName)
+    /// Those that match a row of the list, and a condition on the table's columns.
+    case rows(locator: Locator, list: ObjectName, filter: String)
     case allRows
     /// Also the definition may differ.
     case unknown
@@ -15,8 +16,8 @@ struct ChangeJournal {
   private static let hours: Int = 24
   /// For each journal in memory. A table whose journal is full is copied whole.
   private static let byteLimit: Int = 64 << 20
-  /// More than MariaDB needs for a row and its index entry, besides the bytes of a string.
-  private static let rowOverhead: Int = 64
+  /// More than MariaDB needs for a value and its index entry, besides the bytes of a string.
+  private static let valueOverhead: Int = 64
 
   /// Has the time at which recording ends. A restart of the server empties it.
   private let deadline: ObjectName
@@ -42,12 +43,15 @@ struct ChangeJournal {
   /// A journal rolls back exactly if its table does. InnoDB's has no unique key, for which transactions would wait.
   private func start(_ table: MovedTable) throws(Fault) {
     let (list, isInMemory) = (list(of: table).sql, table.engine != "InnoDB")
-    let rest = isInMemory ? "UNIQUE USING BTREE (k)) ENGINE = MEMORY" : "KEY (k)) ENGINE = InnoDB"
-    try session.run("CREATE TABLE \(list) (k \(table.locator?.declaration ?? "INT") NULL, \(rest)")
+    let columns = table.locator?.recorded.map { ($0.name, $0.column.declaration) } ?? [("k0", "INT")]
+    let key = columns.map(\.0).joined(separator: ", ")
+    let rest = isInMemory ? "UNIQUE USING BTREE (\(key))) ENGINE = MEMORY" : "KEY (\(key))) ENGINE = InnoDB"
+    try session.run("CREATE TABLE \(list) (\(columns.map { "\($0) \($1) NULL, " }.joined())\(rest)")
     let hasRoom = isInMemory ? "(SELECT COUNT(*) FROM \(list)) < \(rowLimit(of: table))" : "TRUE"
     var statements: [String] = []
     for (event, rows) in zip(MoveTrigger.events, [["NEW"], ["OLD", "NEW"], ["OLD"]]) {
-      let keys = rows.map { row in table.locator.map { "(\(row).\($0.sql))" } ?? "(0)" }
+      let values = rows.map { row in table.locator?.recorded.map { "\(row).\($0.column.sql)" } ?? ["0"] }
+      let keys = values.map { "(\($0.joined(separator: ", ")))" }
       // Writes must go on when the column has been renamed (1054) or the journal is missing (1146).
       let body = """
         DECLARE EXIT HANDLER FOR 1054, 1146 BEGIN END;
@@ -81,15 +85,20 @@ struct ChangeJournal {
     // TRUNCATE fires no trigger, but leaves no row that the journal lacks.
     let rows = "SELECT 1 FROM \(table.name.sql) t"
     guard count > 0 else { return try session.finds(rows) ? .nothing : .allRows }
-    guard let locator = table.locator,
-      try session.finds("\(rows) WHERE NOT EXISTS (SELECT 1 FROM \(list.sql) j WHERE j.k <=> t.\(locator.sql))")
-    else { return .allRows }
-    return .rows(locator: locator, list: list)
+    guard let locator = table.locator else { return .allRows }
+    var filter = "TRUE"
+    if let time = locator.time {
+      filter = "\(time.sql) >= '\(try session.value("SELECT MIN(moment) FROM \(list.sql)"))'"
+    }
+    let isListed = "\(filter) AND EXISTS (SELECT 1 FROM \(list.sql) j WHERE \(locator.match))"
+    return try session.finds("\(rows) WHERE NOT (\(isListed))")
+      ? .rows(locator: locator, list: list, filter: filter) : .allRows
   }
 
-  /// The index repeats the string.
+  /// The index repeats the strings.
   private func rowLimit(of table: MovedTable) -> Int {
-    ChangeJournal.byteLimit / (2 * (table.locator?.width ?? 0) + ChangeJournal.rowOverhead)
+    let widths = table.locator?.recorded.map(\.column.width) ?? [0]
+    return ChangeJournal.byteLimit / widths.reduce(0) { $0 + 2 * $1 + ChangeJournal.valueOverhead }
   }
 
   private func list(of table: MovedTable) -> ObjectName {

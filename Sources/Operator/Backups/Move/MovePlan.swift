@@ -174,7 +174,7 @@ struct MovePlan {
   }
 
   private mutating func addReturn(_ copy: ReturnCopy, from source: MoveSession) throws(Fault) {
-    try requireRights(besides: ["CREATE VIEW", "CREATE ROUTINE", "ALTER ROUTINE"], on: copy.schemas, of: copy.own)
+    try requireRights(besides: ["CREATE ROUTINE", "ALTER ROUTINE"], on: copy.schemas, of: copy.own)
     survey.obstacles += try copy.clashes()
     let (tables, programs) = try (
       MovedTable.all(in: copy.schemas, on: source), StoredProgram.all(in: copy.schemas, on: source)

@@ -24,16 +24,25 @@ struct MovedTable {
     var characterSet: String = ""
     /// In bytes; 0 unless it is a string.
     var width: Int = 0
+    var isNullable: Bool = false
 
     var sql: String { Quoting.sqlName(name) }
     var canLocate: Bool { Column.locatingTypes.contains(type) }
     var isNumber: Bool { Column.numberTypes.contains(type) || Column.countedTypes.contains(type) }
     var hasBytes: Bool { !characterSet.isEmpty || Column.byteTypes.contains(type) }
 
-    /// An expression on the table `t` that loses nothing. The server prints only six digits of a `FLOAT`.
-    var exactValue: String {
-      if Column.countedTypes.contains(type) { return "CAST(t.\(sql) AS UNSIGNED)" }
-      return type == "float" ? "CAST(t.\(sql) AS DOUBLE)" : "t.\(sql)"
+    /// An expression on the table `t` that gives the value as an SQL literal.
+    var literalExpression: String {
+      let value = "t." + sql
+      // The server prints only six digits of a `FLOAT`.
+      var text = "QUOTE(CAST(\(type == "float" ? "CAST(\(value) AS DOUBLE)" : value) AS CHAR))"
+      if isNumber {
+        text = Column.countedTypes.contains(type) ? "CAST(\(value) AS UNSIGNED)" : value
+      } else if hasBytes {
+        // QUOTE would double the size of zero bytes, and a statement must fit into a packet.
+        text = #"CONCAT("_binary'", REPLACE(REPLACE(BINARY \#(value), '\\', '\\\\'), "'", "''"), "'")"#
+      }
+      return isNullable ? "IF(\(value) IS NULL, 'NULL', \(text))" : text
     }
   }
 
@@ -52,13 +61,16 @@ struct MovedTable {
   let definition: [UInt8]
   /// Those that can be written.
   private(set) var columns: [Column] = []
-  /// The first column of the primary key or of another index. It need not be unique.
-  private(set) var locator: Column?
+  /// From the primary key, or from another index.
+  private(set) var locator: Locator?
   /// Why the table cannot be replicated.
   private(set) var obstacle: Fault?
   /// Triggers see each change of a row.
   private(set) var isTraceable: Bool
-  private let creationTime: String
+  /// Changes when the table is altered, renamed or created again.
+  let fingerprint: String
+  /// The end of the definition, behind the columns and keys.
+  private let options: [UInt8]
 
   /// Sequences come first, because tables may name them.
   static func all(in schemas: [String], on session: MoveSession) throws(Fault) -> [MovedTable] {
@@ -79,11 +91,11 @@ struct MovedTable {
       let columns = try read(
         """
         column_name, data_type, CONCAT_WS(' COLLATE ', column_type, collation_name), character_set_name,
-        character_octet_length, generation_expression, extra
+        character_octet_length, generation_expression, extra, is_nullable
         """, "columns", "ORDER BY ordinal_position")
       let indexes = try read(
-        "column_name, index_type = 'BTREE' AND sub_part IS NULL", "statistics",
-        "AND seq_in_index = 1 ORDER BY index_name <> 'PRIMARY', non_unique, index_name")
+        "column_name, index_type = 'BTREE' AND sub_part IS NULL, seq_in_index, index_name, non_unique", "statistics",
+        "ORDER BY index_name <> 'PRIMARY', non_unique, index_name, seq_in_index")
       let cascades = try read(
         "1", "referential_constraints", "AND CONCAT(update_rule, delete_rule) RLIKE 'CASCADE|SET'",
         key: "constraint_schema")
@@ -95,6 +107,21 @@ struct MovedTable {
       }
     }
     return tables.filter(\.isSequence) + tables.filter { !$0.isSequence }
+  }
+
+  /// The server answers this without its storage engines.
+  static func names(in schemas: [String], withSequences: Bool = true, on session: MoveSession) throws(Fault)
+    -> [ObjectName]
+  {
+    var names: [ObjectName] = []
+    for schema in schemas {
+      let query = """
+        SELECT table_name FROM information_schema.tables WHERE table_schema = \(ObjectName.literal(schema))
+        AND table_type NOT IN ('VIEW'\(withSequences ? "" : ", 'SEQUENCE'")) AND table_name NOT RLIKE '^\(ObjectName.ownPrefix)'
+        """
+      names += try session.values(query).sorted().map { ObjectName(schema, $0) }
+    }
+    return names
   }
 
   /// The names and counters alone, which are quicker to read.
@@ -111,21 +138,32 @@ struct MovedTable {
   }
 
   private init(_ name: ObjectName, _ row: [String], on session: MoveSession) throws(Fault) {
-    (self.name, engine, bytes, counter, creationTime) = (name, row[0], UInt64(row[1]) ?? 0, row[2], row[4])
+    (self.name, engine, bytes, counter) = (name, row[0], UInt64(row[1]) ?? 0, row[2])
     (isSequence, hasHistory) = (row[3] == "SEQUENCE", row[3] == "SYSTEM VERSIONED")
     isTraceable = !isSequence && !hasHistory && !row[5].contains("partitioned")
     definition = engine.isEmpty ? [] : try session.cells("SHOW CREATE TABLE \(name.sql)")[1]
+    options = Array(definition[(definition.firstRange(of: Array(MovedTable.columnsEnd.utf8))?.lowerBound ?? 0)...])
+    let steady = options.split(separator: UInt8(ascii: " ")).filter { !$0.starts(with: "AUTO_INCREMENT=".utf8) }
+    let identity = Array((name.sql + row[4]).utf8) + definition.dropLast(options.count) + steady.joined()
+    fingerprint = String(identity.withUnsafeBytes { Digest(of: $0).low }, radix: 16)
   }
 
   private mutating func add(_ rows: [[String]], indexes: [[String]]) {
     columns = rows.filter { ["", "ROW START", "ROW END"].contains($0[5]) }.map {
-      Column(name: $0[0], type: $0[1], declaration: $0[2], characterSet: $0[3], width: Int($0[4]) ?? 0)
+      Column(
+        name: $0[0], type: $0[1], declaration: $0[2], characterSet: $0[3], width: Int($0[4]) ?? 0,
+        isNullable: $0[7] == "YES")
     }
     if hasHistory, !rows.contains(where: { $0[5] == "ROW START" }) {
       columns += ["row_start", "row_end"].map { Column(name: $0, type: "timestamp") }
     }
-    let candidates = indexes.compactMap { index in columns.first { index[1] == "1" && $0.name == index[0] } }
-    locator = hasHistory ? nil : candidates.first(where: \.canLocate)
+    let starts = indexes.filter { $0[2] == "1" }
+    for start in starts where locator == nil && !hasHistory {
+      let parts = indexes.filter { $0[3] == start[3] }.map { part in
+        columns.first { part[1] == "1" && $0.name == part[0] }
+      }
+      locator = Locator(index: parts, isUnique: start[4] == "0", among: columns)
+    }
     let counted = rows.first { $0[6].contains("auto_increment") }?[0]
     if engine.isEmpty {
       obstacle = .blocked("the table \(name) is damaged", "Drop it, or run:  REPAIR TABLE \(name.sql)")
@@ -133,7 +171,7 @@ struct MovedTable {
       obstacle = .blocked(
         "the table \(name) has the engine \(engine), which cannot be replicated",
         "Drop it, or run:  ALTER TABLE \(name.sql) ENGINE = InnoDB")
-    } else if let counted, !indexes.contains(where: { $0[0] == counted }) {
+    } else if let counted, !starts.contains(where: { $0[0] == counted }) {
       obstacle = .blocked(
         "the table \(name) has AUTO_INCREMENT in a later column of its key, which InnoDB refuses",
         "To number its new rows across the whole table, run:  ALTER TABLE \(name.sql) ADD KEY (\(Quoting.sqlName(counted)))"
@@ -146,23 +184,9 @@ struct MovedTable {
     }
   }
 
-  /// The end of the definition, behind the columns and keys.
-  private var options: [UInt8] {
-    Array(definition[(definition.firstRange(of: Array(MovedTable.columnsEnd.utf8))?.lowerBound ?? 0)...])
-  }
-
-  /// Changes when the table is altered, renamed or created again.
-  var fingerprint: String {
-    let options = options
-    let steady = options.split(separator: UInt8(ascii: " ")).filter { !$0.starts(with: "AUTO_INCREMENT=".utf8) }
-    let bytes = Array((name.sql + creationTime).utf8) + definition.dropLast(options.count) + steady.joined()
-    return String(bytes.withUnsafeBytes { Digest(of: $0).low }, radix: 16)
-  }
-
   /// Replaces the table on another server with an empty one.
   func create(on session: MoveSession, engine new: String, as other: ObjectName? = nil) throws(Fault) {
     if let obstacle { throw obstacle }
-    let options = options
     var statement = Array(definition.dropLast(options.count)).replacingFirst("CREATE", with: "CREATE OR REPLACE")
     if let other { statement = statement.replacingFirst(Quoting.sqlName(name.name), with: other.sql) }
     statement += options.replacingFirst(engine, with: new)

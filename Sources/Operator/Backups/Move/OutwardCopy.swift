@@ -11,10 +11,10 @@ struct OutwardCopy {
     let moving = try NamedDatabases.moving(from: servers, root: root)
     for (own, schemas) in zip(servers, moving) {
       progress("starting to record changes ...")
-      try own.removeObjects(named: ObjectName.ownPrefix)
+      try own.removeObjects()
       let tables = try MovedTable.all(in: schemas, on: own.session)
       try own.fencedSchemas.add(schemas)
-      try own.fence.cover(tables)
+      try own.fence.cover(schemas)
       try own.journal.start(tables)
       for schema in schemas { try target.createSchema(schema, like: own.session) }
       for table in tables { try table.create(on: target, engine: "InnoDB") }
@@ -56,11 +56,11 @@ struct OutwardCopy {
 
   private func copyChanges(of schemas: [String], from own: OwnServer, into target: MoveSession) throws(Fault) {
     let tables = try MovedTable.all(in: schemas, on: own.session)
-    try own.fence.cover(tables)
+    try own.fence.cover(schemas)
     let changes = try own.journal.changes(of: tables)
     try StoredProgram.makeWay(for: tables, in: schemas, on: target)
     // All go first, because a renamed table takes the names of its foreign keys along.
-    var outdated = Set(try MovedTable.counters(in: schemas, on: target).keys)
+    var outdated = Set(try MovedTable.names(in: schemas, on: target))
     for (table, change) in zip(tables, changes) {
       if case .unknown = change { continue }
       outdated.remove(table.name)
@@ -70,7 +70,7 @@ struct OutwardCopy {
       let rows = RowCopy(table, from: own.session, to: target)
       switch change {
       case .nothing: break
-      case .rows(let locator, let list): try rows.replaceRows(by: locator, listedIn: list)
+      case .rows(let locator, let list, let filter): try rows.replaceRows(by: locator, listedIn: list, where: filter)
       case .allRows: try rows.replaceAll()
       case .unknown:
         try table.create(on: target, engine: "InnoDB")

@@ -7,7 +7,7 @@ struct OwnServer {
   /// What a move needs on each database.
   static let rights: [String] = [
     "SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "TRIGGER", "EVENT", "EXECUTE", "SHOW VIEW",
-    "LOCK TABLES",
+    "CREATE VIEW", "LOCK TABLES",
   ]
 
   let session: MoveSession
@@ -68,17 +68,23 @@ struct OwnServer {
     }
   }
 
-  /// Drops the move's triggers and tables whose names begin so.
-  func removeObjects(named prefix: String) throws(Fault) {
+  /// Drops the move's triggers and tables.
+  func removeObjects() throws(Fault) {
     try requireSightOfTriggers()
-    let triggers = try MoveTrigger.all(using: schemas, on: session).filter { $0.name.name.hasPrefix(prefix) }
+    let triggers = try MoveTrigger.all(using: schemas, on: session)
     for (table, own) in Dictionary(grouping: triggers, by: \.table) {
       try MoveTrigger.change(table, with: own.map { "DROP TRIGGER \($0.name.sql)" }, on: session)
     }
+    try dropTables(named: ObjectName.ownPrefix)
+  }
+
+  /// Drops the tables whose names begin so.
+  func dropTables(named prefix: String) throws(Fault) {
     for schema in schemas {
-      for table in try session.values("SHOW TABLES FROM \(Quoting.sqlName(schema))") where table.hasPrefix(prefix) {
-        try session.runPatiently("DROP TABLE IF EXISTS \(ObjectName(schema, table).sql)")
-      }
+      let tables = try session.values("SHOW TABLES FROM \(Quoting.sqlName(schema))").filter { $0.hasPrefix(prefix) }
+      guard !tables.isEmpty else { continue }
+      try session.runPatiently(
+        "DROP TABLE IF EXISTS " + tables.map { ObjectName(schema, $0).sql }.joined(separator: ", "))
     }
   }
 }

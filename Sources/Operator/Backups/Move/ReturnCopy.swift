@@ -18,7 +18,7 @@ struct ReturnCopy {
   /// For the databases that have stayed behind, and whose names the replicated server has used since.
   func clashes() throws(Fault) -> [Fault] {
     let unfenced = Set(schemas).subtracting(try own.schemas + own.fencedSchemas.names()).sorted()
-    return Set(try MovedTable.counters(in: unfenced, on: own.session).keys.map(\.schema)).sorted().map {
+    return Set(try MovedTable.names(in: unfenced, on: own.session).map(\.schema)).sorted().map {
       .blocked(
         "both your own server and the replicated one have a database \($0)", "Drop the one that you no longer need.")
     }
@@ -26,8 +26,8 @@ struct ReturnCopy {
 
   /// Tables that only the operator's server has.
   func surplus() throws(Fault) -> [ObjectName] {
-    let kept = try MovedTable.counters(in: schemas, on: source)
-    return try MovedTable.counters(in: schemas, on: own.session).keys.filter { kept[$0] == nil }
+    let kept = Set(try MovedTable.names(in: schemas, on: source).flatMap { [$0] + RetiredTables.names(for: $0) })
+    return try MovedTable.names(in: schemas, on: own.session).filter { !kept.contains($0) }
   }
 
   func copyTables(naming port: UInt16, progress: (String) -> Void) throws(Fault) {
@@ -36,11 +36,13 @@ struct ReturnCopy {
     let (target, tables) = (own.session, try MovedTable.all(in: schemas, on: source))
     try own.fencedSchemas.add(schemas)
     for schema in schemas { try target.createSchema(schema, like: source) }
-    try own.fence.cover(MovedTable.all(in: schemas, on: target).filter { $0.obstacle == nil })
+    try own.fence.cover(
+      schemas, except: MovedTable.all(in: schemas, on: target).filter { $0.obstacle != nil }.map(\.name))
     try own.fence.close(naming: port)
-    try StoredProgram.makeWay(for: tables, in: schemas, on: target)
+    // The placeholder of a retired table stays until that table is loaded.
+    try StoredProgram.makeWay(for: [], in: schemas, on: target)
     // All go first, because foreign keys must fit their parents and have unique names.
-    for name in try MovedTable.counters(in: schemas, on: target).keys { try target.run("DROP TABLE \(name.sql)") }
+    for name in try MovedTable.names(in: schemas, on: target) { try target.run("DROP TABLE \(name.sql)") }
     for schema in schemas {
       progress("copying the database \(schema.printable()) back ...")
       for table in tables where table.name.schema == schema {

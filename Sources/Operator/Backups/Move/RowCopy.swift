@@ -5,8 +5,10 @@ import RathenaTree
 struct RowCopy {
   /// A MyISAM table takes no writes while so many rows are read, which takes some milliseconds.
   private static let rangeRows: Int = 5_000
-  /// Far below any `max_allowed_packet`, and few enough values for an index lookup.
-  private static let batchLimit: (bytes: Int, rows: Int) = (256 << 10, 2_000)
+  /// Far below any `max_allowed_packet`.
+  private static let batchBytes: Int = 256 << 10
+  /// Few enough keys for an index lookup.
+  private static let deletionKeys: Int = 200
 
   private let table: MovedTable
   private let source: MoveSession
@@ -20,7 +22,7 @@ struct RowCopy {
   /// Fills an empty table. Rows that change meanwhile may be missing, old or doubled.
   func copyAll() throws(Fault) {
     let rows = table.name.sql + (table.hasHistory ? " FOR SYSTEM_TIME ALL t" : " t")
-    guard let locator = table.locator else { return try copy("INSERT", rows) }
+    guard let locator = table.locator?.keys[0] else { return try copy("INSERT", rows) }
     let key = "t." + locator.sql
     var rest = "NOT (\(key) <=> NULL)"
     while true {
@@ -39,15 +41,24 @@ struct RowCopy {
     try copyAll()
   }
 
-  /// Replaces the rows whose locator is in the column `k` of a table of the source.
-  func replaceRows(by locator: MovedTable.Column, listedIn list: ObjectName) throws(Fault) {
-    let deletion = "DELETE FROM \(targetName.sql) WHERE \(locator.sql)"
-    if try source.finds("SELECT 1 FROM \(list.sql) WHERE k <=> NULL") { try target.run(deletion + " <=> NULL") }
-    let keys = "SELECT DISTINCT k FROM \(list.sql)"
-    try relay(keys + " WHERE k IS NOT NULL", width: 1, between: deletion + " IN (", and: ")") { cell, _, batch in
-      batch += RowCopy.literal(Array(cell), of: locator).utf8
+  /// Replaces the rows that match a row of a journal in the source, and the filter.
+  func replaceRows(by locator: Locator, listedIn list: ObjectName, where filter: String) throws(Fault) {
+    let keys = "SELECT DISTINCT \(locator.keyNames.joined(separator: ", ")) FROM \(list.sql)"
+    var (tests, matches): ([String], [String]) = ([], [])
+    func delete() throws(Fault) {
+      try target.run("DELETE FROM \(targetName.sql) WHERE \(filter) AND (\(matches.joined(separator: " OR ")))")
+      matches = []
     }
-    try copy("INSERT", "(\(keys)) j STRAIGHT_JOIN \(table.name.sql) t ON t.\(locator.sql) <=> j.k")
+    try read(keys) { cell throws(Fault) in
+      let column = locator.keys[tests.count]
+      tests.append("\(column.sql) <=> \(cell.map { RowCopy.literal(Array($0), of: column) } ?? "NULL")")
+      guard tests.count == locator.keys.count else { return }
+      matches.append(tests.joined(separator: " AND "))
+      tests = []
+      if matches.count == RowCopy.deletionKeys { try delete() }
+    }
+    if !matches.isEmpty { try delete() }
+    try copy("INSERT", "(\(keys)) j STRAIGHT_JOIN \(table.name.sql) t ON \(locator.match) WHERE \(filter)")
   }
 
   /// A value that compares in the column's own collation.
@@ -56,48 +67,36 @@ struct RowCopy {
     return "_\(column.characterSet.isEmpty ? "binary" : column.characterSet) \(Quoting.sqlBytes(cell))"
   }
 
+  /// The source writes each row as SQL, so that this process only joins them.
   private func copy(_ verb: String, _ rows: String) throws(Fault) {
-    let columns = table.columns
-    let openings: [[UInt8]] = columns.map { Array(($0.isNumber ? "" : $0.hasBytes ? "_binary'" : "'").utf8) }
-    // With its own buffer, the source unlocks the table before the target has taken the rows.
-    let query = "SELECT SQL_BUFFER_RESULT \(columns.map(\.exactValue).joined(separator: ", ")) FROM \(rows)"
-    let head = "\(verb) INTO \(targetName.sql) (\(columns.map(\.sql).joined(separator: ", "))) VALUES "
-    let (quote, backslash) = (UInt8(ascii: "'"), UInt8(ascii: "\\"))
-    try relay(query, width: columns.count, between: head, and: "") { cell, column, batch in
-      guard !openings[column].isEmpty else { return batch += cell }
-      batch += openings[column]
-      for byte in cell {
-        if byte == quote || byte == backslash { batch.append(byte) }
-        batch.append(byte)
-      }
-      batch.append(quote)
+    let values = table.columns.map(\.literalExpression).joined(separator: ", ',', ")
+    // With its own buffer, the source unlocks the table before the target has taken the rows. That buffer cuts a text
+    // to its estimated length, which is too short for some numbers. The empty SPACE makes the estimate unlimited.
+    let query = "SELECT SQL_BUFFER_RESULT CONCAT(_binary'(', \(values), '),', SPACE(FLOOR(RAND()))) FROM \(rows)"
+    let head = Array(
+      "\(verb) INTO \(targetName.sql) (\(table.columns.map(\.sql).joined(separator: ", "))) VALUES ".utf8)
+    var batch = head
+    func flush() throws(Fault) {
+      batch.removeLast()
+      try target.run(batch)
+      batch = head
     }
+    try read(query) { row throws(Fault) in
+      guard let row else {
+        throw .blocked("a row of \(table.name) is too large to copy", "Raise the server's max_allowed_packet.")
+      }
+      batch.append(contentsOf: row)
+      if batch.count >= RowCopy.batchBytes { try flush() }
+    }
+    if batch.count > head.count { try flush() }
   }
 
-  /// Turns the source's rows into lists for statements of the target.
-  private func relay(
-    _ query: String, width: Int, between head: String, and tail: String,
-    write: (UnsafeRawBufferPointer, Int, inout [UInt8]) -> Void
-  ) throws(Fault) {
-    var batch: [UInt8] = []
-    var (column, count) = (0, 0)
+  private func read(_ query: String, take: (UnsafeRawBufferPointer?) throws(Fault) -> Void) throws(Fault) {
     var failure: Fault?
-    func flush() {
-      do throws(Fault) { try target.run(Array(head.utf8) + batch + Array(tail.utf8)) } catch { failure = error }
-      (batch, count) = ([], 0)
-    }
     try source.run(Array(query.utf8)) { cell in
-      guard failure == nil else { return }
-      if !batch.isEmpty { batch.append(UInt8(ascii: ",")) }
-      if column == 0 { batch.append(UInt8(ascii: "(")) }
-      if let cell { write(cell, column, &batch) } else { batch += "NULL".utf8 }
-      column += 1
-      guard column == width else { return }
-      batch.append(UInt8(ascii: ")"))
-      (column, count) = (0, count + 1)
-      if batch.count >= RowCopy.batchLimit.bytes || count == RowCopy.batchLimit.rows { flush() }
+      guard case .none = failure else { return }
+      do throws(Fault) { try take(cell) } catch { failure = error }
     }
-    if count > 0 { flush() }
     if let failure { throw failure }
   }
 }

@@ -7,6 +7,8 @@ import Control
 struct WriteFence {
   /// A session that sets this variable may write.
   static let pass: String = "@mesh_move_pass"
+  /// The port follows.
+  static let refusal: String = "this database has moved to port "
   private static let prefix: String = ObjectName.ownPrefix + "fence"
 
   private let state: ObjectName
@@ -16,15 +18,17 @@ struct WriteFence {
     (state, self.session) = (ObjectName(schema, WriteFence.prefix), session)
   }
 
-  /// Adds the triggers that these tables lack.
-  func cover(_ tables: [MovedTable]) throws(Fault) {
+  /// Adds the triggers that the tables of these databases lack.
+  func cover(_ schemas: [String], except skipped: [ObjectName] = []) throws(Fault) {
     try session.run(
       """
       CREATE TABLE IF NOT EXISTS \(state.sql) (step CHAR(6) PRIMARY KEY, times INT NOT NULL, port INT) ENGINE = InnoDB
       SELECT 'closed' step, 0 times, 0 port UNION SELECT 'lifted', 0, 0
       """)
     let known = Dictionary(grouping: try MoveTrigger.all(using: [state.schema], on: session), by: \.table)
-    for table in tables where !table.isSequence { try addTriggers(to: table.name, besides: known[table.name] ?? []) }
+    for table in try MovedTable.names(in: schemas, withSequences: false, on: session) where !skipped.contains(table) {
+      try addTriggers(to: table, besides: known[table] ?? [])
+    }
   }
 
   /// Copies a table, which appears whole and fenced. An update of a row that is still missing would fire no trigger.
@@ -33,6 +37,7 @@ struct WriteFence {
     try table.create(on: session, engine: engine, as: hidden)
     try RowCopy(table, from: source, to: session, as: hidden).copyAll()
     if !table.isSequence { try addTriggers(to: hidden, besides: []) }
+    try session.runPatiently("DROP VIEW IF EXISTS \(table.name.sql)")
     try session.runPatiently("RENAME TABLE \(hidden.sql) TO \(table.name.sql)")
   }
 
@@ -61,6 +66,12 @@ struct WriteFence {
     return times.first == times.last ? nil : Int(times[0].text)
   }
 
+  /// `nil` while the fence is open.
+  func namedPort() throws(Fault) -> UInt16? {
+    guard try closing() != nil else { return nil }
+    return UInt16(try session.value("SELECT port FROM \(state.sql) WHERE step = 'closed'"))
+  }
+
   private func addTriggers(to table: ObjectName, besides known: [MoveTrigger]) throws(Fault) {
     // Without its table the fence is open, as for a dump that is loaded elsewhere.
     let body = """
@@ -68,7 +79,7 @@ struct WriteFence {
       DECLARE message VARCHAR(64);
       DECLARE EXIT HANDLER FOR 1146 BEGIN END;
       IF \(WriteFence.pass) IS NULL THEN
-        SELECT times, CONCAT('this database has moved to port ', port) INTO closings, message
+        SELECT times, CONCAT('\(WriteFence.refusal)', port) INTO closings, message
           FROM \(state.sql) WHERE step = 'closed' LOCK IN SHARE MODE;
         IF closings > 0 THEN SELECT times INTO liftings FROM \(state.sql) WHERE step = 'lifted'; END IF;
         IF closings > liftings THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = message; END IF;
