@@ -23,6 +23,8 @@ struct OutwardCopy {
         // Those without a journal are copied too, so that a row which InnoDB refuses shows before players are out.
         for table in tables where table.name.schema == schema {
           try RowCopy(table, from: own.session, to: target).copyAll()
+          // Otherwise the server may still take the table for empty, and scan it in the catch-up.
+          try target.run("ANALYZE TABLE \(table.name.sql)")
         }
       }
       try own.journal.requireUnbroken()
