@@ -199,7 +199,7 @@ struct DatabaseMoveTests {
   @Test func aFailoverWithoutAFenceIsUndoneAndOnlyTheCopyGetsTheEscrow() async throws {
     try await onOwnThread {
       let lab = try LivedInDatabase()
-      try lab.own.rows("GRANT ALL ON game.* TO ro@'%'")
+      try lab.own.rows("GRANT ALL ON game.* TO ro@'%'; /*M!110300 REVOKE SHOW CREATE ROUTINE ON game.* FROM ro@'%' */")
       let (first, site) = try (lab.move(asAdministrator: true), SQLClient(port: lab.own.port))
       let unreadable = try lab.move(asAdministrator: false).survey().obstacles
       #expect(

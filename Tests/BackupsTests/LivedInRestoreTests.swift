@@ -12,6 +12,7 @@ private final class LivedInServer {
     SET NAMES utf8mb4; CREATE DATABASE game; CREATE DATABASE `web site`;
     CREATE USER ro@'%' IDENTIFIED BY 'r "#\\\\o', flux@'%' IDENTIFIED BY 'f', `o TO d`@'10.0.0.9' IDENTIFIED BY 'o', forum;
     GRANT ALL ON game.* TO ro; GRANT ALL ON *.* TO flux; GRANT ALL ON forum.* TO forum;
+    /*M!110300 REVOKE SHOW CREATE ROUTINE ON game.* FROM ro */;
     CREATE DEFINER = flux@'%' VIEW `web site`.one AS SELECT 1 AS n;
     USE game; CREATE SEQUENCE numbers;
     CREATE TABLE votes (id INT PRIMARY KEY DEFAULT NEXTVAL(numbers), points INT, old INT);

@@ -20,6 +20,8 @@ struct DumpReader {
   private var isInStatement: Bool = false
   /// Between two `DELIMITER` lines, where the text is the operator's.
   private var isInProgram: Bool = false
+  /// MariaDB 11 puts an event's settings outside its `DELIMITER` lines, where they look like a trigger's.
+  private var isAmongEvents: Bool = false
   /// The real views follow the second `USE`.
   private var uses: Int = 0
 
@@ -59,6 +61,7 @@ struct DumpReader {
       // It turns the client's sandbox on, and has no semicolon.
       if line.begins("/*M!999999", "/*!999999") { return .session }
       if line.begins("USE ") { uses += 1 }
+      if line.begins("/*!50106 ") { isAmongEvents = !line.begins("/*!50106 SET TIME_ZONE") }
       part = part(beginningWith: line)
       isInProgram = line.begins("DELIMITER ;;")
     }
@@ -67,10 +70,9 @@ struct DumpReader {
   }
 
   private func part(beginningWith line: Line) -> Part {
-    if line.begins("/*!50106 ") { return .events }
-    if line.begins("DELIMITER ") { return part == .events ? .events : .definitions }
+    if isAmongEvents || line.begins("/*!50106 ") { return .events }
     if line.begins("/*!50001 ") { return uses > 1 ? .views : .definitions }
-    if line.begins("/*!50003 ", "/*!50032 ", "ALTER DATABASE ") { return .definitions }
+    if line.begins("/*!50003 ", "/*!50032 ", "ALTER DATABASE ", "DELIMITER ") { return .definitions }
     let statement = line.begins("/*") ? Line(rebasing: line.drop { $0 != UInt8(ascii: " ") }.dropFirst()) : line
     return statement.begins("SET ") ? .session : .tables
   }
