@@ -14,7 +14,7 @@ package struct HomeGame: Sendable {
   package let web: Endpoint?
   package let charPort: UInt16
   /// Quoted, with their databases.
-  let (accounts, characters, variables, mail, attachments): (String, String, String, String, String)
+  let (accounts, variables, mail, attachments): (String, String, String, String)
   let characterDatabase: String
 
   /// - Parameter ports: nil skips the check that the tree uses the replicated database.
@@ -42,7 +42,7 @@ package struct HomeGame: Sendable {
     func table(_ key: String, _ usual: String) -> String { game + "." + Quoting.sqlName(inter[key]?.value ?? usual) }
     let accountTable = (loginSettings["login_server_account_db"] ?? inter["login_server_account_db"])?.value ?? "login"
     accounts = try database(of: "login_server") + "." + Quoting.sqlName(accountTable)
-    (characterDatabase, characters) = (game, table("char_db", "char"))
+    characterDatabase = game
     (variables, mail) = (table("char_reg_num_table", "char_reg_num"), table("mail_db", "mail"))
     attachments = table("mail_attachment_db", "mail_attachments")
     login = publicPort(loginSettings, "login_port", usual: 6_900)
@@ -65,9 +65,6 @@ package struct HomeGame: Sendable {
       UInt32(bigEndian: $0.pointee.sin_addr.s_addr)
     }
   }
-
-  /// The tables whose absence stops a website.
-  package var keyTables: [String] { [accounts, characters] }
 
   /// For `--char-config`.
   ///

@@ -98,6 +98,7 @@ final class HomeFaultRun {
   }
 
   private func playCommands() throws {
+    game.test("upgrade", expecting: [.bridgeLost], HomeUpgradeTest(game: game).play)
     game.test("obstacles", expectAllObstacles)
     try round("enable") { _ in try enableWhileWatched() }
     game.test("gate") {

@@ -3,6 +3,8 @@ import MeshLab
 /// Two gigabytes of history: many short rows in a log that the game extends, and a website's long ones.
 struct OldRows {
   private static let statements: [String] = [
+    // Debian's default.
+    "SET GLOBAL innodb_log_file_size = 96 * 1024 * 1024",
     """
     INSERT INTO picklog (time, char_id, nameid, amount, map)
     SELECT '2020-01-01' + INTERVAL seq SECOND, seq % 20000, 501 + seq % 900, seq % 30, 'old' FROM seq_1_to_2000000

@@ -147,16 +147,17 @@ struct HomeRecovery {
     let hasFailover = node.settings.home.isEnabled
     // Without the charter, the node stops its copy of the database, and the other hosts stop theirs.
     if !hasFailover { unlink(folder.charterFile) }
-    console.say("waiting for the char-server ...")
-    try node.wait(for: "the char-server", upTo: .seconds(600), .bridge(.status)) { (reply: BridgeReply) in
-      reply.charServer?.linked == true || isHomeElsewhere(node) ? nil : reply.verdict.sentence
-    }
     var notes: [String] = []
     console.say("tidying your own database ...")
     do throws(Fault) {
       try hasFailover ? move.retire() : move.cleanUp()
     } catch {
-      notes = ["warning: your own database keeps helper tables of the copy: \(error.sentence)"] + error.evidence
+      let rest = hasFailover ? "may still show old rows to websites" : "keeps helper tables of the copy"
+      notes = ["warning: your own database \(rest): \(error.sentence)"] + error.evidence
+    }
+    console.say("waiting for the char-server ...")
+    try node.wait(for: "the char-server", upTo: .seconds(600), .bridge(.status)) { (reply: BridgeReply) in
+      reply.charServer?.linked == true || isHomeElsewhere(node) ? nil : reply.verdict.sentence
     }
     if hasFailover { try HomePeers(node, console).admit(with: change.certificates) } else { close(folder.lock()) }
     try change.end()
