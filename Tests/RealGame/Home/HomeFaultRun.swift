@@ -172,6 +172,8 @@ final class HomeFaultRun {
   private func expectAllObstacles() throws {
     try mesh.rathena.query("CREATE TABLE cp_odd (a INT, b INT AUTO_INCREMENT, PRIMARY KEY (a, b)) ENGINE = MyISAM")
     defer { _ = try? mesh.rathena.query("DROP TABLE cp_odd") }
+    // Since MariaDB 11.3, ALL includes this right.
+    try mesh.rathena.query("/*M!110300 REVOKE SHOW CREATE ROUTINE ON ragnarok.* FROM game */")
     let options = mesh.home.machine.folder + "/game.cnf"
     try Files.replace(options, with: "[client]\nuser=game\npassword=\(LabDatabase.password)\n")
     let result = try mesh.home.run(
