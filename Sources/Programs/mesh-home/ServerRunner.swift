@@ -32,14 +32,14 @@ final class ServerRunner {
   private var processes: [String: ServerProcess] = [:]
   private var waiting: [() -> Void] = []
   private var failures: [UInt64] = []
+  private var loginHungAt: UInt64?
 
   init(_ around: Surroundings, control: SessionLane) {
     (self.around, self.control, files) = (around, control, around.loop.lane(waiting: .max))
     web = WebRunner(around)
   }
 
-  var isFailing: Bool { recentFailures >= ServerRunner.failureLimit }
-  private var recentFailures: Int { failures.count { around.now - $0 < ServerRunner.restPeriod } }
+  var isFailing: Bool { failures.count { around.now - $0 < ServerRunner.restPeriod } >= ServerRunner.failureLimit }
 
   func start() {
     isWanted = true
@@ -134,7 +134,10 @@ final class ServerRunner {
   private func watchForHangs() {
     if let name = processes.first(where: { $0.value.checkForHang() })?.key {
       // Most logins have arrived after the hang began, so they get one more try.
-      if name == "login-server", recentFailures > 0 { suspectLogins() }
+      if name == "login-server" {
+        if let loginHungAt, around.now - loginHungAt < ServerRunner.restPeriod { suspectLogins() }
+        loginHungAt = around.now
+      }
       return fail("the \(name) has hung for \(HangWatch.limit) s; \(hint(name))")
     }
     around.after(1_000) { [unowned self, run] in if run == self.run { watchForHangs() } }

@@ -114,7 +114,6 @@ final class HomeFaultRun {
     game.test("web-restart", faults.killWebServer)
     // The char-server restarts with the login-server.
     game.test("hung-server", tolerating: KnownLine.lostLinks, faults.hangLoginServer)
-    game.test("crashed-login", tolerating: KnownLine.lostLinks, faults.crashLoginServer)
     game.test("busy-web", faults.occupyWebServer)
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total
@@ -122,6 +121,8 @@ final class HomeFaultRun {
       try round("move", mayEndScripts: false) { _ in try moveWhileWatched() }
     }
     game.test("deploy") { try deployElsewhere() }
+    // At the new home, because a host gives its role away after three failures in a minute.
+    game.test("crashed-login", tolerating: KnownLine.lostLinks, faults.crashLoginServer)
     if game.wants("faults") {
       try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
     }
