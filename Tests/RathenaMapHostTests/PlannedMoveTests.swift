@@ -127,6 +127,8 @@ private struct MoveRig {
     let player = Made.player(1)
     rig.open(7)
     rig.admit(player)
+    // The map-server would not save a player who is still entering.
+    rig.up(Made.save(player, final: false))
     rig.charLink(.closed)
     rig.handle(.stream(.leave(7), from: MoveRig.peer))
     rig.handle(.move(MoveRig.move))
