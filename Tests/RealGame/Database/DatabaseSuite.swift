@@ -11,9 +11,7 @@ enum DatabaseSuite {
 
   static func plan(with contents: [SceneContent]) -> GamePlan {
     // All players come from one address.
-    let allowance = SceneContent(files: [
-      "conf/import/packet_conf.txt": "\nallow: 198.18.0.0/15\nallow: 198.51.100.0/24\n"
-    ])
+    let allowance = SceneContent(files: ["conf/import/packet_conf.txt": "\nallow: 198.18.0.0/15\n"])
     return GamePlan(
       shards: ShardLayout.towns, contents: [allowance] + contents, network: .internet(roundTrip: roundTrip))
   }

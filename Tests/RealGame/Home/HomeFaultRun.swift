@@ -59,14 +59,13 @@ final class HomeFaultRun {
 
   /// The three commands and a takeover, with a database of 2 GB.
   static func playLarge(_ game: Game) throws {
-    try fromAfar(game, pause: slowPace) { run in
-      let rows = try OldRows(addingTo: game.mesh.rathena)
-      try run.round("enable") { crowd in
-        try run.enableWhileWatched()
-        try run.suffer(.cut, crowd, beforeRepair: rows.check)
-      }
-      try run.undoAndRestore(isInterrupted: false, check: rows.check)
+    let run = try HomeFaultRun(game, pause: slowPace)
+    let rows = try OldRows(addingTo: game.mesh.rathena)
+    try run.round("enable") { crowd in
+      try run.enableWhileWatched()
+      try run.suffer(.cut, crowd, beforeRepair: rows.check)
     }
+    try run.undoAndRestore(isInterrupted: false, check: rows.check)
   }
 
   /// The first home is destroyed, and the game goes on without it.
@@ -100,7 +99,7 @@ final class HomeFaultRun {
   private func playCommands() throws {
     game.test("upgrade", expecting: [.bridgeLost], HomeUpgradeTest(game: game).play)
     game.test("obstacles", expectAllObstacles)
-    try round("enable") { _ in try enableWhileWatched() }
+    try round("enable", mayEndScripts: false) { _ in try enableWhileWatched() }
     game.test("gate") {
       let (gated, direct) = try homes.writeTimes()
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
