@@ -171,7 +171,8 @@ int select(int count, fd_set *readable, fd_set *writable, fd_set *failed, struct
   static _Thread_local __typeof__(select) *original;
   if (original == NULL) original = dlsym(RTLD_NEXT, "select");
   beat();
-  return original(count, readable, writable, failed, skip_second() ? &(struct timeval){0} : limit);
+  struct timeval no_wait = {0};
+  return original(count, readable, writable, failed, skip_second() ? &no_wait : limit);
 }
 
 int epoll_wait(int descriptor, struct epoll_event *events, int count, int limit) {
