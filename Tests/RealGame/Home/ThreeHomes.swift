@@ -163,16 +163,18 @@ final class ThreeHomes {
       SELECT CONCAT('`', table_schema, '`.`', table_name, '`') FROM information_schema.tables
       WHERE table_schema IN ('ragnarok', 'mesh_home') AND table_name NOT IN ('progress', 'cp_ticks') AND table_type = 'BASE TABLE'
       """
-    let statement = "CHECKSUM TABLE " + (try mesh.rathena.query(listing)).joined(separator: ", ")
-    var difference: String?
-    try? game.loop.wait(for: "equal databases", upTo: 30, every: 1) {
-      difference = "the databases cannot be read"
-      let sums = try mesh.hosts.map { Set(try $0.query(statement, account: "own.cnf")) }
-      let odd = sums.reduce(Set<Substring>()) { $0.union($1) }.filter { sum in !sums.allSatisfy { $0.contains(sum) } }
-      difference = odd.isEmpty ? nil : "the databases differ in \(odd.sorted().prefix(6))"
-      return odd.isEmpty
+    var tables = try mesh.rathena.query(listing)
+    func dropEqualTables() throws -> Bool {
+      let statement = "CHECKSUM TABLE " + tables.joined(separator: ", ")
+      let sums = try mesh.hosts.map { try $0.query(statement, account: "own.cnf") }
+      tables = tables.indices.filter { index in Set(sums.map { $0[index] }).count > 1 }.map { tables[$0] }
+      return tables.isEmpty
     }
-    return difference
+    // While large tables are read, the event runs and the char-server writes its guilds.
+    if try !dropEqualTables() {
+      try? game.loop.wait(for: "equal databases", upTo: 30, every: 1, until: dropEqualTables)
+    }
+    return tables.isEmpty ? nil : "the databases differ in \(tables.prefix(6))"
   }
 
   /// Milliseconds for each of many writes in a row: through home's SQL port, and directly.
