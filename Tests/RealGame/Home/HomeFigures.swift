@@ -8,6 +8,8 @@ enum HomeFigures {
   static func measure(in game: Game) throws {
     let (homes, hunters, stage) = (try ThreeHomes(game), Hunters(game.meshed), game.meshed)
     try homes.enable()
+    // The command stops the char-server and the login-server.
+    game.record("enable", problems: [], tolerating: KnownLine.lostLinks)
     try Hunters.spread(over: game.mesh)
     let (second, third) = (Stage.Place(Hunters.shardFields[1][0], 0, 0), Stage.Place(Hunters.shardFields[2][0], 0, 0))
     let (watcher, traveller) = try (bystander(at: second, in: game), bystander(at: second, in: game))
