@@ -51,14 +51,6 @@ import Wire
     #expect(saves.count == 24)
   }
 
-  @Test mutating func slicesStaySmallWhileTheyDelayALogin() {
-    rig.pass(Nanoseconds.milliseconds(150))
-    rig.enter(Made.player(41), at: 1)
-    #expect(saves.count == 16)
-    answer(afterMilliseconds: 150)
-    #expect(saves.count == 32)
-  }
-
   @Test mutating func aLoadFollowsItsOwnPlayersSave() {
     let load = Made.askRegistry(crowd[39])
     rig.up(StreamID(1), reign, load)

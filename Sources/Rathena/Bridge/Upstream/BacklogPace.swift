@@ -7,14 +7,12 @@ struct BacklogPace {
   private static let firstSlice: Int = 8
   private static let quickSlice: UInt64 = Nanoseconds.milliseconds(250)
   private static let slowSlice: UInt64 = Nanoseconds.milliseconds(500)
-  /// Each of a login's questions waits for a whole slice, so slices start small again if one has delayed it this long.
-  private static let loginPatience: UInt64 = Nanoseconds.milliseconds(100)
   /// The longest round, after which a new measurement is due.
   private static let measurementLife: UInt64 = Nanoseconds.seconds(60)
 
   private var slice: Int = firstSlice
   private var sent: Int = 0
-  private var awaited: (request: UInt64, since: UInt64, delaysLogin: Bool)?
+  private var awaited: (request: UInt64, since: UInt64)?
   /// When this backlog's first slice was full.
   private var beganAt: UInt64?
   private var restsUntil: UInt64 = 0
@@ -35,10 +33,8 @@ struct BacklogPace {
 
   mutating func noteSave() { sent += 1 }
 
-  mutating func noteOvertaking() { awaited?.delaysLogin = true }
-
   mutating func awaitProof(_ request: UInt64, at time: UInt64) {
-    awaited = (request, time, false)
+    awaited = (request, time)
     beganAt = beganAt ?? time
   }
 
@@ -49,7 +45,6 @@ struct BacklogPace {
     slowness = span >= BacklogPace.slowSlice ? (span / UInt64(slice), time) : nil
     if span < BacklogPace.quickSlice { slice = min(2 * slice, WaitingFrames.countLimit) }
     if span >= BacklogPace.slowSlice { slice = max(slice / 2, BacklogPace.firstSlice) }
-    if awaited.delaysLogin, span >= BacklogPace.loginPatience { slice = BacklogPace.firstSlice }
     (self.awaited, sent) = (nil, 0)
     return true
   }

@@ -233,7 +233,6 @@ struct Upstream {
     } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, proof(awaitedBy: frame) == nil {
       if stream == nil, couldDouble(frame, of: reign, wasSent: false, madeAt: step.now.wall, &step) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
-      if overtakes { progress.pace.noteOvertaking() }
     } else if isReady || Command.mayWait(frame.command) {
       guard enqueue(frame, stream: stream, reign: reign, &step) else { return false }
       if !progress.newGuilds.isEmpty { progress.needsFlush = true }
