@@ -114,6 +114,15 @@ struct PlayTests {
     #expect(stage.playing(0)[2_000_000]?.zeny == 10)
   }
 
+  @Test("zeny stops at rAthena's MAX_ZENY, because a save holds a signed number")
+  func zenyLimit() {
+    let stage = Stage(count: 1)
+    stage.say("@zeny 2000000000")
+    stage.say("@zeny 2000000000")
+    stage.world.pass(seconds: 1)
+    #expect(stage.playing(0)[2_000_000]?.zeny == 2_147_483_647)
+  }
+
   @Test("the char-server away for a minute: players go on, final saves are said again")
   func charServerAway() {
     let stage = Stage(count: 2)

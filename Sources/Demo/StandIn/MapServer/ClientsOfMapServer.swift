@@ -158,7 +158,8 @@ extension StockMapServer {
     switch (words[0], words.count) {
     case ("@zeny", 2):
       guard let change = numbers[0] else { break }
-      players[account]?.character.zeny = UInt32(clamping: Int64(player.character.zeny).addingSaturated(change))
+      let zeny = Int32(clamping: Int64(player.character.zeny).addingSaturated(change))
+      players[account]?.character.zeny = UInt32(clamping: zeny)
       meshExtension?.noteChange(of: [account], now: now)
       return showOwned(account, into: &effects)
     case ("@item", 3):
