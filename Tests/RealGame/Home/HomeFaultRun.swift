@@ -98,6 +98,7 @@ final class HomeFaultRun {
 
   private func playCommands() throws {
     game.test("upgrade", expecting: [.bridgeLost], HomeUpgradeTest(game: game).play)
+    if game.wants("restart") { try round("restart", mayEndScripts: false) { _ in try restartOnlyHome() } }
     game.test("obstacles", expectAllObstacles)
     try round("enable", mayEndScripts: false) { _ in try enableWhileWatched() }
     game.test("gate") {
@@ -167,6 +168,12 @@ final class HomeFaultRun {
   }
 
   // MARK: Steps
+
+  private func restartOnlyHome() throws {
+    try Host.stopNodes(of: [mesh.home])
+    try mesh.home.startNode()
+    try mesh.settle()
+  }
 
   /// A host that does not exist, a key that InnoDB refuses, and a function that rAthena's account cannot read.
   private func expectAllObstacles() throws {

@@ -168,8 +168,8 @@ final class HomeService: Service {
 
   /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL or a change of doors.
   func prepareMove(within seconds: Int = HomeService.doorChangeLimit, then release: @escaping () -> Void) {
-    // Also without a successor, as in `home enable`: the other hosts then keep their scripts until this node is back.
-    guard ownsBridge, charter != nil else { return release() }
+    // Also without a successor: the other hosts then keep their scripts until this node is back.
+    guard ownsBridge else { return release() }
     // The drain comes last, because it holds up the game. A node that stops has waited for its players already.
     guard seconds > 0, !shell.ending.hasBegun, shell.node.rathena.playersChangingDoors > 0 else {
       return sql.drain(then: release)

@@ -120,7 +120,8 @@ final class SQLService: Service {
       tell(
         Announcement(
           name: EventName(rawValue: "home.problem"), level: .warning, subject: identity.host,
-          text: "home moves although scripts may still use the database: a query is slow, or a host does not answer"))
+          text: "home stops or moves although scripts may still use the database: "
+            + "a query is slow, or a host does not answer"))
     }
     let moves = afterDrain
     afterDrain = []
