@@ -72,15 +72,16 @@ struct HomeEnabling: SetupPlan {
     func search() throws(Fault) -> [(certificate: Certificate, isAlive: Bool)] {
       try peers.certificates().filter { [$0.certificate.name, $0.certificate.hostID.description].contains(name) }
     }
-    let found = try search()
+    var found = try search()
     guard !found.isEmpty else { throw Fault(.hostUnknown, ["name": name.printable(limit: 40)]) }
     // An interrupted command may have just given the host its roles, upon which its node restarts.
-    if found.contains(where: { $0.certificate.roles.contains(HomeCharter.roles) }) {
+    if !found.contains(where: \.isAlive), found.contains(where: { $0.certificate.roles.contains(HomeCharter.roles) }) {
       _ = Polling.wait(upTo: .seconds(60), every: .milliseconds(500)) {
         (try? search())?.contains(where: \.isAlive) == true
       }
+      found = try search()
     }
-    let living = try search().filter(\.isAlive).map(\.certificate)
+    let living = found.filter(\.isAlive).map(\.certificate)
     guard let host = living.first, living.count == 1, host.trustClass == 0 else {
       throw HomePeers.blocked("\(name.printable(limit: 40)) does not name one running host of class 0")
     }
