@@ -116,7 +116,7 @@ cp() { :; }
 """
 GAME: str = ".build-test/release/mesh-real-game"
 RUNNER: str = ".build-test/release/athena-meshPackageTests.xctest"
-HEADER: str = "extension/mesh/rathena/state/wars.hpp"
+HEADER: str = "extension/mesh/rathena/maps/wars.hpp"
 
 
 class Script(unittest.TestCase):

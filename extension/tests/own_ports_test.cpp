@@ -11,7 +11,7 @@ void ShowWarning(const char*, Values...) {}
 
 }  // namespace
 
-#include "../mesh/rathena/hooks/own_ports.hpp"
+#include "../mesh/rathena/access/own_ports.hpp"
 
 namespace {
 

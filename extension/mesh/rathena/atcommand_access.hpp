@@ -1,7 +1,7 @@
 // Compiled as part of atcommand.cpp.
 #pragma once
 
-#include "hooks/access.hpp"
+#include "access/access.hpp"
 
 namespace mesh {
 

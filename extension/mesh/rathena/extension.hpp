@@ -6,7 +6,7 @@
 #else
 
 #include "../version.hpp"
-#include "hooks/layout_checks.hpp"
+#include "layout_checks.hpp"
 #include "runtime.hpp"
 
 namespace mesh {

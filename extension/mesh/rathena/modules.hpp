@@ -2,44 +2,44 @@
 #pragma once
 
 #include "crashes/containment.hpp"
-#include "scripts/clock_events.hpp"
-#include "scripts/standby_sql.hpp"
-#include "sql/lock_gate.hpp"
+#include "script_state/clock_events.hpp"
+#include "sql/standby_sql.hpp"
+#include "scheduler/lock_gate.hpp"
 #include "sql/script_sql.hpp"
 
 // Scripts and the world
-#include "scripts/promotion_events.hpp"
-#include "scripts/scripts.hpp"
+#include "script_state/promotion_events.hpp"
+#include "script_state/scripts.hpp"
 
 // Monsters and ground items
-#include "state/castle_owners.hpp"
-#include "state/monsters.hpp"
-#include "state/wars.hpp"
+#include "maps/castle_owners.hpp"
+#include "monsters/monsters.hpp"
+#include "maps/wars.hpp"
 
 // Players and shops
 #include "players/character_saves.hpp"
 #include "players/early_clients.hpp"
 #include "players/mail_receipts.hpp"
 #include "players/players.hpp"
-#include "state/shops.hpp"
+#include "shops/shops.hpp"
 
 // Guild storage
-#include "players/bound_items.hpp"
-#include "players/guild_storage_commands.hpp"
-#include "players/guild_storage_log.hpp"
-#include "players/stray_members.hpp"
+#include "guild_storage/bound_items.hpp"
+#include "guild_storage/guild_storage_commands.hpp"
+#include "guild_storage/guild_storage_log.hpp"
+#include "social/stray_members.hpp"
 
 // One world on all shards
-#include "world/world_modules.hpp"
+#include "world_modules.hpp"
 
 // Players on different shards
 #include "shard_modules.hpp"
 
 // Scripts across shards
-#include "scripts/deployed_scripts.hpp"
-#include "scripts/reload_commands.hpp"
-#include "scripts/script_calls.hpp"
-#include "state/shared_sales.hpp"
+#include "reloads/deployed_scripts.hpp"
+#include "reloads/reload_commands.hpp"
+#include "commands/script_calls.hpp"
+#include "shops/shared_sales.hpp"
 
 namespace mesh {
 

@@ -9,10 +9,10 @@
 #include "../start_up.hpp"
 #include "players/addresses.hpp"
 #include "players/following_answers.hpp"
-#include "hooks/client_holds.hpp"
-#include "hooks/link.hpp"
+#include "access/client_holds.hpp"
+#include "access/link.hpp"
 #include "modules.hpp"
-#include "hooks/wrap.hpp"
+#include "access/wrap.hpp"
 
 namespace mesh {
 

@@ -1,9 +1,9 @@
 // Compiled as part of script.cpp.
 #pragma once
 
-#include "hooks/access.hpp"
-#include "hooks/own_fopen.hpp"
-#include "hooks/own_ports.hpp"
+#include "access/access.hpp"
+#include "access/own_fopen.hpp"
+#include "access/own_ports.hpp"
 
 namespace mesh {
 

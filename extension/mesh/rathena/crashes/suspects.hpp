@@ -4,7 +4,7 @@
 #include "../../crash_notes.hpp"
 #include "../../measures.hpp"
 #include "../../script_lines.hpp"
-#include "../hooks/client_holds.hpp"
+#include "../access/client_holds.hpp"
 #include "../scripts/other_shards.hpp"
 
 namespace mesh {

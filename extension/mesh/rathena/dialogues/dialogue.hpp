@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../dialogue_page.hpp"
-#include "../sql/suspended_runs.hpp"
+#include "../runs/suspended_runs.hpp"
 #include "possessions.hpp"
 #include "shop_window.hpp"
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../player_key.hpp"
-#include "../scripts/guest_npcs.hpp"
-#include "../scripts/waiting_scripts.hpp"
+#include "../npcs/guest_npcs.hpp"
+#include "../script_state/waiting_scripts.hpp"
 
 namespace mesh {
 

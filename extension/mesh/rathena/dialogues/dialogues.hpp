@@ -1,7 +1,7 @@
 // Continues dialogues, NPC shops and progress bars after a move, a crash, a change of doors and a reload of their file.
 #pragma once
 
-#include "../players/door_changes.hpp"
+#include "../travel/door_changes.hpp"
 #include "../players/sessions.hpp"
 #include "edited_scripts.hpp"
 #include "replaced_npc_ids.hpp"

@@ -3,8 +3,8 @@
 
 #include "../../reload_request.hpp"
 #include "../scripts/other_shards.hpp"
-#include "../sql/outlooks.hpp"
-#include "../state/npc_directory.hpp"
+#include "../scripts/outlooks.hpp"
+#include "../scripts/npc_directory.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // Follows the script commands and client packets that open and close dialogues, shops and trades.
 #pragma once
 
-#include "../hooks/client_packets.hpp"
+#include "../access/client_packets.hpp"
 #include "dialogue.hpp"
 #include "replaced_npc_ids.hpp"
 

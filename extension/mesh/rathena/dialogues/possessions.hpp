@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../fingerprint.hpp"
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 
 namespace mesh {
 

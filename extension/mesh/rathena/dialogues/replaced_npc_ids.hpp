@@ -1,7 +1,7 @@
 // A reload gives an NPC a new id, but a client that still shows its page answers to the old one.
 #pragma once
 
-#include "../hooks/client_packets.hpp"
+#include "../access/client_packets.hpp"
 
 // clif.cpp exports these without a declaration.
 void clif_parse_NpcSelectMenu(int32 fd, map_session_data* sd);

@@ -1,7 +1,7 @@
 // Opens again what a record describes. The script runs its waiting command once more, which shows the button or menu.
 #pragma once
 
-#include "../scripts/scripts.hpp"
+#include "../script_state/scripts.hpp"
 #include "open_dialogues.hpp"
 #include "volunteer_dialogues.hpp"
 

@@ -1,7 +1,7 @@
 // Shows scripts and logs a player's real address instead of the loopback alias that the node connects from.
 #pragma once
 
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // Decides whether rAthena's handler of an answer would give a player exactly the answer's value.
 #pragma once
 
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // An NPC's timer that runs for one player, after `attachnpctimer`.
 #pragma once
 
-#include "../scripts/guest_npcs.hpp"
+#include "../npcs/guest_npcs.hpp"
 
 namespace mesh {
 

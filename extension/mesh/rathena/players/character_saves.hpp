@@ -6,7 +6,7 @@
 #include "../../fingerprint.hpp"
 #include "../../item_news.hpp"
 #include "../../roster.hpp"
-#include "../hooks/wrap.hpp"
+#include "../access/wrap.hpp"
 
 namespace mesh {
 

@@ -3,7 +3,7 @@
 
 #include "../../seating.hpp"
 #include "../scripts/script_values.hpp"
-#include "../state/places.hpp"
+#include "../scripts/places.hpp"
 
 namespace mesh {
 

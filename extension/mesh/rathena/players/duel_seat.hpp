@@ -4,7 +4,7 @@
 #include <map/duel.hpp>
 
 #include "chat_seat.hpp"
-#include "proxy_player.hpp"
+#include "../travel/proxy_player.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // Lets clients wait who connect while a standby is still reading its shard's records.
 #pragma once
 
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 
 extern ParseFunc default_func_parse;
 

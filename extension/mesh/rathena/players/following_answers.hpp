@@ -2,9 +2,9 @@
 #pragma once
 
 #include "../../kept_answers.hpp"
-#include "../hooks/link.hpp"
+#include "../access/link.hpp"
 #include "answer_fit.hpp"
-#include "departures.hpp"
+#include "../travel/departures.hpp"
 
 namespace mesh {
 

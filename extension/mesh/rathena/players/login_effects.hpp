@@ -1,7 +1,7 @@
 // What rAthena does once per login while the character's data arrive. A continued login has had it already.
 #pragma once
 
-#include "proxy_player.hpp"
+#include "../travel/proxy_player.hpp"
 
 namespace mesh {
 

@@ -5,8 +5,8 @@
 #include <cstring>
 
 #include "../../mail_mark.hpp"
-#include "../hooks/client_holds.hpp"
-#include "../hooks/link.hpp"
+#include "../access/client_holds.hpp"
+#include "../access/link.hpp"
 
 namespace mesh {
 

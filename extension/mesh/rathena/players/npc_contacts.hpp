@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../fingerprint.hpp"
-#include "../state/places.hpp"
+#include "../scripts/places.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // A player's status changes, and which of them can be carried to another process.
 #pragma once
 
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 
 namespace mesh {
 

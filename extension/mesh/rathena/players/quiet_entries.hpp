@@ -1,8 +1,8 @@
 // Withholds what rAthena shows and does at a login or logout from a player who only changes map-servers.
 #pragma once
 
-#include "channel_definition.hpp"
-#include "friend_notices.hpp"
+#include "../social/channel_definition.hpp"
+#include "../social/friend_notices.hpp"
 
 namespace mesh {
 

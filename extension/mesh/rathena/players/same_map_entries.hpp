@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../written_text.hpp"
-#include "../hooks/event_gate.hpp"
-#include "channel_definition.hpp"
+#include "../access/event_gate.hpp"
+#include "../social/channel_definition.hpp"
 #include "stay.hpp"
 
 namespace mesh {

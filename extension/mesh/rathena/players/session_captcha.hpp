@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../fingerprint.hpp"
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 #include "session_source.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // Rights and prizes that a player has been given for the length of a login. A volunteer can only take rights away.
 #pragma once
 
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 #include "session_source.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // What scripts have changed about a player's appearance for the length of a login.
 #pragma once
 
-#include "../hooks/context.hpp"
+#include "../access/context.hpp"
 
 namespace mesh {
 

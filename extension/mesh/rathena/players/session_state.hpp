@@ -2,8 +2,8 @@
 #pragma once
 
 #include "attached_timer.hpp"
-#include "channel_definition.hpp"
-#include "../scripts/guest_npcs.hpp"
+#include "../social/channel_definition.hpp"
+#include "../npcs/guest_npcs.hpp"
 #include "session_grants.hpp"
 #include "session_look.hpp"
 #include "session_switches.hpp"

@@ -1,8 +1,8 @@
 // The settings that `@` commands and scripts make for the length of a login.
 #pragma once
 
-#include "../hooks/context.hpp"
-#include "../sql/suspended_runs.hpp"
+#include "../access/context.hpp"
+#include "../runs/suspended_runs.hpp"
 #include "session_captcha.hpp"
 
 namespace mesh {

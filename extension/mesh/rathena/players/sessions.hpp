@@ -1,13 +1,13 @@
 // Continues a player's login across a crossing, a change of doors, a planned move and a failover.
 #pragma once
 
-#include "../scripts/carried_scripts.hpp"
-#include "../scripts/scripts.hpp"
-#include "departures.hpp"
-#include "door_changes.hpp"
-#include "../hooks/event_gate.hpp"
-#include "free_cell.hpp"
-#include "friend_states.hpp"
+#include "../travel/carried_scripts.hpp"
+#include "../script_state/scripts.hpp"
+#include "../travel/departures.hpp"
+#include "../travel/door_changes.hpp"
+#include "../access/event_gate.hpp"
+#include "../travel/free_cell.hpp"
+#include "../social/friend_states.hpp"
 #include "login_effects.hpp"
 #include "players.hpp"
 #include "quiet_entries.hpp"

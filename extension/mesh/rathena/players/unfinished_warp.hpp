@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "../../fingerprint.hpp"
-#include "departures.hpp"
+#include "../travel/departures.hpp"
 #include "session_source.hpp"
 
 namespace mesh {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../script_outlook.hpp"
-#include "../state/variable_table.hpp"
+#include "variable_table.hpp"
 
 namespace mesh {
 

@@ -1,7 +1,7 @@
 // Finds the script files whose start-up events work on each other's NPCs. A reload of one would undo or repeat that work.
 #pragma once
 
-#include "../hooks/wrap.hpp"
+#include "../access/wrap.hpp"
 #include "other_shards.hpp"
 
 namespace mesh {

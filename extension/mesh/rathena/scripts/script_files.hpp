@@ -7,8 +7,8 @@
 #include <cstdio>
 
 #include "../../codec.hpp"
-#include "../hooks/headers.hpp"
-#include "../hooks/opened_files.hpp"
+#include "../access/headers.hpp"
+#include "../access/opened_files.hpp"
 
 namespace mesh {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../text.hpp"
-#include "../state/places.hpp"
+#include "places.hpp"
 
 namespace mesh {
 

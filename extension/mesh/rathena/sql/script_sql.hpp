@@ -6,9 +6,9 @@
 #include "../../fingerprint.hpp"
 #include "../../replication_marks.hpp"
 #include "../../sql_marks.hpp"
-#include "../hooks/seeded_draw.hpp"
-#include "../scripts/mapless_npcs.hpp"
-#include "run_scheduler.hpp"
+#include "../access/seeded_draw.hpp"
+#include "../commands/mapless_npcs.hpp"
+#include "../scheduler/run_scheduler.hpp"
 #include "sql_results.hpp"
 
 namespace mesh {

@@ -1,8 +1,8 @@
 // Tells a shard what has happened to the NPCs without a map and to the bound `@` commands while it was away.
 #pragma once
 
-#include "../scripts/guest_npcs.hpp"
-#include "../scripts/scripts.hpp"
+#include "../npcs/guest_npcs.hpp"
+#include "../script_state/scripts.hpp"
 
 namespace mesh {
 

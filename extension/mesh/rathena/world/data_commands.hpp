@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../command_line.hpp"
-#include "../scripts/forwarding.hpp"
+#include "../forwarding/forwarding.hpp"
 #include "game_data.hpp"
 
 namespace mesh {

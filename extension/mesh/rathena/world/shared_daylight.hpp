@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../scripts/other_shards.hpp"
-#include "../state/daylight.hpp"
+#include "../maps/daylight.hpp"
 
 namespace mesh {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../script_outlook.hpp"
-#include "../hooks/seeded_draw.hpp"
+#include "../access/seeded_draw.hpp"
 #include "../scripts/other_shards.hpp"
 
 namespace mesh {

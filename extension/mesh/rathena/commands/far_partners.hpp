@@ -1,0 +1,166 @@
+// Script commands that need two things at once, of which one is on another shard.
+#pragma once
+
+#include "../travel/departures.hpp"
+#include "../forwarding/forwarding.hpp"
+
+namespace mesh {
+
+class FarPartners {
+ public:
+  /// Call before `Forwarding::install`.
+  static void install() {
+    for (const char* name : {"getnameditem", "guildchangegm", "channel_ban"}) wrap_script_command(name, &with_proxy);
+    for (const char* name : {"cloakonnpcself", "cloakoffnpcself"}) wrap_script_command(name, &cloak);
+    wrap_script_command("globalmes", &speak);
+    wrap_script_command("unitwarp", &warp_unit);
+    wrap_script_command("marriage", &marry);
+    if (const ScriptCommand* slot = script_command_slot("party_addmember")) add_locally_ = *slot;
+    wrap_script_command("party_addmember", &add_member);
+    relay.on(Topic::player_call, &receive);
+  }
+
+ private:
+  using Kind = Whereabouts::Kind;
+
+  static constexpr t_tick poll_interval = 10;
+  /// Together less than the time in which a request ends.
+  static constexpr int most_polls = 60;
+
+  /// The command needs only the name and the id of the player in its second argument.
+  static int32 with_proxy(ScriptCommand original, script_state* st) {
+    const Argument player = *argument_at(st, 1);
+    const bool is_local = !player.is_text() && map_charid2sd(player.number) != nullptr;
+    const RemotePlayer* remote = player.is_text() ? find_remote_player(player.text)
+                                 : is_local       ? nullptr
+                                                  : directory.find_character(player.number);
+    std::optional<ProxyPlayer> proxy;
+    if (remote != nullptr) proxy.emplace(*remote).list();
+    return original(st);
+  }
+
+  /// rAthena forgets this setting when the player leaves the map, so nobody can see it on an NPC of another map.
+  static int32 cloak(ScriptCommand original, script_state* st) {
+    const std::optional<Argument> name = argument_at(st, 0);
+    if (!name || Whereabouts::of_npc(name->text).kind != Kind::elsewhere) return original(st);
+    const map_session_data* sd = map_id2sd(st->rid);
+    if (sd != nullptr && Departures::is_pending(*sd)) report_miss(*st, st->funcname, name->text);
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  /// All players hear the text, and only those near the NPC see who speaks.
+  static int32 speak(ScriptCommand original, script_state* st) {
+    const std::optional<Argument> name = argument_at(st, 1);
+    if (name && npc_name2id(name->text.c_str()) == nullptr && other_shards.foreign_npc(name->text) != nullptr) {
+      replace_argument(st, 1, Argument::of(fake_nd->exname));
+    }
+    return original(st);
+  }
+
+  static int32 warp_unit(ScriptCommand original, script_state* st) {
+    const int32 id = script_getnum(st, 2);
+    const std::string destination = argument_at(st, 1)->text;
+    if (remote_map_index(destination) == 0) return original(st);
+    map_session_data* sd = map_id2sd(id != 0 ? id : st->rid);
+    if (sd == nullptr) return original(st);
+    const bool has_left = !map_getmapflag(block(*sd).m, MF_NOTELEPORT) &&
+                          Departures::move(*sd, destination, script_getnum(st, 4), script_getnum(st, 5), CLR_OUTSIGHT);
+    push_result(st, has_left ? 0 : 1);
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  /// Asks the shard of `player`, and continues the script with the answer. Without an answer, `rest` gets nothing.
+  static int32 ask(script_state* st, const RemotePlayer& player, const char* command, std::int64_t operand,
+                   std::function<int64(std::optional<int64>)> rest) {
+    const auto finish = [command, rest, name = player.name](script_state* woken, const Answers& answers) -> int32 {
+      std::optional<int64> result;
+      const std::string body = answers.replies.empty() ? std::string() : answers.replies.front().body;
+      try {
+        const Outcome outcome = Outcome::decode(Reader(body));
+        if (outcome.is_found) result = outcome.result.number;
+      } catch (const BadRecord& error) {
+        report(std::string("Dropped another shard's answer to ") + command + ": " + error.what());
+      }
+      if (!result) report_miss(*woken, command, name);
+      push_result(woken, rest(result));
+      return SCRIPT_CMD_SUCCESS;
+    };
+    const Call call{command, {}, {Argument::of(operand), Argument::of(player.character)}};
+    const bool is_sent =
+        waits.ask(st, Topic::player_call, Destination::character(player.character), call.encode().bytes(), finish);
+    return is_sent ? SCRIPT_CMD_SUCCESS : finish(st, {});
+  }
+
+  static void receive(const RelayMessage& message) {
+    const Call call = Call::decode(Reader(message.body));
+    require(call.fits("ii"), "the arguments do not fit the command");
+    const auto operand = static_cast<int32>(call.arguments[0].number);
+    const auto answer = [message](int64 result) {
+      relay.reply(message, Outcome{true, false, true, Argument::of(result)}.encode().bytes());
+    };
+    map_session_data* sd = map_charid2sd(static_cast<int32>(call.arguments[1].number));
+    if (sd == nullptr) return relay.reply(message, {});
+    if (call.command == "marriage") return answer(wed(*sd, operand));
+    if (call.command == "party_addmember") {
+      return with_party(operand, [call, answer] {
+        const LocalCommand command{call.command, "ii", add_locally_};
+        answer(command.run(call, block(*fake_nd).id).result.number);
+      });
+    }
+    require(call.command == "divorce", "the command is not forwarded");
+    if (static_cast<int32>(sd->status.partner_id) == operand) sd->status.partner_id = 0;
+  }
+
+  static bool is_free(const map_session_data& sd) { return sd.status.partner_id == 0 && !(sd.class_ & JOBL_BABY); }
+
+  static bool wed(map_session_data& sd, uint32 partner) {
+    if (!is_free(sd)) return false;
+    sd.status.partner_id = partner;
+    achievement_update_objective(&sd, AG_MARRY, 1, 1);
+    return true;
+  }
+
+  static int32 marry(ScriptCommand original, script_state* st) {
+    if (waits.is_waiting(st)) return waits.proceed(st);
+    const map_session_data* sd = map_id2sd(st->rid);
+    const RemotePlayer* partner = find_remote_player(argument_at(st, 0)->text);
+    if (sd == nullptr || partner == nullptr || !is_free(*sd)) return original(st);
+    const uint32 own = sd->status.char_id;
+    return ask(st, *partner, "marriage", own, [own, other = partner->character](std::optional<int64> result) -> int64 {
+      map_session_data* player = map_charid2sd(own);
+      if (result == 0) return 0;
+      if (result && player != nullptr && wed(*player, other)) return 1;
+      // The other half may have happened.
+      const Call undo{"divorce", {}, {Argument::of(own), Argument::of(other)}};
+      relay.send(Topic::player_call, Destination::character(other), undo.encode().bytes());
+      return 0;
+    });
+  }
+
+  /// Runs `action` from the main loop when the party's roster is here, or when it is clear that none comes.
+  static void with_party(int32 party, std::function<void()> action, int polls = 0) {
+    const bool is_loaded = party_search(party) != nullptr;
+    if (is_loaded || polls == most_polls) return run_later(0, std::move(action));
+    if (polls == 0) party_request_info(party, 0);
+    run_later(poll_interval, [party, action, polls] { with_party(party, action, polls + 1); });
+  }
+
+  static int32 add_member(ScriptCommand original, script_state* st) {
+    if (waits.is_waiting(st)) return waits.proceed(st);
+    const int32 party = script_getnum(st, 2);
+    const int32 character = script_getnum(st, 3);
+    const RemotePlayer* remote = map_charid2sd(character) == nullptr ? directory.find_character(character) : nullptr;
+    if (remote != nullptr) {
+      constexpr int64 not_found = -1;
+      return ask(st, *remote, "party_addmember", party, [](auto result) { return result.value_or(+not_found); });
+    }
+    const Whereabouts members = Whereabouts::of(CommandRow::Operand::party, Argument::of(party), nullptr);
+    if (members.kind != Kind::elsewhere) return original(st);
+    with_party(party, [original, wake = waits.wait(st)] { wake(original); });
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  static inline ScriptCommand add_locally_ = nullptr;
+};
+
+}  // namespace mesh

@@ -1,0 +1,179 @@
+// NPCs without a map exist on every shard. This keeps their clock events, timers and waiting scripts to one.
+#pragma once
+
+#include "../script_state/clock_events.hpp"
+#include "../forwarding/forwarding.hpp"
+
+namespace mesh {
+
+/// Clock events follow the leader. Timers and sleeping scripts stay on one shard, whose records carry them across a
+/// failover: the shard that started them, or the home shard for those that OnInit starts everywhere.
+class MaplessNpcs {
+ public:
+  /// The minute whose events the leader is running for the whole world, or 0.
+  static inline std::int64_t running_minute = 0;
+
+  void install(Forwarding& forwarding) {
+    npcs_with_clock = [this](std::int64_t minute) {
+      if (!is_alone()) return LabelFilter::Npcs::with_map;
+      claim(minute);
+      return LabelFilter::Npcs::all;
+    };
+    shared_values.on(clock_key, [this](const std::string&, const std::string& value) {
+      const auto minute = Reader(value).number<std::int64_t>(1);
+      if (minute <= current_minute() + 1) last_minute_ = std::max(last_minute_, minute);
+    });
+    shared_values.on(timer_prefix, [](const std::string& key, const std::string&) {
+      if (npc_data* npc = npc_name2id(key.substr(strlen(timer_prefix)).c_str())) yield_timer(*npc);
+    });
+    relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
+    for (const char* name : {"initnpctimer", "startnpctimer", "stopnpctimer", "detachnpctimer"}) {
+      forwarding.route(name, [name](script_state* st) { return route_timer(st, name, 0); });
+    }
+    for (const char* name : {"setnpctimer", "getnpctimer"}) {
+      forwarding.route(name, [name](script_state* st) { return route_timer(st, name, 1); });
+    }
+    wrap_script_command("announce", &announce);
+    wrap_script_command("mail", [](ScriptCommand original, script_state* st) -> int32 {
+      return is_repetition(*st) ? SCRIPT_CMD_SUCCESS : original(st);
+    });
+  }
+
+  void baseline() {
+    const TimerFunc tick = [](int32, t_tick, int32, intptr_t self) -> int32 {
+      reinterpret_cast<MaplessNpcs*>(self)->run_clock();
+      return 0;
+    };
+    add_timer_interval(gettick() + clock_interval, tick, 0, reinterpret_cast<intptr_t>(this), clock_interval);
+  }
+
+  void begin_playing() { playing_since_ = gettick(); }
+
+  /// A script of such an NPC starts.
+  void started(const script_state& st) {
+    if (other_shards.is_starting() && stage != Stage::stopping && !is_restoring_) start_up_scripts_.insert(st.id);
+  }
+
+  /// OnInit runs before scripts can be observed.
+  void note_start_up_scripts() {
+    each_entry(st_db, [this](DBKey key, DBData* data) {
+      const npc_data* npc = map_id2nd(static_cast<script_state*>(db_data2ptr(data))->oid);
+      if (npc != nullptr && is_mapless(*npc)) start_up_scripts_.insert(key.ui);
+    });
+  }
+
+  /// Scripts that are restored from records are not from this start-up.
+  void set_restoring(bool is_restoring) { is_restoring_ = is_restoring; }
+
+  void ended(uint32 id) { start_up_scripts_.erase(id); }
+
+  /// Whether this shard keeps what start-up begins on all shards. Valid once the relay is ready.
+  static bool is_home() {
+    return find_map(shared_values.get(home_key)) != nullptr || (relay.is_leader() && !other_shards.exist());
+  }
+
+  /// Stops what start-up has begun here, unless this is the home shard.
+  void settle() {
+    if (!relay.is_ready()) return;
+    if (relay.is_leader() && !has_home()) shared_values.write(home_key, OtherShards::own_map());
+    for (const uint32 id : std::exchange(start_up_scripts_, {})) {
+      auto* st = static_cast<script_state*>(idb_get(st_db, id));
+      if (!is_home() && st != nullptr && st->sleep.timer != INVALID_TIMER) cancel_sleep(*st);
+    }
+    each_npc(&yield_timer);
+  }
+
+ private:
+  static constexpr const char* clock_key = "clock";
+  /// The values of these keys are the name of a map of the shard.
+  static constexpr const char* home_key = "home";
+  static constexpr const char* timer_prefix = "timer\t";
+  static constexpr t_tick clock_interval = 100;
+  /// A bridge of the last release sends no `hello`.
+  static constexpr t_tick longest_wait_for_hello = 3000;
+
+  static std::int64_t current_minute() { return unix_now() / 60000; }
+
+  static bool has_home() {
+    const Whereabouts home = Whereabouts::of_map(shared_values.get(home_key));
+    return home.kind != Whereabouts::Kind::unknown;
+  }
+
+  bool is_alone() const {
+    return relay.self() == 0 && (!other_shards.exist() || gettick() - playing_since_ > longest_wait_for_hello);
+  }
+
+  void claim(std::int64_t minute) {
+    last_minute_ = minute;
+    shared_values.write(clock_key, Writer().number(1, minute).bytes());
+  }
+
+  void run_clock() {
+    if (!relay.is_ready() || !relay.is_leader()) return;
+    for (const std::int64_t minute : due_minutes(last_minute_, current_minute())) {
+      const std::int64_t before = last_minute_;
+      claim(minute);
+      running_minute = minute;
+      ClockEvents::run_labels(before, minute, LabelFilter::Npcs::without_map);
+      running_minute = 0;
+    }
+  }
+
+  static const std::string& owner_of_timer(const npc_data& npc) {
+    const std::string& owner = shared_values.get(timer_prefix + std::string(npc.exname));
+    return owner.empty() ? shared_values.get(home_key) : owner;
+  }
+
+  static void yield_timer(npc_data& npc) {
+    if (!is_mapless(npc) || npc.subtype != NPCTYPE_SCRIPT || npc.u.scr.timerid == INVALID_TIMER) return;
+    if (find_map(owner_of_timer(npc)) != nullptr || (relay.is_leader() && !other_shards.exist())) return;
+    const int32 player = std::exchange(npc.u.scr.rid, 0);
+    npc_timerevent_stop(&npc);
+    npc.u.scr.rid = player;
+  }
+
+  static Whereabouts route_timer(script_state* st, std::string_view command, std::size_t position) {
+    const std::optional<Argument> name = argument_at(st, position);
+    const bool is_named = name && name->is_text();
+    const npc_data* npc = is_named ? npc_name2id(name->text.c_str()) : map_id2nd(st->oid);
+    const bool attaches = position == 0 && argument_at(st, is_named ? 1 : 0).value_or(Argument{}).number != 0;
+    if (npc == nullptr && attaches && is_named) report_miss(*st, command, name->text);
+    if (attaches || (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.rid != 0))
+      return Whereabouts::here();
+    if (npc == nullptr || !is_mapless(*npc) || other_shards.is_starting()) return {};
+    const std::string key = timer_prefix + std::string(npc->exname);
+    const std::string owner = owner_of_timer(*npc);
+    if (find_map(owner) != nullptr) return Whereabouts::here();
+    // A timer stays near the script that starts it, which may use ids of this shard's monsters.
+    if (command == "initnpctimer" || (command == "startnpctimer" && shared_values.get(key).empty())) {
+      shared_values.write(key, OtherShards::own_map());
+      return Whereabouts::here();
+    }
+    return owner.empty() ? Whereabouts::here() : Whereabouts::on_map(owner, npc->exname);
+  }
+
+  /// Whether another shard has the same effect from the same start-up event.
+  static bool is_repetition(const script_state& st) {
+    const npc_data* npc = map_id2nd(st.oid);
+    return other_shards.is_starting() && other_shards.exist() && !relay.is_leader() && npc != nullptr &&
+           is_mapless(*npc);
+  }
+
+  static int32 announce(ScriptCommand original, script_state* st) {
+    if (st->state == RERUNLINE || !other_shards.exist()) return original(st);
+    const std::int64_t flags = argument_at(st, 1)->number;
+    if ((flags & BC_TARGET_MASK) != BC_ALL) return original(st);
+    if (is_repetition(*st)) return SCRIPT_CMD_SUCCESS;
+    // With a source, rAthena would not use the char-server.
+    if ((flags & BC_SOURCE_MASK) != 0) replace_argument(st, 1, Argument::of(flags & ~BC_SOURCE_MASK));
+    return original(st);
+  }
+
+  std::set<uint32> start_up_scripts_;
+  /// The latest minute whose events some shard has run.
+  std::int64_t last_minute_ = 0;
+  t_tick playing_since_ = 0;
+  bool is_restoring_ = false;
+};
+
+}  // namespace mesh

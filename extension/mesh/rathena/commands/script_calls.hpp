@@ -1,0 +1,150 @@
+// The module that lets scripts act on other shards. docs/internals/across-shards.md describes the design.
+#pragma once
+
+#include "directory_answers.hpp"
+#include "far_partners.hpp"
+#include "far_recruits.hpp"
+#include "group_commands.hpp"
+#include "guest_looks.hpp"
+#include "map_ids.hpp"
+#include "mapless_npcs.hpp"
+#include "script_moves.hpp"
+#include "../world/shared_wars.hpp"
+#include "../world/data_commands.hpp"
+#include "special_routes.hpp"
+
+namespace mesh {
+
+class ScriptCalls : public Module {
+ public:
+  void install() override {
+    self_ = this;
+    guests.install();
+    SplitDuplicates::install();
+    GuestLooks::install();
+    MonsterIds::install();
+    MapIds::install();
+    FarPartners::install();
+    FarRecruits::install();
+    GroupCommands::wrap();
+    forwarding_.install();
+    GroupCommands::route(forwarding_);
+    SpecialRoutes::install(forwarding_);
+    DirectoryAnswers::install();
+    ScriptMoves::install();
+    mapless_.install(forwarding_);
+    wars_.install(forwarding_);
+    DataCommands::keep_here(forwarding_);
+    for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
+      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
+                                   const char* message) {
+        if (other_shards.is_starting()) return original(fd, sd, command, message);
+        int32 result = 0;
+        around_file_reload([&] { result = original(fd, sd, command, message); });
+        return result;
+      });
+    }
+  }
+
+  template <typename Reload>
+  void around_file_reload(Reload reload) {
+    other_shards.begin_reload();
+    reload();
+    SplitDuplicates::settle();
+    other_shards.end_reload();
+    forwarding_.start_up.send_now();
+    mapless_.settle();
+  }
+
+  void baseline() override {
+    TableObserver<ScriptCalls, &DBMap::put>::attach(st_db);
+    TableObserver<ScriptCalls, &DBMap::remove>::attach(st_db);
+    other_shards.npcs();
+    SplitDuplicates::mark();
+    mapless_.baseline();
+    mapless_.note_start_up_scripts();
+  }
+
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase == Phase::variables) mapless_.set_restoring(true);
+    if (phase == Phase::maps) SplitDuplicates::settle();
+    if (phase == Phase::maps) guests.restore(restoration);
+    if (phase != Phase::done) return;
+    mapless_.set_restoring(false);
+    mapless_.begin_playing();
+    wars_.begin_playing();
+    forwarding_.start_up.restore(restoration);
+  }
+
+  void scan(const Budget&) override {
+    if (gettick() < next_completion_) return;
+    next_completion_ = gettick() + completion_interval;
+    forwarding_.release_held_calls();
+    if (relay.is_ready()) guests.complete();
+  }
+
+  void before_reload() override { other_shards.begin_reload(); }
+
+  void after_reload() override {
+    other_shards.end_reload();
+    guests.forget_all();
+    SplitDuplicates::settle();
+    run_later(0, [] { guests.load_for_player_events(); });
+    forwarding_.start_up.after_reload();
+    mapless_.settle();
+  }
+
+  void after_frame(const Frame& frame) override {
+    if (frame.command() == maps_of_another_server && !other_shards.exist()) {
+      other_shards.look_for_maps();
+      if (playing()) guests.load_for_player_events();
+    }
+    wars_.after_frame(frame);
+  }
+
+  void sent_frame(Frame& frame) override { wars_.sent_frame(frame); }
+
+  /// A script is about to start. It ends at once if its state is `END`.
+  static void observe(DBMap*, DBKey, DBData data, DBData*) {
+    SplitDuplicates::mark();
+    auto& st = *static_cast<script_state*>(db_data2ptr(&data));
+    const npc_data* npc = st.oid != 0 ? map_id2nd(st.oid) : nullptr;
+    if (npc == nullptr || npc == fake_nd || npc->subtype != NPCTYPE_SCRIPT || TravellingScript::is_building()) return;
+    if (is_mapless(*npc)) self_->mapless_.started(st);
+    const bool is_excluded = st.rid == 0 && LabelFilter::excludes(*npc, st.pos);
+    if (is_excluded || (playing() && is_guest(*npc) && leaves_to_home(*npc, st))) st.state = END;
+  }
+
+  /// A script ends.
+  static void observe(DBMap*, DBKey key, DBData*) {
+    waits.ended(key.ui);
+    self_->mapless_.ended(key.ui);
+  }
+
+ private:
+  static constexpr std::uint16_t maps_of_another_server = 0x2b04;
+  static constexpr t_tick completion_interval = 2000;
+
+  /// A guest runs only events with a player. Others, such as a monster's death without a killer, go to the original.
+  static bool leaves_to_home(const npc_data& guest, const script_state& st) {
+    std::vector<std::string> labels;
+    for (int32 index = 0; index < guest.u.scr.label_list_num; ++index) {
+      const auto& label = guest.u.scr.label_list[index];
+      if (label.pos == st.pos && begins_with(lower_case(label.name), "on")) labels.push_back(lower_case(label.name));
+    }
+    if (st.rid != 0 || labels.empty()) return false;
+    if (std::any_of(labels.begin(), labels.end(), GuestNpcs::is_run_for_all)) return true;
+    Forwarding::send({"donpcevent", {}, {Argument::of(guest.exname + ("::" + labels.front()))}},
+                     Whereabouts::of_npc(guest.exname).shard);
+    return true;
+  }
+
+  static inline ScriptCalls* self_ = nullptr;
+
+  Forwarding forwarding_;
+  MaplessNpcs mapless_;
+  SharedWars wars_;
+  t_tick next_completion_ = 0;
+};
+
+}  // namespace mesh

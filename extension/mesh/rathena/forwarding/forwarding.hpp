@@ -1,0 +1,358 @@
+// Runs a script command on the shard of its operand, as commands.inc prescribes.
+#pragma once
+
+#include "../../held_calls.hpp"
+#include "../travel/remote_maps.hpp"
+#include "../scripts/outlooks.hpp"
+#include "../scripts/call_arguments.hpp"
+#include "../scripts/label_filter.hpp"
+#include "operands.hpp"
+#include "../runs/script_waits.hpp"
+#include "start_up_calls.hpp"
+#include "../travel/warp_guard.hpp"
+
+namespace mesh {
+
+class Forwarding {
+ public:
+  /// Decides for a command whose arguments need more than its rows say. With `unknown`, the rows decide.
+  using Router = std::function<Whereabouts(script_state*)>;
+  /// Tells the receiver whether it has the target of such a command.
+  using Acceptor = std::function<bool(const Call&)>;
+
+  /// Call after all other modules have wrapped commands, so that they see the calls of other shards.
+  void install() {
+    self_ = this;
+    for (const CommandRow& row : script_command_rows) {
+      if (row.kind == CommandRow::Class::local || row.method == CommandRow::Method::custom) continue;
+      ScriptCommand* slot = script_command_slot(row.name);
+      if (slot == nullptr) continue;
+      Command& command = commands_[row.name];
+      if (command.rows.empty()) command.local = {row.name, script_command_signature(slot), std::exchange(*slot, &dispatch)};
+      command.rows.push_back(&row);
+    }
+    for (const Topic topic : {Topic::call, Topic::trusted_call}) {
+      relay.serve(topic, [this](const RelayMessage& message) {
+        return execute(Call::decode(Reader(message.body)), message).encode().bytes();
+      });
+    }
+    start_up.install([this](const Call& call, const RelayMessage& from) { return execute(call, from).is_found; });
+    // `RemoteMaps` is installed earlier, so it has seen the message.
+    for (const Topic topic : {Topic::map_rules, Topic::ready}) {
+      relay.on(topic, [this](const RelayMessage&) { release_held_calls(); });
+    }
+  }
+
+  void release_held_calls() { held_.release(gettick()); }
+
+  void route(const char* name, Router router, Acceptor acceptor = nullptr) {
+    const auto command = commands_.find(name);
+    if (command == commands_.end()) return;
+    command->second.router = std::move(router);
+    command->second.acceptor = std::move(acceptor);
+  }
+
+  /// Makes a call that no script made in these words.
+  static void send(const Call& call, const Destination& to, std::uint32_t actor = 0) {
+    relay.send(Topic::call, to, call.encode().bytes(), actor);
+  }
+
+  StartUpCalls start_up;
+
+ private:
+  using Kind = Whereabouts::Kind;
+  using Method = CommandRow::Method;
+  using Operand = CommandRow::Operand;
+
+  struct Command {
+    LocalCommand local;
+    std::vector<const CommandRow*> rows;
+    Router router;
+    Acceptor acceptor;
+
+    bool has(Method method) const {
+      return std::any_of(rows.begin(), rows.end(), [&](const CommandRow* row) { return row->method == method; });
+    }
+  };
+
+  static int32 dispatch(script_state* st) {
+    const Command& command = self_->command_of(*st);
+    if (waits.is_waiting(st)) return waits.proceed(st);
+    // `progressbar_npc` waits by itself.
+    const bool is_local = st->state == RERUNLINE || (playing() && !other_shards.are_expected()) || stays_here(*st);
+    return is_local ? command.local.function(st) : self_->run(command, st);
+  }
+
+  /// A script without an NPC runs inside the calculation of a player's stats, and cannot wait.
+  static bool stays_here(const script_state& st) {
+    const npc_data* npc = map_id2nd(st.oid);
+    return st.oid == 0 || (npc != nullptr && is_nodes_own(*npc));
+  }
+
+  const Command& command_of(const script_state& st) {
+    const auto id = static_cast<std::size_t>(st.stack->stack_data[st.start].u.num);
+    if (id >= by_id_.size()) by_id_.resize(id + 1);
+    if (by_id_[id] == nullptr) {
+      for (const auto& [name, command] : commands_) {
+        if (strcmpi(name.c_str(), st.funcname) == 0) by_id_[id] = &command;
+      }
+    }
+    return *by_id_[id];
+  }
+
+  int32 run(const Command& command, script_state* st) {
+    Whereabouts target = command.router ? command.router(st) : Whereabouts{};
+    if (target.kind == Kind::unknown) target = follow_rows(command, st);
+    if (target.kind == Kind::elsewhere) return forward(command, st, target);
+    if (const std::optional<int32> result = prepare_guests(command, st)) return *result;
+    return run_here(command, st, target);
+  }
+
+  int32 run_here(const Command& command, script_state* st, const Whereabouts& target) {
+    if (target.kind != Kind::everywhere || (playing() && !other_shards.exist())) return command.local.function(st);
+    send_unawaited(command, st, {Kind::everywhere, Destination::all(), target.name});
+    if (command.local.name != "donpcevent") return command.local.function(st);
+    LabelFilter::run(argument_at(st, 0)->text.substr(2), LabelFilter::Npcs::all);
+    push_result(st, 1);
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  /// `everywhere` means here and on all other shards.
+  static Whereabouts follow_rows(const Command& command, script_state* st) {
+    bool may_broadcast = true;
+    for (const CommandRow* row : command.rows) {
+      if (row->method == Method::guest) continue;
+      if (row->operand == Operand::world || row->operand == Operand::none) {
+        if (row->is_call() && may_broadcast) return {Kind::everywhere};
+        if (row->operand == Operand::world && row->kind == CommandRow::Class::one_shard)
+          report_miss(*st, row->name, "all shards");
+        continue;
+      }
+      const std::optional<Argument> value = argument_at(st, row->argument);
+      if (!value && row->operand != Operand::npc) continue;
+      const bool is_group = row->operand == Operand::party || row->operand == Operand::guild;
+      if (is_group && row->kind == CommandRow::Class::forwarded) {
+        const auto group = row->operand == Operand::party ? &RemotePlayer::party : &RemotePlayer::guild;
+        const Whereabouts member = Whereabouts::of_member(group, value->number);
+        return {member.kind == Kind::elsewhere ? Kind::everywhere : Kind::here, {}, member.name};
+      }
+      const Whereabouts found = Whereabouts::of(row->operand, value, map_id2nd(st->oid));
+      if (found.kind == Kind::elsewhere && row->is_call()) return found;
+      if (found.kind == Kind::elsewhere) report_miss(*st, row->name, found.name);
+      if (row->operand == Operand::event && row->is_call() && begins_with(value->text, "::")) return found;
+      if (row->operand == Operand::unit && found.kind != Kind::elsewhere) use_local_id(st, row->argument, *value);
+      may_broadcast = found.kind == Kind::everywhere;
+    }
+    return Whereabouts::here();
+  }
+
+  /// Another shard's `getnpcid` may have reached this one through a variable.
+  static void use_local_id(script_state* st, std::size_t index, const Argument& id) {
+    MonsterIds::localise(st, index, id.number);
+    const std::optional<std::string> name = Whereabouts::npc_with_id(id.number);
+    const npc_data* npc = name ? npc_name2id(name->c_str()) : nullptr;
+    if (npc != nullptr) replace_argument(st, index, Argument::of(block(*npc).id));
+  }
+
+  /// Returns a result if the script must wait for the copy of an NPC.
+  std::optional<int32> prepare_guests(const Command& command, script_state* st) {
+    for (const CommandRow* row : command.rows) {
+      const std::optional<Argument> name = row->method == Method::guest ? argument_at(st, row->argument) : std::nullopt;
+      if (!name || !guests.is_needed(name->text)) continue;
+      const bool uses_it_now =
+          row->operand == Operand::npc || command.local.name == "doevent" || command.local.name == "requestguildinfo";
+      if (!uses_it_now || other_shards.is_starting()) {
+        guests.want(name->text);
+        continue;
+      }
+      guests.want(name->text, [&command, target = name->text, wake = waits.wait(st)] {
+        wake([&command, target](script_state* woken) {
+          if (guests.is_needed(target)) report_miss(*woken, command.local.name, target);
+          return command.local.function(woken);
+        });
+      });
+      return SCRIPT_CMD_SUCCESS;
+    }
+    return std::nullopt;
+  }
+
+  static Call call_of(const Command& command, script_state* st) {
+    Call call = command.local.read_call(st);
+    call.npc = caller_of(*st);
+    for (const CommandRow* row : command.rows) {
+      if (row->argument >= call.arguments.size()) continue;
+      Argument& argument = call.arguments[row->argument];
+      if (row->method == Method::guest && !other_shards.is_starting()) {
+        const npc_data* npc = npc_name2id(guests.npc_of(argument.text).c_str());
+        if (npc != nullptr) SharedVariables::get().export_npc(*npc);
+      }
+      const bool is_id = row->operand == Operand::unit || (call.command == "getmapxy" && row->operand == Operand::npc);
+      if (const auto npc = is_id ? Whereabouts::npc_with_id(argument.number) : std::nullopt) {
+        argument = {Argument::Kind::npc, 0, *npc};
+      }
+    }
+    return call;
+  }
+
+  static bool needs_trust(const Command& command, const Call& call) {
+    return command.has(Method::trusted) || !call.is_within_limits();
+  }
+
+  static Topic topic_of(const Command& command, const Call& call) {
+    return needs_trust(command, call) ? Topic::trusted_call : Topic::call;
+  }
+
+  void send_unawaited(const Command& command, script_state* st, const Whereabouts& target) {
+    const npc_data* caller = map_id2nd(st->oid);
+    const int32 map_id = caller != nullptr ? block(*caller).m : -1;
+    if (other_shards.is_starting()) {
+      // The target's shard runs the same start-up event.
+      if (map_id < 0 || OtherShards::is_template(map_id)) return;
+      const Call call = call_of(command, st);
+      return start_up.add(call, needs_trust(command, call));
+    }
+    const Call call = call_of(command, st);
+    const auto miss = [name = call.command, npc = call.npc, target = target.name] { report_miss(npc, name, target); };
+    const auto send = [miss, topic = topic_of(command, call), to = target.shard, bytes = call.encode().bytes(),
+                       actor = actor_in(*st)] {
+      const auto check = [miss](const Answers& answers) {
+        if (answers.replies.empty()) miss();
+      };
+      if (!relay.ask(topic, to, bytes, actor, check)) miss();
+    };
+    const auto map = target.shard.route == Route::map ? OtherShards::foreign_map(target.shard.target) : std::nullopt;
+    map ? held_.send_or_hold(*map, gettick(), send) : send();
+  }
+
+  int32 forward(const Command& command, script_state* st, const Whereabouts& target) {
+    const std::string& name = command.local.name;
+    // Without the item, `delitem` ends the script before it can give a reward.
+    const bool must_wait = is_result_used(st) || command.rows.front()->kind == CommandRow::Class::answered ||
+                           name.find("delitem") != std::string::npos || awaits_monsters(command, st, target);
+    if (!must_wait) {
+      send_unawaited(command, st, target);
+      return SCRIPT_CMD_SUCCESS;
+    }
+    if (other_shards.is_starting()) return command.local.function(st);
+    const Call call = call_of(command, st);
+    const auto rest = [&command, target = target.name](script_state* woken, const Answers& answers) {
+      return finish(command, woken, target, answers);
+    };
+    if (waits.ask(st, topic_of(command, call), target.shard, call.encode().bytes(), rest)) return SCRIPT_CMD_SUCCESS;
+    return rest(st, {});
+  }
+
+  /// Empties `$@mobid`, whose old ids would aim the script at other monsters. A call to a shard that is away is held.
+  static bool awaits_monsters(const Command& command, script_state* st, const Whereabouts& target) {
+    if (!command.local.summons()) return false;
+    const std::uint32_t count = command.local.monsters_in(command.local.read_call(st));
+    for (std::uint32_t index = 0; index < count; ++index) mapreg_setreg(reference_uid(add_str("$@mobid"), index), 0);
+    return !other_shards.is_starting() && (outlooks.traits_of(*st) & Outlook::reads_results) != 0 &&
+           RemoteMaps::is_served(target.name) && outlooks.scan(frames_of(*st)).used.count("$@mobid") > 0;
+  }
+
+  static int32 finish(const Command& command, script_state* st, const std::string& target, const Answers& answers) {
+    for (const RelayMessage& reply : answers.replies) {
+      Outcome outcome;
+      try {
+        outcome = Outcome::decode(Reader(reply.body));
+      } catch (const BadRecord& error) {
+        report("Dropped another shard's answer to " + command.local.name + ": " + error.what());
+      }
+      if (!outcome.is_found) continue;
+      MonsterIds::screen(command.local.name, target, outcome);
+      apply(command.local, st, outcome);
+      return SCRIPT_CMD_SUCCESS;
+    }
+    if (answers.replies.empty()) report_miss(*st, command.local.name, target);
+    // rAthena gives its own answer for "not found".
+    const int32 result = command.local.function(st);
+    if (command.local.name.find("delitem") != std::string::npos && result != SCRIPT_CMD_SUCCESS) st->state = END;
+    return result;
+  }
+
+  static void apply(const LocalCommand& command, script_state* st, const Outcome& outcome) {
+    for (const auto& [index, array] : outcome.arrays) {
+      if (index >= argument_count(st) || !command.takes_array(index)) continue;
+      if (data_isreference(&argument_data(st, index))) ScriptArray(st, argument_data(st, index)).write(array);
+    }
+    std::size_t position = Call::most_arguments;
+    for (const char* variable : command.result_variables()) {
+      const auto array = outcome.arrays.find(position--);
+      if (array != outcome.arrays.end()) ScriptArray(st, variable).write(array->second);
+    }
+    if (command.name == "getpartymember" || command.name == "getguildmember") {
+      mapreg_setreg(add_str(("$@" + command.name.substr(3) + "count").c_str()), outcome.result.number);
+    }
+    if (outcome.has_result || is_result_used(st)) push_value(st, outcome.result);
+    if (outcome.ends_script) st->state = END;
+  }
+
+  /// Runs another shard's call. Throws `BadRecord`.
+  Outcome execute(const Call& call, const RelayMessage& from) {
+    const bool is_trusted = from.trust_class == 0;
+    const auto found = commands_.find(call.command);
+    require(found != commands_.end(), "the command is not forwarded");
+    const Command& command = found->second;
+    const auto is_call = [](const CommandRow* row) { return row->is_call(); };
+    require(std::any_of(command.rows.begin(), command.rows.end(), is_call), "the command is not forwarded");
+    require(is_trusted || !needs_trust(command, call), "only a class 0 host may make the call");
+    require(call.fits(command.local.signature), "the arguments do not fit the command");
+    const npc_data* caller = npc_name2id(call.npc.c_str());
+    if (command.acceptor ? !command.acceptor(call) : !has_operand(command, call, caller)) return {};
+    if (!is_trusted && command.has(Method::guarded) && !may_warp(call, from.actor)) {
+      const bool names_map = command.rows.front()->operand == Operand::map;
+      report_miss(call.npc, call.command, names_map ? call.arguments[0].text : OtherShards::own_map());
+      return {};
+    }
+    if (!is_trusted && spawns_on_crowded_map(call)) {
+      report_miss(call.npc, call.command, call.arguments[0].text);
+      return {};
+    }
+    for (const CommandRow* row : command.rows) {
+      if (row->method != Method::guest || row->argument >= call.arguments.size()) continue;
+      const std::string& event = call.arguments[row->argument].text;
+      guests.load(guests.npc_of(event));
+      guests.want(event);
+    }
+    if (call.command == "donpcevent" && begins_with(call.arguments[0].text, "::")) {
+      LabelFilter::run(call.arguments[0].text.substr(2), LabelFilter::Npcs::with_map);
+      return {true};
+    }
+    Call local = call;
+    MonsterIds::localise(local);
+    Outcome outcome = command.local.run(local, block(caller != nullptr ? *caller : *fake_nd).id);
+    MonsterIds::publish(call, outcome);
+    return outcome;
+  }
+
+  /// The bridge limits how fast a volunteer spawns monsters. This limits how many can pile up.
+  static bool spawns_on_crowded_map(const Call& call) {
+    constexpr int32 most_monsters = 3000;
+    if (call.command != "monster" && call.command != "areamonster" && call.command != "guardian") return false;
+    const map_data* map = map_named(call.arguments[0].text.c_str());
+    const auto count = [](block_list*, va_list) -> int32 { return 1; };
+    return map != nullptr && map_foreachinmap(count, map->m, BL_MOB) >= most_monsters;
+  }
+
+  static bool has_operand(const Command& command, const Call& call, const npc_data* caller) {
+    for (const CommandRow* row : command.rows) {
+      if (!row->is_call()) continue;
+      std::optional<Argument> value;
+      if (row->argument < call.arguments.size()) value = call.arguments[row->argument];
+      const Kind kind = Whereabouts::of(row->operand, value, caller).kind;
+      if (kind == Kind::here || kind == Kind::everywhere) return true;
+      if (row->operand == Operand::npc) return false;
+    }
+    return false;
+  }
+
+  static inline Forwarding* self_ = nullptr;
+
+  std::map<std::string, Command> commands_;
+  /// By the id of the command's name.
+  std::vector<const Command*> by_id_;
+  HeldCalls held_{[](const std::string& map) { return relay.is_ready() && RemoteMaps::is_served(map); }};
+};
+
+}  // namespace mesh

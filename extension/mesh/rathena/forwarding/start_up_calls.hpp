@@ -1,0 +1,132 @@
+// Calls that OnInit and other start-up events make to other shards, which may start much earlier or later.
+#pragma once
+
+#include "../../call.hpp"
+#include "../scripts/other_shards.hpp"
+
+namespace mesh {
+
+/// The caller publishes them. A receiver runs each one once, and again after its own `@reloadscript`.
+class StartUpCalls {
+ public:
+  /// Returns whether this shard has the call's target. May throw `BadRecord`.
+  using Runner = std::function<bool(const Call&, const RelayMessage&)>;
+
+  void install(Runner runner) {
+    runner_ = std::move(runner);
+    for (const Topic topic : topics) {
+      relay.on(topic, [this](const RelayMessage& message) {
+        require(message.route == Route::shard, "start-up calls must be published");
+        received_.erase({message.source, message.target});
+        if (message.body.empty()) return;
+        received_[{message.source, message.target}] = message;
+        if (relay.is_ready()) run(message);
+      });
+    }
+    relay.on(Topic::hello, [this](const RelayMessage&) { received_.clear(); });
+    // By then the shared variables have arrived.
+    relay.on(Topic::ready, [this](const RelayMessage&) { run_all(); });
+  }
+
+  void add(const Call& call, bool is_trusted) {
+    std::vector<Writer>& chunks = chunks_[is_trusted];
+    const Writer encoded = call.encode();
+    if (chunks.empty() || chunks.back().size() + encoded.size() > chunk_size) chunks.emplace_back();
+    chunks.back().message(1, encoded);
+  }
+
+  /// OnInit may use random numbers, so with the same scripts the calls of the shard's first map-server stand.
+  void restore(Restoration& restoration) {
+    std::map<std::string, std::pair<Topic, std::string>> earlier;
+    for (const Key& key : keys(published_prefix)) {
+      restoration.one(key, [&](const Key&, const Reader& value) {
+        if (value.number(1) == other_shards.scripts_checksum())
+          earlier[key.name] = {topics[value.flag(2)], std::string(value.bytes(3))};
+      });
+    }
+    if (earlier.empty()) return publish();
+    for (const auto& [name, chunk] : earlier) relay.publish(chunk.first, name, chunk.second);
+    chunks_ = {};
+  }
+
+  void after_reload() {
+    for (const Key& key : keys(done_prefix)) records.erase(key);
+    publish();
+    // The other shards reload as well, and publish what has changed.
+    run_later(1000, [this] { run_all(); });
+  }
+
+  /// After a single file was loaded.
+  void send_now() {
+    for (const bool is_trusted : {false, true}) {
+      for (const Writer& chunk : std::exchange(chunks_[is_trusted], {})) {
+        for (const std::string_view call : Reader(chunk.bytes()).elements(1, chunk_size)) {
+          relay.send(is_trusted ? Topic::trusted_call : Topic::call, Destination::all(), call);
+        }
+      }
+    }
+  }
+
+ private:
+  static constexpr Topic topics[] = {Topic::start_up_calls, Topic::trusted_start_up_calls};
+  static constexpr std::size_t chunk_size = 30000;
+  static constexpr std::size_t most_calls = 50000;
+  static constexpr const char* published_prefix = "start-up calls\t";
+  static constexpr const char* done_prefix = "start-up call done\t";
+
+  static std::vector<Key> keys(const char* prefix) {
+    std::vector<Key> found = records.keys(RecordType::world);
+    const auto is_other = [&](const Key& key) { return !begins_with(key.name, prefix); };
+    found.erase(std::remove_if(found.begin(), found.end(), is_other), found.end());
+    return found;
+  }
+
+  void publish() {
+    std::set<std::string> current;
+    for (const bool is_trusted : {false, true}) {
+      std::size_t number = 0;
+      for (const Writer& chunk : std::exchange(chunks_[is_trusted], {})) {
+        const std::string name = published_prefix + std::string(is_trusted ? "t" : "") + std::to_string(number++);
+        records.put({RecordType::world, {}, name},
+                    Writer().number(1, other_shards.scripts_checksum()).flag(2, is_trusted).text(3, chunk.bytes()));
+        relay.publish(topics[is_trusted], name, chunk.bytes());
+        current.insert(name);
+      }
+    }
+    for (const Key& key : keys(published_prefix)) {
+      if (current.count(key.name) > 0) continue;
+      records.erase(key);
+      relay.publish(topics[0], key.name, {});
+    }
+  }
+
+  void run_all() {
+    for (const auto& [origin, message] : std::map(received_)) {
+      try {
+        run(message);
+      } catch (const BadRecord& error) {
+        report(std::string("Dropped start-up calls of another shard: ") + error.what());
+      }
+    }
+  }
+
+  void run(const RelayMessage& message) {
+    std::map<std::string_view, std::uint64_t> repetitions;
+    for (const std::string_view bytes : Reader(message.body).elements(1, chunk_size)) {
+      const std::uint64_t digest = Fingerprint().add_text(bytes).add(++repetitions[bytes]).value();
+      const Key key{RecordType::world, {}, done_prefix + std::to_string(digest)};
+      if (records.contains(key)) continue;
+      require(done_count_ < most_calls, "this map-server has run 50,000 start-up calls");
+      if (!runner_(Call::decode(Reader(bytes)), message)) continue;
+      records.put(key, Writer().flag(1, true));
+      ++done_count_;
+    }
+  }
+
+  Runner runner_;
+  std::array<std::vector<Writer>, 2> chunks_;
+  std::map<std::pair<std::uint32_t, std::string>, RelayMessage> received_;
+  std::size_t done_count_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,161 @@
+// Gives scripts ids of monsters and maps that mean the same on all shards.
+#pragma once
+
+#include "../../unit_id.hpp"
+#include "../monsters/renumbered_monsters.hpp"
+#include "../scripts/call_arguments.hpp"
+
+namespace mesh {
+
+/// Empty for an index that no map has.
+inline std::string name_of_map_index(std::int64_t index) {
+  if (index <= 0 || index >= MAX_MAPINDEX) return {};
+  constexpr int32 errors_and_details = 16 | 32;
+  const int32 before = std::exchange(msg_silent, msg_silent | errors_and_details);
+  const char* name = mapindex_id2name(static_cast<uint16>(index));
+  msg_silent = before;
+  return mapindex_name2idx(name, nullptr) == index ? name : "";
+}
+
+/// A monster that a script summons gets its id from the block of its map.
+class MonsterIds {
+ public:
+  /// Call before `Forwarding::install`.
+  static void install() {
+    if (!other_shards.are_expected()) return;
+    for (const char* name : {"monster", "areamonster", "guardian", "clone", "bg_monster"}) {
+      wrap_script_command(name,
+                          [name](ScriptCommand original, script_state* st) { return summon(name, original, st); });
+    }
+  }
+
+  /// Replaces the handles of this shard's units.
+  static void localise(Call& call) {
+    for (Argument& argument : call.arguments) {
+      if (argument.is_integer() && is_here(argument.number)) argument.number = UnitId::local(argument.number);
+    }
+  }
+
+  static void localise(script_state* st, std::size_t index, std::int64_t id) {
+    if (id != UnitId::local(id) && is_here(id)) replace_argument(st, index, Argument::of(UnitId::local(id)));
+  }
+
+  /// Makes the ids that this shard has found for another one valid there.
+  static void publish(const Call& call, Outcome& outcome) {
+    const bool lists_units = call.command == "getmapunits" || call.command == "getareaunits";
+    const map_data* map = lists_units ? map_named(call.arguments[1].text.c_str()) : nullptr;
+    if (map == nullptr || map->index >= UnitId::most_maps) return;
+    for (auto& [position, array] : outcome.arrays) {
+      for (Argument& id : array.elements) {
+        if (!id.is_integer() || id.number < START_NPC_NUM || UnitId::map_of(id.number)) continue;
+        const npc_data* npc = map_id2nd(static_cast<int32>(id.number));
+        const NpcDefinition* definition = npc != nullptr ? other_shards.npcs().find(npc->exname) : nullptr;
+        id.number = definition != nullptr ? first_foreign_npc_id + other_shards.npcs().number_of(*definition)
+                                          : UnitId::handle(map->index, static_cast<int32>(id.number));
+      }
+    }
+  }
+
+  /// Another shard may name only a monster of the map as new. Any other id would aim the script at a wrong unit.
+  static void screen(const std::string& command, const std::string& map, Outcome& outcome) {
+    const auto check = [&map](Argument& id) {
+      if (name_of_map_index(UnitId::map_of(id.number).value_or(0)) != map) id.number = 0;
+    };
+    if (command == "guardian" || command == "clone") check(outcome.result);
+    if (command != "monster" && command != "areamonster") return;
+    for (auto& [position, array] : outcome.arrays) std::for_each(array.elements.begin(), array.elements.end(), check);
+  }
+
+ private:
+  static bool is_here(std::int64_t id) {
+    return find_map(name_of_map_index(UnitId::map_of(id).value_or(0))) != nullptr;
+  }
+
+  static map_data* map_of(std::string_view command, script_state* st) {
+    const std::string name = argument_at(st, command == "bg_monster" ? 1 : 0)->text;
+    const map_session_data* sd = name == "this" ? map_id2sd(st->rid) : nullptr;
+    map_data* map = sd != nullptr ? map_getmapdata(block(*sd).m) : map_named(name.c_str());
+    const bool is_own = map != nullptr && map->m < instance_start && !OtherShards::is_template(map->m);
+    return is_own && map->index < UnitId::most_maps ? map : nullptr;
+  }
+
+  static std::vector<int32> monsters_on(const map_data& map) {
+    std::vector<int32> ids;
+    const auto collect = [](block_list* monster, va_list arguments) -> int32 {
+      va_arg(arguments, std::vector<int32>*)->push_back(monster->id);
+      return 0;
+    };
+    map_foreachinmap(collect, map.m, BL_MOB, &ids);
+    return ids;
+  }
+
+  /// Clients and skills must not learn rAthena's id, so the monster appears and casts only after the change.
+  static int32 summon(std::string_view command, ScriptCommand original, script_state* st) {
+    map_data* map = map_of(command, st);
+    if (map == nullptr) return original(st);
+    const auto users = std::exchange(map->users, 0);
+    // The rate also scales the skills of a new clone, which has none for its appearance.
+    const auto rate = battle_config.mob_skill_rate;
+    if (command != "clone") battle_config.mob_skill_rate = 0;
+    const std::vector<int32> residents = monsters_on(*map);
+    const int32 before = npc_get_new_npc_id();
+    const int32 result = original(st);
+    const int32 after = npc_get_new_npc_id();
+    battle_config.mob_skill_rate = rate;
+    map->users += users;
+    std::map<int32, int32> ids;
+    for (int32 id = before + 1; id < after; ++id) {
+      mob_data* monster = map_id2md(id);
+      // rAthena skips the ids that restored monsters have kept, so the range may also hold older monsters.
+      if (monster == nullptr || block(*monster).m != map->m || block(*monster).prev == nullptr) continue;
+      if (std::find(residents.begin(), residents.end(), id) == residents.end()) ids[id] = renumber(*monster, *map);
+    }
+    if (ids.empty()) return result;
+    const auto current = [&ids](int64 id) { return id < INT32_MAX && ids.count(id) > 0 ? ids.at(id) : id; };
+    each_timer([&](int32, TimerData& timer) {
+      if (timer.id > before && timer.id < after) timer.id = current(timer.id);
+    });
+    if (st->stack->sp > st->end) script_getdatatop(st, -1)->u.num = current(script_getdatatop(st, -1)->u.num);
+    const std::size_t listed = command == "monster" ? 5 : command == "areamonster" ? 7 : 0;
+    for (int32 index = 0; listed != 0 && index < script_getnum(st, listed + 2); ++index) {
+      const int64 uid = reference_uid(add_str("$@mobid"), index);
+      mapreg_setreg(uid, current(mapreg_readreg(uid)));
+    }
+    for (const auto& [earlier, id] : ids) {
+      mob_data* monster = map_id2md(id);
+      if (monster == nullptr) continue;
+      if (map->users > 0) clif_spawn(&block(*monster));
+      mobskill_use(monster, gettick(), MSC_SPAWN);
+    }
+    return result;
+  }
+
+  static int32 renumber(mob_data& monster, const map_data& map) {
+    // A successor begins elsewhere in the block, so that it does not soon repeat the id of a dead monster.
+    std::uint64_t& serial = serials_.try_emplace(map.index, unix_now() / 100).first->second;
+    const int32 earlier = block(monster).id;
+    for (int32 tries = 0; tries < UnitId::per_map; ++tries) {
+      const int32 id = UnitId::on_map(map.index, serial++);
+      if (map_blid_exists(id)) continue;
+      map_deliddb(&block(monster));
+      block(monster).id = id;
+      map_addiddb(&block(monster));
+      renumbered_monsters.push_back(id);
+      if (monster.guardian_data != nullptr) tell_castle(*monster.guardian_data->castle, earlier, id);
+      return id;
+    }
+    report(std::string("Other shards cannot name a new monster, because 199,999 live on ") + map.name);
+    return earlier;
+  }
+
+  static void tell_castle(guild_castle& castle, int32 earlier, int32 id) {
+    for (auto& guardian : castle.guardian) {
+      if (guardian.id == earlier) guardian.id = id;
+    }
+    std::replace(castle.temp_guardians, castle.temp_guardians + castle.temp_guardians_max, earlier, id);
+  }
+
+  static inline std::map<uint16, std::uint64_t> serials_;
+};
+
+}  // namespace mesh

@@ -1,0 +1,88 @@
+// The status changes of a monster. Only those are kept that refer to no other object and can start again from a level.
+#pragma once
+
+#include "../access/context.hpp"
+
+namespace mesh {
+
+class MonsterEffects {
+ public:
+  static constexpr std::size_t most = 64;
+
+  struct Effect {
+    sc_type type;
+    std::array<int32, 4> values;
+    /// 0 for a permanent effect.
+    std::int64_t end;
+  };
+
+  /// One bit per effect. Idle monsters keep buffing themselves, so callers can ask for the lasting effects only.
+  static std::uint64_t present(mob_data& monster, bool only_lasting) {
+    if (status_count(monster.sc) == 0) return 0;
+    std::uint64_t bits = 0;
+    for (std::size_t index = 0; index < (only_lasting ? lasting_count : std::size(types)); ++index) {
+      if (monster.sc.getSCE(types[index]) != nullptr) bits |= std::uint64_t{1} << index;
+    }
+    return bits;
+  }
+
+  static void encode(mob_data& monster, std::uint32_t list_field, Writer& record) {
+    if (status_count(monster.sc) == 0) return;
+    for (std::size_t index = 0; index < std::size(types); ++index) {
+      const sc_type type = types[index];
+      const status_change_entry* entry = monster.sc.getSCE(type);
+      if (entry == nullptr) continue;
+      std::int64_t end = timer_deadline(entry->timer);
+      // These effects tick at intervals and hold the time after the next tick in their last value.
+      if (end != 0 && (type == SC_POISON || type == SC_BLEEDING || type == SC_STONE)) end += std::max(entry->val4, 0);
+      Writer value;
+      value.number(kind, index).number(end_time, end).number(level, std::clamp(entry->val1, 1, highest_level));
+      if (type == SC_ELEMENTALCHANGE || type == SC_MODECHANGE) value.integer(second, entry->val2);
+      if (type == SC_MODECHANGE) value.integer(third, entry->val3).integer(fourth, entry->val4);
+      record.message(list_field, value);
+    }
+  }
+
+  static Effect decode(const Reader& value) {
+    Effect effect{types[value.number(kind, 0, std::size(types) - 1)],
+                  {value.number<int32>(level, 1, highest_level), 0, 0, 0},
+                  value.time(end_time)};
+    if (effect.type == SC_MODECHANGE) {
+      effect.values = {1, value.integer<int32>(second), value.integer<int32>(third), value.integer<int32>(fourth)};
+    } else if (effect.type == SC_ELEMENTALCHANGE) {
+      effect.values = {std::min(effect.values[0], MAX_ELE_LEVEL), value.integer<int32>(second, 0, ELE_ALL - 1), 0, 0};
+    }
+    return effect;
+  }
+
+  static void start(mob_data& monster, const Effect& effect) {
+    const t_tick left = std::min<std::int64_t>(effect.end - unix_now(), INT32_MAX);
+    if (effect.end != 0 && left <= 0) return;
+    // Unless it counts as loaded, an element change may choose a random element and level.
+    const int loaded = effect.type == SC_ELEMENTALCHANGE ? SCSTART_LOADED : SCSTART_NONE;
+    const auto [first_value, second_value, third_value, fourth_value] = effect.values;
+    status_change_start(&block(monster), &block(monster), effect.type, 10000, first_value, second_value, third_value,
+                        fourth_value, effect.end != 0 ? left : INFINITE_TICK,
+                        static_cast<uint8>(SCSTART_NOAVOID | SCSTART_NOTICKDEF | SCSTART_NORATEDEF | loaded));
+  }
+
+ private:
+  enum : std::uint32_t { kind = 1, end_time, level, second, third, fourth };
+
+  /// Some effects use their first value as a percentage.
+  static constexpr int32 highest_level = 1000;
+  static constexpr std::size_t lasting_count = 3;
+
+  /// Records hold an index into this list, so only append to it.
+  static constexpr sc_type types[] = {
+      SC_MODECHANGE,  SC_INVINCIBLE,     SC_REBIRTH,       SC_ELEMENTALCHANGE, SC_KAIZEL,      SC_KEEPING,
+      SC_BARRIER,     SC_INCATKRATE,     SC_INCHITRATE,    SC_INCFLEERATE,     SC_INCREASEAGI, SC_DECREASEAGI,
+      SC_BLESSING,    SC_TWOHANDQUICKEN, SC_REFLECTSHIELD, SC_AUTOGUARD,       SC_ASSUMPTIO,   SC_PROVOKE,
+      SC_SIGNUMCRUCIS, SC_STRIPWEAPON,   SC_STRIPSHIELD,   SC_STRIPARMOR,      SC_STRIPHELM,   SC_AETERNA,
+      SC_POISON,      SC_BLEEDING,       SC_CURSE,         SC_SILENCE,         SC_CONFUSION,   SC_BLIND,
+      SC_STONE,       SC_FREEZE,         SC_STUN,          SC_SLEEP,
+  };
+  static_assert(std::size(types) <= most);
+};
+
+}  // namespace mesh

@@ -1,0 +1,319 @@
+// Finds the NPCs that have changed, and keeps a record for each aspect that differs from the loaded script.
+#pragma once
+
+#include "../../ledger.hpp"
+#include "npc_duplicate.hpp"
+#include "../scripts/npc_goods.hpp"
+#include "npc_room.hpp"
+#include "npc_timer.hpp"
+#include "../access/wrap.hpp"
+#include "../scripts/linked_files.hpp"
+
+/// script.cpp exports this without a declaration, although `script_isstring` needs it.
+script_data* get_val(script_state* st, script_data* data);
+
+namespace mesh {
+
+class Npcs {
+ public:
+  explicit Npcs(NpcDirectory& directory) : directory_(directory) {}
+
+  void install() {
+    linked_files.install();
+    // For each command, the argument that may name an NPC other than the running one.
+    static const std::pair<const char*, int32> commands[] = {
+        {"enablenpc", 2},      {"disablenpc", 2},     {"hideonnpc", 2},      {"hideoffnpc", 2},
+        {"cloakonnpc", 2},     {"cloakoffnpc", 2},    {"movenpc", 2},        {"setnpcdisplay", 2},
+        {"npcspeed", 3},       {"npcwalkto", 4},      {"npcstop", 2},        {"flagemblem", 0},
+        {"initnpctimer", 2},   {"startnpctimer", 2},  {"stopnpctimer", 2},   {"setnpctimer", 3},
+        {"npcshopitem", 2},    {"npcshopadditem", 2}, {"npcshopdelitem", 2}, {"npcshopupdate", 2},
+        {"npcshopattach", 2},  {"waitingroom", 0},    {"delwaitingroom", 2}, {"enablewaitingroomevent", 2},
+        {"enablearena", 0},    {"disablearena", 0},   {"unloadnpc", 2},      {"disablewaitingroomevent", 2}};
+    for (const auto& [name, argument] : commands) {
+      const bool affects_duplicates = strcmp(name, "unloadnpc") == 0;
+      wrap_script_command(name, [this, argument = argument, affects_duplicates](ScriptCommand original,
+                                                                                script_state* st) {
+        const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
+        npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
+        linked_files.note(*st, npc);
+        touch(npc);
+        if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
+        return original(st);
+      });
+    }
+    for (const char* name : {"setunitdata", "unitwalk", "unitwalkto", "unitwarp", "unitstopwalk"}) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+        npc_data* npc = script_isint(st, 2) ? map_id2nd(script_getnum(st, 2)) : nullptr;
+        linked_files.note(*st, npc);
+        touch(npc);
+        return original(st);
+      });
+    }
+    wrap_script_command("npcshopattach", [this](ScriptCommand original, script_state* st) {
+      masters_[map_id2nd(st->oid)] = st->oid;
+      return original(st);
+    });
+    wrap_script_command("duplicate", [this](ScriptCommand original, script_state* st) {
+      const int32 result = original(st);
+      script_data* name = script_getdatatop(st, -1);
+      if (result == SCRIPT_CMD_SUCCESS && data_isstring(name)) touch(npc_name2id(name->u.str));
+      return result;
+    });
+    for (const char* name : {"shownpc", "hidenpc", "unloadnpc"}) {
+      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
+                                   const char* message) {
+        if (npc_data* npc = message != nullptr ? npc_name2id(message) : nullptr) {
+          touch(npc);
+          touch_duplicates(*npc);
+        }
+        return original(fd, sd, command, message);
+      });
+    }
+  }
+
+  /// Call before anything changes the NPC: the first call notes its loaded state.
+  void touch(npc_data* npc) {
+    if (npc == nullptr || !is_script_owned(*npc)) return;
+    auto entry = entries_.find(block(*npc).id);
+    if (entry == entries_.end()) entry = adopt(*npc);
+    mark(entry);
+  }
+
+  void touch_all() {
+    each_npc([this](npc_data& npc) { touch(&npc); });
+    for (auto entry = entries_.begin(); entry != entries_.end(); ++entry) mark(entry);
+  }
+
+  /// Looks at a few more NPCs, for changes by other means than the wrapped commands.
+  void scan() {
+    constexpr int npcs_per_scan = 64;
+    auto entry = entries_.upper_bound(cursor_);
+    for (int count = 0; count < npcs_per_scan && entry != entries_.end(); ++count, ++entry) {
+      mark(entry);
+      cursor_ = entry->first;
+    }
+    if (entry == entries_.end()) cursor_ = 0;
+  }
+
+  void collect(Origin origin) {
+    for (const int32 id : std::exchange(touched_, {})) {
+      const auto entry = entries_.find(id);
+      if (entry == entries_.end()) continue;
+      entry->second.is_touched = false;
+      if (npc_data* npc = map_id2nd(id)) {
+        record(entry->second, *npc, origin);
+      } else {
+        record_unloaded(entry, origin);
+      }
+    }
+  }
+
+  void seal() {
+    is_sealed_ = true;
+    for (auto entry = entries_.begin(); entry != entries_.end(); ++entry) mark(entry);
+    collect(Origin::play);
+  }
+
+  void postpone(std::int64_t milliseconds) {
+    collect(Origin::startup);
+    for (const int32 id : startup_timers_) {
+      npc_data* npc = map_id2nd(id);
+      if (npc == nullptr || npc->u.scr.timertick == 0) continue;
+      npc->u.scr.timertick += milliseconds;
+      entries_.at(id).timer = {};
+      touch(npc);
+    }
+  }
+
+  /// An instance map has been destroyed.
+  void forget_place(const std::string& place) {
+    auto named = ids_.lower_bound({place, {}});
+    while (named != ids_.end() && named->first.place == place) remove(entries_.find((named++)->second));
+    for (Ledger& ledger : ledgers_) ledger.forget_map(place);
+  }
+
+  /// Creates and unloads NPCs, which the other records depend on.
+  void restore_presence(Restoration& restoration, World world) {
+    ledgers_[presence].restore(restoration, world, [&](const std::string& place, const std::string& name,
+                                                       const Reader& value) { apply_presence({place, name}, value); });
+    if (has_unloaded_) npc_read_event_script();
+  }
+
+  void restore_aspects(Restoration& restoration, World world) {
+    for (const Aspect aspect : {look, timer, room, goods}) {
+      ledgers_[aspect].restore(restoration, world, [&](const std::string& place, const std::string& name,
+                                                       const Reader& value) {
+        npc_data* npc = directory_.find({place, name});
+        if (npc == nullptr && !records.contains({RecordType::npc, place, prefixes[aspect] + name})) return;
+        require(npc != nullptr, "the NPC does not exist");
+        touch(npc);
+        Entry& entry = entries_.at(block(*npc).id);
+        apply(aspect, entry, *npc, value);
+        entry.recorded[aspect] = unknown;
+      });
+    }
+  }
+
+ private:
+  enum Aspect : std::size_t { presence, look, timer, room, goods, aspect_count };
+
+  static constexpr const char* prefixes[aspect_count] = {"presence\t", "look\t", "timer\t", "room\t", "goods\t"};
+  /// Differs from every value, so that the next `collect` consults the ledger.
+  static constexpr const char* unknown = "\xff";
+  static constexpr std::uint32_t unloaded_field = 1;
+  static constexpr std::uint32_t duplicate_field = 2;
+
+  struct Entry {
+    NpcName name;
+    int32 source_id;
+    NpcLook loaded_look;
+    std::string loaded_goods = {};
+    /// The presence record of a run-time duplicate.
+    std::string creation = {};
+    NpcTimer timer = {};
+    std::array<std::string, aspect_count> recorded = {};
+    bool is_touched = false;
+  };
+  using Entries = std::map<int32, Entry>;
+
+  /// Markets have records of their own.
+  static bool has_plain_goods(const npc_data& npc) { return owns_goods(npc) && npc.subtype != NPCTYPE_MARKETSHOP; }
+
+  Entries::iterator adopt(npc_data& npc) {
+    Entry entry{directory_.name_of(npc), npc.src_id, NpcLook(npc)};
+    if (has_plain_goods(npc)) entry.loaded_goods = encode_goods(npc);
+    if (const npc_data* source = is_runtime_duplicate(npc) ? map_id2nd(npc.src_id) : nullptr) {
+      entry.creation = Writer().message(duplicate_field, encode_duplicate(npc, directory_.name_of(*source))).bytes();
+    }
+    if (const auto earlier = ids_.find(entry.name); earlier != ids_.end()) {
+      const auto replaced = entries_.find(earlier->second);
+      entry.recorded = replaced->second.recorded;
+      remove(replaced);
+    }
+    ids_[entry.name] = block(npc).id;
+    return entries_.emplace(block(npc).id, std::move(entry)).first;
+  }
+
+  void remove(Entries::iterator entry) {
+    directory_.forget(entry->first, entry->second.source_id);
+    ids_.erase(entry->second.name);
+    entries_.erase(entry);
+  }
+
+  void mark(Entries::iterator entry) {
+    if (!std::exchange(entry->second.is_touched, true)) touched_.push_back(entry->first);
+  }
+
+  void touch_duplicates(const npc_data& npc) {
+    // Before the baseline, the directory knows only the NPCs that commands have named.
+    if (stage == Stage::loading) {
+      each_npc([&](npc_data& other) { touch(other.src_id == block(npc).id ? &other : nullptr); });
+    }
+    for (npc_data* duplicate : directory_.duplicates_of(npc)) touch(duplicate);
+  }
+
+  void set(Entry& entry, Aspect aspect, const std::string& value, Origin origin) {
+    if (entry.recorded[aspect] == value) return;
+    entry.recorded[aspect] = value;
+    ledgers_[aspect].set(entry.name.place, entry.name.name, value, origin);
+  }
+
+  void record(Entry& entry, npc_data& npc, Origin origin) {
+    set(entry, presence, entry.creation, origin);
+    const bool may_lag = playing() && !is_sealed_;
+    set(entry, look, NpcLook(npc).encode(entry.loaded_look), origin);
+    if (!may_lag || !entry.timer.may_lag(npc)) set(entry, timer, entry.timer.encode(npc, is_sealed_), origin);
+    if (!playing() && !entry.recorded[timer].empty()) startup_timers_.insert(block(npc).id);
+    set(entry, room, encode_waiting_room(npc), origin);
+    if (!is_shop(npc)) return;
+    Writer shop;
+    if (has_plain_goods(npc)) {
+      const std::string list = encode_goods(npc);
+      if (list != entry.loaded_goods) shop.element(1, list);
+    }
+    // `npcshopattach` leaves a dangling pointer when the master is unloaded, so the pointer is only compared.
+    if (const NpcName* master = npc.master_nd != nullptr ? name_at(npc.master_nd) : nullptr) {
+      shop.message(2, master->encode());
+    }
+    set(entry, goods, shop.bytes(), origin);
+  }
+
+  const NpcName* name_at(const npc_data* address) {
+    const auto known = masters_.find(address);
+    const bool exists = known != masters_.end() && map_id2nd(known->second) == address;
+    return exists ? &directory_.name_of(*address) : nullptr;
+  }
+
+  void record_unloaded(Entries::iterator position, Origin origin) {
+    Entry& entry = position->second;
+    for (const Aspect aspect : {look, timer, room, goods}) {
+      entry.recorded[aspect].clear();
+      ledgers_[aspect].forget(entry.name.place, entry.name.name);
+    }
+    if (entry.creation.empty()) {
+      // A standby that started before a reload must unload the NPC as well.
+      return set(entry, presence, Writer().flag(unloaded_field, true).bytes(), playing() ? Origin::play : origin);
+    }
+    set(entry, presence, {}, origin);
+    remove(position);
+  }
+
+  void apply_presence(const NpcName& name, const Reader& value) {
+    npc_data* npc = directory_.find(name);
+    if (value.has(duplicate_field)) {
+      DuplicatePlan plan(name, value.message(duplicate_field), directory_);
+      if (npc != nullptr) unload(*npc);
+      touch(&plan.create());
+    } else if (value.flag(unloaded_field)) {
+      require(ids_.count(name) > 0, "the NPC does not exist");
+      if (npc != nullptr) unload(*npc);
+    } else if (npc != nullptr) {
+      if (is_runtime_duplicate(*npc)) unload(*npc);
+    } else {
+      const auto known = ids_.find(name);
+      require(known == ids_.end() || !entries_.at(known->second).creation.empty(),
+              "this process has unloaded the NPC at start-up");
+    }
+  }
+
+  void unload(npc_data& npc) {
+    for (npc_data* duplicate : directory_.duplicates_of(npc)) unload(*duplicate);
+    touch(&npc);
+    npc_unload(&npc, true);
+    has_unloaded_ = true;
+  }
+
+  void apply(Aspect aspect, Entry& entry, npc_data& npc, const Reader& value) {
+    if (aspect == look) entry.loaded_look.apply(npc, value);
+    if (aspect == timer) NpcTimer::apply(npc, value, ledgers_[timer].has_initial(entry.name.place, entry.name.name));
+    if (aspect == room) apply_waiting_room(npc, value);
+    if (aspect != goods) return;
+    require(is_shop(npc) && (has_plain_goods(npc) || !value.has(1)), "the NPC is no longer that kind of shop");
+    npc_data* master = value.has(2) ? &directory_.require_npc(NpcName::decode(value.message(2))) : nullptr;
+    require(master == nullptr || master->subtype == NPCTYPE_SCRIPT, "the shop's master has no script");
+    if (has_plain_goods(npc)) {
+      const Goods list = decode_goods(Reader(value.has(1) ? value.bytes(1) : entry.loaded_goods), npc);
+      set_goods(npc, list, directory_.duplicates_of(npc));
+    }
+    npc.master_nd = master;
+    if (master != nullptr) masters_[master] = block(*master).id;
+  }
+
+  NpcDirectory& directory_;
+  std::array<Ledger, aspect_count> ledgers_ = {
+      Ledger(records, RecordType::npc, prefixes[presence]), Ledger(records, RecordType::npc, prefixes[look]),
+      Ledger(records, RecordType::npc, prefixes[timer]), Ledger(records, RecordType::npc, prefixes[room]),
+      Ledger(records, RecordType::npc, prefixes[goods])};
+  /// By id. An unloaded NPC keeps its entry, unless it was a run-time duplicate.
+  Entries entries_;
+  std::map<NpcName, int32> ids_;
+  /// The ids of the NPCs that shops have been attached to.
+  std::unordered_map<const npc_data*, int32> masters_;
+  std::vector<int32> touched_;
+  std::set<int32> startup_timers_;
+  int32 cursor_ = 0;
+  bool has_unloaded_ = false;
+  bool is_sealed_ = false;
+};
+
+}  // namespace mesh

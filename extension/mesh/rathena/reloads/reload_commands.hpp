@@ -1,0 +1,55 @@
+// Keeps `@reloadscript` and its relatives from giving one shard other scripts, and tells the GM how an edit gets live.
+#pragma once
+
+#include <filesystem>
+
+#include "../scripts/other_shards.hpp"
+
+namespace mesh {
+
+class ReloadCommands : public Module {
+ public:
+  /// Later than `install`, so that a refusal comes before the other wrappers forward the command or prepare for it.
+  void baseline() override {
+    for (const char* name : {
+#define MESH_SCRIPT(name, kind, operand, argument, method, note)
+#define MESH_AT(name, kind, operand, argument, method, note) #name,
+#include "../../commands.inc"
+#undef MESH_AT
+#undef MESH_SCRIPT
+         }) {
+      const std::string_view word = name;
+      const bool names_file = word == "loadnpc" || word == "reloadnpcfile";
+      if (!names_file && !begins_with(word, "reload")) continue;
+      const bool reads_scripts = names_file || word == "reload" || word == "reloadscript";
+      wrap_at_command(
+          name, [=](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command, const char* text) {
+            const bool is_refused = (names_file && is_outside_release(text)) || (reads_scripts && are_scripts_edited());
+            // A script may run the command for an ordinary player.
+            if (sd != nullptr && pc_can_use_command(sd, name, COMMAND_ATCOMMAND)) {
+              clif_displaymessage(fd, is_refused ? refusal : advice);
+            }
+            if (is_refused) report(std::string("Refused @") + name + ": it would load scripts that are not deployed");
+            return is_refused ? -1 : original(fd, sd, command, text);
+          });
+    }
+  }
+
+ private:
+  static constexpr const char* advice = "This reads the deployed files. To make an edit live, run mesh-ctl deploy.";
+  static constexpr const char* refusal = "Other hosts may not have these scripts. Run mesh-ctl deploy, or wait for it.";
+
+  /// On a host whose tree somebody can edit, and during a deploy.
+  static bool are_scripts_edited() { return !other_shards.is_starting() && other_shards.are_files_edited(); }
+
+  /// Home's copy of the release links to other folders of the operator's tree.
+  static bool is_outside_release(const char* file) {
+    const char* root = getenv("ATHENA_MESH_DEPLOYED");
+    if (root == nullptr || std::count(npc_src_files.begin(), npc_src_files.end(), file) > 0) return false;
+    std::error_code error;
+    const std::string path = std::filesystem::canonical(file, error).string();
+    return !error && !begins_with(path, root + std::string("/"));
+  }
+};
+
+}  // namespace mesh

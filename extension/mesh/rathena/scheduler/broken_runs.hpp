@@ -1,0 +1,147 @@
+// Runs that a crash or an unanswered query cuts short: tells the operator, and keeps their loops going where that is safe.
+#pragma once
+
+#include "../script_state/scripts.hpp"
+#include "../runs/suspended_runs.hpp"
+
+namespace mesh {
+
+class BrokenRuns : public Module {
+ public:
+  explicit BrokenRuns(Scripts& scripts) : scripts_(scripts) {}
+
+  /// Call before the script is ended.
+  void continue_loop(const ScriptRun& run) {
+    if (other_shards.is_starting()) return;
+    const std::string value = describe(run).bytes();
+    if (!loops(Reader(value))) return;
+    const Key key = key_of("failed " + std::to_string(++failures_));
+    records.put(key, describe(run));
+    run_later(0, [this, key, value] {
+      records.erase(key);
+      try {
+        restart(Reader(value));
+      } catch (const BadRecord& error) {
+        report(std::string("Did not continue the loop of a script that could not go on: ") + error.what());
+      }
+    });
+  }
+
+  /// Each waiting run has a record.
+  void checkpoint() override {
+    std::set<std::uint64_t> over = std::exchange(recorded_, {});
+    suspended_runs.each([&](std::uint64_t serial, const ScriptRun& run) {
+      recorded_.insert(serial);
+      if (over.erase(serial) == 0) records.put(key_of(std::to_string(serial)), describe(run));
+    });
+    for (const std::uint64_t serial : over) records.erase(key_of(std::to_string(serial)));
+  }
+
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase != Phase::scripts) return;
+    for (const Key& key : records.keys(RecordType::world)) {
+      if (!begins_with(key.name, prefix)) continue;
+      restoration.one(key, [this](const Key&, const Reader& value) {
+        const std::string player = value.text(player_field, NAME_LENGTH);
+        report("A script of '" + NpcName::decode(value.message(npc_field)).name + "'" +
+               (player.empty() ? "" : " for " + player) + " was waiting for " +
+               (value.flag(shard_field) ? "another shard" : "SQL") + " when its map-server ended. " +
+               (value.flag(written_field) ? "Its write may have run, and is not repeated. " : "") +
+               (loops(value) ? "It goes on with its next round" : "It has been ended"));
+        // With other scripts, the loop of the new OnInit may be running.
+        if (loops(value) && !scripts_.waiting().has_startup_sleeper(npc_in(value))) restart(value);
+      });
+      records.erase(key);
+    }
+  }
+
+ private:
+  static constexpr const char* prefix = "sql run\t";
+
+  enum Field : std::uint32_t { npc_field = 1, player_field, written_field, timer_field, sleep_field, shard_field };
+
+  static Key key_of(const std::string& name) { return {RecordType::world, {}, prefix + name}; }
+  static bool loops(const Reader& value) { return value.flag(timer_field) || value.has(sleep_field); }
+
+  npc_data& npc_in(const Reader& value) {
+    return scripts_.directory().require_npc(NpcName::decode(value.message(npc_field)));
+  }
+
+  Writer describe(const ScriptRun& run) {
+    const npc_data* npc = run.npc();
+    const map_session_data* sd = map_id2sd(run.st->rid);
+    const bool is_kept = npc != nullptr && is_script_owned(*npc);
+    const NpcName name = is_kept ? scripts_.directory().name_of(*npc) : NpcName{{}, caller_of(*run.st)};
+    Writer value;
+    value.message(npc_field, name.encode()).text(player_field, sd != nullptr ? sd->status.name : "");
+    value.flag(written_field, run.has_written).flag(shard_field, run.awaits_shard());
+    if (!is_kept) return value;
+    if (sd == nullptr && run.began_at(EventKind::npc_timer)) {
+      value.flag(timer_field, may_skip_to(run, *run.start, &restarts_timer));
+    } else if (const std::optional<Writer> sleep = run.sleep ? next_sleep(run) : std::nullopt) {
+      value.message(sleep_field, *sleep);
+    }
+    return value;
+  }
+
+  static bool restarts_timer(const Steps&, const Step& step) {
+    return (step.command == "initnpctimer" && !step.has_arguments) ||
+           (step.command == "setnpctimer" && step.is_literal && step.number == 0);
+  }
+
+  static Outlook::Goal any_call_of(std::vector<ScriptFrame> frames) {
+    return [frames = std::move(frames)](const Steps& code, const Step& step) {
+      return std::any_of(frames.begin(), frames.end(), [&](const ScriptFrame& frame) {
+        return frame.position == step.next && &outlooks.steps(*frame.code) == &code;
+      });
+    };
+  }
+
+  /// After a write, the next round must be certain to come, and must not depend on the part that is skipped.
+  static bool may_skip_to(const ScriptRun& run, int32 round_start, const Outlook::Goal& next_round) {
+    const std::vector<ScriptFrame> frames = frames_of(*run.st);
+    const Outlook way = outlooks.scan(frames, next_round);
+    if (!way.has(Outlook::reaches_goal)) return false;
+    if (!run.has_written) return true;
+    const Outlook round = outlooks.scan({{frames.back().code, round_start, {}}}, any_call_of(frames));
+    return !way.has(Outlook::stops) && outlooks.scan(frames).may_be_skipped_before(round);
+  }
+
+  /// The record of a waiting script that has the run's variables, and is back in the `sleep` from which it woke.
+  std::optional<Writer> next_sleep(const ScriptRun& run) {
+    ScriptFrame root = frames_of(*run.st).back();
+    root.position = run.sleep->position;
+    const map_session_data* sd = map_id2sd(run.sleep->account);
+    if ((sd == nullptr && run.sleep->account != 0) || !may_skip_to(run, root.position, any_call_of({root}))) return {};
+    script_stack stack{};
+    stack.scope = root.scope;
+    script_state asleep{};
+    asleep.stack = &stack;
+    asleep.script = const_cast<script_code*>(root.code);
+    asleep.pos = root.position;
+    asleep.freeloop = run.st->freeloop;
+    asleep.rid = run.sleep->account;
+    asleep.sleep.tick = run.sleep->duration;
+    asleep.sleep.charid = sd != nullptr ? sd->status.char_id : 0;
+    return scripts_.waiting().encode_sleeper(asleep, *run.npc());
+  }
+
+  void restart(const Reader& value) {
+    npc_data& npc = npc_in(value);
+    if (value.has(sleep_field)) return scripts_.waiting().add_sleeper(npc, value.message(sleep_field));
+    require(npc.subtype == NPCTYPE_SCRIPT, "the NPC has no script");
+    scripts_.touch(npc);
+    const int32 player = std::exchange(npc.u.scr.rid, 0);
+    npc_timerevent_stop(&npc);
+    npc.u.scr.timer = 0;
+    npc_timerevent_start(&npc, 0);
+    npc.u.scr.rid = player;
+  }
+
+  Scripts& scripts_;
+  /// The serials of waits.
+  std::set<std::uint64_t> recorded_;
+  std::uint64_t failures_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,244 @@
+// The module that follows the runs of scripts, queues them behind suspended ones, and continues those.
+#pragma once
+
+#include "../players/sessions.hpp"
+#include "broken_runs.hpp"
+#include "../runs/script_runs.hpp"
+
+namespace mesh {
+
+class RunScheduler : public Module {
+ public:
+  /// Asked when a run is about to begin. If the answer is false, `begin` gets the script inside a pause.
+  std::function<bool(ScriptRun&)> may_begin;
+  std::function<int32(ScriptRun&)> begin;
+
+  explicit RunScheduler(BrokenRuns& broken) : broken_(broken) {}
+
+  void install() override {
+    self_ = this;
+    wrap_script_command(pause_command, [this](ScriptCommand original, script_state* st) {
+      if (suspended_runs.contains(*st)) return suspended_runs.proceed(*st);
+      return st->state == RERUNLINE ? enqueue(script_runs.of(*st)) : original(st);
+    });
+    for (const char* name : {"sleep", "sleep2"}) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) -> int32 {
+        return st->state != RERUNLINE || !playing() || wakes(*st) ? original(st) : SCRIPT_CMD_SUCCESS;
+      });
+    }
+    wrap_script_command("attachrid", [](ScriptCommand original, script_state* st) {
+      if (playing() && st->rid != 0) script_runs.of(*st).players.insert(st->rid);
+      return original(st);
+    });
+    for (const char* name : {"stopnpctimer", "initnpctimer"}) {
+      wrap_script_command(name, [](ScriptCommand original, script_state* st) {
+        if (!suspended_runs.is_empty() && !script_hasdata(st, 2)) drop_later_labels(script_runs.of(*st));
+        return original(st);
+      });
+    }
+    for (auto* listeners : {&Sessions::on_logout, &Sessions::on_departure}) {
+      listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
+    }
+  }
+
+  void baseline() override {
+    observe_scripts();
+    script_runs.end_stopped();
+    ClientHolds::install([](const map_session_data& sd) {
+      // Logout events block, so the logouts of a lost door are spread over several rounds.
+      if (sql_link.has_delayed_round() && !session_isActive(sd.fd)) return true;
+      return sd.st != nullptr ? suspended_runs.bars(*sd.st) : suspended_runs.holds(block(sd).id);
+    });
+  }
+
+  void before_timers(std::int64_t now) override {
+    is_in_timers_ = true;
+    round_start_ = now;
+  }
+
+  void after_timers() override {
+    is_in_timers_ = false;
+    catch_up_.end_round(round_start_, relay.is_ready());
+  }
+
+  bool before_commit() override {
+    sql_link.begin_round();
+    script_runs.forget_leavers();
+    return resume() || ClientHolds::has_backlog();
+  }
+
+  /// What a player's script still does may need a timer, as a warp to another shard does.
+  bool wants_more_play() override {
+    if (!play_deadline_) play_deadline_ = gettick_nocache() + longest_extra_play;
+    bool has_player = false;
+    suspended_runs.each_begun([&](const ScriptRun& run) { has_player |= run.st->rid != 0; });
+    return has_player && gettick_nocache() < *play_deadline_;
+  }
+
+  bool delays_exit() override {
+    for (const ScriptRun* run : suspended_runs.behind_dialogues()) hand_to_rathena(*run);
+    return suspended_runs.has_unfinished();
+  }
+
+  void before_reload() override {
+    finish(ScriptRuns::everybody, [] { return suspended_runs.has_unfinished(); });
+  }
+
+  /// OnInit runs before `baseline`.
+  void observe_scripts() {
+    if (std::exchange(is_observing_, true)) return;
+    TableObserver<RunScheduler, &DBMap::put>::attach(st_db);
+    TableObserver<RunScheduler, &DBMap::remove>::attach(st_db);
+  }
+
+  /// Makes a script that is between two instructions stand in a command without an effect, in which it can wait.
+  static void insert_pause(script_state& st) {
+    st.start = st.stack->sp;
+    push_val2(st.stack, C_NAME, add_str(pause_command), nullptr);
+    push_val2(st.stack, C_ARG, 0, nullptr);
+    push_value(&st, Argument::of(std::string()));
+    st.end = st.stack->sp;
+    st.state = RERUNLINE;
+  }
+
+  static bool is_in_pause(const script_state& st) { return st.state == RERUNLINE && stands_at(st, pause_command); }
+
+  /// Ends a script inside a command, because it cannot get what it waits for.
+  void abandon(ScriptRun& run) {
+    broken_.continue_loop(run);
+    run.end_script();
+  }
+
+  /// A script is about to start.
+  static void observe(DBMap*, DBKey, DBData data, DBData*) {
+    auto& st = *static_cast<script_state*>(db_data2ptr(&data));
+    if (st.oid == 0 || st.state != RUN || other_shards.is_starting() || TravellingScript::is_building()) return;
+    if (WaitingScripts::is_building()) return;
+    ScriptRun& run = script_runs.of(st);
+    run.start = st.pos;
+    run.is_from_timer = self_->is_in_timers_;
+    run.catch_up = self_->catch_up_;
+    if (is_barred(run) || !self_->may_begin(run)) insert_pause(st);
+  }
+
+  /// A script ends.
+  static void observe(DBMap*, DBKey key, DBData*) { script_runs.end(key.ui); }
+
+ private:
+  static constexpr const char* pause_command = "query_sql";
+  static constexpr int32 barred_sleep = 20;
+  static constexpr t_tick longest_extra_play = 1000;
+
+  /// A dialogue's record has the events in rAthena's own queue.
+  static void hand_to_rathena(const ScriptRun& run) {
+    script_state& st = *run.st;
+    auto& queue = map_id2sd(st.rid)->eventqueue;
+    const std::string event = caller_of(st) + "::" + run.first_label();
+    const auto slot = std::find_if(std::begin(queue), std::end(queue), [](const auto& name) { return name[0] == '\0'; });
+    if (slot != std::end(queue) && !run.first_label().empty()) {
+      safestrncpy(*slot, event.c_str(), sizeof *slot);
+    } else {
+      report("Dropped the event " + event + " at a stop: its player is in a dialogue, and has a full event queue");
+    }
+    suspended_runs.remove(st);
+    st.rid = 0;
+    cancel_sleep(st);
+  }
+
+  static bool is_barred(const ScriptRun& run) {
+    return run.start && suspended_runs.bars(*run.st) && run.npc() != nullptr && !is_nodes_own(*run.npc());
+  }
+
+  /// The timer has gone on while the run waited. Without the wait, it would not have reached those labels.
+  static void drop_later_labels(const ScriptRun& run) {
+    if (!run.awaited || !run.began_at(EventKind::npc_timer)) return;
+    suspended_runs.each([&](std::uint64_t, const ScriptRun& other) {
+      const bool has_same_timer = other.st->oid == run.st->oid && other.st->rid == run.st->rid;
+      if (has_same_timer && other.awaited == ScriptRun::Awaited::earlier_run && other.began_at(EventKind::npc_timer)) {
+        script_runs.of(*other.st).is_dropped = true;
+      }
+    });
+  }
+
+  int32 enqueue(ScriptRun& run) {
+    run.st->state = RUN;
+    if (!is_barred(run) || !script_runs.can_queue(run)) return begin(run);
+    if (suspended_runs.is_full()) {
+      report("Ended a script of '" + caller_of(*run.st) + "': 10,000 scripts are waiting");
+      abandon(run);
+      return SCRIPT_CMD_FAILURE;
+    }
+    suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
+      // rAthena starts no script of a disabled NPC for a player.
+      const npc_data* npc = run.npc();
+      if (npc != nullptr && !run.is_dropped && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) return begin(run);
+      run.st->state = END;
+      return SCRIPT_CMD_SUCCESS;
+    });
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  /// A script's sleep is over. Returns false if it must sleep a little longer.
+  bool wakes(script_state& st) {
+    if (st.sleep.tick == 0) return true;
+    script_runs.end(st.id);
+    // The argument of a restored script is not its duration.
+    const int32 duration = std::max<int32>(st.sleep.tick, script_getnum(&st, 2));
+    if (suspended_runs.bars(st)) {
+      replace_argument(&st, 0, Argument::of(duration));
+      st.sleep.tick = barred_sleep;
+      return false;
+    }
+    ScriptRun& run = script_runs.of(st);
+    run.is_from_timer = true;
+    run.catch_up = catch_up_;
+    if (st.stack->defsp == 0) run.sleep = {st.pos, duration, st.rid};
+    return true;
+  }
+
+  bool resume() {
+    script_runs.end_stopped();
+    const bool has_resumed = suspended_runs.resume();
+    if (has_resumed) script_runs.end_stopped();
+    return has_resumed;
+  }
+
+  /// Serves only the waiting scripts while `is_needed`, for at most a second per round. No batch can be sent meanwhile,
+  /// so the account's runs stop waiting for the replicas and for other shards.
+  void finish(int32 account, const std::function<bool()>& is_needed) {
+    if (!is_needed()) return;
+    script_runs.hurry(account, [&] {
+      const Budget budget(std::chrono::seconds(1));
+      do {
+        suspended_runs.open_npcs_behind(ScriptRun::Awaited::lock);
+        sql_link.serve(resume() || sql_link.has_exhausted_round() ? 0 : 10);
+      } while (is_needed() && !sql_link.has_exhausted_round() && !budget.spent());
+    });
+  }
+
+  /// rAthena is removing a player without asking, for example at a portal.
+  void let_leave(map_session_data& sd) {
+    const int32 account = block(sd).id;
+    // This is inside the script of the logout gate.
+    script_state* const gate = std::exchange(sd.st, nullptr);
+    const int32 gate_npc = std::exchange(sd.npc_id, 0);
+    finish(account, [account] { return suspended_runs.holds(account); });
+    suspended_runs.cancel(account);
+    if (map_id2sd(account) != &sd) return;
+    if (sd.st != nullptr) script_free_state(sd.st);
+    sd.st = gate;
+    sd.npc_id = gate_npc;
+    script_runs.note_leaver(account);
+  }
+
+  static inline RunScheduler* self_ = nullptr;
+
+  BrokenRuns& broken_;
+  std::optional<t_tick> play_deadline_;
+  CatchUp catch_up_;
+  std::int64_t round_start_ = 0;
+  bool is_observing_ = false;
+  bool is_in_timers_ = false;
+};
+
+}  // namespace mesh

@@ -1,0 +1,258 @@
+// The module for everything that scripts change. It orders the parts, which depend on each other's names.
+#pragma once
+
+#include <fstream>
+
+#include "bound_commands.hpp"
+#include "../maps/daylight.hpp"
+#include "../variables/global_variables.hpp"
+#include "../maps/instances.hpp"
+#include "../maps/map_cells.hpp"
+#include "../maps/map_flags.hpp"
+#include "../npcs/markets.hpp"
+#include "../npcs/npcs.hpp"
+#include "../variables/scoped_variables.hpp"
+#include "waiting_scripts.hpp"
+
+namespace mesh {
+
+/// Covers the text of the loaded script files and the names of the loaded maps, in any order.
+inline std::uint64_t world_checksum() {
+  std::uint64_t sum = 0;
+  std::string text;
+  for (const std::string& path : npc_src_files) {
+    std::ifstream file(path, std::ios::binary | std::ios::ate);
+    text.resize(file ? static_cast<std::size_t>(std::max<std::streamoff>(file.tellg(), 0)) : 0);
+    file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
+    sum += Fingerprint().add_text(text).value();
+  }
+  for (int32 id = 0; id < instance_start; ++id) sum += Fingerprint().add_text(::map[id].name).value();
+  return sum;
+}
+
+class Scripts : public Module {
+ public:
+  void install() override {
+    self_ = this;
+    globals_.install();
+    variables_.install();
+    npcs_.install();
+    flags_.install();
+    cells_.install();
+    commands_.install();
+    waiting_.install();
+    markets_.protect_table();
+    instances_.install();
+    wrap_script_command("instance_create", [this](ScriptCommand original, script_state* st) {
+      const int32 result = original(st);
+      instances_.survey();
+      return result;
+    });
+    for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
+      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
+                                   const char* message) {
+        if (!playing()) return original(fd, sd, command, message);
+        before_reload();
+        const int32 result = original(fd, sd, command, message);
+        after_reload();
+        return result;
+      });
+    }
+  }
+
+  void baseline() override {
+    TableObserver<Scripts, &DBMap::put>::attach(st_db);
+    TableObserver<Scripts, &DBMap::remove>::attach(st_db);
+    world_checksum_ = world_checksum();
+    globals_.baseline();
+    variables_.baseline();
+    flags_.baseline();
+    npcs_.touch_all();
+    markets_.find_markets();
+    waiting_.note_startup();
+    collect_differences(Origin::startup);
+  }
+
+  void postpone(std::int64_t milliseconds) override { npcs_.postpone(milliseconds); }
+
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase == Phase::instances) {
+      compare_worlds(restoration);
+      discard_startup_instances();
+      waiting_.note_startup();
+      collect_differences(Origin::startup);
+      instances_.restore(restoration);
+      globals_.restore(restoration, world_, (has_manifest_ && !is_screened_) || restoration.is_partial());
+    } else if (phase == Phase::maps) {
+      flags_.restore(restoration, world_);
+      cells_.restore(restoration, world_);
+      daylight_.restore(restoration);
+    } else if (phase == Phase::npcs) {
+      npcs_.restore_presence(restoration, world_);
+      npcs_.restore_aspects(restoration, world_);
+      variables_.restore(restoration, world_);
+      commands_.restore(restoration, world_);
+      markets_.restore(restoration, world_);
+    } else if (phase == Phase::scripts) {
+      waiting_.restore(restoration, world_, earlier_startup_checksums_);
+      instances_.initialise_new_npcs();
+      write_manifest();
+    }
+  }
+
+  void scan(const Budget& budget) override {
+    instances_.show_windows();
+    npcs_.scan();
+    flags_.scan();
+    globals_.scan(budget);
+    markets_.scan(budget);
+  }
+
+  void checkpoint() override {
+    instances_.collect();
+    collect_differences(Origin::play);
+    markets_.collect();
+    waiting_.collect();
+    daylight_.collect();
+  }
+
+  void after_frame(const Frame&) override {
+    if (playing()) instances_.link_owners();
+  }
+
+  void seal() override {
+    flags_.touch_all();
+    flags_.collect(Origin::play);
+    npcs_.seal();
+    waiting_.seal();
+    globals_.write_table();
+    markets_.write_tables();
+  }
+
+  void before_reload() override {
+    if (playing()) checkpoint();
+    globals_.before_reload();
+    instances_.before_reload();
+    markets_.write_tables();
+    markets_.protect_table();
+  }
+
+  /// What the new OnInit has set counts as start-up state, and what a reload has reset is erased.
+  void after_reload() override {
+    world_checksum_ = world_checksum();
+    globals_.after_reload();
+    instances_.after_reload();
+    npcs_.touch_all();
+    flags_.touch_all();
+    commands_.touch();
+    markets_.find_markets();
+    waiting_.note_startup();
+    collect_differences(Origin::startup);
+    if (playing()) write_manifest();
+  }
+
+  const Instances& instances() const { return instances_; }
+  NpcDirectory& directory() { return directory_; }
+  WaitingScripts& waiting() { return waiting_; }
+  /// Whether the node has checked the restored state, or the record that would say so is missing.
+  bool may_be_from_volunteer() const { return is_screened_ || !has_manifest_; }
+  /// Call before changing an NPC outside a script.
+  void touch(npc_data& npc) { npcs_.touch(&npc); }
+
+  /// A script starts. Item scripts do so very often, and belong to no NPC.
+  static void observe(DBMap*, DBKey, DBData data, DBData*) {
+    const auto& st = *static_cast<script_state*>(db_data2ptr(&data));
+    if (st.oid == 0 || st.oid == block(*fake_nd).id || stage == Stage::stopping) return;
+    npc_data* npc = map_id2nd(st.oid);
+    self_->npcs_.touch(npc);
+    self_->variables_.watch_npc(npc);
+  }
+
+  /// A script ends.
+  static void observe(DBMap*, DBKey key, DBData*) { self_->waiting_.ended(key.ui); }
+
+ private:
+  static constexpr std::size_t most_startup_scripts = 5000;
+
+  void collect_differences(Origin origin) {
+    instances_.survey();
+    globals_.collect(origin);
+    variables_.collect(origin);
+    npcs_.collect(origin);
+    flags_.collect(origin);
+    cells_.collect(origin);
+    commands_.collect(origin);
+  }
+
+  void compare_worlds(Restoration& restoration) {
+    has_manifest_ = restoration.one(manifest_key_, [&](const Key&, const Reader& value) {
+      for (const Reader& entry : value.messages(2, most_startup_scripts)) {
+        earlier_startup_checksums_.insert(entry.number(1));
+      }
+      is_screened_ = value.flag(3);
+      if (value.number(1) == world_checksum_) world_ = World::same;
+    });
+    if (has_manifest_ && !is_screened_ && world_ == World::different) {
+      ShowStatus("athena-mesh: the scripts or maps have changed, so OnInit's new values replace its old ones.\n");
+    }
+  }
+
+  void write_manifest() {
+    Writer value;
+    value.number(1, world_checksum_);
+    std::size_t count = 0;
+    for (const std::uint64_t checksum : waiting_.startup_checksums()) {
+      if (count++ < most_startup_scripts) value.message(2, Writer().number(1, checksum));
+    }
+    records.put(manifest_key_, value);
+  }
+
+  void discard_startup_instances() {
+    instances_.survey();
+    for (const int32 id : instances_.superseded(world_)) {
+      // Without its maps the instance runs no OnInstanceDestroy.
+      for (const s_instance_map& copy : std::exchange(find_instance(id)->map, {})) {
+        cells_.remove_walls(place_of(copy.m));
+        map_delinstancemap(copy.m);
+      }
+      instance_destroy(id);
+    }
+  }
+
+  void adopt_instance(int32 id, const s_instance_data& instance) {
+    variables_.watch_instance(id, instance);
+    for (const s_instance_map& copy : instance.map) {
+      flags_.touch(map_getmapdata(copy.m));
+      each_npc_on(copy.m, [this](npc_data& npc) { npcs_.touch(&npc); });
+    }
+  }
+
+  void forget_place(const std::string& place) {
+    npcs_.forget_place(place);
+    flags_.forget_place(place);
+    cells_.forget_place(place);
+  }
+
+  static inline Scripts* self_ = nullptr;
+  const Key manifest_key_{RecordType::world, {}, "scripts"};
+  NpcDirectory directory_;
+  GlobalVariables globals_;
+  ScopedVariables variables_{directory_};
+  Npcs npcs_{directory_};
+  MapFlags flags_;
+  MapCells cells_;
+  BoundCommands commands_;
+  Daylight daylight_;
+  Markets markets_{directory_};
+  WaitingScripts waiting_{directory_, variables_};
+  Instances instances_{{[this](int32 id, const s_instance_data& instance) { adopt_instance(id, instance); },
+                        [this](const std::string& place) { forget_place(place); }}};
+  std::uint64_t world_checksum_ = 0;
+  World world_ = World::different;
+  /// The node has removed some of a volunteer's records, so a missing one does not mean a deleted variable.
+  bool is_screened_ = false;
+  bool has_manifest_ = false;
+  std::set<std::uint64_t> earlier_startup_checksums_;
+};
+
+}  // namespace mesh

@@ -1,0 +1,122 @@
+// Keeps the scripts of a standby from writing to the database that the shard's owner is using.
+#pragma once
+
+#include "../../sql_statement.hpp"
+#include "../access/wrap.hpp"
+#include "../runs/sql_link.hpp"
+#include "sql_results.hpp"
+#include "../commands/mapless_npcs.hpp"
+
+namespace mesh {
+
+class StandbySql : public Module {
+ public:
+  void install() override {
+    wrap_query("query_sql", false);
+    wrap_query("query_logsql", true);
+    // Pandas has these.
+    wrap_query("query_sql_async", false);
+    wrap_query("query_logsql_async", true);
+    // Assigning to a `$` variable inserts or deletes its row at once.
+    for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray", "swap",
+                             "explode", "sscanf", "getmapxy", "getfreecell"}) {
+      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+        return is_promoted_ ? original(st) : without_variable_table(original, st);
+      });
+    }
+  }
+
+  /// With earlier state, the first map-server of the shard has already run these statements.
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase != Phase::early) return;
+    is_promoted_ = true;
+    has_earlier_state_ = restoration.has_earlier_state();
+    run(std::exchange(deferred_, {}));
+  }
+
+  bool before_commit() override {
+    if (common_.empty() || !relay.is_ready()) return false;
+    const std::vector<SqlQuery> queries = std::exchange(common_, {});
+    if (MaplessNpcs::is_home()) run(queries);
+    return false;
+  }
+
+ private:
+  static constexpr std::size_t most_deferred_bytes = 16 << 20;
+  static constexpr int silence_debug_messages = 32;
+
+  /// Whether every shard runs the same start-up event against the same database.
+  static bool is_common(const script_state& st) {
+    const npc_data* npc = map_id2nd(st.oid);
+    return SqlLink::is_offered() && other_shards.are_expected() && npc != nullptr &&
+           (is_mapless(*npc) || OtherShards::is_template(block(*npc).m));
+  }
+
+  /// After the promotion: whether an earlier map-server or another shard makes the writes of this start-up event.
+  bool is_repetition(const script_state& st) const {
+    if (!SqlLink::is_offered()) return false;
+    return playing() ? is_common(st) && !MaplessNpcs::is_home() : has_earlier_state_;
+  }
+
+  void run(const std::vector<SqlQuery>& queries) const {
+    if (has_earlier_state_) return;
+    std::uint32_t turn = 0;
+    std::set<std::string> ended;
+    for (const SqlQuery& query : queries) {
+      Sql* const handle = query.is_for_logs ? logmysql_handle : qsmysql_handle;
+      if (handle == nullptr || ended.count(query.npc) > 0) continue;
+      if (!SqlLink::is_offered()) {
+        if (Sql_QueryStr(handle, query.statement.c_str()) == SQL_ERROR) Sql_ShowDebug(handle);
+        Sql_FreeResult(handle);
+        continue;
+      }
+      const SqlAnswer answer = sql_link.take(sql_link.ask(turn, query));
+      if (answer.kind == SqlAnswer::Kind::error) SqlResults::show_error(answer, query.statement.c_str());
+      if (!answer.is_failure()) continue;
+      report("Skipped the rest of the start-up SQL of '" + query.npc + "': " + answer.text);
+      ended.insert(query.npc);
+      sql_link.release(std::exchange(turn, 0));
+    }
+    sql_link.release(turn);
+  }
+
+  void wrap_query(const char* name, bool is_for_logs) {
+    wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) -> int32 {
+      if (is_promoted_ && (!other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
+      const char* statement = script_getstr(st, 2);
+      if (is_nodes_sql(statement) || is_harmless_sql(statement)) {
+        return is_promoted_ ? original(st) : without_variable_table(original, st);
+      }
+      if (is_promoted_ && is_repetition(*st)) return push_result(st, 0), SCRIPT_CMD_SUCCESS;
+      if (is_promoted_ && (playing() || !is_common(*st))) return original(st);
+      deferred_bytes_ += strlen(statement);
+      const bool fits = deferred_bytes_ <= most_deferred_bytes;
+      if (fits) {
+        (is_common(*st) ? common_ : deferred_).push_back({caller_of(*st), statement, is_for_logs, true});
+      } else {
+        report("Skipped an SQL statement: start-up scripts may write at most 16 MiB of SQL");
+      }
+      push_result(st, fits ? 0 : -1);
+      return SCRIPT_CMD_SUCCESS;
+    });
+  }
+
+  /// Without a handle, rAthena changes only its memory and prints a debug message.
+  static int32 without_variable_table(ScriptCommand original, script_state* st) {
+    Sql* const handle = std::exchange(mmysql_handle, nullptr);
+    const int silenced = std::exchange(msg_silent, msg_silent | silence_debug_messages);
+    const int32 result = original(st);
+    msg_silent = silenced;
+    mmysql_handle = handle;
+    return result;
+  }
+
+  bool is_promoted_ = false;
+  bool has_earlier_state_ = false;
+  std::vector<SqlQuery> deferred_;
+  /// These wait until the shard knows whether they are its job.
+  std::vector<SqlQuery> common_;
+  std::size_t deferred_bytes_ = 0;
+};
+
+}  // namespace mesh

@@ -1,0 +1,96 @@
+// Lets the databases that name maps load on a shard as they do on a single map-server.
+#pragma once
+
+#include <common/cli.hpp>
+#include <fstream>
+#include <new>
+
+#include "remote_maps.hpp"
+
+namespace mesh {
+
+/// rAthena leaves out an achievement whose map it lacks, and then deletes it from each player who arrives. A quest's
+/// kills that are bound to such a map would count everywhere. While these databases load, every map of another shard
+/// therefore resolves to a map slot on which nobody stands.
+class DatabasesWithMaps : public Module {
+ public:
+  void install() override {
+    read_other_maps();
+    if (other_maps_.empty()) return;
+    extend(achievement_db);
+    extend(quest_db);
+  }
+
+ private:
+  /// The node writes one such comment for each map of another shard.
+  static constexpr std::string_view marker = "// elsewhere: ";
+
+  struct Address {
+    uint16 map;
+    uint32 ip;
+    uint16 port;
+  };
+
+  /// rAthena calls these two functions before and after each load.
+  template <typename Database>
+  struct Extended final : Database {
+    const std::string getDefaultLocation() override {
+      show_other_maps();
+      return Database::getDefaultLocation();
+    }
+
+    void loadingFinished() override {
+      hide_other_maps();
+      Database::loadingFinished();
+    }
+  };
+
+  /// Replaces the database, which is still empty, in its place.
+  template <typename Database>
+  static void extend(Database& database) {
+    static_assert(sizeof(Extended<Database>) == sizeof(Database));
+    database.~Database();
+    new (&database) Extended<Database>();
+  }
+
+  static void read_other_maps() {
+    std::ifstream file(MAP_CONF_NAME);
+    for (std::string line; std::getline(file, line);) {
+      if (line.rfind(marker, 0) != 0) continue;
+      if (const uint16 index = mapindex_name2idx(line.c_str() + marker.size(), nullptr)) other_maps_.push_back(index);
+    }
+  }
+
+  static void show_other_maps() {
+    static map_data nowhere;
+    static mapcell cell;
+    if (std::exchange(is_showing_, true)) return;
+    nowhere.m = RemoteMaps::spare_slot;
+    nowhere.cell = &cell;
+    for (const uint16 index : other_maps_) {
+      if (map_mapindex2mapid(index) >= 0) continue;
+      // At a reload, the map's entry holds the address of its map-server.
+      Address address{index, 0, 0};
+      if (map_mapname2ipport(index, &address.ip, &address.port) == 0) map_eraseipport(index, address.ip, address.port);
+      shown_.push_back(address);
+      nowhere.index = index;
+      map_addmap2db(&nowhere);
+    }
+  }
+
+  static void hide_other_maps() {
+    static map_data key;
+    is_showing_ = false;
+    for (const Address& address : std::exchange(shown_, {})) {
+      key.index = address.map;
+      map_removemapdb(&key);
+      if (address.port != 0) map_setipport(address.map, address.ip, address.port);
+    }
+  }
+
+  static inline std::vector<uint16> other_maps_;
+  static inline std::vector<Address> shown_;
+  static inline bool is_showing_ = false;
+};
+
+}  // namespace mesh

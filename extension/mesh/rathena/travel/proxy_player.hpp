@@ -1,0 +1,140 @@
+// Represents a player of another shard, so that rAthena's own checks and answers apply to that player.
+#pragma once
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "../../directory.hpp"
+#include "../access/client_packets.hpp"
+#include "remote_maps.hpp"
+
+namespace mesh {
+
+/// Calls `visit(player)` for each player of this map-server. `visit` may make the player leave.
+template <typename Visit>
+void each_local_player(Visit visit) {
+  s_mapiterator* players = mapit_getallusers();
+  for (block_list* object = mapit_first(players); mapit_exists(players); object = mapit_next(players)) {
+    visit(*map_id2sd(object->id));
+  }
+  mapit_free(players);
+}
+
+/// The player on another shard whom a name means, or null if it means a local player or nobody.
+inline const RemotePlayer* find_remote_player(const std::string& name, bool allows_prefix = false) {
+  if (name.empty() || directory.size() == 0 || map_nick2sd(name.c_str(), false) != nullptr) return nullptr;
+  if (const RemotePlayer* exact = directory.find_name(name)) return exact;
+  if (!allows_prefix || !battle_config.partial_name_scan || map_nick2sd(name.c_str(), true) != nullptr) return nullptr;
+  return directory.find_prefix(name);
+}
+
+/// The actor of a message: the identity that the bridge stated, and the rest from the directory.
+inline RemotePlayer actor_of(const RelayMessage& message) {
+  const RemotePlayer* known = directory.find_character(message.actor);
+  RemotePlayer actor = known != nullptr ? *known : RemotePlayer{};
+  actor.character = message.actor;
+  actor.account = message.account;
+  actor.name = message.actor_name.substr(0, RemotePlayer::longest_name);
+  actor.group = message.group;
+  actor.server = message.source;
+  return actor;
+}
+
+/// The local player to whom a message with route `character` is addressed, or null.
+inline map_session_data* addressee_of(const RelayMessage& message) {
+  require(message.route == Route::character && message.actor != 0, "it is not from one player to another");
+  return map_charid2sd(message.target_id());
+}
+
+/// A proxy is on no map and has no items, so it must never cross, be saved or be given to a script.
+class ProxyPlayer {
+ public:
+  explicit ProxyPlayer(const RemotePlayer& player) : sd_(new (calloc(1, sizeof(map_session_data))) map_session_data()) {
+    block(*sd_).type = BL_PC;
+    block(*sd_).id = sd_->status.account_id = player.account;
+    sd_->status.char_id = player.character;
+    safestrncpy(sd_->status.name, player.name.c_str(), sizeof sd_->status.name);
+    sd_->status.class_ = job_db.exists(player.job) ? player.job : std::uint16_t{JOB_NOVICE};
+    sd_->status.base_level = player.base_level;
+    sd_->status.job_level = player.job_level;
+    sd_->status.party_id = player.party;
+    sd_->status.guild_id = player.guild;
+    sd_->state.active = 1;
+    sd_->state.dead_sit = player.is_dead ? 1 : 0;
+    sd_->tid_queue_active = INVALID_TIMER;
+    sd_->group_id = player_group_db.exists(player.group) ? player.group : 0;
+    pc_group_pc_load(sd_);
+    stand_at(player.map, player.x, player.y);
+    connect();
+  }
+
+  ProxyPlayer(const ProxyPlayer&) = delete;
+  ProxyPlayer& operator=(const ProxyPlayer&) = delete;
+
+  ~ProxyPlayer() {
+    if (is_listed_) map_deliddb(&block(*sd_));
+    tap_.reset();
+    if (fd_ > 0) {
+      session[fd_] = nullptr;
+      close(fd_);
+    }
+    sd_->~map_session_data();
+    free(sd_);
+  }
+
+  map_session_data& operator*() const { return *sd_; }
+  map_session_data* operator->() const { return sd_; }
+  map_session_data* get() const { return sd_; }
+
+  void stand_at(const std::string& name, int16 x, int16 y) {
+    sd_->mapindex = name.empty() ? 0 : mapindex_name2idx(name.c_str(), nullptr);
+    const map_data* local = find_map(name);
+    block(*sd_).m = local != nullptr && local->instance_id == 0 ? local->m : RemoteMaps::placeholder(name);
+    block(*sd_).x = x;
+    block(*sd_).y = y;
+  }
+
+  /// Lets rAthena find the proxy by name and id. No timer or script may run until the proxy is gone.
+  void list() {
+    if (map_id2bl(block(*sd_).id) != nullptr || map_charid2sd(sd_->status.char_id) != nullptr) return;
+    map_addiddb(&block(*sd_));
+    is_listed_ = true;
+  }
+
+  /// Runs one of rAthena's handlers as if the player's client had sent `packet`.
+  void receive(PacketHandler handler, std::string packet) {
+    if (fd_ == 0) return;
+    socket_.rdata = reinterpret_cast<uint8*>(packet.data());
+    socket_.rdata_size = packet.size();
+    handler(fd_, sd_);
+    socket_.rdata = nullptr;
+    socket_.rdata_size = 0;
+  }
+
+  /// What rAthena has sent to the player since the last call.
+  Packets take_packets() { return tap_ ? tap_->take() : Packets{}; }
+
+ private:
+  /// rAthena numbers its sessions by descriptor, so an open file reserves a number.
+  void connect() {
+    fd_ = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    if (fd_ <= 0 || fd_ >= MAXCONN) {
+      if (fd_ >= 0) close(fd_);
+      fd_ = 0;
+      return report("Could not answer a player on another shard: no file descriptor is free");
+    }
+    socket_.func_recv = socket_.func_send = socket_.func_parse = [](int32) { return 0; };
+    socket_.session_data = sd_;
+    session[fd_] = &socket_;
+    sd_->fd = fd_;
+    tap_.emplace(fd_);
+  }
+
+  map_session_data* sd_;
+  int32 fd_ = 0;
+  socket_data socket_{};
+  std::optional<PacketTap> tap_;
+  bool is_listed_ = false;
+};
+
+}  // namespace mesh

@@ -1,0 +1,129 @@
+// What a shard must know about other shards' maps before it sends a player there.
+#pragma once
+
+#include "../access/context.hpp"
+
+namespace mesh {
+
+/// The index of a map that another shard serves, or 0.
+inline uint16 remote_map_index(const std::string& name) {
+  if (name.empty() || name.size() >= MAP_NAME_LENGTH_EXT) return 0;
+  const uint16 index = mapindex_name2idx(name.c_str(), nullptr);
+  uint32 address = 0;
+  uint16 port = 0;
+  return index != 0 && map_mapindex2mapid(index) < 0 && map_mapname2ipport(index, &address, &port) == 0 ? index : 0;
+}
+
+struct MapRules {
+  bool forbids_warp_to = false;
+  bool forbids_saving = false;
+  bool is_airship_destination = false;
+  std::vector<std::uint16_t> barred_jobs;
+
+  bool admits(map_session_data& sd) const {
+    if (std::find(barred_jobs.begin(), barred_jobs.end(), sd.status.class_) == barred_jobs.end()) return true;
+    return pc_get_group_level(&sd) > job_db.find(sd.status.class_)->noenter_map.group_lv;
+  }
+};
+
+class RemoteMaps : public Module {
+ public:
+  /// rAthena's last map slot, which no player enters.
+  static constexpr int16 spare_slot = MAX_MAP_PER_SERVER - 1;
+
+  /// A map that no shard has described has no restrictions.
+  static MapRules rules_of(const std::string& name) {
+    for (const auto& [server, shard] : published_) {
+      if (const auto found = shard.maps.find(name); found != shard.maps.end()) return found->second;
+    }
+    return {};
+  }
+
+  /// Whether a map-server that receives relay messages has described the map as its own.
+  static bool is_served(const std::string& name) {
+    return std::any_of(published_.begin(), published_.end(),
+                       [&](const auto& entry) { return entry.second.maps.count(name) > 0; });
+  }
+
+  /// Whether a map-server other than `source` has.
+  static bool is_served_by_other(const std::string& name, std::uint32_t source) {
+    return std::any_of(published_.begin(), published_.end(),
+                       [&](const auto& entry) { return entry.first != source && entry.second.maps.count(name) > 0; });
+  }
+
+  /// Whether a class 0 host has described the map as its own.
+  static bool is_operators(const std::string& name) {
+    return std::any_of(published_.begin(), published_.end(), [&](const auto& entry) {
+      return entry.second.trust_class == 0 && entry.second.maps.count(name) > 0;
+    });
+  }
+
+  /// The spare slot, dressed up as a map of another shard until the next call.
+  static int16 placeholder(const std::string& name) {
+    map_data& spare = *map_getmapdata(spare_slot);
+    if (spare.cell != nullptr) return spare_slot;
+    safestrncpy(spare.name, name.c_str(), sizeof spare.name);
+    spare.initMapFlags();
+    spare.setMapFlag(MF_NOWARPTO, rules_of(name).forbids_warp_to);
+    return spare_slot;
+  }
+
+  void install() override {
+    relay.on(Topic::hello, [](const RelayMessage&) { published_.clear(); });
+    relay.on(Topic::map_rules, [](const RelayMessage& message) {
+      published_.erase(message.source);
+      if (message.route != Route::shard || message.body.empty()) return;
+      published_[message.source] = {decode(message.body), message.trust_class};
+    });
+  }
+
+  void scan(const Budget&) override {
+    if (turn_++ % turns == 0) relay.publish(Topic::map_rules, "map rules", encode());
+  }
+
+ private:
+  static constexpr std::uint32_t turns = 30;
+
+  struct Shard {
+    std::map<std::string, MapRules> maps;
+    std::uint8_t trust_class = 0;
+  };
+
+  static std::string encode() {
+    std::vector<uint16> restricted;
+    for (const auto& [job, definition] : job_db) {
+      if (definition->noenter_map.zone != 0) restricted.push_back(job);
+    }
+    std::sort(restricted.begin(), restricted.end());
+    Writer value;
+    for (int32 id = 0; id < map_num; ++id) {
+      map_data& local = *map_getmapdata(id);
+      if (local.cell == nullptr || local.instance_id != 0) continue;
+      Writer rules;
+      rules.flag(2, local.getMapFlag(MF_NOWARPTO) != 0).flag(3, local.getMapFlag(MF_NOSAVE) != 0);
+      rules.flag(5, local.getMapFlag(MF_PRIVATEAIRSHIP_DESTINATION) != 0);
+      for (const uint16 job : restricted) {
+        if (!pc_job_can_entermap(static_cast<e_job>(job), id, 0)) rules.message(4, Writer().number(1, job));
+      }
+      value.message(1, rules.text(1, local.name));
+    }
+    return value.bytes();
+  }
+
+  static std::map<std::string, MapRules> decode(std::string_view body) {
+    std::map<std::string, MapRules> maps;
+    for (const Reader& entry : Reader(body).messages(1, MAX_MAP_PER_SERVER)) {
+      MapRules& rules = maps[entry.text(1, MAP_NAME_LENGTH)] = {entry.flag(2), entry.flag(3), entry.flag(5), {}};
+      for (const Reader& job : entry.messages(4, CLASS_COUNT)) {
+        rules.barred_jobs.push_back(job.number<std::uint16_t>(1));
+        require(job_db.exists(rules.barred_jobs.back()), "a job is not in the job database");
+      }
+    }
+    return maps;
+  }
+
+  static inline std::map<std::uint32_t, Shard> published_;
+  std::uint32_t turn_ = 0;
+};
+
+}  // namespace mesh
