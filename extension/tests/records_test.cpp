@@ -1,6 +1,7 @@
 // The codec, the store and the restoration of records.
 #include <random>
 
+#include "../mesh/module_list.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
 
@@ -156,4 +157,15 @@ TEST(damaged_input_never_breaks_the_parsers) {
     for (int edit = 0; edit <= round % 3; ++edit) bytes[random() % bytes.size()] = static_cast<char>(random());
     fuzz::parse(std::string_view(bytes).substr(0, round % 5 == 0 ? random() % bytes.size() : bytes.size()));
   }
+}
+
+TEST(modules_run_by_stage_and_then_by_row) {
+  ModuleList modules;
+  const Module* third = &modules.add<Module>(ModuleStage::locks);
+  const Module* first = &modules.add<Module>(ModuleStage::sql);
+  const Module* fourth = &modules.add<Module>(ModuleStage::locks);
+  const Module* second = &modules.add<Module>(ModuleStage::state);
+  std::vector<const Module*> order;
+  for (const auto& module : modules) order.push_back(module.get());
+  CHECK(order == std::vector{first, second, third, fourth});
 }

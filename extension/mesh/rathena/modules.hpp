@@ -1,100 +1,146 @@
-// The list of modules. Within a phase or a checkpoint they run in this order.
+// The table of modules. `ModuleStage` orders their hooks and wrappers; within a stage, the rows do.
 #pragma once
 
+#include "../module_list.hpp"
+#include "battlegrounds/battleground_queues.hpp"
+#include "commands/forwarded_commands.hpp"
+#include "commands/script_calls.hpp"
 #include "crashes/containment.hpp"
-#include "script_state/clock_events.hpp"
-#include "sql/standby_sql.hpp"
-#include "scheduler/lock_gate.hpp"
-#include "sql/script_sql.hpp"
-
-// Scripts and the world
-#include "script_state/promotion_events.hpp"
-#include "script_state/scripts.hpp"
-
-// Monsters and ground items
-#include "maps/castle_owners.hpp"
-#include "monsters/monsters.hpp"
-#include "maps/wars.hpp"
-
-// Players and shops
-#include "players/character_saves.hpp"
-#include "players/early_clients.hpp"
-#include "players/mail_receipts.hpp"
-#include "players/players.hpp"
-#include "shops/shops.hpp"
-
-// Guild storage
+#include "crashes/suspects.hpp"
+#include "dialogues/dialogues.hpp"
 #include "guild_storage/bound_items.hpp"
 #include "guild_storage/guild_storage_commands.hpp"
 #include "guild_storage/guild_storage_log.hpp"
-#include "social/stray_members.hpp"
-
-// One world on all shards
-#include "world_modules.hpp"
-
-// Players on different shards
-#include "shard_modules.hpp"
-
-// Scripts across shards
+#include "guild_storage/guild_storages.hpp"
+#include "instances/instance_crossings.hpp"
+#include "instances/shared_instances.hpp"
+#include "maps/castle_owners.hpp"
+#include "maps/wars.hpp"
+#include "monsters/monsters.hpp"
+#include "players/addresses.hpp"
+#include "players/character_saves.hpp"
+#include "players/early_clients.hpp"
+#include "players/following_answers.hpp"
+#include "players/mail_receipts.hpp"
+#include "players/players.hpp"
+#include "players/sessions.hpp"
 #include "reloads/deployed_scripts.hpp"
 #include "reloads/reload_commands.hpp"
-#include "commands/script_calls.hpp"
+#include "scheduler/broken_runs.hpp"
+#include "scheduler/lock_gate.hpp"
+#include "scheduler/run_scheduler.hpp"
+#include "script_state/clock_events.hpp"
+#include "script_state/promotion_events.hpp"
+#include "script_state/scripts.hpp"
 #include "shops/shared_sales.hpp"
+#include "shops/shop_search.hpp"
+#include "shops/shops.hpp"
+#include "social/announcements.hpp"
+#include "social/channels.hpp"
+#include "social/friends.hpp"
+#include "social/invitations.hpp"
+#include "social/name_requests.hpp"
+#include "social/party_roster.hpp"
+#include "social/player_lists.hpp"
+#include "social/presence.hpp"
+#include "social/stray_members.hpp"
+#include "social/whispers.hpp"
+#include "sql/script_sql.hpp"
+#include "sql/standby_sql.hpp"
+#include "travel/databases_with_maps.hpp"
+#include "travel/departures.hpp"
+#include "travel/door_changes.hpp"
+#include "travel/group_warps.hpp"
+#include "travel/private_airship.hpp"
+#include "travel/recall_skills.hpp"
+#include "travel/remote_maps.hpp"
+#include "travel/script_warps.hpp"
+#include "travel/travel_commands.hpp"
+#include "variables/shared_variables.hpp"
+#include "world/common_npcs.hpp"
+#include "world/data_commands.hpp"
+#include "world/shared_daylight.hpp"
+#include "world/start_up_draws.hpp"
 
 namespace mesh {
 
-inline std::vector<std::unique_ptr<Module>> make_modules() {
-  std::vector<std::unique_ptr<Module>> modules;
-  modules.push_back(std::make_unique<Suspects>());
-  modules.push_back(std::make_unique<Containment>());
-  modules.push_back(std::make_unique<StandbySql>());
-  modules.push_back(std::make_unique<ClockEvents>());
+struct Modules : ModuleList {
+  /// `deliver` gives a frame to the modules and to rAthena. A row follows the rows of the modules that it is given.
+  explicit Modules(std::function<void(Frame&)> deliver) {
+    using In = ModuleStage;
 
-  // Scripts and the world
-  modules.push_back(std::make_unique<PromotionEvents>());
-  auto& scripts = static_cast<Scripts&>(*modules.emplace_back(std::make_unique<Scripts>()));
-  auto& broken_runs = static_cast<BrokenRuns&>(*modules.emplace_back(std::make_unique<BrokenRuns>(scripts)));
-  // Their wrappers take the place of rAthena's functions, so they must be the innermost.
-  auto& scheduler = static_cast<RunScheduler&>(**modules.insert(modules.begin(), std::make_unique<RunScheduler>(broken_runs)));
-  if (SqlLink::is_offered()) modules.insert(modules.begin(), std::make_unique<ScriptSql>(scheduler, scripts));
+    add<Suspects>(In::guards);
+    add<Containment>(In::guards);
+    add<StandbySql>(In::guards);
 
-  // Monsters and ground items
-  auto& monsters = static_cast<Monsters&>(*modules.emplace_back(std::make_unique<Monsters>()));
-  modules.push_back(std::make_unique<Wars>());
-  modules.push_back(std::make_unique<CastleOwners>());
+    add<ClockEvents>(In::state);
+    add<PromotionEvents>(In::state);
+    auto& scripts = add<Scripts>(In::state);
+    auto& broken_runs = add<BrokenRuns>(In::state, scripts);
 
-  // Players and shops
-  modules.push_back(std::make_unique<CharacterSaves>());
-  auto& players = static_cast<Players&>(*modules.emplace_back(std::make_unique<Players>()));
-  modules.push_back(std::make_unique<Shops>());
-  modules.push_back(std::make_unique<EarlyClients>());
-  modules.push_back(std::make_unique<MailReceipts>());
+    auto& scheduler = add<RunScheduler>(In::scheduler, broken_runs);
+    if (SqlLink::is_offered()) add<ScriptSql>(In::sql, scheduler, scripts);
 
-  // Guild storage. Its checkpoint must follow that of the characters.
-  auto& storages = static_cast<GuildStorages&>(*modules.emplace_back(std::make_unique<GuildStorages>()));
-  modules.push_back(std::make_unique<GuildStorageCommands>(storages));
-  modules.push_back(std::make_unique<BoundItems>(storages));
-  modules.push_back(std::make_unique<GuildStorageLog>());
-  modules.push_back(std::make_unique<StrayMembers>());
+    auto& monsters = add<Monsters>(In::state);
+    add<Wars>(In::state);
+    add<CastleOwners>(In::state);
+    add<CharacterSaves>(In::state);
+    auto& players = add<Players>(In::state);
+    add<Shops>(In::state);
+    add<EarlyClients>(In::state);
+    add<MailReceipts>(In::state);
 
-  // One world on all shards
-  add_world_modules(modules, scripts);
+    auto& storages = add<GuildStorages>(In::guild_storage);
+    add<GuildStorageCommands>(In::guild_storage, storages);
+    add<BoundItems>(In::guild_storage, storages);
+    add<GuildStorageLog>(In::guild_storage);
+    add<StrayMembers>(In::guild_storage);
 
-  // Players on different shards
-  add_shard_modules(modules, players, scripts);
-  auto& dialogues = static_cast<Dialogues&>(*modules.emplace_back(std::make_unique<Dialogues>(scripts)));
+    add<StartUpDraws>(In::world);
+    add<DataCommands>(In::world);
+    add<CommonNpcs>(In::world, scripts);
+    add<SharedDaylight>(In::world);
+    add<SharedInstances>(In::world, scripts);
+    add<InstanceCrossings>(In::world);
 
-  // Scripts across shards. These come last, so that the other modules' wrappers see the calls of other shards.
-  modules.push_back(std::make_unique<SharedSales>());
-  auto& calls = static_cast<ScriptCalls&>(*modules.emplace_back(std::make_unique<ScriptCalls>()));
-  modules.push_back(std::make_unique<SharedVariables>());
-  modules.push_back(std::make_unique<DeployedScripts>(scripts, calls, monsters, dialogues));
-  modules.push_back(std::make_unique<ReloadCommands>());
+    add<RemoteMaps>(In::players);
+    add<DatabasesWithMaps>(In::players);
+    add<Presence>(In::players);
+    add<Departures>(In::players);
+    add<ScriptWarps>(In::players);
+    add<GroupWarps>(In::players);
+    add<Sessions>(In::players, players, scripts);
+    add<DoorChanges>(In::players);
+    add<Invitations>(In::players);
+    add<PartyRoster>(In::players);
+    add<Friends>(In::players);
+    add<Whispers>(In::players);
+    add<NameRequests>(In::players);
+    add<Announcements>(In::players);
+    add<Channels>(In::players);
+    add<RecallSkills>(In::players);
+    add<PrivateAirship>(In::players);
+    add<ShopSearch>(In::players);
+    add<BattlegroundQueues>(In::players);
+    add<PlayerLists>(In::players);
+    add<TravelCommands>(In::players);
+    add<ForwardedCommands>(In::players);
+    auto& dialogues = add<Dialogues>(In::players, scripts);
 
-  // Its wrappers must be the outermost.
-  modules.push_back(std::make_unique<LockGate>(scheduler));
+    add<SharedSales>(In::forwarding);
+    auto& calls = add<ScriptCalls>(In::forwarding);
+    add<SharedVariables>(In::forwarding);
 
-  return modules;
-}
+    add<DeployedScripts>(In::reloads, scripts, calls, monsters, dialogues);
+    add<ReloadCommands>(In::reloads);
+    add<LockGate>(In::locks, scheduler);
+
+    addresses = &add<Addresses>(In::node);
+    answers = &add<FollowingAnswers>(In::node, std::move(deliver));
+  }
+
+  Addresses* addresses = nullptr;
+  FollowingAnswers* answers = nullptr;
+};
 
 }  // namespace mesh

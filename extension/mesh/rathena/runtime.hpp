@@ -18,14 +18,7 @@ namespace mesh {
 
 class Runtime : private Link::Listener {
  public:
-  Runtime() : link_(*this), modules_(make_modules()) {
-    auto addresses = std::make_unique<Addresses>();
-    addresses_ = addresses.get();
-    modules_.push_back(std::move(addresses));
-    auto answers = std::make_unique<FollowingAnswers>([this](Frame& frame) { deliver(frame); });
-    answers_ = answers.get();
-    modules_.push_back(std::move(answers));
-  }
+  Runtime() : link_(*this), modules_([this](Frame& frame) { deliver(frame); }) {}
 
   /// Before databases and scripts are loaded.
   void install() {
@@ -159,7 +152,7 @@ class Runtime : private Link::Listener {
   void attach() {
     link_.attach();
     relay.close();
-    answers_->forget_waiting();
+    modules_.answers->forget_waiting();
     has_restore_ = false;
     held_entries_.clear();
     held_pings_.clear();
@@ -170,7 +163,7 @@ class Runtime : private Link::Listener {
     if (message.kind == MessageKind::link) {
       // The bytes are in rAthena's read buffer, which modules may edit.
       Frame frame(reinterpret_cast<std::uint8_t*>(const_cast<char*>(message.payload.data())), message.payload.size());
-      if (frame.command() == command::entry_accepted) answers_->note_entry(frame.u32(4));
+      if (frame.command() == command::entry_accepted) modules_.answers->note_entry(frame.u32(4));
       receive(frame);
     } else if (message.kind == MessageKind::put) {
       if (stage == Stage::standby) records.load(message.key, message.payload);
@@ -179,11 +172,11 @@ class Runtime : private Link::Listener {
     } else if (message.kind == MessageKind::relay) {
       // The relay's queue would not keep an answer's place among the frames.
       const bool is_answer = !message.payload.empty() && static_cast<Topic>(message.payload.front()) == Topic::answer;
-      if (is_answer) return answers_->receive(message.payload);
+      if (is_answer) return modules_.answers->receive(message.payload);
       relay.receive(message.payload);
       if (playing() && has_restore_) relay.dispatch();
     } else if (message.kind == MessageKind::address) {
-      addresses_->learn(read_little_endian(message.payload), read_little_endian(message.payload.substr(4)));
+      modules_.addresses->learn(read_little_endian(message.payload), read_little_endian(message.payload.substr(4)));
     }
   }
 
@@ -420,9 +413,7 @@ class Runtime : private Link::Listener {
   static inline volatile std::sig_atomic_t should_stop_ = 0;
 
   Link link_;
-  std::vector<std::unique_ptr<Module>> modules_;
-  Addresses* addresses_ = nullptr;
-  FollowingAnswers* answers_ = nullptr;
+  Modules modules_;
   TimerFunc connect_ = nullptr;
   t_tick frozen_at_ = 0;
   t_tick next_connect_ = 0;
