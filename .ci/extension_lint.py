@@ -17,6 +17,8 @@ from pathlib import Path
 
 # The sources that include the hook files.
 UNITS: tuple[str, ...] = ("atcommand.cpp", "script.cpp")
+# These use what is private to a unit, and cannot compile without it.
+PARTS_OF_UNITS: tuple[str, ...] = ("atcommand_access.hpp", "script_access.hpp", "own_ports.hpp")
 TIDY_SETTINGS: Path = Path(__file__).resolve().with_name("clang-tidy.yml")
 # Only options that affect declarations are kept, as in Sources/Rathena/Tree/Build/CompileCommand.swift.
 VALUE_OPTIONS: tuple[str, ...] = ("-isystem", "-iquote", "-idirafter", "-include", "-I", "-D", "-U")
@@ -132,7 +134,7 @@ def fingerprint(command: list[str], rule: Path) -> str:
 
 def check(command: list[str], rule: Path, extension: Path, view: Path) -> list[str]:
     """Runs the command, unless it has passed on the same input."""
-    stamp = rule.with_suffix(f".{command[0]}.passed")
+    stamp = rule.with_suffix(f".{Path(command[0]).name}.passed")
     before = fingerprint(command, rule) if rule.exists() else None
     if stamp.exists() and stamp.read_text() == before:
         return []
@@ -147,6 +149,30 @@ def check(command: list[str], rule: Path, extension: Path, view: Path) -> list[s
     if not found and all(file.stat().st_mtime_ns <= start.stat().st_mtime_ns for file in included_files(rule)):
         stamp.write_text(fingerprint(command, rule))
     return found
+
+
+def separate_headers(view: Path) -> list[str]:
+    """Returns a command that compiles each header once, with only the declarations that its own includes give it.
+
+    Each is a Clang submodule. Each gets the standard library for free, since parsing that per header takes minutes.
+    """
+    sources, copy = view / "src/custom/mesh", view / "separate"
+    shutil.copytree(sources, copy)
+    texts = {file: file.read_text() for file in sorted(copy.rglob("*.hpp")) if file.name not in PARTS_OF_UNITS}
+    system = {line for text in texts.values() for line in re.findall(r"(?m)^#include <.*(?<!\.hpp)>\n", text)}
+    library = copy / "standard_library.h"
+    library.write_text("".join(sorted(system)))
+    for file, text in texts.items():
+        file.write_text(f'#include "{library}"\n#line 1 "{sources / file.relative_to(copy)}"\n{text}')
+    parts = [f'module m{number} {{ header "{file}" export * }}\n' for number, file in enumerate([library, *texts])]
+    (copy / "all.modulemap").write_text(f"module all {{\n{''.join(parts)}}}\n")
+    # Debian's clang-tidy comes with a compiler, which is not in PATH under this name.
+    compiler = Path(shutil.which("clang-tidy") or "clang-tidy").resolve().with_name("clang++")
+    return [
+        str(compiler), "-w", "-c", "-o", str(copy / "all.pcm"), "-ferror-limit=0", "-fmodules", "-fno-implicit-module-maps",
+        "-fmodule-name=all", "-Xclang", "-emit-module", "-Xclang", "-fmodules-local-submodule-visibility",
+        "-x", "c++", str(copy / "all.modulemap"),
+    ]  # fmt: skip
 
 
 def run_checks(tree: Path, extension: Path, scratch: Path) -> Iterator[tuple[str, list[str]]]:
@@ -166,6 +192,8 @@ def run_checks(tree: Path, extension: Path, scratch: Path) -> Iterator[tuple[str
     headers = sorted(header.relative_to(extension) for header in (extension / "mesh/rathena").rglob("*.hpp"))
     missed = [f"{header} is not included" for header in headers if view / "src/custom" / header not in included]
     yield "every header of extension/mesh/rathena is compiled", missed
+    command = [*separate_headers(view), *options]
+    yield "each header compiles alone", check(command, scratch / f"{UNITS[0]}.d", extension, view)
     for source, rule in units.items():
         command = ["clang-tidy", "--quiet", f"--config-file={TIDY_SETTINGS}", source, "--", "-w", *options]
         yield f"clang-tidy accepts the extension in {Path(source).name}", check(command, rule, extension, view)

@@ -1,6 +1,8 @@
 // Verifies private_state.hpp and the form of compiled scripts against what rAthena's own functions produce.
 #pragma once
 
+#include <common/cli.hpp>
+
 #include "../layout_guard.hpp"
 #include "scripts/compiled_script.hpp"
 #include "access/private_state.hpp"

@@ -5,6 +5,7 @@
 #include "../script_state/bound_commands.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "../scripts/linked_files.hpp"
+#include "../travel/proxy_player.hpp"
 #include "reloaded_functions.hpp"
 #include "reloaded_monsters.hpp"
 
