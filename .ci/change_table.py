@@ -54,7 +54,7 @@ DEPLOY: str = "deploys quickstart map-state races"
 TABLE: list[Row] = [
     # Tools and packages
     Row("", "Package.swift bootstrap/test bootstrap/requirements Sources/System/C", ALL, ALL, ALL),
-    Row("", ".ci/ .gitignore .swift-format CONTRIBUTING.md README.md SECURITY.md"),
+    Row("", ".ci/ .gitignore .swift-format extension/.clang-format CONTRIBUTING.md README.md SECURITY.md"),
     Row("bootstrap/", "lint bench fuzz install run"),
     Row(".ci/", "extension_lint.py clang-tidy.yml", stages=TREE_LINT),
     Row("", "CHANGELOG.md LICENSE Tests/Package/ packaging/debian/", stages="package"),

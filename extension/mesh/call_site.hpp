@@ -83,16 +83,13 @@ inline std::optional<CallSite> call_ending_at(const std::vector<Instruction>& co
       case Kind::ternary:
         if (!compute(3)) return std::nullopt;
         break;
-      case Kind::keep_left:
-        keeps_left = true;
-        break;
+      case Kind::keep_left: keeps_left = true; break;
       case Kind::end_of_statement:
         stack.clear();
         open_calls.clear();
         keeps_left = false;
         break;
-      default:
-        stack.push_back(instruction);
+      default: stack.push_back(instruction);
     }
   }
   return std::nullopt;

@@ -71,7 +71,7 @@ class CrashNotes {
   }
 
   static void handle(int signal, struct sigaction* earlier) {
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_sigaction = &on_signal;
     action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESTART;
     sigaction(signal, &action, earlier);

@@ -99,7 +99,9 @@ class FarSources {
   /// The original of this shard's duplicate, if that is a portal and the duplicate's source is on another shard.
   const NpcDefinition* far_portal_of(const NpcDefinition& definition) const {
     const NpcDefinition* source = definition.source.empty() ? nullptr : source_of(definition);
-    if (source == nullptr || definition.map.empty() || is_elsewhere(definition) || !is_elsewhere(*source)) return nullptr;
+    if (source == nullptr || definition.map.empty() || is_elsewhere(definition) || !is_elsewhere(*source)) {
+      return nullptr;
+    }
     const NpcDefinition& original = index_.original_of(definition);
     return original.portal.empty() ? nullptr : &original;
   }

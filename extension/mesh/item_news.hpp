@@ -24,8 +24,7 @@ inline bool has_item_news(const std::uint8_t* bytes, std::size_t size) {
       case 0x01fe:  // Item repaired
       case 0x02bb:  // Item broken
         return true;
-      default:
-        break;
+      default: break;
     }
   }
   return false;

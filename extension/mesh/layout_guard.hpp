@@ -30,7 +30,7 @@ class LayoutGuard {
     message_ = "[Fatal Error]: athena-mesh: in this rAthena, " + subject +
                " differs from the extension's copy. Undo that change or remove the extension.\n";
     fflush(nullptr);
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = &refuse;
     for (std::size_t index = 0; index < faults.size(); ++index) sigaction(faults[index], &action, &earlier_[index]);
   }

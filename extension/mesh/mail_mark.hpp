@@ -15,8 +15,8 @@ inline std::string mark_frame(std::uint32_t account, std::uint32_t character, co
   const std::string changes = variable + '\0' + little_endian(static_cast<std::uint32_t>(value)) +
                               little_endian(static_cast<std::uint32_t>(value >> 32)) + variable + '\1';
   const auto size = static_cast<std::uint32_t>(14 + changes.size());
-  return little_endian(0x3004 | size << 16) + little_endian(account) + little_endian(character) + std::string("\2\0", 2) +
-         changes;
+  return little_endian(0x3004 | size << 16) + little_endian(account) + little_endian(character) +
+         std::string("\2\0", 2) + changes;
 }
 
 /// Sets the character's variable `mesh_mail[mail]` and deletes it again. With failover of home, a trigger in the database

@@ -61,21 +61,16 @@ struct Message {
  private:
   bool decode() {
     switch (kind) {
-      case MessageKind::link:
-        return payload.size() >= 2;
+      case MessageKind::link: return payload.size() >= 2;
       case MessageKind::put: {
         std::optional<Key> taken = Key::take(payload);
         if (taken) key = std::move(*taken);
         return taken.has_value();
       }
-      case MessageKind::restore:
-        return payload.size() == 1;
-      case MessageKind::address:
-        return payload.size() == 8;
-      case MessageKind::relay:
-        return true;
-      default:
-        return false;
+      case MessageKind::restore: return payload.size() == 1;
+      case MessageKind::address: return payload.size() == 8;
+      case MessageKind::relay: return true;
+      default: return false;
     }
   }
 };

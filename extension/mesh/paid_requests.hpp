@@ -107,7 +107,8 @@ class PaidRequests {
 
   /// Null for any other command.
   static const Kind* kind_of(int command) {
-    const auto found = std::find_if(kinds.begin(), kinds.end(), [command](const Kind& kind) { return kind.command == command; });
+    const auto found =
+        std::find_if(kinds.begin(), kinds.end(), [command](const Kind& kind) { return kind.command == command; });
     return found != kinds.end() ? &*found : nullptr;
   }
 

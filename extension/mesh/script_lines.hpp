@@ -12,7 +12,9 @@ namespace mesh {
 /// The unique name of the script that begins on this line, or nothing.
 inline std::string_view script_named_by(std::string_view line) {
   const std::size_t type = line.find('\t');
-  if (type == 0 || type == line.npos || begins_with(line, "//") || !begins_with(line.substr(type), "\tscript")) return {};
+  if (type == 0 || type == line.npos || begins_with(line, "//") || !begins_with(line.substr(type), "\tscript")) {
+    return {};
+  }
   const std::size_t start = line.find('\t', type + 1);
   if (start == line.npos) return {};
   const std::string_view name = line.substr(start + 1, line.find('\t', start + 1) - start - 1);

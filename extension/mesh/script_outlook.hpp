@@ -60,7 +60,8 @@ inline bool holds_result(const std::string& name) {
 }
 
 /// In the order of execution. `spell` returns the characters of a name or a text, and "+" for an addition or subtraction.
-inline Steps steps_of(const std::vector<Instruction>& code, const std::function<std::string(const Instruction&)>& spell) {
+inline Steps steps_of(const std::vector<Instruction>& code,
+                      const std::function<std::string(const Instruction&)>& spell) {
   using Kind = Instruction::Kind;
   Steps steps;
   // The operands of each are the values that it has on the stack.
@@ -79,8 +80,11 @@ inline Steps steps_of(const std::vector<Instruction>& code, const std::function<
       step.is_nested = open.size() > 1;
       const bool is_element = step.command == "getelementofarray";
       StepOperand result = is_element && !values.empty() ? values.front() : StepOperand{};
-      if (step.command == "getd" || step.command == "getvariableofnpc" || step.command == "getarg") result.call = steps.size();
-      if (std::all_of(values.begin(), values.end(), [](auto& value) { return value.variable.empty() && !value.call; })) {
+      if (step.command == "getd" || step.command == "getvariableofnpc" || step.command == "getarg") {
+        result.call = steps.size();
+      }
+      if (std::all_of(values.begin(), values.end(),
+                      [](auto& value) { return value.variable.empty() && !value.call; })) {
         values = std::vector<StepOperand>();
       }
       const Step& done = steps.emplace_back(std::move(step));
@@ -241,9 +245,10 @@ class Outlook {
     if (is(step, {"disablenpc", "hideonnpc", "cloakonnpc", "unloadnpc", "movenpc", "monster", "areamonster"})) {
       traits |= shares_state;
     }
-    if (is(step, {"donpcevent", "cmdothernpc", "awake", "addrid", "atcommand", "charcommand", "useatcmd", "consumeitem",
-                  "killmonster", "killmonsterall", "unitkill", "duplicate", "instance_create", "instance_destroy",
-                  "agitstart", "agitstart2", "agitstart3", "agitend", "agitend2", "agitend3"})) {
+    if (is(step, {"donpcevent",  "cmdothernpc", "awake",           "addrid",           "atcommand",
+                  "charcommand", "useatcmd",    "consumeitem",     "killmonster",      "killmonsterall",
+                  "unitkill",    "duplicate",   "instance_create", "instance_destroy", "agitstart",
+                  "agitstart2",  "agitstart3",  "agitend",         "agitend2",         "agitend3"})) {
       traits |= runs_scripts | shares_state;
     }
   }

@@ -127,8 +127,8 @@ class SqlChannel {
     const std::uint32_t id = next_id();
     if (turn == 0) turns_.insert(turn = id);
     const std::string npc = query.npc.substr(0, UINT8_MAX);
-    const auto flags = static_cast<char>(query.is_for_logs | query.blocks << 1 | query.is_last << 2 |
-                                         (query.mark.empty() ? 0 : 8));
+    const auto flags =
+        static_cast<char>(query.is_for_logs | query.blocks << 1 | query.is_last << 2 | (query.mark.empty() ? 0 : 8));
     add(Up::query, little_endian(id) + little_endian(turn) + flags + query.mark + static_cast<char>(npc.size()) + npc +
                        query.statement);
     if (query.is_last) turns_.erase(std::exchange(turn, 0));

@@ -33,7 +33,8 @@ class SqlMarks {
     time_ = std::max(time_ + 1, now);
     std::string mark;
     for (const std::uint64_t number : {source, author_, time_, restored, minute}) {
-      mark += little_endian(static_cast<std::uint32_t>(number)) + little_endian(static_cast<std::uint32_t>(number >> 32));
+      mark +=
+          little_endian(static_cast<std::uint32_t>(number)) + little_endian(static_cast<std::uint32_t>(number >> 32));
     }
     return mark + static_cast<char>(needs_receipt | is_doubtful_ << 1);
   }

@@ -21,8 +21,11 @@ class SqlWords {
     while (!rest_.empty()) {
       const char first = rest_.front();
       if (first == '@') return std::string(take(1));
-      if (is_in_word(first)) return lower_case(take(std::find_if_not(rest_.begin(), rest_.end(), is_in_word) - rest_.begin()));
-      if (first == '#' || (begins_with(rest_, "--") && (rest_.size() == 2 || static_cast<unsigned char>(rest_[2]) <= ' '))) {
+      if (is_in_word(first)) {
+        return lower_case(take(std::find_if_not(rest_.begin(), rest_.end(), is_in_word) - rest_.begin()));
+      }
+      if (first == '#' ||
+          (begins_with(rest_, "--") && (rest_.size() == 2 || static_cast<unsigned char>(rest_[2]) <= ' '))) {
         skip(1, "\n");
       } else if (begins_with(rest_, "/*")) {
         skip(2, "*/");
@@ -49,7 +52,8 @@ class SqlWords {
  private:
   static bool is_in_word(unsigned char byte) {
     const int letter = byte | 32;
-    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') || byte == '_' || byte == '$' || byte >= 128;
+    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') || byte == '_' || byte == '$' ||
+           byte >= 128;
   }
 
   std::string_view take(std::size_t count) {

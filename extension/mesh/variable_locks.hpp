@@ -170,10 +170,13 @@ class VariableLocks {
   /// By source and key.
   using ForeignClaims = std::map<std::pair<std::uint32_t, std::string>, Foreign>;
 
-  static Destination key_of(std::uint64_t serial) { return {Route::shard, std::string(key_prefix) + std::to_string(serial)}; }
+  static Destination key_of(std::uint64_t serial) {
+    return {Route::shard, std::string(key_prefix) + std::to_string(serial)};
+  }
 
   bool holds(const VariableSet& set) const {
-    return std::all_of(set.names().begin(), set.names().end(), [this](auto& use) { return holds(use.first, use.second); });
+    return std::all_of(set.names().begin(), set.names().end(),
+                       [this](auto& use) { return holds(use.first, use.second); });
   }
 
   void claim(const VariableSet& names, std::int64_t now) {
@@ -222,7 +225,8 @@ class VariableLocks {
     const bool is_silent = unanswered_since_ && now - *unanswered_since_ >= longest_silence;
     if (own.is_held() || (own.state != State::unheard && !is_silent)) return;
     const auto& names = own.names.names();
-    own.is_presumed = std::none_of(names.begin(), names.end(), [this](auto& use) { return has_rival(use.first, use.second); });
+    own.is_presumed =
+        std::none_of(names.begin(), names.end(), [this](auto& use) { return has_rival(use.first, use.second); });
   }
 
   /// The earliest claim for which this one waits.
@@ -231,7 +235,9 @@ class VariableLocks {
     for (auto at = foreign_.begin(); at != foreign_.end(); ++at) {
       const Foreign& other = at->second;
       if (other.number > own.place || other.has_expired) continue;
-      if ((first == foreign_.end() || other.number < first->second.number) && other.names.conflicts(own.names)) first = at;
+      if ((first == foreign_.end() || other.number < first->second.number) && other.names.conflicts(own.names)) {
+        first = at;
+      }
     }
     return first;
   }
@@ -247,7 +253,7 @@ class VariableLocks {
     if (first == foreign_.end()) return advance(own);
     const std::uint32_t source = first->first.first;
     const auto late = late_.find(source);
-    const std::int64_t patience = first->second.trust_class == 0               ? operator_patience
+    const std::int64_t patience = first->second.trust_class == 0              ? operator_patience
                                   : late != late_.end() && now < late->second ? short_patience
                                                                               : volunteer_patience;
     const std::int64_t delay = own.delays[source] += elapsed;
@@ -259,7 +265,8 @@ class VariableLocks {
     for (auto at = foreign_.lower_bound({source, {}}); at != foreign_.end() && at->first.first == source; ++at) {
       at->second.has_expired |= at->second.number <= own.place && at->second.names.conflicts(own.names);
     }
-    reports_.add("Took over the lock on " + own.names.names().begin()->first + ", which another shard has kept too long");
+    reports_.add("Took over the lock on " + own.names.names().begin()->first +
+                 ", which another shard has kept too long");
     late_[source] = now + probation;
     own.overdue_since.reset();
     advance(own);
@@ -335,7 +342,8 @@ class VariableLocks {
     } else if (known != foreign_.end() && known->second.names.covers(names)) {
       known->second.names = std::move(names);
     } else {
-      const auto count = std::distance(foreign_.lower_bound({message.source, {}}), foreign_.upper_bound({message.source, "m"}));
+      const auto count =
+          std::distance(foreign_.lower_bound({message.source, {}}), foreign_.upper_bound({message.source, "m"}));
       require(static_cast<std::size_t>(count) < 2 * most_claims, "the shard has too many claims");
       for (auto& [serial, own] : own_) {
         if ((own.state != State::queued && !own.is_held()) || !names.conflicts(own.names)) continue;

@@ -41,7 +41,8 @@ class VariableSet {
   }
 
   bool covers(const VariableSet& other) const {
-    return std::all_of(other.names_.begin(), other.names_.end(), [this](auto& use) { return covers(use.first, use.second); });
+    return std::all_of(other.names_.begin(), other.names_.end(),
+                       [this](auto& use) { return covers(use.first, use.second); });
   }
 
   /// Whether both use the same variable, and at least one of them writes it.
@@ -57,7 +58,8 @@ class VariableSet {
 
   bool conflicts(const VariableSet& other) const {
     if (other.names_.size() > names_.size()) return other.conflicts(*this);
-    return std::any_of(other.names_.begin(), other.names_.end(), [this](auto& use) { return conflicts(use.first, use.second); });
+    return std::any_of(other.names_.begin(), other.names_.end(),
+                       [this](auto& use) { return conflicts(use.first, use.second); });
   }
 
   /// Field 1 lists the names that are only read, and field 2 the others.

@@ -48,7 +48,9 @@ struct VariableUse {
       assign(step.operands[index], is_counting, context);
     }
     if (step.command == "callfunc" || step.command == "callsub") note_call(step, context);
-    if (step.command == "query_sql" || step.command == "query_logsql") writes_sql |= !is_harmless_sql(step.text.value_or(""));
+    if (step.command == "query_sql" || step.command == "query_logsql") {
+      writes_sql |= !is_harmless_sql(step.text.value_or(""));
+    }
     if (step.command == "donpcevent" && step.last_text.find("::") != std::string::npos) events.insert(step.last_text);
   }
 
@@ -78,7 +80,9 @@ struct VariableUse {
   }
 
   /// Whether the variable is written only by adding to it, so that the changes of two shards can be summed.
-  bool is_counter(const std::string& name) const { return names.covers(name, true) && !overwritten_.conflicts(name, true); }
+  bool is_counter(const std::string& name) const {
+    return names.covers(name, true) && !overwritten_.conflicts(name, true);
+  }
   /// Whether anything else depends on the variable's value.
   bool examines(const std::string& name) const { return examined_.count(name) > 0; }
 
@@ -93,12 +97,13 @@ struct VariableUse {
   static std::pair<std::size_t, std::size_t> outputs_of(const std::string& command) {
     constexpr std::size_t rest = SIZE_MAX;
     static const std::map<std::string, std::pair<std::size_t, std::size_t>> outputs = {
-        {"set", {0, 0}},           {"setr", {0, 0}},           {"setarray", {0, 0}},       {"cleararray", {0, 0}},
-        {"copyarray", {0, 0}},     {"deletearray", {0, 0}},    {"input", {0, 0}},          {"explode", {0, 0}},
-        {"searchitem", {0, 0}},    {"swap", {0, 1}},           {"getmapxy", {0, 2}},       {"getfreecell", {1, 2}},
-        {"getunits", {1, 1}},      {"getunitdata", {1, 1}},    {"getmapunits", {2, 2}},    {"getareaunits", {6, 6}},
-        {"getpartymember", {2, 2}}, {"getguildmember", {2, 2}}, {"sscanf", {2, rest}},      {"query_sql", {1, rest}},
-        {"query_logsql", {1, rest}}};
+        {"set", {0, 0}},          {"setr", {0, 0}},           {"setarray", {0, 0}},
+        {"cleararray", {0, 0}},   {"copyarray", {0, 0}},      {"deletearray", {0, 0}},
+        {"input", {0, 0}},        {"explode", {0, 0}},        {"searchitem", {0, 0}},
+        {"swap", {0, 1}},         {"getmapxy", {0, 2}},       {"getfreecell", {1, 2}},
+        {"getunits", {1, 1}},     {"getunitdata", {1, 1}},    {"getmapunits", {2, 2}},
+        {"getareaunits", {6, 6}}, {"getpartymember", {2, 2}}, {"getguildmember", {2, 2}},
+        {"sscanf", {2, rest}},    {"query_sql", {1, rest}},   {"query_logsql", {1, rest}}};
     const auto found = outputs.find(command);
     return found != outputs.end() ? found->second : std::pair<std::size_t, std::size_t>{1, 0};
   }

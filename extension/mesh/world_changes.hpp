@@ -203,8 +203,9 @@ class WorldChanges {
     const auto found = own_.find(name);
     if (found == own_.end() || may_write()) return store_.erase(key);
     const Own& own = found->second;
-    store_.put(key, Writer().text(1, own.value).text(2, own.group).flag(3, own.is_initial).number(
-                        4, own.replaced.value_or(0)));
+    store_.put(
+        key,
+        Writer().text(1, own.value).text(2, own.group).flag(3, own.is_initial).number(4, own.replaced.value_or(0)));
   }
 
   void take_inherited(std::set<std::string>& touched) {

@@ -121,8 +121,9 @@ TEST(fuzz_calls_and_script_files) {
   std::size_t calls = 0;
   for (int round = 0; round < 8000; ++round) {
     std::string bytes = seeds[round % std::size(seeds)];
-    for (unsigned edits = random() % 4; edits > 0; --edits)
+    for (unsigned edits = random() % 4; edits > 0; --edits) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
+    }
     if (random() % 4 == 0) bytes.resize(random() % bytes.size());
     fuzz::parse_relay(bytes);
     fuzz::unless_refused([&] { calls += !Call::decode(Reader(bytes)).arguments.empty(); });

@@ -31,8 +31,8 @@ bool throws(Action action) {
 
 }  // namespace check
 
-#define TEST(name)                                                                  \
-  static void name();                                                               \
+#define TEST(name)                                                                      \
+  static void name();                                                                   \
   static const bool name##_is_listed = (check::tests.emplace_back(#name, &name), true); \
   static void name()
 

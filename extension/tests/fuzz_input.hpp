@@ -9,8 +9,8 @@
 #include "../mesh/cell_edits.hpp"
 #include "../mesh/command_line.hpp"
 #include "../mesh/command_uses.hpp"
-#include "../mesh/dialogue_page.hpp"
 #include "../mesh/data_change.hpp"
+#include "../mesh/dialogue_page.hpp"
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
 #include "../mesh/far_sources.hpp"
@@ -85,8 +85,8 @@ inline void parse_script_state(std::string_view bytes) {
     expect(mesh::DialoguePage::decode(mesh::Reader(page)).encode().bytes() == page);
   });
   const mesh::Steps steps = mesh::steps_of(code, [](const mesh::Instruction& word) {
-    constexpr const char* words[] = {"goto", "callfunc", "jump_zero", "getelementofarray", "setr", "query_sql", ".a",
-                                     "getd", "getvariableofnpc", "+"};
+    constexpr const char* words[] = {"goto",      "callfunc", "jump_zero", "getelementofarray", "setr",
+                                     "query_sql", ".a",       "getd",      "getvariableofnpc",  "+"};
     return words[word.next % std::size(words)];
   });
   mesh::Outlook().scan(steps, 0, [&](const std::string&) { return &steps; });
@@ -149,9 +149,8 @@ inline void parse_world(std::string_view bytes) {
       expect(id > 0 && instance.mode <= 4);
     }
   });
-  unless_refused([&] {
-    expect(mesh::InstanceTicket::decode(mesh::Reader(bytes)).size() <= mesh::InstanceTicket::most);
-  });
+  unless_refused(
+      [&] { expect(mesh::InstanceTicket::decode(mesh::Reader(bytes)).size() <= mesh::InstanceTicket::most); });
 }
 
 inline void parse_claim(std::string_view bytes) {

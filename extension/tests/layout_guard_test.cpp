@@ -45,7 +45,9 @@ TEST(a_matching_layout_is_silent) {
   CHECK(ending.status == 0 && ending.output.empty());
 }
 
-TEST(a_differing_layout_is_named_and_ends_the_process) { CHECK(is_refusal(run_in_child([] { return false; }))); }
+TEST(a_differing_layout_is_named_and_ends_the_process) {
+  CHECK(is_refusal(run_in_child([] { return false; })));
+}
 
 TEST(a_probe_that_crashes_counts_as_a_differing_layout) {
   for (const int fault : {SIGSEGV, SIGBUS, SIGABRT}) {
@@ -54,8 +56,8 @@ TEST(a_probe_that_crashes_counts_as_a_differing_layout) {
 }
 
 TEST(the_earlier_crash_handler_returns_after_a_probe) {
-  struct sigaction before {};
-  struct sigaction after {};
+  struct sigaction before{};
+  struct sigaction after{};
   sigaction(SIGSEGV, nullptr, &before);
   LayoutGuard::require("anything", [] { return true; });
   sigaction(SIGSEGV, nullptr, &after);

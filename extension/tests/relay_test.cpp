@@ -144,8 +144,9 @@ TEST(fuzz_relay_messages) {
   std::size_t accepted = 0;
   for (int round = 0; round < 20000; ++round) {
     std::string bytes = message(static_cast<Topic>(random() % 5), Route::reply, shard.ask(), {1, 0}).encoded();
-    for (unsigned edits = random() % 4; edits > 0; --edits)
+    for (unsigned edits = random() % 4; edits > 0; --edits) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
+    }
     if (random() % 4 == 0) bytes.resize(random() % bytes.size());
     if (const auto decoded = RelayMessage::decode(bytes)) {
       CHECK(decoded->encoded() == bytes);

@@ -17,7 +17,10 @@ Steps compile(const std::string& source) {
   std::vector<std::string> words;
   std::istringstream input(source);
   for (std::string word; input >> word;) {
-    Kind kind = word == "(" ? Kind::arguments : word == ")" ? Kind::call : word == "+" || word == "*" ? Kind::binary : Kind::name;
+    Kind kind = word == "("                  ? Kind::arguments
+                : word == ")"                ? Kind::call
+                : word == "+" || word == "*" ? Kind::binary
+                                             : Kind::name;
     if (word[0] == '"' || word[0] == '>') kind = word[0] == '"' ? Kind::text : Kind::label, word.erase(0, 1);
     if (kind == Kind::name && isdigit(word[0])) kind = Kind::integer;
     words.push_back(word);
@@ -29,7 +32,8 @@ Steps compile(const std::string& source) {
 Outlook outlook(const std::string& source, int position = 0, const Outlook::Goal& goal = nullptr) {
   const Steps function = compile(R"(query_logsql ( "SELECT* ) callfunc ( "F ) return ( ))");
   Outlook result;
-  result.scan(compile(source), position, [&](const std::string& name) { return name == "F" ? &function : nullptr; }, goal);
+  result.scan(
+      compile(source), position, [&](const std::string& name) { return name == "F" ? &function : nullptr; }, goal);
   return result;
 }
 
@@ -90,10 +94,13 @@ TEST(code_that_is_not_followed_may_do_anything) {
 }
 
 TEST(an_outlook_finds_shared_variables) {
-  for (const std::string name : {".a", "$a", "$@a", "'a"}) CHECK(outlook("mes ( " + name + " )").has(Outlook::shares_state));
+  for (const std::string name : {".a", "$a", "$@a", "'a"}) {
+    CHECK(outlook("mes ( " + name + " )").has(Outlook::shares_state));
+  }
   CHECK(!outlook("mes ( .@a @a #a a $@__SW1_VAL )").has(Outlook::shares_state));
   CHECK(outlook("setr ( getelementofarray ( .a 1 ) query_sql ( .@q$ ) )", 11).assigned == std::set<std::string>{".a"});
-  CHECK(outlook("mes ( $@p1$ )").has(Outlook::reads_results) && !outlook("mes ( $@prize1 )").has(Outlook::reads_results));
+  CHECK(outlook("mes ( $@p1$ )").has(Outlook::reads_results) &&
+        !outlook("mes ( $@prize1 )").has(Outlook::reads_results));
 }
 
 TEST(a_round_may_be_cut_short_only_if_the_next_one_does_not_depend_on_it) {
@@ -111,8 +118,11 @@ TEST(events_whose_caller_goes_on_are_immediate) {
   for (const char* name : {"OnBuyItem", "OnTimerQuit", "OnAgitEnd2", "OnPCStatCalcEvent", "OnUnitKillExpress"}) {
     CHECK(kind_of_event(name) == EventKind::immediate);
   }
-  for (const char* name : {"OnInit", "OnPCLogoutEvent", "OnClock0100", "L_Filter"}) CHECK(kind_of_event(name) == EventKind::other);
-  CHECK(kind_of_event("OnTimer10") == EventKind::npc_timer && kind_of_event("OnPCDieEvent") == EventKind::player_action);
+  for (const char* name : {"OnInit", "OnPCLogoutEvent", "OnClock0100", "L_Filter"}) {
+    CHECK(kind_of_event(name) == EventKind::other);
+  }
+  CHECK(kind_of_event("OnTimer10") == EventKind::npc_timer &&
+        kind_of_event("OnPCDieEvent") == EventKind::player_action);
 }
 
 TEST(an_outlook_can_pass_waits) {
@@ -147,7 +157,8 @@ TEST(a_counter_is_only_added_to) {
   CHECK(blind.is_counter("$a") && !blind.examines("$a"));
   const VariableUse stock = use_of("jump_zero ( $a >0 ) setr ( $a $a 1 + )");
   CHECK(stock.is_counter("$a") && stock.examines("$a") && use_of("mes ( setr ( $a $a 1 + ) )").examines("$a"));
-  for (const char* source : {"setr ( $a $a 2 * 1 + )", "setr ( $a $b 1 + )", "setr ( $a $a 1 + ) setr ( $a 0 )", "mes ( $a )"}) {
+  for (const char* source :
+       {"setr ( $a $a 2 * 1 + )", "setr ( $a $b 1 + )", "setr ( $a $a 1 + ) setr ( $a 0 )", "mes ( $a )"}) {
     CHECK(!use_of(source).is_counter("$a"));
   }
   CHECK(!use_of(R"(setr ( $a$ $a$ "x + ))").is_counter("$a$"));

@@ -42,7 +42,9 @@ struct World {
   }
 
   void admit(std::uint32_t index) {
-    const auto greeting = [&](Topic topic) { return RelayMessage{topic, Route::server, 0, 0, index + 1, 0, 0, 0, {}, {}, {}}; };
+    const auto greeting = [&](Topic topic) {
+      return RelayMessage{topic, Route::server, 0, 0, index + 1, 0, 0, 0, {}, {}, {}};
+    };
     shards[index].due.push_back(greeting(Topic::hello));
     for (const auto& entry : kept) shards[index].due.push_back(entry.second);
     shards[index].due.push_back(greeting(Topic::ready));
@@ -204,7 +206,8 @@ TEST(a_shard_that_is_cut_off_takes_only_free_locks) {
   world.wait(1, writing({"$own"}));
   world.shards[1].is_cut_off = true;
   CHECK(world.wait(1, writing({"$own"})) == 0);
-  CHECK(world.wait(1, writing({"$free"})) <= VariableLocks::longest_silence + 10 && world.wait(1, writing({"$more"})) == 0);
+  CHECK(world.wait(1, writing({"$free"})) <= VariableLocks::longest_silence + 10 &&
+        world.wait(1, writing({"$more"})) == 0);
   CHECK(world.wait(1, writing({"$theirs"})) < 0 && world.shards[1].locks.is_cut_off(world.now));
   world.shards[1].is_cut_off = false;
   CHECK(world.wait(1, writing({"$theirs"})) > 0 && !world.shards[1].locks.is_cut_off(world.now));
@@ -233,7 +236,9 @@ TEST(random_runs_never_overlap_and_all_finish) {
       world.round(shard, random() % 8, [&] {
         if (!shard.in_use.empty() && random() % 2 == 0) return;
         shard.in_use = {};
-        for (int count = wanted[index].empty() ? 2 : 0; count > 0; --count) wanted[index].add(names[random() % 5], random() % 2);
+        for (int count = wanted[index].empty() ? 2 : 0; count > 0; --count) {
+          wanted[index].add(names[random() % 5], random() % 2);
+        }
         if (!shard.locks.acquire(wanted[index], world.now)) return;
         for (const Shard& other : world.shards) CHECK(!other.in_use.conflicts(wanted[index]));
         shard.in_use = std::exchange(wanted[index], {});

@@ -2,7 +2,8 @@
 #pragma once
 
 #if __cplusplus < 201703L
-#error "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena or remove the extension."
+#error \
+    "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena or remove the extension."
 #else
 
 #include "../version.hpp"
@@ -40,7 +41,8 @@ void on_at_commands_loading() {
     // Never destroyed, because rAthena may call into it while exiting.
     static Runtime* const runtime = new Runtime();
     runtime->install();
-    add_timer(at_once, [](int32, t_tick, int32, intptr_t) -> int32 { LayoutChecks::after_scripts(), runtime->run(); }, 0, 0);
+    add_timer(
+        at_once, [](int32, t_tick, int32, intptr_t) -> int32 { LayoutChecks::after_scripts(), runtime->run(); }, 0, 0);
   }
 }
 

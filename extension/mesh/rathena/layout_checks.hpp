@@ -4,10 +4,10 @@
 #include <common/cli.hpp>
 
 #include "../layout_guard.hpp"
-#include "scripts/compiled_script.hpp"
 #include "access/private_state.hpp"
-#include "scripts/script_files.hpp"
 #include "access/wrap.hpp"
+#include "scripts/compiled_script.hpp"
+#include "scripts/script_files.hpp"
 
 /// timer.cpp exports this without a declaration.
 const char* search_timer_func_list(TimerFunc function);
@@ -92,7 +92,8 @@ class LayoutChecks {
       load_script_text("-\tscript\t" + name + "\t-1,{\nend;\n" + label + ":\nsleep 70000;\ndebugmes \"probe\";\ngoto " +
                        label + ";\n}\n");
       npc_data* npc = npc_name2id(name.c_str());
-      require(npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.label_list_num == 1, "it does not compile");
+      require(npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.label_list_num == 1,
+              "it does not compile");
       return npc;
     } catch (const BadRecord& error) {
       ShowFatalError("athena-mesh: cannot load the script that checks this rAthena's layouts: %s.\n", error.what());

@@ -7,12 +7,12 @@
 
 #include "../progress_notes.hpp"
 #include "../start_up.hpp"
-#include "players/addresses.hpp"
-#include "players/following_answers.hpp"
 #include "access/client_holds.hpp"
 #include "access/link.hpp"
-#include "modules.hpp"
 #include "access/wrap.hpp"
+#include "modules.hpp"
+#include "players/addresses.hpp"
+#include "players/following_answers.hpp"
 
 namespace mesh {
 
@@ -22,7 +22,7 @@ class Runtime : private Link::Listener {
 
   /// Before databases and scripts are loaded.
   void install() {
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = &on_stop_signal;
     sigaction(SIGTERM, &action, nullptr);
     sigaction(SIGINT, &action, nullptr);

@@ -98,8 +98,7 @@ class MonsterExtras {
   MonsterExtras() = default;
 
   /// Throws `BadRecord`.
-  explicit MonsterExtras(const Reader& value)
-      : experience_{value.number<int64>(1) - 1, value.number<int64>(2) - 1} {
+  explicit MonsterExtras(const Reader& value) : experience_{value.number<int64>(1) - 1, value.number<int64>(2) - 1} {
     for (const Reader& entry : value.messages(3, UINT8_MAX)) stats_[entry.number<uint16>(1)] = entry.integer(2);
   }
 

@@ -47,7 +47,9 @@ struct EventTarget {
   npc_data* npc;
   int32 position;
 
-  static const EventTarget& of(const script_event_s& entry) { return *reinterpret_cast<const EventTarget*>(entry.event); }
+  static const EventTarget& of(const script_event_s& entry) {
+    return *reinterpret_cast<const EventTarget*>(entry.event);
+  }
 };
 
 }  // namespace mesh

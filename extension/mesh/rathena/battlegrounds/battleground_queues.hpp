@@ -1,10 +1,10 @@
 // Lets players on any shard use the battleground queues, which are kept on the arenas' shards.
 #pragma once
 
-#include "battleground_types.hpp"
-#include "../scripts/other_shards.hpp"
-#include "queue_arena.hpp"
 #include "../players/sessions.hpp"
+#include "../scripts/other_shards.hpp"
+#include "battleground_types.hpp"
+#include "queue_arena.hpp"
 
 void clif_parse_bg_queue_apply_request(int32 fd, map_session_data* sd);
 void clif_parse_bg_queue_lobby_reply(int32 fd, map_session_data* sd);
@@ -98,8 +98,9 @@ class BattlegroundQueues : public Module {
     const std::string name = packet_text(packet, 4, NAME_LENGTH - 1);
     const auto type = bg_search_name(name.c_str());
     if (type == nullptr || !other_shards.exist()) return original(fd, &sd);
-    if (is_queued_elsewhere(sd.status.char_id))
+    if (is_queued_elsewhere(sd.status.char_id)) {
       return clif_bg_queue_apply_result(BG_APPLY_DUPLICATE, name.c_str(), &sd);
+    }
     // Without queues, rAthena makes all its checks and then asks the player to apply again.
     auto queues = std::exchange(bg_queues, {});
     const Packets answer = capture_packets(fd, [&] { original(fd, &sd); });
@@ -129,8 +130,9 @@ class BattlegroundQueues : public Module {
         }
       }
     };
-    if (const party_data* party = kind == as_party ? party_search(sd.status.party_id) : nullptr)
+    if (const party_data* party = kind == as_party ? party_search(sd.status.party_id) : nullptr) {
       add(party->party.member);
+    }
     if (kind == as_guild && sd.guild != nullptr) add(sd.guild->guild.member);
     return members;
   }
@@ -146,8 +148,9 @@ class BattlegroundQueues : public Module {
     require(type != nullptr && find_map(QueueArena::home_of(*type)) != nullptr,
             "the battleground is not on this shard");
     std::vector<std::uint32_t> members;
-    for (const Reader& member : body.messages(queue_field::member, MAX_GUILD))
+    for (const Reader& member : body.messages(queue_field::member, MAX_GUILD)) {
       members.push_back(member.number<uint32>(1));
+    }
     require(!members.empty() && members.front() == message.actor, "the applicant is not the sender's player");
     arena_.apply(type, members);
     relay.reply(message, {});
@@ -180,8 +183,9 @@ class BattlegroundQueues : public Module {
 
   void receive_members(const RelayMessage& message) {
     std::set<std::uint32_t> members;
-    for (const Reader& entry : Reader(message.body).messages(1, Directory::capacity))
+    for (const Reader& entry : Reader(message.body).messages(1, Directory::capacity)) {
       members.insert(entry.number<uint32>(1));
+    }
     const std::set<std::uint32_t> former = std::exchange(queued_[message.source], std::move(members));
     if (!message.body.empty()) return;
     // The queues have ended with their map-server.

@@ -132,8 +132,9 @@ class QueueArena {
 
   static void replace(map_session_data& old, map_session_data& next) {
     if (const auto queue = bg_search_queue(old.bg_queue_id)) {
-      for (auto* team : {&queue->teama_members, &queue->teamb_members})
+      for (auto* team : {&queue->teama_members, &queue->teamb_members}) {
         std::replace(team->begin(), team->end(), &old, &next);
+      }
     }
     next.bg_queue_id = std::exchange(old.bg_queue_id, 0);
     if (old.tid_queue_active != INVALID_TIMER) pc_set_bg_queue_timer(&next);
@@ -155,8 +156,9 @@ class QueueArena {
     if (guest.deadline || queue.map == nullptr) return;
     guest.deadline = gettick() + longest_journey;
     pc_delete_bg_queue_timer(guest.proxy.get());
-    if (const RemotePlayer* remote = directory.find_character(character))
+    if (const RemotePlayer* remote = directory.find_character(character)) {
       guest.origin = {remote->map, remote->x, remote->y};
+    }
     const auto& first = queue.teama_members;
     const s_battleground_team& team =
         std::count(first.begin(), first.end(), guest.proxy.get()) ? queue.map->team1 : queue.map->team2;

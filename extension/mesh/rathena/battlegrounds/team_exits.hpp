@@ -33,8 +33,9 @@ class TeamExits {
       }
       // A script may have chosen another place.
       if (sd != nullptr && !Departures::is_pending(*sd) && (exit.substitute == 0 || is_at_substitute(*sd, exit))) {
-        if (exit.substitute != 0)
+        if (exit.substitute != 0) {
           unsend_packet(sd->fd, map_change + std::string(mapindex_id2name(exit.substitute)), map_change_size);
+        }
         const Place place = destination(*sd, exit.origin);
         move_player(*sd, place.map, place.x, place.y);
       }

@@ -104,8 +104,9 @@ class DirectoryAnswers {
   static Result warp_partner(script_state* st) {
     const map_session_data* sd = map_id2sd(st->rid);
     const RemotePlayer* partner = sd != nullptr ? with_character(sd->status.partner_id) : nullptr;
-    if (partner == nullptr || Whereabouts::of_map(at(st, 0).text).kind == Whereabouts::Kind::unknown)
+    if (partner == nullptr || Whereabouts::of_map(at(st, 0).text).kind == Whereabouts::Kind::unknown) {
       return std::nullopt;
+    }
     Forwarding::send({"warpchar", {}, {at(st, 0), at(st, 1), at(st, 2), Argument::of(partner->character)}},
                      Destination::character(partner->character), sd->status.char_id);
     return Argument::of(1);

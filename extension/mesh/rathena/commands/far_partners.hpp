@@ -1,8 +1,8 @@
 // Script commands that need two things at once, of which one is on another shard.
 #pragma once
 
-#include "../travel/departures.hpp"
 #include "../forwarding/forwarding.hpp"
+#include "../travel/departures.hpp"
 
 namespace mesh {
 

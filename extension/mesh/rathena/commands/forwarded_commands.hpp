@@ -173,8 +173,9 @@ class ForwardedCommands : public Module {
       return run_here();
     }
     if (!can_forward(rule, order, call)) {
-      if (!is_for_all || (rule.method == "none" ? is_only_elsewhere(rule, operand) : directory.size() > 0))
+      if (!is_for_all || (rule.method == "none" ? is_only_elsewhere(rule, operand) : directory.size() > 0)) {
         miss(order, operand);
+      }
       // rAthena would take the giver's own map in place of an unknown one.
       return place != 0 ? -1 : run_here();
     }
@@ -212,8 +213,9 @@ class ForwardedCommands : public Module {
 
   static bool is_only_elsewhere(const Rule& rule, const std::string& operand) {
     std::string name = operand;
-    if (rule.operand == "guild")
+    if (rule.operand == "guild") {
       return guild_searchname(name.data()) == nullptr && guild_search(atoi(name.c_str())) == nullptr;
+    }
     return rule.operand == "party" && party_searchname(name.c_str()) == nullptr &&
            party_search(atoi(name.c_str())) == nullptr;
   }
@@ -266,8 +268,9 @@ class ForwardedCommands : public Module {
         if (sd != nullptr && line && line->name == "tonpc") go_to_npc(*sd, body);
         return;
       }
-      if (answers.replies.empty() && (answers.receivers > 0 || refusal.empty()))
+      if (answers.replies.empty() && (answers.receivers > 0 || refusal.empty())) {
         relay.miss(command, caller, "", operand);
+      }
       if (sd == nullptr) return;
       send_packets(sd->fd, refusal);
       if (refusal.empty()) clif_displaymessage(sd->fd, msg_txt(sd, 3));
@@ -302,12 +305,14 @@ class ForwardedCommands : public Module {
     if (message.actor == 0) identity.name = details.text(4, NPC_NAME_LENGTH).substr(0, RemotePlayer::longest_name);
     ProxyPlayer giver(identity);
     giver.stand_at(details.text(1, MAP_NAME_LENGTH), details.number<int16>(2), details.number<int16>(3));
-    if (const auto language = details.number<int16>(6); msg_checklangtype(language, false) == 1)
+    if (const auto language = details.number<int16>(6); msg_checklangtype(language, false) == 1) {
       giver->langtype = language;
+    }
     Writer reply;
     reply.flag(found_field, true);
-    if (rule != nullptr && is_typed && !pc_can_use_command(giver.get(), rule->name.data(), COMMAND_ATCOMMAND))
+    if (rule != nullptr && is_typed && !pc_can_use_command(giver.get(), rule->name.data(), COMMAND_ATCOMMAND)) {
       return {};
+    }
     if (rule != nullptr && rule->name == "tonpc") {
       const block_list& npc = block(*npc_name2id(operand_of(*rule, line->arguments).c_str()));
       if (npc.m < 0) return {};

@@ -1,8 +1,8 @@
 // Script commands that change a party, a guild or a channel whose members are on several shards.
 #pragma once
 
-#include "../social/channel_definition.hpp"
 #include "../forwarding/forwarding.hpp"
+#include "../social/channel_definition.hpp"
 
 namespace mesh {
 

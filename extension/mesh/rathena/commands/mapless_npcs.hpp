@@ -1,8 +1,8 @@
 // NPCs without a map exist on every shard. This keeps their clock events, timers and waiting scripts to one.
 #pragma once
 
-#include "../script_state/clock_events.hpp"
 #include "../forwarding/forwarding.hpp"
+#include "../script_state/clock_events.hpp"
 
 namespace mesh {
 
@@ -138,8 +138,9 @@ class MaplessNpcs {
     const npc_data* npc = is_named ? npc_name2id(name->text.c_str()) : map_id2nd(st->oid);
     const bool attaches = position == 0 && argument_at(st, is_named ? 1 : 0).value_or(Argument{}).number != 0;
     if (npc == nullptr && attaches && is_named) report_miss(*st, command, name->text);
-    if (attaches || (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.rid != 0))
+    if (attaches || (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.rid != 0)) {
       return Whereabouts::here();
+    }
     if (npc == nullptr || !is_mapless(*npc) || other_shards.is_starting()) return {};
     const std::string key = timer_prefix + std::string(npc->exname);
     const std::string owner = owner_of_timer(*npc);

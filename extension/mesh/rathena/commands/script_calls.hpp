@@ -1,6 +1,8 @@
 // The module that lets scripts act on other shards. docs/internals/across-shards.md describes the design.
 #pragma once
 
+#include "../world/data_commands.hpp"
+#include "../world/shared_wars.hpp"
 #include "directory_answers.hpp"
 #include "far_partners.hpp"
 #include "far_recruits.hpp"
@@ -9,8 +11,6 @@
 #include "map_ids.hpp"
 #include "mapless_npcs.hpp"
 #include "script_moves.hpp"
-#include "../world/shared_wars.hpp"
-#include "../world/data_commands.hpp"
 #include "special_routes.hpp"
 
 namespace mesh {

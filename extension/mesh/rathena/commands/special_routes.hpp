@@ -18,7 +18,8 @@ class SpecialRoutes {
     });
     forwarding.route("emotion", &emotion);
     forwarding.route("set", &set);
-    forwarding.route("awake", &awake, [](const Call& call) { return npc_name2id(call.arguments[0].text.c_str()) != nullptr; });
+    forwarding.route("awake", &awake,
+                     [](const Call& call) { return npc_name2id(call.arguments[0].text.c_str()) != nullptr; });
     forwarding.route("setd", [](script_state* st) {
       const bool is_players = argument_count(st) == 3 && argument_at(st, 0)->text.find_first_of(".$'") != 0;
       return is_players ? Whereabouts{} : Whereabouts::here();
@@ -79,8 +80,10 @@ class SpecialRoutes {
     const npc_data* npc = npc_name2id(name.c_str());
     const bool has_guests = npc != nullptr && (is_guest(*npc) || SharedVariables::get().is_exported(name));
     // A call to all shards is lost for one that is away, but the NPC's own shard must get it.
-    const bool is_home_away = npc != nullptr && is_guest(*npc) && !RemoteMaps::is_served(Whereabouts::of_npc(name).shard.target);
-    return has_guests && !is_home_away && !other_shards.is_starting() ? Whereabouts{Kind::everywhere, {}, name} : Whereabouts{};
+    const bool is_home_away =
+        npc != nullptr && is_guest(*npc) && !RemoteMaps::is_served(Whereabouts::of_npc(name).shard.target);
+    return has_guests && !is_home_away && !other_shards.is_starting() ? Whereabouts{Kind::everywhere, {}, name}
+                                                                      : Whereabouts{};
   }
 
   static Whereabouts set(script_state* st) {

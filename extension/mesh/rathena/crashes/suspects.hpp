@@ -63,7 +63,9 @@ class Suspects : public Module {
       CrashNotes::note("input", "timer %s", entry != nullptr ? entry->name : "without a name");
       // A sleeping script's timer has a character's id, and not a unit's.
       block_list* unit = timer->func != run_script_timer ? map_id2bl(timer->id) : nullptr;
-      if (const block_list* master = unit != nullptr ? battle_get_master(unit) : nullptr) player_ = map_id2sd(master->id);
+      if (const block_list* master = unit != nullptr ? battle_get_master(unit) : nullptr) {
+        player_ = map_id2sd(master->id);
+      }
     }
   }
 

@@ -1,8 +1,8 @@
 // Continues dialogues, NPC shops and progress bars after a move, a crash, a change of doors and a reload of their file.
 #pragma once
 
-#include "../travel/door_changes.hpp"
 #include "../players/sessions.hpp"
+#include "../travel/door_changes.hpp"
 #include "edited_scripts.hpp"
 #include "replaced_npc_ids.hpp"
 #include "returning_dialogue.hpp"

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "../../reload_request.hpp"
+#include "../scripts/npc_directory.hpp"
 #include "../scripts/other_shards.hpp"
 #include "../scripts/outlooks.hpp"
-#include "../scripts/npc_directory.hpp"
 
 namespace mesh {
 

@@ -45,11 +45,13 @@ class VolunteerDialogues {
 
  private:
   static bool is_privileged(const std::string& name) {
+    // clang-format off
     static const std::set<std::string> names{
         "query_sql", "query_logsql", "query_sql_async", "query_logsql_async", "atcommand", "charcommand", "useatcmd",
         "attachrid", "addrid", "mail", "makepet", "setitemscript", "guildgetexp", "marriage", "party_addmember",
         "bg_join", "instance_destroy", "instance_enter", "instance_warpall", "setinstancevar", "getinstancevar",
         "getvariableofinstance"};
+    // clang-format on
     return names.count(name) > 0;
   }
 

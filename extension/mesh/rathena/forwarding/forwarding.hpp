@@ -2,14 +2,14 @@
 #pragma once
 
 #include "../../held_calls.hpp"
-#include "../travel/remote_maps.hpp"
-#include "../scripts/outlooks.hpp"
+#include "../runs/script_waits.hpp"
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/label_filter.hpp"
-#include "operands.hpp"
-#include "../runs/script_waits.hpp"
-#include "start_up_calls.hpp"
+#include "../scripts/outlooks.hpp"
+#include "../travel/remote_maps.hpp"
 #include "../travel/warp_guard.hpp"
+#include "operands.hpp"
+#include "start_up_calls.hpp"
 
 namespace mesh {
 
@@ -28,7 +28,9 @@ class Forwarding {
       ScriptCommand* slot = script_command_slot(row.name);
       if (slot == nullptr) continue;
       Command& command = commands_[row.name];
-      if (command.rows.empty()) command.local = {row.name, script_command_signature(slot), std::exchange(*slot, &dispatch)};
+      if (command.rows.empty()) {
+        command.local = {row.name, script_command_signature(slot), std::exchange(*slot, &dispatch)};
+      }
       command.rows.push_back(&row);
     }
     for (const Topic topic : {Topic::call, Topic::trusted_call}) {
@@ -124,8 +126,9 @@ class Forwarding {
       if (row->method == Method::guest) continue;
       if (row->operand == Operand::world || row->operand == Operand::none) {
         if (row->is_call() && may_broadcast) return {Kind::everywhere};
-        if (row->operand == Operand::world && row->kind == CommandRow::Class::one_shard)
+        if (row->operand == Operand::world && row->kind == CommandRow::Class::one_shard) {
           report_miss(*st, row->name, "all shards");
+        }
         continue;
       }
       const std::optional<Argument> value = argument_at(st, row->argument);

@@ -40,8 +40,9 @@ class StartUpCalls {
     std::map<std::string, std::pair<Topic, std::string>> earlier;
     for (const Key& key : keys(published_prefix)) {
       restoration.one(key, [&](const Key&, const Reader& value) {
-        if (value.number(1) == other_shards.scripts_checksum())
+        if (value.number(1) == other_shards.scripts_checksum()) {
           earlier[key.name] = {topics[value.flag(2)], std::string(value.bytes(3))};
+        }
       });
     }
     if (earlier.empty()) return publish();

@@ -1,8 +1,8 @@
 // Brings a departing member's guild-bound items to the guild's storage, wherever that is.
 #pragma once
 
-#include "guild_storages.hpp"
 #include "../access/item_codec.hpp"
+#include "guild_storages.hpp"
 
 namespace mesh {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../call.hpp"
-#include "guild_storages.hpp"
 #include "../runs/script_waits.hpp"
+#include "guild_storages.hpp"
 
 namespace mesh {
 
@@ -98,16 +98,20 @@ class GuildStorageCommands : public Module {
   }
 
   void wrap_command(const char* name, Verb verb) {
-    wrap_at_command(name, [this, name, verb](AtCommandFunc original, int32 fd, map_session_data* sd,
-                                             const char* command, const char* text) -> int32 {
-      const bool waits_for_loan = verb == Verb::open ? sd->npc_id == 0 && must_wait_to_open(sd) : must_wait(sd);
-      if (!waits_for_loan) return original(fd, sd, command, text);
-      // The player of `#command` is not the one who typed it.
-      const auto* typist = session_isActive(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
-      const Typed typed{name, original, command, text, sd->status.char_id, typist ? typist->status.char_id : 0};
-      storages_.borrow(sd->status.guild_id, verb, typed.subject, [this, typed, verb](Outcome) { finish(typed, verb); });
-      return 0;
-    });
+    wrap_at_command(
+        name,
+        [this, name, verb](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
+                           const char* text) -> int32 {
+          const bool waits_for_loan = verb == Verb::open ? sd->npc_id == 0 && must_wait_to_open(sd) : must_wait(sd);
+          if (!waits_for_loan) return original(fd, sd, command, text);
+          // The player of `#command` is not the one who typed it.
+          const auto* typist =
+              session_isActive(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
+          const Typed typed{name, original, command, text, sd->status.char_id, typist ? typist->status.char_id : 0};
+          storages_.borrow(sd->status.guild_id, verb, typed.subject,
+                           [this, typed, verb](Outcome) { finish(typed, verb); });
+          return 0;
+        });
   }
 
   struct Typed {

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "../access/item_codec.hpp"
+#include "../runs/script_waits.hpp"
 #include "../scripts/other_shards.hpp"
 #include "../travel/proxy_player.hpp"
-#include "../runs/script_waits.hpp"
 
 /// storage.cpp exports this without a declaration.
 e_guild_storage_log storage_guild_log_read_sub(map_session_data* sd, std::vector<guild_log_entry>& log, uint32 max);

@@ -175,9 +175,8 @@ class GuildStorages : public Module {
       const auto data = items[slot].bound == BOUND_GUILD ? item_db.find(items[slot].nameid) : nullptr;
       if (data == nullptr || items[slot].amount != 1 || !itemdb_isstackable(items[slot].nameid)) continue;
       const int most = data->stack.guild_storage ? data->stack.amount : MAX_AMOUNT;
-      item* const stack = std::find_if(items, items + slot, [&](item& other) {
-        return compare_item(&other, &items[slot]) && other.amount < most;
-      });
+      item* const stack = std::find_if(
+          items, items + slot, [&](item& other) { return compare_item(&other, &items[slot]) && other.amount < most; });
       if (stack == items + slot) continue;
       stack->amount = stack->amount + 1;
       std::copy(items + slot + 1, items + MAX_GUILD_STORAGE, items + slot);

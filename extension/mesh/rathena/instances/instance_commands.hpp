@@ -1,8 +1,8 @@
 // The script commands for instances, where the instance or its members are on other shards.
 #pragma once
 
-#include "../travel/departures.hpp"
 #include "../maps/instances.hpp"
+#include "../travel/departures.hpp"
 #include "instance_mirrors.hpp"
 #include "instance_requests.hpp"
 
@@ -129,11 +129,11 @@ class InstanceCommands {
       if (find_instance(id) == nullptr) return give(st, Argument::of(IE_NOINSTANCE));
       Call call{"instance_enter", caller_of(*st), {Argument::of(name)}};
       for (const int32 number : {x, y, character, id}) call.arguments.push_back(Argument::of(number));
-      return InstanceRequests::ask(st, id, Destination::character(character), call,
-                                   [](script_state* woken, const Reader* reply) {
-                                     const auto result = reply ? InstanceRequests::result_in(*reply).number : int64{IE_OTHER};
-                                     return give(woken, Argument::of(result));
-                                   });
+      return InstanceRequests::ask(
+          st, id, Destination::character(character), call, [](script_state* woken, const Reader* reply) {
+            const auto result = reply ? InstanceRequests::result_in(*reply).number : int64{IE_OTHER};
+            return give(woken, Argument::of(result));
+          });
     }
     if (sd == nullptr || kind == nullptr || !is_far(id)) return original(st);
     const e_instance_enter verdict = may_enter(*sd, *find_instance(id), *kind);
@@ -144,8 +144,8 @@ class InstanceCommands {
       return give(st, Argument::of(IE_OTHER));
     }
     const bool has_cell = x >= 0 && y >= 0;
-    const bool moves = move_player(*sd, copy.name, has_cell ? x : kind->enter.x, has_cell ? y : kind->enter.y,
-                                   CLR_OUTSIGHT);
+    const bool moves =
+        move_player(*sd, copy.name, has_cell ? x : kind->enter.x, has_cell ? y : kind->enter.y, CLR_OUTSIGHT);
     return give(st, Argument::of(moves ? IE_OK : IE_OTHER));
   }
 
@@ -213,8 +213,9 @@ class InstanceCommands {
 
   int32 check_members(ScriptCommand original, script_state* st) {
     const std::string command = lower_case(st->funcname);
-    const e_instance_mode mode =
-        command == "instance_check_party" ? IM_PARTY : command == "instance_check_guild" ? IM_GUILD : IM_CLAN;
+    const e_instance_mode mode = command == "instance_check_party"   ? IM_PARTY
+                                 : command == "instance_check_guild" ? IM_GUILD
+                                                                     : IM_CLAN;
     const InstanceOwner owner{mode, number_at(st, 0, 0)};
     const int32 needed = number_at(st, 1, 1), lowest = number_at(st, 2, 1), highest = number_at(st, 3, MAX_LEVEL);
     const std::vector<const RemotePlayer*> far_members = owner.far_members();

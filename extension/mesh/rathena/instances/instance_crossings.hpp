@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../instance_list.hpp"
-#include "../travel/departures.hpp"
 #include "../maps/far_instances.hpp"
+#include "../travel/departures.hpp"
 #include "instance_owner.hpp"
 
 namespace mesh {
@@ -42,10 +42,14 @@ class InstanceCrossings : public Module {
     character.last_point_instanceid = INT32_MAX;
     const auto& place = character.last_point;
     if (frame.u8(24) != 0 || !battle_config.instance_allow_reconnect) return;
-    arrivals_[character.char_id] = {
-        {0, {}, far->first, std::string(place.map, strnlen(place.map, sizeof place.map)), static_cast<int16>(place.x),
-         static_cast<int16>(place.y)},
-        Arrival::Kind::login, gettick() + longest_crossing};
+    arrivals_[character.char_id] = {{0,
+                                     {},
+                                     far->first,
+                                     std::string(place.map, strnlen(place.map, sizeof place.map)),
+                                     static_cast<int16>(place.x),
+                                     static_cast<int16>(place.y)},
+                                    Arrival::Kind::login,
+                                    gettick() + longest_crossing};
   }
 
   void after_frame(const Frame& frame) override {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../instance_list.hpp"
-#include "../scripts/other_shards.hpp"
 #include "../maps/far_instances.hpp"
+#include "../scripts/other_shards.hpp"
 #include "instance_owner.hpp"
 
 namespace mesh {

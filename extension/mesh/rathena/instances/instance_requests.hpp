@@ -1,9 +1,9 @@
 // What a shard asks of the shard that has an instance, or that may be creating one.
 #pragma once
 
-#include "../scripts/call_arguments.hpp"
-#include "../runs/script_waits.hpp"
 #include "../maps/far_instances.hpp"
+#include "../runs/script_waits.hpp"
+#include "../scripts/call_arguments.hpp"
 #include "instance_owner.hpp"
 
 namespace mesh {
@@ -46,8 +46,8 @@ class InstanceRequests {
   /// The same on any shard, for a script that needs the answer. `rest` gets null if there is none.
   static int32 ask(script_state* st, int32 id, const Destination& to, const Call& call,
                    std::function<int32(script_state*, const Reader*)> rest) {
-    const auto finish = [rest, call, target = to.route == Route::map ? to.target : "a player"](
-                            script_state* woken, const Answers& answers) {
+    const auto finish = [rest, call, target = to.route == Route::map ? to.target : "a player"](script_state* woken,
+                                                                                               const Answers& answers) {
       try {
         if (const std::string* reply = reply_in(answers)) {
           const Reader fields(*reply);

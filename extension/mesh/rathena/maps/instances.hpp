@@ -4,9 +4,9 @@
 #include "../../instance_list.hpp"
 #include "../../ledger.hpp"
 #include "../scripts/call_arguments.hpp"
+#include "../scripts/npc_directory.hpp"
 #include "far_instances.hpp"
 #include "instance_exits.hpp"
-#include "../scripts/npc_directory.hpp"
 
 /// instance.cpp exports this without a declaration.
 bool instance_startidletimer(std::shared_ptr<s_instance_data> instance, int32 id);

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../ledger.hpp"
-#include "../scripts/script_values.hpp"
 #include "../access/wrap.hpp"
+#include "../scripts/script_values.hpp"
 
 namespace mesh {
 

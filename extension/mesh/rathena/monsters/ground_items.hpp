@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../access/item_codec.hpp"
-#include "monster_tracker.hpp"
 #include "../access/wrap.hpp"
+#include "monster_tracker.hpp"
 
 namespace mesh {
 

@@ -1,8 +1,8 @@
 // Creates a monster from its record.
 #pragma once
 
-#include "monster_record.hpp"
 #include "../access/wrap.hpp"
+#include "monster_record.hpp"
 
 namespace mesh {
 

@@ -3,9 +3,9 @@
 
 #include "../../text.hpp"
 #include "../access/item_codec.hpp"
+#include "../scripts/places.hpp"
 #include "monster_effects.hpp"
 #include "monster_stats.hpp"
-#include "../scripts/places.hpp"
 
 namespace mesh {
 
@@ -322,7 +322,11 @@ struct MonsterRecord {
 
   void read_tomb(const Reader& value) {
     tomb = Tomb{read_place(value, read_map(value, 1), 2),
-                value.number<uint8>(4, 0, DIR_MAX - 1), value.text(5, NAME_LENGTH - 1), value.time(6), value.time(7), value.integer<int32>(8)};
+                value.number<uint8>(4, 0, DIR_MAX - 1),
+                value.text(5, NAME_LENGTH - 1),
+                value.time(6),
+                value.time(7),
+                value.integer<int32>(8)};
   }
 
   void read_condition(const Reader& value) {

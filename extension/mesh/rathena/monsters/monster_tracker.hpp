@@ -4,8 +4,8 @@
 // looks only at the valuable monsters of maps where something can have happened. The rest are visited in slices.
 #pragma once
 
-#include "renumbered_monsters.hpp"
 #include "monster_changes.hpp"
+#include "renumbered_monsters.hpp"
 #include "spawn_lines.hpp"
 #include "spawners.hpp"
 
@@ -328,8 +328,8 @@ class MonsterTracker {
 
     const bool is_remembered = gettick() - tracked.area->last_occupied < remembered_time;
     // Players would notice if a crash moved the monsters around them.
-    const bool is_in_view = tracked.line != nullptr && is_alive(*monster) &&
-                            gettick() - tracked.area->last_occupied <= active_time;
+    const bool is_in_view =
+        tracked.line != nullptr && is_alive(*monster) && gettick() - tracked.area->last_occupied <= active_time;
     const bool is_needed = needs_record(*monster) || (is_in_view && can_be_restored(*monster));
     if (is_sealing_ && tracked.line != nullptr && can_be_restored(*monster) && (is_remembered || !is_alive(*monster))) {
       record(tracked, *monster);

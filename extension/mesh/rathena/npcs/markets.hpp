@@ -22,8 +22,9 @@ class Markets {
         Sql_Query(mmysql_handle, "CREATE TEMPORARY TABLE `%s` LIKE `%s`", copy_name, market_table) == SQL_SUCCESS &&
         Sql_Query(mmysql_handle, "INSERT INTO `%s` SELECT * FROM `%s`", copy_name, market_table) == SQL_SUCCESS;
     if (!is_copied) {
-      return report("Could not copy the table of markets, so it may lose the stock of other shards. The database user "
-                    "needs CREATE TEMPORARY TABLES");
+      return report(
+          "Could not copy the table of markets, so it may lose the stock of other shards. The database user "
+          "needs CREATE TEMPORARY TABLES");
     }
     table_ = market_table;
     safestrncpy(market_table, copy_name, sizeof market_table);

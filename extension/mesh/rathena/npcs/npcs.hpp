@@ -2,12 +2,12 @@
 #pragma once
 
 #include "../../ledger.hpp"
-#include "npc_duplicate.hpp"
-#include "../scripts/npc_goods.hpp"
-#include "npc_room.hpp"
-#include "npc_timer.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/linked_files.hpp"
+#include "../scripts/npc_goods.hpp"
+#include "npc_duplicate.hpp"
+#include "npc_room.hpp"
+#include "npc_timer.hpp"
 
 /// script.cpp exports this without a declaration, although `script_isstring` needs it.
 script_data* get_val(script_state* st, script_data* data);
@@ -22,24 +22,24 @@ class Npcs {
     linked_files.install();
     // For each command, the argument that may name an NPC other than the running one.
     static const std::pair<const char*, int32> commands[] = {
-        {"enablenpc", 2},      {"disablenpc", 2},     {"hideonnpc", 2},      {"hideoffnpc", 2},
-        {"cloakonnpc", 2},     {"cloakoffnpc", 2},    {"movenpc", 2},        {"setnpcdisplay", 2},
-        {"npcspeed", 3},       {"npcwalkto", 4},      {"npcstop", 2},        {"flagemblem", 0},
-        {"initnpctimer", 2},   {"startnpctimer", 2},  {"stopnpctimer", 2},   {"setnpctimer", 3},
-        {"npcshopitem", 2},    {"npcshopadditem", 2}, {"npcshopdelitem", 2}, {"npcshopupdate", 2},
-        {"npcshopattach", 2},  {"waitingroom", 0},    {"delwaitingroom", 2}, {"enablewaitingroomevent", 2},
-        {"enablearena", 0},    {"disablearena", 0},   {"unloadnpc", 2},      {"disablewaitingroomevent", 2}};
+        {"enablenpc", 2},     {"disablenpc", 2},     {"hideonnpc", 2},      {"hideoffnpc", 2},
+        {"cloakonnpc", 2},    {"cloakoffnpc", 2},    {"movenpc", 2},        {"setnpcdisplay", 2},
+        {"npcspeed", 3},      {"npcwalkto", 4},      {"npcstop", 2},        {"flagemblem", 0},
+        {"initnpctimer", 2},  {"startnpctimer", 2},  {"stopnpctimer", 2},   {"setnpctimer", 3},
+        {"npcshopitem", 2},   {"npcshopadditem", 2}, {"npcshopdelitem", 2}, {"npcshopupdate", 2},
+        {"npcshopattach", 2}, {"waitingroom", 0},    {"delwaitingroom", 2}, {"enablewaitingroomevent", 2},
+        {"enablearena", 0},   {"disablearena", 0},   {"unloadnpc", 2},      {"disablewaitingroomevent", 2}};
     for (const auto& [name, argument] : commands) {
       const bool affects_duplicates = strcmp(name, "unloadnpc") == 0;
-      wrap_script_command(name, [this, argument = argument, affects_duplicates](ScriptCommand original,
-                                                                                script_state* st) {
-        const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
-        npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
-        linked_files.note(*st, npc);
-        touch(npc);
-        if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
-        return original(st);
-      });
+      wrap_script_command(
+          name, [this, argument = argument, affects_duplicates](ScriptCommand original, script_state* st) {
+            const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
+            npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
+            linked_files.note(*st, npc);
+            touch(npc);
+            if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
+            return original(st);
+          });
     }
     for (const char* name : {"setunitdata", "unitwalk", "unitwalkto", "unitwarp", "unitstopwalk"}) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
@@ -134,23 +134,25 @@ class Npcs {
 
   /// Creates and unloads NPCs, which the other records depend on.
   void restore_presence(Restoration& restoration, World world) {
-    ledgers_[presence].restore(restoration, world, [&](const std::string& place, const std::string& name,
-                                                       const Reader& value) { apply_presence({place, name}, value); });
+    ledgers_[presence].restore(restoration, world,
+                               [&](const std::string& place, const std::string& name, const Reader& value) {
+                                 apply_presence({place, name}, value);
+                               });
     if (has_unloaded_) npc_read_event_script();
   }
 
   void restore_aspects(Restoration& restoration, World world) {
     for (const Aspect aspect : {look, timer, room, goods}) {
-      ledgers_[aspect].restore(restoration, world, [&](const std::string& place, const std::string& name,
-                                                       const Reader& value) {
-        npc_data* npc = directory_.find({place, name});
-        if (npc == nullptr && !records.contains({RecordType::npc, place, prefixes[aspect] + name})) return;
-        require(npc != nullptr, "the NPC does not exist");
-        touch(npc);
-        Entry& entry = entries_.at(block(*npc).id);
-        apply(aspect, entry, *npc, value);
-        entry.recorded[aspect] = unknown;
-      });
+      ledgers_[aspect].restore(
+          restoration, world, [&](const std::string& place, const std::string& name, const Reader& value) {
+            npc_data* npc = directory_.find({place, name});
+            if (npc == nullptr && !records.contains({RecordType::npc, place, prefixes[aspect] + name})) return;
+            require(npc != nullptr, "the NPC does not exist");
+            touch(npc);
+            Entry& entry = entries_.at(block(*npc).id);
+            apply(aspect, entry, *npc, value);
+            entry.recorded[aspect] = unknown;
+          });
     }
   }
 

@@ -159,7 +159,8 @@ class AnswerFit {
     const auto& inventory = sd.inventory.u.items_inventory;
     const item* stack = std::find_if(std::begin(inventory), std::end(inventory), [&](const item& held) {
       return held.nameid == added.nameid && held.bound == added.bound && held.unique_id == added.unique_id &&
-             held.expire_time == 0 && added.expire_time == 0 && std::memcmp(held.card, added.card, sizeof held.card) == 0;
+             held.expire_time == 0 && added.expire_time == 0 &&
+             std::memcmp(held.card, added.card, sizeof held.card) == 0;
     });
     return stack != std::end(inventory) ? stack->amount : 0;
   }

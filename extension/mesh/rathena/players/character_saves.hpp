@@ -55,10 +55,8 @@ class CharacterSaves : public Module {
           saved->selection_end = gettick() + longest_selection;
         }
         return;
-      case command::save_character:
-        return would_be_refused(frame) ? frame.truncate(0) : note_character(frame.u32(4));
-      case command::save_items:
-        return note_items(frame, 13, true);
+      case command::save_character: return would_be_refused(frame) ? frame.truncate(0) : note_character(frame.u32(4));
+      case command::save_items: return note_items(frame, 13, true);
       case command::save_guild_storage:
         return note_guild_storage(frame.u32(4 + container_frame_shift), frame.u32(8 + container_frame_shift));
       case command::save_quests:

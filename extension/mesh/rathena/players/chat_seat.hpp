@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../seating.hpp"
-#include "../scripts/script_values.hpp"
 #include "../scripts/places.hpp"
+#include "../scripts/script_values.hpp"
 
 namespace mesh {
 

@@ -3,8 +3,8 @@
 
 #include <map/duel.hpp>
 
-#include "chat_seat.hpp"
 #include "../travel/proxy_player.hpp"
+#include "chat_seat.hpp"
 
 namespace mesh {
 

@@ -3,8 +3,8 @@
 
 #include "../../kept_answers.hpp"
 #include "../access/link.hpp"
-#include "answer_fit.hpp"
 #include "../travel/departures.hpp"
+#include "answer_fit.hpp"
 
 namespace mesh {
 

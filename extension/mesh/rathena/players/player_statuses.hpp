@@ -32,6 +32,7 @@ class StatusRules {
   /// After the script constants are loaded. Statuses are named by text, because not every version has all of them.
   void load() {
     // These hold the id of a monster, a skill on the ground or a slot in another player, or are derived at each entry.
+    // clang-format off
     for (const char* name :
          {"ANKLE", "BANDING", "BLADESTOP", "BLADESTOP_WAIT", "BLOODSUCKER", "BOSSMAPINFO",
           "CLOSECONFINE", "CLOSECONFINE2", "COMBO", "CREATINGSTAR", "CURSEDCIRCLE_ATKER", "CURSEDCIRCLE_TARGET",
@@ -45,6 +46,7 @@ class StatusRules {
           "WEAPONBLOCK_ON", "WEIGHT50", "WEIGHT90", "WIND_INSIGNIA", "WUGDASH", "_MANHOLE", "_SHADOWFORM"}) {
       if (const auto type = find(name)) is_local_[*type] = true;
     }
+    // clang-format on
 #ifndef RENEWAL
     is_local_[SC_BASILICA] = true;
 #endif
@@ -66,10 +68,11 @@ class StatusRules {
     const int32 shortest_interval = 20;
     for (const char* name : {"CHASEWALK", "CLOAKING", "MAXIMIZEPOWER"}) limit(name, 2, shortest_interval, most);
     for (const char* name :
-         {"SOULCOLLECT", "AQUAPLAY", "BLAST", "CHILLY_AIR", "CIRCLE_OF_FIRE", "COLD_FORCE", "COOLER", "CRYSTAL_ARMOR",
-          "CURSED_SOIL", "DEEP_POISONING", "EARTH_CARE", "EYES_OF_STORM", "FIRE_CLOAK", "FLAMEARMOR", "FLAMETECHNIC",
-          "GRACE_BREEZE", "GUST", "HEATER", "PETROLOGY", "POISON_SHIELD", "PYROTECHNIC", "SOLID_SKIN", "STONE_SHIELD",
-          "STRONG_PROTECTION", "TROPIC", "UPHEAVAL", "WATER_DROP", "WATER_SCREEN", "WILD_STORM", "WIND_CURTAIN",
+         {"SOULCOLLECT", "AQUAPLAY",      "BLAST",        "CHILLY_AIR",     "CIRCLE_OF_FIRE", "COLD_FORCE",
+          "COOLER",      "CRYSTAL_ARMOR", "CURSED_SOIL",  "DEEP_POISONING", "EARTH_CARE",     "EYES_OF_STORM",
+          "FIRE_CLOAK",  "FLAMEARMOR",    "FLAMETECHNIC", "GRACE_BREEZE",   "GUST",           "HEATER",
+          "PETROLOGY",   "POISON_SHIELD", "PYROTECHNIC",  "SOLID_SKIN",     "STONE_SHIELD",   "STRONG_PROTECTION",
+          "TROPIC",      "UPHEAVAL",      "WATER_DROP",   "WATER_SCREEN",   "WILD_STORM",     "WIND_CURTAIN",
           "WIND_STEP"}) {
       limit(name, 3, shortest_interval, most);
     }

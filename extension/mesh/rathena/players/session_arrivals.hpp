@@ -98,8 +98,9 @@ class SessionArrivals {
     const Reader value(message.body);
     // An older extension states no author, and writes none of the newer parts itself.
     const std::uint64_t author = value.number(carry_field::author);
-    const bool is_own = author == carry_author::unstated ? !SessionState::has_rights(value.message(carry_field::session))
-                                                         : author == carry_author::sender;
+    const bool is_own = author == carry_author::unstated
+                            ? !SessionState::has_rights(value.message(carry_field::session))
+                            : author == carry_author::sender;
     const bool is_trusted = is_own && (message.trust_class == 0 || message.source == relay.self());
     const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
     value.flag(carry_field::checks_cell);

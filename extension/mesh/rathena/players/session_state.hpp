@@ -1,9 +1,9 @@
 // What lasts from a login to its logout and is saved nowhere.
 #pragma once
 
-#include "attached_timer.hpp"
-#include "../social/channel_definition.hpp"
 #include "../npcs/guest_npcs.hpp"
+#include "../social/channel_definition.hpp"
+#include "attached_timer.hpp"
 #include "session_grants.hpp"
 #include "session_look.hpp"
 #include "session_switches.hpp"

@@ -1,13 +1,13 @@
 // Continues a player's login across a crossing, a change of doors, a planned move and a failover.
 #pragma once
 
-#include "../travel/carried_scripts.hpp"
+#include "../access/event_gate.hpp"
 #include "../script_state/scripts.hpp"
+#include "../social/friend_states.hpp"
+#include "../travel/carried_scripts.hpp"
 #include "../travel/departures.hpp"
 #include "../travel/door_changes.hpp"
-#include "../access/event_gate.hpp"
 #include "../travel/free_cell.hpp"
-#include "../social/friend_states.hpp"
 #include "login_effects.hpp"
 #include "players.hpp"
 #include "quiet_entries.hpp"
@@ -202,8 +202,8 @@ class Sessions : public Module {
     if (frame.size() != character_offset + sizeof(mmo_charstatus)) {
       return report("Every entry counts as a login: frame 2afd does not have the expected size");
     }
-    if (map_id2sd(account) != nullptr || node == nullptr ||
-        node->state != ST_LOGIN || node->sd == nullptr || node->sd->state.autotrade) {
+    if (map_id2sd(account) != nullptr || node == nullptr || node->state != ST_LOGIN || node->sd == nullptr ||
+        node->sd->state.autotrade) {
       return;
     }
     if (const auto earlier = present_.find(account); earlier != present_.end()) forget(earlier);
@@ -296,7 +296,9 @@ class Sessions : public Module {
     const bool has_changed = std::exchange(session.signs, signs) != signs;
     if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
       std::string state = SessionState::encode(sd, session.stated_group, true).bytes();
-      if (const auto* to = Departures::destination_of(sd)) state += SessionState::encode_warp(sd, to->map, to->x, to->y);
+      if (const auto* to = Departures::destination_of(sd)) {
+        state += SessionState::encode_warp(sd, to->map, to->x, to->y);
+      }
       SessionArrivals::put(session.key, state, SessionSource::record);
     }
   }

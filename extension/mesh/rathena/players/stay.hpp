@@ -85,7 +85,17 @@ class Stay {
 
  private:
   enum Field : std::uint32_t {
-    place = 1, contacts, sits, chat, duel, points, wins, losses, protection, links, storage
+    place = 1,
+    contacts,
+    sits,
+    chat,
+    duel,
+    points,
+    wins,
+    losses,
+    protection,
+    links,
+    storage
   };
 
   /// Values of `storage_flag`.

@@ -5,12 +5,12 @@
 
 #include "../../progress_notes.hpp"
 #include "../../reload_request.hpp"
-#include "../dialogues/dialogues.hpp"
-#include "../runs/suspended_runs.hpp"
-#include "../monsters/monsters.hpp"
-#include "file_reload.hpp"
 #include "../commands/script_calls.hpp"
+#include "../dialogues/dialogues.hpp"
+#include "../monsters/monsters.hpp"
+#include "../runs/suspended_runs.hpp"
 #include "../script_state/scripts.hpp"
+#include "file_reload.hpp"
 
 namespace mesh {
 

@@ -1,9 +1,9 @@
 // Reloads some script files in place, with what depends on them in other files.
 #pragma once
 
+#include "../npcs/guest_npcs.hpp"
 #include "../npcs/npc_duplicate.hpp"
 #include "../script_state/bound_commands.hpp"
-#include "../npcs/guest_npcs.hpp"
 #include "../scripts/linked_files.hpp"
 #include "../travel/proxy_player.hpp"
 #include "reloaded_functions.hpp"

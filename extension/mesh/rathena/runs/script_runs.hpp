@@ -90,7 +90,8 @@ class ScriptRuns {
   bool can_wait(const ScriptRun& run) {
     // rAthena frees or uses the script of an item or an achievement when its first run returns.
     const bool is_used_at_once = (run.start && run.npc() == nullptr) || run.began_at(EventKind::immediate);
-    return (run.awaited || !is_used_at_once) && can_pause(run, [this](const ScriptRun& caller) { return lets_wait(caller); });
+    return (run.awaited || !is_used_at_once) &&
+           can_pause(run, [this](const ScriptRun& caller) { return lets_wait(caller); });
   }
 
   /// Behind another run. The events that other shards call keep their order too.
@@ -104,7 +105,9 @@ class ScriptRuns {
     const std::string label = lower_case(run.first_label());
     // rAthena reads the result of a condition of a quest or an achievement at once.
     if (!run.awaited && run.start && run.npc() == nullptr && !is_of_used_item(*run.st)) return false;
-    if (!run.awaited && run.began_at(EventKind::immediate) && label != "onbuyitem" && label != "onsellitem") return false;
+    if (!run.awaited && run.began_at(EventKind::immediate) && label != "onbuyitem" && label != "onsellitem") {
+      return false;
+    }
     return can_pause(run, [this](const ScriptRun& caller) {
       const script_state& st = *caller.st;
       // A call of another shard has no code.
@@ -126,7 +129,8 @@ class ScriptRuns {
     if (other_shards.is_starting() || st.oid == 0) return false;
     if (st.rid != 0 && !can_hold_player(run, outlooks.traits_of(st))) return false;
     const std::vector<script_state*> callers = callers_of(&st);
-    return std::all_of(callers.begin(), callers.end(), [&](script_state* caller) { return is_independent_of(of(*caller)); });
+    return std::all_of(callers.begin(), callers.end(),
+                       [&](script_state* caller) { return is_independent_of(of(*caller)); });
   }
 
   /// The other scripts that are executing, the newest first.

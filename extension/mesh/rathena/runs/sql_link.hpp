@@ -24,7 +24,9 @@ class SqlLink {
     if (query.blocks && stage != Stage::loading) {
       if (gettick_nocache() < silent_until_) return channel_.refuse(silence);
       const t_tick limit = other_shards.is_starting() ? longest_start_up_round : longest_round;
-      if (blocked_ >= limit) return channel_.refuse("SQL has stopped the game for " + std::to_string(limit / 1000) + " s");
+      if (blocked_ >= limit) {
+        return channel_.refuse("SQL has stopped the game for " + std::to_string(limit / 1000) + " s");
+      }
     }
     receive();
     if (fd_ < 0) connect();
@@ -88,7 +90,9 @@ class SqlLink {
 
   void linger_for(std::uint32_t id) {
     const t_tick deadline = gettick_nocache() + longest_linger;
-    while (!is_answered(id) && !channel_.is_slow(id) && !has_exhausted_round() && gettick_nocache() < deadline) serve(10);
+    while (!is_answered(id) && !channel_.is_slow(id) && !has_exhausted_round() && gettick_nocache() < deadline) {
+      serve(10);
+    }
   }
 
   /// OnInit waits for a proxy that is starting.

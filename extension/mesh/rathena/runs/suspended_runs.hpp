@@ -40,7 +40,9 @@ class SuspendedRuns {
   }
 
   /// Suspends a run that has not begun until nothing bars it.
-  void enqueue(ScriptRun& run, Continuation rest) { suspend(run, ScriptRun::Awaited::earlier_run, nullptr, std::move(rest)); }
+  void enqueue(ScriptRun& run, Continuation rest) {
+    suspend(run, ScriptRun::Awaited::earlier_run, nullptr, std::move(rest));
+  }
 
   int32 proceed(script_state& st) {
     Wait& wait = waits_.at(serials_.at(st.id));
@@ -94,13 +96,17 @@ class SuspendedRuns {
   /// Continues one script now, if it can.
   void resume(uint32 id) {
     const auto serial = serials_.find(id);
-    if (serial != serials_.end() && is_ready(serial->second, waits_.at(serial->second))) wake(waits_.at(serial->second));
+    if (serial != serials_.end() && is_ready(serial->second, waits_.at(serial->second))) {
+      wake(waits_.at(serial->second));
+    }
   }
 
   /// Runs that wait for this no longer bar the other runs of their NPC.
   void open_npcs_behind(ScriptRun::Awaited awaited) {
     for (auto& [serial, wait] : waits_) {
-      if (wait.lock != nullptr && wait.run->awaited == awaited) locks_.erase(locks_.find(std::exchange(wait.lock, nullptr)));
+      if (wait.lock != nullptr && wait.run->awaited == awaited) {
+        locks_.erase(locks_.find(std::exchange(wait.lock, nullptr)));
+      }
     }
   }
 

@@ -1,8 +1,8 @@
 // Runs that a crash or an unanswered query cuts short: tells the operator, and keeps their loops going where that is safe.
 #pragma once
 
-#include "../script_state/scripts.hpp"
 #include "../runs/suspended_runs.hpp"
+#include "../script_state/scripts.hpp"
 
 namespace mesh {
 

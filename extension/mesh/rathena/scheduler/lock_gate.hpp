@@ -52,8 +52,8 @@ class LockGate : public Module {
 
   void baseline() override {
     for (const PacketHandler handler :
-         {&clif_parse_NpcNextClicked, &clif_parse_NpcCloseClicked, &clif_parse_NpcSelectMenu, &clif_parse_NpcAmountInput,
-          &clif_parse_NpcStringInput, &clif_parse_progressbar}) {
+         {&clif_parse_NpcNextClicked, &clif_parse_NpcCloseClicked, &clif_parse_NpcSelectMenu,
+          &clif_parse_NpcAmountInput, &clif_parse_NpcStringInput, &clif_parse_progressbar}) {
       const bool closes = handler == &clif_parse_NpcCloseClicked;
       wrap_client_packet(handler, [this, closes](PacketHandler original, int32 fd, map_session_data* sd) {
         continue_dialogue(original, fd, sd, closes);
@@ -183,7 +183,9 @@ class LockGate : public Module {
 
   void want_named(ScriptRun& run, bool is_written) {
     const std::string name = argument_at(run.st, 0)->text;
-    if (is_shared_variable(name)) want(run, VariableUse::name_of(name, plans_.owner_of_running_code(*run.st)), is_written);
+    if (is_shared_variable(name)) {
+      want(run, VariableUse::name_of(name, plans_.owner_of_running_code(*run.st)), is_written);
+    }
   }
 
   /// A nested event cannot wait, so its caller does.

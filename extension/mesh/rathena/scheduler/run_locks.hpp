@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../variable_locks.hpp"
-#include "../variables/shared_variables.hpp"
 #include "../runs/script_runs.hpp"
+#include "../variables/shared_variables.hpp"
 
 namespace mesh {
 
@@ -66,7 +66,9 @@ class RunLocks {
   /// Claims those of the variables that are written and that no shard has claimed.
   void claim_free(const VariableSet& names) {
     for (const auto& [name, is_written] : names.names()) {
-      if (is_written && is_shared(name) && !locks_.has_rival(name, true) && !locks_.holds(name, true)) free_.add(name, true);
+      if (is_written && is_shared(name) && !locks_.has_rival(name, true) && !locks_.holds(name, true)) {
+        free_.add(name, true);
+      }
       if (free_.names().size() == names_per_claim) send_free_claims();
     }
   }

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../players/sessions.hpp"
-#include "broken_runs.hpp"
 #include "../runs/script_runs.hpp"
+#include "broken_runs.hpp"
 
 namespace mesh {
 
@@ -134,7 +134,8 @@ class RunScheduler : public Module {
     script_state& st = *run.st;
     auto& queue = map_id2sd(st.rid)->eventqueue;
     const std::string event = caller_of(st) + "::" + run.first_label();
-    const auto slot = std::find_if(std::begin(queue), std::end(queue), [](const auto& name) { return name[0] == '\0'; });
+    const auto slot =
+        std::find_if(std::begin(queue), std::end(queue), [](const auto& name) { return name[0] == '\0'; });
     if (slot != std::end(queue) && !run.first_label().empty()) {
       safestrncpy(*slot, event.c_str(), sizeof *slot);
     } else {
@@ -171,7 +172,9 @@ class RunScheduler : public Module {
     suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
       // rAthena starts no script of a disabled NPC for a player.
       const npc_data* npc = run.npc();
-      if (npc != nullptr && !run.is_dropped && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) return begin(run);
+      if (npc != nullptr && !run.is_dropped && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) {
+        return begin(run);
+      }
       run.st->state = END;
       return SCRIPT_CMD_SUCCESS;
     });

@@ -129,8 +129,11 @@ class VariablePlans {
       if (operation == C_STR) position += static_cast<int32>(strlen(word)) + 1;
       if (operation == C_NAME) word = get_str(operand[0] | operand[1] << 8 | operand[2] << 16);
       // A text may be the start of a name for `getd`.
-      const bool may_be_shared = word[0] == '$' || (word[0] == '.' && word[1] != '@' && word[1] != '.' && word[1] != ' ');
-      if (may_be_shared && (operation == C_NAME || word[1] != '\0') && !VariableUse::name_of(word, "n").empty()) return true;
+      const bool may_be_shared =
+          word[0] == '$' || (word[0] == '.' && word[1] != '@' && word[1] != '.' && word[1] != ' ');
+      if (may_be_shared && (operation == C_NAME || word[1] != '\0') && !VariableUse::name_of(word, "n").empty()) {
+        return true;
+      }
     }
     return false;
   }

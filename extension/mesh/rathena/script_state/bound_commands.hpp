@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../ledger.hpp"
-#include "../scripts/places.hpp"
 #include "../access/wrap.hpp"
+#include "../scripts/places.hpp"
 
 namespace mesh {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../minutes.hpp"
-#include "../scripts/label_filter.hpp"
 #include "../access/wrap.hpp"
+#include "../scripts/label_filter.hpp"
 
 namespace mesh {
 

@@ -2,9 +2,9 @@
 // of times, and rAthena compares each name with that of every event: 0.3 s with the stock scripts.
 #pragma once
 
+#include "../access/wrap.hpp"
 #include "../scripts/npc_goods.hpp"
 #include "../scripts/script_values.hpp"
-#include "../access/wrap.hpp"
 
 namespace mesh {
 

@@ -3,15 +3,15 @@
 
 #include <fstream>
 
-#include "bound_commands.hpp"
 #include "../maps/daylight.hpp"
-#include "../variables/global_variables.hpp"
 #include "../maps/instances.hpp"
 #include "../maps/map_cells.hpp"
 #include "../maps/map_flags.hpp"
 #include "../npcs/markets.hpp"
 #include "../npcs/npcs.hpp"
+#include "../variables/global_variables.hpp"
 #include "../variables/scoped_variables.hpp"
+#include "bound_commands.hpp"
 #include "waiting_scripts.hpp"
 
 namespace mesh {

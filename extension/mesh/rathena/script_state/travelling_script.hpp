@@ -1,10 +1,10 @@
 // A running script on its way to another shard.
 #pragma once
 
-#include "../scripts/outlooks.hpp"
+#include "../npcs/guest_npcs.hpp"
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/command_results.hpp"
-#include "../npcs/guest_npcs.hpp"
+#include "../scripts/outlooks.hpp"
 #include "../scripts/script_stack.hpp"
 
 namespace mesh {

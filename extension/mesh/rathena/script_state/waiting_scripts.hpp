@@ -2,11 +2,11 @@
 #pragma once
 
 #include "../../ledger.hpp"
-#include "../scripts/npc_directory.hpp"
-#include "../npcs/npc_timer.hpp"
-#include "../variables/scoped_variables.hpp"
-#include "../scripts/script_stack.hpp"
 #include "../access/wrap.hpp"
+#include "../npcs/npc_timer.hpp"
+#include "../scripts/npc_directory.hpp"
+#include "../scripts/script_stack.hpp"
+#include "../variables/scoped_variables.hpp"
 
 namespace mesh {
 
@@ -119,9 +119,8 @@ class WaitingScripts {
     is_building_ = true;
     script_state* st = make();
     is_building_ = false;
-    plan.each_function(scripts, [&](const std::string& name, const script_code& code) {
-      variables_.watch_function(name, code);
-    });
+    plan.each_function(
+        scripts, [&](const std::string& name, const script_code& code) { variables_.watch_function(name, code); });
     return st;
   }
 
@@ -163,8 +162,8 @@ class WaitingScripts {
     try {
       require(st->rid == 0 || st->sleep.charid != 0, "it is attached to a unit that is not a player");
       Writer value = StackWriter(*st, *npc->u.scr.script, scripts_).encode();
-      const bool is_looping = std::exchange(entry.stack, value.bytes()) == value.bytes() &&
-                              st->sleep.tick <= longest_unrecorded_round;
+      const bool is_looping =
+          std::exchange(entry.stack, value.bytes()) == value.bytes() && st->sleep.tick <= longest_unrecorded_round;
       value.number(2, st->sleep.tick).flag(4, st->freeloop).flag(7, stands_at(*st, "sleep3"));
       value.flag(8, st->mes_active);
       if (const npc_data* shown = bar_owner(*st); shown != nullptr && is_script_owned(*shown)) {

@@ -44,8 +44,8 @@ class AmbientTimer {
 
   template <typename Iterator>
   bool allows(const std::string& command, Iterator argument, Iterator end) {
-    static const std::set<std::string> harmless = {
-        "emotion", "specialeffect", "misceffect", "npctalk", "getnpcid", "strnpcinfo", "rand", "jump_zero", "goto"};
+    static const std::set<std::string> harmless = {"emotion",    "specialeffect", "misceffect", "npctalk", "getnpcid",
+                                                   "strnpcinfo", "rand",          "jump_zero",  "goto"};
     if (harmless.count(command) > 0) return true;
     if (command == "initnpctimer" || command == "stopnpctimer") return argument->kind == Kind::call;
     if (argument->kind != Kind::text || end - argument < 2) return false;

@@ -27,7 +27,8 @@ class CommandResults {
       for (uint32 index = 0; index < count; ++index) {
         const Variable variable = element(name, index);
         const ScriptValue value = index < values.size() ? values[index] : ScriptValue{};
-        variable.is_text() ? mapreg_setregstr(variable.uid, value.text.c_str()) : mapreg_setreg(variable.uid, value.number);
+        variable.is_text() ? mapreg_setregstr(variable.uid, value.text.c_str())
+                           : mapreg_setreg(variable.uid, value.number);
       }
     }
   }
@@ -50,7 +51,9 @@ class CommandResults {
       const Variable variable = Variable::parse(array.text(1, Key::longest_name), "$@");
       require(holds_result(variable.spelled()) && script_getvaridx(variable.uid) == 0, "the variable holds no result");
       std::vector<ScriptValue>& values = results.arrays_[variable.spelled()] = {};
-      for (const Reader& value : array.messages(2, most_elements)) values.push_back(ScriptValue::decode(value, variable));
+      for (const Reader& value : array.messages(2, most_elements)) {
+        values.push_back(ScriptValue::decode(value, variable));
+      }
     }
     return results;
   }
@@ -67,7 +70,8 @@ class CommandResults {
   static uint32 size_of(const std::string& name) {
     if (regs.arrays == nullptr) return 1;
     const auto* array = static_cast<script_array*>(idb_get(regs.arrays, add_str(name.c_str())));
-    return array != nullptr && array->size > 0 ? *std::max_element(array->members, array->members + array->size) + 1 : 1;
+    return array != nullptr && array->size > 0 ? *std::max_element(array->members, array->members + array->size) + 1
+                                               : 1;
   }
 
   std::map<std::string, std::vector<ScriptValue>> arrays_;

@@ -5,10 +5,10 @@
 #include "../../fingerprint.hpp"
 #include "../../npc_index.hpp"
 #include "../../shared_values.hpp"
+#include "../access/wrap.hpp"
 #include "npc_goods.hpp"
 #include "script_files.hpp"
 #include "script_values.hpp"
-#include "../access/wrap.hpp"
 
 namespace mesh {
 

@@ -116,8 +116,8 @@ class StackPlan {
     require(!frames.empty(), "the stack is empty");
     for (const Reader& frame : frames) {
       const std::string function = frame.text(1, Key::longest_name);
-      auto* code = function.empty() ? &root
-                                    : static_cast<script_code*>(strdb_get(script_get_userfunc_db(), function.c_str()));
+      auto* code =
+          function.empty() ? &root : static_cast<script_code*>(strdb_get(script_get_userfunc_db(), function.c_str()));
       require(code != nullptr, "the function no longer exists");
       CompiledScript& compiled = scripts.of(*code);
       require(compiled.checksum() == frame.number(2), "the script has been edited");
@@ -217,8 +217,8 @@ class StackPlan {
 
   void add_frame(const Reader& value, Frame frame, bool is_innermost) {
     const CallSite& call = *frame.call;
-    const bool waits = std::any_of(commands_.begin(), commands_.end(),
-                                   [&](const char* command) { return is_command(call, command); });
+    const bool waits =
+        std::any_of(commands_.begin(), commands_.end(), [&](const char* command) { return is_command(call, command); });
     require(is_innermost ? waits : !call.arguments.empty(), "the script cannot wait there");
     const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
     const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);

@@ -122,8 +122,7 @@ class SharedSales : public Module {
     return true;
   }
 
-  void sell(map_session_data* sd, uint32 points, std::vector<Line> lines, const Quantities& wanted,
-            bool is_granted) {
+  void sell(map_session_data* sd, uint32 points, std::vector<Line> lines, const Quantities& wanted, bool is_granted) {
     for (const auto& [item, quantity] : wanted) reservations_.erase(reservations_.find(item));
     if (!is_granted) {
       if (sd != nullptr) clif_cashshop_result(sd, wanted.begin()->first, CASHSHOP_RESULT_ERROR_UNKNOWN);
@@ -176,8 +175,9 @@ class SharedSales : public Module {
   static sale_item_data* add(t_itemid item, const Sale& sale) {
     if (cash_shop_db.findItemInTab(CASHSHOP_TAB_SALE, item) == nullptr) return nullptr;
     query("DELETE FROM `" + std::string(sales_table) + "`", item);
-    if (sale_add_item(item, sale.amount, std::max(sale.start, time(nullptr) + 1), sale.end) != SALE_ADD_SUCCESS)
+    if (sale_add_item(item, sale.amount, std::max(sale.start, time(nullptr) + 1), sale.end) != SALE_ADD_SUCCESS) {
       return nullptr;
+    }
     sale_item_data* local = sale_find_item(item, false);
     local->start = sale.start;
     return local;

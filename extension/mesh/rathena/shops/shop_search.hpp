@@ -65,8 +65,9 @@ class ShopSearch : public Module {
 
   static std::vector<Item> items_in(const Reader& body, std::uint32_t field) {
     std::vector<Item> items;
-    for (const Reader& entry : body.messages(field, UINT8_MAX))
+    for (const Reader& entry : body.messages(field, UINT8_MAX)) {
       items.push_back({entry.number<decltype(Item::itemId)>(1)});
+    }
     return items;
   }
 
@@ -86,8 +87,9 @@ class ShopSearch : public Module {
     wanted.max_price = body.number<uint32>(3);
     bool is_complete = true;
     each_local_player([&](map_session_data& owner) {
-      if (is_complete)
+      if (is_complete) {
         is_complete = is_vending ? vending_searchall(&owner, &wanted) : buyingstore_searchall(&owner, &wanted);
+      }
     });
     Writer reply;
     for (const auto& found : customer->searchstore.items) {

@@ -27,8 +27,9 @@ class Announcements : public Module {
   }
 
   void sent_frame(Frame& frame) override {
-    if (frame.command() != broadcast || frame.u32(4) != no_font_colour || frame.size() <= text_offset + mark_size)
+    if (frame.command() != broadcast || frame.u32(4) != no_font_colour || frame.size() <= text_offset + mark_size) {
       return;
+    }
     std::uint8_t* text = frame.data() + text_offset;
     if (memcmp(text, "blue", mark_size) != 0 || (flags_ & BC_BLUE) != 0) return;
     if ((flags_ & BC_WOE) != 0) return static_cast<void>(memcpy(text, "ssss", mark_size));

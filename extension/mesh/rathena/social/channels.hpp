@@ -2,8 +2,8 @@
 #pragma once
 
 #include "../../command_line.hpp"
-#include "channel_definition.hpp"
 #include "../travel/proxy_player.hpp"
+#include "channel_definition.hpp"
 
 void clif_parse_GlobalMessage(int32 fd, map_session_data* sd);
 void clif_parse_WisMessage(int32 fd, map_session_data* sd);
@@ -126,8 +126,9 @@ class Channels : public Module {
     const std::string name = channel_in(text);
     if (!changes_channel(text) || find_channel(name) == nullptr) return original(fd, &sd, command, text);
     std::optional<ProxyPlayer> other;
-    if (const RemotePlayer* remote = find_remote_player(CommandLine::after_words(text, 2)))
+    if (const RemotePlayer* remote = find_remote_player(CommandLine::after_words(text, 2))) {
       other.emplace(*remote).list();
+    }
     const int32 result = original(fd, &sd, command, text);
     if (find_channel(name) == nullptr && lower_case(CommandLine::first_word(text)) == "delete") {
       deleted_[name] = gettick() + longest_withdrawal;
@@ -145,8 +146,9 @@ class Channels : public Module {
     Channel* channel = find_channel(channel_in(text));
     AtCommandFunc* command = at_command_slot("channel");
     ProxyPlayer actor(actor_of(message));
-    if (channel == nullptr || command == nullptr || !pc_can_use_command(actor.get(), "channel", COMMAND_ATCOMMAND))
+    if (channel == nullptr || command == nullptr || !pc_can_use_command(actor.get(), "channel", COMMAND_ATCOMMAND)) {
       return;
+    }
     actor->stealth = true;
     channel_join(channel, actor.get());
     (*command)(actor->fd, actor.get(), "@channel", text.c_str());

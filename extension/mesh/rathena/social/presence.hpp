@@ -106,8 +106,9 @@ class Presence : public Module {
     const bool is_far = distance(now.place.first - sent.place.first, now.place.second - sent.place.second) > far;
     const bool has_moved = now.place != sent.place && (is_far || now.time - sent.time >= interval);
     if (now.state == sent.state && !has_moved) return;
-    if (relay.send(Topic::presence, Destination::player(), describe_player(sd).encoded(), sd.status.char_id))
+    if (relay.send(Topic::presence, Destination::player(), describe_player(sd).encoded(), sd.status.char_id)) {
       sent = now;
+    }
   }
 
   void receive(const RelayMessage& message) {

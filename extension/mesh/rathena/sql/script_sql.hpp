@@ -137,7 +137,8 @@ class ScriptSql : public Module {
     return wait(run, is_over, [this, &run, is_over, had_written, write = std::move(write)] {
       run.is_replicated = is_over();
       run.has_written = had_written;
-      return run.is_replicated ? write() : fail(run, {SqlAnswer::Kind::lost, "the bridge or the replicas do not answer"});
+      return run.is_replicated ? write()
+                               : fail(run, {SqlAnswer::Kind::lost, "the bridge or the replicas do not answer"});
     });
   }
 

@@ -3,9 +3,9 @@
 
 #include "../../sql_statement.hpp"
 #include "../access/wrap.hpp"
+#include "../commands/mapless_npcs.hpp"
 #include "../runs/sql_link.hpp"
 #include "sql_results.hpp"
-#include "../commands/mapless_npcs.hpp"
 
 namespace mesh {
 

@@ -1,8 +1,8 @@
 // Scripts that wait in `sleep2` or Pandas' `sleep3` cross to another shard with their player.
 #pragma once
 
-#include "remote_maps.hpp"
 #include "../script_state/travelling_script.hpp"
+#include "remote_maps.hpp"
 
 namespace mesh {
 
@@ -48,20 +48,22 @@ class CarriedScripts {
   static constexpr std::size_t framing = 4;
 
   static bool is_asleep(const script_state& st) {
-    return st.state == RERUNLINE && st.sleep.timer != INVALID_TIMER && (stands_at(st, "sleep2") || stands_at(st, "sleep3"));
+    return st.state == RERUNLINE && st.sleep.timer != INVALID_TIMER &&
+           (stands_at(st, "sleep2") || stands_at(st, "sleep3"));
   }
 
   static void resume(std::uint32_t character, const Reader& body, bool is_trusted) {
     Call call = TravellingScript::call_in(body);
     const bool sleeps = call.command == "sleep2" || call.command == "sleep3";
-    require(sleeps && call.arguments.size() == 1 && call.arguments[0].number >= 0,
-            "it does not sleep");
+    require(sleeps && call.arguments.size() == 1 && call.arguments[0].number >= 0, "it does not sleep");
     const NpcDefinition* npc = other_shards.npcs().find(call.npc);
     require(npc != nullptr, "the NPC does not exist");
     const map_session_data* sd = map_charid2sd(character);
     // A volunteer may have forged the script's variables, so it must not pick code that only the operator's hosts run.
     const bool is_operators = RemoteMaps::is_operators(npc->map) || (relay.trust_class() == 0 && find_map(npc->map));
-    if (sd == nullptr || (!is_trusted && is_operators)) return report_miss(call.npc, call.command, OtherShards::own_map());
+    if (sd == nullptr || (!is_trusted && is_operators)) {
+      return report_miss(call.npc, call.command, OtherShards::own_map());
+    }
     call.arguments[0] = Argument::of(std::clamp<std::int64_t>(call.arguments[0].number - unix_now(), 1, INT32_MAX));
     // Other scripts may read these variables too.
     if (is_trusted || relay.trust_class() != 0) TravellingScript::results_in(body).restore();

@@ -4,9 +4,9 @@
 #include <cstring>
 
 #include "../../paid_requests.hpp"
-#include "remote_maps.hpp"
-#include "../scripts/outlooks.hpp"
 #include "../runs/suspended_runs.hpp"
+#include "../scripts/outlooks.hpp"
+#include "remote_maps.hpp"
 
 namespace mesh {
 

@@ -1,8 +1,8 @@
 // Commands that warp several players to another shard. rAthena would end the running script of any of them.
 #pragma once
 
-#include "../scripts/script_values.hpp"
 #include "../maps/instances.hpp"
+#include "../scripts/script_values.hpp"
 #include "departures.hpp"
 
 namespace mesh {
@@ -153,7 +153,9 @@ class GroupWarps : public Module {
     if (!is_between(place.x, 3, 5) || !is_between(place.y, 4, 6)) return std::nullopt;
     Target target = target_at(st, 7);
     if (script_hasdata(st, 11) && script_getnum(st, 10) > 0 && script_getnum(st, 11) > 0) {
-      const auto draw = [](int32 one, int32 other) { return std::min(one, other) + rnd() % (std::abs(one - other) + 1); };
+      const auto draw = [](int32 one, int32 other) {
+        return std::min(one, other) + rnd() % (std::abs(one - other) + 1);
+      };
       target.x = draw(target.x, script_getnum(st, 10));
       target.y = draw(target.y, script_getnum(st, 11));
     }

@@ -49,7 +49,7 @@ inline map_session_data* addressee_of(const RelayMessage& message) {
 /// A proxy is on no map and has no items, so it must never cross, be saved or be given to a script.
 class ProxyPlayer {
  public:
-  explicit ProxyPlayer(const RemotePlayer& player) : sd_(new (calloc(1, sizeof(map_session_data))) map_session_data()) {
+  explicit ProxyPlayer(const RemotePlayer& player) : sd_(new(calloc(1, sizeof(map_session_data))) map_session_data()) {
     block(*sd_).type = BL_PC;
     block(*sd_).id = sd_->status.account_id = player.account;
     sd_->status.char_id = player.character;

@@ -51,8 +51,9 @@ class RecallSkills : public Module {
     }
     each_local_player([this](map_session_data& sd) {
       for (const auto& group : sd.ud.skillunits) {
-        if (group->unit_id != UNT_CALLFAMILY || group->unit == nullptr || (group->val1 == 0 && group->val2 == 0))
+        if (group->unit_id != UNT_CALLFAMILY || group->unit == nullptr || (group->val1 == 0 && group->val2 == 0)) {
           continue;
+        }
         const block_list& unit = block(group->unit[0]);
         family_calls_[group] = {sd.status.char_id, {group->val1, group->val2}, unit.m, unit.x, unit.y};
       }
@@ -128,8 +129,9 @@ class RecallSkills : public Module {
       require(body.flag(2) || guild_checkskill(guild, GD_EMERGENCYCALL) > 0, "the guild lacks Emergency Call");
       const int16 here = block(*sd).m;
       if (!is_allowed_now || sd->state.autotrade || pc_isdead(sd) || sd->status.disable_call) continue;
-      if ((map_getmapflag(here, MF_NOWARP) && !map_flag_gvg2(here)) || !RemoteMaps::rules_of(destination).admits(*sd))
+      if ((map_getmapflag(here, MF_NOWARP) && !map_flag_gvg2(here)) || !RemoteMaps::rules_of(destination).admits(*sd)) {
         continue;
+      }
       move_player(*sd, destination, entry.number<int16>(2), entry.number<int16>(3), CLR_RESPAWN);
     }
   }

@@ -27,8 +27,8 @@ class ScriptWarps : public Module {
       destination = mapindex_id2name(Departures::destination_of(*sd)->map);
       cell = {0, 0};
     }
-    const bool crosses = remote_map_index(destination) != 0 &&
-                         move_player(*sd, destination, cell.first, cell.second, is_return ? CLR_TELEPORT : CLR_OUTSIGHT);
+    const bool crosses = remote_map_index(destination) != 0 && move_player(*sd, destination, cell.first, cell.second,
+                                                                           is_return ? CLR_TELEPORT : CLR_OUTSIGHT);
     return crosses ? SCRIPT_CMD_SUCCESS : original(st);
   }
 

@@ -61,8 +61,8 @@ class StandInMaps {
 };
 
 /// Runs the command for a proxy with the player's rights and place. Empty unless the proxy ends up on another shard.
-inline std::optional<Departures::Destination> try_warp(AtCommandFunc run, const map_session_data& sd, const char* command,
-                                                       const char* text) {
+inline std::optional<Departures::Destination> try_warp(AtCommandFunc run, const map_session_data& sd,
+                                                       const char* command, const char* text) {
   ProxyPlayer proxy(RemotePlayer{});
   proxy->status = sd.status;
   // No group or channel may notice the proxy's departure.

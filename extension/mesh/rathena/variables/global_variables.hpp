@@ -2,9 +2,9 @@
 #pragma once
 
 #include "../../ledger.hpp"
+#include "../access/wrap.hpp"
 #include "../scripts/script_values.hpp"
 #include "../scripts/variable_table.hpp"
-#include "../access/wrap.hpp"
 
 namespace mesh {
 
@@ -124,10 +124,11 @@ class GlobalVariables {
   /// The results of built-in commands and the compiler's variables for `switch`.
   bool is_local(Variable variable) {
     static const std::unordered_set<std::string> results = {
-        "$@partymemberaid",   "$@partymembercid",    "$@partymembername$", "$@partymembercount", "$@guildmemberaid",
-        "$@guildmembercid",   "$@guildmembername$",  "$@guildmembercount", "$@mobdrop_item",     "$@mobdrop_rate",
-        "$@mobdrop_nosteal",  "$@mobdrop_randomopt", "$@mobdrop_count",    "$@warpwaitingpc",    "$@warpwaitingpcnum",
-        "$@arenamembers",     "$@arenamembersnum",   "$@mobid",            "$@party_create_id",  "$@arenamemberscount"};
+        "$@partymemberaid",  "$@partymembercid", "$@partymembername$", "$@partymembercount",
+        "$@guildmemberaid",  "$@guildmembercid", "$@guildmembername$", "$@guildmembercount",
+        "$@mobdrop_item",    "$@mobdrop_rate",   "$@mobdrop_nosteal",  "$@mobdrop_randomopt",
+        "$@mobdrop_count",   "$@warpwaitingpc",  "$@warpwaitingpcnum", "$@arenamembers",
+        "$@arenamembersnum", "$@mobid",          "$@party_create_id",  "$@arenamemberscount"};
     const auto id = static_cast<std::size_t>(script_getvarid(variable.uid));
     if (id >= is_local_.size()) is_local_.resize(id + 1);
     if (!is_local_[id]) {

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "../../ledger.hpp"
+#include "../access/wrap.hpp"
 #include "../scripts/npc_directory.hpp"
 #include "../scripts/npc_goods.hpp"
-#include "../access/wrap.hpp"
 
 namespace mesh {
 

@@ -1,10 +1,10 @@
 // Shares `$` and `$@` variables, and the `.` variables of code that exists on more than one shard.
 #pragma once
 
-#include "global_variables.hpp"
 #include "../scripts/other_shards.hpp"
-#include "scoped_variables.hpp"
 #include "../scripts/variable_table.hpp"
+#include "global_variables.hpp"
+#include "scoped_variables.hpp"
 
 namespace mesh {
 
@@ -15,7 +15,9 @@ class SharedVariables : public Module {
   static SharedVariables& get() { return *self_; }
 
   /// Whether scripts have added to the variable without its lock. The change then waits here, on top of those that arrive.
-  static inline std::function<bool(const std::string& key)> is_unlocked_counter = [](const std::string&) { return false; };
+  static inline std::function<bool(const std::string& key)> is_unlocked_counter = [](const std::string&) {
+    return false;
+  };
 
   void install() override {
     self_ = this;
@@ -253,7 +255,9 @@ class SharedVariables : public Module {
   void apply_below_change(const std::string& key, const std::string& value) {
     const std::optional<Location> at = locate(key);
     if (!at) return;
-    const auto number = [](const std::string& encoded) { return static_cast<std::uint64_t>(Reader(encoded).integer(1)); };
+    const auto number = [](const std::string& encoded) {
+      return static_cast<std::uint64_t>(Reader(encoded).integer(1));
+    };
     const auto known = known_.find(key);
     const std::uint64_t change = number(read(*at)) - (known != known_.end() ? number(known->second) : 0);
     apply(key, value);

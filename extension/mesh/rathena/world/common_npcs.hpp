@@ -18,20 +18,20 @@ class CommonNpcs : public Module {
       const ScriptCommand* slot = script_command_slot(name);
       if (slot == nullptr) continue;
       commands_[name] = {name, script_command_signature(slot), *slot};
-      wrap_script_command(name, [this, binds = strstr(name, "bind") != nullptr](ScriptCommand original,
-                                                                                script_state* st) {
-        if (other_shards.is_starting() || !other_shards.are_expected()) return original(st);
-        const std::string operand = argument_count(st) > 0 ? script_getstr(st, 2) : caller_of(*st);
-        binds ? watch_command(operand) : watch_npc(operand.c_str());
-        return original(st);
-      });
+      wrap_script_command(name,
+                          [this, binds = strstr(name, "bind") != nullptr](ScriptCommand original, script_state* st) {
+                            if (other_shards.is_starting() || !other_shards.are_expected()) return original(st);
+                            const std::string operand = argument_count(st) > 0 ? script_getstr(st, 2) : caller_of(*st);
+                            binds ? watch_command(operand) : watch_npc(operand.c_str());
+                            return original(st);
+                          });
     }
     for (const char* name : {"shownpc", "hidenpc", "unloadnpc"}) {
-      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                                   const char* text) {
-        if (text != nullptr && !other_shards.is_starting() && other_shards.are_expected()) watch_npc(text);
-        return original(fd, sd, command, text);
-      });
+      wrap_at_command(
+          name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command, const char* text) {
+            if (text != nullptr && !other_shards.is_starting() && other_shards.are_expected()) watch_npc(text);
+            return original(fd, sd, command, text);
+          });
     }
     shared_values.on(prefix, [this](const std::string& key, const std::string& value) { receive(key, value); });
     relay.on(Topic::ready, [this](const RelayMessage&) { has_caught_up_ = true; });
@@ -102,7 +102,9 @@ class CommonNpcs : public Module {
     if (begins_with(key, command_prefix)) {
       const atcmd_binding_data* binding = get_atcommandbind_byname(key.c_str() + strlen(command_prefix));
       if (binding == nullptr) return state.flag(is_gone, true).bytes();
-      return state.text(event, binding->npc_event).integer(level, binding->level).integer(other_level, binding->level2)
+      return state.text(event, binding->npc_event)
+          .integer(level, binding->level)
+          .integer(other_level, binding->level2)
           .bytes();
     }
     const npc_data* npc = npc_name2id(key.c_str() + strlen(npc_prefix));

@@ -67,9 +67,8 @@ class DataCommands : public Module {
   }
 
   void wrap(const char* name, int32 (DataCommands::*command)(ScriptCommand, script_state*)) {
-    wrap_script_command(name, [this, command](ScriptCommand original, script_state* st) {
-      return (this->*command)(original, st);
-    });
+    wrap_script_command(
+        name, [this, command](ScriptCommand original, script_state* st) { return (this->*command)(original, st); });
   }
 
   static Cause cause_of(const script_state& st) {

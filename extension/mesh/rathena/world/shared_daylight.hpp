@@ -1,8 +1,8 @@
 // Gives all shards the same day and night.
 #pragma once
 
-#include "../scripts/other_shards.hpp"
 #include "../maps/daylight.hpp"
+#include "../scripts/other_shards.hpp"
 
 namespace mesh {
 

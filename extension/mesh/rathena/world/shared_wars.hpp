@@ -71,8 +71,9 @@ class SharedWars {
   void publish() {
     if (!playing()) return;
     for (Edition& edition : editions_) {
-      if (std::exchange(edition.known, edition.flag) != edition.flag)
+      if (std::exchange(edition.known, edition.flag) != edition.flag) {
         shared_values.write(edition.key, edition.flag ? "1" : "");
+      }
     }
     if (!std::exchange(has_castle_changes_, false)) return;
     for (const auto& [id, castle] : castle_db) {
