@@ -117,6 +117,7 @@ struct QueryTests {
     test("query.ping") { try measurePing(beside: $0[1]) }
     test("query.locked", lockedTable)
     test("query.silent", expecting: [.sqlUnanswered], tolerating: [.bridgeLost], silentDatabase)
+    if game.options.isFull { test("query.proxy-frozen", expecting: [.sqlOverdue], frozenProxy) }
     test("query.proxy-lost", expecting: [.sqlProxyLost, .sqlHomeLost], lostProxy)
     test("query.proxy-restart", tolerating: [.sqlProxyLost]) { players in
       for process in mesh.hosts.flatMap({ $0.machine.processes(named: "mesh-sql") }) { kill(process, SIGKILL) }
@@ -186,6 +187,20 @@ struct QueryTests {
     for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
     let rest = players.flatMap { $0.takeAll { $0.text(after: "lost=") } }
     try expect("the rest of the scripts", wanted: "", rest.joined())
+  }
+
+  private func frozenProxy(_ players: [GameClient]) throws {
+    let (writer, host) = (players[1], mesh.hosts[1])
+    try writer.ask("sql_login")
+    guard let proxy = host.machine.processes(named: "mesh-sql").first else { throw LabError("no proxy runs") }
+    kill(proxy, SIGSTOP)
+    defer { kill(proxy, SIGCONT) }
+    writer.say("@parity frozen sql_write 4")
+    try game.loop.wait(for: "the script's end", upTo: 120, every: 1) { (try? writer.ask("zeny")) != nil }
+    kill(proxy, SIGCONT)
+    _ = try writer.insist("sql_log")
+    try expect("the rest of the script", wanted: "", writer.takeAll { $0.text(after: "frozen=") }.joined())
+    try expect("a repeated write", wanted: "0", value("SELECT COUNT(*) > 1 FROM query_locked WHERE n = 4"))
   }
 
   private func silentDatabase(_ players: [GameClient]) throws {

@@ -95,6 +95,8 @@ extension KnownLine {
 
   static let sqlUnanswered: Self = Self(
     endedScript + "may have run: the database has not answered in time", because: needsResult)
+  /// The map-server's own limit, which is reached first if the map-server or the proxy was frozen.
+  static let sqlOverdue: Self = Self(endedScript + "may have run: no answer came in time", because: needsResult)
   static let sqlProxyLost: Self = Self(
     endedScript + "(may have run: the node's SQL proxy has closed the connection"
       + "|did not run: the node's SQL proxy cannot be reached)", because: needsResult)

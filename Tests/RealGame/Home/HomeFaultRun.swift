@@ -61,7 +61,8 @@ final class HomeFaultRun {
   static func playLarge(_ game: Game) throws {
     let run = try HomeFaultRun(game, pause: slowPace)
     let rows = try OldRows(addingTo: game.mesh.rathena)
-    try run.round("enable") { crowd in
+    // The cut lasts longer than a script waits, and the cut-off home's map-servers are paused meanwhile.
+    try run.round("enable", endedScripts: [.sqlHomeLost, .sqlOverdue]) { crowd in
       try run.enableWhileWatched()
       try run.suffer(.cut, crowd, beforeRepair: rows.check)
     }
@@ -98,9 +99,9 @@ final class HomeFaultRun {
 
   private func playCommands() throws {
     game.test("upgrade", expecting: [.bridgeLost], HomeUpgradeTest(game: game).play)
-    if game.wants("restart") { try round("restart", mayEndScripts: false) { _ in try restartOnlyHome() } }
+    if game.wants("restart") { try round("restart", endedScripts: []) { _ in try restartOnlyHome() } }
     game.test("obstacles", expectAllObstacles)
-    try round("enable", mayEndScripts: false) { _ in try enableWhileWatched() }
+    try round("enable", endedScripts: []) { _ in try enableWhileWatched() }
     game.test("gate") {
       let (gated, direct) = try homes.writeTimes()
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
@@ -118,7 +119,7 @@ final class HomeFaultRun {
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total
     if game.wants("move") || game.wants("deploy") {
-      try round("move", mayEndScripts: false) { _ in try moveWhileWatched() }
+      try round("move", endedScripts: []) { _ in try moveWhileWatched() }
     }
     game.test("deploy") { try deployElsewhere() }
     // At the new home, because a host gives its role away after three failures in a minute.
@@ -306,7 +307,8 @@ final class HomeFaultRun {
   }
 
   /// Lets everybody play during `body`, and then counts everything.
-  private func round(_ name: String, mayEndScripts: Bool = true, _ body: (Crowd) throws -> Void) throws {
+  private func round(_ name: String, endedScripts: [KnownLine] = [.sqlHomeLost], _ body: (Crowd) throws -> Void) throws
+  {
     var server = game.meshed.server
     (server.doors, server.failuresBeforeLogin) = (homes.doors, 2)
     let crowd = try Crowd(economy, server: server, pause: pause, chance: &chance)
@@ -327,7 +329,7 @@ final class HomeFaultRun {
     if let failure { throw LabError("\(name), seed \(game.options.seed): \(failure)") }
     let problems = try audit() + lostWrites()
     let difference = mesh.activeHome == nil ? nil : try homes.databaseDifference()
-    let symptoms: [KnownLine] = HomeFaultRun.symptoms + (mayEndScripts ? [.sqlHomeLost] : [])
+    let symptoms: [KnownLine] = HomeFaultRun.symptoms + endedScripts
     game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: symptoms)
   }
 
