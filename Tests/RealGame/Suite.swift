@@ -34,7 +34,7 @@ struct Suite {
       Suite("shards", .quick) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
       } play: { game in
-        PlayerFieldTests(game: game).check()
+        FieldTests(game: game).check()
         try game.mesh.pinTowns()
         try ShardRun(game).play(ShardRun.townScenes)
         GuildStorageScene.playStrayMember(in: game)
