@@ -19,8 +19,15 @@ final class Bench: ParityDisturber {
   private var mapServers: [BenchMapServer] = []
   private var started: Int = 0
 
+  /// For a suite that plays on the bench.
+  static func plan(with contents: [SceneContent]) -> GamePlan {
+    // A stepped minute passes before a keepalive is due on the harness's clock.
+    let patientLinks = SceneContent(files: ["conf/import/packet_conf.txt": "\nstall_time: 3600\n"])
+    return GamePlan(hosts: [], contents: contents + [patientLinks], hasMesh: false, startsSingle: false)
+  }
+
   /// Starts the servers of both sides.
-  /// - Parameter standbys: how often the map-server will be replaced.
+  /// - Parameter standbys: how many begin to load at once.
   init(_ game: Game, standbys: Int) throws {
     let home = game.mesh.rathena
     let profile = try game.options.measureTree()
@@ -60,6 +67,20 @@ final class Bench: ParityDisturber {
     }
   }
 
+  /// Returns once the map-server can be replaced so often without a wait.
+  func loadStandbys(_ count: Int) throws {
+    while mapServers.count <= count { try startMapServer() }
+    for server in mapServers.dropFirst().prefix(count) { try awaitStandby(server) }
+  }
+
+  /// Replaces the map-server after a crash or a planned stop, and returns the problems of the restore.
+  func disturb(_ disturbance: Disturbance) throws -> [String] {
+    let result = try replaceMapServer(signal: disturbance == .kill ? SIGKILL : SIGTERM)
+    let counts = "of \(result.sent) records, \(result.applied) were applied and \(result.dropped) dropped"
+    Report.note(counts)
+    return (result.applied > 0 && result.dropped == 0 ? [] : [counts]) + node.takeProblems()
+  }
+
   /// Ends the map-server with the signal, restores the records in a standby, and brings the players there.
   func replaceMapServer(signal: Int32) throws -> ScriptedNode.Restoration {
     let players = game.meshed.players.filter(\.isConnected)
@@ -87,15 +108,8 @@ final class Bench: ParityDisturber {
 
   func plan(_ disturbance: Disturbance, editedScript: String) throws -> () throws -> Void {
     guard Disturbance.ofBench.contains(disturbance) else { throw LabError("\(disturbance) needs a mesh") }
-    try awaitStandby(mapServers.dropFirst().first)
-    return { [self] in
-      let result = try replaceMapServer(signal: disturbance == .kill ? SIGKILL : SIGTERM)
-      let counts = "of \(result.sent) records, \(result.applied) were applied and \(result.dropped) dropped"
-      Report.note(counts)
-      game.record(
-        "\(disturbance.rawValue).restored",
-        problems: (result.applied > 0 && result.dropped == 0 ? [] : [counts]) + node.takeProblems())
-    }
+    try loadStandbys(1)
+    return { [self] in game.record("\(disturbance.rawValue).restored", problems: try disturb(disturbance)) }
   }
 
   func diagnose(_ players: [GameClient]) -> [String] { mapServers.prefix(1).map { $0.process.logTail() } }

@@ -5,13 +5,7 @@ enum BenchSuite {
   /// Without those about a new world or a change of doors.
   private static var scenes: [any ParityScene.Type] { ParityRun.scenes(for: Disturbance.ofBench) }
 
-  static var plan: GamePlan {
-    // A stepped minute passes before a keepalive is due on the harness's clock.
-    let patientLinks = SceneContent(files: ["conf/import/packet_conf.txt": "\nstall_time: 3600\n"])
-    return GamePlan(
-      hosts: [], contents: scenes.map { $0.content } + [BatchTests.content, patientLinks], hasMesh: false,
-      startsSingle: false)
-  }
+  static var plan: GamePlan { Bench.plan(with: scenes.map { $0.content } + [BatchTests.content]) }
 
   static func play(_ game: Game) throws {
     let bench = try Bench(game, standbys: Disturbance.ofBench.count { game.wants($0.rawValue + ".") })
