@@ -116,7 +116,6 @@ TABLE: list[Row] = [
     layer("maps/", "castle_owners.hpp", "map-state races"),
     layer("maps/", "far_instances.hpp", "shards"),
     layer("monsters/", "", "map-state"),
-    layer("monsters/", "renumbered_monsters.hpp", "map-state shards"),
     layer("npcs/", "", "map-state"),
     layer("npcs/", "guest_npcs.hpp split_duplicates.hpp", "shards custom-scripts"),
     layer("npcs/", "markets.hpp", "map-state doors shops"),

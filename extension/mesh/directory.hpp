@@ -142,6 +142,4 @@ class Directory {
   std::unordered_map<std::uint32_t, std::uint32_t> by_account_;
 };
 
-inline Directory directory;
-
 }  // namespace mesh

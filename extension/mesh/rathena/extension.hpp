@@ -12,6 +12,20 @@
 
 namespace mesh {
 
+/// Like the modules, these parts are never destroyed.
+Context::Context()
+    : at_command_wrappers(*new AtCommandWrappers),
+      other_shards(*new OtherShards),
+      outlooks(*new Outlooks),
+      sql_link(*new SqlLink),
+      suspended_runs(*new SuspendedRuns),
+      script_runs(*new ScriptRuns),
+      waits(*new ScriptWaits),
+      guests(*new GuestNpcs),
+      far_instances(*new std::map<int32, FarInstance>) {}
+
+Context context;
+
 /// Under a node of another version: tells the node so on each connection, and otherwise runs as a stock map-server.
 inline void announce_mismatch() {
   wrap_timer("check_connect_char_server", [](TimerFunc original, int32 tid, t_tick tick, int32 id, intptr_t data) {
@@ -29,7 +43,7 @@ void on_at_commands_loading() {
   const t_tick at_once = 0;
   static bool has_started = false;
   if (std::exchange(has_started, true)) {
-    add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return at_command_wrappers.apply(), 0; }, 0, 0);
+    add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return context.at_command_wrappers.apply(), 0; }, 0, 0);
     return;
   }
   LayoutChecks::before_scripts();

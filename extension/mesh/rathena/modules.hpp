@@ -73,7 +73,7 @@ struct Modules : ModuleList {
     add<Containment>(In::guards);
     add<StandbySql>(In::guards);
 
-    add<ClockEvents>(In::state);
+    auto& clock = add<ClockEvents>(In::state);
     add<PromotionEvents>(In::state);
     auto& scripts = add<Scripts>(In::state);
     auto& broken_runs = add<BrokenRuns>(In::state, scripts);
@@ -128,7 +128,7 @@ struct Modules : ModuleList {
     auto& dialogues = add<Dialogues>(In::players, scripts);
 
     add<SharedSales>(In::forwarding);
-    auto& calls = add<ScriptCalls>(In::forwarding);
+    auto& calls = add<ScriptCalls>(In::forwarding, clock, monsters.tracker());
     add<SharedVariables>(In::forwarding);
 
     add<DeployedScripts>(In::reloads, scripts, calls, monsters, dialogues);

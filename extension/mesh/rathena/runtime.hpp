@@ -40,8 +40,8 @@ class Runtime : private Link::Listener {
     has_one_reload_function_ = is_same_at_command("reload", "reloadscript");
     frozen_at_ = gettick_nocache();
     for (auto& module : modules_) module->baseline();
-    at_command_wrappers.apply();
-    stage = Stage::standby;
+    context.at_command_wrappers.apply();
+    context.stage = Stage::standby;
     while ((!should_stop_ || plays_on()) && global_core->is_running()) {
       t_tick pause = playing() ? run_timers() : stand_by();
       if (Link::has_new_connection()) attach();
@@ -133,7 +133,7 @@ class Runtime : private Link::Listener {
       next_connect_ = now + connect_interval;
       connect_(INVALID_TIMER, now, 0, 0);
     }
-    if (stage == Stage::standby) return connect_interval;
+    if (context.stage == Stage::standby) return connect_interval;
     if (!can_checkpoint() || (!questions_.all_answered() && now < start_up_deadline_)) return checkpoint_interval;
     if (!questions_.all_answered()) report("Restored the state before the castles arrived from the char-server");
     finish_restore();
@@ -151,12 +151,12 @@ class Runtime : private Link::Listener {
 
   void attach() {
     link_.attach();
-    relay.close();
+    context.relay.close();
     modules_.answers->forget_waiting();
     has_restore_ = false;
     held_entries_.clear();
     held_pings_.clear();
-    if (stage == Stage::standby) records = {};
+    if (context.stage == Stage::standby) context.records = {};
   }
 
   void on_message(const Message& message) override {
@@ -166,15 +166,15 @@ class Runtime : private Link::Listener {
       if (frame.command() == command::entry_accepted) modules_.answers->note_entry(frame.u32(4));
       receive(frame);
     } else if (message.kind == MessageKind::put) {
-      if (stage == Stage::standby) records.load(message.key, message.payload);
+      if (context.stage == Stage::standby) context.records.load(message.key, message.payload);
     } else if (message.kind == MessageKind::restore) {
       begin_restore(static_cast<std::uint8_t>(message.payload.front()));
     } else if (message.kind == MessageKind::relay) {
       // The relay's queue would not keep an answer's place among the frames.
       const bool is_answer = !message.payload.empty() && static_cast<Topic>(message.payload.front()) == Topic::answer;
       if (is_answer) return modules_.answers->receive(message.payload);
-      relay.receive(message.payload);
-      if (playing() && has_restore_) relay.dispatch();
+      context.relay.receive(message.payload);
+      if (playing() && has_restore_) context.relay.dispatch();
     } else if (message.kind == MessageKind::address) {
       modules_.addresses->learn(read_little_endian(message.payload), read_little_endian(message.payload.substr(4)));
     }
@@ -239,11 +239,11 @@ class Runtime : private Link::Listener {
 
   void begin_restore(std::uint8_t flags) {
     has_restore_ = true;
-    if (stage == Stage::standby) {
+    if (context.stage == Stage::standby) {
       postpone_timers();
-      stage = Stage::restoring;
+      context.stage = Stage::restoring;
       start_up_deadline_ = gettick_nocache() + longest_start_up;
-      restoration_.emplace(records, reports, (flags & 1) != 0, (flags & 2) != 0);
+      restoration_.emplace(context.records, context.reports, (flags & 1) != 0, (flags & 2) != 0);
       run_phase(Phase::early);
       return;
     }
@@ -264,9 +264,9 @@ class Runtime : private Link::Listener {
       run_phase(phase);
     }
     send_restored(restoration_->applied(), restoration_->dropped(), restore_time_);
-    stage = Stage::playing;
+    context.stage = Stage::playing;
     has_played_ = 1;
-    relay.dispatch();
+    context.relay.dispatch();
     for (auto& [account, bytes] : std::exchange(held_entries_, {})) receive_held(bytes);
     for (auto& bytes : std::exchange(held_pings_, {})) receive_held(bytes);
   }
@@ -285,15 +285,15 @@ class Runtime : private Link::Listener {
 
   void serve_relay() {
     if (!playing()) return;
-    if (!link_.is_open()) relay.close();
-    if (can_checkpoint()) relay.dispatch();
-    relay.expire(gettick_nocache());
+    if (!link_.is_open()) context.relay.close();
+    if (can_checkpoint()) context.relay.dispatch();
+    context.relay.expire(gettick_nocache());
   }
 
   bool before_commit() {
     bool has_more = false;
     for (auto& module : modules_) has_more |= module->before_commit();
-    needs_checkpoint_ |= std::exchange(is_checkpoint_wanted, false) || relay.needs_checkpoint();
+    needs_checkpoint_ |= std::exchange(context.is_checkpoint_wanted, false) || context.relay.needs_checkpoint();
     return has_more;
   }
 
@@ -331,17 +331,17 @@ class Runtime : private Link::Listener {
                          value ? std::string_view(*value) : std::string_view());
     };
     if (replaces_all_) {
-      records.take_all(add);
+      context.records.take_all(add);
     } else {
-      records.take_changes(add);
+      context.records.take_changes(add);
     }
     return std::exchange(replaces_all_, false);
   }
 
   void end_batch(bool replaces_all) {
     needs_checkpoint_ = false;
-    if (can_checkpoint()) relay.move_to(link_.outbox());
-    if (stage >= Stage::playing && has_restore_) add_reports();
+    if (can_checkpoint()) context.relay.move_to(link_.outbox());
+    if (context.stage >= Stage::playing && has_restore_) add_reports();
     if (link_.outbox().batch_size() == 0 && !replaces_all) return;
     link_.outbox().add(MessageKind::commit, std::string(1, replaces_all ? 1 : 0));
   }
@@ -350,9 +350,9 @@ class Runtime : private Link::Listener {
   void add_reports() {
     const t_tick now = gettick_nocache();
     if (now < next_reports_ && playing()) return;
-    const Store::Refusals refused = records.take_refusals();
+    const Store::Refusals refused = context.records.take_refusals();
     if (refused.count > 0) report("Did not keep " + std::to_string(refused.count) + " records: " + refused.first);
-    for (const std::string& line : reports.take()) {
+    for (const std::string& line : context.reports.take()) {
       ShowWarning("athena-mesh: %s\n", line.c_str());
       link_.outbox().add(MessageKind::report, line);
       next_reports_ = now + 10000;
@@ -405,7 +405,7 @@ class Runtime : private Link::Listener {
     flush_fifos();
     checkpoint();
     for (auto& module : modules_) module->seal();
-    stage = Stage::stopping;
+    context.stage = Stage::stopping;
     end_batch(add_records());
   }
 

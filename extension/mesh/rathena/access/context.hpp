@@ -1,8 +1,11 @@
 // What every module shares: the records, warnings, clocks and the state of the process.
 #pragma once
 
+#include "../../directory.hpp"
 #include "../../module.hpp"
 #include "../../relay.hpp"
+#include "../../renames.hpp"
+#include "../../shared_values.hpp"
 #include "compat.hpp"
 #include "pandas.hpp"
 #include "private_state.hpp"
@@ -20,17 +23,54 @@ enum class Stage {
   stopping,
 };
 
-inline Stage stage = Stage::loading;
-inline Store records;
-inline Reports reports;
-inline Relay relay(reports);
-/// Set to end the current batch with a checkpoint.
-inline bool is_checkpoint_wanted = false;
+class AtCommandWrappers;
+class GuestNpcs;
+class OtherShards;
+class Outlooks;
+class ScriptRuns;
+class ScriptWaits;
+class SqlLink;
+class SuspendedRuns;
+struct FarInstance;
 
-inline bool playing() { return stage == Stage::playing; }
+/// The state that many modules use, in the order of its construction.
+struct Context {
+  Context();
+
+  Stage stage = Stage::loading;
+  /// Set to end the current batch with a checkpoint.
+  bool is_checkpoint_wanted = false;
+  Store records;
+  Reports reports;
+  Relay relay{reports};
+  SharedValues shared_values{relay, records, reports};
+  /// The players of other shards.
+  Directory directory;
+  /// Complete after `Phase::instances`.
+  Renames renames;
+  /// The NPCs that are copies of NPCs on other shards, by id.
+  std::unordered_set<int32> guest_ids;
+
+  // To use one of these, a header must include its type, which the layers may forbid.
+  AtCommandWrappers& at_command_wrappers;
+  OtherShards& other_shards;
+  Outlooks& outlooks;
+  SqlLink& sql_link;
+  SuspendedRuns& suspended_runs;
+  ScriptRuns& script_runs;
+  ScriptWaits& waits;
+  GuestNpcs& guests;
+  /// By id.
+  std::map<int32, FarInstance>& far_instances;
+};
+
+/// extension.hpp constructs it, before any module.
+extern Context context;
+
+inline bool playing() { return context.stage == Stage::playing; }
 
 /// Warns the operator through the node.
-inline void report(std::string_view text) { reports.add(text); }
+inline void report(std::string_view text) { context.reports.add(text); }
 
 inline std::int64_t unix_now() {
   using namespace std::chrono;

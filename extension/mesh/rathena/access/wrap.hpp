@@ -55,12 +55,10 @@ class AtCommandWrappers {
   std::map<std::string, AtCommandFunc> wrapped_;
 };
 
-inline AtCommandWrappers at_command_wrappers;
-
 /// Call from `Module::install`, with `[](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
 /// const char* message) { ... }`. It takes effect after OnInit.
 inline void wrap_at_command(const char* name, Hook<AtCommandFunc>::Wrapper wrapper) {
-  at_command_wrappers.add(name, std::move(wrapper));
+  context.at_command_wrappers.add(name, std::move(wrapper));
 }
 
 /// Call before the wrappers are in place.

@@ -15,10 +15,10 @@ class BattlegroundQueues : public Module {
  public:
   void install() override {
     types_.install();
-    relay.on(Topic::queue_request, [this](const RelayMessage& message) { receive_request(message); });
-    relay.on(Topic::queue_news, [this](const RelayMessage& message) { receive_news(message); });
-    relay.on(Topic::queue_members, [this](const RelayMessage& message) { receive_members(message); });
-    relay.on(Topic::hello, [this](const RelayMessage&) { queued_.clear(); });
+    context.relay.on(Topic::queue_request, [this](const RelayMessage& message) { receive_request(message); });
+    context.relay.on(Topic::queue_news, [this](const RelayMessage& message) { receive_news(message); });
+    context.relay.on(Topic::queue_members, [this](const RelayMessage& message) { receive_members(message); });
+    context.relay.on(Topic::hello, [this](const RelayMessage&) { queued_.clear(); });
     Sessions::on_departure.push_back([this](map_session_data& sd) {
       arena_.depart(sd);
       places_.hold(sd);
@@ -84,7 +84,7 @@ class BattlegroundQueues : public Module {
       if (action == QueueAction::accept) note_consent(sd->status.char_id, name);
       if (!is_queued_elsewhere(sd->status.char_id)) return original(fd, sd);
       if (action == QueueAction::decline) start_delay(*sd);
-      relay.send(Topic::queue_request, Destination::all(), request(action, name).bytes(), sd->status.char_id);
+      context.relay.send(Topic::queue_request, Destination::all(), request(action, name).bytes(), sd->status.char_id);
     });
   }
 
@@ -97,7 +97,7 @@ class BattlegroundQueues : public Module {
     const std::string_view packet = received_packet(fd);
     const std::string name = packet_text(packet, 4, NAME_LENGTH - 1);
     const auto type = bg_search_name(name.c_str());
-    if (type == nullptr || !other_shards.exist()) return original(fd, &sd);
+    if (type == nullptr || !context.other_shards.exist()) return original(fd, &sd);
     if (is_queued_elsewhere(sd.status.char_id)) {
       return clif_bg_queue_apply_result(BG_APPLY_DUPLICATE, name.c_str(), &sd);
     }
@@ -117,7 +117,8 @@ class BattlegroundQueues : public Module {
       const map_session_data* sd = answers.replies.empty() ? map_charid2sd(applicant) : nullptr;
       if (sd != nullptr) send_packets(sd->fd, answer);
     };
-    if (!relay.ask(Topic::queue_request, Destination::map(home), body.bytes(), sd.status.char_id, check)) check({});
+    if (!context.relay.ask(Topic::queue_request, Destination::map(home), body.bytes(), sd.status.char_id, check))
+      check({});
   }
 
   /// The applicant comes first.
@@ -153,7 +154,7 @@ class BattlegroundQueues : public Module {
     }
     require(!members.empty() && members.front() == message.actor, "the applicant is not the sender's player");
     arena_.apply(type, members);
-    relay.reply(message, {});
+    context.relay.reply(message, {});
   }
 
   void receive_news(const RelayMessage& message) {

@@ -9,7 +9,7 @@ namespace mesh {
 class BattlegroundTypes {
  public:
   void install() {
-    relay.on(Topic::battlegrounds, [this](const RelayMessage& message) {
+    context.relay.on(Topic::battlegrounds, [this](const RelayMessage& message) {
       for (const Reader& entry : Reader(message.body).messages(1, most_types)) adopt(entry);
     });
   }
@@ -20,7 +20,7 @@ class BattlegroundTypes {
     for (const auto& [id, type] : battleground_db) sorted[id] = encode(*type);
     Writer list;
     for (const auto& [id, entry] : sorted) list.message(1, entry);
-    relay.publish(Topic::battlegrounds, "battlegrounds", list.bytes());
+    context.relay.publish(Topic::battlegrounds, "battlegrounds", list.bytes());
   }
 
  private:

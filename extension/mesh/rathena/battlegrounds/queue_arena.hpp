@@ -99,7 +99,7 @@ class QueueArena {
     }
     // An empty body would mean that this map-server has gone.
     has_had_members_ |= !members.empty();
-    if (has_had_members_) relay.publish(Topic::queue_members, "queues", members.flag(2, true).bytes());
+    if (has_had_members_) context.relay.publish(Topic::queue_members, "queues", members.flag(2, true).bytes());
   }
 
  private:
@@ -122,7 +122,7 @@ class QueueArena {
   };
 
   static void send(std::uint32_t character, const Writer& news) {
-    relay.send(Topic::queue_news, Destination::character(character), news.bytes());
+    context.relay.send(Topic::queue_news, Destination::character(character), news.bytes());
   }
 
   static void dismiss(map_session_data& sd) {
@@ -144,7 +144,7 @@ class QueueArena {
   map_session_data* represent(std::uint32_t character) {
     if (const auto known = guests_.find(character); known != guests_.end()) return known->second.proxy.get();
     if (map_session_data* sd = map_charid2sd(character)) return sd;
-    const RemotePlayer* remote = directory.find_character(character);
+    const RemotePlayer* remote = context.directory.find_character(character);
     if (remote == nullptr) return nullptr;
     if (guests_.size() < most_guests) return guests_.try_emplace(character, *remote).first->second.proxy.get();
     report("Refused a battleground application: 500 players of other shards are queued");
@@ -156,7 +156,7 @@ class QueueArena {
     if (guest.deadline || queue.map == nullptr) return;
     guest.deadline = gettick() + longest_journey;
     pc_delete_bg_queue_timer(guest.proxy.get());
-    if (const RemotePlayer* remote = directory.find_character(character)) {
+    if (const RemotePlayer* remote = context.directory.find_character(character)) {
       guest.origin = {remote->map, remote->x, remote->y};
     }
     const auto& first = queue.teama_members;
@@ -177,7 +177,8 @@ class QueueArena {
       replace(*guest.proxy, *sd);
       if (!guest.origin.map.empty()) exits_.note_origin(character, guest.origin);
       if (guest.deadline && queue->state == QUEUE_STATE_ACTIVE) bg_queue_on_accept_invite(sd);
-    } else if ((guest.deadline && now >= *guest.deadline) || (sd == nullptr && !directory.find_character(character))) {
+    } else if ((guest.deadline && now >= *guest.deadline) ||
+               (sd == nullptr && !context.directory.find_character(character))) {
       dismiss(*guest.proxy);
     }
   }

@@ -29,7 +29,7 @@ class DirectoryAnswers {
 
   static void answer(const char* name, Result (*find)(script_state*)) {
     wrap_script_command(name, [find](ScriptCommand original, script_state* st) -> int32 {
-      const Result result = other_shards.exist() && st->state != RERUNLINE ? find(st) : std::nullopt;
+      const Result result = context.other_shards.exist() && st->state != RERUNLINE ? find(st) : std::nullopt;
       if (!result) return original(st);
       push_value(st, *result);
       return SCRIPT_CMD_SUCCESS;
@@ -39,15 +39,15 @@ class DirectoryAnswers {
   static Argument at(script_state* st, std::size_t index) { return argument_at(st, index).value_or(Argument{}); }
 
   static const RemotePlayer* with_account(std::int64_t id) {
-    return map_id2sd(id) == nullptr ? directory.find_account(id) : nullptr;
+    return map_id2sd(id) == nullptr ? context.directory.find_account(id) : nullptr;
   }
 
   static const RemotePlayer* with_character(std::int64_t id) {
-    return map_charid2sd(id) == nullptr ? directory.find_character(id) : nullptr;
+    return map_charid2sd(id) == nullptr ? context.directory.find_character(id) : nullptr;
   }
 
   static const RemotePlayer* with_name(const std::string& name) {
-    return map_nick2sd(name.c_str(), false) == nullptr ? directory.find_name(name) : nullptr;
+    return map_nick2sd(name.c_str(), false) == nullptr ? context.directory.find_name(name) : nullptr;
   }
 
   static Result is_logged_in(script_state* st) {
@@ -97,7 +97,7 @@ class DirectoryAnswers {
     const map_session_data* sd = is_named ? map_charid2sd(at(st, 0).number) : map_id2sd(st->rid);
     const RemotePlayer* remote = is_named ? with_character(at(st, 0).number) : nullptr;
     const std::uint32_t partner = sd != nullptr ? sd->status.partner_id : remote != nullptr ? remote->partner : 0;
-    const bool is_on = map_charid2sd(partner) != nullptr || directory.find_character(partner) != nullptr;
+    const bool is_on = map_charid2sd(partner) != nullptr || context.directory.find_character(partner) != nullptr;
     return is_on ? Result(Argument::of(1)) : std::nullopt;
   }
 
@@ -114,19 +114,20 @@ class DirectoryAnswers {
 
   static Result users(script_state* st) {
     if ((at(st, 0).number & 7) != 1) return std::nullopt;
-    return Argument::of(map_usercount() + static_cast<std::int64_t>(directory.size()));
+    return Argument::of(map_usercount() + static_cast<std::int64_t>(context.directory.size()));
   }
 
   static int32 units(ScriptCommand original, script_state* st) {
     const npc_data* npc = map_id2nd(st->oid);
     const std::int64_t types = at(st, 0).number;
-    if ((types & BL_PC) == 0 || directory.size() == 0 || (npc != nullptr && is_nodes_own(*npc))) return original(st);
+    if ((types & BL_PC) == 0 || context.directory.size() == 0 || (npc != nullptr && is_nodes_own(*npc)))
+      return original(st);
     if (const int32 result = original(st); result != SCRIPT_CMD_SUCCESS || st->stack->sp == st->end) return result;
     int64& count = script_getdatatop(st, -1)->u.num;
     const bool has_array = argument_count(st) > 1 && data_isreference(&argument_data(st, 1));
     const bool wants_names = has_array && Variable{argument_data(st, 1).u.num}.is_text();
     Argument more;
-    directory.each([&](const RemotePlayer& player) {
+    context.directory.each([&](const RemotePlayer& player) {
       more.elements.push_back(wants_names ? Argument::of(player.name) : Argument::of(player.account));
       more.elements.back().offset = count++;
     });
@@ -140,7 +141,7 @@ class DirectoryAnswers {
     uint16 port = 0;
     if (!name || map_mapname2ipport(mapindex_name2id(name->c_str()), &address, &port) != 0) return std::nullopt;
     const std::optional<Argument> guild = argument_at(st, 1);
-    return Argument::of(directory.count([&](const RemotePlayer& player) {
+    return Argument::of(context.directory.count([&](const RemotePlayer& player) {
       return player.map == *name && (!guild || (guild->number != 0 && player.guild == guild->number));
     }));
   }
@@ -149,14 +150,15 @@ class DirectoryAnswers {
     if (argument_count(st) < 2 || at(st, 0).number != 0) return std::nullopt;
     const std::string name = at(st, 1).text;
     if (Whereabouts::of_npc(name).kind != Whereabouts::Kind::elsewhere) return std::nullopt;
-    const NpcIndex& index = other_shards.npcs();
+    const NpcIndex& index = context.other_shards.npcs();
     return Argument::of(first_foreign_npc_id + index.number_of(*index.find(name)));
   }
 
   static Result guest_map(script_state* st) {
     constexpr std::int64_t map_name = 4;
-    if (guest_ids.count(st->oid) == 0 || argument_count(st) != 1 || at(st, 0).number != map_name) return std::nullopt;
-    const NpcDefinition* definition = other_shards.foreign_npc(map_id2nd(st->oid)->exname);
+    if (context.guest_ids.count(st->oid) == 0 || argument_count(st) != 1 || at(st, 0).number != map_name)
+      return std::nullopt;
+    const NpcDefinition* definition = context.other_shards.foreign_npc(map_id2nd(st->oid)->exname);
     return definition != nullptr ? Result(Argument::of(definition->map)) : std::nullopt;
   }
 };

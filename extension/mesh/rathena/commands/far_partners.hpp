@@ -17,7 +17,7 @@ class FarPartners {
     wrap_script_command("marriage", &marry);
     if (const ScriptCommand* slot = script_command_slot("party_addmember")) add_locally_ = *slot;
     wrap_script_command("party_addmember", &add_member);
-    relay.on(Topic::player_call, &receive);
+    context.relay.on(Topic::player_call, &receive);
   }
 
  private:
@@ -33,7 +33,7 @@ class FarPartners {
     const bool is_local = !player.is_text() && map_charid2sd(player.number) != nullptr;
     const RemotePlayer* remote = player.is_text() ? find_remote_player(player.text)
                                  : is_local       ? nullptr
-                                                  : directory.find_character(player.number);
+                                                  : context.directory.find_character(player.number);
     std::optional<ProxyPlayer> proxy;
     if (remote != nullptr) proxy.emplace(*remote).list();
     return original(st);
@@ -51,7 +51,7 @@ class FarPartners {
   /// All players hear the text, and only those near the NPC see who speaks.
   static int32 speak(ScriptCommand original, script_state* st) {
     const std::optional<Argument> name = argument_at(st, 1);
-    if (name && npc_name2id(name->text.c_str()) == nullptr && other_shards.foreign_npc(name->text) != nullptr) {
+    if (name && npc_name2id(name->text.c_str()) == nullptr && context.other_shards.foreign_npc(name->text) != nullptr) {
       replace_argument(st, 1, Argument::of(fake_nd->exname));
     }
     return original(st);
@@ -86,8 +86,8 @@ class FarPartners {
       return SCRIPT_CMD_SUCCESS;
     };
     const Call call{command, {}, {Argument::of(operand), Argument::of(player.character)}};
-    const bool is_sent =
-        waits.ask(st, Topic::player_call, Destination::character(player.character), call.encode().bytes(), finish);
+    const bool is_sent = context.waits.ask(st, Topic::player_call, Destination::character(player.character),
+                                           call.encode().bytes(), finish);
     return is_sent ? SCRIPT_CMD_SUCCESS : finish(st, {});
   }
 
@@ -96,10 +96,10 @@ class FarPartners {
     require(call.fits("ii"), "the arguments do not fit the command");
     const auto operand = static_cast<int32>(call.arguments[0].number);
     const auto answer = [message](int64 result) {
-      relay.reply(message, Outcome{true, false, true, Argument::of(result)}.encode().bytes());
+      context.relay.reply(message, Outcome{true, false, true, Argument::of(result)}.encode().bytes());
     };
     map_session_data* sd = map_charid2sd(static_cast<int32>(call.arguments[1].number));
-    if (sd == nullptr) return relay.reply(message, {});
+    if (sd == nullptr) return context.relay.reply(message, {});
     if (call.command == "marriage") return answer(wed(*sd, operand));
     if (call.command == "party_addmember") {
       return with_party(operand, [call, answer] {
@@ -121,7 +121,7 @@ class FarPartners {
   }
 
   static int32 marry(ScriptCommand original, script_state* st) {
-    if (waits.is_waiting(st)) return waits.proceed(st);
+    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     const map_session_data* sd = map_id2sd(st->rid);
     const RemotePlayer* partner = find_remote_player(argument_at(st, 0)->text);
     if (sd == nullptr || partner == nullptr || !is_free(*sd)) return original(st);
@@ -132,7 +132,7 @@ class FarPartners {
       if (result && player != nullptr && wed(*player, other)) return 1;
       // The other half may have happened.
       const Call undo{"divorce", {}, {Argument::of(own), Argument::of(other)}};
-      relay.send(Topic::player_call, Destination::character(other), undo.encode().bytes());
+      context.relay.send(Topic::player_call, Destination::character(other), undo.encode().bytes());
       return 0;
     });
   }
@@ -146,17 +146,18 @@ class FarPartners {
   }
 
   static int32 add_member(ScriptCommand original, script_state* st) {
-    if (waits.is_waiting(st)) return waits.proceed(st);
+    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     const int32 party = script_getnum(st, 2);
     const int32 character = script_getnum(st, 3);
-    const RemotePlayer* remote = map_charid2sd(character) == nullptr ? directory.find_character(character) : nullptr;
+    const RemotePlayer* remote =
+        map_charid2sd(character) == nullptr ? context.directory.find_character(character) : nullptr;
     if (remote != nullptr) {
       constexpr int64 not_found = -1;
       return ask(st, *remote, "party_addmember", party, [](auto result) { return result.value_or(+not_found); });
     }
     const Whereabouts members = Whereabouts::of(CommandRow::Operand::party, Argument::of(party), nullptr);
     if (members.kind != Kind::elsewhere) return original(st);
-    with_party(party, [original, wake = waits.wait(st)] { wake(original); });
+    with_party(party, [original, wake = context.waits.wait(st)] { wake(original); });
     return SCRIPT_CMD_SUCCESS;
   }
 

@@ -23,9 +23,10 @@ class FarRecruits {
   };
 
   static int32 join(ScriptCommand original, script_state* st) {
-    if (waits.is_waiting(st)) return waits.proceed(st);
+    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     const std::optional<Argument> id = argument_at(st, 4);
-    const RemotePlayer* player = id && !map_charid2sd(id->number) ? directory.find_character(id->number) : nullptr;
+    const RemotePlayer* player =
+        id && !map_charid2sd(id->number) ? context.directory.find_character(id->number) : nullptr;
     const map_data* arena = player != nullptr ? map_named(argument_at(st, 1)->text.c_str()) : nullptr;
     if (arena == nullptr || bg_team_db.count(script_getnum(st, 2)) == 0) return original(st);
     if (player->battleground != 0 || !map_getmapflag(arena->m, MF_BATTLEGROUND)) return refuse(st);
@@ -35,14 +36,15 @@ class FarRecruits {
       return answers.receivers > 0 ? await(woken, recruit) : give_up(woken, recruit);
     };
     const Destination to = Destination::character(recruit.character);
-    return waits.ask(st, Topic::trusted_call, to, warp.encode().bytes(), rest) ? SCRIPT_CMD_SUCCESS : rest(st, {});
+    return context.waits.ask(st, Topic::trusted_call, to, warp.encode().bytes(), rest) ? SCRIPT_CMD_SUCCESS
+                                                                                       : rest(st, {});
   }
 
   static int32 await(script_state* st, const Recruit& recruit) {
     const map_session_data* sd = map_charid2sd(recruit.character);
     if (sd != nullptr && block(*sd).prev != nullptr) return recruit.join(st);
     if (gettick() >= recruit.deadline) return give_up(st, recruit);
-    run_later(poll_interval, [recruit, wake = waits.wait(st)] {
+    run_later(poll_interval, [recruit, wake = context.waits.wait(st)] {
       wake([recruit](script_state* woken) { return await(woken, recruit); });
     });
     return SCRIPT_CMD_SUCCESS;

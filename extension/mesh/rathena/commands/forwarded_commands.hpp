@@ -32,7 +32,7 @@ class ForwardedCommands : public Module {
       });
     }
     for (const Topic topic : {Topic::gm_command, Topic::script_command}) {
-      relay.serve(topic, [this](const RelayMessage& message) { return execute(message); });
+      context.relay.serve(topic, [this](const RelayMessage& message) { return execute(message); });
     }
   }
 
@@ -157,7 +157,7 @@ class ForwardedCommands : public Module {
       const bool is_jail = rule.name == "jail" || rule.name == "jailfor";
       return is_jail ? jail_across_shards(map_nick2sd(operand.c_str(), false), call) : call();
     };
-    if (call.sd == remote_giver_ || !relay.is_ready()) return run_here();
+    if (call.sd == remote_giver_ || !context.relay.is_ready()) return run_here();
     const Order order = order_of(call);
     const bool names_player = rule.operand == "name" || rule.operand == "player";
     const RemotePlayer* player = !names_player            ? nullptr
@@ -173,7 +173,7 @@ class ForwardedCommands : public Module {
       return run_here();
     }
     if (!can_forward(rule, order, call)) {
-      if (!is_for_all || (rule.method == "none" ? is_only_elsewhere(rule, operand) : directory.size() > 0)) {
+      if (!is_for_all || (rule.method == "none" ? is_only_elsewhere(rule, operand) : context.directory.size() > 0)) {
         miss(order, operand);
       }
       // rAthena would take the giver's own map in place of an unknown one.
@@ -224,8 +224,8 @@ class ForwardedCommands : public Module {
     const npc_data* npc = order.script != nullptr ? map_id2nd(order.script->oid) : nullptr;
     const block_list* origin = npc != nullptr ? &block(*npc) : order.giver != nullptr ? &block(*order.giver) : nullptr;
     const map_data* place = origin != nullptr ? map_getmapdata(origin->m) : nullptr;
-    relay.miss(CommandLine::first_word(order.text), npc != nullptr ? npc->exname : "",
-               place != nullptr ? place->name : "", target);
+    context.relay.miss(CommandLine::first_word(order.text), npc != nullptr ? npc->exname : "",
+                       place != nullptr ? place->name : "", target);
   }
 
   static Topic topic_of(const Order& order) {
@@ -251,7 +251,7 @@ class ForwardedCommands : public Module {
   static void spread(const Order& order) {
     // Every shard runs the start-up events itself.
     if (!playing() || (order.script != nullptr && StartUpDraws::is_common_start_up(*order.script))) return;
-    relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
+    context.relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
   }
 
   static void forward(const Order& order, const Destination& to, const std::string& operand,
@@ -269,7 +269,7 @@ class ForwardedCommands : public Module {
         return;
       }
       if (answers.replies.empty() && (answers.receivers > 0 || refusal.empty())) {
-        relay.miss(command, caller, "", operand);
+        context.relay.miss(command, caller, "", operand);
       }
       if (sd == nullptr) return;
       send_packets(sd->fd, refusal);
@@ -278,7 +278,7 @@ class ForwardedCommands : public Module {
       safesnprintf(failure, sizeof failure, msg_txt(sd, 154), command.c_str());
       clif_displaymessage(sd->fd, failure);
     };
-    if (!relay.ask(topic_of(order), to, encode(order), actor_in(order), show)) show({});
+    if (!context.relay.ask(topic_of(order), to, encode(order), actor_in(order), show)) show({});
   }
 
   static void go_to_npc(map_session_data& sd, const Reader& reply) {

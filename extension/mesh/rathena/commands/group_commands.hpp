@@ -66,7 +66,7 @@ class GroupCommands {
   static bool is_in_charge(const Members& members) {
     for (const uint32 member : members) {
       if (map_charid2sd(member) != nullptr) return true;
-      if (directory.find_character(member) != nullptr) return false;
+      if (context.directory.find_character(member) != nullptr) return false;
     }
     return false;
   }
@@ -95,7 +95,7 @@ class GroupCommands {
     std::map<int32, ProxyPlayer> proxies;
     for (int32 index = 0; party != nullptr && index < MAX_PARTY; ++index) {
       const party_member& member = party->party.member[index];
-      const RemotePlayer* remote = directory.find_character(member.char_id);
+      const RemotePlayer* remote = context.directory.find_character(member.char_id);
       if (remote == nullptr || party->data[index].sd != nullptr) continue;
       if (!member.leader && member.char_id != successor) continue;
       ProxyPlayer& proxy = proxies.try_emplace(index, *remote).first->second;

@@ -10,7 +10,7 @@ class MapIds {
  public:
   /// Call before `Forwarding::install`.
   static void install() {
-    if (!other_shards.are_expected()) return;
+    if (!context.other_shards.are_expected()) return;
     wrap_script_command("mapname2id", [](ScriptCommand original, script_state* st) -> int32 {
       const std::string name = argument_at(st, 0)->text;
       if (map_named(name.c_str()) == nullptr && !OtherShards::foreign_map(name)) return original(st);

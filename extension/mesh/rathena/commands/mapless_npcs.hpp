@@ -13,20 +13,23 @@ class MaplessNpcs {
   /// The minute whose events the leader is running for the whole world, or 0.
   static inline std::int64_t running_minute = 0;
 
-  void install(Forwarding& forwarding) {
-    npcs_with_clock = [this](std::int64_t minute) {
+  explicit MaplessNpcs(ClockEvents& clock) {
+    clock.npcs_with_clock = [this](std::int64_t minute) {
       if (!is_alone()) return LabelFilter::Npcs::with_map;
       claim(minute);
       return LabelFilter::Npcs::all;
     };
-    shared_values.on(clock_key, [this](const std::string&, const std::string& value) {
+  }
+
+  void install(Forwarding& forwarding) {
+    context.shared_values.on(clock_key, [this](const std::string&, const std::string& value) {
       const auto minute = Reader(value).number<std::int64_t>(1);
       if (minute <= current_minute() + 1) last_minute_ = std::max(last_minute_, minute);
     });
-    shared_values.on(timer_prefix, [](const std::string& key, const std::string&) {
+    context.shared_values.on(timer_prefix, [](const std::string& key, const std::string&) {
       if (npc_data* npc = npc_name2id(key.substr(strlen(timer_prefix)).c_str())) yield_timer(*npc);
     });
-    relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
     for (const char* name : {"initnpctimer", "startnpctimer", "stopnpctimer", "detachnpctimer"}) {
       forwarding.route(name, [name](script_state* st) { return route_timer(st, name, 0); });
     }
@@ -51,7 +54,8 @@ class MaplessNpcs {
 
   /// A script of such an NPC starts.
   void started(const script_state& st) {
-    if (other_shards.is_starting() && stage != Stage::stopping && !is_restoring_) start_up_scripts_.insert(st.id);
+    if (context.other_shards.is_starting() && context.stage != Stage::stopping && !is_restoring_)
+      start_up_scripts_.insert(st.id);
   }
 
   /// OnInit runs before scripts can be observed.
@@ -69,13 +73,14 @@ class MaplessNpcs {
 
   /// Whether this shard keeps what start-up begins on all shards. Valid once the relay is ready.
   static bool is_home() {
-    return find_map(shared_values.get(home_key)) != nullptr || (relay.is_leader() && !other_shards.exist());
+    return find_map(context.shared_values.get(home_key)) != nullptr ||
+           (context.relay.is_leader() && !context.other_shards.exist());
   }
 
   /// Stops what start-up has begun here, unless this is the home shard.
   void settle() {
-    if (!relay.is_ready()) return;
-    if (relay.is_leader() && !has_home()) shared_values.write(home_key, OtherShards::own_map());
+    if (!context.relay.is_ready()) return;
+    if (context.relay.is_leader() && !has_home()) context.shared_values.write(home_key, OtherShards::own_map());
     for (const uint32 id : std::exchange(start_up_scripts_, {})) {
       auto* st = static_cast<script_state*>(idb_get(st_db, id));
       if (!is_home() && st != nullptr && st->sleep.timer != INVALID_TIMER) cancel_sleep(*st);
@@ -95,21 +100,22 @@ class MaplessNpcs {
   static std::int64_t current_minute() { return unix_now() / 60000; }
 
   static bool has_home() {
-    const Whereabouts home = Whereabouts::of_map(shared_values.get(home_key));
+    const Whereabouts home = Whereabouts::of_map(context.shared_values.get(home_key));
     return home.kind != Whereabouts::Kind::unknown;
   }
 
   bool is_alone() const {
-    return relay.self() == 0 && (!other_shards.exist() || gettick() - playing_since_ > longest_wait_for_hello);
+    return context.relay.self() == 0 &&
+           (!context.other_shards.exist() || gettick() - playing_since_ > longest_wait_for_hello);
   }
 
   void claim(std::int64_t minute) {
     last_minute_ = minute;
-    shared_values.write(clock_key, Writer().number(1, minute).bytes());
+    context.shared_values.write(clock_key, Writer().number(1, minute).bytes());
   }
 
   void run_clock() {
-    if (!relay.is_ready() || !relay.is_leader()) return;
+    if (!context.relay.is_ready() || !context.relay.is_leader()) return;
     for (const std::int64_t minute : due_minutes(last_minute_, current_minute())) {
       const std::int64_t before = last_minute_;
       claim(minute);
@@ -120,13 +126,14 @@ class MaplessNpcs {
   }
 
   static const std::string& owner_of_timer(const npc_data& npc) {
-    const std::string& owner = shared_values.get(timer_prefix + std::string(npc.exname));
-    return owner.empty() ? shared_values.get(home_key) : owner;
+    const std::string& owner = context.shared_values.get(timer_prefix + std::string(npc.exname));
+    return owner.empty() ? context.shared_values.get(home_key) : owner;
   }
 
   static void yield_timer(npc_data& npc) {
     if (!is_mapless(npc) || npc.subtype != NPCTYPE_SCRIPT || npc.u.scr.timerid == INVALID_TIMER) return;
-    if (find_map(owner_of_timer(npc)) != nullptr || (relay.is_leader() && !other_shards.exist())) return;
+    if (find_map(owner_of_timer(npc)) != nullptr || (context.relay.is_leader() && !context.other_shards.exist()))
+      return;
     const int32 player = std::exchange(npc.u.scr.rid, 0);
     npc_timerevent_stop(&npc);
     npc.u.scr.rid = player;
@@ -141,13 +148,13 @@ class MaplessNpcs {
     if (attaches || (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.rid != 0)) {
       return Whereabouts::here();
     }
-    if (npc == nullptr || !is_mapless(*npc) || other_shards.is_starting()) return {};
+    if (npc == nullptr || !is_mapless(*npc) || context.other_shards.is_starting()) return {};
     const std::string key = timer_prefix + std::string(npc->exname);
     const std::string owner = owner_of_timer(*npc);
     if (find_map(owner) != nullptr) return Whereabouts::here();
     // A timer stays near the script that starts it, which may use ids of this shard's monsters.
-    if (command == "initnpctimer" || (command == "startnpctimer" && shared_values.get(key).empty())) {
-      shared_values.write(key, OtherShards::own_map());
+    if (command == "initnpctimer" || (command == "startnpctimer" && context.shared_values.get(key).empty())) {
+      context.shared_values.write(key, OtherShards::own_map());
       return Whereabouts::here();
     }
     return owner.empty() ? Whereabouts::here() : Whereabouts::on_map(owner, npc->exname);
@@ -156,12 +163,12 @@ class MaplessNpcs {
   /// Whether another shard has the same effect from the same start-up event.
   static bool is_repetition(const script_state& st) {
     const npc_data* npc = map_id2nd(st.oid);
-    return other_shards.is_starting() && other_shards.exist() && !relay.is_leader() && npc != nullptr &&
-           is_mapless(*npc);
+    return context.other_shards.is_starting() && context.other_shards.exist() && !context.relay.is_leader() &&
+           npc != nullptr && is_mapless(*npc);
   }
 
   static int32 announce(ScriptCommand original, script_state* st) {
-    if (st->state == RERUNLINE || !other_shards.exist()) return original(st);
+    if (st->state == RERUNLINE || !context.other_shards.exist()) return original(st);
     const std::int64_t flags = argument_at(st, 1)->number;
     if ((flags & BC_TARGET_MASK) != BC_ALL) return original(st);
     if (is_repetition(*st)) return SCRIPT_CMD_SUCCESS;

@@ -17,12 +17,14 @@ namespace mesh {
 
 class ScriptCalls : public Module {
  public:
+  ScriptCalls(ClockEvents& clock, MonsterTracker& monsters) : monster_ids_(monsters), mapless_(clock) {}
+
   void install() override {
     self_ = this;
-    guests.install();
+    context.guests.install();
     SplitDuplicates::install();
     GuestLooks::install();
-    MonsterIds::install();
+    monster_ids_.install();
     MapIds::install();
     FarPartners::install();
     FarRecruits::install();
@@ -38,7 +40,7 @@ class ScriptCalls : public Module {
     for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
       wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
                                    const char* message) {
-        if (other_shards.is_starting()) return original(fd, sd, command, message);
+        if (context.other_shards.is_starting()) return original(fd, sd, command, message);
         int32 result = 0;
         around_file_reload([&] { result = original(fd, sd, command, message); });
         return result;
@@ -48,10 +50,10 @@ class ScriptCalls : public Module {
 
   template <typename Reload>
   void around_file_reload(Reload reload) {
-    other_shards.begin_reload();
+    context.other_shards.begin_reload();
     reload();
     SplitDuplicates::settle();
-    other_shards.end_reload();
+    context.other_shards.end_reload();
     forwarding_.start_up.send_now();
     mapless_.settle();
   }
@@ -59,7 +61,7 @@ class ScriptCalls : public Module {
   void baseline() override {
     TableObserver<ScriptCalls, &DBMap::put>::attach(st_db);
     TableObserver<ScriptCalls, &DBMap::remove>::attach(st_db);
-    other_shards.npcs();
+    context.other_shards.npcs();
     SplitDuplicates::mark();
     mapless_.baseline();
     mapless_.note_start_up_scripts();
@@ -68,7 +70,7 @@ class ScriptCalls : public Module {
   void restore(Phase phase, Restoration& restoration) override {
     if (phase == Phase::variables) mapless_.set_restoring(true);
     if (phase == Phase::maps) SplitDuplicates::settle();
-    if (phase == Phase::maps) guests.restore(restoration);
+    if (phase == Phase::maps) context.guests.restore(restoration);
     if (phase != Phase::done) return;
     mapless_.set_restoring(false);
     mapless_.begin_playing();
@@ -80,24 +82,24 @@ class ScriptCalls : public Module {
     if (gettick() < next_completion_) return;
     next_completion_ = gettick() + completion_interval;
     forwarding_.release_held_calls();
-    if (relay.is_ready()) guests.complete();
+    if (context.relay.is_ready()) context.guests.complete();
   }
 
-  void before_reload() override { other_shards.begin_reload(); }
+  void before_reload() override { context.other_shards.begin_reload(); }
 
   void after_reload() override {
-    other_shards.end_reload();
-    guests.forget_all();
+    context.other_shards.end_reload();
+    context.guests.forget_all();
     SplitDuplicates::settle();
-    run_later(0, [] { guests.load_for_player_events(); });
+    run_later(0, [] { context.guests.load_for_player_events(); });
     forwarding_.start_up.after_reload();
     mapless_.settle();
   }
 
   void after_frame(const Frame& frame) override {
-    if (frame.command() == maps_of_another_server && !other_shards.exist()) {
-      other_shards.look_for_maps();
-      if (playing()) guests.load_for_player_events();
+    if (frame.command() == maps_of_another_server && !context.other_shards.exist()) {
+      context.other_shards.look_for_maps();
+      if (playing()) context.guests.load_for_player_events();
     }
     wars_.after_frame(frame);
   }
@@ -117,7 +119,7 @@ class ScriptCalls : public Module {
 
   /// A script ends.
   static void observe(DBMap*, DBKey key, DBData*) {
-    waits.ended(key.ui);
+    context.waits.ended(key.ui);
     self_->mapless_.ended(key.ui);
   }
 
@@ -141,6 +143,7 @@ class ScriptCalls : public Module {
 
   static inline ScriptCalls* self_ = nullptr;
 
+  MonsterIds monster_ids_;
   Forwarding forwarding_;
   MaplessNpcs mapless_;
   SharedWars wars_;

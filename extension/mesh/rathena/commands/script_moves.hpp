@@ -11,7 +11,7 @@ class ScriptMoves {
   static void install() {
     wrap("attachrid", &attach);
     wrap("addrid", &add);
-    relay.on(Topic::script_move, &receive);
+    context.relay.on(Topic::script_move, &receive);
   }
 
  private:
@@ -19,9 +19,10 @@ class ScriptMoves {
 
   static void wrap(const char* name, int32 (*command)(ScriptCommand, script_state*)) {
     wrap_script_command(name, [command](ScriptCommand original, script_state* st) {
-      if (waits.is_waiting(st)) return waits.proceed(st);
+      if (context.waits.is_waiting(st)) return context.waits.proceed(st);
       const bool has_arrived = std::exchange(st->state, RUN) == RERUNLINE;
-      return has_arrived || !other_shards.exist() || other_shards.is_starting() ? original(st) : command(original, st);
+      return has_arrived || !context.other_shards.exist() || context.other_shards.is_starting() ? original(st)
+                                                                                                : command(original, st);
     });
   }
 
@@ -45,7 +46,8 @@ class ScriptMoves {
       return original(woken);
     };
     const std::optional<std::string> body = describe(st, "attachrid");
-    return body && waits.ask(st, Topic::script_move, player.shard, *body, rest) ? SCRIPT_CMD_SUCCESS : rest(st, {});
+    return body && context.waits.ask(st, Topic::script_move, player.shard, *body, rest) ? SCRIPT_CMD_SUCCESS
+                                                                                        : rest(st, {});
   }
 
   static int32 add(ScriptCommand original, script_state* st) {
@@ -61,7 +63,7 @@ class ScriptMoves {
       if (got.replies.empty()) report_miss(npc, "addrid", name);
     };
     const std::optional<std::string> body = describe(st, "addrid");
-    if (!body || !relay.ask(Topic::script_move, target.shard, *body, 0, check)) check({});
+    if (!body || !context.relay.ask(Topic::script_move, target.shard, *body, 0, check)) check({});
     if (!is_elsewhere) return original(st);
     if (st->rid < 1) st->state = END;
     push_result(st, 1);
@@ -90,7 +92,7 @@ class ScriptMoves {
       report(std::string("Did not continue a script of another shard: ") + error.what());
     }
     // The reply goes first, because the script may move back at once.
-    relay.reply(message, st != nullptr ? "1" : "");
+    context.relay.reply(message, st != nullptr ? "1" : "");
     if (st != nullptr) run_script_main(st);
   }
 

@@ -70,7 +70,7 @@ class SpecialRoutes {
   }
 
   static Whereabouts emotion(script_state* st) {
-    if (argument_count(st) == 1 && guest_ids.count(st->oid) > 0) append(st, Argument::of(st->oid));
+    if (argument_count(st) == 1 && context.guest_ids.count(st->oid) > 0) append(st, Argument::of(st->oid));
     return {};
   }
 
@@ -82,8 +82,8 @@ class SpecialRoutes {
     // A call to all shards is lost for one that is away, but the NPC's own shard must get it.
     const bool is_home_away =
         npc != nullptr && is_guest(*npc) && !RemoteMaps::is_served(Whereabouts::of_npc(name).shard.target);
-    return has_guests && !is_home_away && !other_shards.is_starting() ? Whereabouts{Kind::everywhere, {}, name}
-                                                                      : Whereabouts{};
+    return has_guests && !is_home_away && !context.other_shards.is_starting() ? Whereabouts{Kind::everywhere, {}, name}
+                                                                              : Whereabouts{};
   }
 
   static Whereabouts set(script_state* st) {
@@ -103,7 +103,7 @@ class SpecialRoutes {
   /// The command also acts on the NPC's duplicates, so each shard runs it on its own copy.
   static Whereabouts original(script_state* st) {
     const std::string name = argument_at(st, 0)->text;
-    if (!other_shards.are_expected() || !SplitDuplicates::has_duplicates(name)) return {};
+    if (!context.other_shards.are_expected() || !SplitDuplicates::has_duplicates(name)) return {};
     return {npc_name2id(name.c_str()) != nullptr ? Kind::everywhere : Kind::elsewhere, Destination::all(), name};
   }
 
@@ -154,7 +154,7 @@ class SpecialRoutes {
       if (const map_session_data* leader = party->data[index].sd) {
         return aim(map_getmapdata(block(*leader).m)->name, block(*leader).x, block(*leader).y);
       }
-      const RemotePlayer* leader = directory.find_character(party->party.member[index].char_id);
+      const RemotePlayer* leader = context.directory.find_character(party->party.member[index].char_id);
       if (leader != nullptr) return aim(leader->map, leader->x, leader->y);
     }
     return {};

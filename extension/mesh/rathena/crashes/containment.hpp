@@ -47,7 +47,7 @@ class Containment : public Module {
   /// A script is about to start. Start-up events still run, so that the NPC is ready when the measure is lifted.
   static void observe(DBMap*, DBKey, DBData data, DBData*) {
     auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    if (other_shards.is_starting() || !is_suspended(st)) return;
+    if (context.other_shards.is_starting() || !is_suspended(st)) return;
     st.state = END;
     // A script that arrives from another shard is put to sleep after this.
     may_have_sleepers_ |= st.rid == 0 && st.pos == 0;

@@ -125,7 +125,7 @@ class Dialogue {
     if (!charged_) return;
     const Possessions before = std::exchange(*charged_, Possessions(sd));
     for (const Writer& gain : charged_->gains_since(before)) {
-      relay.send(Topic::restored_pickup, Destination::server(0), gain.bytes());
+      context.relay.send(Topic::restored_pickup, Destination::server(0), gain.bytes());
     }
   }
 
@@ -144,10 +144,10 @@ class Dialogue {
     is_stale_ |= std::exchange(recorded_step_, step) != step;
     is_stale_ |= std::exchange(recorded_events_, events) != events;
     if (step == DialogueStep::none && !shop_ && !is_trading_) {
-      records.erase(key_);
+      context.records.erase(key_);
       return script_of(sd) != nullptr;
     }
-    if (std::exchange(is_stale_, false)) records.put(key_, encode(sd, step, directory));
+    if (std::exchange(is_stale_, false)) context.records.put(key_, encode(sd, step, directory));
     return true;
   }
 

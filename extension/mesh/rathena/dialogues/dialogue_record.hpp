@@ -61,7 +61,7 @@ inline npc_data& require_partner(const Reader& value, const NpcDirectory& direct
   const NpcName name = NpcName::decode(value);
   npc_data* npc = directory.find(name);
   // Its map may now belong to another shard, or be new to this one.
-  if (npc == nullptr && name.place.find('#') == std::string::npos) npc = guests.load(name.name);
+  if (npc == nullptr && name.place.find('#') == std::string::npos) npc = context.guests.load(name.name);
   require(npc != nullptr, "the NPC does not exist");
   return *npc;
 }

@@ -31,13 +31,14 @@ class Dialogues : public Module {
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::players) return;
-    for (const Key& key : records.keys(RecordType::waiting_script, WaitingScripts::dialogue_group)) {
+    for (const Key& key : context.records.keys(RecordType::waiting_script, WaitingScripts::dialogue_group)) {
       restoration.one(key, [&](const Key&, const Reader&) {
-        const std::string record = *records.find(key);
+        const std::string record = *context.records.find(key);
         const bool is_screened = scripts_.may_be_from_volunteer();
         absent_.emplace(key, Absent{{record, is_screened}, gettick() + longest_absence});
         // The next map-server must not take it for this one's.
-        if (is_screened) records.put(key, record + Writer().flag(dialogue_field::is_from_volunteer, true).bytes());
+        if (is_screened)
+          context.records.put(key, record + Writer().flag(dialogue_field::is_from_volunteer, true).bytes());
       });
     }
   }
@@ -51,7 +52,7 @@ class Dialogues : public Module {
     if (is_changing_servers && !sd->state.autotrade) {
       arriving_.insert(frame.u32(4));
     } else {
-      records.erase(absent->first);
+      context.records.erase(absent->first);
       absent_.erase(absent);
     }
   }
@@ -76,7 +77,7 @@ class Dialogues : public Module {
     for (auto entry = absent_.begin(); entry != absent_.end();) {
       const bool is_overdue = gettick() >= entry->second.deadline;
       const auto has_key = [&](const Dialogue& other, const map_session_data&) { return other.key() == entry->first; };
-      if (is_overdue && !open_.any(has_key)) records.erase(entry->first);
+      if (is_overdue && !open_.any(has_key)) context.records.erase(entry->first);
       entry = is_overdue ? absent_.erase(entry) : std::next(entry);
     }
   }
@@ -125,7 +126,7 @@ class Dialogues : public Module {
       map_session_data* sd = map_id2sd(account);
       const auto absent = sd != nullptr ? absent_.extract(dialogue_key(*sd)) : decltype(absent_)::node_type();
       if (!absent) continue;
-      records.erase(absent.key());
+      context.records.erase(absent.key());
       const ReturningDialogue& dialogue = absent.mapped().dialogue;
       dialogue.keep_touch(*sd, scripts_.directory());
       bool goes_on = false;
@@ -158,7 +159,7 @@ class Dialogues : public Module {
     // rAthena cancels the trade of a player who leaves the map, and tells the client.
     dialogue->set_trading(false);
     dialogue->record(sd, scripts_.directory());
-    const std::string* record = records.find(dialogue->key());
+    const std::string* record = context.records.find(dialogue->key());
     if (record == nullptr) return false;
     Absent absent{{*record, false}, gettick() + longest_absence};
     absent.dialogue.keep_author();
@@ -197,7 +198,7 @@ class Dialogues : public Module {
     if (absent == absent_.end()) return true;
     if (!sd.state.active || !sd.state.pc_loaded || block(sd).prev == nullptr || sd.npc_id != 0) return false;
     // A suspended event could still open a dialogue of its own, which would end this one.
-    if (suspended_runs.holds(block(sd).id)) return false;
+    if (context.suspended_runs.holds(block(sd).id)) return false;
     if (absent->second.dialogue.is_sleeping()) {
       if (script_state* sleeper = find_sleeper(absent->second.dialogue, sd)) return join_sleeper(*sleeper, sd);
       if (!absent->second.arrival) absent->second.arrival = gettick();
@@ -230,7 +231,7 @@ class Dialogues : public Module {
 
   /// The next checkpoint writes the record again, in the same batch, if the dialogue goes on.
   ReturningDialogue take(std::map<Key, Absent>::iterator absent) {
-    records.erase(absent->first);
+    context.records.erase(absent->first);
     return std::move(absent_.extract(absent).mapped().dialogue);
   }
 

@@ -21,10 +21,10 @@ class EditedScripts {
     const npc_data* npc = map_id2nd(st.oid);
     if (npc != nullptr && template_of(*npc) != nullptr) npc = template_of(*npc);
     if (npc != nullptr && npc->src_id != 0) npc = map_id2nd(npc->src_id);
-    const NpcDefinition* definition = npc != nullptr ? other_shards.npcs().find(npc->exname) : nullptr;
+    const NpcDefinition* definition = npc != nullptr ? context.other_shards.npcs().find(npc->exname) : nullptr;
     if (definition != nullptr) {
       const bool sleeps = st.sleep.timer != INVALID_TIMER;
-      if (sleeps && ReloadRequest::names(reloaded_, other_shards.file_of(*definition))) return true;
+      if (sleeps && ReloadRequest::names(reloaded_, context.other_shards.file_of(*definition))) return true;
       const NpcDefinition* next = on_disk(definition->file).find(definition->name);
       if (next == nullptr || next->digest != definition->digest) return true;
     }
@@ -36,7 +36,7 @@ class EditedScripts {
   bool has(const script_code* code) {
     const auto [known, is_new] = functions_.try_emplace(code, false);
     if (!is_new) return known->second;
-    for (const FunctionDefinition& function : other_shards.npcs().functions()) {
+    for (const FunctionDefinition& function : context.other_shards.npcs().functions()) {
       if (strdb_get(script_get_userfunc_db(), function.name.c_str()) != code) continue;
       const std::vector<FunctionDefinition>& next = on_disk(function.file).functions();
       known->second = std::none_of(next.begin(), next.end(), [&](const FunctionDefinition& other) {
@@ -48,7 +48,7 @@ class EditedScripts {
 
   const NpcIndex& on_disk(std::uint32_t file) {
     const auto [entry, is_new] = files_.try_emplace(file);
-    if (is_new) entry->second.add_file(file, read_script_file(other_shards.file_at(file)));
+    if (is_new) entry->second.add_file(file, read_script_file(context.other_shards.file_at(file)));
     return entry->second;
   }
 

@@ -118,7 +118,7 @@ class OpenDialogues {
 
   Dialogue& of(const map_session_data& sd) {
     if (Dialogue* dialogue = find(sd)) return *dialogue;
-    if (const auto earlier = dialogues_.extract(block(sd).id)) records.erase(earlier.mapped().dialogue.key());
+    if (const auto earlier = dialogues_.extract(block(sd).id)) context.records.erase(earlier.mapped().dialogue.key());
     return dialogues_.emplace(block(sd).id, Entry{identity(sd), Dialogue(sd)}).first->second.dialogue;
   }
 
@@ -148,7 +148,7 @@ class OpenDialogues {
         ++entry;
         continue;
       }
-      records.erase(entry->second.dialogue.key());
+      context.records.erase(entry->second.dialogue.key());
       entry = dialogues_.erase(entry);
     }
   }

@@ -20,7 +20,7 @@ class ReturningDialogue {
     touches_ = value.number<int>(field::touches, 0, 3);
     blocked_actions_ = value.number<std::uint16_t>(field::blocked_actions) & ~PCBLOCK_IMMUNE;
     for (const std::string_view event : value.elements(field::queued_event, MAX_EVENTQUEUE)) {
-      events_.push_back(renames.apply(event));
+      events_.push_back(context.renames.apply(event));
     }
     has_changed_ = value.flag(field::has_changed);
     is_trading_ = value.flag(field::is_trading);
@@ -86,7 +86,7 @@ class ReturningDialogue {
     auto event = events_.begin();
     for (auto& slot : sd.eventqueue) {
       if (slot[0] != '\0' || event == events_.end()) continue;
-      guests.want(*event);
+      context.guests.want(*event);
       safestrncpy(slot, (event++)->c_str(), sizeof slot);
     }
     if (sd.npc_id == 0 && !events_.empty()) npc_event_dequeue(&sd);
@@ -94,7 +94,7 @@ class ReturningDialogue {
 
  private:
   void check_author() const {
-    require(!was_from_volunteer_ || is_screened_ || relay.trust_class() != 0,
+    require(!was_from_volunteer_ || is_screened_ || context.relay.trust_class() != 0,
             "it was left by a volunteer two map-servers ago");
   }
 

@@ -15,7 +15,7 @@ class VolunteerDialogues {
   static void check_npc(const npc_data& npc) {
     require(!is_guest(npc), "it was left by a volunteer, and its NPC belongs to another shard");
     if (block(npc).m >= 0 || npc.subtype != NPCTYPE_SCRIPT) return;
-    const NpcIndex& index = other_shards.npcs();
+    const NpcIndex& index = context.other_shards.npcs();
     for (std::size_t number = 0; number < index.size(); ++number) {
       const NpcDefinition& other = *index.at(number);
       require(other.source != npc.exname || !OtherShards::foreign_map(other.map),

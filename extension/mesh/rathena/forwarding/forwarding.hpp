@@ -34,14 +34,14 @@ class Forwarding {
       command.rows.push_back(&row);
     }
     for (const Topic topic : {Topic::call, Topic::trusted_call}) {
-      relay.serve(topic, [this](const RelayMessage& message) {
+      context.relay.serve(topic, [this](const RelayMessage& message) {
         return execute(Call::decode(Reader(message.body)), message).encode().bytes();
       });
     }
     start_up.install([this](const Call& call, const RelayMessage& from) { return execute(call, from).is_found; });
     // `RemoteMaps` is installed earlier, so it has seen the message.
     for (const Topic topic : {Topic::map_rules, Topic::ready}) {
-      relay.on(topic, [this](const RelayMessage&) { release_held_calls(); });
+      context.relay.on(topic, [this](const RelayMessage&) { release_held_calls(); });
     }
   }
 
@@ -56,7 +56,7 @@ class Forwarding {
 
   /// Makes a call that no script made in these words.
   static void send(const Call& call, const Destination& to, std::uint32_t actor = 0) {
-    relay.send(Topic::call, to, call.encode().bytes(), actor);
+    context.relay.send(Topic::call, to, call.encode().bytes(), actor);
   }
 
   StartUpCalls start_up;
@@ -79,9 +79,10 @@ class Forwarding {
 
   static int32 dispatch(script_state* st) {
     const Command& command = self_->command_of(*st);
-    if (waits.is_waiting(st)) return waits.proceed(st);
+    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     // `progressbar_npc` waits by itself.
-    const bool is_local = st->state == RERUNLINE || (playing() && !other_shards.are_expected()) || stays_here(*st);
+    const bool is_local =
+        st->state == RERUNLINE || (playing() && !context.other_shards.are_expected()) || stays_here(*st);
     return is_local ? command.local.function(st) : self_->run(command, st);
   }
 
@@ -111,7 +112,8 @@ class Forwarding {
   }
 
   int32 run_here(const Command& command, script_state* st, const Whereabouts& target) {
-    if (target.kind != Kind::everywhere || (playing() && !other_shards.exist())) return command.local.function(st);
+    if (target.kind != Kind::everywhere || (playing() && !context.other_shards.exist()))
+      return command.local.function(st);
     send_unawaited(command, st, {Kind::everywhere, Destination::all(), target.name});
     if (command.local.name != "donpcevent") return command.local.function(st);
     LabelFilter::run(argument_at(st, 0)->text.substr(2), LabelFilter::Npcs::all);
@@ -161,16 +163,16 @@ class Forwarding {
   std::optional<int32> prepare_guests(const Command& command, script_state* st) {
     for (const CommandRow* row : command.rows) {
       const std::optional<Argument> name = row->method == Method::guest ? argument_at(st, row->argument) : std::nullopt;
-      if (!name || !guests.is_needed(name->text)) continue;
+      if (!name || !context.guests.is_needed(name->text)) continue;
       const bool uses_it_now =
           row->operand == Operand::npc || command.local.name == "doevent" || command.local.name == "requestguildinfo";
-      if (!uses_it_now || other_shards.is_starting()) {
-        guests.want(name->text);
+      if (!uses_it_now || context.other_shards.is_starting()) {
+        context.guests.want(name->text);
         continue;
       }
-      guests.want(name->text, [&command, target = name->text, wake = waits.wait(st)] {
+      context.guests.want(name->text, [&command, target = name->text, wake = context.waits.wait(st)] {
         wake([&command, target](script_state* woken) {
-          if (guests.is_needed(target)) report_miss(*woken, command.local.name, target);
+          if (context.guests.is_needed(target)) report_miss(*woken, command.local.name, target);
           return command.local.function(woken);
         });
       });
@@ -185,8 +187,8 @@ class Forwarding {
     for (const CommandRow* row : command.rows) {
       if (row->argument >= call.arguments.size()) continue;
       Argument& argument = call.arguments[row->argument];
-      if (row->method == Method::guest && !other_shards.is_starting()) {
-        const npc_data* npc = npc_name2id(guests.npc_of(argument.text).c_str());
+      if (row->method == Method::guest && !context.other_shards.is_starting()) {
+        const npc_data* npc = npc_name2id(GuestNpcs::npc_of(argument.text).c_str());
         if (npc != nullptr) SharedVariables::get().export_npc(*npc);
       }
       const bool is_id = row->operand == Operand::unit || (call.command == "getmapxy" && row->operand == Operand::npc);
@@ -208,7 +210,7 @@ class Forwarding {
   void send_unawaited(const Command& command, script_state* st, const Whereabouts& target) {
     const npc_data* caller = map_id2nd(st->oid);
     const int32 map_id = caller != nullptr ? block(*caller).m : -1;
-    if (other_shards.is_starting()) {
+    if (context.other_shards.is_starting()) {
       // The target's shard runs the same start-up event.
       if (map_id < 0 || OtherShards::is_template(map_id)) return;
       const Call call = call_of(command, st);
@@ -221,7 +223,7 @@ class Forwarding {
       const auto check = [miss](const Answers& answers) {
         if (answers.replies.empty()) miss();
       };
-      if (!relay.ask(topic, to, bytes, actor, check)) miss();
+      if (!context.relay.ask(topic, to, bytes, actor, check)) miss();
     };
     const auto map = target.shard.route == Route::map ? OtherShards::foreign_map(target.shard.target) : std::nullopt;
     map ? held_.send_or_hold(*map, gettick(), send) : send();
@@ -236,12 +238,13 @@ class Forwarding {
       send_unawaited(command, st, target);
       return SCRIPT_CMD_SUCCESS;
     }
-    if (other_shards.is_starting()) return command.local.function(st);
+    if (context.other_shards.is_starting()) return command.local.function(st);
     const Call call = call_of(command, st);
     const auto rest = [&command, target = target.name](script_state* woken, const Answers& answers) {
       return finish(command, woken, target, answers);
     };
-    if (waits.ask(st, topic_of(command, call), target.shard, call.encode().bytes(), rest)) return SCRIPT_CMD_SUCCESS;
+    if (context.waits.ask(st, topic_of(command, call), target.shard, call.encode().bytes(), rest))
+      return SCRIPT_CMD_SUCCESS;
     return rest(st, {});
   }
 
@@ -250,8 +253,8 @@ class Forwarding {
     if (!command.local.summons()) return false;
     const std::uint32_t count = command.local.monsters_in(command.local.read_call(st));
     for (std::uint32_t index = 0; index < count; ++index) mapreg_setreg(reference_uid(add_str("$@mobid"), index), 0);
-    return !other_shards.is_starting() && (outlooks.traits_of(*st) & Outlook::reads_results) != 0 &&
-           RemoteMaps::is_served(target.name) && outlooks.scan(frames_of(*st)).used.count("$@mobid") > 0;
+    return !context.other_shards.is_starting() && (context.outlooks.traits_of(*st) & Outlook::reads_results) != 0 &&
+           RemoteMaps::is_served(target.name) && context.outlooks.scan(frames_of(*st)).used.count("$@mobid") > 0;
   }
 
   static int32 finish(const Command& command, script_state* st, const std::string& target, const Answers& answers) {
@@ -315,8 +318,8 @@ class Forwarding {
     for (const CommandRow* row : command.rows) {
       if (row->method != Method::guest || row->argument >= call.arguments.size()) continue;
       const std::string& event = call.arguments[row->argument].text;
-      guests.load(guests.npc_of(event));
-      guests.want(event);
+      context.guests.load(GuestNpcs::npc_of(event));
+      context.guests.want(event);
     }
     if (call.command == "donpcevent" && begins_with(call.arguments[0].text, "::")) {
       LabelFilter::run(call.arguments[0].text.substr(2), LabelFilter::Npcs::with_map);
@@ -355,7 +358,7 @@ class Forwarding {
   std::map<std::string, Command> commands_;
   /// By the id of the command's name.
   std::vector<const Command*> by_id_;
-  HeldCalls held_{[](const std::string& map) { return relay.is_ready() && RemoteMaps::is_served(map); }};
+  HeldCalls held_{[](const std::string& map) { return context.relay.is_ready() && RemoteMaps::is_served(map); }};
 };
 
 }  // namespace mesh

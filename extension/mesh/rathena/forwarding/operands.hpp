@@ -3,7 +3,6 @@
 
 #include "../../call.hpp"
 #include "../../command_table.hpp"
-#include "../../directory.hpp"
 #include "../maps/far_instances.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "unit_ids.hpp"
@@ -34,7 +33,7 @@ struct Whereabouts {
     const npc_data* npc = npc_name2id(name.c_str());
     if (npc != nullptr && !is_guest(*npc)) return {is_mapless(*npc) ? Kind::everywhere : Kind::here, {}, name};
     if (const auto gate = gate_to_instance(name)) return on_map(*gate, name);
-    const NpcDefinition* definition = other_shards.foreign_npc(name);
+    const NpcDefinition* definition = context.other_shards.foreign_npc(name);
     return definition != nullptr ? on_map(definition->map, name) : Whereabouts{};
   }
 
@@ -46,9 +45,9 @@ struct Whereabouts {
 
   /// The NPC that an id from `getnpcid` stands for, unless it is an ordinary id.
   static std::optional<std::string> npc_with_id(std::int64_t id) {
-    if (guest_ids.count(static_cast<int32>(id)) > 0 && map_id2nd(id) != nullptr) return map_id2nd(id)->exname;
+    if (context.guest_ids.count(static_cast<int32>(id)) > 0 && map_id2nd(id) != nullptr) return map_id2nd(id)->exname;
     if (id < first_foreign_npc_id || id > INT32_MAX) return std::nullopt;
-    const NpcDefinition* definition = other_shards.npcs().at(id - first_foreign_npc_id);
+    const NpcDefinition* definition = context.other_shards.npcs().at(id - first_foreign_npc_id);
     return definition != nullptr ? std::optional(definition->name) : std::nullopt;
   }
 
@@ -66,10 +65,11 @@ struct Whereabouts {
       case Operand::map:
       case Operand::castle: return of_map(text);
       case Operand::npc: return of_npc(text);
-      case Operand::event: return begins_with(text, "::") ? Whereabouts{Kind::everywhere} : of_npc(guests.npc_of(text));
-      case Operand::name: return of_player(map_nick2sd(text.c_str(), false), directory.find_name(text));
-      case Operand::character: return of_player(map_charid2sd(id), directory.find_character(id));
-      case Operand::account: return of_player(map_id2sd(id), directory.find_account(id));
+      case Operand::event:
+        return begins_with(text, "::") ? Whereabouts{Kind::everywhere} : of_npc(GuestNpcs::npc_of(text));
+      case Operand::name: return of_player(map_nick2sd(text.c_str(), false), context.directory.find_name(text));
+      case Operand::character: return of_player(map_charid2sd(id), context.directory.find_character(id));
+      case Operand::account: return of_player(map_id2sd(id), context.directory.find_account(id));
       case Operand::player: {
         if (value->is_text()) return of(Operand::name, value, caller);
         const Whereabouts account = of(Operand::account, value, caller);
@@ -90,7 +90,7 @@ struct Whereabouts {
   /// Some member of a party or guild on another shard.
   static Whereabouts of_member(std::int32_t RemotePlayer::* group, std::int32_t id) {
     const RemotePlayer* member = nullptr;
-    directory.each([&](const RemotePlayer& player) {
+    context.directory.each([&](const RemotePlayer& player) {
       if (id != 0 && player.*group == id) member = &player;
     });
     return of_player(nullptr, member);

@@ -15,17 +15,17 @@ class StartUpCalls {
   void install(Runner runner) {
     runner_ = std::move(runner);
     for (const Topic topic : topics) {
-      relay.on(topic, [this](const RelayMessage& message) {
+      context.relay.on(topic, [this](const RelayMessage& message) {
         require(message.route == Route::shard, "start-up calls must be published");
         received_.erase({message.source, message.target});
         if (message.body.empty()) return;
         received_[{message.source, message.target}] = message;
-        if (relay.is_ready()) run(message);
+        if (context.relay.is_ready()) run(message);
       });
     }
-    relay.on(Topic::hello, [this](const RelayMessage&) { received_.clear(); });
+    context.relay.on(Topic::hello, [this](const RelayMessage&) { received_.clear(); });
     // By then the shared variables have arrived.
-    relay.on(Topic::ready, [this](const RelayMessage&) { run_all(); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) { run_all(); });
   }
 
   void add(const Call& call, bool is_trusted) {
@@ -40,18 +40,18 @@ class StartUpCalls {
     std::map<std::string, std::pair<Topic, std::string>> earlier;
     for (const Key& key : keys(published_prefix)) {
       restoration.one(key, [&](const Key&, const Reader& value) {
-        if (value.number(1) == other_shards.scripts_checksum()) {
+        if (value.number(1) == context.other_shards.scripts_checksum()) {
           earlier[key.name] = {topics[value.flag(2)], std::string(value.bytes(3))};
         }
       });
     }
     if (earlier.empty()) return publish();
-    for (const auto& [name, chunk] : earlier) relay.publish(chunk.first, name, chunk.second);
+    for (const auto& [name, chunk] : earlier) context.relay.publish(chunk.first, name, chunk.second);
     chunks_ = {};
   }
 
   void after_reload() {
-    for (const Key& key : keys(done_prefix)) records.erase(key);
+    for (const Key& key : keys(done_prefix)) context.records.erase(key);
     publish();
     // The other shards reload as well, and publish what has changed.
     run_later(1000, [this] { run_all(); });
@@ -62,7 +62,7 @@ class StartUpCalls {
     for (const bool is_trusted : {false, true}) {
       for (const Writer& chunk : std::exchange(chunks_[is_trusted], {})) {
         for (const std::string_view call : Reader(chunk.bytes()).elements(1, chunk_size)) {
-          relay.send(is_trusted ? Topic::trusted_call : Topic::call, Destination::all(), call);
+          context.relay.send(is_trusted ? Topic::trusted_call : Topic::call, Destination::all(), call);
         }
       }
     }
@@ -76,7 +76,7 @@ class StartUpCalls {
   static constexpr const char* done_prefix = "start-up call done\t";
 
   static std::vector<Key> keys(const char* prefix) {
-    std::vector<Key> found = records.keys(RecordType::world);
+    std::vector<Key> found = context.records.keys(RecordType::world);
     const auto is_other = [&](const Key& key) { return !begins_with(key.name, prefix); };
     found.erase(std::remove_if(found.begin(), found.end(), is_other), found.end());
     return found;
@@ -88,16 +88,17 @@ class StartUpCalls {
       std::size_t number = 0;
       for (const Writer& chunk : std::exchange(chunks_[is_trusted], {})) {
         const std::string name = published_prefix + std::string(is_trusted ? "t" : "") + std::to_string(number++);
-        records.put({RecordType::world, {}, name},
-                    Writer().number(1, other_shards.scripts_checksum()).flag(2, is_trusted).text(3, chunk.bytes()));
-        relay.publish(topics[is_trusted], name, chunk.bytes());
+        context.records.put(
+            {RecordType::world, {}, name},
+            Writer().number(1, context.other_shards.scripts_checksum()).flag(2, is_trusted).text(3, chunk.bytes()));
+        context.relay.publish(topics[is_trusted], name, chunk.bytes());
         current.insert(name);
       }
     }
     for (const Key& key : keys(published_prefix)) {
       if (current.count(key.name) > 0) continue;
-      records.erase(key);
-      relay.publish(topics[0], key.name, {});
+      context.records.erase(key);
+      context.relay.publish(topics[0], key.name, {});
     }
   }
 
@@ -116,10 +117,10 @@ class StartUpCalls {
     for (const std::string_view bytes : Reader(message.body).elements(1, chunk_size)) {
       const std::uint64_t digest = Fingerprint().add_text(bytes).add(++repetitions[bytes]).value();
       const Key key{RecordType::world, {}, done_prefix + std::to_string(digest)};
-      if (records.contains(key)) continue;
+      if (context.records.contains(key)) continue;
       require(done_count_ < most_calls, "this map-server has run 50,000 start-up calls");
       if (!runner_(Call::decode(Reader(bytes)), message)) continue;
-      records.put(key, Writer().flag(1, true));
+      context.records.put(key, Writer().flag(1, true));
       ++done_count_;
     }
   }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../unit_id.hpp"
-#include "../monsters/renumbered_monsters.hpp"
+#include "../monsters/monster_tracker.hpp"
 #include "../scripts/call_arguments.hpp"
 
 namespace mesh {
@@ -20,12 +20,14 @@ inline std::string name_of_map_index(std::int64_t index) {
 /// A monster that a script summons gets its id from the block of its map.
 class MonsterIds {
  public:
+  explicit MonsterIds(MonsterTracker& tracker) : tracker_(tracker) {}
+
   /// Call before `Forwarding::install`.
-  static void install() {
-    if (!other_shards.are_expected()) return;
+  void install() {
+    if (!context.other_shards.are_expected()) return;
     for (const char* name : {"monster", "areamonster", "guardian", "clone", "bg_monster"}) {
-      wrap_script_command(name,
-                          [name](ScriptCommand original, script_state* st) { return summon(name, original, st); });
+      wrap_script_command(
+          name, [this, name](ScriptCommand original, script_state* st) { return summon(name, original, st); });
     }
   }
 
@@ -49,8 +51,8 @@ class MonsterIds {
       for (Argument& id : array.elements) {
         if (!id.is_integer() || id.number < START_NPC_NUM || UnitId::map_of(id.number)) continue;
         const npc_data* npc = map_id2nd(static_cast<int32>(id.number));
-        const NpcDefinition* definition = npc != nullptr ? other_shards.npcs().find(npc->exname) : nullptr;
-        id.number = definition != nullptr ? first_foreign_npc_id + other_shards.npcs().number_of(*definition)
+        const NpcDefinition* definition = npc != nullptr ? context.other_shards.npcs().find(npc->exname) : nullptr;
+        id.number = definition != nullptr ? first_foreign_npc_id + context.other_shards.npcs().number_of(*definition)
                                           : UnitId::handle(map->index, static_cast<int32>(id.number));
       }
     }
@@ -90,7 +92,7 @@ class MonsterIds {
   }
 
   /// Clients and skills must not learn rAthena's id, so the monster appears and casts only after the change.
-  static int32 summon(std::string_view command, ScriptCommand original, script_state* st) {
+  int32 summon(std::string_view command, ScriptCommand original, script_state* st) {
     map_data* map = map_of(command, st);
     if (map == nullptr) return original(st);
     const auto users = std::exchange(map->users, 0);
@@ -130,7 +132,7 @@ class MonsterIds {
     return result;
   }
 
-  static int32 renumber(mob_data& monster, const map_data& map) {
+  int32 renumber(mob_data& monster, const map_data& map) {
     // A successor begins elsewhere in the block, so that it does not soon repeat the id of a dead monster.
     std::uint64_t& serial = serials_.try_emplace(map.index, unix_now() / 100).first->second;
     const int32 earlier = block(monster).id;
@@ -140,7 +142,7 @@ class MonsterIds {
       map_deliddb(&block(monster));
       block(monster).id = id;
       map_addiddb(&block(monster));
-      renumbered_monsters.push_back(id);
+      tracker_.note_renumbered(id);
       if (monster.guardian_data != nullptr) tell_castle(*monster.guardian_data->castle, earlier, id);
       return id;
     }
@@ -155,7 +157,8 @@ class MonsterIds {
     std::replace(castle.temp_guardians, castle.temp_guardians + castle.temp_guardians_max, earlier, id);
   }
 
-  static inline std::map<uint16, std::uint64_t> serials_;
+  MonsterTracker& tracker_;
+  std::map<uint16, std::uint64_t> serials_;
 };
 
 }  // namespace mesh

@@ -32,7 +32,7 @@ class BoundItems : public Module {
     if (storage == nullptr && map_charid2sd(frame.u32(10)) != nullptr) {
       GuildStorages::blank(guild).max_amount = MAX_GUILD_STORAGE;
       is_collecting_ = true;
-    } else if (storage != nullptr && directory.find_character(frame.u32(10)) != nullptr) {
+    } else if (storage != nullptr && context.directory.find_character(frame.u32(10)) != nullptr) {
       // rAthena would take the member for offline and close the storage, also if there is nothing to return.
       was_open_ = std::exchange(storage->status, false);
     }
@@ -97,10 +97,10 @@ class BoundItems : public Module {
     Key key{RecordType::bound_item, {}, {}};
     do {
       key.name = std::to_string(++last_number_);
-    } while (records.contains(key));
+    } while (context.records.contains(key));
     Writer value;
     value.number(field::guild, guild).number(field::character, character).message(field::item, encode_item(returned));
-    records.put(key, value);
+    context.records.put(key, value);
     parcels_[guild].character = character;
     parcels_[guild].items.emplace_back(key, returned);
   }
@@ -134,7 +134,7 @@ class BoundItems : public Module {
   void discard(int32 guild) {
     const auto parcel = parcels_.extract(guild);
     if (parcel.empty()) return;
-    for (const auto& entry : parcel.mapped().items) records.erase(entry.first);
+    for (const auto& entry : parcel.mapped().items) context.records.erase(entry.first);
   }
 
   GuildStorages& storages_;

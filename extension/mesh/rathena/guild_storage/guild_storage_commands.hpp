@@ -14,15 +14,15 @@ class GuildStorageCommands : public Module {
   void install() override {
     for (const Access& access : accesses) {
       wrap_script_command(access.name, [this, &access](ScriptCommand original, script_state* st) {
-        return waits.is_waiting(st) ? waits.proceed(st) : use(access, original, st, can_wait(*st));
+        return context.waits.is_waiting(st) ? context.waits.proceed(st) : use(access, original, st, can_wait(*st));
       });
     }
     wrap_script_command("guildopenstorage", [this](ScriptCommand original, script_state* st) {
-      return waits.is_waiting(st) ? waits.proceed(st) : open(original, st);
+      return context.waits.is_waiting(st) ? context.waits.proceed(st) : open(original, st);
     });
     wrap_command("guildstorage", Verb::open);
     wrap_command("cleargstorage", Verb::use);
-    relay.postpone(Topic::trusted_call, [this](const RelayMessage& message) { return postpones(message); });
+    context.relay.postpone(Topic::trusted_call, [this](const RelayMessage& message) { return postpones(message); });
   }
 
  private:
@@ -73,7 +73,7 @@ class GuildStorageCommands : public Module {
     if (may_wait) {
       const auto rest = [this, &access, original](script_state* woken) { return use(access, original, woken, false); };
       storages_.borrow(sd->status.guild_id, Verb::use, sd->status.char_id,
-                       [wake = waits.wait(st), rest](Outcome) { wake(rest); });
+                       [wake = context.waits.wait(st), rest](Outcome) { wake(rest); });
       return SCRIPT_CMD_SUCCESS;
     }
     report_failure(access.name, sd->status.guild_id);
@@ -93,7 +93,7 @@ class GuildStorageCommands : public Module {
       return SCRIPT_CMD_SUCCESS;
     };
     storages_.borrow(sd->status.guild_id, Verb::open, sd->status.char_id,
-                     [wake = waits.wait(st), rest](Outcome) { wake(rest); });
+                     [wake = context.waits.wait(st), rest](Outcome) { wake(rest); });
     return SCRIPT_CMD_SUCCESS;
   }
 
@@ -147,7 +147,7 @@ class GuildStorageCommands : public Module {
       if (call.command != access.name || access.player >= call.arguments.size()) continue;
       const map_session_data* sd = player(access, call.arguments[access.player].number);
       if (!must_wait(sd)) return false;
-      const auto resume = [message](Outcome) { relay.resume(message); };
+      const auto resume = [message](Outcome) { context.relay.resume(message); };
       storages_.borrow(sd->status.guild_id, Verb::use, sd->status.char_id, resume, patience_of_callers);
       return true;
     }

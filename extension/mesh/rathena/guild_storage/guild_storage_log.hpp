@@ -16,7 +16,7 @@ class GuildStorageLog : public Module {
   void install() override {
 #if PACKETVER >= 20140205
     wrap_script_command("guildopenstorage_log", &show_all);
-    relay.serve(Topic::guild_storage_log, &answer);
+    context.relay.serve(Topic::guild_storage_log, &answer);
 #endif
   }
 
@@ -60,9 +60,9 @@ class GuildStorageLog : public Module {
   }
 
   static int32 show_all(ScriptCommand original, script_state* st) {
-    if (waits.is_waiting(st)) return waits.proceed(st);
+    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     map_session_data* sd = script_hasdata(st, 2) ? map_charid2sd(script_getnum(st, 2)) : map_id2sd(st->rid);
-    if (sd == nullptr || sd->status.guild_id <= 0 || !playing() || !other_shards.exist()) return original(st);
+    if (sd == nullptr || sd->status.guild_id <= 0 || !playing() || !context.other_shards.exist()) return original(st);
     const std::uint32_t character = sd->status.char_id;
     const bool can_wait = st->oid != 0 && st->script->script_buf != nullptr;
     const auto wake = std::make_shared<ScriptWaits::Waker>();
@@ -74,9 +74,9 @@ class GuildStorageLog : public Module {
         return SCRIPT_CMD_SUCCESS;
       });
     };
-    if (!relay.ask(Topic::guild_storage_log, Destination::all(), {}, character, done)) return original(st);
+    if (!context.relay.ask(Topic::guild_storage_log, Destination::all(), {}, character, done)) return original(st);
     if (can_wait) {
-      *wake = waits.wait(st);
+      *wake = context.waits.wait(st);
     } else {
       push_result(st, GUILDSTORAGE_LOG_FINAL_SUCCESS);
     }

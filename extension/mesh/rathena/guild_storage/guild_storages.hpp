@@ -68,7 +68,7 @@ class GuildStorages : public Module {
   }
 
   void install() override {
-    relay.on(Topic::guild_storage, [this](const RelayMessage& from) {
+    context.relay.on(Topic::guild_storage, [this](const RelayMessage& from) {
       const std::optional<StorageMessage> message = StorageMessage::decode(from.body);
       require(message.has_value(), "it names no guild storage");
       obey(message->guild, message->verb);
@@ -204,8 +204,8 @@ class GuildStorages : public Module {
       if (answers.receivers > 0 || answers.is_late || sd == nullptr || !loans_.is_asked(guild)) return;
       request(sd->status.account_id, guild);
     };
-    relay.ask(Topic::guild_storage, Destination::server(0), StorageMessage{guild, wish.verb}.encoded(), wish.character,
-              fall_back);
+    context.relay.ask(Topic::guild_storage, Destination::server(0), StorageMessage{guild, wish.verb}.encoded(),
+                      wish.character, fall_back);
   }
 
   void open_later(uint32 account) {
@@ -227,7 +227,7 @@ class GuildStorages : public Module {
     s_storage* storage = held(guild);
     if (storage == nullptr || !is_open(*storage)) return;
     if (verb == Verb::open) {
-      relay.send(Topic::guild_storage, Destination::server(0), StorageMessage{guild, Verb::in_use}.encoded());
+      context.relay.send(Topic::guild_storage, Destination::server(0), StorageMessage{guild, Verb::in_use}.encoded());
     } else if (verb == Verb::use) {
       storage->status = false;
     } else {

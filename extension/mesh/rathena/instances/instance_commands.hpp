@@ -59,8 +59,8 @@ class InstanceCommands {
 
   void wrap(const char* name, int32 (InstanceCommands::*command)(ScriptCommand, script_state*)) {
     wrap_script_command(name, [this, command](ScriptCommand original, script_state* st) {
-      if (waits.is_waiting(st)) return waits.proceed(st);
-      return other_shards.are_expected() ? (this->*command)(original, st) : original(st);
+      if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+      return context.other_shards.are_expected() ? (this->*command)(original, st) : original(st);
     });
   }
 
@@ -68,7 +68,7 @@ class InstanceCommands {
     return index < argument_count(st) ? script_getnum(st, index + 2) : otherwise;
   }
 
-  static bool is_far(int32 id) { return far_instances.count(id) > 0 && find_instance(id) != nullptr; }
+  static bool is_far(int32 id) { return context.far_instances.count(id) > 0 && find_instance(id) != nullptr; }
 
   static int32 give(script_state* st, const Argument& result) {
     push_value(st, result);
@@ -125,7 +125,7 @@ class InstanceCommands {
     const int32 id = number_at(st, 4, script_instancegetid(st, IM_PARTY));
     map_session_data* sd = argument_count(st) > 3 ? map_charid2sd(character) : map_id2sd(st->rid);
     const std::shared_ptr<s_instance_db> kind = instance_search_db_name(name.c_str());
-    if (sd == nullptr && kind != nullptr && directory.find_character(character) != nullptr) {
+    if (sd == nullptr && kind != nullptr && context.directory.find_character(character) != nullptr) {
       if (find_instance(id) == nullptr) return give(st, Argument::of(IE_NOINSTANCE));
       Call call{"instance_enter", caller_of(*st), {Argument::of(name)}};
       for (const int32 number : {x, y, character, id}) call.arguments.push_back(Argument::of(number));
@@ -138,9 +138,9 @@ class InstanceCommands {
     if (sd == nullptr || kind == nullptr || !is_far(id)) return original(st);
     const e_instance_enter verdict = may_enter(*sd, *find_instance(id), *kind);
     if (verdict != IE_OK) return give(st, Argument::of(verdict));
-    const FarInstance::Map& copy = far_instances.at(id).maps[map_getmapdata(kind->enter.map)->name];
+    const FarInstance::Map& copy = context.far_instances.at(id).maps[map_getmapdata(kind->enter.map)->name];
     if (copy.index == 0 || remote_map_index(copy.name) == 0) {
-      report_miss(*st, "instance_enter", far_instances.at(id).gate);
+      report_miss(*st, "instance_enter", context.far_instances.at(id).gate);
       return give(st, Argument::of(IE_OTHER));
     }
     const bool has_cell = x >= 0 && y >= 0;
@@ -177,8 +177,8 @@ class InstanceCommands {
     const int32 id = number_at(st, 1, 0);
     if (!is_far(id)) return original(st);
     const std::string name = script_getstr(st, 2);
-    const auto copy = far_instances.at(id).maps.find(name);
-    if (copy != far_instances.at(id).maps.end()) return give(st, Argument::of(copy->second.name));
+    const auto copy = context.far_instances.at(id).maps.find(name);
+    if (copy != context.far_instances.at(id).maps.end()) return give(st, Argument::of(copy->second.name));
     // rAthena returns any other map as it is.
     return OtherShards::foreign_map(name) ? give(st, Argument::of(name)) : original(st);
   }
@@ -189,7 +189,8 @@ class InstanceCommands {
     if (!is_far(id) || npc_name2id(script_getstr(st, 2)) == nullptr) return original(st);
     const Call call{"instance_npcname", caller_of(*st), {Argument::of(script_getstr(st, 2)), Argument::of(id)}};
     return InstanceRequests::ask(
-        st, id, Destination::map(far_instances.at(id).gate), call, [id](script_state* woken, const Reader* reply) {
+        st, id, Destination::map(context.far_instances.at(id).gate), call,
+        [id](script_state* woken, const Reader* reply) {
           if (reply == nullptr) return fail(woken);
           const Argument name = InstanceRequests::result_in(*reply);
           const std::string start = "dup_" + std::to_string(id) + "_";
@@ -203,7 +204,7 @@ class InstanceCommands {
     const int32 result = original(st);
     if (result != SCRIPT_CMD_SUCCESS || st->stack->sp == st->end) return result;
     int64& count = script_getdatatop(st, -1)->u.num;
-    for (const auto& [id, far] : far_instances) {
+    for (const auto& [id, far] : context.far_instances) {
       if (!is_far(id) || far.maps.count(script_getstr(st, 2)) == 0) continue;
       if (number_at(st, 1, find_instance(id)->mode) != find_instance(id)->mode) continue;
       setd_sub_num(st, nullptr, ".@instance_list", static_cast<int32>(count++), id, nullptr);
@@ -252,7 +253,7 @@ class InstanceCommands {
       fetched_[id] = {InstanceRequests::read(mirror), gettick() + longest_statement};
       return original(woken);
     };
-    return InstanceRequests::ask(st, id, Destination::map(far_instances.at(id).gate), call, rest);
+    return InstanceRequests::ask(st, id, Destination::map(context.far_instances.at(id).gate), call, rest);
   }
 
   static void send_assignments(int32 id, const s_instance_data& mirror, Values& known) {

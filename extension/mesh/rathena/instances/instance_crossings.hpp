@@ -13,7 +13,7 @@ namespace mesh {
 class InstanceCrossings : public Module {
  public:
   void install() override {
-    relay.on(Topic::instance_tickets, [this](const RelayMessage& message) { receive(message); });
+    context.relay.on(Topic::instance_tickets, [this](const RelayMessage& message) { receive(message); });
   }
 
   /// rAthena saves the player between choosing the destination and telling the char-server about it.
@@ -21,7 +21,7 @@ class InstanceCrossings : public Module {
     const auth_node* node = frame.command() == command::save_character ? chrif_search(frame.u32(4)) : nullptr;
     if (node == nullptr || node->state != ST_MAPCHANGE || node->sd == nullptr) return;
     map_session_data& sd = *node->sd;
-    for (const auto& [id, instance] : far_instances) {
+    for (const auto& [id, instance] : context.far_instances) {
       for (const auto& [source, copy] : instance.maps) {
         if (copy.index != sd.mapindex) continue;
         if (issued_.size() >= InstanceTicket::most) issued_.erase(issued_.begin());
@@ -37,8 +37,8 @@ class InstanceCrossings : public Module {
   void before_frame(Frame& frame) override {
     if (frame.command() != command::entry_accepted || frame.size() != character_offset + sizeof(mmo_charstatus)) return;
     auto& character = *reinterpret_cast<mmo_charstatus*>(frame.data() + character_offset);
-    const auto far = far_instances.find(character.last_point_instanceid);
-    if (far == far_instances.end()) return;
+    const auto far = context.far_instances.find(character.last_point_instanceid);
+    if (far == context.far_instances.end()) return;
     character.last_point_instanceid = INT32_MAX;
     const auto& place = character.last_point;
     if (frame.u8(24) != 0 || !battle_config.instance_allow_reconnect) return;
@@ -74,7 +74,7 @@ class InstanceCrossings : public Module {
   void scan(const Budget&) override {
     const std::size_t count = issued_.size();
     for (auto ticket = issued_.begin(); ticket != issued_.end();) {
-      const RemotePlayer* player = directory.find_character(ticket->first);
+      const RemotePlayer* player = context.directory.find_character(ticket->first);
       const bool is_on_way = player != nullptr && player->server == 0;
       ticket = is_on_way && unix_now() < ticket->second.issued + longest_crossing ? ++ticket : issued_.erase(ticket);
     }
@@ -116,13 +116,15 @@ class InstanceCrossings : public Module {
     t_tick deadline;
   };
 
-  void publish() const { relay.publish(Topic::instance_tickets, "instance tickets", InstanceTicket::encode(issued_)); }
+  void publish() const {
+    context.relay.publish(Topic::instance_tickets, "instance tickets", InstanceTicket::encode(issued_));
+  }
 
   /// A withdrawal means nothing, because it also follows the failure of the sender.
   void receive(const RelayMessage& message) {
     for (const auto& [character, ticket] : InstanceTicket::decode(Reader(message.body))) {
       const auto held = received_.find(character);
-      const RemotePlayer* player = directory.find_character(character);
+      const RemotePlayer* player = context.directory.find_character(character);
       const bool is_known = held != received_.end() && held->second.ticket.issued == ticket.issued;
       // Between `hello` and `ready`, the players follow later.
       const bool is_foreign = message.trust_class != 0 && player != nullptr && player->server != message.source;
@@ -133,7 +135,7 @@ class InstanceCrossings : public Module {
   }
 
   static bool is_from_players_shard(const Held& held, const map_session_data& sd) {
-    const RemotePlayer* player = directory.find_character(sd.status.char_id);
+    const RemotePlayer* player = context.directory.find_character(sd.status.char_id);
     return held.is_trusted || player == nullptr || player->server == held.source;
   }
 
@@ -142,7 +144,7 @@ class InstanceCrossings : public Module {
     const InstanceOwner owner = InstanceOwner::of(*find_instance(held.ticket.instance));
     if (held.is_trusted || owner.mode == IM_NONE || owner.includes(sd)) return true;
     if (pc_can_use_command(&sd, "jumpto", COMMAND_ATCOMMAND)) return true;
-    relay.miss("warp", "", held.ticket.map, sd.status.name);
+    context.relay.miss("warp", "", held.ticket.map, sd.status.name);
     return false;
   }
 
@@ -154,9 +156,9 @@ class InstanceCrossings : public Module {
       // As when an instance ends.
       move_player(sd, sd.status.save_point.map, sd.status.save_point.x, sd.status.save_point.y);
     }
-    const auto far = far_instances.find(ticket.instance);
+    const auto far = context.far_instances.find(ticket.instance);
     const s_instance_data* mirror = find_instance(ticket.instance);
-    if (arrival.kind != Arrival::Kind::login || far == far_instances.end() || mirror == nullptr) return;
+    if (arrival.kind != Arrival::Kind::login || far == context.far_instances.end() || mirror == nullptr) return;
     const auto copy = far->second.maps.find(ticket.map);
     const bool may_return = mirror->mode == IM_NONE || InstanceOwner::of(*mirror).includes(sd);
     if (may_return && copy != far->second.maps.end() && copy->second.index != 0) {

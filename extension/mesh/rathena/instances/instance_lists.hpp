@@ -50,7 +50,7 @@ class InstanceLists {
 
   /// A volunteer's record could name any witness.
   void restore(Restoration& restoration, bool is_screened) {
-    if (is_screened) return records.erase(witnesses_key_);
+    if (is_screened) return context.records.erase(witnesses_key_);
     restoration.one(witnesses_key_, [this](const Key&, const Reader& value) {
       witnesses_ = InstanceList::decode(value, 0).witnesses;
       keep_witnesses_until_ = gettick() + longest_outage;
@@ -70,7 +70,7 @@ class InstanceLists {
     // Two instances must not have the same names for their maps. This shard and class 0 come first.
     std::set<int32> names;
     for (const auto& own : instances) {
-      if (far_instances.count(own.first) == 0) names.insert(own.first % ids_in_names);
+      if (context.far_instances.count(own.first) == 0) names.insert(own.first % ids_in_names);
     }
     for (const auto& [source, shard] : shards_) {
       if (!shard.is_trusted) continue;
@@ -85,8 +85,8 @@ class InstanceLists {
         if (shard.is_trusted) continue;
         Visitors visitors{source};
         for (const auto& [id, instance] : shard.list.instances) {
-          const auto known = far_instances.find(id);
-          if (takes_known != (known != far_instances.end() && known->second.gate == shard.list.gate)) continue;
+          const auto known = context.far_instances.find(id);
+          if (takes_known != (known != context.far_instances.end() && known->second.gate == shard.list.gate)) continue;
           const std::uint32_t witness = instance.mode != IM_NONE ? witness_of(id, instance, visitors) : 0;
           if (instance.mode != IM_NONE && witness == 0) continue;
           if (names.insert(id % ids_in_names).second) found[id] = {&instance, &shard.list, witness};
@@ -109,8 +109,8 @@ class InstanceLists {
                             static_cast<std::uint32_t>(instance->idle_limit)};
       for (const s_instance_map& copy : instance->map) list.templates[map_getmapdata(copy.src_m)->name] = copy.src_m;
     }
-    if (relay.is_leader() && relay.trust_class() == 0) list.witnesses = witnesses_;
-    relay.publish(Topic::instance_list, "instances", list.encoded());
+    if (context.relay.is_leader() && context.relay.trust_class() == 0) list.witnesses = witnesses_;
+    context.relay.publish(Topic::instance_list, "instances", list.encoded());
   }
 
  private:
@@ -136,7 +136,7 @@ class InstanceLists {
     std::uint32_t member_of(const InstanceOwner& owner) {
       if (!by_owner) {
         by_owner.emplace();
-        directory.each([this](const RemotePlayer& player) {
+        context.directory.each([this](const RemotePlayer& player) {
           if (player.server != source) return;
           for (const e_instance_mode mode : {IM_CHAR, IM_PARTY, IM_GUILD, IM_CLAN}) {
             const int32 id = InstanceOwner::id_for(mode, player);
@@ -197,7 +197,8 @@ class InstanceLists {
     }
     if (list.witnesses == witnesses_) return;
     witnesses_ = list.witnesses;
-    witnesses_.empty() ? records.erase(witnesses_key_) : void(records.put(witnesses_key_, list.encoded()));
+    witnesses_.empty() ? context.records.erase(witnesses_key_)
+                       : void(context.records.put(witnesses_key_, list.encoded()));
   }
 
   const Key witnesses_key_{RecordType::world, {}, "instance witnesses"};

@@ -30,7 +30,7 @@ class InstanceMirrors {
       const bool is_new = owners_.count(id) == 0;
       if (is_new && (instances.count(id) > 0 || destroyed_.count(id) > 0 || !add(id, *entry.instance))) continue;
       name_maps(id, *entry.list);
-      far_instances[id].is_trusted = entry.is_trusted;
+      context.far_instances[id].is_trusted = entry.is_trusted;
       update(id, *entry.instance, is_new && are_new);
     }
   }
@@ -73,8 +73,8 @@ class InstanceMirrors {
   }
 
   void remove(int32 id) {
-    for (auto& [source, copy] : far_instances[id].maps) release(copy);
-    far_instances.erase(id);
+    for (auto& [source, copy] : context.far_instances[id].maps) release(copy);
+    context.far_instances.erase(id);
     owners_.erase(id);
     s_instance_data* mirror = find_instance(id);
     if (mirror == nullptr) return;
@@ -106,7 +106,7 @@ class InstanceMirrors {
 
   /// The names change when another process takes the instance over. rAthena forgets addresses with the char-link.
   void name_maps(int32 id, const InstanceList& list) {
-    FarInstance& far = far_instances[id];
+    FarInstance& far = context.far_instances[id];
     far.gate = list.gate;
     const std::shared_ptr<s_instance_db> kind = instance_db.find(find_instance(id)->id);
     if (kind == nullptr) return;

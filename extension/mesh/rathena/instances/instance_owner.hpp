@@ -68,7 +68,7 @@ struct InstanceOwner {
 
   std::vector<const RemotePlayer*> far_members() const {
     std::vector<const RemotePlayer*> members;
-    directory.each([&](const RemotePlayer& player) {
+    context.directory.each([&](const RemotePlayer& player) {
       const bool is_member = includes(player) && !excludes(player.character);
       if (is_member && map_charid2sd(player.character) == nullptr) members.push_back(&player);
     });

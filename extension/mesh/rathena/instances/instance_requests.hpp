@@ -24,7 +24,7 @@ class InstanceRequests {
         commands_[name] = {name, script_command_signature(slot), *slot};
       }
     }
-    relay.serve(Topic::instance_request, [this](const RelayMessage& message) { return answer(message); });
+    context.relay.serve(Topic::instance_request, [this](const RelayMessage& message) { return answer(message); });
   }
 
   /// Uses the command as it is now wrapped.
@@ -34,13 +34,14 @@ class InstanceRequests {
 
   /// Runs a command on the shard of the instance.
   static void send(int32 id, const InstanceOwner& owner, const Call& call, const Values& values = {}) {
-    const std::string gate = far_instances.at(id).gate;
+    const std::string gate = context.far_instances.at(id).gate;
     const auto check = [call, gate](const Answers& answers) {
       if (reply_in(answers) == nullptr) report_miss(call.npc, call.command, gate);
     };
     const std::vector<map_session_data*> members = owner.local_members();
     const std::uint32_t actor = members.empty() ? 0 : members.front()->status.char_id;
-    if (!relay.ask(Topic::instance_request, Destination::map(gate), encode(id, call, values), actor, check)) check({});
+    if (!context.relay.ask(Topic::instance_request, Destination::map(gate), encode(id, call, values), actor, check))
+      check({});
   }
 
   /// The same on any shard, for a script that needs the answer. `rest` gets null if there is none.
@@ -59,7 +60,8 @@ class InstanceRequests {
       report_miss(*woken, call.command, target);
       return rest(woken, nullptr);
     };
-    const bool is_asked = can_wait(*st) && waits.ask(st, Topic::instance_request, to, encode(id, call, {}), finish);
+    const bool is_asked =
+        can_wait(*st) && context.waits.ask(st, Topic::instance_request, to, encode(id, call, {}), finish);
     return is_asked ? SCRIPT_CMD_SUCCESS : finish(st, {});
   }
 
@@ -92,7 +94,7 @@ class InstanceRequests {
   }
 
   /// Start-up events get no answers, and an item's script cannot wait.
-  static bool can_wait(const script_state& st) { return !other_shards.is_starting() && st.oid != 0; }
+  static bool can_wait(const script_state& st) { return !context.other_shards.is_starting() && st.oid != 0; }
 
   /// Asks all shards whether one of them has, or is about to create, an instance of this owner. If two ask at the same
   /// moment, the one with the lower number objects. A shard also yields to those whose claim it has already let pass.
@@ -113,7 +115,8 @@ class InstanceRequests {
       return rest(woken, std::none_of(answers.replies.begin(), answers.replies.end(), objects));
     };
     claims_[owner] = gettick() + longest_claim;
-    const bool is_asked = waits.ask(st, Topic::instance_request, Destination::all(), encode(0, call, {}), finish);
+    const bool is_asked =
+        context.waits.ask(st, Topic::instance_request, Destination::all(), encode(0, call, {}), finish);
     return is_asked ? SCRIPT_CMD_SUCCESS : finish(st, {});
   }
 
@@ -152,11 +155,11 @@ class InstanceRequests {
     const InstanceOwner owner{static_cast<e_instance_mode>(call.arguments[0].number),
                               static_cast<int32>(call.arguments[1].number)};
     const int32 id = owner.instance().value_or(0);
-    if (instances.count(id) > 0 && far_instances.count(id) == 0) return true;
+    if (instances.count(id) > 0 && context.far_instances.count(id) == 0) return true;
     forget_old_claims();
     const bool yields = std::any_of(call.arguments.begin() + 2, call.arguments.end(),
-                                    [](const Argument& earlier) { return earlier.number == relay.self(); });
-    if (claims_.count(owner) > 0 && (yields || relay.self() < source)) return true;
+                                    [](const Argument& earlier) { return earlier.number == context.relay.self(); });
+    if (claims_.count(owner) > 0 && (yields || context.relay.self() < source)) return true;
     if (owner.instance()) passed_[{owner, source}] = gettick() + longest_claim;
     return false;
   }
@@ -182,9 +185,9 @@ class InstanceRequests {
     s_instance_data* instance = find_instance(id);
     // A party that breaks up ends its instance on all shards at once.
     if (instance == nullptr) return call.command == "instance_destroy" ? reply.bytes() : std::string();
-    if (far_instances.count(id) > 0 && call.command != "instance_enter") return {};
+    if (context.far_instances.count(id) > 0 && call.command != "instance_enter") return {};
     // As with `warpparty`, a visitor takes only party members along to a volunteer.
-    const bool leads_to_volunteer = far_instances.count(id) > 0 && !far_instances.at(id).is_trusted;
+    const bool leads_to_volunteer = context.far_instances.count(id) > 0 && !context.far_instances.at(id).is_trusted;
     if (leads_to_volunteer && message.trust_class != 0 && instance->mode != IM_PARTY) return {};
     if (!is_allowed(message, call, InstanceOwner::of(*instance))) return {};
     if (call.command == "getinstancevar") {

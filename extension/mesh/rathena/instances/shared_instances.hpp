@@ -12,19 +12,19 @@ class SharedInstances : public Module {
 
   void install() override {
     commands_.install();
-    relay.on(Topic::hello, [this](const RelayMessage&) { lists_.withdraw_all(); });
-    relay.on(Topic::instance_list, [this](const RelayMessage& message) {
+    context.relay.on(Topic::hello, [this](const RelayMessage&) { lists_.withdraw_all(); });
+    context.relay.on(Topic::instance_list, [this](const RelayMessage& message) {
       lists_.receive(message);
       has_news_ = true;
       // The next scan sees the rest.
       if (message.trust_class == 0 || ++unchecked_lists_ <= most_unchecked_lists) follow();
     });
-    relay.on(Topic::ready, [this](const RelayMessage&) {
+    context.relay.on(Topic::ready, [this](const RelayMessage&) {
       has_news_ = false;
       follow();
     });
     // A call may name an instance that its script has just created.
-    relay.before_sending([this](bool is_urgent) {
+    context.relay.before_sending([this](bool is_urgent) {
       commands_.send_assignments();
       mirrors_.pass_on_destruction();
       if (is_urgent && ids() != published_ids_) publish();
@@ -53,7 +53,7 @@ class SharedInstances : public Module {
   static constexpr int most_unchecked_lists = 4;
 
   void follow() {
-    if (playing() && relay.is_ready()) mirrors_.follow(lists_.credible(), std::exchange(has_news_, false));
+    if (playing() && context.relay.is_ready()) mirrors_.follow(lists_.credible(), std::exchange(has_news_, false));
   }
 
   static std::uint64_t ids() {
@@ -63,7 +63,7 @@ class SharedInstances : public Module {
   }
 
   void publish() {
-    if (!other_shards.are_expected()) return;
+    if (!context.other_shards.are_expected()) return;
     published_ids_ = ids();
     lists_.publish([this](int32 id, const s_instance_data& instance) {
       return InstanceOwner{scripts_.instances().mode_of(id, instance), instance.owner_id};

@@ -9,7 +9,7 @@ class Daylight {
  public:
   void collect() {
     const Writer value = encode();
-    if (value.bytes() != recorded_) records.put(key_, recorded_.emplace(value.bytes()));
+    if (value.bytes() != recorded_) context.records.put(key_, recorded_.emplace(value.bytes()));
   }
 
   void restore(Restoration& restoration) const {

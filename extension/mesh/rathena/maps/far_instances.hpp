@@ -22,17 +22,14 @@ struct FarInstance {
   std::map<std::string, Map> maps;
 };
 
-/// By id.
-inline std::map<int32, FarInstance> far_instances;
-
 /// The gate of the shard that has a map or an NPC of an instance under this name.
 inline std::optional<std::string> gate_to_instance(const std::string& name) {
   if (begins_with(name, "dup_")) {
-    const auto found = far_instances.find(atoi(name.c_str() + strlen("dup_")));
-    if (found != far_instances.end()) return found->second.gate;
+    const auto found = context.far_instances.find(atoi(name.c_str() + strlen("dup_")));
+    if (found != context.far_instances.end()) return found->second.gate;
   }
   if (name.find('#') == std::string::npos) return std::nullopt;
-  for (const auto& [id, instance] : far_instances) {
+  for (const auto& [id, instance] : context.far_instances) {
     for (const auto& [source, copy] : instance.maps) {
       if (copy.name == name) return instance.gate;
     }

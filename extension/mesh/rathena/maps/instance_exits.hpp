@@ -58,7 +58,7 @@ class InstanceExits {
  private:
   static bool is_exit(const npc_data& npc) {
     return npc.subtype == NPCTYPE_WARP && npc.u.warp.mapindex != 0 && map_mapindex2mapid(npc.u.warp.mapindex) < 0 &&
-           other_shards.exist();
+           context.other_shards.exist();
   }
 
   static npc_data* find_copy(const npc_data& source, int32 id) {

@@ -126,12 +126,12 @@ class Instances {
         continue;
       }
       for (const std::string& place : entry->second.places) observer_.map_destroyed(place);
-      if (playing()) records.erase(key_of(entry->first));
+      if (playing()) context.records.erase(key_of(entry->first));
       exits_.forget(entry->first);
       entry = entries_.erase(entry);
     }
     for (const auto& [id, instance] : instances) {
-      if (far_instances.count(id) > 0) continue;
+      if (context.far_instances.count(id) > 0) continue;
       Entry& entry = entries_[id];
       if (entry.state == instance->state) continue;
       exits_.add(id);
@@ -157,10 +157,10 @@ class Instances {
       const Timers timers{instance.keep_timer, instance.keep_limit, instance.idle_timer, instance.idle_limit};
       if (entry.timers == timers) continue;
       entry.timers = timers;
-      records.put(key_of(id), encode(id, instance) + entry.names);
+      context.records.put(key_of(id), encode(id, instance) + entry.names);
     }
     if (std::exchange(recorded_count_, instance_count) != instance_count) {
-      records.put(count_key_, Writer().number(1, instance_count));
+      context.records.put(count_key_, Writer().number(1, instance_count));
     }
   }
 
@@ -168,7 +168,7 @@ class Instances {
   std::vector<int32> superseded(World world) const {
     std::vector<int32> ids;
     for (const auto& instance : instances) {
-      if (world == World::same || records.contains(key_of(instance.first))) ids.push_back(instance.first);
+      if (world == World::same || context.records.contains(key_of(instance.first))) ids.push_back(instance.first);
     }
     return ids;
   }
@@ -323,7 +323,7 @@ class Instances {
       const auto copy = static_cast<int16>(map_addinstancemap(source, id, kind.nomapflag));
       instance.map.push_back({copy, source});
       const auto name = earlier.find(map_getmapdata(source)->name);
-      if (name != earlier.end()) renames.add(name->second, map_getmapdata(copy)->name);
+      if (name != earlier.end()) context.renames.add(name->second, map_getmapdata(copy)->name);
     }
   }
 
@@ -331,7 +331,7 @@ class Instances {
     for (const auto& [name, npc] : earlier) {
       const npc_data* source = npc_name2id(name.c_str());
       const int32 source_id = source != nullptr ? block(*source).id : 0;
-      if (source_id != npc.source_id) renames.add(name_of_copy(id, npc.source_id), name_of_copy(id, source_id));
+      if (source_id != npc.source_id) context.renames.add(name_of_copy(id, npc.source_id), name_of_copy(id, source_id));
     }
     for (const s_instance_map& copy : instance.map) {
       each_npc_on(copy.src_m, [&](npc_data& source) {

@@ -157,7 +157,7 @@ class MapCells {
 
   static void replay(map_data& map, Entry& entry, CellEdit edit) {
     if (edit.is_wall) {
-      edit.wall_name = renames.apply(edit.wall_name).substr(0, CellEdits::longest_wall_name);
+      edit.wall_name = context.renames.apply(edit.wall_name).substr(0, CellEdits::longest_wall_name);
       if (map_iwall_exist(edit.wall_name.c_str())) {
         return report("Dropped the wall '" + edit.wall_name + "' on " + place_of(map) + ": its name is in use");
       }
@@ -175,7 +175,7 @@ class MapCells {
     entry.edits.add(edit);
   }
 
-  Ledger ledger_{records, RecordType::map, "cells"};
+  Ledger ledger_{context.records, RecordType::map, "cells"};
   std::unordered_map<std::string, Entry> entries_;
   std::set<std::string> touched_;
 };

@@ -153,7 +153,7 @@ class MapFlags {
   static void apply_arguments(map_data& map, const Reader& value) {
     point save{};
     if (value.has(1)) {
-      save.map = mapindex_name2idx(renames.apply(value.text(1, MAP_NAME_LENGTH - 1)).c_str(), nullptr);
+      save.map = mapindex_name2idx(context.renames.apply(value.text(1, MAP_NAME_LENGTH - 1)).c_str(), nullptr);
       require(save.map != 0, "the map of the save point is unknown");
     }
     save.x = value.integer<decltype(save.x)>(2);
@@ -185,7 +185,7 @@ class MapFlags {
     map.drop_list = std::move(drops);
   }
 
-  Ledger ledger_{records, RecordType::map, "flag\t"};
+  Ledger ledger_{context.records, RecordType::map, "flag\t"};
   /// The names of the script constants, by flag. The numbers differ between versions of rAthena.
   std::vector<std::string> names_;
   std::unordered_map<std::string, Entry> entries_;

@@ -30,7 +30,7 @@ class Wars : public Module {
 
   void checkpoint() override {
     for (Edition& edition : editions_) {
-      if (edition.war.observe(edition.flag, unix_now())) records.put(edition.key(), edition.war.encode());
+      if (edition.war.observe(edition.flag, unix_now())) context.records.put(edition.key(), edition.war.encode());
     }
   }
 

@@ -28,7 +28,7 @@ class GroundItems {
         ++index;
         continue;
       }
-      records.erase({RecordType::ground_item, item.map_name, item.name});
+      context.records.erase({RecordType::ground_item, item.map_name, item.name});
       monsters_.note_pickup(item.map, item.x, item.y);
       report_if_restored(item);
       std::swap(items_[index], items_.back());
@@ -71,8 +71,8 @@ class GroundItems {
 
   /// The firewall counts the item against the host that left it. It believes only class 0.
   static void report_if_restored(const Tracked& item) {
-    if (item.restored.empty() || relay.trust_class() != 0 || gettick() >= item.end_tick) return;
-    relay.send(Topic::restored_pickup, Destination::server(0), item.restored);
+    if (item.restored.empty() || context.relay.trust_class() != 0 || gettick() >= item.end_tick) return;
+    context.relay.send(Topic::restored_pickup, Destination::server(0), item.restored);
   }
 
   /// An item has its timer for as long as it exists, and the timer is much quicker to find.
@@ -110,8 +110,8 @@ class GroundItems {
     Key key{RecordType::ground_item, place_of(place.m), ""};
     do {
       key.name = std::to_string(++last_serial_);
-    } while (records.contains(key));
-    records.put(key, encode(item));
+    } while (context.records.contains(key));
+    context.records.put(key, encode(item));
     track(key, item);
     monsters_.note_activity(place.m);
   }
@@ -139,7 +139,7 @@ class GroundItems {
 
   void create(const Key& key, const Reader& value) {
     const std::int64_t end_time = value.time(Field::end_time);
-    if (end_time <= unix_now()) return records.erase(key);
+    if (end_time <= unix_now()) return context.records.erase(key);
     const map_data& map = require_place(key.map);
     struct item content = decode_item(value.message(Field::item));
     const auto x = value.number<int16>(Field::x, 0, map.xs - 1);

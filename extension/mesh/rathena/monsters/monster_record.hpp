@@ -292,7 +292,7 @@ struct MonsterRecord {
 
   /// The names of an instance's NPCs differ between processes.
   static std::string read_event(const Reader& value, std::uint32_t field) {
-    return renames.apply(value.text(field, EVENT_NAME_LENGTH - 1));
+    return context.renames.apply(value.text(field, EVENT_NAME_LENGTH - 1));
   }
 
   static Place read_place(const Reader& value, const map_data& map, std::uint32_t x_field) {

@@ -15,13 +15,13 @@ class MonsterRestorer {
   /// Also removes the start-up monsters that records replace, and reserves the ids of script monsters before
   /// instances allocate theirs.
   void build_line_monsters(Restoration& restoration, const std::vector<int32>& start_up_monsters) {
-    std::vector<Key> keys = records.keys(RecordType::boss);
-    for (Key& key : records.keys(RecordType::monster)) keys.push_back(std::move(key));
+    std::vector<Key> keys = context.records.keys(RecordType::boss);
+    for (Key& key : context.records.keys(RecordType::monster)) keys.push_back(std::move(key));
     for (const Key& key : keys) {
       if (key.type == RecordType::boss || key.name.find('/') != std::string::npos) {
         restoration.one(key, [this](const Key& own_key, const Reader& value) { plan_line_monster(own_key, value); });
       } else if (spawners_.has_new_owner(key.map)) {
-        records.erase(key);
+        context.records.erase(key);
       } else {
         script_keys_.push_back(key);
       }
@@ -58,7 +58,7 @@ class MonsterRestorer {
       const map_session_data* master = map_id2sd(planned.record.master);
       const map_data* map = find_place(planned.key.map);
       if (gettick() > summons_deadline_ || map == nullptr || map->m != planned.record.place.map) {
-        records.erase(planned.key);
+        context.records.erase(planned.key);
       } else if (master != nullptr && block(*master).prev != nullptr) {
         build(planned, planned.record.master);
       } else {
@@ -70,7 +70,7 @@ class MonsterRestorer {
 
   /// A reload frees the databases that waiting records refer to, and all monsters with them.
   void drop_summons() {
-    for (const Planned& planned : std::exchange(summons_, {})) records.erase(planned.key);
+    for (const Planned& planned : std::exchange(summons_, {})) context.records.erase(planned.key);
     finish();
   }
 
@@ -94,7 +94,7 @@ class MonsterRestorer {
   /// Returns 0 for a damaged record, which is reported when it is applied.
   static int32 recorded_id(const Key& key) {
     try {
-      return Reader(*records.find(key)).number<int32>(monster_field::id, START_NPC_NUM);
+      return Reader(*context.records.find(key)).number<int32>(monster_field::id, START_NPC_NUM);
     } catch (const BadRecord&) {
       return 0;
     }
@@ -175,7 +175,7 @@ class MonsterRestorer {
     if (source == nullptr && master == 0 && block(monster).id != planned.record.id) ++renumbered_;
     // Ids, the names of an instance's NPCs and a boss's maximum HP can differ from the record.
     const bool is_exact = block(monster).id == planned.record.id && master == planned.record.master &&
-                          planned.key.type != RecordType::boss && renames.is_empty();
+                          planned.key.type != RecordType::boss && context.renames.is_empty();
     tracker_.adopt_restored(monster, planned.key, planned.line, planned.slot, is_exact);
   }
 
@@ -193,7 +193,7 @@ class MonsterRestorer {
       }
     }
     // A master that has recovered loses its record a moment before its slaves do.
-    for (const Planned& orphan : slaves) records.erase(orphan.key);
+    for (const Planned& orphan : slaves) context.records.erase(orphan.key);
   }
 
   void finish() {

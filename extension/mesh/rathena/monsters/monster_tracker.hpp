@@ -5,7 +5,6 @@
 #pragma once
 
 #include "monster_changes.hpp"
-#include "renumbered_monsters.hpp"
 #include "spawn_lines.hpp"
 #include "spawners.hpp"
 
@@ -15,11 +14,14 @@ class MonsterTracker {
  public:
   explicit MonsterTracker(const Spawners& spawners) : spawners_(spawners) {}
 
+  /// For a new monster whose id is outside rAthena's sequence.
+  void note_renumbered(int32 id) { renumbered_.push_back(id); }
+
   /// Finds the monsters created since the last call, and returns their ids.
   std::vector<int32> discover() {
     const int32 marker = npc_get_new_npc_id();
     std::vector<int32> ids;
-    const std::vector<int32> renumbered = std::exchange(renumbered_monsters, {});
+    const std::vector<int32> renumbered = std::exchange(renumbered_, {});
     if (marker > last_marker_) {
       std::copy_if(renumbered.begin(), renumbered.end(), std::back_inserter(ids), map_id2md);
       for (int32 id = last_marker_ + 1; id < marker; ++id) {
@@ -56,7 +58,7 @@ class MonsterTracker {
     const auto found = monsters_.find(id);
     if (found == monsters_.end()) return;
     Tracked& tracked = found->second;
-    if (tracked.is_recorded) records.erase(key_of(tracked));
+    if (tracked.is_recorded) context.records.erase(key_of(tracked));
     if (tracked.line != nullptr) {
       tracked.line->slots[tracked.slot] = 0;
       if (tracked.line->is_boss) lost_bosses_.insert(tracked.home);
@@ -339,7 +341,7 @@ class MonsterTracker {
       }
     } else if (tracked.is_recorded && (!is_remembered || state_fingerprint(*monster) != tracked.fingerprint)) {
       // A record that holds only a place costs nothing until it is out of date.
-      records.erase(key_of(tracked));
+      context.records.erase(key_of(tracked));
       tracked.is_recorded = false;
     }
     watch(tracked, *monster);
@@ -364,9 +366,9 @@ class MonsterTracker {
     if (tracked.line == nullptr && !tracked.is_recorded) {
       do {
         tracked.own_name = "s" + std::to_string(++last_serial_);
-      } while (records.contains(key_of(tracked)));
+      } while (context.records.contains(key_of(tracked)));
     }
-    records.put(key_of(tracked), MonsterEncoder::encode(monster));
+    context.records.put(key_of(tracked), MonsterEncoder::encode(monster));
     remember(tracked, monster);
   }
 
@@ -430,11 +432,12 @@ class MonsterTracker {
       const SpawnLine& line = area.lines.of(map, *source);
       for (std::size_t slot = 0; slot < source->num; ++slot) {
         if (line.slots[slot] != 0) continue;
-        records.put(*unborn.insert(line.key(area.name, slot)).first, MonsterEncoder::encode_unborn(*source));
+        context.records.put(*unborn.insert(line.key(area.name, slot)).first, MonsterEncoder::encode_unborn(*source));
       }
     }
-    for (const Key& key : records.keys(RecordType::boss, area.name)) {
-      if (unborn.count(key) == 0 && !Reader(*records.find(key)).has(monster_field::id)) records.erase(key);
+    for (const Key& key : context.records.keys(RecordType::boss, area.name)) {
+      if (unborn.count(key) == 0 && !Reader(*context.records.find(key)).has(monster_field::id))
+        context.records.erase(key);
     }
   }
 
@@ -443,6 +446,7 @@ class MonsterTracker {
   /// The maps that a checkpoint considers: those that are occupied or disturbed, and those of instances.
   std::set<Area*> active_;
   std::unordered_map<int32, Tracked> monsters_;
+  std::vector<int32> renumbered_;
   /// Monsters that the next checkpoint must examine.
   std::vector<int32> unexamined_;
   /// Monsters that `scan` is about to examine: those of `active_`, and those of one other map.

@@ -64,6 +64,8 @@ class Monsters : public Module {
     }
   }
 
+  MonsterTracker& tracker() { return tracker_; }
+
  private:
   void discover_start_up_monsters() {
     for (int32 id : tracker_.discover()) {

@@ -15,13 +15,13 @@ class Spawners {
       for (std::string_view name : value.elements(1, MAX_MAP_PER_SERVER)) names.emplace(name);
       known_maps_ = std::move(names);
     });
-    for (const Key& key : records.keys(RecordType::world)) {
+    for (const Key& key : context.records.keys(RecordType::world)) {
       if (key.name == owner_name) {
         restoration.one(key, [this](const Key& castle, const Reader& value) { check_owner(castle, value); });
       } else if (key.name.rfind(spawner_prefix, 0) == 0) {
         const bool exists = key.map.empty() ? npc_name2id(key.name.c_str() + spawner_prefix.size()) != nullptr
                                             : find_map(key.map) != nullptr;
-        if (!exists) records.erase(key);
+        if (!exists) context.records.erase(key);
       }
     }
 
@@ -32,13 +32,13 @@ class Spawners {
       maps.element(1, map.name);
       if (const auto castle = castle_db.mapindex2gc(map.index)) castles_.push_back({castle, map.name, -1});
     }
-    records.put(maps_key(), maps);
+    context.records.put(maps_key(), maps);
   }
 
   /// Whether the records account for a monster that a start-up event has spawned.
   bool is_known(const mob_data& monster) const {
     if (known_maps_.count(map_getmapdata(block(monster).m)->name) == 0) return false;
-    return records.contains(key_of(monster));
+    return context.records.contains(key_of(monster));
   }
 
   bool has_new_owner(const std::string& map_name) const { return lost_castles_.count(map_name) != 0; }
@@ -49,7 +49,7 @@ class Spawners {
     if (map.instance_id != 0 || monster.master_id != 0) return;
     const auto is_here = [&](const Castle& castle) { return castle.map_name == map.name; };
     if (is_start_up || has_npc(monster) || std::any_of(castles_.begin(), castles_.end(), is_here)) {
-      records.put(key_of(monster), Writer());
+      context.records.put(key_of(monster), Writer());
     }
   }
 
@@ -57,7 +57,7 @@ class Spawners {
     for (Castle& castle : castles_) {
       const int32 owner = castle.data->guild_id;
       if (std::exchange(castle.recorded_owner, owner) == owner) continue;
-      records.put({RecordType::world, castle.map_name, std::string(owner_name)}, Writer().number(1, owner));
+      context.records.put({RecordType::world, castle.map_name, std::string(owner_name)}, Writer().number(1, owner));
     }
   }
 

@@ -23,15 +23,15 @@ class GuestNpcs {
     npc.is_invisible = false;
     if (npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr) {
       // The modules that keep script state learn of an NPC when one of its scripts starts.
-      guest_ids.erase(block(npc).id);
+      context.guest_ids.erase(block(npc).id);
       script_free_state(script_alloc_state(npc.u.scr.script, 0, 0, block(npc).id));
     }
-    guest_ids.insert(block(npc).id);
+    context.guest_ids.insert(block(npc).id);
     SharedVariables::get().fill(npc);
   }
 
   void install() {
-    relay.serve(Topic::export_npc, [](const RelayMessage& message) {
+    context.relay.serve(Topic::export_npc, [](const RelayMessage& message) {
       const npc_data* npc = npc_name2id(Reader(message.body).text(1, NPC_NAME_LENGTH).c_str());
       if (npc != nullptr) SharedVariables::get().export_npc(*npc);
       return std::string();
@@ -42,7 +42,7 @@ class GuestNpcs {
   bool is_needed(const std::string& event) const {
     const npc_data* npc = npc_name2id(npc_of(event).c_str());
     if (npc != nullptr && !is_guest(*npc)) return false;
-    const NpcDefinition* definition = other_shards.foreign_npc(npc_of(event));
+    const NpcDefinition* definition = context.other_shards.foreign_npc(npc_of(event));
     return definition != nullptr && (npc == nullptr || !has_variables(*definition));
   }
 
@@ -51,14 +51,15 @@ class GuestNpcs {
     if (!is_needed(event)) return run_later(0, std::move(done));
     const std::string name = npc_of(event);
     if (!playing()) return static_cast<void>(wanted_at_start_.insert(name));
-    const NpcDefinition& definition = *other_shards.foreign_npc(name);
-    const std::string home = other_shards.npcs().original_of(definition).map;
+    const NpcDefinition& definition = *context.other_shards.foreign_npc(name);
+    const std::string home = context.other_shards.npcs().original_of(definition).map;
     const auto finish = [this, name, done] {
       load(name);
       done();
     };
-    if (has_variables(definition) || !relay.ask(Topic::export_npc, Destination::map(home), request_for(definition), 0,
-                                                [finish](const Answers&) { finish(); })) {
+    if (has_variables(definition) ||
+        !context.relay.ask(Topic::export_npc, Destination::map(home), request_for(definition), 0,
+                           [finish](const Answers&) { finish(); })) {
       run_later(0, finish);
     } else {
       run_later(0, [this, name] { load(name); });
@@ -68,13 +69,13 @@ class GuestNpcs {
   /// Call outside scripts: rAthena may be walking the table of events that this changes.
   npc_data* load(const std::string& name) {
     if (npc_data* npc = npc_name2id(name.c_str())) return npc;
-    const NpcDefinition* definition = other_shards.foreign_npc(name);
+    const NpcDefinition* definition = context.other_shards.foreign_npc(name);
     if (definition == nullptr) return nullptr;
     try {
-      const NpcDefinition& original = other_shards.npcs().original_of(*definition);
+      const NpcDefinition& original = context.other_shards.npcs().original_of(*definition);
       require(original.can_copy, "it is a warp or a market");
       if (&original != definition) require(load(definition->source) != nullptr, "its source is missing");
-      load_script_text("-\t" + other_shards.text_of(*definition) + "\n");
+      load_script_text("-\t" + context.other_shards.text_of(*definition) + "\n");
       npc_data* npc = npc_name2id(name.c_str());
       require(npc != nullptr, "it does not compile");
       adopt(*npc);
@@ -87,11 +88,11 @@ class GuestNpcs {
 
   /// Before the records of NPCs, monsters and scripts that may refer to guests.
   void restore(Restoration& restoration) {
-    for (const Key& key : records.keys(RecordType::world)) {
+    for (const Key& key : context.records.keys(RecordType::world)) {
       if (!begins_with(key.name, record_prefix)) continue;
       restoration.one(key, [&](const Key&, const Reader&) {
         const npc_data* npc = load(key.name.substr(record_prefix.size()));
-        if (npc == nullptr || !is_guest(*npc)) records.erase(key);
+        if (npc == nullptr || !is_guest(*npc)) context.records.erase(key);
       });
     }
     for (const std::string& name : wanted_at_start_) load(name);
@@ -100,17 +101,17 @@ class GuestNpcs {
 
   /// rAthena runs OnPCLoginEvent and its relatives for players on any map, wherever the NPC stands.
   void load_for_player_events() {
-    const NpcIndex& index = other_shards.npcs();
-    for (std::size_t number = 0; number < index.size() && other_shards.exist(); ++number) {
+    const NpcIndex& index = context.other_shards.npcs();
+    for (std::size_t number = 0; number < index.size() && context.other_shards.exist(); ++number) {
       const NpcDefinition& definition = *index.at(number);
       if (index.original_of(definition).has_player_events) load(definition.name);
     }
-    if (!guest_ids.empty()) npc_read_event_script();
+    if (!context.guest_ids.empty()) npc_read_event_script();
   }
 
   /// Asks again for the variables of guests whose shard has been away.
   void complete() {
-    for (const int32 id : std::unordered_set<int32>(guest_ids)) {
+    for (const int32 id : std::unordered_set<int32>(context.guest_ids)) {
       const npc_data* npc = map_id2nd(id);
       if (npc != nullptr && is_needed(npc->exname)) want(npc->exname);
     }
@@ -118,11 +119,11 @@ class GuestNpcs {
 
   /// `@reloadscript` has unloaded them.
   void forget_all() {
-    for (const int32 id : std::unordered_set<int32>(guest_ids)) {
-      if (map_id2nd(id) == nullptr) guest_ids.erase(id);
+    for (const int32 id : std::unordered_set<int32>(context.guest_ids)) {
+      if (map_id2nd(id) == nullptr) context.guest_ids.erase(id);
     }
-    for (const Key& key : records.keys(RecordType::world)) {
-      if (begins_with(key.name, record_prefix)) records.erase(key);
+    for (const Key& key : context.records.keys(RecordType::world)) {
+      if (begins_with(key.name, record_prefix)) context.records.erase(key);
     }
   }
 
@@ -130,22 +131,20 @@ class GuestNpcs {
   static constexpr std::string_view record_prefix = "guest\t";
 
   static bool has_variables(const NpcDefinition& definition) {
-    const NpcDefinition& original = other_shards.npcs().original_of(definition);
+    const NpcDefinition& original = context.other_shards.npcs().original_of(definition);
     return !OtherShards::foreign_map(original.map) || SharedVariables::get().is_exported(original.name);
   }
 
   static std::string request_for(const NpcDefinition& definition) {
-    return Writer().text(1, other_shards.npcs().original_of(definition).name).bytes();
+    return Writer().text(1, context.other_shards.npcs().original_of(definition).name).bytes();
   }
 
   static void adopt(npc_data& npc) {
     prepare(npc);
-    records.put({RecordType::world, {}, std::string(record_prefix) + npc.exname}, Writer().flag(1, true));
+    context.records.put({RecordType::world, {}, std::string(record_prefix) + npc.exname}, Writer().flag(1, true));
   }
 
   std::set<std::string> wanted_at_start_;
 };
-
-inline GuestNpcs guests;
 
 }  // namespace mesh

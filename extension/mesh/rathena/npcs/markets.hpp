@@ -53,12 +53,12 @@ class Markets {
         const std::uint64_t checksum = checksum_of(*npc);
         if (market->second.checksum != checksum) {
           if (market->second.checksum != 0) played_.insert(market->first);
-          records.put(market->first, encode_goods(*npc) + played_flag(market->first));
+          context.records.put(market->first, encode_goods(*npc) + played_flag(market->first));
         }
         market->second.checksum = checksum;
         ++market;
       } else {
-        records.erase(market->first);
+        context.records.erase(market->first);
         market = markets_.erase(market);
       }
     }
@@ -201,10 +201,10 @@ class Markets {
       const Key& key = *limited.insert({RecordType::market, {}, std::string(barter_prefix) + name}).first;
       const auto [known, is_new] = barter_stocks_.try_emplace(name, list.bytes());
       if (!is_new && std::exchange(known->second, list.bytes()) != list.bytes()) played_.insert(key);
-      records.put(key, list.bytes() + played_flag(key));
+      context.records.put(key, list.bytes() + played_flag(key));
     }
-    for (const Key& key : records.keys(RecordType::market, {})) {
-      if (begins_with(key.name, barter_prefix) && limited.count(key) == 0) records.erase(key);
+    for (const Key& key : context.records.keys(RecordType::market, {})) {
+      if (begins_with(key.name, barter_prefix) && limited.count(key) == 0) context.records.erase(key);
     }
   }
 

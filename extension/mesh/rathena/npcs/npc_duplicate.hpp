@@ -46,8 +46,8 @@ class DuplicatePlan {
   }
 
   npc_data& create() {
-    const char* const context = "- restored by athena-mesh -\n";
-    npc_parse_duplicate(place_.data(), source_.data(), unique_name_.data(), look_.data(), context, context, "DUPLICATE",
+    const char* const origin = "- restored by athena-mesh -\n";
+    npc_parse_duplicate(place_.data(), source_.data(), unique_name_.data(), look_.data(), origin, origin, "DUPLICATE",
                         nullptr);
     npc_data* npc = npc_name2id(unique_name_.c_str());
     require(npc != nullptr, "rAthena refused the duplicate");

@@ -17,7 +17,7 @@ inline void apply_waiting_room(npc_data& npc, const Reader& value) {
   const std::string title = value.text(1, CHATROOM_TITLE_SIZE - 1);
   const auto limit = value.number<int32>(2, 0, MAX_CHAT_USERS);
   const auto trigger = value.number<uint8>(3);
-  const std::string event = renames.apply(value.text(4, EVENT_NAME_LENGTH - 1));
+  const std::string event = context.renames.apply(value.text(4, EVENT_NAME_LENGTH - 1));
   const auto zeny = value.number<int32>(5, 0, MAX_ZENY);
   const auto lowest_level = value.number<int32>(6);
   const auto highest_level = value.number<int32>(7, 0, MAX_LEVEL);

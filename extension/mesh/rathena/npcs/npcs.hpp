@@ -18,8 +18,10 @@ class Npcs {
  public:
   explicit Npcs(NpcDirectory& directory) : directory_(directory) {}
 
+  const LinkedFiles& linked_files() const { return linked_files_; }
+
   void install() {
-    linked_files.install();
+    linked_files_.install();
     // For each command, the argument that may name an NPC other than the running one.
     static const std::pair<const char*, int32> commands[] = {
         {"enablenpc", 2},     {"disablenpc", 2},     {"hideonnpc", 2},      {"hideoffnpc", 2},
@@ -35,7 +37,7 @@ class Npcs {
           name, [this, argument = argument, affects_duplicates](ScriptCommand original, script_state* st) {
             const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
             npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
-            linked_files.note(*st, npc);
+            linked_files_.note(*st, npc);
             touch(npc);
             if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
             return original(st);
@@ -44,7 +46,7 @@ class Npcs {
     for (const char* name : {"setunitdata", "unitwalk", "unitwalkto", "unitwarp", "unitstopwalk"}) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
         npc_data* npc = script_isint(st, 2) ? map_id2nd(script_getnum(st, 2)) : nullptr;
-        linked_files.note(*st, npc);
+        linked_files_.note(*st, npc);
         touch(npc);
         return original(st);
       });
@@ -146,7 +148,7 @@ class Npcs {
       ledgers_[aspect].restore(
           restoration, world, [&](const std::string& place, const std::string& name, const Reader& value) {
             npc_data* npc = directory_.find({place, name});
-            if (npc == nullptr && !records.contains({RecordType::npc, place, prefixes[aspect] + name})) return;
+            if (npc == nullptr && !context.records.contains({RecordType::npc, place, prefixes[aspect] + name})) return;
             require(npc != nullptr, "the NPC does not exist");
             touch(npc);
             Entry& entry = entries_.at(block(*npc).id);
@@ -208,7 +210,7 @@ class Npcs {
 
   void touch_duplicates(const npc_data& npc) {
     // Before the baseline, the directory knows only the NPCs that commands have named.
-    if (stage == Stage::loading) {
+    if (context.stage == Stage::loading) {
       each_npc([&](npc_data& other) { touch(other.src_id == block(npc).id ? &other : nullptr); });
     }
     for (npc_data* duplicate : directory_.duplicates_of(npc)) touch(duplicate);
@@ -302,10 +304,12 @@ class Npcs {
   }
 
   NpcDirectory& directory_;
-  std::array<Ledger, aspect_count> ledgers_ = {
-      Ledger(records, RecordType::npc, prefixes[presence]), Ledger(records, RecordType::npc, prefixes[look]),
-      Ledger(records, RecordType::npc, prefixes[timer]), Ledger(records, RecordType::npc, prefixes[room]),
-      Ledger(records, RecordType::npc, prefixes[goods])};
+  LinkedFiles linked_files_;
+  std::array<Ledger, aspect_count> ledgers_ = {Ledger(context.records, RecordType::npc, prefixes[presence]),
+                                               Ledger(context.records, RecordType::npc, prefixes[look]),
+                                               Ledger(context.records, RecordType::npc, prefixes[timer]),
+                                               Ledger(context.records, RecordType::npc, prefixes[room]),
+                                               Ledger(context.records, RecordType::npc, prefixes[goods])};
   /// By id. An unloaded NPC keeps its entry, unless it was a run-time duplicate.
   Entries entries_;
   std::map<NpcName, int32> ids_;

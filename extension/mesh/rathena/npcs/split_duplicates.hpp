@@ -13,7 +13,7 @@ namespace mesh {
 class SplitDuplicates {
  public:
   static void install() {
-    if (other_shards.are_expected()) replace_file = &open;
+    if (context.other_shards.are_expected()) replace_file = &open;
   }
 
   /// Call after scripts were loaded.
@@ -36,14 +36,14 @@ class SplitDuplicates {
     for (const std::string& name : std::exchange(unmarked_, {})) {
       const npc_data* npc = npc_name2id(name.c_str());
       if (npc == nullptr || block(*npc).m >= 0) continue;
-      guest_ids.insert(block(*npc).id);
+      context.guest_ids.insert(block(*npc).id);
       unsettled_.insert(name);
     }
   }
 
   /// Whether the NPC has a duplicate on another map.
   static bool has_duplicates(const std::string& name) {
-    const NpcIndex& index = other_shards.npcs();
+    const NpcIndex& index = context.other_shards.npcs();
     const NpcDefinition* definition = index.find(name);
     for (std::size_t number = 0; definition != nullptr && !definition->map.empty() && number < index.size(); ++number) {
       const NpcDefinition& other = *index.at(number);
@@ -56,7 +56,7 @@ class SplitDuplicates {
   static void observe(DBMap*, DBKey, DBData data, DBData*) {
     mark();
     auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    const npc_data* npc = st.rid == 0 && guest_ids.count(st.oid) > 0 ? map_id2nd(st.oid) : nullptr;
+    const npc_data* npc = st.rid == 0 && context.guest_ids.count(st.oid) > 0 ? map_id2nd(st.oid) : nullptr;
     if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT) return;
     for (int32 index = 0; index < npc->u.scr.label_list_num; ++index) {
       const auto& label = npc->u.scr.label_list[index];
@@ -71,10 +71,10 @@ class SplitDuplicates {
     const auto file = static_cast<std::uint32_t>(listed - npc_src_files.begin());
     const PlainFiles plain;
     if (!std::exchange(is_observing_, true)) TableObserver<SplitDuplicates, &DBMap::put>::attach(st_db);
-    const FarSources& sources = other_shards.far_sources();
+    const FarSources& sources = context.other_shards.far_sources();
     // A single file that is loaded later may be the first to need them.
     if (playing()) {
-      for (const std::string& name : sources.earlier_guests_of(file)) guests.load(name);
+      for (const std::string& name : sources.earlier_guests_of(file)) context.guests.load(name);
     }
     if (!sources.changes(file)) return nullptr;
     std::ifstream stream(path, std::ios::binary);

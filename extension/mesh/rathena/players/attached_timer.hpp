@@ -37,7 +37,7 @@ class AttachedTimer {
 
   /// Throws `BadRecord`.
   explicit AttachedTimer(const Reader& entry)
-      : npc_(GuestNpcs::npc_of(renames.apply(entry.text(event, EVENT_NAME_LENGTH - 1)))),
+      : npc_(GuestNpcs::npc_of(context.renames.apply(entry.text(event, EVENT_NAME_LENGTH - 1)))),
         time_(entry.number<int32>(time, 1)),
         deadline_(entry.time(deadline)),
         is_last_attached_(entry.flag(is_last_attached)) {
@@ -48,8 +48,8 @@ class AttachedTimer {
 
   /// Call outside scripts.
   void load_npc() const {
-    guests.load(npc_);
-    guests.want(npc_);
+    context.guests.load(npc_);
+    context.guests.want(npc_);
   }
 
   /// Labels that are overdue fire in order. If the label has been edited away, the next one follows at its own time.

@@ -39,7 +39,7 @@ class ChatSeat {
 
   /// Throws `BadRecord`.
   explicit ChatSeat(const Reader& value)
-      : npc_(renames.apply(value.text(npc, NPC_NAME_LENGTH))),
+      : npc_(context.renames.apply(value.text(npc, NPC_NAME_LENGTH))),
         was_due_(value.flag(was_due)),
         title_(value.text(title, CHATROOM_TITLE_SIZE - 1)),
         password_(value.text(password, CHATROOM_PASS_SIZE - 1)),

@@ -22,7 +22,7 @@ class FollowingAnswers : public Module {
     const map_session_data* sd = player->is_account ? map_id2sd(id) : map_charid2sd(id);
     if (sd == nullptr) return;
     const std::string answer = little_endian(request.command() + PaidRequests::answer_offset).substr(0, 2);
-    relay.send(Topic::answer, {Route::server, {}}, answer, sd->status.char_id);
+    context.relay.send(Topic::answer, {Route::server, {}}, answer, sd->status.char_id);
   }
 
   /// Call in the link's order, also during a restore. Another map-server may have given what came before an entry.

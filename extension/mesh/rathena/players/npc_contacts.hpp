@@ -70,7 +70,7 @@ class NpcContacts {
 
   static std::vector<std::string> read_names(const Reader& value, Field field) {
     std::vector<std::string> names;
-    for (const std::string_view name : value.elements(field, most_names)) names.push_back(renames.apply(name));
+    for (const std::string_view name : value.elements(field, most_names)) names.push_back(context.renames.apply(name));
     return names;
   }
 

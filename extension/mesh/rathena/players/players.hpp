@@ -79,7 +79,7 @@ class Players : public Module {
       if (sd == nullptr || PlayerState::counts(*sd) != presence.counts) changed_.push_back(account);
     }
     if (unclaimed_.empty() || gettick() < claim_deadline_) return;
-    for (const auto& entry : std::exchange(unclaimed_, {})) records.erase(entry.first);
+    for (const auto& entry : std::exchange(unclaimed_, {})) context.records.erase(entry.first);
   }
 
   /// The successor may lack the extension, so the char-server also gets what it would get at a logout.
@@ -124,16 +124,16 @@ class Players : public Module {
     if (!sd->state.pc_loaded) return;
     presence->counts = PlayerState::counts(*sd);
     Key& key = presence->key;
-    if (sd->state.autotrade && !(key == key_of(*sd))) records.erase(std::exchange(key, key_of(*sd)));
+    if (sd->state.autotrade && !(key == key_of(*sd))) context.records.erase(std::exchange(key, key_of(*sd)));
     // A dead character cannot open its shop again.
-    if (sd->state.autotrade && pc_isdead(sd)) return records.erase(key);
-    records.put(key, PlayerState::encode(*sd, rules_));
+    if (sd->state.autotrade && pc_isdead(sd)) return context.records.erase(key);
+    context.records.put(key, PlayerState::encode(*sd, rules_));
   }
 
   /// An entry that failed before it claimed its record leaves the record for the next attempt.
   void forget(std::uint32_t account) {
     const Presence* presence = present_.find(account);
-    if (presence != nullptr && unclaimed_.count(presence->key) == 0) records.erase(presence->key);
+    if (presence != nullptr && unclaimed_.count(presence->key) == 0) context.records.erase(presence->key);
     present_.erase(account);
   }
 

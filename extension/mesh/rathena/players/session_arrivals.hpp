@@ -35,18 +35,18 @@ class SessionArrivals {
   static void put(const Key& key, const std::string& state, SessionSource source) {
     Writer value;
     value.element(1, state).flag(2, source == SessionSource::volunteer_shard);
-    records.put(key, value.flag(3, source == SessionSource::volunteer_record));
+    context.records.put(key, value.flag(3, source == SessionSource::volunteer_record));
   }
 
   void install() {
     for (const Topic topic : {Topic::session, Topic::carried_again}) {
-      relay.on(topic, [this](const RelayMessage& message) { receive(message); });
+      context.relay.on(topic, [this](const RelayMessage& message) { receive(message); });
     }
   }
 
   /// A volunteer's records are marked, so that a later host of class 0 does not take them for this one's.
   void restore(Restoration& restoration, bool may_be_from_volunteer) {
-    for (const Key& key : records.keys(RecordType::player, record_group)) {
+    for (const Key& key : context.records.keys(RecordType::player, record_group)) {
       restoration.one(key, [&](const Key&, const Reader& value) {
         SessionSource source = SessionSource::record;
         if (may_be_from_volunteer || value.flag(3)) source = SessionSource::volunteer_record;
@@ -63,7 +63,7 @@ class SessionArrivals {
     auto carried = carried_.extract(character);
     auto restored = restored_.extract(key);
     if (!is_changing_servers || (!carried && !restored)) {
-      records.erase(key);
+      context.records.erase(key);
       return std::nullopt;
     }
     Arrival arrival = std::move(carried ? carried.mapped() : restored.mapped());
@@ -83,7 +83,7 @@ class SessionArrivals {
       entry = gettick() >= entry->second.deadline ? carried_.erase(entry) : std::next(entry);
     }
     for (auto entry = restored_.begin(); entry != restored_.end();) {
-      if (gettick() >= entry->second.deadline) records.erase(entry->first);
+      if (gettick() >= entry->second.deadline) context.records.erase(entry->first);
       entry = gettick() >= entry->second.deadline ? restored_.erase(entry) : std::next(entry);
     }
   }
@@ -101,7 +101,7 @@ class SessionArrivals {
     const bool is_own = author == carry_author::unstated
                             ? !SessionState::has_rights(value.message(carry_field::session))
                             : author == carry_author::sender;
-    const bool is_trusted = is_own && (message.trust_class == 0 || message.source == relay.self());
+    const bool is_trusted = is_own && (message.trust_class == 0 || message.source == context.relay.self());
     const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
     value.flag(carry_field::checks_cell);
     value.bytes(carry_field::player);

@@ -48,7 +48,7 @@ class SessionCaptcha {
   }
 
   void show(map_session_data& sd, SessionSource source) const {
-    const bool is_confirmed = is_believed(source) || relay.trust_class() != 0;
+    const bool is_confirmed = is_believed(source) || context.relay.trust_class() != 0;
     auto& open = sd.macro_detect;
     if (is_open(sd)) return;
     open.cd = choose(is_confirmed);

@@ -114,7 +114,7 @@ class SessionState {
       if (AttachedTimer::describes(entry)) {
         attached_timer_.emplace(entry);
       } else {
-        timers_.emplace_back(renames.apply(entry.text(1, EVENT_NAME_LENGTH - 1)), entry.time(2));
+        timers_.emplace_back(context.renames.apply(entry.text(1, EVENT_NAME_LENGTH - 1)), entry.time(2));
       }
     }
     if (value.has(captcha)) captcha_.emplace(value.message(captcha));
@@ -154,11 +154,11 @@ class SessionState {
     switches_.apply_on_map(sd, source_);
     const std::int64_t now = unix_now();
     for (const auto& [event, deadline] : timers_) {
-      if (source_ == SessionSource::volunteer_shard && !other_shards.npcs().is_timer_event(event)) {
+      if (source_ == SessionSource::volunteer_shard && !context.other_shards.npcs().is_timer_event(event)) {
         report_miss(GuestNpcs::npc_of(event), "addtimer", mapindex_id2name(sd.mapindex));
         continue;
       }
-      guests.want(event);
+      context.guests.want(event);
       pc_addeventtimer(&sd, static_cast<int32>(std::clamp<std::int64_t>(deadline - now, 1, INT32_MAX)), event.c_str());
     }
     if (attached_timer_) attached_timer_->start(sd);

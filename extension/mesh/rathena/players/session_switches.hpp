@@ -9,7 +9,9 @@ namespace mesh {
 
 class SessionSwitches {
  public:
-  static bool is_in_script(const map_session_data& sd) { return sd.npc_id != 0 || suspended_runs.holds(block(sd).id); }
+  static bool is_in_script(const map_session_data& sd) {
+    return sd.npc_id != 0 || context.suspended_runs.holds(block(sd).id);
+  }
 
   static Writer encode(const map_session_data& sd) {
     const auto& state = sd.state;

@@ -193,7 +193,7 @@ class Sessions : public Module {
     value.flag(carry_field::checks_cell, Departures::wants_free_cell());
     value.text(carry_field::online_friends, online_friends_of(sd));
     value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
-    relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
+    context.relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
   }
 
   void begin_entry(Frame& frame) {
@@ -310,7 +310,7 @@ class Sessions : public Module {
     if (session.arrival) {
       arrivals_.give_back(session.key, std::move(*session.arrival));
     } else {
-      records.erase(session.key);
+      context.records.erase(session.key);
     }
     return present_.erase(entry);
   }

@@ -20,7 +20,7 @@ class DeployedScripts : public Module {
       : scripts_(scripts), calls_(calls), monsters_(monsters), dialogues_(dialogues) {}
 
   void install() override {
-    relay.on(Topic::reload, [this](const RelayMessage& message) {
+    context.relay.on(Topic::reload, [this](const RelayMessage& message) {
       std::istringstream body(message.body);
       request_ = ReloadRequest::parse(body);
       requested_at_ = gettick();
@@ -39,7 +39,7 @@ class DeployedScripts : public Module {
   void after_timers() override {
     if (request_ && must_wait()) return;
     const std::optional<ReloadRequest> request = std::exchange(request_, std::nullopt);
-    if (request) relay.send(Topic::reload, Destination::server(0), request->answer(reload(request->paths)));
+    if (request) context.relay.send(Topic::reload, Destination::server(0), request->answer(reload(request->paths)));
   }
 
  private:
@@ -51,7 +51,7 @@ class DeployedScripts : public Module {
 
   bool must_wait() {
     const t_tick waited = gettick() - requested_at_;
-    if (waited < longest_wait_for_sql && suspended_runs.has_unfinished()) return true;
+    if (waited < longest_wait_for_sql && context.suspended_runs.has_unfinished()) return true;
     if (waited >= longest_wait_for_dialogues || !dialogues_.has_unfinished(edited_)) return false;
     if (!std::exchange(has_waited_, true)) {
       ShowStatus("athena-mesh: the reload waits for dialogues whose script has been edited.\n");
@@ -70,7 +70,7 @@ class DeployedScripts : public Module {
     const ProgressNotes notes;
     std::optional<FileReload> files;
     try {
-      files.emplace(numbers);
+      files.emplace(numbers, scripts_.linked_files());
     } catch (const BadRecord& error) {
       report(std::string("The deployed scripts cannot be reloaded in place: ") + error.what());
       return false;
@@ -86,7 +86,7 @@ class DeployedScripts : public Module {
       scripts_.after_reload();
       monsters_.after_reload();
     });
-    guests.load_for_player_events();
+    context.guests.load_for_player_events();
     dialogues_.after_unloading();
     return is_done;
   }

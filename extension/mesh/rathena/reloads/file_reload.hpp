@@ -14,8 +14,8 @@ namespace mesh {
 class FileReload {
  public:
   /// Changes nothing, and throws `BadRecord` if the files cannot be reloaded. `numbers` are places in `npc_src_files`.
-  explicit FileReload(const std::set<std::uint32_t>& numbers)
-      : numbers_(numbers), changes_(other_shards.npcs(), index_of(numbers), numbers) {
+  FileReload(const std::set<std::uint32_t>& numbers, const LinkedFiles& linked_files)
+      : numbers_(numbers), changes_(context.other_shards.npcs(), index_of(numbers), numbers) {
     require(!changes_.needs_other_file, "a function no longer overrides that of another file");
     require(ReloadedFunctions::has_room(), "too many earlier versions of functions are in memory");
     for (const std::uint32_t number : numbers) {
@@ -23,7 +23,7 @@ class FileReload {
       if (const std::string* partner = linked_files.partner_of(npc_src_files[number])) {
         throw BadRecord("start-up events link the NPCs of " + npc_src_files[number] + " to those of " + *partner);
       }
-      require(ReloadedMonsters::knows_files() || !other_shards.npcs().has_spawn_lines(number),
+      require(ReloadedMonsters::knows_files() || !context.other_shards.npcs().has_spawn_lines(number),
               "this rAthena cannot unload spawn lines");
     }
     each_npc([this](npc_data& npc) { survey(npc); });
@@ -67,7 +67,7 @@ class FileReload {
   }
 
   void load_guests() const {
-    for (const std::string& name : guests_) guests.load(name);
+    for (const std::string& name : guests_) context.guests.load(name);
   }
 
  private:
@@ -89,7 +89,7 @@ class FileReload {
 
   bool is_reloaded(const npc_data* npc) const {
     if (npc == nullptr) return false;
-    const NpcDefinition* definition = is_guest(*npc) ? other_shards.npcs().find(npc->exname) : nullptr;
+    const NpcDefinition* definition = is_guest(*npc) ? context.other_shards.npcs().find(npc->exname) : nullptr;
     return definition != nullptr ? numbers_.count(definition->file) > 0 : is_in_files(*npc);
   }
 
@@ -103,15 +103,16 @@ class FileReload {
     require(block(npc).m < instance_start, "a running instance has one of their NPCs");
     own_names_.insert(npc.exname);
     if (is_in_files(npc)) return;
-    const NpcDefinition* definition = other_shards.npcs().find(npc.exname);
+    const NpcDefinition* definition = context.other_shards.npcs().find(npc.exname);
     require(definition != nullptr && !definition->source.empty(), "a script has duplicated one of their NPCs");
-    duplicates_[other_shards.npcs().number_of(*definition)] = {npc.exname, other_shards.file_of(*definition),
-                                                               fields_of(*definition), npc.is_invisible};
+    duplicates_[context.other_shards.npcs().number_of(*definition)] = {
+        npc.exname, context.other_shards.file_of(*definition), fields_of(*definition), npc.is_invisible};
   }
 
   static std::array<std::string, 4> fields_of(const NpcDefinition& definition) {
-    const std::string rest = other_shards.text_of(definition);
-    const std::string before = read_script_file(other_shards.file_of(definition)).substr(0, definition.start - 1);
+    const std::string rest = context.other_shards.text_of(definition);
+    const std::string before =
+        read_script_file(context.other_shards.file_of(definition)).substr(0, definition.start - 1);
     const std::size_t place = before.rfind(definition.map.empty() ? "-" : definition.map + ",");
     require(place != std::string::npos, "the file of a duplicate has changed");
     std::array<std::string, 4> fields{before.substr(place)};
@@ -124,9 +125,9 @@ class FileReload {
   }
 
   static void create(Duplicate& duplicate) {
-    const char* const context = "- reloaded by athena-mesh -\n";
+    const char* const origin = "- reloaded by athena-mesh -\n";
     auto& [place, source, name, look] = duplicate.fields;
-    npc_parse_duplicate(place.data(), source.data(), name.data(), look.data(), context, context, duplicate.file.c_str(),
+    npc_parse_duplicate(place.data(), source.data(), name.data(), look.data(), origin, origin, duplicate.file.c_str(),
                         nullptr);
   }
 
@@ -147,7 +148,7 @@ class FileReload {
         npc_data* npc = map_id2nd(id);
         if (npc == nullptr || (npc->src_id != 0) != are_duplicates) continue;
         npc_unload(npc, true);
-        guest_ids.erase(id);
+        context.guest_ids.erase(id);
       }
     }
     npc_read_event_script();

@@ -40,7 +40,9 @@ class ReloadCommands : public Module {
   static constexpr const char* refusal = "Other hosts may not have these scripts. Run mesh-ctl deploy, or wait for it.";
 
   /// On a host whose tree somebody can edit, and during a deploy.
-  static bool are_scripts_edited() { return !other_shards.is_starting() && other_shards.are_files_edited(); }
+  static bool are_scripts_edited() {
+    return !context.other_shards.is_starting() && context.other_shards.are_files_edited();
+  }
 
   /// Home's copy of the release links to other folders of the operator's tree.
   static bool is_outside_release(const char* file) {

@@ -17,28 +17,28 @@ class ScriptRuns {
     const auto entry = runs_.find(id);
     if (entry == runs_.end()) return;
     ScriptRun& run = entry->second;
-    if (suspended_runs.contains(*run.st) && (run.has_queried || !run.players.empty())) {
+    if (context.suspended_runs.contains(*run.st) && (run.has_queried || !run.players.empty())) {
       report("A script of '" + caller_of(*run.st) + "' lost its player or NPC while it waited for " +
              (run.awaits_shard() ? "another shard" : "SQL") + ", and has ended" +
              (run.has_written ? ". Its write may have run" : ""));
     }
-    suspended_runs.remove(*run.st);
-    if (run.query != 0) sql_link.take(run.query);
+    context.suspended_runs.remove(*run.st);
+    if (run.query != 0) context.sql_link.take(run.query);
     release_turn(run);
     // What the script has given for its write must not be lost in a crash.
-    is_checkpoint_wanted |= run.has_written;
+    context.is_checkpoint_wanted |= run.has_written;
     runs_.erase(entry);
   }
 
   static void release_turn(ScriptRun& run) {
-    if (run.turn != 0) sql_link.release(std::exchange(run.turn, 0));
+    if (run.turn != 0) context.sql_link.release(std::exchange(run.turn, 0));
   }
 
   /// Ends the runs of scripts that sleep or wait for input.
   void end_stopped() {
     for (auto entry = runs_.begin(); entry != runs_.end();) {
       const script_state& st = *(entry++)->second.st;
-      if (st.state != RUN && !suspended_runs.contains(st)) end(st.id);
+      if (st.state != RUN && !context.suspended_runs.contains(st)) end(st.id);
     }
   }
 
@@ -126,8 +126,8 @@ class ScriptRuns {
   template <typename Test>
   bool can_pause(const ScriptRun& run, Test is_independent_of) {
     const script_state& st = *run.st;
-    if (other_shards.is_starting() || st.oid == 0) return false;
-    if (st.rid != 0 && !can_hold_player(run, outlooks.traits_of(st))) return false;
+    if (context.other_shards.is_starting() || st.oid == 0) return false;
+    if (st.rid != 0 && !can_hold_player(run, context.outlooks.traits_of(st))) return false;
     const std::vector<script_state*> callers = callers_of(&st);
     return std::all_of(callers.begin(), callers.end(),
                        [&](script_state* caller) { return is_independent_of(of(*caller)); });
@@ -159,7 +159,7 @@ class ScriptRuns {
     const script_state& st = *caller.st;
     if (caller.npc() == nullptr || caller.began_at(EventKind::immediate) || leavers_.count(st.rid) > 0) return false;
     if (stands_at(st, "addrid")) return true;
-    return caller.turn == 0 && stands_at(st, "donpcevent") && outlooks.ends_after_command(st);
+    return caller.turn == 0 && stands_at(st, "donpcevent") && context.outlooks.ends_after_command(st);
   }
 
   /// By the id of the script.
@@ -168,7 +168,5 @@ class ScriptRuns {
   std::set<const script_state*> bystanders_;
   std::optional<int32> hurried_;
 };
-
-inline ScriptRuns script_runs;
 
 }  // namespace mesh

@@ -25,9 +25,10 @@ class ScriptWaits {
            std::function<int32(script_state*, const Answers&)> rest) {
     const uint32 id = st->id;
     const std::uint64_t serial = ++last_serial_;
-    const bool is_sent = relay.ask(topic, to, body, actor_in(*st), [this, id, serial, rest](const Answers& answers) {
-      wake(id, serial, [rest, answers](script_state* woken) { return rest(woken, answers); });
-    });
+    const bool is_sent =
+        context.relay.ask(topic, to, body, actor_in(*st), [this, id, serial, rest](const Answers& answers) {
+          wake(id, serial, [rest, answers](script_state* woken) { return rest(woken, answers); });
+        });
     if (is_sent) suspend(st, serial);
     return is_sent;
   }
@@ -38,7 +39,7 @@ class ScriptWaits {
     return [this, id = st->id, serial = last_serial_](Continuation rest) { wake(id, serial, std::move(rest)); };
   }
 
-  int32 proceed(script_state* st) { return suspended_runs.proceed(*st); }
+  int32 proceed(script_state* st) { return context.suspended_runs.proceed(*st); }
   void ended(uint32 id) { waits_.erase(id); }
 
  private:
@@ -49,12 +50,12 @@ class ScriptWaits {
 
   void suspend(script_state* st, std::uint64_t serial) {
     waits_[st->id] = {serial};
-    ScriptRun& run = script_runs.of(*st);
+    ScriptRun& run = context.script_runs.of(*st);
     // The other shard may need the database for its answer.
     ScriptRuns::release_turn(run);
     run.locks_npc = false;
-    const auto is_over = [this, &run] { return waits_.at(run.st->id).rest || script_runs.must_finish(run); };
-    suspended_runs.suspend(run, ScriptRun::Awaited::answer, is_over, [this, &run]() -> int32 {
+    const auto is_over = [this, &run] { return waits_.at(run.st->id).rest || context.script_runs.must_finish(run); };
+    context.suspended_runs.suspend(run, ScriptRun::Awaited::answer, is_over, [this, &run]() -> int32 {
       if (const Continuation rest = std::move(waits_.extract(run.st->id).mapped().rest)) return rest(run.st);
       report("Ended a script of '" + caller_of(*run.st) + "', which could not wait for another shard's answer");
       run.end_script();
@@ -66,13 +67,11 @@ class ScriptWaits {
     const auto wait = waits_.find(id);
     if (wait == waits_.end() || wait->second.serial != serial) return;
     wait->second.rest = std::move(rest);
-    suspended_runs.resume(id);
+    context.suspended_runs.resume(id);
   }
 
   std::unordered_map<uint32, Wait> waits_;
   std::uint64_t last_serial_ = 0;
 };
-
-inline ScriptWaits waits;
 
 }  // namespace mesh

@@ -21,9 +21,9 @@ class SqlLink {
 
   /// Returns the query's id. A blocking query is then answered, and another one if the database is near and free.
   std::uint32_t ask(std::uint32_t& turn, const SqlQuery& query) {
-    if (query.blocks && stage != Stage::loading) {
+    if (query.blocks && context.stage != Stage::loading) {
       if (gettick_nocache() < silent_until_) return channel_.refuse(silence);
-      const t_tick limit = other_shards.is_starting() ? longest_start_up_round : longest_round;
+      const t_tick limit = context.other_shards.is_starting() ? longest_start_up_round : longest_round;
       if (blocked_ >= limit) {
         return channel_.refuse("SQL has stopped the game for " + std::to_string(limit / 1000) + " s");
       }
@@ -82,7 +82,7 @@ class SqlLink {
 
   void block_for(std::uint32_t id) {
     const t_tick deadline = gettick_nocache() + longest_block;
-    while (!is_answered(id) && (stage == Stage::loading || gettick_nocache() < deadline)) serve(100);
+    while (!is_answered(id) && (context.stage == Stage::loading || gettick_nocache() < deadline)) serve(100);
     if (is_answered(id)) return;
     silent_until_ = deadline + pause_after_silence;
     close(silence);
@@ -100,7 +100,7 @@ class SqlLink {
     const std::optional<SqlProxy> proxy = SqlProxy::parse(getenv("MESH_SQL"));
     if (!proxy) return;
     while ((fd_ = make_connection(INADDR_LOOPBACK, proxy->port, true, 1)) < 0) {
-      if (stage != Stage::loading) return;
+      if (context.stage != Stage::loading) return;
       serve(200);
     }
     self_ = this;
@@ -155,7 +155,5 @@ class SqlLink {
   t_tick blocked_ = 0;
   t_tick silent_until_ = 0;
 };
-
-inline SqlLink sql_link;
 
 }  // namespace mesh

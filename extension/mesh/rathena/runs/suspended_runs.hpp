@@ -197,13 +197,13 @@ class SuspendedRuns {
 
   static void wake(Wait& wait) {
     script_state* st = wait.run->st;
-    RunContext context = wait.context;
+    RunContext saved = wait.context;
     wait.is_woken = true;
-    context.restore_results();
-    context.exchange();
+    saved.restore_results();
+    saved.exchange();
     delete_timer(st->sleep.timer, run_script_timer);
     run_script_timer(INVALID_TIMER, gettick(), st->sleep.charid, reinterpret_cast<intptr_t>(st));
-    context.exchange();
+    saved.exchange();
   }
 
   std::map<std::uint64_t, Wait> waits_;
@@ -214,7 +214,5 @@ class SuspendedRuns {
   std::multiset<const script_code*> locks_;
   std::uint64_t last_serial_ = 0;
 };
-
-inline SuspendedRuns suspended_runs;
 
 }  // namespace mesh

@@ -12,13 +12,13 @@ class BrokenRuns : public Module {
 
   /// Call before the script is ended.
   void continue_loop(const ScriptRun& run) {
-    if (other_shards.is_starting()) return;
+    if (context.other_shards.is_starting()) return;
     const std::string value = describe(run).bytes();
     if (!loops(Reader(value))) return;
     const Key key = key_of("failed " + std::to_string(++failures_));
-    records.put(key, describe(run));
+    context.records.put(key, describe(run));
     run_later(0, [this, key, value] {
-      records.erase(key);
+      context.records.erase(key);
       try {
         restart(Reader(value));
       } catch (const BadRecord& error) {
@@ -30,16 +30,16 @@ class BrokenRuns : public Module {
   /// Each waiting run has a record.
   void checkpoint() override {
     std::set<std::uint64_t> over = std::exchange(recorded_, {});
-    suspended_runs.each([&](std::uint64_t serial, const ScriptRun& run) {
+    context.suspended_runs.each([&](std::uint64_t serial, const ScriptRun& run) {
       recorded_.insert(serial);
-      if (over.erase(serial) == 0) records.put(key_of(std::to_string(serial)), describe(run));
+      if (over.erase(serial) == 0) context.records.put(key_of(std::to_string(serial)), describe(run));
     });
-    for (const std::uint64_t serial : over) records.erase(key_of(std::to_string(serial)));
+    for (const std::uint64_t serial : over) context.records.erase(key_of(std::to_string(serial)));
   }
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::scripts) return;
-    for (const Key& key : records.keys(RecordType::world)) {
+    for (const Key& key : context.records.keys(RecordType::world)) {
       if (!begins_with(key.name, prefix)) continue;
       restoration.one(key, [this](const Key&, const Reader& value) {
         const std::string player = value.text(player_field, NAME_LENGTH);
@@ -51,7 +51,7 @@ class BrokenRuns : public Module {
         // With other scripts, the loop of the new OnInit may be running.
         if (loops(value) && !scripts_.waiting().has_startup_sleeper(npc_in(value))) restart(value);
       });
-      records.erase(key);
+      context.records.erase(key);
     }
   }
 
@@ -92,7 +92,7 @@ class BrokenRuns : public Module {
   static Outlook::Goal any_call_of(std::vector<ScriptFrame> frames) {
     return [frames = std::move(frames)](const Steps& code, const Step& step) {
       return std::any_of(frames.begin(), frames.end(), [&](const ScriptFrame& frame) {
-        return frame.position == step.next && &outlooks.steps(*frame.code) == &code;
+        return frame.position == step.next && &context.outlooks.steps(*frame.code) == &code;
       });
     };
   }
@@ -100,11 +100,11 @@ class BrokenRuns : public Module {
   /// After a write, the next round must be certain to come, and must not depend on the part that is skipped.
   static bool may_skip_to(const ScriptRun& run, int32 round_start, const Outlook::Goal& next_round) {
     const std::vector<ScriptFrame> frames = frames_of(*run.st);
-    const Outlook way = outlooks.scan(frames, next_round);
+    const Outlook way = context.outlooks.scan(frames, next_round);
     if (!way.has(Outlook::reaches_goal)) return false;
     if (!run.has_written) return true;
-    const Outlook round = outlooks.scan({{frames.back().code, round_start, {}}}, any_call_of(frames));
-    return !way.has(Outlook::stops) && outlooks.scan(frames).may_be_skipped_before(round);
+    const Outlook round = context.outlooks.scan({{frames.back().code, round_start, {}}}, any_call_of(frames));
+    return !way.has(Outlook::stops) && context.outlooks.scan(frames).may_be_skipped_before(round);
   }
 
   /// The record of a waiting script that has the run's variables, and is back in the `sleep` from which it woke.

@@ -12,7 +12,7 @@ class FirstClaims {
 
   /// Reads a few NPCs at a time.
   void scan() {
-    if (!relay.is_ready() || !other_shards.exist() || locks_.is_cut_off()) return;
+    if (!context.relay.is_ready() || !context.other_shards.exist() || locks_.is_cut_off()) return;
     if (locks_.take_loss()) list_npcs();
     const Budget budget(slice);
     for (; !unread_.empty() && !budget.spent(); unread_.pop_back()) {

@@ -68,9 +68,9 @@ class LockGate : public Module {
   /// The bridge withdraws the claims of a map-server that has stopped, so the last changes must be there first.
   bool delays_exit() override {
     if (!exit_deadline_) exit_deadline_ = gettick_nocache() + longest_exit_delay;
-    relay.flush_shared_state();
-    const bool has_changes = locks_.has_unshared_counters() || shared_values.has_unconfirmed();
-    return has_changes && other_shards.exist() && !locks_.is_cut_off() && gettick_nocache() < *exit_deadline_;
+    context.relay.flush_shared_state();
+    const bool has_changes = locks_.has_unshared_counters() || context.shared_values.has_unconfirmed();
+    return has_changes && context.other_shards.exist() && !locks_.is_cut_off() && gettick_nocache() < *exit_deadline_;
   }
 
  private:
@@ -83,7 +83,7 @@ class LockGate : public Module {
   static int32 do_nothing() { return SCRIPT_CMD_SUCCESS; }
 
   static bool is_watched(const script_state& st) {
-    return st.oid != 0 && st.script->script_size > 0 && !other_shards.is_starting();
+    return st.oid != 0 && st.script->script_size > 0 && !context.other_shards.is_starting();
   }
 
   /// A player has clicked the NPC, or answered it.
@@ -95,7 +95,7 @@ class LockGate : public Module {
     wrap_script_command(name, [this, is_call](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
       if (result != SCRIPT_CMD_SUCCESS || (st->state != RUN && st->state != GOTO) || !is_watched(*st)) return result;
-      ScriptRun& run = script_runs.of(*st);
+      ScriptRun& run = context.script_runs.of(*st);
       if (is_call && run.variables.use.calls_computed) run.variables.is_planned = false;
       if (run.variables.is_planned || !plans_.is_use_near(*st, *st->script, st->pos)) return result;
       plan(run);
@@ -106,10 +106,10 @@ class LockGate : public Module {
   void wrap_wait(const char* name, Wait kind) {
     wrap_script_command(name, [this, kind](ScriptCommand original, script_state* st) {
       const bool wakes = st->state == RERUNLINE && is_watched(*st);
-      if (wakes && kind == Wait::input) script_runs.end(st->id);
+      if (wakes && kind == Wait::input) context.script_runs.end(st->id);
       const int32 result = original(st);
       if (!wakes || result != SCRIPT_CMD_SUCCESS || (st->state != RUN && st->state != GOTO)) return result;
-      ScriptRun& run = script_runs.of(*st);
+      ScriptRun& run = context.script_runs.of(*st);
       return passes(run, kind != Wait::time) ? result : wait_after_command(run);
     });
   }
@@ -118,10 +118,10 @@ class LockGate : public Module {
   void wrap_use(const char* name, std::function<void(ScriptRun&)> note) {
     wrap_script_command(name, [this, note = std::move(note)](ScriptCommand original, script_state* st) {
       if (!is_watched(*st)) return original(st);
-      ScriptRun& run = script_runs.of(*st);
+      ScriptRun& run = context.script_runs.of(*st);
       if (st->state == RERUNLINE) {
-        const bool is_own_wait = run.awaited == ScriptRun::Awaited::lock && suspended_runs.contains(*st);
-        return is_own_wait ? suspended_runs.proceed(*st) : original(st);
+        const bool is_own_wait = run.awaited == ScriptRun::Awaited::lock && context.suspended_runs.contains(*st);
+        return is_own_wait ? context.suspended_runs.proceed(*st) : original(st);
       }
       note(run);
       return has_variables(run) ? original(st) : wait(run, [original, st] { return original(st); });
@@ -133,13 +133,13 @@ class LockGate : public Module {
     script_state* st = sd != nullptr ? sd->st : nullptr;
     if (st == nullptr || st->state != STOP || !is_watched(*st)) return original(fd, sd);
     const uint32 id = st->id;
-    script_runs.end(id);
-    if (passes(script_runs.of(*st), true)) return original(fd, sd);
+    context.script_runs.end(id);
+    if (passes(context.script_runs.of(*st), true)) return original(fd, sd);
     const auto command = std::make_pair(st->start, st->end);
     RunScheduler::insert_pause(*st);
     // rAthena would end a script that stands in a command when its window closes.
     closes ? void(npc_scriptcont(sd, sd->npc_id, false)) : original(fd, sd);
-    if (idb_get(st_db, id) != st || suspended_runs.contains(*st) || !RunScheduler::is_in_pause(*st)) return;
+    if (idb_get(st_db, id) != st || context.suspended_runs.contains(*st) || !RunScheduler::is_in_pause(*st)) return;
     // rAthena has refused the packet.
     script_removetop(st, -3, 0);
     std::tie(st->start, st->end) = command;
@@ -204,24 +204,28 @@ class LockGate : public Module {
     return wait(run, &do_nothing);
   }
 
-  static bool can_wait(const ScriptRun& run) { return !suspended_runs.is_full() && script_runs.can_wait_for_lock(run); }
+  static bool can_wait(const ScriptRun& run) {
+    return !context.suspended_runs.is_full() && context.script_runs.can_wait_for_lock(run);
+  }
 
   int32 wait(ScriptRun& run, SuspendedRuns::Continuation rest) {
     if (!can_wait(run)) return locks_.go_without(run), rest();
     const auto is_over = [this, &run, patience = gettick_nocache() + longest_wait_with_locks] {
       if (gettick_nocache() >= patience) let_go(run);
-      return locks_.reserve(run) || script_runs.must_finish(run) || (locks_.is_cut_off() && !locks_.is_blocked(run));
+      return locks_.reserve(run) || context.script_runs.must_finish(run) ||
+             (locks_.is_cut_off() && !locks_.is_blocked(run));
     };
     run.locks_npc = true;
-    suspended_runs.suspend(run, ScriptRun::Awaited::lock, is_over, [this, &run, rest = std::move(rest)]() -> int32 {
-      if (run.variables.wanted.empty()) return rest();
-      const std::optional<std::string> disputed = locks_.disputed_variable(run);
-      if (!disputed) return locks_.go_without(run), rest();
-      report("Ended a script of '" + caller_of(*run.st) + "', which could not get the lock on " +
-             disputed->substr(disputed->rfind('\t') + 1) + " from another shard");
-      scheduler_.abandon(run);
-      return SCRIPT_CMD_SUCCESS;
-    });
+    context.suspended_runs.suspend(
+        run, ScriptRun::Awaited::lock, is_over, [this, &run, rest = std::move(rest)]() -> int32 {
+          if (run.variables.wanted.empty()) return rest();
+          const std::optional<std::string> disputed = locks_.disputed_variable(run);
+          if (!disputed) return locks_.go_without(run), rest();
+          report("Ended a script of '" + caller_of(*run.st) + "', which could not get the lock on " +
+                 disputed->substr(disputed->rfind('\t') + 1) + " from another shard");
+          scheduler_.abandon(run);
+          return SCRIPT_CMD_SUCCESS;
+        });
     return SCRIPT_CMD_SUCCESS;
   }
 

@@ -10,7 +10,7 @@ namespace mesh {
 class RunLocks {
  public:
   void install() {
-    shared_values.is_fenced = [this](const RelayMessage& write) {
+    context.shared_values.is_fenced = [this](const RelayMessage& write) {
       return locks_.is_fenced(write.source, VariableSet::name_of(write.target));
     };
     SharedVariables::is_unlocked_counter = [this](const std::string& key) {
@@ -33,7 +33,7 @@ class RunLocks {
   static bool is_blocked(const ScriptRun& run) {
     bool is_blocked = false;
     bool is_earlier = run.variables.reserved.empty();
-    suspended_runs.each_begun([&](const ScriptRun& other) {
+    context.suspended_runs.each_begun([&](const ScriptRun& other) {
       is_earlier &= &other != &run;
       if (&other == &run || is_blocked) return;
       is_blocked = other.variables.reserved.conflicts(run.variables.wanted) ||
@@ -89,9 +89,9 @@ class RunLocks {
       counter.add(*name, true);
       name = locks_.acquire(counter, now) ? counters_.erase(name) : std::next(name);
     }
-    if (counters_.size() != before) relay.flush_shared_state();
+    if (counters_.size() != before) context.relay.flush_shared_state();
     VariableSet in_use;
-    suspended_runs.each_begun([&](const ScriptRun& run) { in_use.add(run.variables.locked); });
+    context.suspended_runs.each_begun([&](const ScriptRun& run) { in_use.add(run.variables.locked); });
     locks_.yield(in_use);
     return locks_.maintain(now);
   }
@@ -111,7 +111,7 @@ class RunLocks {
   /// A run that changes nothing shared needs no lock: it is as if it had run just before the changes that it misses.
   static VariableSet missing_locks(const ScriptRun::Variables& own) {
     VariableSet missing;
-    if (!other_shards.exist()) return missing;
+    if (!context.other_shards.exist()) return missing;
     bool writes = own.use.writes_sql || own.locked.has_writes();
     for (const VariableSet* set : {&own.reserved, &own.wanted}) {
       for (const auto& [name, is_written] : set->names()) writes = writes || (is_written && is_shared(name));
@@ -124,7 +124,7 @@ class RunLocks {
     return missing;
   }
 
-  VariableLocks locks_{relay, reports};
+  VariableLocks locks_{context.relay, context.reports};
   /// Changed without their lock.
   std::set<std::string> counters_;
   VariableSet free_;

@@ -18,8 +18,8 @@ class RunScheduler : public Module {
   void install() override {
     self_ = this;
     wrap_script_command(pause_command, [this](ScriptCommand original, script_state* st) {
-      if (suspended_runs.contains(*st)) return suspended_runs.proceed(*st);
-      return st->state == RERUNLINE ? enqueue(script_runs.of(*st)) : original(st);
+      if (context.suspended_runs.contains(*st)) return context.suspended_runs.proceed(*st);
+      return st->state == RERUNLINE ? enqueue(context.script_runs.of(*st)) : original(st);
     });
     for (const char* name : {"sleep", "sleep2"}) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) -> int32 {
@@ -27,12 +27,13 @@ class RunScheduler : public Module {
       });
     }
     wrap_script_command("attachrid", [](ScriptCommand original, script_state* st) {
-      if (playing() && st->rid != 0) script_runs.of(*st).players.insert(st->rid);
+      if (playing() && st->rid != 0) context.script_runs.of(*st).players.insert(st->rid);
       return original(st);
     });
     for (const char* name : {"stopnpctimer", "initnpctimer"}) {
       wrap_script_command(name, [](ScriptCommand original, script_state* st) {
-        if (!suspended_runs.is_empty() && !script_hasdata(st, 2)) drop_later_labels(script_runs.of(*st));
+        if (!context.suspended_runs.is_empty() && !script_hasdata(st, 2))
+          drop_later_labels(context.script_runs.of(*st));
         return original(st);
       });
     }
@@ -43,11 +44,11 @@ class RunScheduler : public Module {
 
   void baseline() override {
     observe_scripts();
-    script_runs.end_stopped();
+    context.script_runs.end_stopped();
     ClientHolds::install([](const map_session_data& sd) {
       // Logout events block, so the logouts of a lost door are spread over several rounds.
-      if (sql_link.has_delayed_round() && !session_isActive(sd.fd)) return true;
-      return sd.st != nullptr ? suspended_runs.bars(*sd.st) : suspended_runs.holds(block(sd).id);
+      if (context.sql_link.has_delayed_round() && !session_isActive(sd.fd)) return true;
+      return sd.st != nullptr ? context.suspended_runs.bars(*sd.st) : context.suspended_runs.holds(block(sd).id);
     });
   }
 
@@ -58,12 +59,12 @@ class RunScheduler : public Module {
 
   void after_timers() override {
     is_in_timers_ = false;
-    catch_up_.end_round(round_start_, relay.is_ready());
+    catch_up_.end_round(round_start_, context.relay.is_ready());
   }
 
   bool before_commit() override {
-    sql_link.begin_round();
-    script_runs.forget_leavers();
+    context.sql_link.begin_round();
+    context.script_runs.forget_leavers();
     return resume() || ClientHolds::has_backlog();
   }
 
@@ -71,17 +72,17 @@ class RunScheduler : public Module {
   bool wants_more_play() override {
     if (!play_deadline_) play_deadline_ = gettick_nocache() + longest_extra_play;
     bool has_player = false;
-    suspended_runs.each_begun([&](const ScriptRun& run) { has_player |= run.st->rid != 0; });
+    context.suspended_runs.each_begun([&](const ScriptRun& run) { has_player |= run.st->rid != 0; });
     return has_player && gettick_nocache() < *play_deadline_;
   }
 
   bool delays_exit() override {
-    for (const ScriptRun* run : suspended_runs.behind_dialogues()) hand_to_rathena(*run);
-    return suspended_runs.has_unfinished();
+    for (const ScriptRun* run : context.suspended_runs.behind_dialogues()) hand_to_rathena(*run);
+    return context.suspended_runs.has_unfinished();
   }
 
   void before_reload() override {
-    finish(ScriptRuns::everybody, [] { return suspended_runs.has_unfinished(); });
+    finish(ScriptRuns::everybody, [] { return context.suspended_runs.has_unfinished(); });
   }
 
   /// OnInit runs before `baseline`.
@@ -112,9 +113,9 @@ class RunScheduler : public Module {
   /// A script is about to start.
   static void observe(DBMap*, DBKey, DBData data, DBData*) {
     auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    if (st.oid == 0 || st.state != RUN || other_shards.is_starting() || TravellingScript::is_building()) return;
+    if (st.oid == 0 || st.state != RUN || context.other_shards.is_starting() || TravellingScript::is_building()) return;
     if (WaitingScripts::is_building()) return;
-    ScriptRun& run = script_runs.of(st);
+    ScriptRun& run = context.script_runs.of(st);
     run.start = st.pos;
     run.is_from_timer = self_->is_in_timers_;
     run.catch_up = self_->catch_up_;
@@ -122,7 +123,7 @@ class RunScheduler : public Module {
   }
 
   /// A script ends.
-  static void observe(DBMap*, DBKey key, DBData*) { script_runs.end(key.ui); }
+  static void observe(DBMap*, DBKey key, DBData*) { context.script_runs.end(key.ui); }
 
  private:
   static constexpr const char* pause_command = "query_sql";
@@ -141,35 +142,35 @@ class RunScheduler : public Module {
     } else {
       report("Dropped the event " + event + " at a stop: its player is in a dialogue, and has a full event queue");
     }
-    suspended_runs.remove(st);
+    context.suspended_runs.remove(st);
     st.rid = 0;
     cancel_sleep(st);
   }
 
   static bool is_barred(const ScriptRun& run) {
-    return run.start && suspended_runs.bars(*run.st) && run.npc() != nullptr && !is_nodes_own(*run.npc());
+    return run.start && context.suspended_runs.bars(*run.st) && run.npc() != nullptr && !is_nodes_own(*run.npc());
   }
 
   /// The timer has gone on while the run waited. Without the wait, it would not have reached those labels.
   static void drop_later_labels(const ScriptRun& run) {
     if (!run.awaited || !run.began_at(EventKind::npc_timer)) return;
-    suspended_runs.each([&](std::uint64_t, const ScriptRun& other) {
+    context.suspended_runs.each([&](std::uint64_t, const ScriptRun& other) {
       const bool has_same_timer = other.st->oid == run.st->oid && other.st->rid == run.st->rid;
       if (has_same_timer && other.awaited == ScriptRun::Awaited::earlier_run && other.began_at(EventKind::npc_timer)) {
-        script_runs.of(*other.st).is_dropped = true;
+        context.script_runs.of(*other.st).is_dropped = true;
       }
     });
   }
 
   int32 enqueue(ScriptRun& run) {
     run.st->state = RUN;
-    if (!is_barred(run) || !script_runs.can_queue(run)) return begin(run);
-    if (suspended_runs.is_full()) {
+    if (!is_barred(run) || !context.script_runs.can_queue(run)) return begin(run);
+    if (context.suspended_runs.is_full()) {
       report("Ended a script of '" + caller_of(*run.st) + "': 10,000 scripts are waiting");
       abandon(run);
       return SCRIPT_CMD_FAILURE;
     }
-    suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
+    context.suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
       // rAthena starts no script of a disabled NPC for a player.
       const npc_data* npc = run.npc();
       if (npc != nullptr && !run.is_dropped && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) {
@@ -184,15 +185,15 @@ class RunScheduler : public Module {
   /// A script's sleep is over. Returns false if it must sleep a little longer.
   bool wakes(script_state& st) {
     if (st.sleep.tick == 0) return true;
-    script_runs.end(st.id);
+    context.script_runs.end(st.id);
     // The argument of a restored script is not its duration.
     const int32 duration = std::max<int32>(st.sleep.tick, script_getnum(&st, 2));
-    if (suspended_runs.bars(st)) {
+    if (context.suspended_runs.bars(st)) {
       replace_argument(&st, 0, Argument::of(duration));
       st.sleep.tick = barred_sleep;
       return false;
     }
-    ScriptRun& run = script_runs.of(st);
+    ScriptRun& run = context.script_runs.of(st);
     run.is_from_timer = true;
     run.catch_up = catch_up_;
     if (st.stack->defsp == 0) run.sleep = {st.pos, duration, st.rid};
@@ -200,9 +201,9 @@ class RunScheduler : public Module {
   }
 
   bool resume() {
-    script_runs.end_stopped();
-    const bool has_resumed = suspended_runs.resume();
-    if (has_resumed) script_runs.end_stopped();
+    context.script_runs.end_stopped();
+    const bool has_resumed = context.suspended_runs.resume();
+    if (has_resumed) context.script_runs.end_stopped();
     return has_resumed;
   }
 
@@ -210,12 +211,12 @@ class RunScheduler : public Module {
   /// so the account's runs stop waiting for the replicas and for other shards.
   void finish(int32 account, const std::function<bool()>& is_needed) {
     if (!is_needed()) return;
-    script_runs.hurry(account, [&] {
+    context.script_runs.hurry(account, [&] {
       const Budget budget(std::chrono::seconds(1));
       do {
-        suspended_runs.open_npcs_behind(ScriptRun::Awaited::lock);
-        sql_link.serve(resume() || sql_link.has_exhausted_round() ? 0 : 10);
-      } while (is_needed() && !sql_link.has_exhausted_round() && !budget.spent());
+        context.suspended_runs.open_npcs_behind(ScriptRun::Awaited::lock);
+        context.sql_link.serve(resume() || context.sql_link.has_exhausted_round() ? 0 : 10);
+      } while (is_needed() && !context.sql_link.has_exhausted_round() && !budget.spent());
     });
   }
 
@@ -225,13 +226,13 @@ class RunScheduler : public Module {
     // This is inside the script of the logout gate.
     script_state* const gate = std::exchange(sd.st, nullptr);
     const int32 gate_npc = std::exchange(sd.npc_id, 0);
-    finish(account, [account] { return suspended_runs.holds(account); });
-    suspended_runs.cancel(account);
+    finish(account, [account] { return context.suspended_runs.holds(account); });
+    context.suspended_runs.cancel(account);
     if (map_id2sd(account) != &sd) return;
     if (sd.st != nullptr) script_free_state(sd.st);
     sd.st = gate;
     sd.npc_id = gate_npc;
-    script_runs.note_leaver(account);
+    context.script_runs.note_leaver(account);
   }
 
   static inline RunScheduler* self_ = nullptr;

@@ -18,7 +18,7 @@ class VariablePlans {
     if (!entry.names_variables) return false;
     const auto [known, is_new] = entry.near_uses.try_emplace(position);
     if (!is_new) return known->second;
-    const Steps& steps = outlooks.steps(code);
+    const Steps& steps = context.outlooks.steps(code);
     const std::string owner = owner_of(code, ScriptRun::npc_of(st));
     VariableUse use;
     for (auto step = Outlook::step_after(steps, position); step != steps.end(); ++step) {
@@ -74,8 +74,8 @@ class VariablePlans {
   /// Duplicates share the variables of their source.
   static std::string owner_of_npc(const std::string& name) {
     if (const npc_data* npc = npc_name2id(name.c_str())) return owner_name(*npc);
-    const NpcDefinition* definition = other_shards.npcs().find(name);
-    return definition != nullptr ? 'n' + other_shards.npcs().original_of(*definition).name : std::string();
+    const NpcDefinition* definition = context.other_shards.npcs().find(name);
+    return definition != nullptr ? 'n' + context.other_shards.npcs().original_of(*definition).name : std::string();
   }
 
   void clear() { entries_.clear(); }
@@ -152,7 +152,7 @@ class VariablePlans {
   }
 
   Entry& entry_of(const script_code& code) {
-    const std::uint64_t scripts = other_shards.scripts_checksum();
+    const std::uint64_t scripts = context.other_shards.scripts_checksum();
     if (std::exchange(scripts_, scripts) != scripts) clear();
     Entry& entry = entries_[&code];
     if (entry.bytes == code.script_buf && entry.size == code.script_size) return entry;
@@ -160,11 +160,12 @@ class VariablePlans {
   }
 
   static Plan scan(const script_code& code, int32 position, const npc_data* npc) {
-    const Steps& start = outlooks.steps(code);
+    const Steps& start = context.outlooks.steps(code);
     std::map<const Steps*, std::string> owners{{&start, owner_of(code, npc)}};
     const Outlook::Functions functions = [&](const std::string& name) -> const Steps* {
       const auto* function = static_cast<script_code*>(strdb_get(script_get_userfunc_db(), name.c_str()));
-      return function != nullptr ? owners.emplace(&outlooks.steps(*function), 'f' + name).first->first : nullptr;
+      return function != nullptr ? owners.emplace(&context.outlooks.steps(*function), 'f' + name).first->first
+                                 : nullptr;
     };
     Plan plan;
     plan.returns = Outlook().scan(start, position, functions, [&](const Steps& steps, const Step& step) {

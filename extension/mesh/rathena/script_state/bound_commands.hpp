@@ -38,7 +38,7 @@ class BoundCommands {
     ledger_.restore(restoration, world, [&](const std::string& place, const std::string& command, const Reader& value) {
       atcmd_binding_data binding{};
       require(place.empty() && command.size() < sizeof binding.command, "the command's name is invalid");
-      const std::string event = renames.apply(value.text(1, EVENT_NAME_LENGTH - 1));
+      const std::string event = context.renames.apply(value.text(1, EVENT_NAME_LENGTH - 1));
       require(!value.has(1) || npc_name2id(event.substr(0, event.find("::")).c_str()) != nullptr,
               "the command's NPC does not exist");
       require(atcmd_binding_count < most_commands, "too many commands are bound");
@@ -73,7 +73,7 @@ class BoundCommands {
     *atcmd_binding[atcmd_binding_count++] = binding;
   }
 
-  Ledger ledger_{records, RecordType::world, "command\t"};
+  Ledger ledger_{context.records, RecordType::world, "command\t"};
   std::set<std::string> recorded_;
   bool is_touched_ = false;
 };

@@ -9,6 +9,9 @@ namespace mesh {
 
 class ClockEvents : public Module {
  public:
+  /// Without a bridge that names a leader, NPCs without a map run their clock events here, as on a stock map-server.
+  std::function<LabelFilter::Npcs(std::int64_t minute)> npcs_with_clock;
+
   void baseline() override {
     const bool found = wrap_timer("npc_event_do_clock", [this](TimerFunc, int32, t_tick, int32, intptr_t) {
       for (const std::int64_t minute : due_minutes(last_, unix_now() / milliseconds_per_minute)) run(minute);
@@ -58,7 +61,7 @@ class ClockEvents : public Module {
   }
 
   void run(std::int64_t minute) {
-    records.put(key(), Writer().number(1, minute * milliseconds_per_minute));
+    context.records.put(key(), Writer().number(1, minute * milliseconds_per_minute));
     run_labels(std::exchange(last_, minute), minute, npcs_with_clock(minute));
   }
 

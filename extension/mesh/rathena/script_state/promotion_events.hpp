@@ -12,7 +12,7 @@ class PromotionEvents : public Module {
  public:
   void install() override {
     wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) -> int32 {
-      if (stage != Stage::restoring) return original(st);
+      if (context.stage != Stage::restoring) return original(st);
       const std::string event = script_getstr(st, 2);
       const std::size_t separator = event.find("::");
       if (separator == 0 || separator == std::string::npos || event.size() >= EVENT_NAME_LENGTH) return original(st);

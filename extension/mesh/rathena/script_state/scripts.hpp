@@ -152,6 +152,7 @@ class Scripts : public Module {
   }
 
   const Instances& instances() const { return instances_; }
+  const LinkedFiles& linked_files() const { return npcs_.linked_files(); }
   NpcDirectory& directory() { return directory_; }
   WaitingScripts& waiting() { return waiting_; }
   /// Whether the node has checked the restored state, or the record that would say so is missing.
@@ -162,7 +163,7 @@ class Scripts : public Module {
   /// A script starts. Item scripts do so very often, and belong to no NPC.
   static void observe(DBMap*, DBKey, DBData data, DBData*) {
     const auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    if (st.oid == 0 || st.oid == block(*fake_nd).id || stage == Stage::stopping) return;
+    if (st.oid == 0 || st.oid == block(*fake_nd).id || context.stage == Stage::stopping) return;
     npc_data* npc = map_id2nd(st.oid);
     self_->npcs_.touch(npc);
     self_->variables_.watch_npc(npc);
@@ -204,7 +205,7 @@ class Scripts : public Module {
     for (const std::uint64_t checksum : waiting_.startup_checksums()) {
       if (count++ < most_startup_scripts) value.message(2, Writer().number(1, checksum));
     }
-    records.put(manifest_key_, value);
+    context.records.put(manifest_key_, value);
   }
 
   void discard_startup_instances() {

@@ -18,13 +18,14 @@ class TravellingScript {
   static std::optional<std::string> encode(const script_state& st, Call call) {
     const npc_data* npc = map_id2nd(st.oid);
     try {
-      require(npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && other_shards.npcs().find(npc->exname) != nullptr,
-              "its NPC is not from a script file");
+      require(
+          npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && context.other_shards.npcs().find(npc->exname) != nullptr,
+          "its NPC is not from a script file");
       CompiledScripts scripts;
       Writer body = StackWriter(st, *npc->u.scr.script, scripts).encode();
       call.npc = npc->exname;
       SharedVariables::get().export_npc(*npc);
-      body.message(9, CommandResults::of(outlooks.results_read(st, true)).encode());
+      body.message(9, CommandResults::of(context.outlooks.results_read(st, true)).encode());
       return body.message(2, call.encode()).flag(3, st.freeloop).flag(4, st.mes_active).bytes();
     } catch (const BadRecord& error) {
       report(std::string("A script of '") + (npc != nullptr ? npc->exname : "") +
@@ -42,7 +43,7 @@ class TravellingScript {
   static script_state* build(const Reader& body, const Call& call) {
     const bool is_free_loop = body.flag(3);
     const bool has_dialog = body.flag(4);
-    const npc_data* npc = guests.load(call.npc);
+    const npc_data* npc = context.guests.load(call.npc);
     require(npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.script != nullptr, "the NPC does not exist");
     CompiledScripts scripts;
     const StackPlan plan(body, *npc->u.scr.script, scripts, {call.command.c_str()});

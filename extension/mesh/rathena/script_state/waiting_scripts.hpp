@@ -21,7 +21,7 @@ class WaitingScripts {
     // rAthena runs each command twice: when the script begins to wait, and when it wakes.
     for (const char* name : commands) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        if (stage != Stage::loading) {
+        if (context.stage != Stage::loading) {
           entries_[st->id].held_wake.reset();
           touched_.insert(st->id);
         }
@@ -56,7 +56,7 @@ class WaitingScripts {
 
   void collect() {
     release_held();
-    for (const Key& key : std::exchange(ended_, {})) records.erase(key);
+    for (const Key& key : std::exchange(ended_, {})) context.records.erase(key);
     for (const uint32 id : std::exchange(touched_, {})) {
       const auto entry = entries_.find(id);
       if (entry != entries_.end()) record(entry->second, state_of(id), false);
@@ -73,7 +73,7 @@ class WaitingScripts {
     for (const auto& entry : entries_) own.push_back(entry.first);
     std::set<int32> resumed;
     std::set<int32> dropped;
-    for (const Key& key : records.keys(RecordType::waiting_script)) {
+    for (const Key& key : context.records.keys(RecordType::waiting_script)) {
       if (key.map == dialogue_group) continue;
       npc_data* npc = directory_.find({key.map, key.name.substr(0, key.name.find('\t'))});
       const bool is_resumed = restoration.one(key, [&](const Key&, const Reader& value) { resume(key, npc, value); });
@@ -174,7 +174,7 @@ class WaitingScripts {
       }
       if (st->rid != 0) value.number(5, st->rid).number(6, st->sleep.charid);
       if (!entry.key) entry.key = free_key(directory_.name_of(*npc));
-      if (!records.put(*entry.key, value)) entry.key.reset();
+      if (!context.records.put(*entry.key, value)) entry.key.reset();
     } catch (const BadRecord& error) {
       erase(entry);
       const std::string warning =
@@ -184,7 +184,7 @@ class WaitingScripts {
   }
 
   static void erase(Entry& entry) {
-    if (entry.key) records.erase(*entry.key);
+    if (entry.key) context.records.erase(*entry.key);
     entry.key.reset();
     entry.stack.clear();
   }
@@ -194,7 +194,7 @@ class WaitingScripts {
     Key key{RecordType::waiting_script, npc.place, {}};
     do {
       key.name = npc.name + '\t' + std::to_string(next_number_++);
-    } while (records.contains(key));
+    } while (context.records.contains(key));
     return key;
   }
 

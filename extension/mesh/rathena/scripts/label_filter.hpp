@@ -41,7 +41,4 @@ class LabelFilter {
   const LabelFilter* outer_;
 };
 
-/// Without a bridge that names a leader, NPCs without a map run their clock events here, as on a stock map-server.
-inline std::function<LabelFilter::Npcs(std::int64_t minute)> npcs_with_clock;
-
 }  // namespace mesh

@@ -11,18 +11,18 @@ class LinkedFiles {
   /// `Npcs` wraps the commands that change an NPC itself.
   void install() {
     wrap_script_command("getvariableofnpc", [this](ScriptCommand original, script_state* st) {
-      if (other_shards.is_starting()) note(*st, npc_name2id(script_getstr(st, 3)));
+      if (context.other_shards.is_starting()) note(*st, npc_name2id(script_getstr(st, 3)));
       return original(st);
     });
     wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
-      if (other_shards.is_starting()) note(*st, npc_name2id(npc_of_event(script_getstr(st, 2)).c_str()));
+      if (context.other_shards.is_starting()) note(*st, npc_name2id(npc_of_event(script_getstr(st, 2)).c_str()));
       return original(st);
     });
   }
 
   /// Call before a script works on `target`, which may be null.
   void note(const script_state& st, const npc_data* target) {
-    const npc_data* own = other_shards.is_starting() ? map_id2nd(st.oid) : nullptr;
+    const npc_data* own = context.other_shards.is_starting() ? map_id2nd(st.oid) : nullptr;
     if (own == nullptr || target == nullptr || own->path == nullptr || target->path == nullptr) return;
     // A duplicate runs the code of its source, and a reload of that source starts the duplicate again.
     if (strcmp(own->path, target->path) == 0 || own->src_id == block(*target).id) return;
@@ -39,7 +39,5 @@ class LinkedFiles {
  private:
   std::map<std::string, std::string> partners_;
 };
-
-inline LinkedFiles linked_files;
 
 }  // namespace mesh

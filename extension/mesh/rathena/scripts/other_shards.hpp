@@ -4,15 +4,12 @@
 #include "../../far_sources.hpp"
 #include "../../fingerprint.hpp"
 #include "../../npc_index.hpp"
-#include "../../shared_values.hpp"
 #include "../access/wrap.hpp"
 #include "npc_goods.hpp"
 #include "script_files.hpp"
 #include "script_values.hpp"
 
 namespace mesh {
-
-inline SharedValues shared_values(relay, records, reports);
 
 /// All shards read the same script files, so the files tell where each NPC is.
 class OtherShards {
@@ -141,15 +138,10 @@ class OtherShards {
   bool is_reloading_ = false;
 };
 
-inline OtherShards other_shards;
-
 /// `getnpcid` gives an NPC of another shard this id plus its number in the index. Real ids stay below.
 inline constexpr std::int64_t first_foreign_npc_id = 2000000000;
 
-/// The NPCs that are copies of NPCs on other shards, by id. See guest_npcs.hpp.
-inline std::unordered_set<int32> guest_ids;
-
-inline bool is_guest(const npc_data& npc) { return guest_ids.count(block(npc).id) > 0; }
+inline bool is_guest(const npc_data& npc) { return context.guest_ids.count(block(npc).id) > 0; }
 
 /// The mesh's own NPCs work for one map-server, and nothing that they do concerns other shards.
 inline bool is_nodes_own(const npc_data& npc) {
@@ -164,10 +156,10 @@ inline bool is_mapless(const npc_data& npc) {
 
 /// Counts a call that had no effect. The maps of the NPC and of the target let the node suggest a shard line.
 inline void report_miss(const std::string& caller, std::string_view command, std::string target) {
-  const NpcDefinition* npc = other_shards.npcs().find(caller);
-  const NpcDefinition* target_npc = other_shards.foreign_npc(target.substr(0, target.find("::")));
+  const NpcDefinition* npc = context.other_shards.npcs().find(caller);
+  const NpcDefinition* target_npc = context.other_shards.foreign_npc(target.substr(0, target.find("::")));
   if (target_npc != nullptr) target += '\t' + target_npc->map;
-  relay.miss(command, caller, npc != nullptr ? npc->map : "", target);
+  context.relay.miss(command, caller, npc != nullptr ? npc->map : "", target);
 }
 
 inline std::string caller_of(const script_state& st) {
@@ -178,7 +170,7 @@ inline std::string caller_of(const script_state& st) {
 inline void report_miss(const script_state& st, std::string_view command, const std::string& target) {
   // The target's shard runs the same start-up event.
   const npc_data* npc = map_id2nd(st.oid);
-  if (other_shards.is_starting() && npc != nullptr && is_mapless(*npc)) return;
+  if (context.other_shards.is_starting() && npc != nullptr && is_mapless(*npc)) return;
   report_miss(caller_of(st), command, target);
 }
 

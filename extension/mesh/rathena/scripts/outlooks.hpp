@@ -122,7 +122,7 @@ class Outlooks {
   };
 
   Entry& entry_of(const script_code& code) {
-    const std::uint64_t scripts = other_shards.scripts_checksum();
+    const std::uint64_t scripts = context.other_shards.scripts_checksum();
     if (std::exchange(scripts_, scripts) != scripts) entries_.clear();
     const std::string_view bytes(reinterpret_cast<const char*>(code.script_buf), code.script_size);
     Entry& entry = entries_[&code];
@@ -150,7 +150,5 @@ class Outlooks {
   std::unordered_map<const script_code*, Entry> entries_;
   std::uint64_t scripts_ = 0;
 };
-
-inline Outlooks outlooks;
 
 }  // namespace mesh

@@ -3,13 +3,9 @@
 
 #include <charconv>
 
-#include "../../renames.hpp"
 #include "../access/context.hpp"
 
 namespace mesh {
-
-/// Complete after `Phase::instances`.
-inline Renames renames;
 
 /// The number that makes up all of `text`.
 template <typename T>

@@ -251,7 +251,7 @@ class StackPlan {
     }
     StackValue value{static_cast<StackValue::Kind>(entry.number(1, 0, StackValue::label)), entry.integer(2),
                      entry.text(3, Store::longest_value), entry.number<std::size_t>(4, 0, 2 * callers)};
-    if (value.kind == StackValue::text) value.content = renames.apply(value.content);
+    if (value.kind == StackValue::text) value.content = context.renames.apply(value.content);
     require(value.kind != StackValue::label, "it passes on a label");
     if (value.kind != StackValue::variable) return value;
     value.number = Variable::parse(value.content, {}).uid;

@@ -47,7 +47,7 @@ struct ScriptValue {
 
   static ScriptValue decode(const Reader& value, Variable variable) {
     require(!value.has(variable.is_text() ? 1 : 2), "the value has the wrong type");
-    return {value.integer(1), renames.apply(value.text(2, Store::longest_value))};
+    return {value.integer(1), context.renames.apply(value.text(2, Store::longest_value))};
   }
 
   /// From the table of an NPC, a function, an instance or a running script.

@@ -17,27 +17,28 @@ namespace mesh {
 class SharedSales : public Module {
  public:
   void install() override {
-    relay.serve(Topic::sale_stock, [](const RelayMessage& message) {
+    context.relay.serve(Topic::sale_stock, [](const RelayMessage& message) {
       Quantities wanted;
       for (const Reader& entry : Reader(message.body).messages(1, most_items)) {
         wanted[entry.number<t_itemid>(1)] = entry.integer<int32>(2, -most_pieces, most_pieces);
       }
-      return std::string(relay.is_leader() && take(wanted) ? "1" : "");
+      return std::string(context.relay.is_leader() && take(wanted) ? "1" : "");
     });
   }
 
   void baseline() override {
     wrap_client_packet(&clif_parse_cashshop_buy, [this](PacketHandler original, int32 fd, map_session_data* sd) {
-      if (!other_shards.exist() || !reserve(*sd, received_packet(fd))) original(fd, sd);
+      if (!context.other_shards.exist() || !reserve(*sd, received_packet(fd))) original(fd, sd);
     });
   }
 
   void scan(const Budget&) override {
-    if (!relay.is_ready() || !other_shards.exist()) return;
+    if (!context.relay.is_ready() || !context.other_shards.exist()) return;
     std::set<t_itemid> items;
     for (uint32 index = 0; index < sale_items.count; ++index) items.insert(sale_items.item[index]->nameid);
     for (const auto& [item, end] : known_) items.insert(item);
-    for (const std::string& key : shared_values.keys(prefix)) items.insert(strtoul(&key[strlen(prefix)], nullptr, 10));
+    for (const std::string& key : context.shared_values.keys(prefix))
+      items.insert(strtoul(&key[strlen(prefix)], nullptr, 10));
     for (const t_itemid item : items) {
       if (reservations_.count(item) == 0) reconcile(item);
     }
@@ -62,7 +63,7 @@ class SharedSales : public Module {
 
     static Sale of(t_itemid item) {
       try {
-        const Reader value(shared_values.get(prefix + std::to_string(item)));
+        const Reader value(context.shared_values.get(prefix + std::to_string(item)));
         return {value.number<int32>(1), value.number<int32>(2), value.number<int32>(3, 0, INT32_MAX - most_pieces)};
       } catch (const BadRecord& error) {
         report(std::string("Ignored a shared cash shop sale: ") + error.what());
@@ -71,8 +72,8 @@ class SharedSales : public Module {
     }
 
     void write(t_itemid item) const {
-      shared_values.write(prefix + std::to_string(item),
-                          Writer().number(1, start).number(2, end).number(3, amount).bytes());
+      context.shared_values.write(prefix + std::to_string(item),
+                                  Writer().number(1, start).number(2, end).number(3, amount).bytes());
     }
   };
 
@@ -116,8 +117,9 @@ class SharedSales : public Module {
       const auto grants = [](const RelayMessage& reply) { return !reply.body.empty(); };
       finish(std::any_of(answers.replies.begin(), answers.replies.end(), grants));
     };
-    if (relay.is_leader() || !relay.ask(Topic::sale_stock, Destination::all(), encode(wanted), 0, on_answers)) {
-      finish(relay.is_leader() && relay.is_ready() && take(wanted));
+    if (context.relay.is_leader() ||
+        !context.relay.ask(Topic::sale_stock, Destination::all(), encode(wanted), 0, on_answers)) {
+      finish(context.relay.is_leader() && context.relay.is_ready() && take(wanted));
     }
     return true;
   }
@@ -143,7 +145,8 @@ class SharedSales : public Module {
       if (local == nullptr) known_.erase(item);
     }
     if (unsold.empty()) return;
-    relay.is_leader() ? take(unsold) : relay.send(Topic::sale_stock, Destination::all(), encode(unsold));
+    context.relay.is_leader() ? take(unsold)
+                              : context.relay.send(Topic::sale_stock, Destination::all(), encode(unsold));
   }
 
   void reconcile(t_itemid item) {

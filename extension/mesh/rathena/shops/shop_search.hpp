@@ -9,7 +9,7 @@ namespace mesh {
 
 class ShopSearch : public Module {
  public:
-  void install() override { relay.serve(Topic::shop_search, &search); }
+  void install() override { context.relay.serve(Topic::shop_search, &search); }
 
   /// rAthena's handlers are private, and older clients moved these packets.
   void baseline() override {
@@ -38,15 +38,15 @@ class ShopSearch : public Module {
 
   /// rAthena checks the query and searches this shard. Its answer waits for the other shards.
   static void query(PacketHandler original, int32 fd, map_session_data* sd) {
-    if (directory.size() == 0 || is_for_one_map(sd->searchstore)) return original(fd, sd);
+    if (context.directory.size() == 0 || is_for_one_map(sd->searchstore)) return original(fd, sd);
     const auto uses = sd->searchstore.uses;
     const Packets local_answer = capture_packets(fd, [&] { original(fd, sd); });
     const auto finish = [character = sd->status.char_id, uses, local_answer](const Answers& answers) {
       map_session_data* sd = map_charid2sd(character);
       if (sd != nullptr && sd->searchstore.open && sd->searchstore.uses + 1 == uses) show(*sd, local_answer, answers);
     };
-    if (sd->searchstore.uses == uses ||
-        !relay.ask(Topic::shop_search, Destination::all(), encode(received_packet(fd)), sd->status.char_id, finish)) {
+    if (sd->searchstore.uses == uses || !context.relay.ask(Topic::shop_search, Destination::all(),
+                                                           encode(received_packet(fd)), sd->status.char_id, finish)) {
       send_packets(fd, local_answer);
     }
   }
@@ -147,7 +147,7 @@ class ShopSearch : public Module {
   }
 
   static void choose(PacketHandler original, int32 fd, map_session_data* sd) {
-    const RemotePlayer* owner = directory.find_account(packet_field(received_packet(fd), 2, 4));
+    const RemotePlayer* owner = context.directory.find_account(packet_field(received_packet(fd), 2, 4));
     const auto& results = sd->searchstore.items;
     const auto is_owned = [&](const auto& found) { return found->account_id == owner->account; };
     if (owner == nullptr || !sd->searchstore.open || std::none_of(results.begin(), results.end(), is_owned)) {
@@ -155,7 +155,7 @@ class ShopSearch : public Module {
     }
     // The answer for a shop on another map.
     if (sd->searchstore.effect == shows_place) return clif_search_store_info_click_ack(either(*sd), -1, -1);
-    relay.miss("searchstores", "", mapindex_id2name(sd->mapindex), owner->map);
+    context.relay.miss("searchstores", "", mapindex_id2name(sd->mapindex), owner->map);
     original(fd, sd);
   }
 };

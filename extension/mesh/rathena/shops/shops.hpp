@@ -77,7 +77,7 @@ class Shops : public Module {
     record_all(buyingstore_getdb());
     for (auto shop = open_.begin(); shop != open_.end();) {
       const bool has_closed = shop->second.round != round_;
-      if (has_closed && closed_.count(shop->first) == 0) records.erase(key_of(shop->first));
+      if (has_closed && closed_.count(shop->first) == 0) context.records.erase(key_of(shop->first));
       shop = has_closed ? open_.erase(shop) : std::next(shop);
     }
   }
@@ -106,7 +106,7 @@ class Shops : public Module {
     try {
       const Writer value = Shop::encode(sd);
       closed_.insert_or_assign(sd.status.char_id, Shop(sd.status.char_id, Reader(value.bytes())));
-      records.put(key_of(sd.status.char_id), value);
+      context.records.put(key_of(sd.status.char_id), value);
       claim_deadline_ = gettick() + longest_absence;
     } catch (const BadRecord& error) {
       report(std::string("Did not keep the shop of ") + sd.status.name + ": " + error.what());
@@ -134,7 +134,7 @@ class Shops : public Module {
         ++shop;
         continue;
       }
-      records.erase(key_of(shop->first));
+      context.records.erase(key_of(shop->first));
       to_enter_.erase(shop->first);
       shop = closed_.erase(shop);
     }
@@ -143,7 +143,7 @@ class Shops : public Module {
   static void give_up(std::uint32_t character, map_session_data* sd, bool is_unexpected) {
     if (is_unexpected) report("Could not reopen the shop of character " + std::to_string(character));
     if (sd != nullptr && Shop::is_open(*sd)) return;
-    records.erase(key_of(character));
+    context.records.erase(key_of(character));
     if (sd != nullptr && sd->state.autotrade) map_quit(sd);
   }
 
@@ -156,7 +156,7 @@ class Shops : public Module {
       recorded.round = round_;
       const std::uint64_t fingerprint = Shop::fingerprint(sd);
       if (std::exchange(recorded.fingerprint, fingerprint) != fingerprint) {
-        records.put(key_of(sd.status.char_id), Shop::encode(sd));
+        context.records.put(key_of(sd.status.char_id), Shop::encode(sd));
       }
     }
     dbi_destroy(iterator);

@@ -15,10 +15,10 @@ namespace mesh {
 class Channels : public Module {
  public:
   void install() override {
-    relay.on(Topic::channel_message, &receive_message);
-    relay.on(Topic::channel_command, [this](const RelayMessage& message) { receive_command(message); });
-    relay.on(Topic::channel_list, [this](const RelayMessage& message) { receive_list(message); });
-    relay.on(Topic::hello, [this](const RelayMessage&) { published_.clear(); });
+    context.relay.on(Topic::channel_message, &receive_message);
+    context.relay.on(Topic::channel_command, [this](const RelayMessage& message) { receive_command(message); });
+    context.relay.on(Topic::channel_list, [this](const RelayMessage& message) { receive_list(message); });
+    context.relay.on(Topic::hello, [this](const RelayMessage&) { published_.clear(); });
     wrap_at_command("channel", [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
                                       const char* text) { return run_command(original, fd, *sd, command, text); });
   }
@@ -46,7 +46,7 @@ class Channels : public Module {
         report("Some private channels are not shared with other shards: their settings exceed 50,000 bytes");
       }
     });
-    relay.publish(Topic::channel_list, "channels", list.bytes());
+    context.relay.publish(Topic::channel_list, "channels", list.bytes());
   }
 
  private:
@@ -59,7 +59,7 @@ class Channels : public Module {
     const uint32 character = sd.status.char_id;
     const Packets packets = capture_packets(fd, [&] { original(fd, &sd); });
     send_packets(fd, packets);
-    if (directory.size() == 0 || map_charid2sd(character) != &sd) return;
+    if (context.directory.size() == 0 || map_charid2sd(character) != &sd) return;
     const Channel* channel = channel_name2channel(name.data(), &sd, 0);
     if (channel == nullptr || channel->type == CHAN_TYPE_MAP) return;
     const std::string start = std::string(channel->alias) + " " + sd.status.name + " : ";
@@ -69,7 +69,7 @@ class Channels : public Module {
       Writer body;
       body.text(1, channel->name).text(2, line.substr(start.size())).number(3, packet_field(packet, 8, 4));
       body.number(4, channel->type == CHAN_TYPE_ALLY ? channel->gid : 0);
-      relay.send(Topic::channel_message, Destination::all(), body.bytes(), character);
+      context.relay.send(Topic::channel_message, Destination::all(), body.bytes(), character);
     }
   }
 
@@ -133,8 +133,8 @@ class Channels : public Module {
     if (find_channel(name) == nullptr && lower_case(CommandLine::first_word(text)) == "delete") {
       deleted_[name] = gettick() + longest_withdrawal;
     }
-    if (result >= 0 && map_charid2sd(sd.status.char_id) == &sd && directory.size() > 0) {
-      relay.send(Topic::channel_command, Destination::all(), Writer().text(1, text).bytes(), sd.status.char_id);
+    if (result >= 0 && map_charid2sd(sd.status.char_id) == &sd && context.directory.size() > 0) {
+      context.relay.send(Topic::channel_command, Destination::all(), Writer().text(1, text).bytes(), sd.status.char_id);
     }
     return result;
   }

@@ -6,7 +6,7 @@
 namespace mesh {
 
 inline bool is_online(const s_friend& entry) {
-  return entry.char_id != 0 && (map_charid2sd(entry.char_id) || directory.find_character(entry.char_id));
+  return entry.char_id != 0 && (map_charid2sd(entry.char_id) || context.directory.find_character(entry.char_id));
 }
 
 /// A digit for each place in the list.
@@ -19,7 +19,7 @@ inline std::string online_friends_of(const map_session_data& sd) {
 /// At a login, rAthena shows only the friends on this shard.
 inline void show_remote_friends(map_session_data& sd) {
   for (const s_friend& other : sd.status.friends) {
-    if (directory.find_character(other.char_id)) show_friend_state(sd, other.account_id, other.char_id, true);
+    if (context.directory.find_character(other.char_id)) show_friend_state(sd, other.account_id, other.char_id, true);
   }
 }
 

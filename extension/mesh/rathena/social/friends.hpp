@@ -13,9 +13,9 @@ namespace mesh {
 class Friends : public Module {
  public:
   void install() override {
-    relay.serve(Topic::friend_request, &receive_request);
-    relay.on(Topic::friend_answer, &receive_answer);
-    relay.on(Topic::friend_removal, &receive_removal);
+    context.relay.serve(Topic::friend_request, &receive_request);
+    context.relay.on(Topic::friend_answer, &receive_answer);
+    context.relay.on(Topic::friend_removal, &receive_removal);
   }
 
   void baseline() override {
@@ -48,7 +48,7 @@ class Friends : public Module {
       if (map_session_data* sd = map_charid2sd(character)) clif_displaymessage(sd->fd, msg_txt(sd, 3));
     };
     const Destination to = Destination::character(remote->character);
-    if (!relay.ask(Topic::friend_request, to, {}, sd->status.char_id, show)) show({});
+    if (!context.relay.ask(Topic::friend_request, to, {}, sd->status.char_id, show)) show({});
   }
 
   static std::string receive_request(const RelayMessage& message) {
@@ -61,13 +61,13 @@ class Friends : public Module {
 
   static void answer(PacketHandler original, int32 fd, map_session_data* sd) {
     const std::string_view packet = received_packet(fd);
-    const RemotePlayer* remote = directory.find_account(packet_field(packet, field_offset(packet, 0), 4));
+    const RemotePlayer* remote = context.directory.find_account(packet_field(packet, field_offset(packet, 0), 4));
     if (remote == nullptr || static_cast<std::uint32_t>(sd->friend_req) != remote->character) return original(fd, sd);
     const bool accepts = packet_field(packet, field_offset(packet, 2), 4) != 0;
     if (accepts && battle_config.friend_auto_add && !has_friend(*sd, remote->character)) settle(*sd, *remote, true);
     sd->friend_req = 0;
-    relay.send(Topic::friend_answer, Destination::character(remote->character), Writer().flag(1, accepts).bytes(),
-               sd->status.char_id);
+    context.relay.send(Topic::friend_answer, Destination::character(remote->character),
+                       Writer().flag(1, accepts).bytes(), sd->status.char_id);
   }
 
   static void receive_answer(const RelayMessage& message) {
@@ -93,8 +93,8 @@ class Friends : public Module {
     const std::uint32_t character = packet_field(packet, field_offset(packet, 1), 4);
     const bool was_friend = has_friend(*sd, character);
     original(fd, sd);
-    if (!was_friend || has_friend(*sd, character) || directory.find_character(character) == nullptr) return;
-    relay.send(Topic::friend_removal, Destination::character(character), {}, sd->status.char_id);
+    if (!was_friend || has_friend(*sd, character) || context.directory.find_character(character) == nullptr) return;
+    context.relay.send(Topic::friend_removal, Destination::character(character), {}, sd->status.char_id);
   }
 
   static void receive_removal(const RelayMessage& message) {

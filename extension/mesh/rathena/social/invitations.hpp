@@ -17,9 +17,9 @@ class Invitations : public Module {
  public:
   void install() override {
     for (const Topic topic : {Topic::party_invitation, Topic::guild_invitation}) {
-      relay.on(topic, [this](const RelayMessage& message) { receive(message); });
+      context.relay.on(topic, [this](const RelayMessage& message) { receive(message); });
     }
-    relay.on(Topic::invitation_answer, [](const RelayMessage& message) {
+    context.relay.on(Topic::invitation_answer, [](const RelayMessage& message) {
       if (addressee_of(message) != nullptr) show_echo(message.target_id(), Reader(message.body), Echo::acknowledgement);
     });
   }
@@ -94,7 +94,7 @@ class Invitations : public Module {
       }
     };
     const Destination to = Destination::character(remote->character);
-    if (!relay.ask(topic, to, Writer().number(1, group).bytes(), sd.status.char_id, show)) show({});
+    if (!context.relay.ask(topic, to, Writer().number(1, group).bytes(), sd.status.char_id, show)) show({});
   }
 
   static bool is_loaded(const Waiting& invitation) {
@@ -135,12 +135,12 @@ class Invitations : public Module {
         inviter.receive(&clif_parse_GuildInvite2, packet_with_name(*invitee));
       }
     }
-    relay.reply(message, Echo::encode(inviter.take_packets()).bytes());
+    context.relay.reply(message, Echo::encode(inviter.take_packets()).bytes());
   }
 
   void begin_answer(const map_session_data& invitee, bool is_guild) {
     const std::uint32_t account = is_guild ? invitee.guild_invite_account : invitee.party_invite_account;
-    const RemotePlayer* remote = account != 0 ? directory.find_account(account) : nullptr;
+    const RemotePlayer* remote = account != 0 ? context.directory.find_account(account) : nullptr;
     if (remote == nullptr) return;
     inviter_.emplace(*remote).list();
     invitee_ = invitee.status.char_id;
@@ -151,7 +151,7 @@ class Invitations : public Module {
     const Writer answer = Echo::encode(inviter_->take_packets());
     const Destination to = Destination::character((*inviter_)->status.char_id);
     inviter_.reset();
-    if (!answer.empty()) relay.send(Topic::invitation_answer, to, answer.bytes(), invitee_);
+    if (!answer.empty()) context.relay.send(Topic::invitation_answer, to, answer.bytes(), invitee_);
   }
 
   std::deque<Waiting> waiting_;

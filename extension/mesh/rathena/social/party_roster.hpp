@@ -11,7 +11,7 @@ class PartyRoster : public Module {
  public:
   void install() override {
     // The char-server tells nobody of a new leader. The message is only a hint to ask it.
-    relay.on(Topic::party_leader, [](const RelayMessage& message) {
+    context.relay.on(Topic::party_leader, [](const RelayMessage& message) {
       const auto party = Reader(message.body).number<int32>(1, 1);
       if (party_search(party) != nullptr) party_request_info(party, 0);
     });
@@ -26,7 +26,7 @@ class PartyRoster : public Module {
   void baseline() override {
     wrap_client_packet(&clif_parse_PartyChangeLeader, [](PacketHandler original, int32 fd, map_session_data* sd) {
       const std::string_view packet = received_packet(fd);
-      const RemotePlayer* remote = directory.find_account(packet_field(packet, field_offset(packet, 0), 4));
+      const RemotePlayer* remote = context.directory.find_account(packet_field(packet, field_offset(packet, 0), 4));
       with_member(*sd, remote, [&] { original(fd, sd); });
     });
   }
@@ -38,7 +38,7 @@ class PartyRoster : public Module {
   /// A batch's messages leave before its frames, so the hint waits for a later batch.
   void scan(const Budget&) override {
     for (const int32 party : std::exchange(announced_, std::exchange(changed_, {}))) {
-      relay.send(Topic::party_leader, Destination::all(), Writer().number(1, party).bytes());
+      context.relay.send(Topic::party_leader, Destination::all(), Writer().number(1, party).bytes());
     }
   }
 

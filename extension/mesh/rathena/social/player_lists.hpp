@@ -19,7 +19,7 @@ class PlayerLists : public Module {
 
   static std::vector<RemotePlayer> everybody() {
     std::vector<RemotePlayer> players;
-    directory.each([&](const RemotePlayer& player) { players.push_back(player); });
+    context.directory.each([&](const RemotePlayer& player) { players.push_back(player); });
     each_local_player([&](map_session_data& sd) { players.push_back(describe_player(sd)); });
     std::sort(players.begin(), players.end(), [](const auto& a, const auto& b) { return a.account < b.account; });
     return players;
@@ -67,7 +67,7 @@ class PlayerLists : public Module {
     const bool is_for_map = strstr(command, "map") != nullptr;
     std::string place = is_for_map ? CommandLine::first_word(text) : "";
     const uint16 remote = remote_map_index(place);
-    if (is_for_map ? remote == 0 : directory.size() == 0) return original(fd, sd, command, text);
+    if (is_for_map ? remote == 0 : context.directory.size() == 0) return original(fd, sd, command, text);
     if (is_for_map) place = mapindex_id2name(remote);
     const std::string part = CommandLine::first_word(CommandLine::after_words(text, is_for_map ? 1 : 0));
     const char style = strchr(command, '2') != nullptr ? '2' : strchr(command, '3') != nullptr ? '3' : '1';
@@ -85,7 +85,7 @@ class PlayerLists : public Module {
   }
 
   static int32 who_gm(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
-    if (directory.size() == 0) return original(fd, sd, command, text);
+    if (context.directory.size() == 0) return original(fd, sd, command, text);
     const auto show = [&](const std::string& line) { clif_displaymessage(fd, line.c_str()); };
     const auto or_none = [&](const std::string& name) { return name.empty() ? msg_txt(sd, 917) : name.c_str(); };
     int32 count = 0;
@@ -107,7 +107,7 @@ class PlayerLists : public Module {
   }
 
   static int32 users(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
-    if (directory.size() == 0) return original(fd, sd, command, text);
+    if (context.directory.size() == 0) return original(fd, sd, command, text);
     const std::vector<RemotePlayer> players = everybody();
     // In the order of the map index. Another shard's instances have no index here, and come last.
     std::map<std::pair<uint16, std::string>, int32> counts;

@@ -12,7 +12,7 @@ inline RemotePlayer describe_player(map_session_data& sd) {
   player.account = sd.status.account_id;
   player.name = sd.status.name;
   player.group = sd.group_id;
-  player.server = relay.self();
+  player.server = context.relay.self();
   if (const char* name = sd.mapindex != 0 ? mapindex_id2name(sd.mapindex) : nullptr) player.map = name;
   player.x = std::max<int16>(block(sd).x, 0);
   player.y = std::max<int16>(block(sd).y, 0);
@@ -36,19 +36,19 @@ inline RemotePlayer describe_player(map_session_data& sd) {
 class Presence : public Module {
  public:
   void install() override {
-    relay.on(Topic::presence, [this](const RelayMessage& message) { receive(message); });
-    relay.on(Topic::hello, [this](const RelayMessage&) {
-      directory.each([&](const RemotePlayer& player) { unconfirmed_.insert(player.character); });
+    context.relay.on(Topic::presence, [this](const RelayMessage& message) { receive(message); });
+    context.relay.on(Topic::hello, [this](const RelayMessage&) {
+      context.directory.each([&](const RemotePlayer& player) { unconfirmed_.insert(player.character); });
       confirmation_deadline_ = gettick() + longest_confirmation;
     });
-    relay.on(Topic::ready, [this](const RelayMessage&) { sent_.clear(); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) { sent_.clear(); });
   }
 
   /// The last frame with variables makes a player active.
   void after_frame(const Frame& frame) override {
     map_session_data* sd = frame.command() == command::variables ? map_id2sd(frame.u32(4)) : nullptr;
     if (sd == nullptr) return;
-    directory.erase(sd->status.char_id);
+    context.directory.erase(sd->status.char_id);
     sent_.erase(sd->status.char_id);
     update(*sd);
   }
@@ -59,7 +59,7 @@ class Presence : public Module {
     if (sd == nullptr) return;
     RemotePlayer player = describe_player(*sd);
     player.server = 0;
-    directory.put(std::move(player));
+    context.directory.put(std::move(player));
   }
 
   void scan(const Budget&) override {
@@ -98,7 +98,7 @@ class Presence : public Module {
   }
 
   void update(map_session_data& sd) {
-    if (!relay.is_ready()) return;
+    if (!context.relay.is_ready()) return;
     Sent& sent = sent_[sd.status.char_id];
     if (sd.ud.walktimer != INVALID_TIMER) sent.walks_until = gettick() + longest_pause;
     const Sent now{state_of(sd), {block(sd).x, block(sd).y}, gettick(), sent.walks_until};
@@ -106,7 +106,7 @@ class Presence : public Module {
     const bool is_far = distance(now.place.first - sent.place.first, now.place.second - sent.place.second) > far;
     const bool has_moved = now.place != sent.place && (is_far || now.time - sent.time >= interval);
     if (now.state == sent.state && !has_moved) return;
-    if (relay.send(Topic::presence, Destination::player(), describe_player(sd).encoded(), sd.status.char_id)) {
+    if (context.relay.send(Topic::presence, Destination::player(), describe_player(sd).encoded(), sd.status.char_id)) {
       sent = now;
     }
   }
@@ -118,16 +118,16 @@ class Presence : public Module {
     if (map_charid2sd(message.actor) != nullptr) return;
     RemotePlayer player = actor_of(message);
     player.decode(Reader(message.body));
-    const bool is_new = directory.find_character(player.character) == nullptr;
-    require(directory.put(player), "the directory has 65,535 players");
+    const bool is_new = context.directory.find_character(player.character) == nullptr;
+    require(context.directory.put(player), "the directory has 65,535 players");
     if (is_new) tell_friends(player, true);
   }
 
   static void remove(std::uint32_t character) {
-    const RemotePlayer* known = directory.find_character(character);
+    const RemotePlayer* known = context.directory.find_character(character);
     if (known == nullptr) return;
     const RemotePlayer player = *known;
-    directory.erase(character);
+    context.directory.erase(character);
     tell_friends(player, false);
     mark_offline(player);
   }

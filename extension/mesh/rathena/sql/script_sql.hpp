@@ -21,17 +21,17 @@ class ScriptSql : public Module {
     for (const bool is_for_logs : {false, true}) {
       const char* name = is_for_logs ? "query_logsql" : "query_sql";
       wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) {
-        if (suspended_runs.contains(*st)) return suspended_runs.proceed(*st);
+        if (context.suspended_runs.contains(*st)) return context.suspended_runs.proceed(*st);
         const bool is_mistake = (is_for_logs && !log_config.sql_logs) || !SqlResults::has_valid_targets(st);
         return is_mistake || is_nodes_sql(script_getstr(st, 2)) ? original(st) : query(*st, is_for_logs);
       });
     }
     wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
-      return suspended_runs.contains(*st) ? suspended_runs.proceed(*st) : run_event(original, *st);
+      return context.suspended_runs.contains(*st) ? context.suspended_runs.proceed(*st) : run_event(original, *st);
     });
     for (const char* name : Outlook::drawing_commands) {
       wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        return repeats_draws() ? draw(original, script_runs.of(*st)) : original(st);
+        return repeats_draws() ? draw(original, context.script_runs.of(*st)) : original(st);
       });
     }
   }
@@ -47,16 +47,16 @@ class ScriptSql : public Module {
   }
 
   void checkpoint() override {
-    if (statements_) records.put(time_key_, Writer().number(1, statements_->time()));
+    if (statements_) context.records.put(time_key_, Writer().number(1, statements_->time()));
   }
 
   bool before_commit() override {
     marks_.send(gettick());
-    return sql_link.has_unsent();
+    return context.sql_link.has_unsent();
   }
 
   bool delays_exit() override {
-    sql_link.serve(0);
+    context.sql_link.serve(0);
     return false;
   }
 
@@ -65,8 +65,8 @@ class ScriptSql : public Module {
 
   /// Start-up events get none, because a single map-server also runs them again after a crash.
   std::string mark_of(const ScriptRun& run, bool blocks) {
-    if (!statements_ || other_shards.is_starting()) return {};
-    const std::vector<const ScriptRun*> runs = script_runs.nesting_of(run);
+    if (!statements_ || context.other_shards.is_starting()) return {};
+    const std::vector<const ScriptRun*> runs = context.script_runs.nesting_of(run);
     // A successor may end the same war for another reason, so the callers of a war's event do not identify it.
     const auto is_of_war = [](const ScriptRun* one) { return one->trigger() == CatchUp::Trigger::war; };
     const ScriptRun& origin = **std::find_if(runs.begin(), runs.end() - 1, is_of_war);
@@ -74,13 +74,15 @@ class ScriptSql : public Module {
     Fingerprint source;
     source.add_text(caller_of(*origin.st)).add_text(origin.first_label()).add_text(caller_of(*run.st));
     if (const map_session_data* sd = map_id2sd(run.st->rid)) source.add(sd->status.char_id, sd->login_id1);
-    const bool cannot_wait = blocks || script_runs.is_hurrying();
+    const bool cannot_wait = blocks || context.script_runs.is_hurrying();
     const bool is_overdue = origin.is_overdue() || runs.back()->is_overdue();
     return statements_->next(source.value(), MaplessNpcs::running_minute, cannot_wait, is_overdue, microseconds());
   }
 
   /// Other scripts that cannot wait are too frequent for an extra round trip.
-  bool repeats_draws() const { return statements_ && !other_shards.is_starting() && script_runs.is_in_war_event(); }
+  bool repeats_draws() const {
+    return statements_ && !context.other_shards.is_starting() && context.script_runs.is_in_war_event();
+  }
 
   int32 draw(ScriptCommand original, ScriptRun& run) {
     if (const std::optional<SqlAnswer> failure = fetch_seed(run)) return fail(run, *failure);
@@ -90,12 +92,13 @@ class ScriptSql : public Module {
   /// The answer gets a receipt like any read, so a successor draws the same numbers and sends the same writes.
   /// Returns a failure if it has cost the run its turn.
   std::optional<SqlAnswer> fetch_seed(ScriptRun& run) {
-    if (run.seed || (outlooks.traits_of(*run.st) & Outlook::writes) == 0 || script_runs.can_wait(run)) return {};
-    script_runs.end_stopped();
-    ScriptRun& owner = script_runs.owner_of_turn(run);
+    if (run.seed || (context.outlooks.traits_of(*run.st) & Outlook::writes) == 0 || context.script_runs.can_wait(run))
+      return {};
+    context.script_runs.end_stopped();
+    ScriptRun& owner = context.script_runs.owner_of_turn(run);
     const bool had_turn = owner.turn != 0;
     const SqlQuery request{caller_of(*run.st), "SELECT RAND(), UUID()", false, true, false, mark_of(run, true)};
-    SqlAnswer answer = sql_link.take(sql_link.ask(owner.turn, request));
+    SqlAnswer answer = context.sql_link.take(context.sql_link.ask(owner.turn, request));
     // A script that does not come to its write must not depend on the database.
     run.seed = answer.kind == SqlAnswer::Kind::rows ? Fingerprint().add_text(answer.text).value() : generator();
     if (!answer.is_failure()) return {};
@@ -106,22 +109,23 @@ class ScriptSql : public Module {
 
   int32 query(script_state& st, bool is_for_logs) {
     scheduler_.observe_scripts();
-    script_runs.end_stopped();
-    ScriptRun& run = script_runs.of(st);
+    context.script_runs.end_stopped();
+    ScriptRun& run = context.script_runs.of(st);
     // Between two of the script's statements, the seed's query would change `ROW_COUNT()`.
-    if (repeats_draws() && (outlooks.traits_of(st) & Outlook::draws) != 0) {
+    if (repeats_draws() && (context.outlooks.traits_of(st) & Outlook::draws) != 0) {
       if (const std::optional<SqlAnswer> failure = fetch_seed(run)) return fail(run, *failure);
     }
-    SqlQuery request{caller_of(st), script_getstr(&st, 2), is_for_logs, !script_runs.can_wait(run)};
+    SqlQuery request{caller_of(st), script_getstr(&st, 2), is_for_logs, !context.script_runs.can_wait(run)};
     if (request.blocks || is_harmless_sql(request.statement) || !run.may_be_replayed()) return send(run, request);
     return replicate(run, [this, &run, request] { return send(run, request); });
   }
 
   /// A nested event cannot wait for the replicas, so its caller does.
   int32 run_event(ScriptCommand original, script_state& st) {
-    if (other_shards.is_starting()) return original(&st);
-    ScriptRun& run = script_runs.of(st);
-    if (!run.may_be_replayed() || !outlooks.event_writes(script_getstr(&st, 2)) || !script_runs.can_wait(run)) {
+    if (context.other_shards.is_starting()) return original(&st);
+    ScriptRun& run = context.script_runs.of(st);
+    if (!run.may_be_replayed() || !context.outlooks.event_writes(script_getstr(&st, 2)) ||
+        !context.script_runs.can_wait(run)) {
       return original(&st);
     }
     return replicate(run, [original, &st] { return original(&st); });
@@ -130,8 +134,8 @@ class ScriptSql : public Module {
   /// Waits until no successor would begin the run again.
   int32 replicate(ScriptRun& run, SuspendedRuns::Continuation write) {
     const auto is_over = [this, &run, mark = marks_.mark()] {
-      return marks_.has_reached(mark) || script_runs.must_finish(run) ||
-             (script_runs.is_hurrying() && (run.turn != 0 || run.locks_npc));
+      return marks_.has_reached(mark) || context.script_runs.must_finish(run) ||
+             (context.script_runs.is_hurrying() && (run.turn != 0 || run.locks_npc));
     };
     const bool had_written = std::exchange(run.has_written, true);
     return wait(run, is_over, [this, &run, is_over, had_written, write = std::move(write)] {
@@ -143,17 +147,17 @@ class ScriptSql : public Module {
   }
 
   int32 send(ScriptRun& run, SqlQuery request) {
-    ScriptRun& owner = request.blocks ? script_runs.owner_of_turn(run) : run;
-    request.is_last = &owner == &run && !other_shards.is_starting() &&
-                      (outlooks.traits_of(*run.st) & (Outlook::queries | Outlook::runs_scripts)) == 0;
+    ScriptRun& owner = request.blocks ? context.script_runs.owner_of_turn(run) : run;
+    request.is_last = &owner == &run && !context.other_shards.is_starting() &&
+                      (context.outlooks.traits_of(*run.st) & (Outlook::queries | Outlook::runs_scripts)) == 0;
     const bool had_written = run.has_written;
     owner.has_written |= run.has_written |= !is_harmless_sql(request.statement);
     run.has_queried = true;
     request.mark = mark_of(run, request.blocks);
-    run.query = sql_link.ask(owner.turn, request);
-    const auto is_over = [&run] { return sql_link.is_answered(run.query); };
+    run.query = context.sql_link.ask(owner.turn, request);
+    const auto is_over = [&run] { return context.sql_link.is_answered(run.query); };
     const auto rest = [this, &run, had_written] {
-      const SqlAnswer answer = sql_link.take(std::exchange(run.query, 0));
+      const SqlAnswer answer = context.sql_link.take(std::exchange(run.query, 0));
       if (!answer.is_failure()) return SqlResults::deliver(run.st, answer);
       if (!answer.may_have_run) run.has_written = had_written;
       return fail(run, answer);
@@ -166,9 +170,10 @@ class ScriptSql : public Module {
     if (++run.waits > script_config.check_gotocount && script_config.check_gotocount > 0 && !run.st->freeloop) {
       return fail(run, {SqlAnswer::Kind::lost, "it is in an endless loop", true});
     }
-    run.locks_npc = (outlooks.traits_of(*run.st) & Outlook::shares_state) != 0 || stands_at(*run.st, "donpcevent");
-    is_checkpoint_wanted |= run.has_written;
-    suspended_runs.suspend(run, ScriptRun::Awaited::sql, std::move(is_over), std::move(rest));
+    run.locks_npc =
+        (context.outlooks.traits_of(*run.st) & Outlook::shares_state) != 0 || stands_at(*run.st, "donpcevent");
+    context.is_checkpoint_wanted |= run.has_written;
+    context.suspended_runs.suspend(run, ScriptRun::Awaited::sql, std::move(is_over), std::move(rest));
     return SCRIPT_CMD_SUCCESS;
   }
 
@@ -185,7 +190,7 @@ class ScriptSql : public Module {
 
   RunScheduler& scheduler_;
   const Scripts& scripts_;
-  ReplicationMarks marks_{relay};
+  ReplicationMarks marks_{context.relay};
   const Key time_key_{RecordType::world, {}, "sql time"};
   std::optional<SqlMarks> statements_;
 };

@@ -35,7 +35,7 @@ class StandbySql : public Module {
   }
 
   bool before_commit() override {
-    if (common_.empty() || !relay.is_ready()) return false;
+    if (common_.empty() || !context.relay.is_ready()) return false;
     const std::vector<SqlQuery> queries = std::exchange(common_, {});
     if (MaplessNpcs::is_home()) run(queries);
     return false;
@@ -48,7 +48,7 @@ class StandbySql : public Module {
   /// Whether every shard runs the same start-up event against the same database.
   static bool is_common(const script_state& st) {
     const npc_data* npc = map_id2nd(st.oid);
-    return SqlLink::is_offered() && other_shards.are_expected() && npc != nullptr &&
+    return SqlLink::is_offered() && context.other_shards.are_expected() && npc != nullptr &&
            (is_mapless(*npc) || OtherShards::is_template(block(*npc).m));
   }
 
@@ -70,19 +70,19 @@ class StandbySql : public Module {
         Sql_FreeResult(handle);
         continue;
       }
-      const SqlAnswer answer = sql_link.take(sql_link.ask(turn, query));
+      const SqlAnswer answer = context.sql_link.take(context.sql_link.ask(turn, query));
       if (answer.kind == SqlAnswer::Kind::error) SqlResults::show_error(answer, query.statement.c_str());
       if (!answer.is_failure()) continue;
       report("Skipped the rest of the start-up SQL of '" + query.npc + "': " + answer.text);
       ended.insert(query.npc);
-      sql_link.release(std::exchange(turn, 0));
+      context.sql_link.release(std::exchange(turn, 0));
     }
-    sql_link.release(turn);
+    context.sql_link.release(turn);
   }
 
   void wrap_query(const char* name, bool is_for_logs) {
     wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) -> int32 {
-      if (is_promoted_ && (!other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
+      if (is_promoted_ && (!context.other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
       const char* statement = script_getstr(st, 2);
       if (is_nodes_sql(statement) || is_harmless_sql(statement)) {
         return is_promoted_ ? original(st) : without_variable_table(original, st);

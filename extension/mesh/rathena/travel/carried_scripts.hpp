@@ -56,17 +56,18 @@ class CarriedScripts {
     Call call = TravellingScript::call_in(body);
     const bool sleeps = call.command == "sleep2" || call.command == "sleep3";
     require(sleeps && call.arguments.size() == 1 && call.arguments[0].number >= 0, "it does not sleep");
-    const NpcDefinition* npc = other_shards.npcs().find(call.npc);
+    const NpcDefinition* npc = context.other_shards.npcs().find(call.npc);
     require(npc != nullptr, "the NPC does not exist");
     const map_session_data* sd = map_charid2sd(character);
     // A volunteer may have forged the script's variables, so it must not pick code that only the operator's hosts run.
-    const bool is_operators = RemoteMaps::is_operators(npc->map) || (relay.trust_class() == 0 && find_map(npc->map));
+    const bool is_operators =
+        RemoteMaps::is_operators(npc->map) || (context.relay.trust_class() == 0 && find_map(npc->map));
     if (sd == nullptr || (!is_trusted && is_operators)) {
       return report_miss(call.npc, call.command, OtherShards::own_map());
     }
     call.arguments[0] = Argument::of(std::clamp<std::int64_t>(call.arguments[0].number - unix_now(), 1, INT32_MAX));
     // Other scripts may read these variables too.
-    if (is_trusted || relay.trust_class() != 0) TravellingScript::results_in(body).restore();
+    if (is_trusted || context.relay.trust_class() != 0) TravellingScript::results_in(body).restore();
     script_state* st = TravellingScript::build(body, call);
     st->rid = block(*sd).id;
     run_script_main(st);

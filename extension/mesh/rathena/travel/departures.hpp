@@ -225,11 +225,11 @@ class Departures : public Module {
     // The first event of the queue has become a timer of this length.
     constexpr t_tick queue_delay = 100;
     unsigned traits = 0;
-    for (const char* event : sd.eventqueue) traits |= outlooks.traits_of_event(event);
+    for (const char* event : sd.eventqueue) traits |= context.outlooks.traits_of_event(event);
     for (const int32 id : sd.eventtimer) {
       const TimerData* timer = get_timer(id);
       if (timer == nullptr || timer->data == 0 || timer->tick > gettick() + queue_delay) continue;
-      traits |= outlooks.traits_of_event(reinterpret_cast<const char*>(timer->data));
+      traits |= context.outlooks.traits_of_event(reinterpret_cast<const char*>(timer->data));
     }
     return (traits & (Outlook::pays | Outlook::writes)) != 0 && (traits & Outlook::talks) == 0;
   }
@@ -239,7 +239,8 @@ class Departures : public Module {
     if (sd == nullptr) return void(warps_.erase(account));
     end_if_superseded(*sd);
     // A player without a client logs out here, and is saved at the destination.
-    if (!is_pending(*sd) || !session_isActive(sd->fd) || suspended_runs.holds(static_cast<int32>(account))) return;
+    if (!is_pending(*sd) || !session_isActive(sd->fd) || context.suspended_runs.holds(static_cast<int32>(account)))
+      return;
     const Warp warp = warps_.at(account);
     uint32 address = 0;
     uint16 port = 0;
@@ -249,7 +250,7 @@ class Departures : public Module {
     // A warp ends any dialogue.
     if (sd->npc_id != 0) npc_event_dequeue(sd);
     // No other host takes such an event from a volunteer.
-    if (may_wait && relay.trust_class() != 0 && has_queued_reward(*sd)) return;
+    if (may_wait && context.relay.trust_class() != 0 && has_queued_reward(*sd)) return;
     warps_.erase(account);
     if (!is_reachable) return turn_back(*sd, warp);
     // A ban that began after the warp applies at the destination.

@@ -15,8 +15,8 @@ class DoorChanges : public Module {
   static bool is_under_way() { return is_under_way_; }
 
   void install() override {
-    relay.on(Topic::door_change,
-             [this](const RelayMessage& message) { requests_[message.actor] = message.body == "\1"; });
+    context.relay.on(Topic::door_change,
+                     [this](const RelayMessage& message) { requests_[message.actor] = message.body == "\1"; });
   }
 
   /// There are no scans while the link to the node is congested.
@@ -42,8 +42,8 @@ class DoorChanges : public Module {
   static constexpr t_tick quiet_after_fight = 10000;
 
   static bool can_cross(const map_session_data& sd) {
-    return relay.is_ready() && sd.state.pc_loaded && !sd.state.autotrade && session_isActive(sd.fd) &&
-           !Departures::is_pending(sd) && !suspended_runs.holds(block(sd).id);
+    return context.relay.is_ready() && sd.state.pc_loaded && !sd.state.autotrade && session_isActive(sd.fd) &&
+           !Departures::is_pending(sd) && !context.suspended_runs.holds(block(sd).id);
   }
 
   /// Whether a loading screen would interrupt something that soon ends by itself.

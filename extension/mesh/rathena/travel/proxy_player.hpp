@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "../../directory.hpp"
 #include "../access/client_packets.hpp"
 #include "remote_maps.hpp"
 
@@ -22,15 +21,15 @@ void each_local_player(Visit visit) {
 
 /// The player on another shard whom a name means, or null if it means a local player or nobody.
 inline const RemotePlayer* find_remote_player(const std::string& name, bool allows_prefix = false) {
-  if (name.empty() || directory.size() == 0 || map_nick2sd(name.c_str(), false) != nullptr) return nullptr;
-  if (const RemotePlayer* exact = directory.find_name(name)) return exact;
+  if (name.empty() || context.directory.size() == 0 || map_nick2sd(name.c_str(), false) != nullptr) return nullptr;
+  if (const RemotePlayer* exact = context.directory.find_name(name)) return exact;
   if (!allows_prefix || !battle_config.partial_name_scan || map_nick2sd(name.c_str(), true) != nullptr) return nullptr;
-  return directory.find_prefix(name);
+  return context.directory.find_prefix(name);
 }
 
 /// The actor of a message: the identity that the bridge stated, and the rest from the directory.
 inline RemotePlayer actor_of(const RelayMessage& message) {
-  const RemotePlayer* known = directory.find_character(message.actor);
+  const RemotePlayer* known = context.directory.find_character(message.actor);
   RemotePlayer actor = known != nullptr ? *known : RemotePlayer{};
   actor.character = message.actor;
   actor.account = message.account;

@@ -12,8 +12,8 @@ namespace mesh {
 class RecallSkills : public Module {
  public:
   void install() override {
-    relay.on(Topic::emergency_call, &receive_emergency_call);
-    relay.on(Topic::family_call, &receive_family_call);
+    context.relay.on(Topic::emergency_call, &receive_emergency_call);
+    context.relay.on(Topic::family_call, &receive_family_call);
   }
 
   void baseline() override {
@@ -98,7 +98,7 @@ class RecallSkills : public Module {
     }
     Writer body;
     for (const guild_member& member : sd.guild->guild.member) {
-      const RemotePlayer* remote = directory.find_character(member.char_id);
+      const RemotePlayer* remote = context.directory.find_character(member.char_id);
       if (remote == nullptr || remote->is_dead || remote->is_autotrading || room-- <= 0) continue;
       const Offset& offset = around[(&member - sd.guild->guild.member) % std::size(around)];
       int16 x = place.x + offset.first;
@@ -108,7 +108,7 @@ class RecallSkills : public Module {
     }
     if (body.empty()) return;
     body.text(1, map_getmapdata(place.m)->name).flag(2, is_item);
-    relay.send(Topic::emergency_call, Destination::all(), body.bytes(), sd.status.char_id);
+    context.relay.send(Topic::emergency_call, Destination::all(), body.bytes(), sd.status.char_id);
   }
 
   static std::string destination_in(const RelayMessage& message, const Reader& body) {
@@ -138,10 +138,10 @@ class RecallSkills : public Module {
 
   static void send_family_call(const FamilyCall& call) {
     for (const int32 character : call.called) {
-      const RemotePlayer* remote = directory.find_character(character);
+      const RemotePlayer* remote = context.directory.find_character(character);
       if (remote == nullptr || map_charid2sd(call.caller) == nullptr) continue;
       const Writer body = Writer().text(1, map_getmapdata(call.map)->name).number(2, call.x).number(3, call.y);
-      relay.send(Topic::family_call, Destination::character(character), body.bytes(), call.caller);
+      context.relay.send(Topic::family_call, Destination::character(character), body.bytes(), call.caller);
     }
   }
 

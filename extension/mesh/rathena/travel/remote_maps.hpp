@@ -69,8 +69,8 @@ class RemoteMaps : public Module {
   }
 
   void install() override {
-    relay.on(Topic::hello, [](const RelayMessage&) { published_.clear(); });
-    relay.on(Topic::map_rules, [](const RelayMessage& message) {
+    context.relay.on(Topic::hello, [](const RelayMessage&) { published_.clear(); });
+    context.relay.on(Topic::map_rules, [](const RelayMessage& message) {
       published_.erase(message.source);
       if (message.route != Route::shard || message.body.empty()) return;
       published_[message.source] = {decode(message.body), message.trust_class};
@@ -78,7 +78,7 @@ class RemoteMaps : public Module {
   }
 
   void scan(const Budget&) override {
-    if (turn_++ % turns == 0) relay.publish(Topic::map_rules, "map rules", encode());
+    if (turn_++ % turns == 0) context.relay.publish(Topic::map_rules, "map rules", encode());
   }
 
  private:

@@ -10,8 +10,9 @@ namespace mesh {
 /// A command's operand may also be a character id.
 inline const RemotePlayer* find_remote_operand(const std::string& operand, bool allows_prefix) {
   if (const RemotePlayer* named = find_remote_player(operand, allows_prefix)) return named;
-  return map_nick2sd(operand.c_str(), allows_prefix) == nullptr ? directory.find_character(atoi(operand.c_str()))
-                                                                : nullptr;
+  return map_nick2sd(operand.c_str(), allows_prefix) == nullptr
+             ? context.directory.find_character(atoi(operand.c_str()))
+             : nullptr;
 }
 
 class TravelCommands : public Module {
@@ -70,7 +71,7 @@ class TravelCommands : public Module {
     if (remote == nullptr) return original(fd, sd, command, text);
     const map_data* local = find_map(remote->map);
     if (remote_map_index(remote->map) == 0 && (local == nullptr || local->instance_id != 0)) {
-      relay.miss("@jumpto", "", mapindex_id2name(sd->mapindex), remote->name);
+      context.relay.miss("@jumpto", "", mapindex_id2name(sd->mapindex), remote->name);
       clif_displaymessage(fd, msg_txt(sd, 247));
       return -1;
     }
@@ -93,7 +94,7 @@ class TravelCommands : public Module {
     ProxyPlayer other(*remote);
     // The map of another shard's instance may have no index here.
     if (other->mapindex == 0) {
-      relay.miss(command, "", mapindex_id2name(sd->mapindex), remote->name);
+      context.relay.miss(command, "", mapindex_id2name(sd->mapindex), remote->name);
     } else {
       other.list();
     }

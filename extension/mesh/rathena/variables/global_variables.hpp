@@ -71,12 +71,12 @@ class GlobalVariables {
       const Origin origin = Ledger::origin_of(record);
       const ScriptValue value = ScriptValue::decode(record.message(Ledger::value_field), variable);
       if (world == World::different && origin == Origin::startup && yields_to_startup(variable)) {
-        return records.erase(key);
+        return context.records.erase(key);
       }
       recorded.insert(variable.uid);
       const std::string encoded = value.encode();
       write(variable, value);
-      records.put(key, Ledger::encode(encoded, origin));
+      context.records.put(key, Ledger::encode(encoded, origin));
       if (encoded.empty()) deletions_.push_back(key);
       plan_row(variable, encoded, origin);
     });
@@ -232,13 +232,13 @@ class GlobalVariables {
 
   void record(Variable variable, const std::string& value, Origin origin) {
     const Key key{RecordType::variable, {}, variable.spelled()};
-    if (value.empty() && origin != Origin::play) return records.erase(key);
-    records.put(key, Ledger::encode(value, origin));
+    if (value.empty() && origin != Origin::play) return context.records.erase(key);
+    context.records.put(key, Ledger::encode(value, origin));
     if (!value.empty()) return;
     deletions_.push_back(key);
     for (; deletions_.size() > most_deletions; deletions_.pop_front()) {
-      const std::string* stored = records.find(deletions_.front());
-      if (stored != nullptr && !Reader(*stored).has(Ledger::value_field)) records.erase(deletions_.front());
+      const std::string* stored = context.records.find(deletions_.front());
+      if (stored != nullptr && !Reader(*stored).has(Ledger::value_field)) context.records.erase(deletions_.front());
     }
   }
 

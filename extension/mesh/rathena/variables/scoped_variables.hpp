@@ -130,7 +130,7 @@ class ScopedVariables {
 
   void release(DBMap* table) {
     // At exit, rAthena may free the variables' names before their tables.
-    if (stage == Stage::stopping) return;
+    if (context.stage == Stage::stopping) return;
     note_all(table);
     const Scope& scope = scopes_.at(table);
     for (const int64 uid : scope.changed) freed_.emplace(scope.place, scope.name_of({uid}));
@@ -157,7 +157,7 @@ class ScopedVariables {
 
   static inline ScopedVariables* self_ = nullptr;
   NpcDirectory& directory_;
-  Ledger ledger_{records, RecordType::npc, "var\t"};
+  Ledger ledger_{context.records, RecordType::npc, "var\t"};
   std::unordered_map<DBMap*, Scope> scopes_;
   std::vector<DBMap*> changed_tables_;
   /// The places and names of variables whose table has been freed.

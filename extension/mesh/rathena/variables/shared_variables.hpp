@@ -31,17 +31,18 @@ class SharedVariables : public Module {
       if (npc != nullptr && is_nodes_own(*npc)) return;
       if (place.empty() || exported_.count(owner) > 0) touched_.insert(key_of(owner, {uid}));
     };
-    shared_values.spell = [](const std::string& key) {
+    context.shared_values.spell = [](const std::string& key) {
       return is_permanent(key) ? get_str(add_str(key.substr(0, key.find('[')).c_str())) : "";
     };
-    relay.before_sending([this](bool is_urgent) { flush(is_urgent); });
+    context.relay.before_sending([this](bool is_urgent) { flush(is_urgent); });
     for (const char* prefix : {"$", "."}) {
-      shared_values.on(prefix, [this](const std::string& key, const std::string& value) { receive(key, value); });
+      context.shared_values.on(prefix,
+                               [this](const std::string& key, const std::string& value) { receive(key, value); });
     }
-    shared_values.on(export_prefix, [this](const std::string& key, const std::string&) {
+    context.shared_values.on(export_prefix, [this](const std::string& key, const std::string&) {
       exported_.insert('n' + key.substr(strlen(export_prefix)));
     });
-    relay.on(Topic::ready, [this](const RelayMessage&) { plan_seeds(); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) { plan_seeds(); });
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -49,9 +50,10 @@ class SharedVariables : public Module {
       initial_ = read_all(true);
     } else if (phase == Phase::done) {
       known_ = read_all(false);
-      for (const Key& key : records.keys(RecordType::world)) {
+      for (const Key& key : context.records.keys(RecordType::world)) {
         if (!SharedValues::owns(key)) continue;
-        restoration.one(key, [](const Key& found, const Reader& value) { shared_values.inherit(found, value); });
+        restoration.one(key,
+                        [](const Key& found, const Reader& value) { context.shared_values.inherit(found, value); });
       }
     }
   }
@@ -59,10 +61,11 @@ class SharedVariables : public Module {
   void scan(const Budget&) override {
     const t_tick now = gettick();
     recently_written_.clear();
-    shared_values.maintain(now);
-    for (int count = 0; count < seeds_per_scan && !seeds_.empty() && relay.is_ready(); ++count) {
+    context.shared_values.maintain(now);
+    for (int count = 0; count < seeds_per_scan && !seeds_.empty() && context.relay.is_ready(); ++count) {
       const auto seed = seeds_.extract(seeds_.begin());
-      if (shared_values.find(seed.key()) == nullptr) shared_values.propose(seed.key(), seed.mapped(), checksum());
+      if (context.shared_values.find(seed.key()) == nullptr)
+        context.shared_values.propose(seed.key(), seed.mapped(), checksum());
     }
     if (now < next_table_write_) return;
     const OwnAccess access;
@@ -88,7 +91,7 @@ class SharedVariables : public Module {
     seeds_.clear();
     const Values fresh = read_all(false);
     for (const auto& [key, value] : fresh) {
-      const SharedValues::Entry* entry = shared_values.find(key);
+      const SharedValues::Entry* entry = context.shared_values.find(key);
       if (is_permanent(key)) {
         touched_.insert(key);
         continue;
@@ -96,8 +99,8 @@ class SharedVariables : public Module {
       known_[key] = value;
       if (entry == nullptr) {
         seeds_[key] = value;
-      } else if (shared_values.get(key) != value || SharedValues::current(*entry).scripts == 0) {
-        shared_values.write(key, value, checksum());
+      } else if (context.shared_values.get(key) != value || SharedValues::current(*entry).scripts == 0) {
+        context.shared_values.write(key, value, checksum());
       }
     }
     for (const auto& [key, value] : Values(known_)) {
@@ -107,12 +110,12 @@ class SharedVariables : public Module {
         continue;
       }
       known_.erase(key);
-      const SharedValues::Entry* entry = shared_values.find(key);
+      const SharedValues::Entry* entry = context.shared_values.find(key);
       if (entry == nullptr || !locate(key) || locate(key)->is_guest) continue;
       if (key.front() == '$' && SharedValues::current(*entry).scripts != 0) {
-        apply(key, shared_values.get(key));
+        apply(key, context.shared_values.get(key));
       } else {
-        shared_values.propose(key, {}, checksum());
+        context.shared_values.propose(key, {}, checksum());
       }
     }
   }
@@ -128,16 +131,16 @@ class SharedVariables : public Module {
     for (const auto& [key, value] : values) {
       known_[key] = value;
       const auto initial = initial_.find(key);
-      shared_values.write(key, value, initial != initial_.end() && initial->second == value ? checksum() : 0);
+      context.shared_values.write(key, value, initial != initial_.end() && initial->second == value ? checksum() : 0);
     }
-    shared_values.write(export_prefix + std::string(npc->exname), "1");
+    context.shared_values.write(export_prefix + std::string(npc->exname), "1");
   }
 
   /// Gives a new guest the values that have arrived.
   void fill(const npc_data& guest) {
-    for (const std::string& key : shared_values.keys(std::string(".n") + guest.exname + '\t')) {
+    for (const std::string& key : context.shared_values.keys(std::string(".n") + guest.exname + '\t')) {
       try {
-        apply(key, shared_values.get(key));
+        apply(key, context.shared_values.get(key));
       } catch (const BadRecord& error) {
         report("Ignored the shared variable " + key + ": " + error.what());
       }
@@ -165,7 +168,7 @@ class SharedVariables : public Module {
     ~OwnAccess() { self_->is_own_access_ = outer; }
   };
 
-  static std::uint64_t checksum() { return other_shards.scripts_checksum(); }
+  static std::uint64_t checksum() { return context.other_shards.scripts_checksum(); }
   static bool is_permanent(const std::string& key) { return key.front() == '$' && !begins_with(key, "$@"); }
   static std::string key_of(const std::string& owner, Variable variable) {
     return '.' + owner + '\t' + variable.spelled();
@@ -237,7 +240,7 @@ class SharedVariables : public Module {
   /// Only the net change of a round of the main loop is sent. Unless other messages or changes depend on it, a variable
   /// that keeps changing is sent once per scan.
   void flush(bool is_urgent) {
-    if (other_shards.is_starting()) return;
+    if (context.other_shards.is_starting()) return;
     for (const int64 uid : std::exchange(touched_globals_, {})) touched_.insert(Variable{uid}.spelled());
     bool has_sent = false;
     for (const std::string& key : std::exchange(touched_, {})) {
@@ -278,12 +281,12 @@ class SharedVariables : public Module {
     const auto known = known_.find(key);
     if (known != known_.end() ? known->second == value : value.empty()) return false;
     remember(key, value);
-    shared_values.write(key, value);
+    context.shared_values.write(key, value);
     return true;
   }
 
   void receive(const std::string& key, const std::string& value) {
-    if (const SharedValues::Entry* entry = is_permanent(key) ? shared_values.find(key) : nullptr) {
+    if (const SharedValues::Entry* entry = is_permanent(key) ? context.shared_values.find(key) : nullptr) {
       // rAthena keeps the first spelling that it sees.
       const std::string& spelling = SharedValues::current(*entry).spelling;
       if (lower_case(spelling) == key.substr(0, key.find('['))) add_str(spelling.c_str());
@@ -313,22 +316,22 @@ class SharedVariables : public Module {
 
   /// A value that no script has changed during play yields to an edited OnInit, and to the operator's table.
   void renew(const std::string& key, const std::string& value) {
-    const SharedValues::Entry* entry = shared_values.find(key);
+    const SharedValues::Entry* entry = context.shared_values.find(key);
     if (entry == nullptr || SharedValues::current(*entry).scripts == 0) return;
-    const bool prefers_table = is_permanent(key) && relay.trust_class() == 0 && entry->writer_class != 0;
+    const bool prefers_table = is_permanent(key) && context.relay.trust_class() == 0 && entry->writer_class != 0;
     if (SharedValues::current(*entry).scripts == checksum() && !prefers_table) return;
     const auto initial = initial_.find(key);
     const std::optional<Location> at = locate(key);
     // Another shard's NPC may have assigned a global variable.
     if (!at || at->is_guest || (initial == initial_.end() && at->scope == nullptr)) return;
     const std::string own = initial != initial_.end() ? initial->second : std::string();
-    if (own != value) shared_values.propose(key, own, checksum());
+    if (own != value) context.shared_values.propose(key, own, checksum());
   }
 
   void plan_seeds() {
     has_seeded_ = true;
     for (const auto& [key, value] : known_) {
-      if (shared_values.find(key) == nullptr) seeds_[key] = value;
+      if (context.shared_values.find(key) == nullptr) seeds_[key] = value;
     }
   }
 

@@ -20,7 +20,8 @@ class CommonNpcs : public Module {
       commands_[name] = {name, script_command_signature(slot), *slot};
       wrap_script_command(name,
                           [this, binds = strstr(name, "bind") != nullptr](ScriptCommand original, script_state* st) {
-                            if (other_shards.is_starting() || !other_shards.are_expected()) return original(st);
+                            if (context.other_shards.is_starting() || !context.other_shards.are_expected())
+                              return original(st);
                             const std::string operand = argument_count(st) > 0 ? script_getstr(st, 2) : caller_of(*st);
                             binds ? watch_command(operand) : watch_npc(operand.c_str());
                             return original(st);
@@ -29,30 +30,31 @@ class CommonNpcs : public Module {
     for (const char* name : {"shownpc", "hidenpc", "unloadnpc"}) {
       wrap_at_command(
           name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command, const char* text) {
-            if (text != nullptr && !other_shards.is_starting() && other_shards.are_expected()) watch_npc(text);
+            if (text != nullptr && !context.other_shards.is_starting() && context.other_shards.are_expected())
+              watch_npc(text);
             return original(fd, sd, command, text);
           });
     }
-    shared_values.on(prefix, [this](const std::string& key, const std::string& value) { receive(key, value); });
-    relay.on(Topic::ready, [this](const RelayMessage&) { has_caught_up_ = true; });
+    context.shared_values.on(prefix, [this](const std::string& key, const std::string& value) { receive(key, value); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) { has_caught_up_ = true; });
   }
 
   void restore(Phase, Restoration&) override { has_unchecked_records_ = scripts_.may_be_from_volunteer(); }
 
   void scan(const Budget&) override {
-    if (!relay.is_ready() || !relay.is_leader() || relay.trust_class() != 0) return;
+    if (!context.relay.is_ready() || !context.relay.is_leader() || context.relay.trust_class() != 0) return;
     if (!std::exchange(is_touched_, false) && gettick() < next_comparison_) return;
     next_comparison_ = gettick() + comparison_interval;
     for (const std::string& key : watched_) {
       const std::string state = state_of(key);
-      if (state != shared_values.get(key)) share(key, state);
+      if (state != context.shared_values.get(key)) share(key, state);
     }
   }
 
   /// A reload ends these changes on every shard.
   void after_reload() override {
     for (const std::string& key : std::exchange(watched_, {})) {
-      if (relay.is_leader() && relay.trust_class() == 0) share(key, {});
+      if (context.relay.is_leader() && context.relay.trust_class() == 0) share(key, {});
     }
   }
 
@@ -69,16 +71,16 @@ class CommonNpcs : public Module {
 
   /// Returns whether the shard has seen this value before.
   static bool note_seen(const std::string& key, const std::string& value) {
-    const SharedValues::Entry* entry = shared_values.find(key);
+    const SharedValues::Entry* entry = context.shared_values.find(key);
     const std::string stamp = entry != nullptr ? Writer().number(1, SharedValues::current(*entry).stamp).bytes() : "";
-    const std::string* seen = records.find(seen_key(key));
+    const std::string* seen = context.records.find(seen_key(key));
     const bool is_known = seen != nullptr && *seen == stamp;
-    value.empty() ? records.erase(seen_key(key)) : void(records.put(seen_key(key), stamp));
+    value.empty() ? context.records.erase(seen_key(key)) : void(context.records.put(seen_key(key), stamp));
     return is_known;
   }
 
   static void share(const std::string& key, const std::string& value) {
-    shared_values.write(key, value);
+    context.shared_values.write(key, value);
     note_seen(key, value);
   }
 
@@ -98,7 +100,7 @@ class CommonNpcs : public Module {
 
   static std::string state_of(const std::string& key) {
     Writer state;
-    state.number(scripts, other_shards.scripts_checksum());
+    state.number(scripts, context.other_shards.scripts_checksum());
     if (begins_with(key, command_prefix)) {
       const atcmd_binding_data* binding = get_atcommandbind_byname(key.c_str() + strlen(command_prefix));
       if (binding == nullptr) return state.flag(is_gone, true).bytes();
@@ -115,13 +117,13 @@ class CommonNpcs : public Module {
 
   void receive(const std::string& key, const std::string& value) {
     require(begins_with(key, npc_prefix) || begins_with(key, command_prefix), "it names no NPC or command");
-    require(!shared_values.is_from_volunteer(key), "only class 0 may write it");
+    require(!context.shared_values.is_from_volunteer(key), "only class 0 may write it");
     // Class 0 may have refused other records of the volunteer that says it has seen the value.
-    const bool is_known = note_seen(key, value) && !(has_unchecked_records_ && relay.trust_class() == 0);
+    const bool is_known = note_seen(key, value) && !(has_unchecked_records_ && context.relay.trust_class() == 0);
     if (value.empty()) return;
     watched_.insert(key);
     const Reader state(value);
-    const bool has_same_scripts = state.number(scripts) == other_shards.scripts_checksum();
+    const bool has_same_scripts = state.number(scripts) == context.other_shards.scripts_checksum();
     if (has_caught_up_ || is_known || !has_same_scripts || value == state_of(key)) return;
     if (begins_with(key, command_prefix)) return bind(key.substr(strlen(command_prefix)), state);
     npc_data* npc = npc_name2id(key.c_str() + strlen(npc_prefix));
@@ -131,8 +133,8 @@ class CommonNpcs : public Module {
   void bind(const std::string& name, const Reader& state) const {
     if (state.flag(is_gone)) return run("unbindatcmd", {Argument::of(name)});
     const std::string target = state.text(event, EVENT_NAME_LENGTH - 1);
-    guests.load(guests.npc_of(target));
-    guests.want(target);
+    context.guests.load(GuestNpcs::npc_of(target));
+    context.guests.want(target);
     run("bindatcmd", {Argument::of(name), Argument::of(target), Argument::of(state.integer<int32>(level)),
                       Argument::of(state.integer<int32>(other_level))});
   }

@@ -29,26 +29,26 @@ class DataCommands : public Module {
                                          const char* text) {
         // The start-up events of a script reload are watched one by one.
         const bool names_scripts = begins_with(text, "scr") || strstr("script", lower_case(text).c_str()) != nullptr;
-        if (names_scripts && other_shards.is_starting()) return original(fd, sd, command, text);
+        if (names_scripts && context.other_shards.is_starting()) return original(fd, sd, command, text);
         // The proxy of another shard's GM has a connection. The stand-in for a script or the console has none.
         const bool is_from_afar = sd != nullptr && sd->fd != 0 && map_id2sd(block(*sd).id) != sd;
         const Cause cause = script_ != nullptr ? cause_of(*script_) : Cause{{}, is_from_afar};
         return watch(name, text, cause, [&] { return original(fd, sd, command, text); });
       });
     }
-    relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
     // A call may depend on what its script has changed before.
     for (const Topic topic : {Topic::call, Topic::trusted_call, Topic::script_move}) {
-      relay.on(topic, [this](const RelayMessage&) { data_.catch_up(); });
+      context.relay.on(topic, [this](const RelayMessage&) { data_.catch_up(); });
     }
-    relay.before_sending([this](bool) {
-      if (!other_shards.is_starting()) changes_.flush(gettick(), other_shards.scripts_checksum());
+    context.relay.before_sending([this](bool) {
+      if (!context.other_shards.is_starting()) changes_.flush(gettick(), context.other_shards.scripts_checksum());
     });
   }
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::done) return;
-    for (const Key& key : records.keys(RecordType::world)) {
+    for (const Key& key : context.records.keys(RecordType::world)) {
       if (!WorldChanges::owns(key)) continue;
       restoration.one(key, [this](const Key& found, const Reader& value) { changes_.inherit(found, value); });
     }
@@ -72,7 +72,7 @@ class DataCommands : public Module {
   }
 
   static Cause cause_of(const script_state& st) {
-    if (!other_shards.is_starting()) return {};
+    if (!context.other_shards.is_starting()) return {};
     const npc_data* npc = map_id2nd(st.oid);
     const bool is_common = npc == nullptr || block(*npc).m < 0 || OtherShards::is_template(block(*npc).m);
     return {is_common ? WorldChanges::common_group : OtherShards::own_map(), is_common};
@@ -96,7 +96,7 @@ class DataCommands : public Module {
     if (st.oid == 0 && data_.applied_value(subject.name()) == change.encoded()) return;
     const Cause cause = cause_of(st);
     make(subject, change, cause);
-    if (changes_.is_settled() && !changes_.may_write() && !cause.is_everywhere && other_shards.exist()) {
+    if (changes_.is_settled() && !changes_.may_write() && !cause.is_everywhere && context.other_shards.exist()) {
       report_miss(caller_of(st), st.funcname, "all shards");
     }
   }
@@ -163,7 +163,8 @@ class DataCommands : public Module {
     script_state* const outer = std::exchange(script_, st);
     const auto line = CommandLine::parse(script_getstr(st, 2), atcommand_symbol, charcommand_symbol);
     // `@` commands are wrapped only after OnInit.
-    const std::string name = stage == Stage::loading && line ? lower_case(at_command_name(line->name.c_str())) : "";
+    const std::string name =
+        context.stage == Stage::loading && line ? lower_case(at_command_name(line->name.c_str())) : "";
     const int32 result = name == "setbattleflag" || begins_with(name, "reload")
                              ? watch(name, line->arguments, cause_of(*st), [&] { return original(st); })
                              : original(st);
@@ -252,10 +253,10 @@ class DataCommands : public Module {
 
   void settle() {
     const bool is_first = !changes_.is_settled();
-    changes_.settle(other_shards.scripts_checksum(), OtherShards::own_map());
+    changes_.settle(context.other_shards.scripts_checksum(), OtherShards::own_map());
     if (is_first && changes_.may_write()) end_outdated_flags();
-    if (is_first && other_shards.are_expected() && changes_.keeps_start_up_of(OtherShards::own_map())) {
-      relay.miss("OnInit", "", OtherShards::own_map(), "the flags, drops or items of all shards");
+    if (is_first && context.other_shards.are_expected() && changes_.keeps_start_up_of(OtherShards::own_map())) {
+      context.relay.miss("OnInit", "", OtherShards::own_map(), "the flags, drops or items of all shards");
     }
     // Players enter next.
     data_.catch_up();
@@ -270,7 +271,7 @@ class DataCommands : public Module {
     }
   }
 
-  WorldChanges changes_{relay, shared_values, records, reports,
+  WorldChanges changes_{context.relay, context.shared_values, context.records, context.reports,
                         [this](const std::string& name) { data_.follow(name); }};
   GameData data_{changes_};
   /// The script that is giving an `@` command.

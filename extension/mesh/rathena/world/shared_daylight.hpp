@@ -10,8 +10,8 @@ namespace mesh {
 class SharedDaylight : public Module {
  public:
   void install() override {
-    shared_values.on(key, [this](const std::string&, const std::string& value) {
-      if (value.empty() || std::exchange(has_followed_, true) || !other_shards.are_expected()) return;
+    context.shared_values.on(key, [this](const std::string&, const std::string& value) {
+      if (value.empty() || std::exchange(has_followed_, true) || !context.other_shards.are_expected()) return;
       const bool was_night = night_flag != 0;
       Daylight::apply(Reader(value));
       if (was_night == (night_flag != 0)) return;
@@ -25,11 +25,11 @@ class SharedDaylight : public Module {
   void before_timers(std::int64_t) override { is_night_ = night_flag != 0; }
 
   void scan(const Budget&) override {
-    if (!relay.is_ready() || !relay.is_leader() || !other_shards.are_expected()) return;
+    if (!context.relay.is_ready() || !context.relay.is_leader() || !context.other_shards.are_expected()) return;
     has_followed_ = true;
     // The flag keeps the value from being empty.
     const std::string value = Daylight::encode().flag(4, true).bytes();
-    if (value != shared_values.get(key)) shared_values.write(key, value);
+    if (value != context.shared_values.get(key)) context.shared_values.write(key, value);
   }
 
   /// rAthena announces the change right after it. Other shards make their own announcement.

@@ -9,8 +9,8 @@ class SharedWars {
  public:
   void install(Forwarding& forwarding) {
     for (Edition& edition : editions_) {
-      shared_values.on(edition.key,
-                       [&edition](const std::string&, const std::string& value) { follow(edition, value); });
+      context.shared_values.on(edition.key,
+                               [&edition](const std::string&, const std::string& value) { follow(edition, value); });
     }
     // Commands and `@` commands only set a flag, so a war that ends and starts again in one round needs these.
     for (const char* name : {"agitstart", "agitstart2", "agitstart3"}) {
@@ -19,13 +19,14 @@ class SharedWars {
         return original(st);
       });
     }
-    relay.before_sending([this](bool) { publish(); });
-    relay.on(Topic::ready, [this](const RelayMessage&) {
+    context.relay.before_sending([this](bool) { publish(); });
+    context.relay.on(Topic::ready, [this](const RelayMessage&) {
       for (Edition& edition : editions_) {
-        if (edition.flag && shared_values.find(edition.key) == nullptr) shared_values.write(edition.key, "1");
+        if (edition.flag && context.shared_values.find(edition.key) == nullptr)
+          context.shared_values.write(edition.key, "1");
       }
     });
-    relay.on(Topic::castle, [this](const RelayMessage& message) { receive_castle(message); });
+    context.relay.on(Topic::castle, [this](const RelayMessage& message) { receive_castle(message); });
     forwarding.route("setcastledata", &set_castle_data);
   }
 
@@ -72,7 +73,7 @@ class SharedWars {
     if (!playing()) return;
     for (Edition& edition : editions_) {
       if (std::exchange(edition.known, edition.flag) != edition.flag) {
-        shared_values.write(edition.key, edition.flag ? "1" : "");
+        context.shared_values.write(edition.key, edition.flag ? "1" : "");
       }
     }
     if (!std::exchange(has_castle_changes_, false)) return;
@@ -82,7 +83,7 @@ class SharedWars {
       // An empty body would withdraw the castle.
       body.flag(CD_MAX, true);
       for (int32 index = CD_GUILD_ID; index < CD_MAX; ++index) body.integer(index, read(*castle, index));
-      relay.publish(Topic::castle, mapindex_id2name(castle->mapindex), body.bytes());
+      context.relay.publish(Topic::castle, mapindex_id2name(castle->mapindex), body.bytes());
     }
   }
 

@@ -26,16 +26,16 @@ class StartUpDraws : public Module {
         return result;
       });
     }
-    relay.on(Topic::ready, [](const RelayMessage&) {
-      if (shared_values.find(seed_key) == nullptr) renew_seed();
+    context.relay.on(Topic::ready, [](const RelayMessage&) {
+      if (context.shared_values.find(seed_key) == nullptr) renew_seed();
     });
   }
 
   void before_timers(std::int64_t) override {
-    if (other_shards.is_starting()) return;
-    if (!draws_.empty() && scripts_ == other_shards.scripts_checksum()) renew_seed();
+    if (context.other_shards.is_starting()) return;
+    if (!draws_.empty() && scripts_ == context.other_shards.scripts_checksum()) renew_seed();
     draws_.clear();
-    scripts_ = other_shards.scripts_checksum();
+    scripts_ = context.other_shards.scripts_checksum();
   }
 
   void sent_frame(Frame& frame) override {
@@ -44,7 +44,8 @@ class StartUpDraws : public Module {
 
   /// Whether the script belongs to a start-up event that all shards run.
   static bool is_common_start_up(const script_state& st) {
-    const npc_data* npc = other_shards.is_starting() && other_shards.are_expected() ? map_id2nd(st.oid) : nullptr;
+    const npc_data* npc =
+        context.other_shards.is_starting() && context.other_shards.are_expected() ? map_id2nd(st.oid) : nullptr;
     return npc != nullptr && (is_mapless(*npc) || (block(*npc).m >= 0 && OtherShards::is_template(block(*npc).m)));
   }
 
@@ -54,14 +55,15 @@ class StartUpDraws : public Module {
   static constexpr std::uint16_t broadcast = 0x3000;
 
   static void renew_seed() {
-    if (relay.is_leader()) shared_values.write(seed_key, std::to_string(rnd()) + ' ' + std::to_string(rnd()));
+    if (context.relay.is_leader())
+      context.shared_values.write(seed_key, std::to_string(rnd()) + ' ' + std::to_string(rnd()));
   }
 
   int32 draw(ScriptCommand original, script_state* st) {
     Fingerprint place;
-    place.add(other_shards.scripts_checksum()).add_text(map_id2nd(st->oid)->exname).add(st->pos);
+    place.add(context.other_shards.scripts_checksum()).add_text(map_id2nd(st->oid)->exname).add(st->pos);
     // A deploy reaches the shards at different times, and standbys draw before they know any shared value.
-    if (scripts_ == other_shards.scripts_checksum()) place.add_text(shared_values.get(seed_key));
+    if (scripts_ == context.other_shards.scripts_checksum()) place.add_text(context.shared_values.get(seed_key));
     const std::uint64_t count = ++draws_[place.value()];
     return draw_with_seed(place.add(count).value(), original, st);
   }
