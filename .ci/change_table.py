@@ -71,6 +71,7 @@ TABLE: list[Row] = [
     page("reference/player-fields.md", "shards"),
     page("reference/monitoring.md", stages="dashboard"),
     page("reference/across-shards.md", modules="ScriptAnalysisTests"),
+    page("reference/at-commands.md", "shards", modules="ScriptAnalysisTests"),
     page("reference/configuration.md", modules="ConfigurationTests"),
     page("reference/frames.md", modules="RathenaBridgeTests"),
     page("reference/sql.md", modules="SummaryTests"),
@@ -84,6 +85,7 @@ TABLE: list[Row] = [
     layer("", "", ALL),
     # Its pure headers
     extension("commands.inc", "shards crawl", "ScriptAnalysisTests"),
+    extension("at_command_table.hpp", "shards deploys"),
     extension("topics.inc", "shards", "RathenaProtocolTests"),
     extension("call.hpp command_line.hpp command_table.hpp command_uses.hpp directory.hpp echo.hpp far_sources.hpp "
               "held_calls.hpp instance_list.hpp npc_index.hpp relay topics.hpp unit_id.hpp written_text.hpp "

@@ -20,7 +20,7 @@ struct CommandFile {
   init() throws {
     let text = try String(contentsOf: CommandFile.root.appending(path: "extension/mesh/commands.inc"), encoding: .utf8)
     rows = try text.split(separator: "\n").filter { !$0.hasPrefix("//") }.map { line in
-      let pattern = /MESH_(SCRIPT|AT)\((\w+), (\w+), (\w+), (\d+), (\w+), "(.*)"\)/
+      let pattern = /MESH_(SCRIPT|AT)\(([\w ]+), (\w+), (\w+), (\d+), (\w+), "(.*)"\)/
       let (_, kind, name, reach, operand, argument, method, note) = try #require(
         line.wholeMatch(of: pattern), "\(line)"
       )
@@ -46,19 +46,29 @@ struct CommandFile {
       """
   }
 
-  var markdown: String {
-    "\n### Script commands\n\n" + table(isScript: true) + "\n### `@` commands\n\n" + table(isScript: false)
+  var scriptTable: String {
+    "\n| Class | Target | Commands | Note |\n|---|---|---|---|\n"
+      + lines(isScript: true) { target, names, note in "\(target) | \(names) | \(note)" }
+  }
+
+  /// In the form that the real-game stage compares with a tree.
+  var atTable: String {
+    "\n| Class | Commands | Target or reason |\n|---|---|---|\n"
+      + lines(isScript: false) { target, names, note in
+        let sentences = [target.isEmpty ? "" : "Target: \(target).", note].filter { !$0.isEmpty }
+        return "\(names) | \(sentences.joined(separator: " "))"
+      }
   }
 
   /// Commands with the same class, operand and note share a line.
-  private func table(isScript: Bool) -> String {
+  private func lines(isScript: Bool, cells: (_ target: String, _ names: String, _ note: String) -> String) -> String {
     let classes = ["forwarded": "Forwarded", "answered": "Answered", "one_shard": "Needs one shard", "local": "Local"]
     let operands = [
       "npc": "NPC", "event": "NPC", "name": "player", "character": "player", "account": "player", "world": "all shards",
-      "none": "",
+      "prefix": "player", "prefix_or_id": "player", "none": "",
     ]
     let limits = ["trusted": "From class 0 hosts only.", "guarded": "[Limited for volunteers](#volunteers)."]
-    var text = "| Class | Target | Commands | Note |\n|---|---|---|---|\n"
+    var text = ""
     for reach in ["forwarded", "answered", "one_shard", "local"] {
       let groups = Dictionary(grouping: rows.filter { $0.isScript == isScript && $0.reach == reach }) { row in
         let limit = [limits[row.method] ?? ""]
@@ -67,8 +77,9 @@ struct CommandFile {
         ]
       }
       for (key, members) in groups.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-        let names = Set(members.map { "`\(isScript ? "" : "@")\($0.name)`" }).sorted().joined(separator: ", ")
-        text += "| \(classes[reach] ?? reach) | \(key[0]) | \(names) | \(key[1]) |\n"
+        let words = members.flatMap { $0.name.split(separator: " ") }
+        let names = Set(words.map { "`\(isScript ? "" : "@")\($0)`" }).sorted().joined(separator: ", ")
+        text += "| \(classes[reach] ?? reach) | \(cells(key[0], names, key[1])) |\n"
       }
     }
     return text

@@ -18,17 +18,19 @@ private let realTree: String? = ProcessInfo.processInfo.environment["MESH_RATHEN
       try CommandFile().swiftSource, with: "Sources/Rathena/ScriptAnalysis/Reading/GeneratedCommandRows.swift")
   }
 
-  @Test func referencePageIsCurrent() throws {
-    let (path, marker) = ("docs/reference/across-shards.md", "<!-- Generated from extension/mesh/commands.inc. -->\n")
+  @Test(arguments: [true, false]) func referencePageIsCurrent(isScript: Bool) throws {
+    let path = "docs/reference/\(isScript ? "across-shards" : "at-commands").md"
+    let marker = "<!-- Generated from extension/mesh/commands.inc. -->\n"
     let page = try String(contentsOf: CommandFile.root.appending(path: path), encoding: .utf8)
     let introduction = try #require(page.firstRange(of: marker).map { page[..<$0.upperBound] })
-    try compare(introduction + CommandFile().markdown, with: path)
+    try compare(introduction + (isScript ? CommandFile().scriptTable : CommandFile().atTable), with: path)
   }
 
   @Test func everyRowHasKnownWords() throws {
     for row in try CommandFile().rows {
       #expect(CommandTable.Reach(rawValue: row.reach) != nil, "\(row.name)")
-      #expect(CommandTable.Operand(rawValue: row.operand) != nil, "\(row.name)")
+      #expect(!row.isScript || CommandTable.Operand(rawValue: row.operand) != nil, "\(row.name)")
+      #expect(row.method == "none" || !row.name.contains(" "), "\(row.name)")
     }
   }
 
@@ -48,10 +50,9 @@ private let realTree: String? = ProcessInfo.processInfo.environment["MESH_RATHEN
     #expect(derived.count == expected.count)
   }
 
-  @Test(.enabled(if: realTree != nil, "MESH_RATHENA names no rAthena tree"), arguments: [true, false])
-  func noCommandOfTheTreeIsMissing(isScript: Bool) throws {
-    let (file, macro) = isScript ? ("script", "BUILDIN") : ("atcommand", "ACMD")
-    let source = try Data(contentsOf: URL(filePath: try #require(realTree) + "/src/map/\(file).cpp"))
+  @Test(.enabled(if: realTree != nil, "MESH_RATHENA names no rAthena tree"))
+  func noScriptCommandOfTheTreeIsMissing() throws {
+    let source = try Data(contentsOf: URL(filePath: try #require(realTree) + "/src/map/script.cpp"))
     var seekers: Set<Substring> = []
     var commands: [(name: Substring, function: Substring)] = []
     var current: Substring?
@@ -63,17 +64,17 @@ private let realTree: String? = ProcessInfo.processInfo.environment["MESH_RATHEN
         seekers.insert(current)
       }
       guard words.count > 1 else { continue }
-      if line.hasPrefix(macro + "_FUNC") {
+      if line.hasPrefix("BUILDIN_FUNC") {
         current = words[1]
-      } else if words[0].hasPrefix(macro + "_DEF2"), words.count > 2 {
-        commands.append(isScript ? (words[2], words[1]) : (words[1], words[2]))
-      } else if words[0].hasPrefix(macro + "_DEF") {
+      } else if words[0].hasPrefix("BUILDIN_DEF2"), words.count > 2 {
+        commands.append((words[2], words[1]))
+      } else if words[0].hasPrefix("BUILDIN_DEF") {
         commands.append((words[1], words[1]))
       }
     }
     let needed = Set(commands.filter { seekers.contains($0.function) }.map { $0.name.lowercased() })
     #expect(needed.count > 50, "the source of the tree was not understood")
-    let classed = try CommandFile().rows.filter { $0.isScript == isScript }.map { $0.name.lowercased() }
+    let classed = try CommandFile().rows.filter(\.isScript).map { $0.name.lowercased() }
     #expect(needed.subtracting(classed).sorted() == [])
   }
 

@@ -114,13 +114,15 @@ class Directory {
     return found != by_name_.end() ? find_character(found->second) : nullptr;
   }
 
-  /// The player with exactly this name, or else the only one whose name starts with it.
-  const RemotePlayer* find_prefix(std::string_view start) const {
-    if (const RemotePlayer* exact = find_name(start)) return exact;
+  /// Enough to tell whether the start of a name is ambiguous.
+  std::vector<const RemotePlayer*> first_two_with_prefix(std::string_view start) const {
     const std::string prefix = lower_case(start);
-    const auto matches = [&](auto entry) { return entry != by_name_.end() && entry->first.rfind(prefix, 0) == 0; };
-    const auto first = by_name_.lower_bound(prefix);
-    return matches(first) && !matches(std::next(first)) ? find_character(first->second) : nullptr;
+    std::vector<const RemotePlayer*> matches;
+    for (auto entry = by_name_.lower_bound(prefix); entry != by_name_.end() && matches.size() < 2; ++entry) {
+      if (!begins_with(entry->first, prefix)) break;
+      matches.push_back(find_character(entry->second));
+    }
+    return matches;
   }
 
   /// Calls `visit(player)` in the order of character ids. `visit` must not change the directory.

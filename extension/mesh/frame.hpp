@@ -14,6 +14,7 @@ enum : std::uint16_t {
   user_count = 0x2b00,
   save_character = 0x2b01,
   return_to_selection = 0x2b02,
+  maps_of_another_server = 0x2b04,
   change_map_server = 0x2b05,
   save_statuses = 0x2b1c,
   statuses = 0x2b1d,

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -59,6 +60,13 @@ struct SpawnEvent {
   std::uint32_t file = 0;
 };
 
+struct SpawnDefinition {
+  std::string map;
+  /// An id or an Aegis name.
+  std::string monster;
+  int count = 0;
+};
+
 class NpcIndex {
  public:
   static constexpr std::size_t longest_name = 50;
@@ -89,6 +97,7 @@ class NpcIndex {
   const std::vector<FunctionDefinition>& functions() const { return functions_; }
   const std::vector<CommandBinding>& bindings() const { return bindings_; }
   const std::vector<SpawnEvent>& spawn_events() const { return spawn_events_; }
+  const std::vector<SpawnDefinition>& spawns() const { return spawns_; }
   bool has_spawn_lines(std::uint32_t file) const { return spawn_files_.count(file) > 0; }
 
   /// Shards that load the same files number the NPCs alike.
@@ -220,11 +229,13 @@ class NpcIndex {
 
   void add_spawn_line(const std::array<std::string_view, 4>& fields, std::uint32_t file) {
     spawn_files_.insert(file);
+    const std::string_view map = fields[0].substr(0, fields[0].find(','));
+    const int count = std::atoi(std::string(after_commas(fields[3], 1).substr(0, 9)).c_str());
+    spawns_.push_back({std::string(map), std::string(fields[3].substr(0, fields[3].find(','))), count});
     std::string_view event = after_commas(fields[3], 4);
     event.remove_prefix(std::min(event.find_first_not_of('"'), event.size()));
     const std::size_t separator = event.find("::");
     if (separator == std::string_view::npos) return;
-    const std::string_view map = fields[0].substr(0, fields[0].find(','));
     spawn_events_.push_back({std::string(map), std::string(event.substr(0, separator)), file});
   }
 
@@ -258,6 +269,7 @@ class NpcIndex {
   std::unordered_set<std::string> timer_labels_;
   std::vector<FunctionDefinition> functions_;
   std::vector<CommandBinding> bindings_;
+  std::vector<SpawnDefinition> spawns_;
   std::vector<SpawnEvent> spawn_events_;
   std::unordered_set<std::uint32_t> spawn_files_;
   std::vector<NpcDefinition> definitions_;

@@ -42,6 +42,8 @@ MESH_TOPIC(family_call, 29)
 MESH_TOPIC(shop_search, 30)
 MESH_TOPIC(queue_request, 31)
 MESH_TOPIC(guild_storage_log, 32)
+MESH_TOPIC(duel_seat, 33)
+MESH_TOPIC(channel_counts, 34)
 
 // Effects of scripts, and questions
 MESH_TOPIC_RANGE(script, 64)

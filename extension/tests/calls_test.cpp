@@ -1,5 +1,6 @@
 #include <random>
 
+#include "../mesh/at_command_table.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
 
@@ -63,11 +64,25 @@ TEST(command_line_names_the_other_player) {
   CHECK(!CommandLine::parse("#item", '@', '#') && !CommandLine::parse("hello", '@', '#'));
 }
 
+TEST(at_command_rows_find_their_operands) {
+  const auto operand = [](std::string_view name, const char* alias, const char* arguments) -> std::string {
+    for (const AtCommandRow& row : at_command_rows) {
+      if (row.name == name) return row.operand_in(alias, arguments);
+    }
+    return "no row";
+  };
+  CHECK(operand("npcmove", "npcmove", "1 2 Old Man") == "Old Man" && operand("mapinfo", "mapinfo", "0").empty());
+  CHECK(operand("npctalk", "npctalk", "Old Man, a, b") == "Old Man");
+  CHECK(operand("npctalk", "npctalkC", "ff Old Man, a") == "Old Man");
+  CHECK(operand("disguiseguild", "", "1002,Red Fox") == "Red Fox" && operand("disguiseguild", "", "1002, ").empty());
+}
+
 TEST(directory_finds_names_as_rathena_does) {
   Directory players;
   for (const RemotePlayer& each : {player(1, "Ann"), player(2, "Anna"), player(3, "Bob")}) players.put(each);
   CHECK(players.find_name("aNN")->character == 1 && players.find_account(103)->name == "Bob");
-  CHECK(players.find_prefix("ann")->character == 1 && players.find_prefix("b") && !players.find_prefix("an"));
+  CHECK(players.first_two_with_prefix("aN").size() == 2 && players.first_two_with_prefix("").size() == 2);
+  CHECK(players.first_two_with_prefix("b").at(0)->character == 3 && players.first_two_with_prefix("ar").empty());
   players.put(player(3, "Robert"));
   players.erase(1);
   CHECK(!players.find_name("Bob") && !players.find_account(101) && players.size() == 2);

@@ -8,7 +8,7 @@ final class ShardRun {
       CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, LockScene.self,
       DatabaseScene.self,
       DuplicateScene.self, ReachScene.self,
-      InstanceScene.self, SettingsScene.self,
+      InstanceScene.self, SettingsScene.self, LookUpScene.self,
       CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self, DepartureScene.self,
       KeptAnswerScene.self,
     ]

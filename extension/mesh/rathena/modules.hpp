@@ -3,8 +3,12 @@
 
 #include "../module_list.hpp"
 #include "battlegrounds/battleground_queues.hpp"
+#include "commands/channel_counts.hpp"
 #include "commands/forwarded_commands.hpp"
+#include "commands/named_players.hpp"
+#include "commands/npc_disguises.hpp"
 #include "commands/script_calls.hpp"
+#include "commands/weddings.hpp"
 #include "crashes/containment.hpp"
 #include "crashes/suspects.hpp"
 #include "dialogues/dialogues.hpp"
@@ -37,12 +41,14 @@
 #include "shops/shops.hpp"
 #include "social/announcements.hpp"
 #include "social/channels.hpp"
+#include "social/duels.hpp"
 #include "social/friends.hpp"
 #include "social/invitations.hpp"
 #include "social/name_requests.hpp"
 #include "social/party_roster.hpp"
 #include "social/player_lists.hpp"
 #include "social/presence.hpp"
+#include "social/spies.hpp"
 #include "social/stray_members.hpp"
 #include "social/whispers.hpp"
 #include "sql/script_sql.hpp"
@@ -50,6 +56,7 @@
 #include "travel/databases_with_maps.hpp"
 #include "travel/departures.hpp"
 #include "travel/door_changes.hpp"
+#include "travel/followers.hpp"
 #include "travel/group_warps.hpp"
 #include "travel/private_airship.hpp"
 #include "travel/recall_skills.hpp"
@@ -61,6 +68,7 @@
 #include "world/data_commands.hpp"
 #include "world/shared_daylight.hpp"
 #include "world/start_up_draws.hpp"
+#include "world/world_spawns.hpp"
 
 namespace mesh {
 
@@ -99,6 +107,7 @@ struct Modules : ModuleList {
     add<StartUpDraws>(In::world);
     add<DataCommands>(In::world);
     add<CommonNpcs>(In::world, scripts);
+    add<WorldSpawns>(In::world);
     add<SharedDaylight>(In::world);
     add<SharedInstances>(In::world, scripts);
     add<InstanceCrossings>(In::world);
@@ -124,7 +133,15 @@ struct Modules : ModuleList {
     add<BattlegroundQueues>(In::players);
     add<PlayerLists>(In::players);
     add<TravelCommands>(In::players);
-    add<ForwardedCommands>(In::players);
+    add<Followers>(In::players);
+    add<Duels>(In::players);
+    add<Spies>(In::players);
+    add<NpcDisguises>(In::players);
+    auto& command_answers = add<CommandAnswers>(In::players);
+    add<ChannelCounts>(In::players, command_answers);
+    add<Weddings>(In::players, command_answers);
+    add<ForwardedCommands>(In::players, command_answers);
+    add<NamedPlayers>(In::players);
     auto& dialogues = add<Dialogues>(In::players, scripts);
 
     add<SharedSales>(In::forwarding);

@@ -28,6 +28,8 @@ package enum RelayTopic: UInt8, Sendable {
   case shopSearch = 30
   case queueRequest = 31
   case guildStorageLog = 32
+  case duelSeat = 33
+  case channelCounts = 34
   case variable = 64
   case initialVariable = 65
   case call = 66

@@ -40,6 +40,14 @@ inline std::string packet_with_name(const map_session_data& named) {
   return little_endian(id).substr(0, 2) + std::string(named.status.name, NAME_LENGTH);
 }
 
+/// Fills in one of the operator's message texts.
+template <typename... Values>
+std::string phrase(map_session_data* reader, int32 number, Values... values) {
+  char text[CHAT_SIZE_MAX];
+  safesnprintf(text, sizeof text, msg_txt(reader, number), values...);
+  return text;
+}
+
 inline void send_packets(int32 fd, const Packets& packets) {
   if (!session_isValid(fd)) return;
   for (const std::string& packet : packets) {

@@ -3,6 +3,7 @@
 
 #include "../forwarding/forwarding.hpp"
 #include "../travel/departures.hpp"
+#include "weddings.hpp"
 
 namespace mesh {
 
@@ -34,9 +35,7 @@ class FarPartners {
     const RemotePlayer* remote = player.is_text() ? find_remote_player(player.text)
                                  : is_local       ? nullptr
                                                   : context.directory.find_character(player.number);
-    std::optional<ProxyPlayer> proxy;
-    if (remote != nullptr) proxy.emplace(*remote).list();
-    return original(st);
+    return with_listed(remote, [&] { return original(st); });
   }
 
   /// rAthena forgets this setting when the player leaves the map, so nobody can see it on an NPC of another map.
@@ -100,40 +99,23 @@ class FarPartners {
     };
     map_session_data* sd = map_charid2sd(static_cast<int32>(call.arguments[1].number));
     if (sd == nullptr) return context.relay.reply(message, {});
-    if (call.command == "marriage") return answer(wed(*sd, operand));
     if (call.command == "party_addmember") {
       return with_party(operand, [call, answer] {
         const LocalCommand command{call.command, "ii", add_locally_};
         answer(command.run(call, block(*fake_nd).id).result.number);
       });
     }
-    require(call.command == "divorce", "the command is not forwarded");
-    if (static_cast<int32>(sd->status.partner_id) == operand) sd->status.partner_id = 0;
-  }
-
-  static bool is_free(const map_session_data& sd) { return sd.status.partner_id == 0 && !(sd.class_ & JOBL_BABY); }
-
-  static bool wed(map_session_data& sd, uint32 partner) {
-    if (!is_free(sd)) return false;
-    sd.status.partner_id = partner;
-    achievement_update_objective(&sd, AG_MARRY, 1, 1);
-    return true;
+    answer(Weddings::take_step(call.command, *sd, operand));
   }
 
   static int32 marry(ScriptCommand original, script_state* st) {
     if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     const map_session_data* sd = map_id2sd(st->rid);
     const RemotePlayer* partner = find_remote_player(argument_at(st, 0)->text);
-    if (sd == nullptr || partner == nullptr || !is_free(*sd)) return original(st);
+    if (sd == nullptr || partner == nullptr || !Weddings::is_free(*sd)) return original(st);
     const uint32 own = sd->status.char_id;
     return ask(st, *partner, "marriage", own, [own, other = partner->character](std::optional<int64> result) -> int64 {
-      map_session_data* player = map_charid2sd(own);
-      if (result == 0) return 0;
-      if (result && player != nullptr && wed(*player, other)) return 1;
-      // The other half may have happened.
-      const Call undo{"divorce", {}, {Argument::of(own), Argument::of(other)}};
-      context.relay.send(Topic::player_call, Destination::character(other), undo.encode().bytes());
-      return 0;
+      return Weddings::conclude(own, other, result);
     });
   }
 

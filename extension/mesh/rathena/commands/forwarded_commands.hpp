@@ -1,9 +1,11 @@
 // Runs an `@` or `#` command on the shard that has its operand, and shows the answers to whoever gave it.
 #pragma once
 
-#include "../../command_line.hpp"
 #include "../travel/travel_commands.hpp"
 #include "../world/start_up_draws.hpp"
+#include "command_answers.hpp"
+#include "named_players.hpp"
+#include "player_likeness.hpp"
 
 void clif_parse_GlobalMessage(int32 fd, map_session_data* sd);
 void clif_parse_WisMessage(int32 fd, map_session_data* sd);
@@ -15,9 +17,11 @@ namespace mesh {
 /// The receiver gives the text to rAthena with a proxy as the GM, so rAthena checks the stated group's permission.
 class ForwardedCommands : public Module {
  public:
+  explicit ForwardedCommands(CommandAnswers& answers) : answers_(answers) {}
+
   void install() override {
-    for (const Rule& rule : rules()) {
-      if (rule.method == "custom" || rule.kind == "local") continue;
+    for (const Rule& rule : at_command_rows) {
+      if (!is_forwarded(rule)) continue;
       wrap_at_command(rule.name.data(),
                       [this, &rule](AtCommandFunc original, int32 fd, Player sd, const char* command,
                                     const char* text) { return route(rule, {original, fd, sd, command, text}); });
@@ -32,7 +36,7 @@ class ForwardedCommands : public Module {
       });
     }
     for (const Topic topic : {Topic::gm_command, Topic::script_command}) {
-      context.relay.serve(topic, [this](const RelayMessage& message) { return execute(message); });
+      context.relay.on(topic, [this](const RelayMessage& message) { execute(message); });
     }
   }
 
@@ -53,15 +57,9 @@ class ForwardedCommands : public Module {
 
  private:
   using Player = map_session_data*;
-
-  /// A row of the command table.
-  struct Rule {
-    std::string_view name;
-    std::string_view kind;
-    std::string_view operand;
-    int argument;
-    std::string_view method;
-  };
+  using Rule = AtCommandRow;
+  using Operand = Rule::Operand;
+  using Field = CommandAnswers::ReplyField;
 
   /// A command as a player typed it or a script gave it.
   struct Order {
@@ -70,52 +68,42 @@ class ForwardedCommands : public Module {
     Player giver;
     script_state* script;
     bool sees_bindings;
+    /// A `#` command has made `giver` give it.
+    bool is_indirect = false;
   };
 
   struct Invocation {
     AtCommandFunc function;
     int32 fd;
     Player sd;
-    const char* command;
-    const char* text;
+    std::string command;
+    std::string text;
 
-    int32 operator()() const { return function(fd, sd, command, text); }
+    int32 operator()() const { return function(fd, sd, command.c_str(), text.c_str()); }
   };
 
-  enum ReplyField : std::uint32_t { echo_field = 1, found_field, map_field, x_field, y_field };
+  /// Ends a forwarded command with the replies of the shards that have its operand. Returns false if it has failed.
+  using Ending = std::function<bool(map_session_data& giver, const std::vector<RelayMessage>& replies)>;
 
-  static const std::vector<Rule>& rules() {
-    static const std::vector<Rule> all{
-#define MESH_SCRIPT(name, kind, operand, argument, method, note)
-#define MESH_AT(name, kind, operand, argument, method, note) {#name, #kind, #operand, argument, #method},
-#include "../../commands.inc"
-#undef MESH_AT
-#undef MESH_SCRIPT
-    };
-    return all;
+  static bool is_forwarded(const Rule& rule) {
+    return rule.method == Rule::Method::call || rule.method == Rule::Method::copy;
   }
 
   static std::optional<CommandLine> parse(const std::string& text) {
-    std::optional<CommandLine> line = CommandLine::parse(text, atcommand_symbol, charcommand_symbol);
-    if (line) line->name = lower_case(at_command_name(line->name.c_str()));
-    return line;
+    return CommandLine::parse(text, atcommand_symbol, charcommand_symbol);
   }
 
   /// The NPC's event that `bindatcmd` has given to a command, under the name as it was typed.
   static const atcmd_binding_data* binding_of(const std::string& text) {
-    const auto line = CommandLine::parse(text, atcommand_symbol, charcommand_symbol);
+    const auto line = parse(text);
     return line ? get_atcommandbind_byname(line->name.c_str()) : nullptr;
   }
 
-  static std::string operand_of(const Rule& rule, const std::string& arguments) {
-    const std::string rest = CommandLine::after_words(arguments, rule.argument);
-    if (rule.operand == "map") return CommandLine::first_word(rest);
-    const std::size_t comma = rest.find(',');
-    if (rule.name == "disguiseguild" && comma != rest.npos) return CommandLine::after_words(rest.substr(comma), 1);
-    return rule.name == "npctalk" ? rest.substr(0, comma) : rest;
+  /// A guest does not count, except that the duplicates on this shard are unloaded with it.
+  static const npc_data* local_npc(const Rule& rule, const std::string& name) {
+    const npc_data* npc = rule.operand == Operand::npc ? npc_name2id(name.c_str()) : nullptr;
+    return npc != nullptr && (!is_guest(*npc) || rule.name == "unloadnpc") ? npc : nullptr;
   }
-
-  static bool is_local_npc(const std::string& name) { return npc_name2id(name.c_str()) != nullptr; }
 
   /// Runs `handle`, which passes the order to rAthena.
   template <typename Handle>
@@ -124,10 +112,11 @@ class ForwardedCommands : public Module {
     const std::optional<CommandLine> line = parse(order.text);
     const RemotePlayer* target = line && line->is_for_other_player ? find_remote_player(line->player, true) : nullptr;
     const atcmd_binding_data* binding = target != nullptr && order.sees_bindings ? binding_of(order.text) : nullptr;
+    const int32 fd = order.giver != nullptr ? order.giver->fd : 0;
     if (target == nullptr) {
-      handle();
+      with_listed(line ? NamedPlayers::namesake_of(line->player) : nullptr, handle);
     } else if (binding != nullptr && order.giver != nullptr && pc_get_group_level(order.giver) >= binding->level2) {
-      forward(order, Destination::character(target->character), target->name);
+      forward(order, fd, Destination::character(target->character), target->name, &show_answer);
     } else if (binding != nullptr && order.giver == nullptr) {
       miss(order, target->name);
     } else {
@@ -137,7 +126,7 @@ class ForwardedCommands : public Module {
       ProxyPlayer proxy(*target);
       proxy.list();
       AtCommandFunc unknown = nullptr;
-      AtCommandFunc* known = at_command_slot(line->name.c_str());
+      AtCommandFunc* known = at_command_slot(at_command_name(line->name.c_str()));
       AtCommandFunc& slot = known != nullptr ? *known : unknown;
       const AtCommandFunc real = std::exchange(slot, [](int32, Player, const char*, const char*) {
         is_allowed = true;
@@ -146,77 +135,107 @@ class ForwardedCommands : public Module {
       const std::uint32_t character = target->character;
       handle();
       slot = real;
-      if (is_allowed) forward(order, Destination::character(character), line->player);
+      if (is_allowed) forward(order, fd, Destination::character(character), line->player, &show_answer);
     }
     order_ = outer;
   }
 
   int32 route(const Rule& rule, const Invocation& call) {
-    const std::string operand = operand_of(rule, call.text);
+    const std::string operand = rule.operand_in(call.command.substr(1), call.text);
     const auto run_here = [&] {
       const bool is_jail = rule.name == "jail" || rule.name == "jailfor";
       return is_jail ? jail_across_shards(map_nick2sd(operand.c_str(), false), call) : call();
     };
-    if (call.sd == remote_giver_ || !context.relay.is_ready()) return run_here();
+    if (answers_.is_far_giver(call.sd) || !context.relay.is_ready()) return run_here();
     const Order order = order_of(call);
-    const bool names_player = rule.operand == "name" || rule.operand == "player";
-    const RemotePlayer* player = !names_player            ? nullptr
-                                 : rule.operand == "name" ? find_remote_player(operand, rule.name == "recall")
-                                                          : find_remote_operand(operand, rule.name == "recall");
-    const uint16 place = rule.operand == "map" ? remote_map_index(operand) : 0;
-    const bool is_far_npc = rule.operand == "npc" && !operand.empty() && !is_local_npc(operand);
-    const bool is_for_all = rule.operand == "world" || rule.operand == "guild" || rule.operand == "party";
-    if (player == nullptr && place == 0 && !is_far_npc && !is_for_all) {
-      const npc_data* npc = rule.operand == "npc" ? npc_name2id(operand.c_str()) : nullptr;
-      // Every shard has its own copy of an NPC without a map.
-      if (npc != nullptr && block(*npc).m < 0 && rule.name != "tonpc" && can_forward(rule, order, call)) spread(order);
+    const RemotePlayer* player = NamedPlayers::find(rule, operand);
+    const uint16 place = rule.operand == Operand::map ? remote_map_index(operand) : 0;
+    const npc_data* npc = local_npc(rule, operand);
+    const bool is_far_npc = rule.operand == Operand::npc && !operand.empty() && npc == nullptr;
+    if (player == nullptr && place == 0 && !is_far_npc && !rule.is_for_all()) {
+      // Every shard has its own copy of an NPC without a map, and may have duplicates of any other.
+      const bool has_copies = npc != nullptr && (block(*npc).m < 0 || rule.name == "unloadnpc");
+      if (has_copies && rule.name != "tonpc" && can_forward(rule, order, call)) spread(order);
       return run_here();
     }
     if (!can_forward(rule, order, call)) {
-      if (!is_for_all || (rule.method == "none" ? is_only_elsewhere(rule, operand) : context.directory.size() > 0)) {
-        miss(order, operand);
-      }
+      if (!rule.is_for_all() || context.directory.size() > 0) miss(order, operand);
       // rAthena would take the giver's own map in place of an unknown one.
       return place != 0 ? -1 : run_here();
     }
-    if (is_for_all && !is_only_elsewhere(rule, operand)) {
+    if (place != 0) {
+      forward(order, call.fd, Destination::map(mapindex_id2name(place)), operand, &show_answer);
+    } else if (player != nullptr) {
+      forward(order, call.fd, Destination::character(player->character), operand,
+              rule.method == Rule::Method::copy ? copying(rule, call, *player) : &show_answer);
+    } else if (is_far_npc || rule.recalls() || is_only_elsewhere(rule, operand)) {
+      return ask_all(rule, order, call, operand);
+    } else {
       spread(order);
       return run_here();
     }
-    // If no other shard has the operand either, the giver gets this shard's refusal.
-    Packets refusal;
-    if (player == nullptr && place == 0) {
-      int32 result = 0;
-      refusal = capture_packets(call.fd, [&] { result = call(); });
-      if (result == 0) return send_packets(call.fd, refusal), 0;
-    }
-    forward(order,
-            player != nullptr ? Destination::character(player->character)
-            : place != 0      ? Destination::map(mapindex_id2name(place))
-                              : Destination::all(),
-            operand, refusal);
     return 0;
+  }
+
+  /// If no other shard has the operand either, the giver gets this shard's refusal.
+  int32 ask_all(const Rule& rule, const Order& order, const Invocation& call, const std::string& operand) {
+    const bool has_guest = rule.operand == Operand::npc && npc_name2id(operand.c_str()) != nullptr;
+    int32 result = -1;
+    Packets own = capture_packets(call.fd, [&] {
+      if (has_guest) return clif_displaymessage(call.fd, msg_txt(call.sd, 111));
+      result = call();
+    });
+    const uint16 left_here = take_unrecalled(*call.sd, own);
+    if (result == 0) send_packets(call.fd, std::exchange(own, {}));
+    // A refusal without words is for a giver who may not speak.
+    if (result != 0 && own.empty() && session_isActive(call.fd)) return result;
+    const auto end = [=, &rule, subject = actor_in(order)](map_session_data& giver,
+                                                           const std::vector<RelayMessage>& replies) {
+      if (replies.empty() && result != 0) return send_packets(giver.fd, own), false;
+      if (rule.name == "tonpc")
+        return !replies.empty() && go_to_npc(giver, map_charid2sd(subject), Reader(replies.front().body));
+      int32 left = left_here;
+      for (const RelayMessage& reply : replies) {
+        Packets answer = answer_in(reply);
+        left += take_unrecalled(giver, answer);
+        if (result != 0 && &reply == &replies.front()) send_packets(giver.fd, answer);
+      }
+      if (left > 0) clif_displaymessage(giver.fd, phrase(&giver, unrecalled_message, left).c_str());
+      return true;
+    };
+    forward(order, call.fd, Destination::all(), operand, end);
+    return 0;
+  }
+
+  /// Removes the last line of a recall if it counts the players who stay, and returns that number.
+  static uint16 take_unrecalled(map_session_data& reader, Packets& answer) {
+    const std::string line = answer.empty() ? "" : packet_text(answer.back(), 4);
+    const auto count = static_cast<uint16>(strtoul(line.c_str() + strcspn(line.c_str(), "123456789"), nullptr, 10));
+    if (count == 0 || line != phrase(&reader, unrecalled_message, count)) return 0;
+    answer.pop_back();
+    return count;
   }
 
   /// A command may also come from a GM's menu or the console.
   Order order_of(const Invocation& call) const {
-    if (order_ != nullptr) return *order_;
-    const std::string text = call.command + std::string(call.text[0] != '\0' ? " " : "") + call.text;
-    return {text, map_id2sd(block(*call.sd).id) == call.sd ? call.sd : nullptr, nullptr, false};
+    const bool is_indirect = call.command[0] == charcommand_symbol;
+    if (order_ != nullptr && !is_indirect) return *order_;
+    const std::string text = atcommand_symbol + call.command.substr(1) + (call.text.empty() ? "" : " ") + call.text;
+    return {text, map_id2sd(block(*call.sd).id) == call.sd ? call.sd : nullptr, nullptr, false, is_indirect};
   }
 
   static bool can_forward(const Rule& rule, const Order& order, const Invocation& call) {
     const std::optional<CommandLine> line = parse(order.text);
-    if (rule.method == "none" || !line || line->is_for_other_player) return false;
-    return rule.name.find("recall") == std::string_view::npos || map_getmapdata(block(*call.sd).m) != nullptr;
+    if (!line || line->is_for_other_player || (order.is_indirect && context.relay.trust_class() != 0)) return false;
+    return !rule.recalls() || map_getmapdata(block(*call.sd).m) != nullptr;
   }
 
   static bool is_only_elsewhere(const Rule& rule, const std::string& operand) {
     std::string name = operand;
-    if (rule.operand == "guild") {
+    if (rule.operand == Operand::guild) {
       return guild_searchname(name.data()) == nullptr && guild_search(atoi(name.c_str())) == nullptr;
     }
-    return rule.operand == "party" && party_searchname(name.c_str()) == nullptr &&
+    return rule.operand == Operand::party && party_searchname(name.c_str()) == nullptr &&
            party_search(atoi(name.c_str())) == nullptr;
   }
 
@@ -229,7 +248,8 @@ class ForwardedCommands : public Module {
   }
 
   static Topic topic_of(const Order& order) {
-    return order.script == nullptr && order.giver != nullptr ? Topic::gm_command : Topic::script_command;
+    const bool is_typed = order.script == nullptr && order.giver != nullptr && !order.is_indirect;
+    return is_typed ? Topic::gm_command : Topic::script_command;
   }
 
   static std::uint32_t actor_in(const Order& order) { return order.giver != nullptr ? order.giver->status.char_id : 0; }
@@ -254,42 +274,67 @@ class ForwardedCommands : public Module {
     context.relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
   }
 
-  static void forward(const Order& order, const Destination& to, const std::string& operand,
-                      const Packets& refusal = {}) {
+  /// `fd` is where the command answers.
+  void forward(const Order& order, int32 fd, const Destination& to, const std::string& operand, const Ending& end) {
     const npc_data* npc = order.script != nullptr ? map_id2nd(order.script->oid) : nullptr;
-    const auto show = [giver = actor_in(order), command = CommandLine::first_word(order.text), operand, refusal,
-                       caller = std::string(npc != nullptr ? npc->exname : "")](const Answers& answers) {
-      Player sd = map_charid2sd(giver);
-      for (const RelayMessage& reply : answers.replies) {
-        const Reader body(reply.body);
-        if (!body.flag(found_field)) continue;
-        show_echo(giver, body.message(echo_field), Echo::text | Echo::acknowledgement);
-        const std::optional<CommandLine> line = parse(command);
-        if (sd != nullptr && line && line->name == "tonpc") go_to_npc(*sd, body);
-        return;
-      }
-      if (answers.replies.empty() && (answers.receivers > 0 || refusal.empty())) {
+    const std::string caller = npc != nullptr ? npc->exname : "";
+    std::string command = CommandLine::first_word(order.text);
+    if (order.is_indirect) command[0] = charcommand_symbol;
+    const auto finish = [=, asks_all = to.route == Route::all, listener = answers_.later(fd)](const Answers& answers) {
+      if (answers.replies.empty() && (answers.receivers > 0 || !asks_all))
         context.relay.miss(command, caller, "", operand);
-      }
-      if (sd == nullptr) return;
-      send_packets(sd->fd, refusal);
-      if (refusal.empty()) clif_displaymessage(sd->fd, msg_txt(sd, 3));
-      char failure[CHAT_SIZE_MAX];
-      safesnprintf(failure, sizeof failure, msg_txt(sd, 154), command.c_str());
-      clif_displaymessage(sd->fd, failure);
+      std::vector<RelayMessage> found;
+      std::copy_if(answers.replies.begin(), answers.replies.end(), std::back_inserter(found),
+                   [](const RelayMessage& reply) { return Reader(reply.body).flag(Field::found_field); });
+      listener([&](map_session_data& giver) {
+        const bool is_gone = found.empty() && !asks_all;
+        if (is_gone) clif_displaymessage(giver.fd, msg_txt(&giver, 3));
+        if (is_gone || !end(giver, found)) CommandAnswers::show_failure(giver, command);
+      });
     };
-    if (!context.relay.ask(topic_of(order), to, encode(order), actor_in(order), show)) show({});
+    if (!context.relay.ask(topic_of(order), to, encode(order), actor_in(order), finish)) finish({});
   }
 
-  static void go_to_npc(map_session_data& sd, const Reader& reply) {
-    const std::string destination = reply.text(map_field, MAP_NAME_LENGTH - 1);
+  static Packets answer_in(const RelayMessage& reply) {
+    return Echo::decode(Reader(reply.body).message(Field::echo_field), Echo::text | Echo::acknowledgement);
+  }
+
+  static bool show_answer(map_session_data& giver, const std::vector<RelayMessage>& replies) {
+    send_packets(giver.fd, answer_in(replies.front()));
+    return true;
+  }
+
+  static bool go_to_npc(map_session_data& giver, Player sd, const Reader& reply) {
+    const std::string destination = reply.text(Field::map_field, MAP_NAME_LENGTH - 1);
     require(remote_map_index(destination) != 0, "the NPC is on no shard's map");
-    if (move_player(sd, destination, reply.number<int16>(x_field), reply.number<int16>(y_field))) {
-      clif_displaymessage(sd.fd, msg_txt(&sd, 0));
-    }
+    if (sd == nullptr ||
+        !move_player(*sd, destination, reply.number<int16>(Field::x_field), reply.number<int16>(Field::y_field)))
+      return false;
+    clif_displaymessage(giver.fd, msg_txt(sd, 0));
+    return true;
   }
 
-  std::string execute(const RelayMessage& message) {
+  /// Runs the command here, on a proxy with the likeness that the model's shard has sent.
+  static Ending copying(const Rule& rule, const Invocation& call, const RemotePlayer& model) {
+    return [=, &rule, subject = call.sd->status.char_id](map_session_data& giver,
+                                                         const std::vector<RelayMessage>& replies) {
+      Player sd = map_charid2sd(subject);
+      if (sd == nullptr) return false;
+      // A volunteer's host could name any item or stat.
+      const char* maker = rule.name == "cloneequip" ? "item2" : rule.name == "clonestat" ? "str" : nullptr;
+      if (maker != nullptr && replies.front().trust_class != 0 &&
+          !pc_can_use_command(&giver, maker, COMMAND_ATCOMMAND)) {
+        context.relay.miss(call.command, "", "", model.name);
+        return false;
+      }
+      ProxyPlayer proxy(model);
+      PlayerLikeness::apply(Reader(replies.front().body).message(Field::likeness_field), rule.name, *proxy);
+      proxy.list();
+      return call.function(giver.fd, sd, call.command.c_str(), model.name.c_str()) == 0;
+    };
+  }
+
+  void execute(const RelayMessage& message) {
     const std::size_t length = packet_field(message.body, 0, 2);
     require(length < CHAT_SIZE_MAX && 2 + length <= message.body.size(), "the command is too long");
     const std::string text = packet_text(message.body, 2, length);
@@ -299,7 +344,8 @@ class ForwardedCommands : public Module {
     const bool is_typed = message.topic == Topic::gm_command;
     const bool sees_bindings = is_typed || details.flag(5);
     const Rule* rule = line->is_for_other_player ? nullptr : &forwardable_rule(*line);
-    if (!has_operand(rule, *line)) return {};
+    const std::string operand = rule != nullptr ? rule->operand_in(line->name, line->arguments) : line->player;
+    if (!has_operand(rule, operand)) return context.relay.reply(message, {});
 
     RemotePlayer identity = actor_of(message);
     if (message.actor == 0) identity.name = details.text(4, NPC_NAME_LENGTH).substr(0, RemotePlayer::longest_name);
@@ -308,46 +354,60 @@ class ForwardedCommands : public Module {
     if (const auto language = details.number<int16>(6); msg_checklangtype(language, false) == 1) {
       giver->langtype = language;
     }
-    Writer reply;
-    reply.flag(found_field, true);
     if (rule != nullptr && is_typed && !pc_can_use_command(giver.get(), rule->name.data(), COMMAND_ATCOMMAND)) {
-      return {};
+      return context.relay.reply(message, {});
     }
-    if (rule != nullptr && rule->name == "tonpc") {
-      const block_list& npc = block(*npc_name2id(operand_of(*rule, line->arguments).c_str()));
-      if (npc.m < 0) return {};
-      return reply.text(map_field, map_getmapdata(npc.m)->name).number(x_field, npc.x).number(y_field, npc.y).bytes();
-    }
+    if (rule != nullptr && rule->name == "tonpc") return context.relay.reply(message, place_of_npc(operand));
+    if (rule != nullptr && rule->method == Rule::Method::copy)
+      return context.relay.reply(message, likeness_of(*rule, operand));
     // The giver's shard has logged the command. A script that is bound to an `@` command must not get the proxy.
     const auto logs = std::exchange(log_config.commands, false);
     const bool is_bound = rule != nullptr && binding_of(text) != nullptr;
-    remote_giver_ = giver.get();
-    is_atcommand(giver->fd, giver.get(), text.c_str(), is_bound ? 0 : is_typed ? 1 : sees_bindings ? 3 : 0);
-    remote_giver_ = nullptr;
+    answers_.serve(message, giver, [&] {
+      is_atcommand(giver->fd, giver.get(), text.c_str(), is_bound ? 0 : is_typed ? 1 : sees_bindings ? 3 : 0);
+    });
     if (!log_config.commands) log_config.commands = logs;
-    return reply.message(echo_field, Echo::encode(giver.take_packets())).bytes();
+  }
+
+  static std::string place_of_npc(const std::string& name) {
+    const block_list& npc = block(*npc_name2id(name.c_str()));
+    if (npc.m < 0) return {};
+    Writer reply;
+    reply.flag(Field::found_field, true).text(Field::map_field, map_getmapdata(npc.m)->name);
+    return reply.number(Field::x_field, npc.x).number(Field::y_field, npc.y).bytes();
+  }
+
+  static std::string likeness_of(const Rule& rule, const std::string& name) {
+    Player model = map_nick2sd(name.c_str(), true);
+    if (model == nullptr) model = map_charid2sd(atoi(name.c_str()));
+    if (model == nullptr) return {};
+    return Writer()
+        .flag(Field::found_field, true)
+        .message(Field::likeness_field, PlayerLikeness::encode(*model, rule.name))
+        .bytes();
   }
 
   /// Any other command could warp the proxy or give it items.
   static const Rule& forwardable_rule(const CommandLine& line) {
-    const auto rule = std::find_if(rules().begin(), rules().end(), [&](const Rule& candidate) {
-      return candidate.name == line.name && candidate.method == "call";
+    const std::string name = lower_case(at_command_name(line.name.c_str()));
+    const auto rule = std::find_if(std::begin(at_command_rows), std::end(at_command_rows), [&](const Rule& candidate) {
+      return candidate.name == name && is_forwarded(candidate);
     });
-    require(rule != rules().end(), "the command is not one that shards forward");
+    require(rule != std::end(at_command_rows), "the command is not one that shards forward");
     return *rule;
   }
 
-  static bool has_operand(const Rule* rule, const CommandLine& line) {
-    if (rule == nullptr) return map_nick2sd(line.player.c_str(), true) != nullptr;
-    const std::string operand = operand_of(*rule, line.arguments);
-    if (rule->operand == "npc") return is_local_npc(operand);
-    if (rule->operand == "map") return find_map(operand) != nullptr;
+  static bool has_operand(const Rule* rule, const std::string& operand) {
+    if (rule == nullptr) return map_nick2sd(operand.c_str(), true) != nullptr;
+    if (rule->operand == Operand::npc) return local_npc(*rule, operand) != nullptr;
+    if (rule->operand == Operand::map) return find_map(operand) != nullptr;
     return !is_only_elsewhere(*rule, operand);
   }
 
+  static constexpr int32 unrecalled_message = 1033;
+
+  CommandAnswers& answers_;
   const Order* order_ = nullptr;
-  /// While a command from another shard runs.
-  Player remote_giver_ = nullptr;
 };
 
 }  // namespace mesh

@@ -15,16 +15,20 @@ class GuestLooks {
     for (const char* name : {"duplicate", "duplicate_dynamic"}) wrap_script_command(name, &copy);
   }
 
+  static int32 sprite_of(const NpcDefinition& definition) {
+    const char* const source = "- copied by athena-mesh -\n";
+    return npc_parseview(definition.sprite.c_str(), source, source, "DUPLICATE");
+  }
+
  private:
   static int32 copy(ScriptCommand original, script_state* st) {
     npc_data* guest = npc_name2id(argument_at(st, 0)->text.c_str());
     if (guest == nullptr || !is_guest(*guest)) return original(st);
     const NpcDefinition* definition = context.other_shards.npcs().find(guest->exname);
     if (definition == nullptr) return original(st);
-    const char* const origin = "- copied by athena-mesh -\n";
     const int32 id = block(*guest).id;
     const auto sprite = guest->class_;
-    guest->class_ = npc_parseview(definition->sprite.c_str(), origin, origin, "DUPLICATE");
+    guest->class_ = sprite_of(*definition);
     guest->ud.dir = atoi(definition->place.c_str() + definition->place.rfind(',') + 1);
     const int32 result = original(st);
     // The copy's OnInit has run, and may have unloaded its source.

@@ -97,7 +97,7 @@ class ScriptCalls : public Module {
   }
 
   void after_frame(const Frame& frame) override {
-    if (frame.command() == maps_of_another_server && !context.other_shards.exist()) {
+    if (frame.command() == command::maps_of_another_server && !context.other_shards.exist()) {
       context.other_shards.look_for_maps();
       if (playing()) context.guests.load_for_player_events();
     }
@@ -124,7 +124,6 @@ class ScriptCalls : public Module {
   }
 
  private:
-  static constexpr std::uint16_t maps_of_another_server = 0x2b04;
   static constexpr t_tick completion_interval = 2000;
 
   /// A guest runs only events with a player. Others, such as a monster's death without a killer, go to the original.

@@ -86,9 +86,11 @@ auto look_parts(View& view) {
 
 inline bool has_own_look(const mob_data& monster) { return monster.vd != nullptr && monster.vd != &monster.db->vd; }
 
-inline MonsterLook look_of(const mob_data& monster) {
-  return std::apply([](auto... parts) { return MonsterLook{static_cast<int32>(parts)...}; }, look_parts(*monster.vd));
+inline MonsterLook look_of(view_data& view) {
+  return std::apply([](auto... parts) { return MonsterLook{static_cast<int32>(parts)...}; }, look_parts(view));
 }
+
+inline MonsterLook look_of(const mob_data& monster) { return look_of(*monster.vd); }
 
 inline Writer encode_monster_look(const MonsterLook& look) {
   Writer value;
@@ -108,11 +110,15 @@ inline MonsterLook decode_monster_look(const Reader& value) {
   return look;
 }
 
-inline void set_look(mob_data& monster, const MonsterLook& look) {
-  mob_set_dynamic_viewdata(&monster);
+inline void set_look(view_data& view, const MonsterLook& look) {
   const int32* next = look.data();
   std::apply([&](auto&... parts) { ((parts = static_cast<std::remove_reference_t<decltype(parts)>>(*next++)), ...); },
-             look_parts(*monster.vd));
+             look_parts(view));
+}
+
+inline void set_look(mob_data& monster, const MonsterLook& look) {
+  mob_set_dynamic_viewdata(&monster);
+  set_look(*monster.vd, look);
 }
 
 }  // namespace mesh

@@ -3,6 +3,7 @@
 
 #include "../access/context.hpp"
 #include "../runs/suspended_runs.hpp"
+#include "../travel/followers.hpp"
 #include "session_captcha.hpp"
 
 namespace mesh {
@@ -31,6 +32,7 @@ class SessionSwitches {
     value.number(17, state.permanent_speed ? sd.base_status.speed : 0).number(18, state.size);
     value.number(19, static_cast<uint16>(sd.disguise)).number(20, sd.guildspy).number(21, sd.partyspy);
     value.number(22, sd.clanspy).flag(23, !is_in_script(sd)).flag(24, sd.ud.state.blockedmove);
+    value.number(29, Followers::leader_of(sd));
 #ifdef VIP_ENABLE
     value.number(27, sd.vip.disableshowrate ? 1 : 2);
 #endif
@@ -62,7 +64,8 @@ class SessionSwitches {
         cannot_cast_(value.flag(25)),
         instance_mode_(value.number<uint8>(26, 0, IM_MAX - 1)),
         rate_display_(value.number<uint8>(27, 0, 2)),
-        ignores_timeout_(value.flag(28)) {
+        ignores_timeout_(value.flag(28)),
+        leader_(value.number<int32>(29, 0, END_ACCOUNT_NUM)) {
     for (const Reader& item : value.messages(3, AUTOLOOTITEM_SIZE)) loot_items_.push_back(item.number<t_itemid>(1));
     for (const std::string_view name : value.elements(12, MAX_IGNORE_LIST)) {
       require(!name.empty() && name.size() < NAME_LENGTH, "an ignored name is invalid");
@@ -122,6 +125,9 @@ class SessionSwitches {
       sd.state.permanent_speed = 1;
       status_calc_bl(&block(sd), {SCB_SPEED});
     }
+    if (leader_ >= START_ACCOUNT_NUM && (is_believed(source) || pc_can_use_command(&sd, "follow", COMMAND_ATCOMMAND))) {
+      Followers::resume(sd, leader_);
+    }
     if (disguise_ != 0 && (mobdb_checkid(disguise_) || npcdb_checkid(disguise_))) pc_disguise(&sd, disguise_);
   }
 
@@ -153,6 +159,7 @@ class SessionSwitches {
   /// `@showrate`: 1 for off, 2 for on.
   [[maybe_unused]] uint8 rate_display_;
   bool ignores_timeout_;
+  int32 leader_;
 };
 
 }  // namespace mesh

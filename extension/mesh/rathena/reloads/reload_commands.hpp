@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "../../at_command_table.hpp"
 #include "../scripts/other_shards.hpp"
 
 namespace mesh {
@@ -11,14 +12,9 @@ class ReloadCommands : public Module {
  public:
   /// Later than `install`, so that a refusal comes before the other wrappers forward the command or prepare for it.
   void baseline() override {
-    for (const char* name : {
-#define MESH_SCRIPT(name, kind, operand, argument, method, note)
-#define MESH_AT(name, kind, operand, argument, method, note) #name,
-#include "../../commands.inc"
-#undef MESH_AT
-#undef MESH_SCRIPT
-         }) {
-      const std::string_view word = name;
+    for (const AtCommandRow& row : at_command_rows) {
+      const std::string_view word = row.name;
+      const char* name = word.data();
       const bool names_file = word == "loadnpc" || word == "reloadnpcfile";
       if (!names_file && !begins_with(word, "reload")) continue;
       const bool reads_scripts = names_file || word == "reload" || word == "reloadscript";

@@ -83,4 +83,10 @@ class ChannelDefinition {
   std::vector<uint16> groups_;
 };
 
+/// Whether the player would be in that guild's channel on a single map-server.
+inline bool hears_allies_of(int32 guild, map_session_data& sd) {
+  if (sd.guild == nullptr || channel_haspc(sd.guild->channel, &sd) != 1) return false;
+  return sd.status.guild_id == guild || guild_isallied(sd.status.guild_id, guild);
+}
+
 }  // namespace mesh

@@ -88,10 +88,7 @@ class Channels : public Module {
     Channel listeners{};
     listeners.users = idb_alloc(DB_OPT_BASE);
     each_local_player([&](map_session_data& sd) {
-      if (sd.guild == nullptr || channel_haspc(sd.guild->channel, &sd) != 1) return;
-      if (sd.status.guild_id == guild || guild_isallied(sd.status.guild_id, guild)) {
-        idb_put(listeners.users, sd.status.char_id, &sd);
-      }
+      if (hears_allies_of(guild, sd)) idb_put(listeners.users, sd.status.char_id, &sd);
     });
     clif_channel_msg(&listeners, line.c_str(), colour);
     db_destroy(listeners.users);

@@ -35,14 +35,6 @@ class PlayerLists : public Module {
     return lower_case(player.name).find(lower_case(part)) != std::string::npos;
   }
 
-  /// Fills in one of the operator's message texts.
-  template <typename... Values>
-  static std::string phrase(Player sd, int32 number, Values... values) {
-    char text[CHAT_SIZE_MAX];
-    safesnprintf(text, sizeof text, msg_txt(sd, number), values...);
-    return text;
-  }
-
   /// The texts for none, one and several are consecutive, starting with `first`.
   template <typename... Values>
   static std::string total(Player sd, int32 first, int32 count, Values... values) {

@@ -21,10 +21,24 @@ void each_local_player(Visit visit) {
 
 /// The player on another shard whom a name means, or null if it means a local player or nobody.
 inline const RemotePlayer* find_remote_player(const std::string& name, bool allows_prefix = false) {
-  if (name.empty() || context.directory.size() == 0 || map_nick2sd(name.c_str(), false) != nullptr) return nullptr;
-  if (const RemotePlayer* exact = context.directory.find_name(name)) return exact;
-  if (!allows_prefix || !battle_config.partial_name_scan || map_nick2sd(name.c_str(), true) != nullptr) return nullptr;
-  return context.directory.find_prefix(name);
+  if (name.empty() || context.directory.size() == 0) return nullptr;
+  const RemotePlayer* whole = context.directory.find_name(name);
+  if (!allows_prefix || !battle_config.partial_name_scan || (whole != nullptr && whole->name == name)) {
+    return whole != nullptr && map_nick2sd(name.c_str(), false) == nullptr ? whole : nullptr;
+  }
+  const auto matches = context.directory.first_two_with_prefix(name);
+  bool is_unique = matches.size() == 1;
+  each_local_player(
+      [&](const map_session_data& sd) { is_unique &= strncasecmp(sd.status.name, name.c_str(), name.size()) != 0; });
+  return is_unique ? matches.front() : nullptr;
+}
+
+/// A command's operand may also be a character id.
+inline const RemotePlayer* find_remote_operand(const std::string& operand, bool allows_prefix) {
+  if (const RemotePlayer* named = find_remote_player(operand, allows_prefix)) return named;
+  return map_nick2sd(operand.c_str(), allows_prefix) == nullptr
+             ? context.directory.find_character(atoi(operand.c_str()))
+             : nullptr;
 }
 
 /// The actor of a message: the identity that the bridge stated, and the rest from the directory.
@@ -58,6 +72,7 @@ class ProxyPlayer {
     sd_->status.job_level = player.job_level;
     sd_->status.party_id = player.party;
     sd_->status.guild_id = player.guild;
+    std::fill(std::begin(sd_->equip_index), std::end(sd_->equip_index), -1);
     sd_->state.active = 1;
     sd_->state.dead_sit = player.is_dead ? 1 : 0;
     sd_->tid_queue_active = INVALID_TIMER;
@@ -135,5 +150,13 @@ class ProxyPlayer {
   std::optional<PacketTap> tap_;
   bool is_listed_ = false;
 };
+
+/// Runs `action` while rAthena finds a proxy of the player, who may be null.
+template <typename Action>
+auto with_listed(const RemotePlayer* player, Action action) {
+  std::optional<ProxyPlayer> proxy;
+  if (player != nullptr) proxy.emplace(*player).list();
+  return action();
+}
 
 }  // namespace mesh

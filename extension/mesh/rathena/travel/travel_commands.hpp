@@ -7,14 +7,6 @@
 
 namespace mesh {
 
-/// A command's operand may also be a character id.
-inline const RemotePlayer* find_remote_operand(const std::string& operand, bool allows_prefix) {
-  if (const RemotePlayer* named = find_remote_player(operand, allows_prefix)) return named;
-  return map_nick2sd(operand.c_str(), allows_prefix) == nullptr
-             ? context.directory.find_character(atoi(operand.c_str()))
-             : nullptr;
-}
-
 class TravelCommands : public Module {
  public:
   void install() override {
@@ -23,7 +15,6 @@ class TravelCommands : public Module {
     wrap_at_command("jumpto", &jump_to);
     wrap_travel("go", 0, 247);
     wrap_travel("load", 7, 249);
-    for (const char* name : {"where", "changegm"}) wrap_at_command(name, &with_proxy);
   }
 
  private:
@@ -37,6 +28,8 @@ class TravelCommands : public Module {
     int16 y = 0;
     sscanf(words.c_str(), "%15s %6hd %6hd", name, &x, &y);
     const uint16 index = remote_map_index(name);
+    std::optional<StandInMaps> for_suggestions;
+    if (battle_config.warp_suggestions_enabled && mapindex_name2idx(name, nullptr) == 0) for_suggestions.emplace();
     if (index == 0 || map_id2sd(block(*sd).id) != sd) return original(fd, sd, command, text);
     const std::string destination = mapindex_id2name(index);
     const auto answer = [&](int32 message, int32 result) {
@@ -51,16 +44,20 @@ class TravelCommands : public Module {
     return answer(0, 0);
   }
 
-  /// rAthena would end the running script of the player, so the rest of it would neither charge nor pay.
+  /// rAthena does not know the flags of another shard's map. It would also end the running script of the player, so
+  /// the rest of it would neither charge nor pay.
   /// `success` and `refusal` are numbers of messages.
   static void wrap_travel(const char* name, int32 success, int32 refusal) {
     wrap_at_command(name, [=](AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
-      const auto to = Departures::busy_players().count(sd) > 0 ? try_warp(original, *sd, command, text) : std::nullopt;
+      const bool can_cross = context.other_shards.exist() && map_id2sd(block(*sd).id) == sd;
+      const auto to = can_cross ? try_warp(original, *sd, command, text) : std::nullopt;
       if (!to) return original(fd, sd, command, text);
       const std::string destination = mapindex_id2name(to->map);
       const bool is_barred =
           RemoteMaps::rules_of(destination).forbids_warp_to && !pc_has_permission(sd, PC_PERM_WARP_ANYWHERE);
-      if (!is_barred && !move_player(*sd, destination, to->x, to->y)) return original(fd, sd, command, text);
+      const bool is_busy = Departures::busy_players().count(sd) > 0;
+      if (!is_barred && !(is_busy && move_player(*sd, destination, to->x, to->y)))
+        return original(fd, sd, command, text);
       clif_displaymessage(fd, msg_txt(sd, is_barred ? refusal : success));
       return is_barred ? -1 : 0;
     });
@@ -80,25 +77,12 @@ class TravelCommands : public Module {
     const auto shop = std::make_pair(unsigned{sd->state.autotrade}, sd->vender_id);
     sd->state.autotrade = sd->vender_id = 1;
     forbid_shop_warp(*sd, true);
-    const int32 result = with_proxy(original, fd, sd, command, text);
+    const int32 result = with_listed(&target, [&] { return original(fd, sd, command, text); });
     forbid_shop_warp(*sd, false);
     sd->state.autotrade = shop.first;
     sd->vender_id = shop.second;
     if (result == 0 && map_id2sd(block(*sd).id) == sd) move_player(*sd, target.map, target.x, target.y);
     return result;
-  }
-
-  static int32 with_proxy(AtCommandFunc original, int32 fd, Player sd, const char* command, const char* text) {
-    const RemotePlayer* remote = find_remote_operand(text, true);
-    if (remote == nullptr) return original(fd, sd, command, text);
-    ProxyPlayer other(*remote);
-    // The map of another shard's instance may have no index here.
-    if (other->mapindex == 0) {
-      context.relay.miss(command, "", mapindex_id2name(sd->mapindex), remote->name);
-    } else {
-      other.list();
-    }
-    return original(fd, sd, command, text);
   }
 };
 

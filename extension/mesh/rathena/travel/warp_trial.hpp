@@ -6,14 +6,11 @@
 
 namespace mesh {
 
-/// While this object exists, rAthena takes each map of another shard for one empty local map. No script may run.
+/// While this object exists, rAthena takes each map of another shard for an empty local map. No script may run.
 class StandInMaps {
  public:
-  StandInMaps() : map_(*map_getmapdata(RemoteMaps::placeholder(""))), cells_(std::size_t{side} * side) {
-    if (map_.cell != nullptr) return;
-    map_.m = RemoteMaps::spare_slot;
-    map_.xs = map_.ys = side;
-    map_.cell = cells_.data();
+  StandInMaps() : first_(map_num), cells_(std::size_t{side} * side) {
+    if (first_ > RemoteMaps::spare_slot) return;
     mapcell walkable{};
     walkable.walkable = 1;
     // A warp to a random cell therefore ends in this row.
@@ -23,24 +20,28 @@ class StandInMaps {
       if (map_mapname2ipport(remote.index, &remote.address, &remote.port) != 0) continue;
       remotes_.push_back(remote);
       map_eraseipport(remote.index, remote.address, remote.port);
-      map_.index = remote.index;
-      map_addmap2db(&map_);
+      add(remote.index);
     }
   }
   StandInMaps(const StandInMaps&) = delete;
   StandInMaps& operator=(const StandInMaps&) = delete;
 
   ~StandInMaps() {
-    if (map_.cell != cells_.data()) return;
     for (const Remote& remote : remotes_) {
-      map_.index = remote.index;
-      map_removemapdb(&map_);
+      ::map[first_].index = remote.index;
+      map_removemapdb(&::map[first_]);
       map_setipport(remote.index, remote.address, remote.port);
     }
-    map_.cell = nullptr;
-    map_.m = map_.xs = map_.ys = 0;
-    map_.index = 0;
+    while (map_num > first_) {
+      map_data& slot = ::map[--map_num];
+      slot.cell = nullptr;
+      slot.m = slot.xs = slot.ys = 0;
+      slot.index = 0;
+      slot.name[0] = '\0';
+    }
   }
+
+  bool has(const block_list& place) const { return place.m >= first_; }
 
   static bool is_random(const block_list& place) { return place.y == random_row; }
 
@@ -55,7 +56,21 @@ class StandInMaps {
     uint16 port;
   };
 
-  map_data& map_;
+  /// If the world has more maps than a process can hold, the rest share the last slot, without a name.
+  void add(uint16 index) {
+    const auto id = static_cast<int16>(std::min<int32>(map_num, RemoteMaps::spare_slot));
+    map_num = id + 1;
+    map_data& slot = ::map[id];
+    safestrncpy(slot.name, id < RemoteMaps::spare_slot ? mapindex_id2name(index) : "", sizeof slot.name);
+    slot.initMapFlags();
+    slot.m = id;
+    slot.index = index;
+    slot.xs = slot.ys = side;
+    slot.cell = cells_.data();
+    map_addmap2db(&slot);
+  }
+
+  int32 first_;
   std::vector<mapcell> cells_;
   std::vector<Remote> remotes_;
 };
@@ -70,13 +85,12 @@ inline std::optional<Departures::Destination> try_warp(AtCommandFunc run, const 
   proxy->status.party_id = proxy->status.guild_id = 0;
   proxy->group = sd.group;
   proxy->permissions = sd.permissions;
-  std::fill(std::begin(proxy->equip_index), std::end(proxy->equip_index), -1);
   const map_data& origin = *map_getmapdata(block(sd).m);
   block_list& place = block(*proxy);
   place.m = origin.instance_id > 0 ? static_cast<int16>(origin.instance_src_map) : origin.m;
   const StandInMaps stand_ins;
   run(proxy->fd, proxy.get(), command, text);
-  if (place.m != RemoteMaps::spare_slot) return std::nullopt;
+  if (!stand_ins.has(place)) return std::nullopt;
   if (StandInMaps::is_random(place)) place.x = place.y = 0;
   return Departures::Destination{proxy->mapindex, place.x, place.y, CLR_TELEPORT};
 }
