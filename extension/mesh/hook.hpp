@@ -20,16 +20,27 @@ class Hook<Result (*)(Arguments...)> {
 
   /// Returns a function that calls `wrapper` with `original` and its own arguments. The result may be wrapped again.
   static Function wrap(Function original, Wrapper wrapper) {
-    if (used_ == capacity) {
-      std::fputs("athena-mesh: too many wrapped functions; raise Hook::capacity\n", stderr);
-      std::abort();
-    }
+    if (used_ == capacity) fail("too many wrapped functions; raise Hook::capacity");
     slots()[used_] = {original, std::move(wrapper)};
     return entry(used_++, std::make_index_sequence<capacity>());
   }
 
+  /// Returns a function that calls `closure`. Each lambda expression can be bound once, for the life of the process.
+  template <typename Closure>
+  static Function bind(Closure closure) {
+    static const Closure* bound = nullptr;
+    if (bound != nullptr) fail("a closure was bound twice");
+    bound = new Closure(std::move(closure));
+    return [](Arguments... arguments) -> Result { return (*bound)(arguments...); };
+  }
+
  private:
   static constexpr std::size_t capacity = 304;
+
+  [[noreturn]] static void fail(const char* reason) {
+    std::fprintf(stderr, "athena-mesh: %s\n", reason);
+    std::abort();
+  }
 
   static std::array<std::pair<Function, Wrapper>, capacity>& slots() {
     static std::array<std::pair<Function, Wrapper>, capacity> all;

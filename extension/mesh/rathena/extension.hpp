@@ -15,6 +15,7 @@ namespace mesh {
 /// Like the modules, these parts are never destroyed.
 Context::Context()
     : at_command_wrappers(*new AtCommandWrappers),
+      client_holds(*new ClientHolds),
       other_shards(*new OtherShards),
       outlooks(*new Outlooks),
       sql_link(*new SqlLink),

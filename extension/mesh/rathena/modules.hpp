@@ -86,8 +86,8 @@ struct Modules : ModuleList {
     auto& scripts = add<Scripts>(In::state);
     auto& broken_runs = add<BrokenRuns>(In::state, scripts);
 
-    auto& scheduler = add<RunScheduler>(In::scheduler, broken_runs);
-    if (SqlLink::is_offered()) add<ScriptSql>(In::sql, scheduler, scripts);
+    auto& scheduler = add<RunScheduler>(In::scheduler, broken_runs, scripts.waiting());
+    if (SqlLink::is_offered()) add<ScriptSql>(In::sql, scheduler, scripts, clock);
 
     auto& monsters = add<Monsters>(In::state);
     add<Wars>(In::state);
@@ -119,7 +119,7 @@ struct Modules : ModuleList {
     add<ScriptWarps>(In::players);
     add<GroupWarps>(In::players);
     add<Sessions>(In::players, players, scripts);
-    add<DoorChanges>(In::players);
+    auto& doors = add<DoorChanges>(In::players);
     add<Invitations>(In::players);
     add<PartyRoster>(In::players);
     add<Friends>(In::players);
@@ -142,11 +142,11 @@ struct Modules : ModuleList {
     add<Weddings>(In::players, command_answers);
     add<ForwardedCommands>(In::players, command_answers);
     add<NamedPlayers>(In::players);
-    auto& dialogues = add<Dialogues>(In::players, scripts);
+    auto& dialogues = add<Dialogues>(In::players, scripts, doors);
 
     add<SharedSales>(In::forwarding);
     auto& calls = add<ScriptCalls>(In::forwarding, clock, monsters.tracker());
-    add<SharedVariables>(In::forwarding);
+    context.shared_variables = &add<SharedVariables>(In::forwarding, scripts.globals(), scripts.variables());
 
     add<DeployedScripts>(In::reloads, scripts, calls, monsters, dialogues);
     add<ReloadCommands>(In::reloads);

@@ -44,14 +44,14 @@ class Runtime : private Link::Listener {
     context.stage = Stage::standby;
     while ((!should_stop_ || plays_on()) && global_core->is_running()) {
       t_tick pause = playing() ? run_timers() : stand_by();
-      if (Link::has_new_connection()) attach();
+      if (!link_.is_open() && Link::has_new_connection()) attach();
       serve_relay();
       const bool has_more = before_commit();
       send_to_clients();
       commit();
       link_.flush();
       if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
-      ClientHolds::serve(link_.outbox().waiting().empty() && !has_more ? pause : 1);
+      context.client_holds.serve(link_.outbox().waiting().empty() && !has_more ? pause : 1);
     }
     stop();
   }

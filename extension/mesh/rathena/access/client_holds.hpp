@@ -14,80 +14,81 @@ namespace mesh {
 class ClientHolds {
  public:
   /// Call from `Module::baseline`. A client waits for as long as any `is_held` says so.
-  static void install(std::function<bool(const map_session_data&)> is_held) {
+  void install(std::function<bool(const map_session_data&)> is_held) {
     reasons_.push_back(std::move(is_held));
     follow();
   }
 
   /// Makes `current` work even if nothing holds clients.
-  static void follow() {
+  void follow() {
     if (stock_parse_ == nullptr) stock_parse_ = default_func_parse;
   }
 
   /// The session whose packet or logout rAthena is handling, or 0.
-  static int32 current() { return parsing_; }
+  int32 current() const { return parsing_; }
 
   /// `serve_sockets`, with the holds in force.
-  static void serve(t_tick longest_wait) {
+  void serve(t_tick longest_wait) {
     if (stock_parse_ == nullptr) return serve_sockets(longest_wait);
     intercept_after(0);
     serve_sockets(longest_wait);
-    if (session_isValid(next_) && session[next_]->func_parse == &intercept) session[next_]->func_parse = next_parse_;
+    if (session_isValid(next_) && session[next_]->func_parse == intercept_) session[next_]->func_parse = next_parse_;
   }
 
   /// Call when a hold begins. rAthena handles up to three packets in a row, so this hides those after the current one.
-  static void interrupt() {
+  void interrupt() {
     if (!session_isActive(parsing_) || hidden_ > 0 || RFIFOREST(parsing_) < 2 || !is_held(parsing_)) return;
     hidden_ = RFIFOREST(parsing_) - received_packet(parsing_).size();
     session[parsing_]->rdata_size -= hidden_;
   }
 
   /// Whether a client that has been released has something waiting.
-  static bool has_backlog() {
-    return std::any_of(behind_.begin(), behind_.end(), [](int32 fd) { return session_isValid(fd) && !is_held(fd); });
+  bool has_backlog() const {
+    return std::any_of(behind_.begin(), behind_.end(),
+                       [this](int32 fd) { return session_isValid(fd) && !is_held(fd); });
   }
 
  private:
   /// rAthena disconnects a client that fills its buffer.
   static constexpr std::size_t most_held_bytes = 64 << 10;
 
-  static bool is_held(int32 fd) {
+  bool is_held(int32 fd) const {
     const auto* sd = static_cast<const map_session_data*>(session[fd]->session_data);
     return sd != nullptr && std::any_of(reasons_.begin(), reasons_.end(), [sd](auto& holds) { return holds(*sd); });
   }
 
   /// rAthena parses the sessions in the order of their numbers.
-  static void intercept_after(int32 fd) {
+  void intercept_after(int32 fd) {
     for (next_ = fd + 1; next_ < fd_max; ++next_) {
       if (session[next_] == nullptr) continue;
-      next_parse_ = std::exchange(session[next_]->func_parse, &intercept);
+      next_parse_ = std::exchange(session[next_]->func_parse, intercept_);
       return;
     }
   }
 
-  static int32 intercept(int32 fd) {
+  int32 intercept(int32 fd) {
     socket_data& socket = *session[fd];
     socket.func_parse = next_parse_;
     const bool is_client = next_parse_ == stock_parse_;
-    if (is_client && socket.func_recv != &receive) stock_receive_ = std::exchange(socket.func_recv, &receive);
+    if (is_client && socket.func_recv != receive_) stock_receive_ = std::exchange(socket.func_recv, receive_);
     guard_logout(socket);
     const int32 result = is_client ? parse(fd) : next_parse_(fd);
     intercept_after(fd);
     return result;
   }
 
-  static int32 receive(int32 fd) {
+  int32 receive(int32 fd) {
     const int32 result = stock_receive_(fd);
     guard_logout(*session[fd]);
     return result;
   }
 
   /// rAthena parses a closed session out of turn.
-  static void guard_logout(socket_data& socket) {
-    if (socket.flag.eof && socket.func_parse == stock_parse_) socket.func_parse = &parse;
+  void guard_logout(socket_data& socket) const {
+    if (socket.flag.eof && socket.func_parse == stock_parse_) socket.func_parse = parse_;
   }
 
-  static int32 parse(int32 fd) {
+  int32 parse(int32 fd) {
     const std::size_t before = RFIFOREST(fd);
     // Every round parses every session. A look at each idle player would cost more than the round itself.
     if ((before > 0 || session[fd]->flag.eof) && is_held(fd)) return hold(fd);
@@ -100,7 +101,7 @@ class ClientHolds {
     return result;
   }
 
-  static int32 hold(int32 fd) {
+  int32 hold(int32 fd) {
     socket_data& socket = *session[fd];
     if (socket.rdata_size == 0 && !socket.flag.eof) return 0;
     behind_.insert(fd);
@@ -117,15 +118,18 @@ class ClientHolds {
     if (has_pipe) dup2(ends[0], fd);
   }
 
-  static inline std::vector<std::function<bool(const map_session_data&)>> reasons_;
-  static inline ParseFunc stock_parse_ = nullptr;
-  static inline RecvFunc stock_receive_ = nullptr;
+  const ParseFunc intercept_ = Hook<ParseFunc>::bind([this](int32 fd) { return intercept(fd); });
+  const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return parse(fd); });
+  const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32 fd) { return receive(fd); });
+  std::vector<std::function<bool(const map_session_data&)>> reasons_;
+  ParseFunc stock_parse_ = nullptr;
+  RecvFunc stock_receive_ = nullptr;
   /// The session that has `intercept`, and its own parser.
-  static inline int32 next_ = 0;
-  static inline ParseFunc next_parse_ = nullptr;
-  static inline std::set<int32> behind_;
-  static inline int32 parsing_ = 0;
-  static inline std::size_t hidden_ = 0;
+  int32 next_ = 0;
+  ParseFunc next_parse_ = nullptr;
+  std::set<int32> behind_;
+  int32 parsing_ = 0;
+  std::size_t hidden_ = 0;
 };
 
 }  // namespace mesh

@@ -5,6 +5,7 @@
 #include "../../module.hpp"
 #include "../../relay.hpp"
 #include "../../renames.hpp"
+#include "../../scoped_value.hpp"
 #include "../../shared_values.hpp"
 #include "compat.hpp"
 #include "pandas.hpp"
@@ -24,11 +25,13 @@ enum class Stage {
 };
 
 class AtCommandWrappers;
+class ClientHolds;
 class GuestNpcs;
 class OtherShards;
 class Outlooks;
 class ScriptRuns;
 class ScriptWaits;
+class SharedVariables;
 class SqlLink;
 class SuspendedRuns;
 struct FarInstance;
@@ -53,6 +56,7 @@ struct Context {
 
   // To use one of these, a header must include its type, which the layers may forbid.
   AtCommandWrappers& at_command_wrappers;
+  ClientHolds& client_holds;
   OtherShards& other_shards;
   Outlooks& outlooks;
   SqlLink& sql_link;
@@ -62,6 +66,9 @@ struct Context {
   GuestNpcs& guests;
   /// By id.
   std::map<int32, FarInstance>& far_instances;
+
+  // Modules, which modules.hpp sets before any hook runs.
+  SharedVariables* shared_variables = nullptr;
 };
 
 /// extension.hpp constructs it, before any module.

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 
+#include "../../hook.hpp"
 #include "../../message.hpp"
 #include "../../version.hpp"
 #include "context.hpp"
@@ -23,13 +24,13 @@ class Link {
     virtual void on_sent_frame(Frame&) = 0;
   };
 
-  explicit Link(Listener& listener) : listener_(listener) { instance_ = this; }
+  explicit Link(Listener& listener) : listener_(listener) {}
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
 
-  /// Whether rAthena has connected and its login frame still waits for an announcement.
+  /// Whether rAthena has connected and its login frame still waits for an announcement. Ask only if no link is open.
   static bool has_new_connection() {
-    if (!session_isActive(char_fd) || session[char_fd]->func_send == &on_send) return false;
+    if (!session_isActive(char_fd)) return false;
     const Frame first(session[char_fd]->wdata, session[char_fd]->wdata_size);
     return first.size() >= login_size && first.command() == command::login && first.u8(announcement) == 0;
   }
@@ -49,15 +50,15 @@ class Link {
     for (std::size_t start = login_size; start < written.size(); start += longest_payload) {
       outbox_.add(MessageKind::link, std::string_view(written).substr(start, longest_payload));
     }
-    stock_parse_ = std::exchange(socket.func_parse, &on_parse);
-    socket.func_send = &on_send;
+    stock_parse_ = std::exchange(socket.func_parse, parse_);
+    socket.func_send = send_;
     socket.wdata_size = 0;
     realloc_writefifo(char_fd, padding + FIFOSIZE_SERVERLINK);
     socket.wdata_size = padding;
     require_flush_after_each_frame();
   }
 
-  bool is_open() const { return session_isActive(char_fd) && session[char_fd]->func_send == &on_send; }
+  bool is_open() const { return session_isActive(char_fd) && session[char_fd]->func_send == send_; }
   Outbox& outbox() { return outbox_; }
 
   void close(const std::string& reason) {
@@ -142,32 +143,32 @@ class Link {
     exit(EXIT_FAILURE);
   }
 
-  static int32 on_send(int32 fd) {
+  int32 on_send(int32 fd) {
     socket_data& socket = *session[fd];
     if (socket.wdata_size <= padding) return 0;
     Frame frame(socket.wdata + padding, socket.wdata_size - padding);
     socket.wdata_size = padding;
-    if (!instance_->is_probing_) instance_->listener_.on_sent_frame(frame);
+    if (!is_probing_) listener_.on_sent_frame(frame);
     return 0;
   }
 
-  static int32 on_parse(int32 fd) {
-    if (fd != char_fd || session[fd]->flag.eof) return instance_->stock_parse_(fd);
+  int32 on_parse(int32 fd) {
+    if (fd != char_fd || session[fd]->flag.eof) return stock_parse_(fd);
     std::string_view bytes(reinterpret_cast<const char*>(RFIFOP(fd, 0)), RFIFOREST(fd));
     const std::size_t available = bytes.size();
     try {
-      while (instance_->is_open()) {
+      while (is_open()) {
         const std::optional<Message> message = Message::take(bytes);
         if (!message) break;
-        instance_->listener_.on_message(*message);
+        listener_.on_message(*message);
       }
     } catch (const BadMessage& error) {
-      instance_->close(error.what());
+      close(error.what());
     }
     RFIFOSKIP(fd, available - bytes.size());
     // rAthena's parser also sends the keepalives.
     Frame nothing(session[fd]->rdata, 0);
-    instance_->deliver(nothing);
+    deliver(nothing);
     return 0;
   }
 
@@ -180,8 +181,8 @@ class Link {
     return count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR));
   }
 
-  static inline Link* instance_ = nullptr;
-
+  const SendFunc send_ = Hook<SendFunc>::bind([this](int32 fd) { return on_send(fd); });
+  const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return on_parse(fd); });
   Listener& listener_;
   Outbox outbox_;
   ParseFunc stock_parse_ = nullptr;

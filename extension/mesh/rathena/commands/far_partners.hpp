@@ -10,7 +10,7 @@ namespace mesh {
 class FarPartners {
  public:
   /// Call before `Forwarding::install`.
-  static void install() {
+  void install() {
     for (const char* name : {"getnameditem", "guildchangegm", "channel_ban"}) wrap_script_command(name, &with_proxy);
     for (const char* name : {"cloakonnpcself", "cloakoffnpcself"}) wrap_script_command(name, &cloak);
     wrap_script_command("globalmes", &speak);
@@ -18,7 +18,7 @@ class FarPartners {
     wrap_script_command("marriage", &marry);
     if (const ScriptCommand* slot = script_command_slot("party_addmember")) add_locally_ = *slot;
     wrap_script_command("party_addmember", &add_member);
-    context.relay.on(Topic::player_call, &receive);
+    context.relay.on(Topic::player_call, [this](const RelayMessage& message) { receive(message); });
   }
 
  private:
@@ -90,7 +90,7 @@ class FarPartners {
     return is_sent ? SCRIPT_CMD_SUCCESS : finish(st, {});
   }
 
-  static void receive(const RelayMessage& message) {
+  void receive(const RelayMessage& message) {
     const Call call = Call::decode(Reader(message.body));
     require(call.fits("ii"), "the arguments do not fit the command");
     const auto operand = static_cast<int32>(call.arguments[0].number);
@@ -100,7 +100,7 @@ class FarPartners {
     map_session_data* sd = map_charid2sd(static_cast<int32>(call.arguments[1].number));
     if (sd == nullptr) return context.relay.reply(message, {});
     if (call.command == "party_addmember") {
-      return with_party(operand, [call, answer] {
+      return with_party(operand, [this, call, answer] {
         const LocalCommand command{call.command, "ii", add_locally_};
         answer(command.run(call, block(*fake_nd).id).result.number);
       });
@@ -143,7 +143,7 @@ class FarPartners {
     return SCRIPT_CMD_SUCCESS;
   }
 
-  static inline ScriptCommand add_locally_ = nullptr;
+  ScriptCommand add_locally_ = nullptr;
 };
 
 }  // namespace mesh

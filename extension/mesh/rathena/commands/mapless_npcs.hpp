@@ -10,10 +10,7 @@ namespace mesh {
 /// failover: the shard that started them, or the home shard for those that OnInit starts everywhere.
 class MaplessNpcs {
  public:
-  /// The minute whose events the leader is running for the whole world, or 0.
-  static inline std::int64_t running_minute = 0;
-
-  explicit MaplessNpcs(ClockEvents& clock) {
+  explicit MaplessNpcs(ClockEvents& clock) : clock_(clock) {
     clock.npcs_with_clock = [this](std::int64_t minute) {
       if (!is_alone()) return LabelFilter::Npcs::with_map;
       claim(minute);
@@ -119,9 +116,8 @@ class MaplessNpcs {
     for (const std::int64_t minute : due_minutes(last_minute_, current_minute())) {
       const std::int64_t before = last_minute_;
       claim(minute);
-      running_minute = minute;
+      const ScopedValue running(clock_.world_minute, minute);
       ClockEvents::run_labels(before, minute, LabelFilter::Npcs::without_map);
-      running_minute = 0;
     }
   }
 
@@ -177,6 +173,7 @@ class MaplessNpcs {
     return original(st);
   }
 
+  ClockEvents& clock_;
   std::set<uint32> start_up_scripts_;
   /// The latest minute whose events some shard has run.
   std::int64_t last_minute_ = 0;

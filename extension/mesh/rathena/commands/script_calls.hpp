@@ -20,13 +20,12 @@ class ScriptCalls : public Module {
   ScriptCalls(ClockEvents& clock, MonsterTracker& monsters) : monster_ids_(monsters), mapless_(clock) {}
 
   void install() override {
-    self_ = this;
     context.guests.install();
-    SplitDuplicates::install();
+    duplicates_.install();
     GuestLooks::install();
     monster_ids_.install();
     MapIds::install();
-    FarPartners::install();
+    partners_.install();
     FarRecruits::install();
     GroupCommands::wrap();
     forwarding_.install();
@@ -52,24 +51,27 @@ class ScriptCalls : public Module {
   void around_file_reload(Reload reload) {
     context.other_shards.begin_reload();
     reload();
-    SplitDuplicates::settle();
+    duplicates_.settle();
     context.other_shards.end_reload();
     forwarding_.start_up.send_now();
     mapless_.settle();
   }
 
   void baseline() override {
-    TableObserver<ScriptCalls, &DBMap::put>::attach(st_db);
-    TableObserver<ScriptCalls, &DBMap::remove>::attach(st_db);
+    on_script_start([this](script_state& st) { started(st); });
+    on_script_end([this](uint32 id) {
+      context.waits.ended(id);
+      mapless_.ended(id);
+    });
     context.other_shards.npcs();
-    SplitDuplicates::mark();
+    duplicates_.mark();
     mapless_.baseline();
     mapless_.note_start_up_scripts();
   }
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase == Phase::variables) mapless_.set_restoring(true);
-    if (phase == Phase::maps) SplitDuplicates::settle();
+    if (phase == Phase::maps) duplicates_.settle();
     if (phase == Phase::maps) context.guests.restore(restoration);
     if (phase != Phase::done) return;
     mapless_.set_restoring(false);
@@ -90,7 +92,7 @@ class ScriptCalls : public Module {
   void after_reload() override {
     context.other_shards.end_reload();
     context.guests.forget_all();
-    SplitDuplicates::settle();
+    duplicates_.settle();
     run_later(0, [] { context.guests.load_for_player_events(); });
     forwarding_.start_up.after_reload();
     mapless_.settle();
@@ -105,23 +107,6 @@ class ScriptCalls : public Module {
   }
 
   void sent_frame(Frame& frame) override { wars_.sent_frame(frame); }
-
-  /// A script is about to start. It ends at once if its state is `END`.
-  static void observe(DBMap*, DBKey, DBData data, DBData*) {
-    SplitDuplicates::mark();
-    auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    const npc_data* npc = st.oid != 0 ? map_id2nd(st.oid) : nullptr;
-    if (npc == nullptr || npc == fake_nd || npc->subtype != NPCTYPE_SCRIPT || TravellingScript::is_building()) return;
-    if (is_mapless(*npc)) self_->mapless_.started(st);
-    const bool is_excluded = st.rid == 0 && LabelFilter::excludes(*npc, st.pos);
-    if (is_excluded || (playing() && is_guest(*npc) && leaves_to_home(*npc, st))) st.state = END;
-  }
-
-  /// A script ends.
-  static void observe(DBMap*, DBKey key, DBData*) {
-    context.waits.ended(key.ui);
-    self_->mapless_.ended(key.ui);
-  }
 
  private:
   static constexpr t_tick completion_interval = 2000;
@@ -140,9 +125,18 @@ class ScriptCalls : public Module {
     return true;
   }
 
-  static inline ScriptCalls* self_ = nullptr;
+  void started(script_state& st) {
+    duplicates_.mark();
+    const npc_data* npc = st.oid != 0 ? map_id2nd(st.oid) : nullptr;
+    if (npc == nullptr || npc == fake_nd || npc->subtype != NPCTYPE_SCRIPT || TravellingScript::is_building()) return;
+    if (is_mapless(*npc)) mapless_.started(st);
+    const bool is_excluded = st.rid == 0 && LabelFilter::excludes(*npc, st.pos);
+    if (is_excluded || (playing() && is_guest(*npc) && leaves_to_home(*npc, st))) st.state = END;
+  }
 
   MonsterIds monster_ids_;
+  SplitDuplicates duplicates_;
+  FarPartners partners_;
   Forwarding forwarding_;
   MaplessNpcs mapless_;
   SharedWars wars_;

@@ -78,7 +78,7 @@ class SpecialRoutes {
   static Whereabouts awake(script_state* st) {
     const std::string name = argument_at(st, 0)->text;
     const npc_data* npc = npc_name2id(name.c_str());
-    const bool has_guests = npc != nullptr && (is_guest(*npc) || SharedVariables::get().is_exported(name));
+    const bool has_guests = npc != nullptr && (is_guest(*npc) || context.shared_variables->is_exported(name));
     // A call to all shards is lost for one that is away, but the NPC's own shard must get it.
     const bool is_home_away =
         npc != nullptr && is_guest(*npc) && !RemoteMaps::is_served(Whereabouts::of_npc(name).shard.target);

@@ -11,7 +11,9 @@ namespace mesh {
 /// The list is a file, because it must hold before the first player or timer, also after a restart of the node.
 class Containment : public Module {
  public:
-  void baseline() override { TableObserver<Containment, &DBMap::put>::attach(st_db); }
+  void baseline() override {
+    on_script_start([this](script_state& st) { started(st); });
+  }
 
   void restore(Phase phase, Restoration&) override {
     if (phase == Phase::done) read();
@@ -44,22 +46,11 @@ class Containment : public Module {
     frame.set(8, ~frame.u32(8), 4);
   }
 
-  /// A script is about to start. Start-up events still run, so that the NPC is ready when the measure is lifted.
-  static void observe(DBMap*, DBKey, DBData data, DBData*) {
-    auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    if (context.other_shards.is_starting() || !is_suspended(st)) return;
-    st.state = END;
-    // A script that arrives from another shard is put to sleep after this.
-    may_have_sleepers_ |= st.rid == 0 && st.pos == 0;
-    const map_session_data* sd = st.pos == 0 ? map_id2sd(st.rid) : nullptr;
-    if (sd != nullptr) clif_displaymessage(sd->fd, "This NPC is out of order.");
-  }
-
  private:
   /// A door does not try again after this reason.
   static constexpr int32 by_staff = 15;
 
-  static bool is_suspended(const script_state& st) {
+  bool is_suspended(const script_state& st) const {
     const npc_data* npc = measures_.scripts.empty() ? nullptr : source_npc(st);
     return npc != nullptr && measures_.scripts.count(ScriptKey(npc->exname).text) > 0;
   }
@@ -73,7 +64,7 @@ class Containment : public Module {
     may_have_sleepers_ = true;
   }
 
-  static void end_sleepers() {
+  void end_sleepers() {
     std::vector<uint32> ids;
     each_entry(st_db, [&](DBKey key, DBData* data) {
       if (is_suspended(*static_cast<const script_state*>(db_data2ptr(data)))) ids.push_back(key.ui);
@@ -87,10 +78,20 @@ class Containment : public Module {
     }
   }
 
+  /// Start-up events still run, so that the NPC is ready when the measure is lifted.
+  void started(script_state& st) {
+    if (context.other_shards.is_starting() || !is_suspended(st)) return;
+    st.state = END;
+    // A script that arrives from another shard is put to sleep after this.
+    may_have_sleepers_ |= st.rid == 0 && st.pos == 0;
+    const map_session_data* sd = st.pos == 0 ? map_id2sd(st.rid) : nullptr;
+    if (sd != nullptr) clif_displaymessage(sd->fd, "This NPC is out of order.");
+  }
+
   const char* path_ = getenv("ATHENA_MESH_MEASURES");
   std::string text_;
-  static inline Measures measures_;
-  static inline bool may_have_sleepers_ = false;
+  Measures measures_;
+  bool may_have_sleepers_ = false;
 };
 
 }  // namespace mesh

@@ -25,7 +25,7 @@ class Suspects : public Module {
   }
 
   void baseline() override {
-    ClientHolds::follow();
+    context.client_holds.follow();
     // The extension's main loop is itself a timer that never returns.
     main_loop_ = running_timer();
   }
@@ -50,7 +50,7 @@ class Suspects : public Module {
   }
 
   static void describe_input() {
-    if (const int32 fd = ClientHolds::current(); session_isValid(fd)) {
+    if (const int32 fd = context.client_holds.current(); session_isValid(fd)) {
       player_ = static_cast<const map_session_data*>(session[fd]->session_data);
       if (session[fd]->flag.eof || RFIFOREST(fd) < 2) return CrashNotes::note("input", "a logout");
       CrashNotes::note("input", "client packet 0x%04x", RFIFOW(fd, 0));

@@ -13,12 +13,13 @@ namespace mesh {
 /// character was saved in.
 class Dialogues : public Module {
  public:
-  explicit Dialogues(Scripts& scripts) : scripts_(scripts) {}
+  Dialogues(Scripts& scripts, DoorChanges& doors) : scripts_(scripts) {
+    doors.before_crossing = [this](map_session_data& sd) { put_aside(sd, false); };
+  }
 
   void install() override {
     open_.install();
     open_.before_showing = [this](script_state& st, map_session_data& sd) { join_sleeper(st, sd); };
-    DoorChanges::before_crossing = [this](map_session_data& sd) { put_aside(sd, false); };
     for (auto* listeners : {&Sessions::on_logout, &Sessions::on_departure}) {
       listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
     }

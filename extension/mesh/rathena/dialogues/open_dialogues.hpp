@@ -28,7 +28,6 @@ class OpenDialogues {
   std::function<void(script_state&, map_session_data&)> before_showing;
 
   void install() {
-    self_ = this;
     wrap("mes", [](Dialogue& dialogue, script_state* st, map_session_data&) {
       for (int32 index = 2; script_hasdata(st, index); ++index) dialogue.page().add_line(script_getstr(st, index));
     });
@@ -69,8 +68,8 @@ class OpenDialogues {
   }
 
   void baseline() {
-    TableObserver<OpenDialogues, &DBMap::put>::attach(st_db);
-    TableObserver<OpenDialogues, &DBMap::remove>::attach(st_db);
+    on_script_start([this](script_state& st) { started(st); });
+    on_script_end([this](uint32 id) { forget_script(id); });
     wrap_client_packet(&clif_parse_NpcClicked, [this](PacketHandler original, int32 fd, map_session_data* sd) {
       const auto npc = static_cast<int32>(RFIFOL(fd, 2));
       const std::size_t written = session[fd]->wdata_size;
@@ -165,24 +164,6 @@ class OpenDialogues {
     for (auto& entry : dialogues_) entry.second.dialogue.forget_code();
   }
 
-  /// A script starts.
-  static void observe(DBMap*, DBKey key, DBData data, DBData*) {
-    const auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    const map_session_data* sd = st.oid != 0 && st.rid != 0 ? map_id2sd(st.rid) : nullptr;
-    if (sd != nullptr) self_->scripts_[key.ui] = {possessions_fingerprint(*sd), {}};
-  }
-
-  /// A script ends.
-  static void observe(DBMap* table, DBKey key, DBData*) {
-    const auto ended = self_->scripts_.extract(key.ui);
-    if (!ended) return;
-    const auto* st = static_cast<const script_state*>(idb_get(table, key.ui));
-    for (const int32 account : ended.mapped().players) {
-      const auto entry = self_->dialogues_.find(account);
-      if (entry != self_->dialogues_.end()) entry->second.dialogue.forget_script(st);
-    }
-  }
-
  private:
   using Shop = ShopWindow::Kind;
   /// The character and its login.
@@ -249,7 +230,21 @@ class OpenDialogues {
     });
   }
 
-  static inline OpenDialogues* self_ = nullptr;
+  void started(const script_state& st) {
+    const map_session_data* sd = st.oid != 0 && st.rid != 0 ? map_id2sd(st.rid) : nullptr;
+    if (sd != nullptr) scripts_[st.id] = {possessions_fingerprint(*sd), {}};
+  }
+
+  void forget_script(uint32 id) {
+    const auto ended = scripts_.extract(id);
+    if (!ended) return;
+    const auto* st = static_cast<const script_state*>(idb_get(st_db, id));
+    for (const int32 account : ended.mapped().players) {
+      const auto entry = dialogues_.find(account);
+      if (entry != dialogues_.end()) entry->second.dialogue.forget_script(st);
+    }
+  }
+
   /// By account.
   std::unordered_map<int32, Entry> dialogues_;
   /// The running scripts of NPCs and usable items that have a player, by their id.

@@ -22,14 +22,14 @@ class Forwarding {
 
   /// Call after all other modules have wrapped commands, so that they see the calls of other shards.
   void install() {
-    self_ = this;
+    const ScriptCommand entry = Hook<ScriptCommand>::bind([this](script_state* st) { return dispatch(st); });
     for (const CommandRow& row : script_command_rows) {
       if (row.kind == CommandRow::Class::local || row.method == CommandRow::Method::custom) continue;
       ScriptCommand* slot = script_command_slot(row.name);
       if (slot == nullptr) continue;
       Command& command = commands_[row.name];
       if (command.rows.empty()) {
-        command.local = {row.name, script_command_signature(slot), std::exchange(*slot, &dispatch)};
+        command.local = {row.name, script_command_signature(slot), std::exchange(*slot, entry)};
       }
       command.rows.push_back(&row);
     }
@@ -77,13 +77,13 @@ class Forwarding {
     }
   };
 
-  static int32 dispatch(script_state* st) {
-    const Command& command = self_->command_of(*st);
+  int32 dispatch(script_state* st) {
+    const Command& command = command_of(*st);
     if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     // `progressbar_npc` waits by itself.
     const bool is_local =
         st->state == RERUNLINE || (playing() && !context.other_shards.are_expected()) || stays_here(*st);
-    return is_local ? command.local.function(st) : self_->run(command, st);
+    return is_local ? command.local.function(st) : run(command, st);
   }
 
   /// A script without an NPC runs inside the calculation of a player's stats, and cannot wait.
@@ -189,7 +189,7 @@ class Forwarding {
       Argument& argument = call.arguments[row->argument];
       if (row->method == Method::guest && !context.other_shards.is_starting()) {
         const npc_data* npc = npc_name2id(GuestNpcs::npc_of(argument.text).c_str());
-        if (npc != nullptr) SharedVariables::get().export_npc(*npc);
+        if (npc != nullptr) context.shared_variables->export_npc(*npc);
       }
       const bool is_id = row->operand == Operand::unit || (call.command == "getmapxy" && row->operand == Operand::npc);
       if (const auto npc = is_id ? Whereabouts::npc_with_id(argument.number) : std::nullopt) {
@@ -352,8 +352,6 @@ class Forwarding {
     }
     return false;
   }
-
-  static inline Forwarding* self_ = nullptr;
 
   std::map<std::string, Command> commands_;
   /// By the id of the command's name.

@@ -27,13 +27,13 @@ class GuestNpcs {
       script_free_state(script_alloc_state(npc.u.scr.script, 0, 0, block(npc).id));
     }
     context.guest_ids.insert(block(npc).id);
-    SharedVariables::get().fill(npc);
+    context.shared_variables->fill(npc);
   }
 
   void install() {
     context.relay.serve(Topic::export_npc, [](const RelayMessage& message) {
       const npc_data* npc = npc_name2id(Reader(message.body).text(1, NPC_NAME_LENGTH).c_str());
-      if (npc != nullptr) SharedVariables::get().export_npc(*npc);
+      if (npc != nullptr) context.shared_variables->export_npc(*npc);
       return std::string();
     });
   }
@@ -132,7 +132,7 @@ class GuestNpcs {
 
   static bool has_variables(const NpcDefinition& definition) {
     const NpcDefinition& original = context.other_shards.npcs().original_of(definition);
-    return !OtherShards::foreign_map(original.map) || SharedVariables::get().is_exported(original.name);
+    return !OtherShards::foreign_map(original.map) || context.shared_variables->is_exported(original.name);
   }
 
   static std::string request_for(const NpcDefinition& definition) {

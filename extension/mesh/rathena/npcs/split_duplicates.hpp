@@ -12,12 +12,13 @@ namespace mesh {
 /// usual turn, also in a reload, and its duplicates run their OnInit with all others.
 class SplitDuplicates {
  public:
-  static void install() {
-    if (context.other_shards.are_expected()) replace_file = &open;
+  void install() {
+    if (context.other_shards.are_expected())
+      replace_file = Hook<decltype(replace_file)>::bind([this](const char* path) { return open(path); });
   }
 
   /// Call after scripts were loaded.
-  static void settle() {
+  void settle() {
     mark();
     const std::set<std::string> names = std::exchange(unsettled_, {});
     const auto adopt = [names] {
@@ -31,7 +32,7 @@ class SplitDuplicates {
   }
 
   /// Makes guests of the NPCs that were loaded since the last call.
-  static void mark() {
+  void mark() {
     if (unmarked_.empty()) return;
     for (const std::string& name : std::exchange(unmarked_, {})) {
       const npc_data* npc = npc_name2id(name.c_str());
@@ -52,25 +53,13 @@ class SplitDuplicates {
     return false;
   }
 
-  /// A script is about to start. The original runs the start-up events on its own shard.
-  static void observe(DBMap*, DBKey, DBData data, DBData*) {
-    mark();
-    auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    const npc_data* npc = st.rid == 0 && context.guest_ids.count(st.oid) > 0 ? map_id2nd(st.oid) : nullptr;
-    if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT) return;
-    for (int32 index = 0; index < npc->u.scr.label_list_num; ++index) {
-      const auto& label = npc->u.scr.label_list[index];
-      if (label.pos == st.pos && GuestNpcs::is_run_for_all(lower_case(label.name))) st.state = END;
-    }
-  }
-
  private:
-  static FILE* open(const char* path) {
+  FILE* open(const char* path) {
     const auto listed = std::find(npc_src_files.begin(), npc_src_files.end(), path);
     if (listed == npc_src_files.end()) return nullptr;
     const auto file = static_cast<std::uint32_t>(listed - npc_src_files.begin());
     const PlainFiles plain;
-    if (!std::exchange(is_observing_, true)) TableObserver<SplitDuplicates, &DBMap::put>::attach(st_db);
+    if (!std::exchange(is_observing_, true)) on_script_start([this](script_state& st) { started(st); });
     const FarSources& sources = context.other_shards.far_sources();
     // A single file that is loaded later may be the first to need them.
     if (playing()) {
@@ -92,9 +81,20 @@ class SplitDuplicates {
     return nullptr;
   }
 
-  static inline std::set<std::string> unmarked_;
-  static inline std::set<std::string> unsettled_;
-  static inline bool is_observing_ = false;
+  /// The original runs the start-up events on its own shard.
+  void started(script_state& st) {
+    mark();
+    const npc_data* npc = st.rid == 0 && context.guest_ids.count(st.oid) > 0 ? map_id2nd(st.oid) : nullptr;
+    if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT) return;
+    for (int32 index = 0; index < npc->u.scr.label_list_num; ++index) {
+      const auto& label = npc->u.scr.label_list[index];
+      if (label.pos == st.pos && GuestNpcs::is_run_for_all(lower_case(label.name))) st.state = END;
+    }
+  }
+
+  std::set<std::string> unmarked_;
+  std::set<std::string> unsettled_;
+  bool is_observing_ = false;
 };
 
 }  // namespace mesh

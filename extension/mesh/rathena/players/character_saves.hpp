@@ -196,19 +196,19 @@ class CharacterSaves : public Module {
 
   /// Comparing all items in every checkpoint would cost more than everything else together. rAthena tells the client
   /// of each change, so items are compared only after such a packet, or when the summary differs.
-  static void watch_client(int32 fd) {
-    if (fd <= 0 || !session_isValid(fd) || session[fd]->func_send == &send_to_client) return;
-    stock_send_ = std::exchange(session[fd]->func_send, &send_to_client);
+  void watch_client(int32 fd) {
+    if (fd <= 0 || !session_isValid(fd) || session[fd]->func_send == send_) return;
+    stock_send_ = std::exchange(session[fd]->func_send, send_);
     has_item_news_[fd] = true;
   }
 
-  static int32 send_to_client(int32 fd) {
+  int32 send_to_client(int32 fd) {
     if (!has_item_news_[fd]) has_item_news_[fd] = has_item_news(session[fd]->wdata, session[fd]->wdata_size);
     return stock_send_(fd);
   }
 
   /// Without a client there are no packets. The stock of an `@autotrade` shop is part of the summary.
-  static bool take_item_news(const map_session_data& sd) {
+  bool take_item_news(const map_session_data& sd) {
     if (sd.fd <= 0) return !sd.state.autotrade;
     return std::exchange(has_item_news_[sd.fd], false);
   }
@@ -335,9 +335,10 @@ class CharacterSaves : public Module {
     return sd != nullptr ? sd->status.account_id : 0;
   }
 
-  static inline SendFunc stock_send_ = nullptr;
+  const SendFunc send_ = Hook<SendFunc>::bind([this](int32 fd) { return send_to_client(fd); });
+  SendFunc stock_send_ = nullptr;
   /// By socket.
-  static inline std::array<bool, MAXCONN> has_item_news_{};
+  std::array<bool, MAXCONN> has_item_news_{};
 
   Roster<Saved> saved_;
   std::vector<std::pair<map_session_data*, Saved*>> loaded_;

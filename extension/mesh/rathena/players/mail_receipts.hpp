@@ -16,7 +16,7 @@ class MailReceipts : public Module {
  public:
   /// `Departures` holds the client once the request has been sent.
   void baseline() override {
-    ClientHolds::install([this](const map_session_data& sd) {
+    context.client_holds.install([this](const map_session_data& sd) {
       return std::any_of(waiting_.begin(), waiting_.end(),
                          [&](const Request& request) { return request.mark.character == sd.status.char_id; });
     });
@@ -31,7 +31,7 @@ class MailReceipts : public Module {
     waiting_.push_back({MailMark{sd->status.account_id, frame.u32(2), frame.u32(6), parts},
                         std::string(reinterpret_cast<const char*>(frame.data()), frame.size())});
     frame.truncate(0);
-    ClientHolds::interrupt();
+    context.client_holds.interrupt();
   }
 
   void before_frame(Frame& frame) override {

@@ -103,18 +103,17 @@ class SqlLink {
       if (context.stage != Stage::loading) return;
       serve(200);
     }
-    self_ = this;
     socket_data& socket = *session[fd_];
     socket.flag.server = 1;
     socket.rdata_tick = 0;
-    socket.func_recv = [](int32) -> int32 { return self_->receive(), 0; };
-    socket.func_parse = &on_parse;
+    socket.func_recv = receive_;
+    socket.func_parse = parse_;
     channel_.open(proxy->token);
   }
 
-  static int32 on_parse(int32 fd) {
+  int32 on_parse(int32 fd) {
     if (!session[fd]->flag.eof) return 0;
-    if (fd == self_->fd_) self_->close();
+    if (fd == fd_) close();
     do_close(fd);
     return 0;
   }
@@ -147,8 +146,8 @@ class SqlLink {
     set_eof(std::exchange(fd_, -1));
   }
 
-  static inline SqlLink* self_ = nullptr;
-
+  const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32) { return receive(), 0; });
+  const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return on_parse(fd); });
   SqlChannel channel_;
   int32 fd_ = -1;
   /// In this round of the main loop.

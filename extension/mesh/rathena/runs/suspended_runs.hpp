@@ -36,7 +36,7 @@ class SuspendedRuns {
     waits_.emplace(last_serial_, std::move(wait));
     st.state = RERUNLINE;
     st.sleep.tick = longest_wait;
-    ClientHolds::interrupt();
+    context.client_holds.interrupt();
   }
 
   /// Suspends a run that has not begun until nothing bars it.

@@ -13,7 +13,7 @@ class RunLocks {
     context.shared_values.is_fenced = [this](const RelayMessage& write) {
       return locks_.is_fenced(write.source, VariableSet::name_of(write.target));
     };
-    SharedVariables::is_unlocked_counter = [this](const std::string& key) {
+    context.shared_variables->is_unlocked_counter = [this](const std::string& key) {
       return !counters_.empty() && counters_.count(VariableSet::name_of(key)) > 0;
     };
   }
@@ -105,7 +105,7 @@ class RunLocks {
     if (!begins_with(name, ".n")) return true;
     const std::string owner = name.substr(2, name.rfind('\t') - 2);
     const npc_data* npc = npc_name2id(owner.c_str());
-    return npc == nullptr || is_mapless(*npc) || is_guest(*npc) || SharedVariables::get().is_exported(owner);
+    return npc == nullptr || is_mapless(*npc) || is_guest(*npc) || context.shared_variables->is_exported(owner);
   }
 
   /// A run that changes nothing shared needs no lock: it is as if it had run just before the changes that it misses.

@@ -13,10 +13,9 @@ class RunScheduler : public Module {
   std::function<bool(ScriptRun&)> may_begin;
   std::function<int32(ScriptRun&)> begin;
 
-  explicit RunScheduler(BrokenRuns& broken) : broken_(broken) {}
+  RunScheduler(BrokenRuns& broken, const WaitingScripts& waiting) : broken_(broken), waiting_(waiting) {}
 
   void install() override {
-    self_ = this;
     wrap_script_command(pause_command, [this](ScriptCommand original, script_state* st) {
       if (context.suspended_runs.contains(*st)) return context.suspended_runs.proceed(*st);
       return st->state == RERUNLINE ? enqueue(context.script_runs.of(*st)) : original(st);
@@ -45,7 +44,7 @@ class RunScheduler : public Module {
   void baseline() override {
     observe_scripts();
     context.script_runs.end_stopped();
-    ClientHolds::install([](const map_session_data& sd) {
+    context.client_holds.install([](const map_session_data& sd) {
       // Logout events block, so the logouts of a lost door are spread over several rounds.
       if (context.sql_link.has_delayed_round() && !session_isActive(sd.fd)) return true;
       return sd.st != nullptr ? context.suspended_runs.bars(*sd.st) : context.suspended_runs.holds(block(sd).id);
@@ -65,7 +64,7 @@ class RunScheduler : public Module {
   bool before_commit() override {
     context.sql_link.begin_round();
     context.script_runs.forget_leavers();
-    return resume() || ClientHolds::has_backlog();
+    return resume() || context.client_holds.has_backlog();
   }
 
   /// What a player's script still does may need a timer, as a warp to another shard does.
@@ -88,8 +87,8 @@ class RunScheduler : public Module {
   /// OnInit runs before `baseline`.
   void observe_scripts() {
     if (std::exchange(is_observing_, true)) return;
-    TableObserver<RunScheduler, &DBMap::put>::attach(st_db);
-    TableObserver<RunScheduler, &DBMap::remove>::attach(st_db);
+    on_script_start([this](script_state& st) { started(st); });
+    on_script_end([](uint32 id) { context.script_runs.end(id); });
   }
 
   /// Makes a script that is between two instructions stand in a command without an effect, in which it can wait.
@@ -109,21 +108,6 @@ class RunScheduler : public Module {
     broken_.continue_loop(run);
     run.end_script();
   }
-
-  /// A script is about to start.
-  static void observe(DBMap*, DBKey, DBData data, DBData*) {
-    auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    if (st.oid == 0 || st.state != RUN || context.other_shards.is_starting() || TravellingScript::is_building()) return;
-    if (WaitingScripts::is_building()) return;
-    ScriptRun& run = context.script_runs.of(st);
-    run.start = st.pos;
-    run.is_from_timer = self_->is_in_timers_;
-    run.catch_up = self_->catch_up_;
-    if (is_barred(run) || !self_->may_begin(run)) insert_pause(st);
-  }
-
-  /// A script ends.
-  static void observe(DBMap*, DBKey key, DBData*) { context.script_runs.end(key.ui); }
 
  private:
   static constexpr const char* pause_command = "query_sql";
@@ -235,9 +219,18 @@ class RunScheduler : public Module {
     context.script_runs.note_leaver(account);
   }
 
-  static inline RunScheduler* self_ = nullptr;
+  void started(script_state& st) {
+    if (st.oid == 0 || st.state != RUN || context.other_shards.is_starting() || TravellingScript::is_building()) return;
+    if (waiting_.is_building()) return;
+    ScriptRun& run = context.script_runs.of(st);
+    run.start = st.pos;
+    run.is_from_timer = is_in_timers_;
+    run.catch_up = catch_up_;
+    if (is_barred(run) || !may_begin(run)) insert_pause(st);
+  }
 
   BrokenRuns& broken_;
+  const WaitingScripts& waiting_;
   std::optional<t_tick> play_deadline_;
   CatchUp catch_up_;
   std::int64_t round_start_ = 0;

@@ -11,6 +11,8 @@ class ClockEvents : public Module {
  public:
   /// Without a bridge that names a leader, NPCs without a map run their clock events here, as on a stock map-server.
   std::function<LabelFilter::Npcs(std::int64_t minute)> npcs_with_clock;
+  /// The minute whose events the leader is running for the whole world, or 0.
+  std::int64_t world_minute = 0;
 
   void baseline() override {
     const bool found = wrap_timer("npc_event_do_clock", [this](TimerFunc, int32, t_tick, int32, intptr_t) {

@@ -33,7 +33,6 @@ inline std::uint64_t world_checksum() {
 class Scripts : public Module {
  public:
   void install() override {
-    self_ = this;
     globals_.install();
     variables_.install();
     npcs_.install();
@@ -61,8 +60,8 @@ class Scripts : public Module {
   }
 
   void baseline() override {
-    TableObserver<Scripts, &DBMap::put>::attach(st_db);
-    TableObserver<Scripts, &DBMap::remove>::attach(st_db);
+    on_script_start([this](script_state& st) { started(st); });
+    on_script_end([this](uint32 id) { waiting_.ended(id); });
     world_checksum_ = world_checksum();
     globals_.baseline();
     variables_.baseline();
@@ -154,23 +153,13 @@ class Scripts : public Module {
   const Instances& instances() const { return instances_; }
   const LinkedFiles& linked_files() const { return npcs_.linked_files(); }
   NpcDirectory& directory() { return directory_; }
+  GlobalVariables& globals() { return globals_; }
+  ScopedVariables& variables() { return variables_; }
   WaitingScripts& waiting() { return waiting_; }
   /// Whether the node has checked the restored state, or the record that would say so is missing.
   bool may_be_from_volunteer() const { return is_screened_ || !has_manifest_; }
   /// Call before changing an NPC outside a script.
   void touch(npc_data& npc) { npcs_.touch(&npc); }
-
-  /// A script starts. Item scripts do so very often, and belong to no NPC.
-  static void observe(DBMap*, DBKey, DBData data, DBData*) {
-    const auto& st = *static_cast<script_state*>(db_data2ptr(&data));
-    if (st.oid == 0 || st.oid == block(*fake_nd).id || context.stage == Stage::stopping) return;
-    npc_data* npc = map_id2nd(st.oid);
-    self_->npcs_.touch(npc);
-    self_->variables_.watch_npc(npc);
-  }
-
-  /// A script ends.
-  static void observe(DBMap*, DBKey key, DBData*) { self_->waiting_.ended(key.ui); }
 
  private:
   static constexpr std::size_t most_startup_scripts = 5000;
@@ -234,7 +223,14 @@ class Scripts : public Module {
     cells_.forget_place(place);
   }
 
-  static inline Scripts* self_ = nullptr;
+  /// Item scripts start very often, and belong to no NPC.
+  void started(const script_state& st) {
+    if (st.oid == 0 || st.oid == block(*fake_nd).id || context.stage == Stage::stopping) return;
+    npc_data* npc = map_id2nd(st.oid);
+    npcs_.touch(npc);
+    variables_.watch_npc(npc);
+  }
+
   const Key manifest_key_{RecordType::world, {}, "scripts"};
   NpcDirectory directory_;
   GlobalVariables globals_;

@@ -24,7 +24,7 @@ class TravellingScript {
       CompiledScripts scripts;
       Writer body = StackWriter(st, *npc->u.scr.script, scripts).encode();
       call.npc = npc->exname;
-      SharedVariables::get().export_npc(*npc);
+      context.shared_variables->export_npc(*npc);
       body.message(9, CommandResults::of(context.outlooks.results_read(st, true)).encode());
       return body.message(2, call.encode()).flag(3, st.freeloop).flag(4, st.mes_active).bytes();
     } catch (const BadRecord& error) {

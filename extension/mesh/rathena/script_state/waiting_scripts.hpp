@@ -111,7 +111,7 @@ class WaitingScripts {
   void add_sleeper(npc_data& npc, const Reader& value) { resume(free_key(directory_.name_of(npc)), &npc, value); }
 
   /// Whether a script that is being created comes from a record.
-  static bool is_building() { return is_building_; }
+  bool is_building() const { return is_building_; }
 
   /// Returns the script that `make` builds from the plan.
   template <typename Make>
@@ -279,7 +279,7 @@ class WaitingScripts {
     }
   }
 
-  static inline bool is_building_ = false;
+  bool is_building_ = false;
 
   NpcDirectory& directory_;
   ScopedVariables& variables_;

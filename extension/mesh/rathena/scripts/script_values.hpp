@@ -77,31 +77,55 @@ void each_entry(DBMap* table, Visit visit) {
   dbi_destroy(iterator);
 }
 
-/// Each of rAthena's tables has its own pointers to its methods, so a single table can be observed. `Owner::observe`
-/// receives the table and the arguments of each call, before the call.
+/// Each of rAthena's tables has its own pointers to its methods, so a single table can be observed. `observe`
+/// receives the table and the arguments of each call, before the call. All tables of one `Owner` share it.
 template <typename Owner, auto method>
 class TableObserver;
 
 template <typename Owner, typename Result, typename... Arguments, Result (*DBMap::*method)(DBMap*, Arguments...)>
 class TableObserver<Owner, method> {
  public:
+  using Observe = void(DBMap*, Arguments...);
+
   static bool is_attached(const DBMap* table) { return table->*method == &call; }
 
-  static void attach(DBMap* table) {
+  static void attach(DBMap* table, std::function<Observe> observe = static_cast<Observe*>(&Owner::observe)) {
     if (is_attached(table)) return;
-    original_ = table->*method;
-    table->*method = &call;
+    observe_ = std::move(observe);
+    original_ = std::exchange(table->*method, &call);
   }
 
   static Result unobserved(DBMap* table, Arguments... arguments) { return original_(table, arguments...); }
 
  private:
   static Result call(DBMap* table, Arguments... arguments) {
-    Owner::observe(table, arguments...);
+    observe_(table, arguments...);
     return original_(table, arguments...);
   }
 
   static inline Result (*original_)(DBMap*, Arguments...) = nullptr;
+  static inline std::function<Observe> observe_;
 };
+
+inline script_state& script_in(DBData* data) { return *static_cast<script_state*>(db_data2ptr(data)); }
+
+/// Calls `visit(st)` for each script that runs or waits.
+template <typename Visit>
+void each_script(Visit visit) {
+  each_entry(st_db, [&](DBKey, DBData* data) { visit(script_in(data)); });
+}
+
+/// Calls `visit(st)` when a script is about to start. It ends at once if its state is then `END`.
+template <typename Visit>
+void on_script_start(Visit visit) {
+  TableObserver<Visit, &DBMap::put>::attach(st_db,
+                                            [=](DBMap*, DBKey, DBData data, DBData*) { visit(script_in(&data)); });
+}
+
+/// Calls `visit(id)` when a script ends.
+template <typename Visit>
+void on_script_end(Visit visit) {
+  TableObserver<Visit, &DBMap::remove>::attach(st_db, [=](DBMap*, DBKey key, DBData*) { visit(key.ui); });
+}
 
 }  // namespace mesh

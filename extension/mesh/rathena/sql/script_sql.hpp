@@ -7,15 +7,16 @@
 #include "../../replication_marks.hpp"
 #include "../../sql_marks.hpp"
 #include "../access/seeded_draw.hpp"
-#include "../commands/mapless_npcs.hpp"
 #include "../scheduler/run_scheduler.hpp"
+#include "../script_state/clock_events.hpp"
 #include "sql_results.hpp"
 
 namespace mesh {
 
 class ScriptSql : public Module {
  public:
-  ScriptSql(RunScheduler& scheduler, const Scripts& scripts) : scheduler_(scheduler), scripts_(scripts) {}
+  ScriptSql(RunScheduler& scheduler, const Scripts& scripts, const ClockEvents& clock)
+      : scheduler_(scheduler), scripts_(scripts), clock_(clock) {}
 
   void install() override {
     for (const bool is_for_logs : {false, true}) {
@@ -76,7 +77,7 @@ class ScriptSql : public Module {
     if (const map_session_data* sd = map_id2sd(run.st->rid)) source.add(sd->status.char_id, sd->login_id1);
     const bool cannot_wait = blocks || context.script_runs.is_hurrying();
     const bool is_overdue = origin.is_overdue() || runs.back()->is_overdue();
-    return statements_->next(source.value(), MaplessNpcs::running_minute, cannot_wait, is_overdue, microseconds());
+    return statements_->next(source.value(), clock_.world_minute, cannot_wait, is_overdue, microseconds());
   }
 
   /// Other scripts that cannot wait are too frequent for an extra round trip.
@@ -190,6 +191,7 @@ class ScriptSql : public Module {
 
   RunScheduler& scheduler_;
   const Scripts& scripts_;
+  const ClockEvents& clock_;
   ReplicationMarks marks_{context.relay};
   const Key time_key_{RecordType::world, {}, "sql time"};
   std::optional<SqlMarks> statements_;

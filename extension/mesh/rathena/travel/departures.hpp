@@ -42,7 +42,7 @@ class Departures : public Module {
     entry->second.to = {index, static_cast<int16>(fits ? x : 0), static_cast<int16>(fits ? y : 0), effect};
     has_new_warp_ = true;
     if (is_new) take_off_map(sd, effect);
-    ClientHolds::interrupt();
+    context.client_holds.interrupt();
     return true;
   }
 
@@ -106,7 +106,7 @@ class Departures : public Module {
 
   /// Off the map, rAthena ignores every packet except the one that would put the player back.
   void baseline() override {
-    ClientHolds::install([](const map_session_data& sd) {
+    context.client_holds.install([](const map_session_data& sd) {
       return awaits_answer(sd) || (session_isActive(sd.fd) && (warp_of(sd) != nullptr || crosser(block(sd).id) == &sd));
     });
   }
@@ -149,7 +149,7 @@ class Departures : public Module {
       crossers_.push_back(frame.u32(2));
       warps_.erase(frame.u32(2));
     } else if (!is_part_of_entry(frame) && requests_.asked(frame, gettick())) {
-      ClientHolds::interrupt();
+      context.client_holds.interrupt();
     }
   }
 

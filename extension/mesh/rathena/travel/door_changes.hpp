@@ -9,7 +9,7 @@ namespace mesh {
 class DoorChanges : public Module {
  public:
   /// Called while the player still has its dialogue.
-  static inline std::function<void(map_session_data&)> before_crossing = [](map_session_data&) {};
+  std::function<void(map_session_data&)> before_crossing = [](map_session_data&) {};
 
   /// During the player's logout event: whether the player is to come back to the same cell.
   static bool is_under_way() { return is_under_way_; }
@@ -54,7 +54,7 @@ class DoorChanges : public Module {
   }
 
   /// rAthena's steps for a warp to another map-server, without the effects of leaving the map. Frees the player.
-  static void cross(map_session_data& sd) {
+  void cross(map_session_data& sd) {
     const map_data& origin = *map_getmapdata(block(sd).m);
     before_crossing(sd);
     if (sd.npc_id != 0) npc_event_dequeue(&sd);

@@ -11,7 +11,6 @@ namespace mesh {
 class GlobalVariables {
  public:
   void install() {
-    self_ = this;
     table_.read_configuration();
     for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray"}) {
       const bool is_indirect = strcmp(name, "setd") == 0;
@@ -23,7 +22,8 @@ class GlobalVariables {
 
   void baseline() {
     read_table();
-    Accesses::attach(regs.vars);
+    // rAthena looks a variable up before it reads, changes or deletes it.
+    Accesses::attach(regs.vars, [this](DBMap*, DBKey key) { touch(key.i64); });
     touch_all();
   }
 
@@ -101,26 +101,6 @@ class GlobalVariables {
     }
   }
 
-  /// rAthena looks a variable up before it reads, changes or deletes it.
-  static void observe(DBMap*, DBKey key) {
-    if (self_->is_local({key.i64})) return;
-    self_->touched_.insert(key.i64);
-    if (on_access) on_access(key.i64);
-  }
-
-  static bool stays_local(Variable variable) { return self_->is_local(variable); }
-
-  /// Told of each variable that may be about to change.
-  static inline std::function<void(int64 uid)> on_access;
-
- private:
-  using Accesses = TableObserver<GlobalVariables, &DBMap::get>;
-
-  /// A deletion stays on record so that it reaches another host's table, and so that it outlasts a changed OnInit.
-  static constexpr std::size_t most_deletions = 10000;
-
-  static bool is_permanent(Variable variable) { return variable.name()[1] != '@'; }
-
   /// The results of built-in commands and the compiler's variables for `switch`.
   bool is_local(Variable variable) {
     static const std::unordered_set<std::string> results = {
@@ -136,6 +116,23 @@ class GlobalVariables {
       is_local_[id] = begins_with(name, "$@__sw") || results.count(name) > 0;
     }
     return *is_local_[id];
+  }
+
+  /// Told of each variable that may be about to change.
+  std::function<void(int64 uid)> on_access;
+
+ private:
+  using Accesses = TableObserver<GlobalVariables, &DBMap::get>;
+
+  /// A deletion stays on record so that it reaches another host's table, and so that it outlasts a changed OnInit.
+  static constexpr std::size_t most_deletions = 10000;
+
+  static bool is_permanent(Variable variable) { return variable.name()[1] != '@'; }
+
+  void touch(int64 uid) {
+    if (is_local({uid})) return;
+    touched_.insert(uid);
+    if (on_access) on_access(uid);
   }
 
   /// Notes which variables start-up assigns. Map-servers that share the table run `OnInit` at the same time, so
@@ -163,7 +160,7 @@ class GlobalVariables {
 
   void touch_all() {
     for (const auto& known : known_) touched_.insert(known.first);
-    each_entry(regs.vars, [](DBKey key, DBData*) { observe(regs.vars, key); });
+    each_entry(regs.vars, [this](DBKey key, DBData*) { touch(key.i64); });
   }
 
   bool is_assigned(Variable variable) const { return assigned_.count(script_getvarid(variable.uid)) > 0; }
@@ -252,7 +249,6 @@ class GlobalVariables {
     if (is_outdated || origin == Origin::play) table_.note(variable);
   }
 
-  static inline GlobalVariables* self_ = nullptr;
   std::unordered_set<int64> touched_;
   /// The encoded value of each variable at the last `collect`.
   std::unordered_map<int64, std::string> known_;

@@ -15,7 +15,6 @@ class ScopedVariables {
   explicit ScopedVariables(NpcDirectory& directory) : directory_(directory) {}
 
   void install() {
-    self_ = this;
     wrap_script_command("callfunc", [this](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
       if (result == SCRIPT_CMD_SUCCESS && !is_watched(st->script->local.vars)) {
@@ -82,15 +81,8 @@ class ScopedVariables {
     });
   }
 
-  /// An assignment.
-  static void observe(DBMap* table, DBKey key, DBData, DBData*) { self_->note(table, key.i64); }
-  /// An assignment of zero or the empty text.
-  static void observe(DBMap* table, DBKey key, DBData*) { self_->note(table, key.i64); }
-  /// The table is about to be freed.
-  static void observe(DBMap* table, DBApply, va_list) { self_->release(table); }
-
   /// Told of each variable that is about to change.
-  static inline std::function<void(const std::string& place, const std::string& owner, int64 uid)> on_assignment;
+  std::function<void(const std::string& place, const std::string& owner, int64 uid)> on_assignment;
 
  private:
   static constexpr char npc_owner = 'n';
@@ -110,9 +102,11 @@ class ScopedVariables {
   void watch(DBMap* table, const std::string& place, const std::string& owner) {
     if (table == nullptr || is_watched(table)) return;
     scopes_[table] = {place, owner};
-    TableObserver<ScopedVariables, &DBMap::put>::attach(table);
-    TableObserver<ScopedVariables, &DBMap::remove>::attach(table);
-    TableObserver<ScopedVariables, &DBMap::vdestroy>::attach(table);
+    const auto assigned = [this](DBMap* changed, DBKey key, auto...) { note(changed, key.i64); };
+    TableObserver<ScopedVariables, &DBMap::put>::attach(table, assigned);
+    // An assignment of zero or the empty text.
+    TableObserver<ScopedVariables, &DBMap::remove>::attach(table, assigned);
+    TableObserver<ScopedVariables, &DBMap::vdestroy>::attach(table, [this](DBMap* freed, auto...) { release(freed); });
     note_all(table);
   }
 
@@ -155,7 +149,6 @@ class ScopedVariables {
     return instance->regs;
   }
 
-  static inline ScopedVariables* self_ = nullptr;
   NpcDirectory& directory_;
   Ledger ledger_{context.records, RecordType::npc, "var\t"};
   std::unordered_map<DBMap*, Scope> scopes_;

@@ -12,20 +12,17 @@ namespace mesh {
 /// function. The variables of an NPC with a map are shared from the time that it is exported.
 class SharedVariables : public Module {
  public:
-  static SharedVariables& get() { return *self_; }
+  SharedVariables(GlobalVariables& globals, ScopedVariables& scoped) : globals_(globals), scoped_(scoped) {}
 
   /// Whether scripts have added to the variable without its lock. The change then waits here, on top of those that arrive.
-  static inline std::function<bool(const std::string& key)> is_unlocked_counter = [](const std::string&) {
-    return false;
-  };
+  std::function<bool(const std::string& key)> is_unlocked_counter = [](const std::string&) { return false; };
 
   void install() override {
-    self_ = this;
     table_.read_configuration();
-    GlobalVariables::on_access = [this](int64 uid) {
+    globals_.on_access = [this](int64 uid) {
       if (!is_own_access_ && playing()) touched_globals_.insert(uid);
     };
-    ScopedVariables::on_assignment = [this](const std::string& place, const std::string& owner, int64 uid) {
+    scoped_.on_assignment = [this](const std::string& place, const std::string& owner, int64 uid) {
       if (is_own_access_ || !playing() || owner.front() == 'i') return;
       const npc_data* npc = owner.front() == 'n' && place.empty() ? npc_name2id(owner.c_str() + 1) : nullptr;
       if (npc != nullptr && is_nodes_own(*npc)) return;
@@ -68,14 +65,14 @@ class SharedVariables : public Module {
         context.shared_values.propose(seed.key(), seed.mapped(), checksum());
     }
     if (now < next_table_write_) return;
-    const OwnAccess access;
+    const ScopedValue access(is_own_access_, true);
     if (!table_.write_some()) next_table_write_ = now + table_interval;
   }
 
   void checkpoint() override { flush(true); }
 
   void seal() override {
-    const OwnAccess access;
+    const ScopedValue access(is_own_access_, true);
     while (table_.write_some()) {
     }
   }
@@ -161,13 +158,6 @@ class SharedVariables : public Module {
     bool is_guest;
   };
 
-  /// rAthena's tables report the module's own reads and writes too.
-  struct OwnAccess {
-    const bool outer = std::exchange(self_->is_own_access_, true);
-    OwnAccess() {}
-    ~OwnAccess() { self_->is_own_access_ = outer; }
-  };
-
   static std::uint64_t checksum() { return context.other_shards.scripts_checksum(); }
   static bool is_permanent(const std::string& key) { return key.front() == '$' && !begins_with(key, "$@"); }
   static std::string key_of(const std::string& owner, Variable variable) {
@@ -175,10 +165,10 @@ class SharedVariables : public Module {
   }
 
   /// Nothing if this process lacks the owner. Throws `BadRecord`.
-  static std::optional<Location> locate(const std::string& key) {
+  std::optional<Location> locate(const std::string& key) {
     if (key.front() == '$') {
       const Variable variable = Variable::parse(key, "$");
-      require(!GlobalVariables::stays_local(variable), "the variable is not shared");
+      require(!globals_.is_local(variable), "the variable is not shared");
       return Location{variable, nullptr, false};
     }
     const std::size_t separator = key.find('\t');
@@ -194,8 +184,8 @@ class SharedVariables : public Module {
     return Location{variable, &code->local, npc != nullptr && is_guest(*npc)};
   }
 
-  static std::string read(const Location& at) {
-    const OwnAccess access;
+  std::string read(const Location& at) {
+    const ScopedValue access(is_own_access_, true);
     if (at.scope == nullptr) return VariableTable::read(at.variable).encode();
     return at.scope->vars != nullptr ? ScriptValue::read(at.scope->vars, at.variable).encode() : std::string();
   }
@@ -213,12 +203,12 @@ class SharedVariables : public Module {
   }
 
   /// Without `has_all_npcs`, only what is shared.
-  Values read_all(bool has_all_npcs) const {
-    const OwnAccess access;
+  Values read_all(bool has_all_npcs) {
+    const ScopedValue access(is_own_access_, true);
     Values values;
     each_entry(regs.vars, [&](DBKey key, DBData*) {
       const Variable variable{key.i64};
-      if (!GlobalVariables::stays_local(variable)) values[variable.spelled()] = VariableTable::read(variable).encode();
+      if (!globals_.is_local(variable)) values[variable.spelled()] = VariableTable::read(variable).encode();
     });
     each_npc([&](const npc_data& npc) {
       if (has_all_npcs || is_mapless(npc) || (is_exported(npc.exname) && !is_guest(npc))) read_npc(npc, values);
@@ -308,7 +298,7 @@ class SharedVariables : public Module {
   }
 
   void assign(const Location& at, const ScriptValue& value) {
-    const OwnAccess access;
+    const ScopedValue access(is_own_access_, true);
     if (at.scope == nullptr) return table_.assign(at.variable, value);
     if (at.scope->vars == nullptr) at.scope->vars = i64db_alloc(DB_OPT_RELEASE_DATA);
     value.write(*at.scope, at.variable);
@@ -335,8 +325,8 @@ class SharedVariables : public Module {
     }
   }
 
-  static inline SharedVariables* self_ = nullptr;
-
+  GlobalVariables& globals_;
+  ScopedVariables& scoped_;
   VariableTable table_;
   /// What the table and the start-up events of this process produced.
   Values initial_;
@@ -350,6 +340,7 @@ class SharedVariables : public Module {
   std::unordered_set<std::string> exported_;
   t_tick next_table_write_ = 0;
   bool has_seeded_ = false;
+  /// rAthena's tables report the module's own reads and writes too.
   bool is_own_access_ = false;
 };
 
