@@ -81,7 +81,8 @@ TABLE: list[Row] = [
     Row("extension/tests/sql_examples.inc", "", stages="extension", modules="GameSQLTests"),
     extension("", ALL, "ControlTests", folder="extension/hooks/"),
     extension("version.hpp", ALL, "ControlTests"),
-    extension("codec.hpp frame.hpp hook.hpp key.hpp message.hpp module scoped_value.hpp store.hpp text.hpp", ALL),
+    extension("codec.hpp containers.hpp frame.hpp hook.hpp key.hpp message.hpp module "
+              "scoped_value.hpp store.hpp text.hpp", ALL),
     layer("", "", ALL),
     # Its pure headers
     extension("commands.inc", "shards crawl", "ScriptAnalysisTests"),

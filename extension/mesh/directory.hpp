@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "codec.hpp"
+#include "containers.hpp"
 #include "text.hpp"
 
 namespace mesh {
@@ -98,10 +99,7 @@ class Directory {
     players_.erase(character);
   }
 
-  const RemotePlayer* find_character(std::uint32_t character) const {
-    const auto found = players_.find(character);
-    return found != players_.end() ? &found->second : nullptr;
-  }
+  const RemotePlayer* find_character(std::uint32_t character) const { return find_value(players_, character); }
 
   const RemotePlayer* find_account(std::uint32_t account) const {
     const auto found = by_account_.find(account);

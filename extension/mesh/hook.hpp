@@ -21,7 +21,7 @@ class Hook<Result (*)(Arguments...)> {
   /// Returns a function that calls `wrapper` with `original` and its own arguments. The result may be wrapped again.
   static Function wrap(Function original, Wrapper wrapper) {
     if (used_ == capacity) fail("too many wrapped functions; raise Hook::capacity");
-    slots()[used_] = {original, std::move(wrapper)};
+    slots_[used_] = {original, std::move(wrapper)};
     return entry(used_++, std::make_index_sequence<capacity>());
   }
 
@@ -42,14 +42,9 @@ class Hook<Result (*)(Arguments...)> {
     std::abort();
   }
 
-  static std::array<std::pair<Function, Wrapper>, capacity>& slots() {
-    static std::array<std::pair<Function, Wrapper>, capacity> all;
-    return all;
-  }
-
   template <std::size_t index>
   static Result call(Arguments... arguments) {
-    return slots()[index].second(slots()[index].first, arguments...);
+    return slots_[index].second(slots_[index].first, arguments...);
   }
 
   template <std::size_t... indexes>
@@ -58,6 +53,7 @@ class Hook<Result (*)(Arguments...)> {
     return entries[index];
   }
 
+  static inline std::array<std::pair<Function, Wrapper>, capacity> slots_;
   static inline std::size_t used_ = 0;
 };
 

@@ -6,6 +6,8 @@
 #include <map>
 #include <vector>
 
+#include "containers.hpp"
+
 namespace mesh {
 
 /// Where `member` belongs among those who are `present`. `earlier` is the order before the move. Newcomers stay behind.
@@ -25,9 +27,7 @@ class Seating {
   static constexpr std::int64_t longest_wait = 120000;
 
   void remember(std::uint64_t group, Members members, std::int64_t now) {
-    for (auto entry = groups_.begin(); entry != groups_.end();) {
-      entry = now >= entry->second.second ? groups_.erase(entry) : std::next(entry);
-    }
+    erase_where(groups_, [&](auto& entry) { return now >= entry.second.second; });
     groups_[group] = {std::move(members), now + longest_wait};
   }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "codec.hpp"
+#include "containers.hpp"
 #include "key.hpp"
 
 namespace mesh {
@@ -54,17 +55,17 @@ class Store {
   }
 
   /// The pointer is valid until the record changes.
-  const std::string* find(const Key& key) const {
-    const auto place = records_.find(key);
-    return place != records_.end() ? &place->second : nullptr;
-  }
+  const std::string* find(const Key& key) const { return find_value(records_, key); }
 
   bool contains(const Key& key) const { return find(key) != nullptr; }
 
-  std::vector<Key> keys(RecordType type) const {
+  std::vector<Key> keys(RecordType type) const { return keys_named(type, {}); }
+
+  /// Those whose name begins with `prefix`, on any map.
+  std::vector<Key> keys_named(RecordType type, std::string_view prefix) const {
     std::vector<Key> found;
     for (auto it = records_.lower_bound({type, {}, {}}); it != records_.end() && it->first.type == type; ++it) {
-      found.push_back(it->first);
+      if (it->first.name.rfind(prefix, 0) == 0) found.push_back(it->first);
     }
     return found;
   }

@@ -11,8 +11,6 @@
 #include "access/link.hpp"
 #include "access/wrap.hpp"
 #include "modules.hpp"
-#include "players/addresses.hpp"
-#include "players/following_answers.hpp"
 
 namespace mesh {
 
@@ -27,7 +25,7 @@ class Runtime : private Link::Listener {
     sigaction(SIGTERM, &action, nullptr);
     sigaction(SIGINT, &action, nullptr);
     for (auto& module : modules_) module->install();
-    wrap_at_commands();
+    wrap_commands();
   }
 
   /// Replaces rAthena's loop, so that the extension acts only between a round of timers and a round of packets.
@@ -76,19 +74,14 @@ class Runtime : private Link::Listener {
     should_stop_ = 1;
   }
 
-  void wrap_at_commands() {
-    using Player = map_session_data*;
-    wrap_at_command("mapexit", [](AtCommandFunc, int32, Player, const char*, const char*) {
+  void wrap_commands() {
+    wrap_at_commands({"mapexit"}, [](const AtCall&) {
       should_stop_ = 1;
       return 0;
     });
-    wrap_at_command("reloadscript",
-                    [this](AtCommandFunc original, int32 fd, Player sd, const char* name, const char* text) {
-                      return reload([&] { return original(fd, sd, name, text); });
-                    });
-    wrap_at_command("reload", [this](AtCommandFunc original, int32 fd, Player sd, const char* name, const char* text) {
-      const auto run = [&] { return original(fd, sd, name, text); };
-      return names_scripts(sd, text) ? reload(run) : run();
+    wrap_at_commands({"reloadscript"}, [this](const AtCall& call) { return reload(call); });
+    wrap_at_commands({"reload"}, [this](const AtCall& call) {
+      return names_scripts(call.sd, call.text) ? reload(call) : call.run();
     });
   }
 
@@ -100,11 +93,10 @@ class Runtime : private Link::Listener {
     return matches && pc_can_use_command(sd, "script", COMMAND_ATCOMMAND);
   }
 
-  template <typename Command>
-  int32 reload(Command run) {
+  int32 reload(const AtCall& call) {
     const ProgressNotes notes;
     for (auto& module : modules_) module->before_reload();
-    const int32 result = run();
+    const int32 result = call.run();
     for (auto& module : modules_) module->after_reload();
     return result;
   }

@@ -73,7 +73,7 @@ class PacketTap {
   explicit PacketTap(int32 fd) : fd_(fd), socket_(session_isValid(fd) ? session[fd] : nullptr) {
     if (socket_ == nullptr) return;
     saved_ = *socket_;
-    outer_ = std::exchange(taps()[fd], this);
+    outer_ = std::exchange(taps_[fd], this);
     // rAthena flushes a server's buffer after each packet that fills it this far, which reveals where packets end.
     socket_->flag.server = 1;
     socket_->max_wdata = padding + FIFOSIZE_SERVERLINK;
@@ -87,7 +87,7 @@ class PacketTap {
 
   ~PacketTap() {
     if (socket_ == nullptr) return;
-    taps()[fd_] = outer_;
+    taps_[fd_] = outer_;
     if (session[fd_] != socket_) {
       aFree(saved_.wdata);
       return;
@@ -105,20 +105,16 @@ class PacketTap {
  private:
   static constexpr std::size_t padding = 2 * FIFOSIZE_SERVERLINK;
 
-  static std::unordered_map<int32, PacketTap*>& taps() {
-    static std::unordered_map<int32, PacketTap*> all;
-    return all;
-  }
-
   static int32 on_send(int32 fd) {
     socket_data& socket = *session[fd];
     if (socket.wdata_size <= padding) return 0;
-    taps()[fd]->packets_.emplace_back(reinterpret_cast<const char*>(socket.wdata) + padding,
-                                      socket.wdata_size - padding);
+    taps_[fd]->packets_.emplace_back(reinterpret_cast<const char*>(socket.wdata) + padding,
+                                     socket.wdata_size - padding);
     socket.wdata_size = padding;
     return 0;
   }
 
+  static inline std::unordered_map<int32, PacketTap*> taps_;
   int32 fd_;
   socket_data* socket_;
   socket_data saved_{};

@@ -1,6 +1,7 @@
 // What every module shares: the records, warnings, clocks and the state of the process.
 #pragma once
 
+#include "../../containers.hpp"
 #include "../../directory.hpp"
 #include "../../module.hpp"
 #include "../../relay.hpp"
@@ -79,6 +80,16 @@ inline bool playing() { return context.stage == Stage::playing; }
 /// Warns the operator through the node.
 inline void report(std::string_view text) { context.reports.add(text); }
 
+/// If `action` throws `BadRecord`, reports the consequence and the reason.
+template <typename Action>
+void try_or_report(const std::string& consequence, Action action) {
+  try {
+    action();
+  } catch (const BadRecord& error) {
+    report(consequence + ": " + error.what());
+  }
+}
+
 inline std::int64_t unix_now() {
   using namespace std::chrono;
   return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
@@ -111,6 +122,17 @@ inline map_data* find_map(const std::string& name) {
   return found != nullptr && found->cell != nullptr ? found : nullptr;
 }
 
+struct MapAddress {
+  uint32 ip = 0;
+  uint16 port = 0;
+};
+
+/// Nothing unless the char-server has announced the map as that of another map-server.
+inline std::optional<MapAddress> address_of_map(uint16 index) {
+  MapAddress address;
+  return map_mapname2ipport(index, &address.ip, &address.port) == 0 ? std::optional(address) : std::nullopt;
+}
+
 /// Also finds a player who is entering or leaving.
 inline map_session_data* find_player(std::uint32_t account) {
   if (map_session_data* sd = map_id2sd(account)) return sd;
@@ -122,6 +144,13 @@ inline map_data& require_map(const std::string& name) {
   map_data* found = find_map(name);
   require(found != nullptr, "the map is not loaded");
   return *found;
+}
+
+template <typename Visit>
+void each_unit(bl_type type, Visit visit) {
+  s_mapiterator* iterator = mapit_alloc(MAPIT_NORMAL, type);
+  for (block_list* unit = mapit_first(iterator); mapit_exists(iterator); unit = mapit_next(iterator)) visit(*unit);
+  mapit_free(iterator);
 }
 
 }  // namespace mesh

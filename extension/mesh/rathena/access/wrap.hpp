@@ -10,8 +10,11 @@ script_data* push_val2(script_stack* stack, c_op type, int64 value, reg_db* owne
 
 namespace mesh {
 
-/// Sets the result of a wrapped script command.
-inline void push_result(script_state* st, int64 value) { push_val2(st->stack, C_INT, value, nullptr); }
+/// Sets the result of a wrapped script command, and returns the status of success.
+inline int32 push_result(script_state* st, int64 value) {
+  push_val2(st->stack, C_INT, value, nullptr);
+  return SCRIPT_CMD_SUCCESS;
+}
 
 /// Whether a waiting script runs this command when it wakes.
 inline bool stands_at(const script_state& st, const char* command) {
@@ -31,6 +34,17 @@ inline bool wrap_script_command(const char* name, Hook<ScriptCommand>::Wrapper w
   ScriptCommand* slot = script_command_slot(name);
   if (slot != nullptr) *slot = Hook<ScriptCommand>::wrap(*slot, std::move(wrapper));
   return slot != nullptr;
+}
+
+template <typename Names = std::initializer_list<const char*>>
+void wrap_script_commands(const Names& names, const Hook<ScriptCommand>::Wrapper& wrapper) {
+  for (const char* name : names) wrap_script_command(name, wrapper);
+}
+
+/// For a module that only has to see the calls. `note` has returned before the command runs.
+template <typename Names = std::initializer_list<const char*>>
+void before_script_commands(const Names& names, const std::function<void(script_state*)>& note) {
+  wrap_script_commands(names, [note](ScriptCommand original, script_state* st) { return note(st), original(st); });
 }
 
 /// Wrappers of `@` commands, which must be put back whenever rAthena rebuilds its table.
@@ -59,6 +73,20 @@ class AtCommandWrappers {
 /// const char* message) { ... }`. It takes effect after OnInit.
 inline void wrap_at_command(const char* name, Hook<AtCommandFunc>::Wrapper wrapper) {
   context.at_command_wrappers.add(name, std::move(wrapper));
+}
+
+struct AtCall {
+  AtCommandFunc original;
+  int32 fd;
+  map_session_data* sd;
+  const char* command;
+  const char* text;
+
+  int32 run() const { return original(fd, sd, command, text); }
+};
+
+inline void wrap_at_commands(std::initializer_list<const char*> names, std::function<int32(const AtCall&)> wrapper) {
+  for (const char* name : names) wrap_at_command(name, [wrapper](auto... parts) { return wrapper(AtCall{parts...}); });
 }
 
 /// Call before the wrappers are in place.

@@ -31,8 +31,7 @@ class DirectoryAnswers {
     wrap_script_command(name, [find](ScriptCommand original, script_state* st) -> int32 {
       const Result result = context.other_shards.exist() && st->state != RERUNLINE ? find(st) : std::nullopt;
       if (!result) return original(st);
-      push_value(st, *result);
-      return SCRIPT_CMD_SUCCESS;
+      return push_value(st, *result);
     });
   }
 
@@ -40,10 +39,6 @@ class DirectoryAnswers {
 
   static const RemotePlayer* with_account(std::int64_t id) {
     return map_id2sd(id) == nullptr ? context.directory.find_account(id) : nullptr;
-  }
-
-  static const RemotePlayer* with_character(std::int64_t id) {
-    return map_charid2sd(id) == nullptr ? context.directory.find_character(id) : nullptr;
   }
 
   static const RemotePlayer* with_name(const std::string& name) {
@@ -66,7 +61,7 @@ class DirectoryAnswers {
   }
 
   static Result character_text(script_state* st) {
-    const RemotePlayer* player = argument_count(st) > 1 ? with_character(at(st, 1).number) : nullptr;
+    const RemotePlayer* player = argument_count(st) > 1 ? find_remote_character(at(st, 1).number) : nullptr;
     if (player == nullptr) return std::nullopt;
     const std::string texts[] = {player->name, player->party_name, player->guild_name, player->map};
     const auto type = static_cast<std::size_t>(at(st, 0).number);
@@ -82,7 +77,7 @@ class DirectoryAnswers {
   static Result convert(script_state* st) {
     const Argument known = at(st, 0);
     const RemotePlayer* player = known.is_text() ? with_name(known.text) : with_account(known.number);
-    if (player == nullptr && !known.is_text()) player = with_character(known.number);
+    if (player == nullptr && !known.is_text()) player = find_remote_character(known.number);
     if (player == nullptr) return std::nullopt;
     switch (at(st, 1).number) {
       case CPC_NAME: return Argument::of(player->name);
@@ -95,7 +90,7 @@ class DirectoryAnswers {
   static Result is_partner_on(script_state* st) {
     const bool is_named = argument_count(st) > 0;
     const map_session_data* sd = is_named ? map_charid2sd(at(st, 0).number) : map_id2sd(st->rid);
-    const RemotePlayer* remote = is_named ? with_character(at(st, 0).number) : nullptr;
+    const RemotePlayer* remote = is_named ? find_remote_character(at(st, 0).number) : nullptr;
     const std::uint32_t partner = sd != nullptr ? sd->status.partner_id : remote != nullptr ? remote->partner : 0;
     const bool is_on = map_charid2sd(partner) != nullptr || context.directory.find_character(partner) != nullptr;
     return is_on ? Result(Argument::of(1)) : std::nullopt;
@@ -103,7 +98,7 @@ class DirectoryAnswers {
 
   static Result warp_partner(script_state* st) {
     const map_session_data* sd = map_id2sd(st->rid);
-    const RemotePlayer* partner = sd != nullptr ? with_character(sd->status.partner_id) : nullptr;
+    const RemotePlayer* partner = sd != nullptr ? find_remote_character(sd->status.partner_id) : nullptr;
     if (partner == nullptr || Whereabouts::of_map(at(st, 0).text).kind == Whereabouts::Kind::unknown) {
       return std::nullopt;
     }
@@ -120,8 +115,9 @@ class DirectoryAnswers {
   static int32 units(ScriptCommand original, script_state* st) {
     const npc_data* npc = map_id2nd(st->oid);
     const std::int64_t types = at(st, 0).number;
-    if ((types & BL_PC) == 0 || context.directory.size() == 0 || (npc != nullptr && is_nodes_own(*npc)))
+    if ((types & BL_PC) == 0 || context.directory.size() == 0 || (npc != nullptr && is_nodes_own(*npc))) {
       return original(st);
+    }
     if (const int32 result = original(st); result != SCRIPT_CMD_SUCCESS || st->stack->sp == st->end) return result;
     int64& count = script_getdatatop(st, -1)->u.num;
     const bool has_array = argument_count(st) > 1 && data_isreference(&argument_data(st, 1));
@@ -137,9 +133,7 @@ class DirectoryAnswers {
 
   static Result map_users(script_state* st) {
     const std::optional<std::string> name = OtherShards::foreign_map(at(st, 0).text);
-    uint32 address = 0;
-    uint16 port = 0;
-    if (!name || map_mapname2ipport(mapindex_name2id(name->c_str()), &address, &port) != 0) return std::nullopt;
+    if (!name || !address_of_map(mapindex_name2id(name->c_str()))) return std::nullopt;
     const std::optional<Argument> guild = argument_at(st, 1);
     return Argument::of(context.directory.count([&](const RemotePlayer& player) {
       return player.map == *name && (!guild || (guild->number != 0 && player.guild == guild->number));
@@ -156,8 +150,9 @@ class DirectoryAnswers {
 
   static Result guest_map(script_state* st) {
     constexpr std::int64_t map_name = 4;
-    if (context.guest_ids.count(st->oid) == 0 || argument_count(st) != 1 || at(st, 0).number != map_name)
+    if (context.guest_ids.count(st->oid) == 0 || argument_count(st) != 1 || at(st, 0).number != map_name) {
       return std::nullopt;
+    }
     const NpcDefinition* definition = context.other_shards.foreign_npc(map_id2nd(st->oid)->exname);
     return definition != nullptr ? Result(Argument::of(definition->map)) : std::nullopt;
   }

@@ -11,8 +11,8 @@ class FarPartners {
  public:
   /// Call before `Forwarding::install`.
   void install() {
-    for (const char* name : {"getnameditem", "guildchangegm", "channel_ban"}) wrap_script_command(name, &with_proxy);
-    for (const char* name : {"cloakonnpcself", "cloakoffnpcself"}) wrap_script_command(name, &cloak);
+    wrap_script_commands({"getnameditem", "guildchangegm", "channel_ban"}, &with_proxy);
+    wrap_script_commands({"cloakonnpcself", "cloakoffnpcself"}, &cloak);
     wrap_script_command("globalmes", &speak);
     wrap_script_command("unitwarp", &warp_unit);
     wrap_script_command("marriage", &marry);
@@ -31,10 +31,8 @@ class FarPartners {
   /// The command needs only the name and the id of the player in its second argument.
   static int32 with_proxy(ScriptCommand original, script_state* st) {
     const Argument player = *argument_at(st, 1);
-    const bool is_local = !player.is_text() && map_charid2sd(player.number) != nullptr;
-    const RemotePlayer* remote = player.is_text() ? find_remote_player(player.text)
-                                 : is_local       ? nullptr
-                                                  : context.directory.find_character(player.number);
+    const RemotePlayer* remote =
+        player.is_text() ? find_remote_player(player.text) : find_remote_character(player.number);
     return with_listed(remote, [&] { return original(st); });
   }
 
@@ -64,8 +62,7 @@ class FarPartners {
     if (sd == nullptr) return original(st);
     const bool has_left = !map_getmapflag(block(*sd).m, MF_NOTELEPORT) &&
                           Departures::move(*sd, destination, script_getnum(st, 4), script_getnum(st, 5), CLR_OUTSIGHT);
-    push_result(st, has_left ? 0 : 1);
-    return SCRIPT_CMD_SUCCESS;
+    return push_result(st, has_left ? 0 : 1);
   }
 
   /// Asks the shard of `player`, and continues the script with the answer. Without an answer, `rest` gets nothing.
@@ -74,20 +71,16 @@ class FarPartners {
     const auto finish = [command, rest, name = player.name](script_state* woken, const Answers& answers) -> int32 {
       std::optional<int64> result;
       const std::string body = answers.replies.empty() ? std::string() : answers.replies.front().body;
-      try {
+      try_or_report(std::string("Dropped another shard's answer to ") + command, [&] {
         const Outcome outcome = Outcome::decode(Reader(body));
         if (outcome.is_found) result = outcome.result.number;
-      } catch (const BadRecord& error) {
-        report(std::string("Dropped another shard's answer to ") + command + ": " + error.what());
-      }
+      });
       if (!result) report_miss(*woken, command, name);
-      push_result(woken, rest(result));
-      return SCRIPT_CMD_SUCCESS;
+      return push_result(woken, rest(result));
     };
     const Call call{command, {}, {Argument::of(operand), Argument::of(player.character)}};
-    const bool is_sent = context.waits.ask(st, Topic::player_call, Destination::character(player.character),
-                                           call.encode().bytes(), finish);
-    return is_sent ? SCRIPT_CMD_SUCCESS : finish(st, {});
+    return context.waits.await_answers(st, Topic::player_call, Destination::character(player.character),
+                                       call.encode().bytes(), finish);
   }
 
   void receive(const RelayMessage& message) {
@@ -131,8 +124,7 @@ class FarPartners {
     if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     const int32 party = script_getnum(st, 2);
     const int32 character = script_getnum(st, 3);
-    const RemotePlayer* remote =
-        map_charid2sd(character) == nullptr ? context.directory.find_character(character) : nullptr;
+    const RemotePlayer* remote = find_remote_character(character);
     if (remote != nullptr) {
       constexpr int64 not_found = -1;
       return ask(st, *remote, "party_addmember", party, [](auto result) { return result.value_or(+not_found); });

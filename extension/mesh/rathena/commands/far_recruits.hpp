@@ -25,8 +25,7 @@ class FarRecruits {
   static int32 join(ScriptCommand original, script_state* st) {
     if (context.waits.is_waiting(st)) return context.waits.proceed(st);
     const std::optional<Argument> id = argument_at(st, 4);
-    const RemotePlayer* player =
-        id && !map_charid2sd(id->number) ? context.directory.find_character(id->number) : nullptr;
+    const RemotePlayer* player = id ? find_remote_character(id->number) : nullptr;
     const map_data* arena = player != nullptr ? map_named(argument_at(st, 1)->text.c_str()) : nullptr;
     if (arena == nullptr || bg_team_db.count(script_getnum(st, 2)) == 0) return original(st);
     if (player->battleground != 0 || !map_getmapflag(arena->m, MF_BATTLEGROUND)) return refuse(st);
@@ -36,8 +35,7 @@ class FarRecruits {
       return answers.receivers > 0 ? await(woken, recruit) : give_up(woken, recruit);
     };
     const Destination to = Destination::character(recruit.character);
-    return context.waits.ask(st, Topic::trusted_call, to, warp.encode().bytes(), rest) ? SCRIPT_CMD_SUCCESS
-                                                                                       : rest(st, {});
+    return context.waits.await_answers(st, Topic::trusted_call, to, warp.encode().bytes(), rest);
   }
 
   static int32 await(script_state* st, const Recruit& recruit) {
@@ -55,10 +53,7 @@ class FarRecruits {
     return refuse(st);
   }
 
-  static int32 refuse(script_state* st) {
-    push_result(st, 0);
-    return SCRIPT_CMD_SUCCESS;
-  }
+  static int32 refuse(script_state* st) { return push_result(st, 0); }
 };
 
 }  // namespace mesh

@@ -11,9 +11,7 @@ namespace mesh {
 class GuestLooks {
  public:
   /// Call before `Forwarding::install`.
-  static void install() {
-    for (const char* name : {"duplicate", "duplicate_dynamic"}) wrap_script_command(name, &copy);
-  }
+  static void install() { wrap_script_commands({"duplicate", "duplicate_dynamic"}, &copy); }
 
   static int32 sprite_of(const NpcDefinition& definition) {
     const char* const source = "- copied by athena-mesh -\n";

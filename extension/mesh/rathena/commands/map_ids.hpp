@@ -14,12 +14,10 @@ class MapIds {
     wrap_script_command("mapname2id", [](ScriptCommand original, script_state* st) -> int32 {
       const std::string name = argument_at(st, 0)->text;
       if (map_named(name.c_str()) == nullptr && !OtherShards::foreign_map(name)) return original(st);
-      push_result(st, mapindex_name2id(name.c_str()) - 1);
-      return SCRIPT_CMD_SUCCESS;
+      return push_result(st, mapindex_name2id(name.c_str()) - 1);
     });
     wrap_script_command("mapid2name", [](ScriptCommand, script_state* st) -> int32 {
-      push_value(st, Argument::of(name_of_map_index(std::int64_t{script_getnum(st, 2)} + 1)));
-      return SCRIPT_CMD_SUCCESS;
+      return push_value(st, Argument::of(name_of_map_index(std::int64_t{script_getnum(st, 2)} + 1)));
     });
     wrap_script_command("getunitdata", &read_unit);
     wrap_script_command("setunitdata", &change_unit);

@@ -51,15 +51,16 @@ class MaplessNpcs {
 
   /// A script of such an NPC starts.
   void started(const script_state& st) {
-    if (context.other_shards.is_starting() && context.stage != Stage::stopping && !is_restoring_)
+    if (context.other_shards.is_starting() && context.stage != Stage::stopping && !is_restoring_) {
       start_up_scripts_.insert(st.id);
+    }
   }
 
   /// OnInit runs before scripts can be observed.
   void note_start_up_scripts() {
-    each_entry(st_db, [this](DBKey key, DBData* data) {
-      const npc_data* npc = map_id2nd(static_cast<script_state*>(db_data2ptr(data))->oid);
-      if (npc != nullptr && is_mapless(*npc)) start_up_scripts_.insert(key.ui);
+    each_script([this](const script_state& st) {
+      const npc_data* npc = map_id2nd(st.oid);
+      if (npc != nullptr && is_mapless(*npc)) start_up_scripts_.insert(st.id);
     });
   }
 
@@ -128,11 +129,11 @@ class MaplessNpcs {
 
   static void yield_timer(npc_data& npc) {
     if (!is_mapless(npc) || npc.subtype != NPCTYPE_SCRIPT || npc.u.scr.timerid == INVALID_TIMER) return;
-    if (find_map(owner_of_timer(npc)) != nullptr || (context.relay.is_leader() && !context.other_shards.exist()))
+    if (find_map(owner_of_timer(npc)) != nullptr || (context.relay.is_leader() && !context.other_shards.exist())) {
       return;
-    const int32 player = std::exchange(npc.u.scr.rid, 0);
+    }
+    const ScopedValue detached(npc.u.scr.rid, 0);
     npc_timerevent_stop(&npc);
-    npc.u.scr.rid = player;
   }
 
   static Whereabouts route_timer(script_state* st, std::string_view command, std::size_t position) {

@@ -36,15 +36,12 @@ class ScriptCalls : public Module {
     mapless_.install(forwarding_);
     wars_.install(forwarding_);
     DataCommands::keep_here(forwarding_);
-    for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
-      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                                   const char* message) {
-        if (context.other_shards.is_starting()) return original(fd, sd, command, message);
-        int32 result = 0;
-        around_file_reload([&] { result = original(fd, sd, command, message); });
-        return result;
-      });
-    }
+    wrap_at_commands({"loadnpc", "reloadnpcfile", "unloadnpcfile"}, [this](const AtCall& call) {
+      if (context.other_shards.is_starting()) return call.run();
+      int32 result = 0;
+      around_file_reload([&] { result = call.run(); });
+      return result;
+    });
   }
 
   template <typename Reload>

@@ -46,8 +46,7 @@ class ScriptMoves {
       return original(woken);
     };
     const std::optional<std::string> body = describe(st, "attachrid");
-    return body && context.waits.ask(st, Topic::script_move, player.shard, *body, rest) ? SCRIPT_CMD_SUCCESS
-                                                                                        : rest(st, {});
+    return body ? context.waits.await_answers(st, Topic::script_move, player.shard, *body, rest) : rest(st, {});
   }
 
   static int32 add(ScriptCommand original, script_state* st) {
@@ -66,8 +65,7 @@ class ScriptMoves {
     if (!body || !context.relay.ask(Topic::script_move, target.shard, *body, 0, check)) check({});
     if (!is_elsewhere) return original(st);
     if (st->rid < 1) st->state = END;
-    push_result(st, 1);
-    return SCRIPT_CMD_SUCCESS;
+    return push_result(st, 1);
   }
 
   static bool accepts(const Call& call) {
@@ -86,11 +84,7 @@ class ScriptMoves {
 
   static void receive(const RelayMessage& message) {
     script_state* st = nullptr;
-    try {
-      st = build(Reader(message.body));
-    } catch (const BadRecord& error) {
-      report(std::string("Did not continue a script of another shard: ") + error.what());
-    }
+    try_or_report("Did not continue a script of another shard", [&] { st = build(Reader(message.body)); });
     // The reply goes first, because the script may move back at once.
     context.relay.reply(message, st != nullptr ? "1" : "");
     if (st != nullptr) run_script_main(st);

@@ -166,12 +166,8 @@ class SpecialRoutes {
     if (found.kind != Kind::elsewhere || argument_count(st) > 2) return {};
     if (argument_count(st) == 1) append(st, Argument::of(0));
     const std::int64_t type = number_at(st, 1);
-    push_val2(st->stack, C_NAME,
-              add_str((prefix + (type == 2   ? "aid"
-                                 : type == 1 ? "cid"
-                                             : "name$"))
-                          .c_str()),
-              nullptr);
+    const std::string array = prefix + (type == 2 ? "aid" : type == 1 ? "cid" : "name$");
+    push_val2(st->stack, C_NAME, add_str(array.c_str()), nullptr);
     ++st->end;
     return found;
   }

@@ -66,8 +66,8 @@ class Containment : public Module {
 
   void end_sleepers() {
     std::vector<uint32> ids;
-    each_entry(st_db, [&](DBKey key, DBData* data) {
-      if (is_suspended(*static_cast<const script_state*>(db_data2ptr(data)))) ids.push_back(key.ui);
+    each_script([&](const script_state& st) {
+      if (is_suspended(st)) ids.push_back(st.id);
     });
     // The others wait for a player, the database or another shard, and may sleep later.
     may_have_sleepers_ = !ids.empty();

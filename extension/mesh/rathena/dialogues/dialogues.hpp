@@ -38,8 +38,9 @@ class Dialogues : public Module {
         const bool is_screened = scripts_.may_be_from_volunteer();
         absent_.emplace(key, Absent{{record, is_screened}, gettick() + longest_absence});
         // The next map-server must not take it for this one's.
-        if (is_screened)
+        if (is_screened) {
           context.records.put(key, record + Writer().flag(dialogue_field::is_from_volunteer, true).bytes());
+        }
       });
     }
   }
@@ -75,12 +76,12 @@ class Dialogues : public Module {
   }
 
   void scan(const Budget&) override {
-    for (auto entry = absent_.begin(); entry != absent_.end();) {
-      const bool is_overdue = gettick() >= entry->second.deadline;
-      const auto has_key = [&](const Dialogue& other, const map_session_data&) { return other.key() == entry->first; };
-      if (is_overdue && !open_.any(has_key)) context.records.erase(entry->first);
-      entry = is_overdue ? absent_.erase(entry) : std::next(entry);
-    }
+    erase_where(absent_, [&](auto& entry) {
+      const bool is_overdue = gettick() >= entry.second.deadline;
+      const auto has_key = [&](const Dialogue& other, const map_session_data&) { return other.key() == entry.first; };
+      if (is_overdue && !open_.any(has_key)) context.records.erase(entry.first);
+      return is_overdue;
+    });
   }
 
   bool before_commit() override {
@@ -213,9 +214,8 @@ class Dialogues : public Module {
 
   script_state* find_sleeper(const ReturningDialogue& dialogue, const map_session_data& sd) const {
     script_state* found = nullptr;
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      auto* st = static_cast<script_state*>(db_data2ptr(data));
-      if (st->rid == block(sd).id && dialogue.belongs_to(*st, scripts_.directory())) found = st;
+    each_script([&](script_state& st) {
+      if (st.rid == block(sd).id && dialogue.belongs_to(st, scripts_.directory())) found = &st;
     });
     return found;
   }

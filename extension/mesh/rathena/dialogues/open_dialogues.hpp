@@ -50,12 +50,11 @@ class OpenDialogues {
         dialogue.ask(sd);
       });
     }
-    wrap_script_command("end", [this](ScriptCommand original, script_state* st) {
+    before_script_commands({"end"}, [this](script_state* st) {
       // After `callshop`, rAthena shows no button.
       const map_session_data* sd = st->mes_active ? map_id2sd(st->rid) : nullptr;
       Dialogue* dialogue = sd != nullptr && !sd->state.callshop ? find(*sd) : nullptr;
       if (dialogue != nullptr && dialogue->script_of(*sd) == st) dialogue->leave_open(*sd, st->oid);
-      return original(st);
     });
     wrap_script_command("callshop", [this](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
@@ -140,16 +139,13 @@ class OpenDialogues {
   }
 
   void record(NpcDirectory& directory) {
-    for (auto entry = dialogues_.begin(); entry != dialogues_.end();) {
-      map_session_data* sd = map_id2sd(entry->first);
-      const bool is_present = sd != nullptr && entry->second.player == identity(*sd) && !sd->state.autotrade;
-      if (is_present && entry->second.dialogue.record(*sd, directory)) {
-        ++entry;
-        continue;
-      }
-      context.records.erase(entry->second.dialogue.key());
-      entry = dialogues_.erase(entry);
-    }
+    erase_where(dialogues_, [&](auto& entry) {
+      map_session_data* sd = map_id2sd(entry.first);
+      const bool is_present = sd != nullptr && entry.second.player == identity(*sd) && !sd->state.autotrade;
+      if (is_present && entry.second.dialogue.record(*sd, directory)) return false;
+      context.records.erase(entry.second.dialogue.key());
+      return true;
+    });
   }
 
   /// Rewards are charged before any packet can pass them on.

@@ -211,9 +211,7 @@ class ReturningDialogue {
         VolunteerDialogues::check_npc(shop);
         CompiledScripts compiled;
         const npc_data* master = shop.master_nd;
-        if (master != nullptr && master->subtype == NPCTYPE_SCRIPT && master->u.scr.script != nullptr) {
-          VolunteerDialogues::check_code(*master->u.scr.script, compiled);
-        }
+        if (master != nullptr && has_code(*master)) VolunteerDialogues::check_code(*master->u.scr.script, compiled);
       }
       const ShopWindow window = ShopWindow::reopen(sd, shop, value);
       open.of(sd).set_shop(window);

@@ -37,7 +37,7 @@ class VolunteerDialogues {
         }
         if (name != "callfunc") continue;
         const std::string function(start_of(use, 0, code));
-        const auto* callee = static_cast<const script_code*>(strdb_get(script_get_userfunc_db(), function.c_str()));
+        const auto* callee = find_function(function);
         if (callee != nullptr && seen.insert(callee).second) pending.push_back(callee);
       }
     }

@@ -112,13 +112,13 @@ class Forwarding {
   }
 
   int32 run_here(const Command& command, script_state* st, const Whereabouts& target) {
-    if (target.kind != Kind::everywhere || (playing() && !context.other_shards.exist()))
+    if (target.kind != Kind::everywhere || (playing() && !context.other_shards.exist())) {
       return command.local.function(st);
+    }
     send_unawaited(command, st, {Kind::everywhere, Destination::all(), target.name});
     if (command.local.name != "donpcevent") return command.local.function(st);
     LabelFilter::run(argument_at(st, 0)->text.substr(2), LabelFilter::Npcs::all);
-    push_result(st, 1);
-    return SCRIPT_CMD_SUCCESS;
+    return push_result(st, 1);
   }
 
   /// `everywhere` means here and on all other shards.
@@ -188,7 +188,7 @@ class Forwarding {
       if (row->argument >= call.arguments.size()) continue;
       Argument& argument = call.arguments[row->argument];
       if (row->method == Method::guest && !context.other_shards.is_starting()) {
-        const npc_data* npc = npc_name2id(GuestNpcs::npc_of(argument.text).c_str());
+        const npc_data* npc = npc_name2id(npc_of_event(argument.text).c_str());
         if (npc != nullptr) context.shared_variables->export_npc(*npc);
       }
       const bool is_id = row->operand == Operand::unit || (call.command == "getmapxy" && row->operand == Operand::npc);
@@ -243,9 +243,7 @@ class Forwarding {
     const auto rest = [&command, target = target.name](script_state* woken, const Answers& answers) {
       return finish(command, woken, target, answers);
     };
-    if (context.waits.ask(st, topic_of(command, call), target.shard, call.encode().bytes(), rest))
-      return SCRIPT_CMD_SUCCESS;
-    return rest(st, {});
+    return context.waits.await_answers(st, topic_of(command, call), target.shard, call.encode().bytes(), rest);
   }
 
   /// Empties `$@mobid`, whose old ids would aim the script at other monsters. A call to a shard that is away is held.
@@ -260,11 +258,8 @@ class Forwarding {
   static int32 finish(const Command& command, script_state* st, const std::string& target, const Answers& answers) {
     for (const RelayMessage& reply : answers.replies) {
       Outcome outcome;
-      try {
-        outcome = Outcome::decode(Reader(reply.body));
-      } catch (const BadRecord& error) {
-        report("Dropped another shard's answer to " + command.local.name + ": " + error.what());
-      }
+      try_or_report("Dropped another shard's answer to " + command.local.name,
+                    [&] { outcome = Outcome::decode(Reader(reply.body)); });
       if (!outcome.is_found) continue;
       MonsterIds::screen(command.local.name, target, outcome);
       apply(command.local, st, outcome);
@@ -318,7 +313,7 @@ class Forwarding {
     for (const CommandRow* row : command.rows) {
       if (row->method != Method::guest || row->argument >= call.arguments.size()) continue;
       const std::string& event = call.arguments[row->argument].text;
-      context.guests.load(GuestNpcs::npc_of(event));
+      context.guests.load(npc_of_event(event));
       context.guests.want(event);
     }
     if (call.command == "donpcevent" && begins_with(call.arguments[0].text, "::")) {

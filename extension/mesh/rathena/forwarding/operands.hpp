@@ -65,8 +65,7 @@ struct Whereabouts {
       case Operand::map:
       case Operand::castle: return of_map(text);
       case Operand::npc: return of_npc(text);
-      case Operand::event:
-        return begins_with(text, "::") ? Whereabouts{Kind::everywhere} : of_npc(GuestNpcs::npc_of(text));
+      case Operand::event: return begins_with(text, "::") ? Whereabouts{Kind::everywhere} : of_npc(npc_of_event(text));
       case Operand::name: return of_player(map_nick2sd(text.c_str(), false), context.directory.find_name(text));
       case Operand::character: return of_player(map_charid2sd(id), context.directory.find_character(id));
       case Operand::account: return of_player(map_id2sd(id), context.directory.find_account(id));

@@ -38,7 +38,7 @@ class StartUpCalls {
   /// OnInit may use random numbers, so with the same scripts the calls of the shard's first map-server stand.
   void restore(Restoration& restoration) {
     std::map<std::string, std::pair<Topic, std::string>> earlier;
-    for (const Key& key : keys(published_prefix)) {
+    for (const Key& key : context.records.keys_named(RecordType::world, published_prefix)) {
       restoration.one(key, [&](const Key&, const Reader& value) {
         if (value.number(1) == context.other_shards.scripts_checksum()) {
           earlier[key.name] = {topics[value.flag(2)], std::string(value.bytes(3))};
@@ -51,7 +51,7 @@ class StartUpCalls {
   }
 
   void after_reload() {
-    for (const Key& key : keys(done_prefix)) context.records.erase(key);
+    for (const Key& key : context.records.keys_named(RecordType::world, done_prefix)) context.records.erase(key);
     publish();
     // The other shards reload as well, and publish what has changed.
     run_later(1000, [this] { run_all(); });
@@ -75,13 +75,6 @@ class StartUpCalls {
   static constexpr const char* published_prefix = "start-up calls\t";
   static constexpr const char* done_prefix = "start-up call done\t";
 
-  static std::vector<Key> keys(const char* prefix) {
-    std::vector<Key> found = context.records.keys(RecordType::world);
-    const auto is_other = [&](const Key& key) { return !begins_with(key.name, prefix); };
-    found.erase(std::remove_if(found.begin(), found.end(), is_other), found.end());
-    return found;
-  }
-
   void publish() {
     std::set<std::string> current;
     for (const bool is_trusted : {false, true}) {
@@ -95,7 +88,7 @@ class StartUpCalls {
         current.insert(name);
       }
     }
-    for (const Key& key : keys(published_prefix)) {
+    for (const Key& key : context.records.keys_named(RecordType::world, published_prefix)) {
       if (current.count(key.name) > 0) continue;
       context.records.erase(key);
       context.relay.publish(topics[0], key.name, {});
@@ -103,12 +96,8 @@ class StartUpCalls {
   }
 
   void run_all() {
-    for (const auto& [origin, message] : std::map(received_)) {
-      try {
-        run(message);
-      } catch (const BadRecord& error) {
-        report(std::string("Dropped start-up calls of another shard: ") + error.what());
-      }
+    for (const auto& entry : std::map(received_)) {
+      try_or_report("Dropped start-up calls of another shard", [&] { run(entry.second); });
     }
   }
 

@@ -89,8 +89,7 @@ class GuildStorageCommands : public Module {
     if (!can_wait(*st) || !must_wait_to_open(sd)) return original(st);
     const auto rest = [this, original](script_state* woken) -> int32 {
       if (!must_wait_to_open(map_id2sd(woken->rid))) return original(woken);
-      push_result(woken, GSTORAGE_ALREADY_OPEN);
-      return SCRIPT_CMD_SUCCESS;
+      return push_result(woken, GSTORAGE_ALREADY_OPEN);
     };
     storages_.borrow(sd->status.guild_id, Verb::open, sd->status.char_id,
                      [wake = context.waits.wait(st), rest](Outcome) { wake(rest); });
@@ -98,20 +97,16 @@ class GuildStorageCommands : public Module {
   }
 
   void wrap_command(const char* name, Verb verb) {
-    wrap_at_command(
-        name,
-        [this, name, verb](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                           const char* text) -> int32 {
-          const bool waits_for_loan = verb == Verb::open ? sd->npc_id == 0 && must_wait_to_open(sd) : must_wait(sd);
-          if (!waits_for_loan) return original(fd, sd, command, text);
-          // The player of `#command` is not the one who typed it.
-          const auto* typist =
-              session_isActive(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
-          const Typed typed{name, original, command, text, sd->status.char_id, typist ? typist->status.char_id : 0};
-          storages_.borrow(sd->status.guild_id, verb, typed.subject,
-                           [this, typed, verb](Outcome) { finish(typed, verb); });
-          return 0;
-        });
+    wrap_at_commands({name}, [this, name, verb](const AtCall& call) -> int32 {
+      const auto [original, fd, sd, command, text] = call;
+      const bool waits_for_loan = verb == Verb::open ? sd->npc_id == 0 && must_wait_to_open(sd) : must_wait(sd);
+      if (!waits_for_loan) return call.run();
+      // The player of `#command` is not the one who typed it.
+      const auto* typist = session_isActive(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
+      const Typed typed{name, original, command, text, sd->status.char_id, typist ? typist->status.char_id : 0};
+      storages_.borrow(sd->status.guild_id, verb, typed.subject, [this, typed, verb](Outcome) { finish(typed, verb); });
+      return 0;
+    });
   }
 
   struct Typed {

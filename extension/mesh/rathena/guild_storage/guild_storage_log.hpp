@@ -69,10 +69,7 @@ class GuildStorageLog : public Module {
     const auto done = [character, wake](const Answers& answers) {
       const e_guild_storage_log result = show(map_charid2sd(character), answers);
       if (!*wake) return;
-      (*wake)([result](script_state* woken) -> int32 {
-        push_result(woken, result);
-        return SCRIPT_CMD_SUCCESS;
-      });
+      (*wake)([result](script_state* woken) -> int32 { return push_result(woken, result); });
     };
     if (!context.relay.ask(Topic::guild_storage_log, Destination::all(), {}, character, done)) return original(st);
     if (can_wait) {
@@ -101,11 +98,8 @@ class GuildStorageLog : public Module {
     Log log;
     e_guild_storage_log result = storage_guild_log_read_sub(sd, log, most_entries);
     for (const RelayMessage& reply : answers.replies) {
-      try {
-        add_missing(Reader(reply.body), log);
-      } catch (const BadRecord& error) {
-        report(std::string("Dropped a part of another shard's guild storage log: ") + error.what());
-      }
+      try_or_report("Dropped a part of another shard's guild storage log",
+                    [&] { add_missing(Reader(reply.body), log); });
     }
     const auto order = [](const guild_log_entry& entry) {
       return std::make_tuple(std::string_view(entry.time), entry.id, std::string_view(entry.name), +entry.item.nameid,

@@ -64,16 +64,7 @@ class InstanceCommands {
     });
   }
 
-  static int32 number_at(script_state* st, std::size_t index, int32 otherwise) {
-    return index < argument_count(st) ? script_getnum(st, index + 2) : otherwise;
-  }
-
   static bool is_far(int32 id) { return context.far_instances.count(id) > 0 && find_instance(id) != nullptr; }
-
-  static int32 give(script_state* st, const Argument& result) {
-    push_value(st, result);
-    return SCRIPT_CMD_SUCCESS;
-  }
 
   static int32 fail(script_state* st) {
     st->state = END;
@@ -90,7 +81,7 @@ class InstanceCommands {
       return create_here(original, st);
     }
     return requests_.claim(st, owner, [this, original](script_state* woken, bool is_free) {
-      return is_free ? create_here(original, woken) : give(woken, Argument::of(already_exists));
+      return is_free ? create_here(original, woken) : push_result(woken, already_exists);
     });
   }
 
@@ -102,7 +93,7 @@ class InstanceCommands {
     int32 id = next_instance_id(is_narrow ? last_narrow_id_ + 1 : instance_count, slot, id_slots, highest);
     const auto is_taken = [&id](const auto& other) { return other.first % ids_in_names == id % ids_in_names; };
     for (std::size_t tries = instances.size(); std::any_of(instances.begin(), instances.end(), is_taken); --tries) {
-      if (tries == 0) return give(st, Argument::of(no_room));
+      if (tries == 0) return push_result(st, no_room);
       id = next_instance_id(id + 1, slot, id_slots, highest);
     }
     if (is_narrow) last_narrow_id_ = id;
@@ -126,27 +117,27 @@ class InstanceCommands {
     map_session_data* sd = argument_count(st) > 3 ? map_charid2sd(character) : map_id2sd(st->rid);
     const std::shared_ptr<s_instance_db> kind = instance_search_db_name(name.c_str());
     if (sd == nullptr && kind != nullptr && context.directory.find_character(character) != nullptr) {
-      if (find_instance(id) == nullptr) return give(st, Argument::of(IE_NOINSTANCE));
+      if (find_instance(id) == nullptr) return push_result(st, IE_NOINSTANCE);
       Call call{"instance_enter", caller_of(*st), {Argument::of(name)}};
       for (const int32 number : {x, y, character, id}) call.arguments.push_back(Argument::of(number));
       return InstanceRequests::ask(
           st, id, Destination::character(character), call, [](script_state* woken, const Reader* reply) {
             const auto result = reply ? InstanceRequests::result_in(*reply).number : int64{IE_OTHER};
-            return give(woken, Argument::of(result));
+            return push_result(woken, result);
           });
     }
     if (sd == nullptr || kind == nullptr || !is_far(id)) return original(st);
     const e_instance_enter verdict = may_enter(*sd, *find_instance(id), *kind);
-    if (verdict != IE_OK) return give(st, Argument::of(verdict));
+    if (verdict != IE_OK) return push_result(st, verdict);
     const FarInstance::Map& copy = context.far_instances.at(id).maps[map_getmapdata(kind->enter.map)->name];
     if (copy.index == 0 || remote_map_index(copy.name) == 0) {
       report_miss(*st, "instance_enter", context.far_instances.at(id).gate);
-      return give(st, Argument::of(IE_OTHER));
+      return push_result(st, IE_OTHER);
     }
     const bool has_cell = x >= 0 && y >= 0;
     const bool moves =
         move_player(*sd, copy.name, has_cell ? x : kind->enter.x, has_cell ? y : kind->enter.y, CLR_OUTSIGHT);
-    return give(st, Argument::of(moves ? IE_OK : IE_OTHER));
+    return push_result(st, moves ? IE_OK : IE_OTHER);
   }
 
   static e_instance_enter may_enter(const map_session_data& sd, const s_instance_data& mirror,
@@ -178,9 +169,9 @@ class InstanceCommands {
     if (!is_far(id)) return original(st);
     const std::string name = script_getstr(st, 2);
     const auto copy = context.far_instances.at(id).maps.find(name);
-    if (copy != context.far_instances.at(id).maps.end()) return give(st, Argument::of(copy->second.name));
+    if (copy != context.far_instances.at(id).maps.end()) return push_value(st, Argument::of(copy->second.name));
     // rAthena returns any other map as it is.
-    return OtherShards::foreign_map(name) ? give(st, Argument::of(name)) : original(st);
+    return OtherShards::foreign_map(name) ? push_value(st, Argument::of(name)) : original(st);
   }
 
   /// The name contains an id of the instance's process.
@@ -196,7 +187,7 @@ class InstanceCommands {
           const std::string start = "dup_" + std::to_string(id) + "_";
           const bool ends_in_id = name.text.find_first_not_of("0123456789", start.size()) == start.npos;
           require(begins_with(name.text, start) && ends_in_id, "it names no NPC of the instance");
-          return give(woken, name);
+          return push_value(woken, name);
         });
   }
 
@@ -232,7 +223,7 @@ class InstanceCommands {
     }
     const auto fits = [&](int32 level) { return level >= lowest && level <= highest; };
     const bool are_enough = static_cast<int32>(levels.size()) >= needed;
-    return give(st, Argument::of(are_enough && std::all_of(levels.begin(), levels.end(), fits)));
+    return push_result(st, are_enough && std::all_of(levels.begin(), levels.end(), fits));
   }
 
   /// Copies the variable into the mirror, where rAthena's command then finds it.

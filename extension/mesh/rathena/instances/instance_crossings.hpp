@@ -79,19 +79,17 @@ class InstanceCrossings : public Module {
       ticket = is_on_way && unix_now() < ticket->second.issued + longest_crossing ? ++ticket : issued_.erase(ticket);
     }
     if (issued_.size() != count) publish();
-    for (auto held = received_.begin(); held != received_.end();) {
-      held = gettick() >= held->second.deadline ? received_.erase(held) : std::next(held);
-    }
+    erase_where(received_, [&](auto& held) { return gettick() >= held.second.deadline; });
   }
 
   /// Comes before a crossing that the login has asked for.
   void before_timers(std::int64_t) override {
-    for (auto arrival = arrivals_.begin(); arrival != arrivals_.end();) {
-      map_session_data* sd = map_charid2sd(arrival->first);
+    erase_where(arrivals_, [&](auto& arrival) {
+      map_session_data* sd = map_charid2sd(arrival.first);
       const bool has_loaded = sd != nullptr && (block(*sd).prev != nullptr || Departures::is_pending(*sd));
-      if (has_loaded) finish(*sd, arrival->second);
-      arrival = has_loaded || gettick() >= arrival->second.deadline ? arrivals_.erase(arrival) : std::next(arrival);
-    }
+      if (has_loaded) finish(*sd, arrival.second);
+      return has_loaded || gettick() >= arrival.second.deadline;
+    });
   }
 
  private:

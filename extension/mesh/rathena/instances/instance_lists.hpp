@@ -33,10 +33,7 @@ class InstanceLists {
     const bool is_trusted = message.trust_class == 0;
     require(is_trusted || !RemoteMaps::is_operators(list.gate), "it names a map of a class 0 host");
     if (!is_trusted) shorten(list);
-    for (auto shard = shards_.begin(); shard != shards_.end();) {
-      const bool is_replaced = shard->second.deadline && shard->second.list.shard == list.shard;
-      shard = is_replaced ? shards_.erase(shard) : std::next(shard);
-    }
+    erase_where(shards_, [&](auto& shard) { return shard.second.deadline && shard.second.list.shard == list.shard; });
     shards_[message.source] = {std::move(list), is_trusted, std::nullopt};
   }
 
@@ -60,13 +57,13 @@ class InstanceLists {
   /// The credible instances of other shards, by id. Valid until the next call of any method.
   std::map<int32, Entry> credible() {
     std::map<int32, Entry> found;
-    for (auto shard = shards_.begin(); shard != shards_.end();) {
-      std::optional<t_tick>& deadline = shard->second.deadline;
+    erase_where(shards_, [&](auto& shard) {
+      std::optional<t_tick>& deadline = shard.second.deadline;
       // A volunteer can prevent the withdrawal of its list.
-      const bool has_left = RemoteMaps::is_served_by_other(shard->second.list.gate, shard->first);
-      if (!deadline && !shard->second.is_trusted && has_left) deadline = gettick() + longest_outage;
-      shard = deadline && gettick() >= *deadline ? shards_.erase(shard) : std::next(shard);
-    }
+      const bool has_left = RemoteMaps::is_served_by_other(shard.second.list.gate, shard.first);
+      if (!deadline && !shard.second.is_trusted && has_left) deadline = gettick() + longest_outage;
+      return deadline && gettick() >= *deadline;
+    });
     // Two instances must not have the same names for their maps. This shard and class 0 come first.
     std::set<int32> names;
     for (const auto& own : instances) {
@@ -154,10 +151,10 @@ class InstanceLists {
   static void shorten(InstanceList& list) {
     std::size_t count = 0, ownerless = 0;
     const std::size_t listed = list.instances.size();
-    for (auto entry = list.instances.begin(); entry != list.instances.end();) {
-      const bool fits = (entry->second.mode != IM_NONE || ++ownerless <= most_ownerless) && ++count <= most_unchecked;
-      entry = fits ? std::next(entry) : list.instances.erase(entry);
-    }
+    erase_where(list.instances, [&](auto& entry) {
+      const bool fits = (entry.second.mode != IM_NONE || ++ownerless <= most_ownerless) && ++count <= most_unchecked;
+      return !fits;
+    });
     if (list.instances.size() < listed) report("Ignored instances of a volunteer: it lists more than its limit");
   }
 

@@ -23,9 +23,7 @@ class InstanceMirrors {
       const auto entry = listed.find(id);
       if (entry == listed.end() || !matches(*find_instance(id), *entry->second.instance)) remove(id);
     }
-    for (auto id = destroyed_.begin(); id != destroyed_.end();) {
-      id = gettick() >= id->second ? destroyed_.erase(id) : std::next(id);
-    }
+    erase_where(destroyed_, [&](auto& id) { return gettick() >= id.second; });
     for (const auto& [id, entry] : listed) {
       const bool is_new = owners_.count(id) == 0;
       if (is_new && (instances.count(id) > 0 || destroyed_.count(id) > 0 || !add(id, *entry.instance))) continue;
@@ -110,10 +108,8 @@ class InstanceMirrors {
     far.gate = list.gate;
     const std::shared_ptr<s_instance_db> kind = instance_db.find(find_instance(id)->id);
     if (kind == nullptr) return;
-    uint32 address = 0;
-    uint16 port = 0;
     const uint16 gate = remote_map_index(list.gate);
-    const bool is_reachable = gate != 0 && map_mapname2ipport(gate, &address, &port) == 0;
+    const std::optional<MapAddress> address = gate != 0 ? address_of_map(gate) : std::nullopt;
     std::vector<int16> sources = kind->maplist;
     sources.insert(sources.begin(), static_cast<int16>(kind->enter.map));
     for (const int16 source : sources) {
@@ -125,7 +121,7 @@ class InstanceMirrors {
       if (copy.name != name) release(copy);
       copy.name = name;
       if (copy.index == 0) reserve(copy);
-      if (copy.index != 0 && is_reachable) map_setipport(copy.index, address, port);
+      if (copy.index != 0 && address) map_setipport(copy.index, address->ip, address->port);
     }
   }
 
@@ -140,9 +136,7 @@ class InstanceMirrors {
 
   void release(FarInstance::Map& copy) {
     if (copy.index == 0) return;
-    uint32 address = 0;
-    uint16 port = 0;
-    if (map_mapname2ipport(copy.index, &address, &port) == 0) map_eraseipport(copy.index, address, port);
+    if (const auto address = address_of_map(copy.index)) map_eraseipport(copy.index, address->ip, address->port);
     mapindex_removemap(std::exchange(copy.index, 0));
     ++free_indexes_;
   }

@@ -11,8 +11,6 @@ namespace mesh {
 /// A volunteer's request needs one of its visitors who is a member of the instance, unless it only reads.
 class InstanceRequests {
  public:
-  using Rest = std::function<int32(script_state*, const Argument& result)>;
-
   /// The elements of an instance variable, or changes to them, by their spelled name.
   using Values = std::map<std::string, ScriptValue>;
 
@@ -40,8 +38,9 @@ class InstanceRequests {
     };
     const std::vector<map_session_data*> members = owner.local_members();
     const std::uint32_t actor = members.empty() ? 0 : members.front()->status.char_id;
-    if (!context.relay.ask(Topic::instance_request, Destination::map(gate), encode(id, call, values), actor, check))
+    if (!context.relay.ask(Topic::instance_request, Destination::map(gate), encode(id, call, values), actor, check)) {
       check({});
+    }
   }
 
   /// The same on any shard, for a script that needs the answer. `rest` gets null if there is none.
@@ -60,9 +59,8 @@ class InstanceRequests {
       report_miss(*woken, call.command, target);
       return rest(woken, nullptr);
     };
-    const bool is_asked =
-        can_wait(*st) && context.waits.ask(st, Topic::instance_request, to, encode(id, call, {}), finish);
-    return is_asked ? SCRIPT_CMD_SUCCESS : finish(st, {});
+    if (!can_wait(*st)) return finish(st, {});
+    return context.waits.await_answers(st, Topic::instance_request, to, encode(id, call, {}), finish);
   }
 
   static Argument result_in(const Reader& reply) { return Argument::decode(reply.message(2), Argument::Kind::text); }
@@ -115,9 +113,7 @@ class InstanceRequests {
       return rest(woken, std::none_of(answers.replies.begin(), answers.replies.end(), objects));
     };
     claims_[owner] = gettick() + longest_claim;
-    const bool is_asked =
-        context.waits.ask(st, Topic::instance_request, Destination::all(), encode(0, call, {}), finish);
-    return is_asked ? SCRIPT_CMD_SUCCESS : finish(st, {});
+    return context.waits.await_answers(st, Topic::instance_request, Destination::all(), encode(0, call, {}), finish);
   }
 
  private:
@@ -142,11 +138,9 @@ class InstanceRequests {
   }
 
   void forget_old_claims() {
-    const auto forget = [](auto& claims) {
-      for (auto old = claims.begin(); old != claims.end();) old = gettick() >= old->second ? claims.erase(old) : ++old;
-    };
-    forget(claims_);
-    forget(passed_);
+    const auto is_old = [](auto& claim) { return gettick() >= claim.second; };
+    erase_where(claims_, is_old);
+    erase_where(passed_, is_old);
   }
 
   bool objects(const Call& call, std::uint32_t source) {
@@ -193,10 +187,8 @@ class InstanceRequests {
     if (call.command == "getinstancevar") {
       require(call.arguments.size() == 1, "the request names no variable");
       Values values = read(*instance);
-      for (auto value = values.begin(); value != values.end();) {
-        const bool is_wanted = value->first.substr(0, value->first.find('[')) == call.arguments[0].text;
-        value = is_wanted ? std::next(value) : values.erase(value);
-      }
+      erase_where(values,
+                  [&](auto& value) { return value.first.substr(0, value.first.find('[')) != call.arguments[0].text; });
       add(reply, values);
     } else if (call.command == "setinstancevar") {
       const Values values = values_in(body);

@@ -33,11 +33,10 @@ class InstanceOwners {
   }
 
   void link() {
-    for (auto entry = awaited_.begin(); entry != awaited_.end();) {
-      s_instance_data* instance = find_instance(entry->first);
-      const bool is_done = instance == nullptr || link(entry->first, *instance, entry->second);
-      entry = is_done ? awaited_.erase(entry) : std::next(entry);
-    }
+    erase_where(awaited_, [&](auto& entry) {
+      s_instance_data* instance = find_instance(entry.first);
+      return instance == nullptr || link(entry.first, *instance, entry.second);
+    });
   }
 
  private:
@@ -81,11 +80,9 @@ class InstanceWindows {
 
   void show() {
     if (gettick() >= until_) return;
-    s_mapiterator* iterator = mapit_getallusers();
-    for (block_list* unit = mapit_first(iterator); mapit_exists(iterator); unit = mapit_next(iterator)) {
-      if (unit->prev != nullptr && shown_.insert(unit->id).second) clif_instance_info(*map_id2sd(unit->id));
-    }
-    mapit_free(iterator);
+    each_unit(BL_PC, [&](const block_list& unit) {
+      if (unit.prev != nullptr && shown_.insert(unit.id).second) clif_instance_info(*map_id2sd(unit.id));
+    });
   }
 
  private:
@@ -107,10 +104,9 @@ class Instances {
 
   void install() {
     // OnInstanceInit runs before the next survey.
-    wrap_script_command("instance_npcname", [this](ScriptCommand original, script_state* st) {
+    before_script_commands({"instance_npcname"}, [this](script_state* st) {
       const std::optional<Argument> id = argument_at(st, 1);
       exits_.add(id ? static_cast<int32>(id->number) : script_instancegetid(st, IM_NONE));
-      return original(st);
     });
   }
 
@@ -120,16 +116,13 @@ class Instances {
 
   /// Tells the observer about new and destroyed instances.
   void survey() {
-    for (auto entry = entries_.begin(); entry != entries_.end();) {
-      if (instances.count(entry->first) > 0) {
-        ++entry;
-        continue;
-      }
-      for (const std::string& place : entry->second.places) observer_.map_destroyed(place);
-      if (playing()) context.records.erase(key_of(entry->first));
-      exits_.forget(entry->first);
-      entry = entries_.erase(entry);
-    }
+    erase_where(entries_, [&](auto& entry) {
+      if (instances.count(entry.first) > 0) return false;
+      for (const std::string& place : entry.second.places) observer_.map_destroyed(place);
+      if (playing()) context.records.erase(key_of(entry.first));
+      exits_.forget(entry.first);
+      return true;
+    });
     for (const auto& [id, instance] : instances) {
       if (context.far_instances.count(id) > 0) continue;
       Entry& entry = entries_[id];
@@ -352,14 +345,14 @@ class Instances {
 
   /// rAthena stops the idle timer for a player who comes from another map, which a re-entering player may not do.
   void stop_idling() {
-    for (auto id = awaiting_players_.begin(); id != awaiting_players_.end();) {
-      const s_instance_data* instance = find_instance(*id);
+    erase_where(awaiting_players_, [&](auto& id) {
+      const s_instance_data* instance = find_instance(id);
       const auto has_players = [](const s_instance_map& copy) { return map_getmapdata(copy.m)->users > 0; };
       if (instance != nullptr && std::any_of(instance->map.begin(), instance->map.end(), has_players)) {
-        instance_addusers(*id);
+        instance_addusers(id);
       }
-      id = instance == nullptr || instance->idle_timer == INVALID_TIMER ? awaiting_players_.erase(id) : std::next(id);
-    }
+      return instance == nullptr || instance->idle_timer == INVALID_TIMER;
+    });
   }
 
   const Key count_key_{RecordType::world, {}, "instance ids"};

@@ -14,18 +14,13 @@ namespace mesh {
 class MapCells {
  public:
   void install() {
-    wrap_script_command("setcell", [this](ScriptCommand original, script_state* st) {
+    before_script_commands({"setcell"}, [this](script_state* st) {
       if (map_data* map = map_named(script_getstr(st, 2))) note_cells(*map, st);
-      return original(st);
     });
-    wrap_script_command("setwall", [this](ScriptCommand original, script_state* st) {
+    before_script_commands({"setwall"}, [this](script_state* st) {
       if (map_data* map = map_named(script_getstr(st, 2))) note_wall(*map, st);
-      return original(st);
     });
-    wrap_script_command("delwall", [this](ScriptCommand original, script_state* st) {
-      note_removal(script_getstr(st, 2));
-      return original(st);
-    });
+    before_script_commands({"delwall"}, [this](script_state* st) { note_removal(script_getstr(st, 2)); });
   }
 
   void collect(Origin origin) {

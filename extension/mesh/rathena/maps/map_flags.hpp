@@ -10,21 +10,15 @@ namespace mesh {
 class MapFlags {
  public:
   void install() {
-    for (const char* name : {"setmapflag", "removemapflag", "setmapflagnosave", "pvpon", "pvpoff", "gvgon", "gvgoff",
-                             "gvgon3", "gvgoff3"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        touch(map_named(script_getstr(st, 2)));
-        return original(st);
-      });
-    }
-    for (const char* name : {"mapflag", "pvpon", "pvpoff", "gvgon", "gvgoff", "skillon", "skilloff", "snow", "sakura",
-                             "clouds", "clouds2", "fog", "fireworks", "leaves", "clearweather"}) {
-      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                                   const char* message) {
-        if (sd != nullptr && block(*sd).m >= 0) touch(map_getmapdata(block(*sd).m));
-        return original(fd, sd, command, message);
-      });
-    }
+    before_script_commands(
+        {"setmapflag", "removemapflag", "setmapflagnosave", "pvpon", "pvpoff", "gvgon", "gvgoff", "gvgon3", "gvgoff3"},
+        [this](script_state* st) { touch(map_named(script_getstr(st, 2))); });
+    wrap_at_commands({"mapflag", "pvpon", "pvpoff", "gvgon", "gvgoff", "skillon", "skilloff", "snow", "sakura",
+                      "clouds", "clouds2", "fog", "fireworks", "leaves", "clearweather"},
+                     [this](const AtCall& call) {
+                       if (call.sd != nullptr && block(*call.sd).m >= 0) touch(map_getmapdata(block(*call.sd).m));
+                       return call.run();
+                     });
   }
 
   void baseline() {

@@ -8,8 +8,6 @@ namespace mesh {
 /// A guest has no map. It is compiled from this host's own script files, and shares the `.` variables of the NPC.
 class GuestNpcs {
  public:
-  static std::string npc_of(const std::string& event) { return event.substr(0, event.find("::")); }
-
   /// rAthena runs these for every NPC that has them, so the original has run them too.
   static bool is_run_for_all(const std::string& label) {
     for (const char* start : {"oninit", "oninterifinit", "onagitinit", "onagitstart", "onagitend"}) {
@@ -21,7 +19,7 @@ class GuestNpcs {
   /// Gives a new guest the variables of its original.
   static void prepare(npc_data& npc) {
     npc.is_invisible = false;
-    if (npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr) {
+    if (has_code(npc)) {
       // The modules that keep script state learn of an NPC when one of its scripts starts.
       context.guest_ids.erase(block(npc).id);
       script_free_state(script_alloc_state(npc.u.scr.script, 0, 0, block(npc).id));
@@ -40,16 +38,16 @@ class GuestNpcs {
 
   /// Whether an NPC, or the NPC of an event, is on another shard and has no complete copy here.
   bool is_needed(const std::string& event) const {
-    const npc_data* npc = npc_name2id(npc_of(event).c_str());
+    const npc_data* npc = npc_name2id(npc_of_event(event).c_str());
     if (npc != nullptr && !is_guest(*npc)) return false;
-    const NpcDefinition* definition = context.other_shards.foreign_npc(npc_of(event));
+    const NpcDefinition* definition = context.other_shards.foreign_npc(npc_of_event(event));
     return definition != nullptr && (npc == nullptr || !has_variables(*definition));
   }
 
   /// Loads the copy soon, if one is needed. `done` runs from the main loop within a second.
   void want(const std::string& event, std::function<void()> done = [] {}) {
     if (!is_needed(event)) return run_later(0, std::move(done));
-    const std::string name = npc_of(event);
+    const std::string name = npc_of_event(event);
     if (!playing()) return static_cast<void>(wanted_at_start_.insert(name));
     const NpcDefinition& definition = *context.other_shards.foreign_npc(name);
     const std::string home = context.other_shards.npcs().original_of(definition).map;
@@ -88,8 +86,7 @@ class GuestNpcs {
 
   /// Before the records of NPCs, monsters and scripts that may refer to guests.
   void restore(Restoration& restoration) {
-    for (const Key& key : context.records.keys(RecordType::world)) {
-      if (!begins_with(key.name, record_prefix)) continue;
+    for (const Key& key : context.records.keys_named(RecordType::world, record_prefix)) {
       restoration.one(key, [&](const Key&, const Reader&) {
         const npc_data* npc = load(key.name.substr(record_prefix.size()));
         if (npc == nullptr || !is_guest(*npc)) context.records.erase(key);
@@ -122,9 +119,7 @@ class GuestNpcs {
     for (const int32 id : std::unordered_set<int32>(context.guest_ids)) {
       if (map_id2nd(id) == nullptr) context.guest_ids.erase(id);
     }
-    for (const Key& key : context.records.keys(RecordType::world)) {
-      if (begins_with(key.name, record_prefix)) context.records.erase(key);
-    }
+    for (const Key& key : context.records.keys_named(RecordType::world, record_prefix)) context.records.erase(key);
   }
 
  private:

@@ -48,20 +48,17 @@ class Markets {
 
   /// Purchases pass through no script, so every stock is compared.
   void collect() {
-    for (auto market = markets_.begin(); market != markets_.end();) {
-      if (const npc_data* npc = map_id2nd(market->second.id)) {
-        const std::uint64_t checksum = checksum_of(*npc);
-        if (market->second.checksum != checksum) {
-          if (market->second.checksum != 0) played_.insert(market->first);
-          context.records.put(market->first, encode_goods(*npc) + played_flag(market->first));
-        }
-        market->second.checksum = checksum;
-        ++market;
-      } else {
-        context.records.erase(market->first);
-        market = markets_.erase(market);
+    erase_where(markets_, [this](auto& entry) {
+      auto& [key, market] = entry;
+      const npc_data* npc = map_id2nd(market.id);
+      if (npc == nullptr) {
+        context.records.erase(key);
+      } else if (const std::uint64_t checksum = checksum_of(*npc); market.checksum != checksum) {
+        if (std::exchange(market.checksum, checksum) != 0) played_.insert(key);
+        context.records.put(key, encode_goods(*npc) + played_flag(key));
       }
-    }
+      return npc == nullptr;
+    });
     collect_barters();
   }
 

@@ -33,44 +33,34 @@ class Npcs {
         {"enablearena", 0},   {"disablearena", 0},   {"unloadnpc", 2},      {"disablewaitingroomevent", 2}};
     for (const auto& [name, argument] : commands) {
       const bool affects_duplicates = strcmp(name, "unloadnpc") == 0;
-      wrap_script_command(
-          name, [this, argument = argument, affects_duplicates](ScriptCommand original, script_state* st) {
-            const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
-            npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
-            linked_files_.note(*st, npc);
-            touch(npc);
-            if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
-            return original(st);
-          });
-    }
-    for (const char* name : {"setunitdata", "unitwalk", "unitwalkto", "unitwarp", "unitstopwalk"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        npc_data* npc = script_isint(st, 2) ? map_id2nd(script_getnum(st, 2)) : nullptr;
+      before_script_commands({name}, [this, argument = argument, affects_duplicates](script_state* st) {
+        const bool is_named = argument != 0 && script_hasdata(st, argument) && script_isstring(st, argument);
+        npc_data* npc = is_named ? npc_name2id(script_getstr(st, argument)) : map_id2nd(st->oid);
         linked_files_.note(*st, npc);
         touch(npc);
-        return original(st);
+        if (npc != nullptr && affects_duplicates) touch_duplicates(*npc);
       });
     }
-    wrap_script_command("npcshopattach", [this](ScriptCommand original, script_state* st) {
-      masters_[map_id2nd(st->oid)] = st->oid;
-      return original(st);
-    });
+    before_script_commands({"setunitdata", "unitwalk", "unitwalkto", "unitwarp", "unitstopwalk"},
+                           [this](script_state* st) {
+                             npc_data* npc = script_isint(st, 2) ? map_id2nd(script_getnum(st, 2)) : nullptr;
+                             linked_files_.note(*st, npc);
+                             touch(npc);
+                           });
+    before_script_commands({"npcshopattach"}, [this](script_state* st) { masters_[map_id2nd(st->oid)] = st->oid; });
     wrap_script_command("duplicate", [this](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
       script_data* name = script_getdatatop(st, -1);
       if (result == SCRIPT_CMD_SUCCESS && data_isstring(name)) touch(npc_name2id(name->u.str));
       return result;
     });
-    for (const char* name : {"shownpc", "hidenpc", "unloadnpc"}) {
-      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                                   const char* message) {
-        if (npc_data* npc = message != nullptr ? npc_name2id(message) : nullptr) {
-          touch(npc);
-          touch_duplicates(*npc);
-        }
-        return original(fd, sd, command, message);
-      });
-    }
+    wrap_at_commands({"shownpc", "hidenpc", "unloadnpc"}, [this](const AtCall& call) {
+      if (npc_data* npc = call.text != nullptr ? npc_name2id(call.text) : nullptr) {
+        touch(npc);
+        touch_duplicates(*npc);
+      }
+      return call.run();
+    });
   }
 
   /// Call before anything changes the NPC: the first call notes its loaded state.
@@ -179,9 +169,6 @@ class Npcs {
     bool is_touched = false;
   };
   using Entries = std::map<int32, Entry>;
-
-  /// Markets have records of their own.
-  static bool has_plain_goods(const npc_data& npc) { return owns_goods(npc) && npc.subtype != NPCTYPE_MARKETSHOP; }
 
   Entries::iterator adopt(npc_data& npc) {
     Entry entry{directory_.name_of(npc), npc.src_id, NpcLook(npc)};

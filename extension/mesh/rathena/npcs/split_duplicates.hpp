@@ -13,8 +13,9 @@ namespace mesh {
 class SplitDuplicates {
  public:
   void install() {
-    if (context.other_shards.are_expected())
+    if (context.other_shards.are_expected()) {
       replace_file = Hook<decltype(replace_file)>::bind([this](const char* path) { return open(path); });
+    }
   }
 
   /// Call after scripts were loaded.
@@ -58,7 +59,7 @@ class SplitDuplicates {
     const auto listed = std::find(npc_src_files.begin(), npc_src_files.end(), path);
     if (listed == npc_src_files.end()) return nullptr;
     const auto file = static_cast<std::uint32_t>(listed - npc_src_files.begin());
-    const PlainFiles plain;
+    const ScopedValue plain_files(replace_file, nullptr);
     if (!std::exchange(is_observing_, true)) on_script_start([this](script_state& st) { started(st); });
     const FarSources& sources = context.other_shards.far_sources();
     // A single file that is loaded later may be the first to need them.

@@ -20,9 +20,7 @@ class Addresses : public Module {
     const std::uint32_t account = frame.u32(4);
     const socket_data* socket = socket_of(account);
     if (socket == nullptr || map_id2sd(account) != nullptr) return;
-    for (auto entry = aliases_.begin(); entry != aliases_.end();) {
-      entry = socket_of(entry->first) == nullptr ? aliases_.erase(entry) : std::next(entry);
-    }
+    erase_where(aliases_, [&](auto& entry) { return socket_of(entry.first) == nullptr; });
     aliases_[account] = socket->client_addr;
     reveal(account);
   }

@@ -37,7 +37,7 @@ class AttachedTimer {
 
   /// Throws `BadRecord`.
   explicit AttachedTimer(const Reader& entry)
-      : npc_(GuestNpcs::npc_of(context.renames.apply(entry.text(event, EVENT_NAME_LENGTH - 1)))),
+      : npc_(npc_of_event(context.renames.apply(entry.text(event, EVENT_NAME_LENGTH - 1)))),
         time_(entry.number<int32>(time, 1)),
         deadline_(entry.time(deadline)),
         is_last_attached_(entry.flag(is_last_attached)) {

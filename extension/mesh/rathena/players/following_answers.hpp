@@ -77,11 +77,7 @@ class FollowingAnswers : public Module {
 
   template <typename Action>
   static void unless_refused(std::uint32_t character, Action action) {
-    try {
-      action();
-    } catch (const BadRecord& error) {
-      report("Left an answer for character " + std::to_string(character) + " with the bridge: " + error.what());
-    }
+    try_or_report("Left an answer for character " + std::to_string(character) + " with the bridge", action);
   }
 
   /// Null unless the player is in the game here or is entering.

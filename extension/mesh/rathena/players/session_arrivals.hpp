@@ -79,13 +79,11 @@ class SessionArrivals {
   }
 
   void expire() {
-    for (auto entry = carried_.begin(); entry != carried_.end();) {
-      entry = gettick() >= entry->second.deadline ? carried_.erase(entry) : std::next(entry);
-    }
-    for (auto entry = restored_.begin(); entry != restored_.end();) {
-      if (gettick() >= entry->second.deadline) context.records.erase(entry->first);
-      entry = gettick() >= entry->second.deadline ? restored_.erase(entry) : std::next(entry);
-    }
+    erase_where(carried_, [&](auto& entry) { return gettick() >= entry.second.deadline; });
+    erase_where(restored_, [&](auto& entry) {
+      if (gettick() >= entry.second.deadline) context.records.erase(entry.first);
+      return gettick() >= entry.second.deadline;
+    });
   }
 
  private:

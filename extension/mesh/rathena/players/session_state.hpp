@@ -155,7 +155,7 @@ class SessionState {
     const std::int64_t now = unix_now();
     for (const auto& [event, deadline] : timers_) {
       if (source_ == SessionSource::volunteer_shard && !context.other_shards.npcs().is_timer_event(event)) {
-        report_miss(GuestNpcs::npc_of(event), "addtimer", mapindex_id2name(sd.mapindex));
+        report_miss(npc_of_event(event), "addtimer", mapindex_id2name(sd.mapindex));
         continue;
       }
       context.guests.want(event);

@@ -18,16 +18,16 @@ class ReloadCommands : public Module {
       const bool names_file = word == "loadnpc" || word == "reloadnpcfile";
       if (!names_file && !begins_with(word, "reload")) continue;
       const bool reads_scripts = names_file || word == "reload" || word == "reloadscript";
-      wrap_at_command(
-          name, [=](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command, const char* text) {
-            const bool is_refused = (names_file && is_outside_release(text)) || (reads_scripts && are_scripts_edited());
-            // A script may run the command for an ordinary player.
-            if (sd != nullptr && pc_can_use_command(sd, name, COMMAND_ATCOMMAND)) {
-              clif_displaymessage(fd, is_refused ? refusal : advice);
-            }
-            if (is_refused) report(std::string("Refused @") + name + ": it would load scripts that are not deployed");
-            return is_refused ? -1 : original(fd, sd, command, text);
-          });
+      wrap_at_commands({name}, [=](const AtCall& call) {
+        const bool is_refused =
+            (names_file && is_outside_release(call.text)) || (reads_scripts && are_scripts_edited());
+        // A script may run the command for an ordinary player.
+        if (call.sd != nullptr && pc_can_use_command(call.sd, name, COMMAND_ATCOMMAND)) {
+          clif_displaymessage(call.fd, is_refused ? refusal : advice);
+        }
+        if (is_refused) report(std::string("Refused @") + name + ": it would load scripts that are not deployed");
+        return is_refused ? -1 : call.run();
+      });
     }
   }
 

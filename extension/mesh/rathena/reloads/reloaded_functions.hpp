@@ -13,15 +13,16 @@ class ReloadedFunctions {
   /// Before the files are parsed. The parser frees the placeholders, and needs their names to compile calls.
   explicit ReloadedFunctions(const ScriptChanges& changes) : changes_(changes) {
     for (const auto& [name, change] : changes.functions) {
-      if (find(name) != nullptr) old_[name] = swap(name, parse_script("{}", "", 0, SCRIPT_RETURN_EMPTY_SCRIPT));
+      if (find_function(name) != nullptr) {
+        old_[name] = swap(name, parse_script("{}", "", 0, SCRIPT_RETURN_EMPTY_SCRIPT));
+      }
     }
   }
 
   /// Before OnInit. An unchanged function keeps its variables, and a script inside a changed one finishes the old code.
   void settle() {
     std::set<const script_code*> running;
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      const auto& st = *static_cast<script_state*>(db_data2ptr(data));
+    each_script([&](const script_state& st) {
       for (const ScriptFrame& frame : frames_of(st)) running.insert(frame.code);
     });
     for (const auto& [name, old] : old_) {
@@ -43,12 +44,8 @@ class ReloadedFunctions {
   /// Old functions that stay in memory until the process ends.
   static constexpr std::size_t most_abandoned = 1000;
 
-  static script_code* find(const std::string& name) {
-    return static_cast<script_code*>(strdb_get(script_get_userfunc_db(), name.c_str()));
-  }
-
   static script_code* swap(const std::string& name, script_code* code) {
-    script_code* const before = find(name);
+    script_code* const before = find_function(name);
     if (code != nullptr) {
       strdb_put(script_get_userfunc_db(), name.c_str(), code);
     } else {

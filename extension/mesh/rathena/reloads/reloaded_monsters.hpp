@@ -82,11 +82,9 @@ class ReloadedMonsters {
 
   template <typename Visit>
   static void each_monster(Visit visit) {
-    s_mapiterator* iterator = mapit_geteachmob();
-    for (block_list* unit = mapit_first(iterator); mapit_exists(iterator); unit = mapit_next(iterator)) {
-      if (mob_data* monster = map_id2md(unit->id)) visit(*monster);
-    }
-    mapit_free(iterator);
+    each_unit(BL_MOB, [&](const block_list& unit) {
+      if (mob_data* monster = map_id2md(unit.id)) visit(*monster);
+    });
   }
 
   static std::set<int32> script_monsters() {

@@ -9,8 +9,9 @@ namespace mesh {
 class RunContext {
  public:
   explicit RunContext(const ScriptRun& run) : account_(run.st->rid) {
-    if (!context.other_shards.is_starting())
+    if (!context.other_shards.is_starting()) {
       results_ = CommandResults::of(context.outlooks.results_read(*run.st, false));
+    }
     if (map_session_data* sd = map_id2sd(account_)) parameters_ = parameters_of(*sd);
     npc_data* npc = run.began_at(EventKind::npc_timer) ? run.npc() : nullptr;
     if (npc == nullptr || npc->u.scr.rid == 0) return;

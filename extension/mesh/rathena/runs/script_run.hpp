@@ -80,20 +80,14 @@ struct ScriptRun {
   template <typename Test>
   bool began_at_label(Test matches) const {
     const npc_data* owner = start ? npc() : nullptr;
-    for (int32 index = 0; owner != nullptr && index < owner->u.scr.label_list_num; ++index) {
-      const npc_label_list& label = owner->u.scr.label_list[index];
-      if (label.pos == *start && matches(label.name)) return true;
-    }
-    return false;
+    return owner && find_label(*owner, [&](auto& label) { return label.pos == *start && matches(label.name); });
   }
 
   /// Empty unless this run began at a label.
   std::string first_label() const {
     const npc_data* owner = start ? npc() : nullptr;
-    for (int32 index = 0; owner != nullptr && index < owner->u.scr.label_list_num; ++index) {
-      if (owner->u.scr.label_list[index].pos == *start) return owner->u.scr.label_list[index].name;
-    }
-    return {};
+    const auto* first = owner ? find_label(*owner, [this](auto& label) { return label.pos == *start; }) : nullptr;
+    return first != nullptr ? first->name : "";
   }
 
   bool awaits_shard() const { return awaited == Awaited::answer || awaited == Awaited::lock; }

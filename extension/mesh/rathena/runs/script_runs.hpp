@@ -50,12 +50,10 @@ class ScriptRuns {
   /// that are running now do not count as their callers.
   template <typename Action>
   void hurry(int32 account, Action action) {
-    const std::set<const script_state*> outer = bystanders_;
-    const std::optional<int32> outer_account = std::exchange(hurried_, account);
+    const ScopedValue outer(bystanders_, bystanders_);
+    const ScopedValue hurried(hurried_, account);
     for (const script_state* st : callers_of(nullptr)) bystanders_.insert(st);
     action();
-    bystanders_ = outer;
-    hurried_ = outer_account;
   }
 
   bool is_hurrying() const { return hurried_.has_value(); }
@@ -136,9 +134,8 @@ class ScriptRuns {
   /// The other scripts that are executing, the newest first.
   std::vector<script_state*> callers_of(const script_state* st) const {
     std::vector<script_state*> callers;
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      auto* other = static_cast<script_state*>(db_data2ptr(data));
-      if (other != st && other->state == RUN && bystanders_.count(other) == 0) callers.push_back(other);
+    each_script([&](script_state& other) {
+      if (&other != st && other.state == RUN && bystanders_.count(&other) == 0) callers.push_back(&other);
     });
     std::sort(callers.begin(), callers.end(), [](auto* one, auto* other) { return one->id > other->id; });
     return callers;

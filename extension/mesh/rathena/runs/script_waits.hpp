@@ -20,17 +20,18 @@ class ScriptWaits {
 
   bool is_waiting(const script_state* st) const { return st->state == RERUNLINE && waits_.count(st->id) > 0; }
 
-  /// Sends a request and suspends the script. Returns false if the request could not be sent.
-  bool ask(script_state* st, Topic topic, const Destination& to, std::string_view body,
-           std::function<int32(script_state*, const Answers&)> rest) {
+  /// Sends a request and suspends the script. If it cannot be sent, `rest` runs at once, without answers.
+  int32 await_answers(script_state* st, Topic topic, const Destination& to, std::string_view body,
+                      std::function<int32(script_state*, const Answers&)> rest) {
     const uint32 id = st->id;
     const std::uint64_t serial = ++last_serial_;
     const bool is_sent =
         context.relay.ask(topic, to, body, actor_in(*st), [this, id, serial, rest](const Answers& answers) {
           wake(id, serial, [rest, answers](script_state* woken) { return rest(woken, answers); });
         });
-    if (is_sent) suspend(st, serial);
-    return is_sent;
+    if (!is_sent) return rest(st, {});
+    suspend(st, serial);
+    return SCRIPT_CMD_SUCCESS;
   }
 
   /// The caller must call the result from the main loop within a second.

@@ -19,11 +19,7 @@ class BrokenRuns : public Module {
     context.records.put(key, describe(run));
     run_later(0, [this, key, value] {
       context.records.erase(key);
-      try {
-        restart(Reader(value));
-      } catch (const BadRecord& error) {
-        report(std::string("Did not continue the loop of a script that could not go on: ") + error.what());
-      }
+      try_or_report("Did not continue the loop of a script that could not go on", [&] { restart(Reader(value)); });
     });
   }
 
@@ -39,8 +35,7 @@ class BrokenRuns : public Module {
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::scripts) return;
-    for (const Key& key : context.records.keys(RecordType::world)) {
-      if (!begins_with(key.name, prefix)) continue;
+    for (const Key& key : context.records.keys_named(RecordType::world, prefix)) {
       restoration.one(key, [this](const Key&, const Reader& value) {
         const std::string player = value.text(player_field, NAME_LENGTH);
         report("A script of '" + NpcName::decode(value.message(npc_field)).name + "'" +
@@ -131,11 +126,10 @@ class BrokenRuns : public Module {
     if (value.has(sleep_field)) return scripts_.waiting().add_sleeper(npc, value.message(sleep_field));
     require(npc.subtype == NPCTYPE_SCRIPT, "the NPC has no script");
     scripts_.touch(npc);
-    const int32 player = std::exchange(npc.u.scr.rid, 0);
+    const ScopedValue detached(npc.u.scr.rid, 0);
     npc_timerevent_stop(&npc);
     npc.u.scr.timer = 0;
     npc_timerevent_start(&npc, 0);
-    npc.u.scr.rid = player;
   }
 
   Scripts& scripts_;

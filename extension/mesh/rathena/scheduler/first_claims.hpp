@@ -27,8 +27,6 @@ class FirstClaims {
  private:
   static constexpr std::chrono::milliseconds slice{4};
 
-  static bool has_code(const npc_data& npc) { return npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr; }
-
   void list_npcs() {
     unread_.clear();
     std::map<int32, bool> is_own_map;

@@ -1,16 +1,9 @@
 // The module that stops a script before it uses variables that it has not reserved. See docs/internals/locks.md.
 #pragma once
 
+#include "../dialogues/open_dialogues.hpp"
 #include "first_claims.hpp"
 #include "run_scheduler.hpp"
-
-// clif.cpp exports these without a declaration.
-void clif_parse_NpcNextClicked(int32 fd, map_session_data* sd);
-void clif_parse_NpcCloseClicked(int32 fd, map_session_data* sd);
-void clif_parse_NpcSelectMenu(int32 fd, map_session_data* sd);
-void clif_parse_NpcAmountInput(int32 fd, map_session_data* sd);
-void clif_parse_NpcStringInput(int32 fd, map_session_data* sd);
-void clif_parse_progressbar(int32 fd, map_session_data* sd);
 
 namespace mesh {
 

@@ -20,22 +20,15 @@ class RunScheduler : public Module {
       if (context.suspended_runs.contains(*st)) return context.suspended_runs.proceed(*st);
       return st->state == RERUNLINE ? enqueue(context.script_runs.of(*st)) : original(st);
     });
-    for (const char* name : {"sleep", "sleep2"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) -> int32 {
-        return st->state != RERUNLINE || !playing() || wakes(*st) ? original(st) : SCRIPT_CMD_SUCCESS;
-      });
-    }
-    wrap_script_command("attachrid", [](ScriptCommand original, script_state* st) {
-      if (playing() && st->rid != 0) context.script_runs.of(*st).players.insert(st->rid);
-      return original(st);
+    wrap_script_commands({"sleep", "sleep2"}, [this](ScriptCommand original, script_state* st) -> int32 {
+      return st->state != RERUNLINE || !playing() || wakes(*st) ? original(st) : SCRIPT_CMD_SUCCESS;
     });
-    for (const char* name : {"stopnpctimer", "initnpctimer"}) {
-      wrap_script_command(name, [](ScriptCommand original, script_state* st) {
-        if (!context.suspended_runs.is_empty() && !script_hasdata(st, 2))
-          drop_later_labels(context.script_runs.of(*st));
-        return original(st);
-      });
-    }
+    before_script_commands({"attachrid"}, [](script_state* st) {
+      if (playing() && st->rid != 0) context.script_runs.of(*st).players.insert(st->rid);
+    });
+    before_script_commands({"stopnpctimer", "initnpctimer"}, [](script_state* st) {
+      if (!context.suspended_runs.is_empty() && !script_hasdata(st, 2)) drop_later_labels(context.script_runs.of(*st));
+    });
     for (auto* listeners : {&Sessions::on_logout, &Sessions::on_departure}) {
       listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
     }

@@ -143,12 +143,9 @@ class VariablePlans {
     const std::size_t separator = event.find("::");
     if (separator == std::string::npos) return std::nullopt;
     const npc_data* npc = separator == 0 ? own : npc_name2id(event.substr(0, separator).c_str());
-    if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT || npc->u.scr.script == nullptr || is_guest(*npc)) return {};
-    for (int32 index = 0; index < npc->u.scr.label_list_num; ++index) {
-      const npc_label_list& label = npc->u.scr.label_list[index];
-      if (strcmpi(label.name, event.c_str() + separator + 2) == 0) return EventStart{npc, label.pos};
-    }
-    return std::nullopt;
+    if (npc == nullptr || !has_code(*npc) || is_guest(*npc)) return {};
+    const npc_label_list* label = label_named(*npc, event.c_str() + separator + 2);
+    return label != nullptr ? std::optional(EventStart{npc, label->pos}) : std::nullopt;
   }
 
   Entry& entry_of(const script_code& code) {
@@ -163,7 +160,7 @@ class VariablePlans {
     const Steps& start = context.outlooks.steps(code);
     std::map<const Steps*, std::string> owners{{&start, owner_of(code, npc)}};
     const Outlook::Functions functions = [&](const std::string& name) -> const Steps* {
-      const auto* function = static_cast<script_code*>(strdb_get(script_get_userfunc_db(), name.c_str()));
+      const auto* function = find_function(name);
       return function != nullptr ? owners.emplace(&context.outlooks.steps(*function), 'f' + name).first->first
                                  : nullptr;
     };

@@ -10,12 +10,7 @@ namespace mesh {
 class BoundCommands {
  public:
   void install() {
-    for (const char* name : {"bindatcmd", "unbindatcmd"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        touch();
-        return original(st);
-      });
-    }
+    before_script_commands({"bindatcmd", "unbindatcmd"}, [this](script_state*) { touch(); });
   }
 
   void touch() { is_touched_ = true; }

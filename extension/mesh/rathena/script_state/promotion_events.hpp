@@ -16,8 +16,7 @@ class PromotionEvents : public Module {
       const std::string event = script_getstr(st, 2);
       const std::size_t separator = event.find("::");
       if (separator == 0 || separator == std::string::npos || event.size() >= EVENT_NAME_LENGTH) return original(st);
-      push_result(st, run(event.substr(0, separator), lower_case(event.substr(separator + 2))));
-      return SCRIPT_CMD_SUCCESS;
+      return push_result(st, run(event.substr(0, separator), lower_case(event.substr(separator + 2))));
     });
   }
 
@@ -36,10 +35,8 @@ class PromotionEvents : public Module {
     for (const int32 id : ids) {
       const npc_data* npc = map_id2nd(id);
       if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT || !begins_with(label, "on")) continue;
-      const npc_label_list* const end = npc->u.scr.label_list + npc->u.scr.label_list_num;
-      const npc_label_list* found = std::find_if<const npc_label_list*>(
-          npc->u.scr.label_list, end, [&](auto& entry) { return strcmpi(entry.name, label.c_str()) == 0; });
-      if (found == end) continue;
+      const npc_label_list* found = label_named(*npc, label.c_str());
+      if (found == nullptr) continue;
       run_script(npc->u.scr.script, found->pos, 0, id);
       has_run = true;
     }

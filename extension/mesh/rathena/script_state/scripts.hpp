@@ -47,16 +47,13 @@ class Scripts : public Module {
       instances_.survey();
       return result;
     });
-    for (const char* name : {"loadnpc", "reloadnpcfile", "unloadnpcfile"}) {
-      wrap_at_command(name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                                   const char* message) {
-        if (!playing()) return original(fd, sd, command, message);
-        before_reload();
-        const int32 result = original(fd, sd, command, message);
-        after_reload();
-        return result;
-      });
-    }
+    wrap_at_commands({"loadnpc", "reloadnpcfile", "unloadnpcfile"}, [this](const AtCall& call) {
+      if (!playing()) return call.run();
+      before_reload();
+      const int32 result = call.run();
+      after_reload();
+      return result;
+    });
   }
 
   void baseline() override {

@@ -44,7 +44,7 @@ class TravellingScript {
     const bool is_free_loop = body.flag(3);
     const bool has_dialog = body.flag(4);
     const npc_data* npc = context.guests.load(call.npc);
-    require(npc != nullptr && npc->subtype == NPCTYPE_SCRIPT && npc->u.scr.script != nullptr, "the NPC does not exist");
+    require(npc != nullptr && has_code(*npc), "the NPC does not exist");
     CompiledScripts scripts;
     const StackPlan plan(body, *npc->u.scr.script, scripts, {call.command.c_str()});
     is_building_ = true;

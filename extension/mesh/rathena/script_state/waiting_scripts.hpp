@@ -19,23 +19,19 @@ class WaitingScripts {
 
   void install() {
     // rAthena runs each command twice: when the script begins to wait, and when it wakes.
-    for (const char* name : commands) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        if (context.stage != Stage::loading) {
-          entries_[st->id].held_wake.reset();
-          touched_.insert(st->id);
-        }
-        return original(st);
-      });
-    }
+    before_script_commands(commands, [this](script_state* st) {
+      if (context.stage != Stage::loading) {
+        entries_[st->id].held_wake.reset();
+        touched_.insert(st->id);
+      }
+    });
   }
 
   /// Notes the scripts that start-up or a reload has left waiting.
   void note_startup() {
     scripts_.clear();
     startup_checksums_.clear();
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      const auto& st = *static_cast<script_state*>(db_data2ptr(data));
+    each_script([&](const script_state& st) {
       const npc_data* npc = npc_of(st);
       if (npc == nullptr || !is_in_sleep(st)) return;
       entries_.try_emplace(st.id);
@@ -152,9 +148,7 @@ class WaitingScripts {
     return npc != nullptr && has_script(*npc) ? npc : nullptr;
   }
 
-  static bool has_script(const npc_data& npc) {
-    return npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr && is_script_owned(npc);
-  }
+  static bool has_script(const npc_data& npc) { return has_code(npc) && is_script_owned(npc); }
 
   void record(Entry& entry, const script_state* st, bool is_exact) {
     const npc_data* npc = st != nullptr && is_in_sleep(*st) ? npc_of(*st) : nullptr;
@@ -263,20 +257,17 @@ class WaitingScripts {
   }
 
   void release_held() {
-    for (auto id = held_.begin(); id != held_.end();) {
-      const auto entry = entries_.find(*id);
+    erase_where(held_, [&](auto& id) {
+      const auto entry = entries_.find(id);
       if (entry != entries_.end() && entry->second.held_wake) {
-        const script_state& st = *state_of(*id);
+        const script_state& st = *state_of(id);
         map_session_data* player = map_charid2sd(st.sleep.charid);
-        if (player == nullptr || block(*player).prev == nullptr || !player->state.pc_loaded) {
-          ++id;
-          continue;
-        }
+        if (player == nullptr || block(*player).prev == nullptr || !player->state.pc_loaded) return false;
         show_bar(st, *entry->second.held_wake);
         settick_timer(st.sleep.timer, *std::exchange(entry->second.held_wake, std::nullopt));
       }
-      id = held_.erase(id);
-    }
+      return true;
+    });
   }
 
   bool is_building_ = false;

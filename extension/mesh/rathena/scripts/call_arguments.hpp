@@ -24,12 +24,10 @@ inline std::optional<Argument> argument_at(script_state* st, std::size_t index) 
   return value_of(st, argument_data(st, index));
 }
 
-inline void push_value(script_state* st, const Argument& value) {
-  if (value.is_text()) {
-    push_str(st->stack, C_STR, aStrdup(value.text.c_str()));
-  } else {
-    push_result(st, value.number);
-  }
+inline int32 push_value(script_state* st, const Argument& value) {
+  if (!value.is_text()) return push_result(st, value.number);
+  push_str(st->stack, C_STR, aStrdup(value.text.c_str()));
+  return SCRIPT_CMD_SUCCESS;
 }
 
 inline void replace_argument(script_state* st, std::size_t index, const Argument& value) {
@@ -214,5 +212,9 @@ struct LocalCommand {
     return after;
   }
 };
+
+inline int32 number_at(script_state* st, std::size_t index, int32 otherwise = 0) {
+  return index < argument_count(st) ? script_getnum(st, index + 2) : otherwise;
+}
 
 }  // namespace mesh

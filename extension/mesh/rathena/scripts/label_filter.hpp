@@ -10,12 +10,7 @@ class LabelFilter {
  public:
   enum class Npcs { all, with_map, without_map };
 
-  LabelFilter(std::string label, Npcs npcs) : label_(std::move(label)), npcs_(npcs), outer_(innermost_) {
-    innermost_ = this;
-  }
-  LabelFilter(const LabelFilter&) = delete;
-  LabelFilter& operator=(const LabelFilter&) = delete;
-  ~LabelFilter() { innermost_ = outer_; }
+  LabelFilter(std::string label, Npcs npcs) : label_(std::move(label)), npcs_(npcs) {}
 
   static void run(const std::string& label, Npcs npcs) {
     const LabelFilter filter(label, npcs);
@@ -26,11 +21,8 @@ class LabelFilter {
     if (innermost_ == nullptr) return false;
     const Npcs own = is_mapless(npc) ? Npcs::without_map : Npcs::with_map;
     if (!is_guest(npc) && (innermost_->npcs_ == Npcs::all || innermost_->npcs_ == own)) return false;
-    for (int32 index = 0; index < npc.u.scr.label_list_num; ++index) {
-      const auto& label = npc.u.scr.label_list[index];
-      if (label.pos == position && strcmpi(label.name, innermost_->label_.c_str()) == 0) return true;
-    }
-    return false;
+    const char* name = innermost_->label_.c_str();
+    return find_label(npc, [&](auto& label) { return label.pos == position && strcmpi(label.name, name) == 0; });
   }
 
  private:
@@ -38,7 +30,7 @@ class LabelFilter {
 
   std::string label_;
   Npcs npcs_;
-  const LabelFilter* outer_;
+  const ScopedValue<const LabelFilter*> in_force_{innermost_, this};
 };
 
 }  // namespace mesh

@@ -10,13 +10,11 @@ class LinkedFiles {
  public:
   /// `Npcs` wraps the commands that change an NPC itself.
   void install() {
-    wrap_script_command("getvariableofnpc", [this](ScriptCommand original, script_state* st) {
+    before_script_commands({"getvariableofnpc"}, [this](script_state* st) {
       if (context.other_shards.is_starting()) note(*st, npc_name2id(script_getstr(st, 3)));
-      return original(st);
     });
-    wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
+    before_script_commands({"donpcevent"}, [this](script_state* st) {
       if (context.other_shards.is_starting()) note(*st, npc_name2id(npc_of_event(script_getstr(st, 2)).c_str()));
-      return original(st);
     });
   }
 
@@ -31,10 +29,7 @@ class LinkedFiles {
   }
 
   /// One of the files that this one is linked to, or null.
-  const std::string* partner_of(const std::string& file) const {
-    const auto found = partners_.find(file);
-    return found == partners_.end() ? nullptr : &found->second;
-  }
+  const std::string* partner_of(const std::string& file) const { return find_value(partners_, file); }
 
  private:
   std::map<std::string, std::string> partners_;

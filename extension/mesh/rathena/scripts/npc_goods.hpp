@@ -14,17 +14,15 @@ inline bool is_shop(const npc_data& npc) {
 
 /// Duplicates share their source's list, except in Pandas.
 inline bool owns_goods(const npc_data& npc) { return is_shop(npc) && (npc.src_id == 0 || duplicates_own_goods); }
+/// Markets have records of their own.
+inline bool has_plain_goods(const npc_data& npc) { return owns_goods(npc) && npc.subtype != NPCTYPE_MARKETSHOP; }
 
 inline Goods goods_of(const npc_data& npc) { return {npc.u.shop.shop_item, npc.u.shop.shop_item + npc.u.shop.count}; }
 
 /// Calls `visit(npc)` for each NPC in the process.
 template <typename Visit>
 void each_npc(Visit visit) {
-  s_mapiterator* iterator = mapit_geteachnpc();
-  for (block_list* unit = mapit_first(iterator); mapit_exists(iterator); unit = mapit_next(iterator)) {
-    visit(*map_id2nd(unit->id));
-  }
-  mapit_free(iterator);
+  each_unit(BL_NPC, [&](const block_list& unit) { visit(*map_id2nd(unit.id)); });
 }
 
 inline void set_goods(npc_data& npc, const Goods& goods, const std::vector<npc_data*>& duplicates) {

@@ -93,11 +93,7 @@ class OtherShards {
 
   /// The char-server has announced maps.
   void look_for_maps() {
-    for (uint16 index = 1; index < MAX_MAPINDEX && !exist_; ++index) {
-      uint32 address = 0;
-      uint16 port = 0;
-      exist_ = map_mapname2ipport(index, &address, &port) == 0;
-    }
+    for (uint16 index = 1; index < MAX_MAPINDEX && !exist_; ++index) exist_ = address_of_map(index).has_value();
   }
 
   void begin_reload() {

@@ -44,7 +44,7 @@ class Outlooks {
 
   Outlook scan(const std::vector<ScriptFrame>& frames, const Outlook::Goal& goal = nullptr, bool passes_waits = false) {
     const Outlook::Functions functions = [this](const std::string& name) {
-      const auto* code = static_cast<script_code*>(strdb_get(script_get_userfunc_db(), name.c_str()));
+      const auto* code = find_function(name);
       return code != nullptr ? &steps(*code) : nullptr;
     };
     Outlook outlook;
@@ -139,12 +139,9 @@ class Outlooks {
   const Outlook* of_event(const std::string& event) {
     const std::size_t separator = event.find("::");
     const npc_data* npc = separator != std::string::npos ? npc_name2id(event.substr(0, separator).c_str()) : nullptr;
-    if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT || npc->u.scr.script == nullptr) return nullptr;
-    for (int32 index = 0; index < npc->u.scr.label_list_num; ++index) {
-      const npc_label_list& label = npc->u.scr.label_list[index];
-      if (strcmpi(label.name, event.c_str() + separator + 2) == 0) return &at(*npc->u.scr.script, label.pos);
-    }
-    return nullptr;
+    if (npc == nullptr || !has_code(*npc)) return nullptr;
+    const npc_label_list* label = label_named(*npc, event.c_str() + separator + 2);
+    return label != nullptr ? &at(*npc->u.scr.script, label->pos) : nullptr;
   }
 
   std::unordered_map<const script_code*, Entry> entries_;

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "../../codec.hpp"
+#include "../../scoped_value.hpp"
 #include "../access/headers.hpp"
 #include "../access/opened_files.hpp"
 
@@ -15,7 +16,7 @@ namespace mesh {
 /// The text that rAthena's parser sees, or nothing. Pandas replaces these C functions with ones that convert the
 /// character set, in a single read and into at most four bytes for each byte.
 inline std::string read_script_file(const std::string& path) {
-  const PlainFiles plain;
+  const ScopedValue plain_files(replace_file, nullptr);
   FILE* file = fopen(path.c_str(), "rb");
   if (file == nullptr) return {};
   fseek(file, 0, SEEK_END);

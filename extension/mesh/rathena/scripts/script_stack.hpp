@@ -116,8 +116,7 @@ class StackPlan {
     require(!frames.empty(), "the stack is empty");
     for (const Reader& frame : frames) {
       const std::string function = frame.text(1, Key::longest_name);
-      auto* code =
-          function.empty() ? &root : static_cast<script_code*>(strdb_get(script_get_userfunc_db(), function.c_str()));
+      auto* code = function.empty() ? &root : find_function(function);
       require(code != nullptr, "the function no longer exists");
       CompiledScript& compiled = scripts.of(*code);
       require(compiled.checksum() == frame.number(2), "the script has been edited");

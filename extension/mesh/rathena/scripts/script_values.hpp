@@ -107,6 +107,24 @@ class TableObserver<Owner, method> {
   static inline std::function<Observe> observe_;
 };
 
+inline script_code* find_function(const std::string& name) {
+  return static_cast<script_code*>(strdb_get(script_get_userfunc_db(), name.c_str()));
+}
+
+inline bool has_code(const npc_data& npc) { return npc.subtype == NPCTYPE_SCRIPT && npc.u.scr.script != nullptr; }
+
+/// The first label of a script NPC that passes `test`, or null.
+template <typename Test>
+const npc_label_list* find_label(const npc_data& npc, Test test) {
+  npc_label_list* const end = npc.u.scr.label_list + npc.u.scr.label_list_num;
+  const npc_label_list* found = std::find_if(npc.u.scr.label_list, end, test);
+  return found != end ? found : nullptr;
+}
+
+inline const npc_label_list* label_named(const npc_data& npc, const char* name) {
+  return find_label(npc, [name](auto& label) { return strcmpi(label.name, name) == 0; });
+}
+
 inline script_state& script_in(DBData* data) { return *static_cast<script_state*>(db_data2ptr(data)); }
 
 /// Calls `visit(st)` for each script that runs or waits.

@@ -9,23 +9,30 @@
 
 namespace mesh {
 
+/// While it exists, rAthena changes a `$` variable only in its memory, and its debug message about that is hidden.
+class WithoutDatabase {
+  static constexpr int debug_messages = 32;
+  const ScopedValue<Sql*> handle_{mmysql_handle, nullptr};
+  const ScopedValue<int> silence_{msg_silent, msg_silent | debug_messages};
+};
+
 /// Several map-servers may share the table, where rAthena's own INSERT would fail for all but the first.
 class VariableTable {
  public:
   void read_configuration() { read_file(INTER_CONF_NAME, 0); }
 
-  /// Changes the variable without a query, and notes its row.
-  void assign(Variable variable, const ScriptValue& value) {
-    constexpr int debug_messages = 32;
-    Sql* const handle = std::exchange(mmysql_handle, nullptr);
-    const int silenced = std::exchange(msg_silent, msg_silent | debug_messages);
+  static void write(Variable variable, const ScriptValue& value) {
     if (variable.is_text()) {
       mapreg_setregstr(variable.uid, value.text.c_str());
     } else {
       mapreg_setreg(variable.uid, value.number);
     }
-    msg_silent = silenced;
-    mmysql_handle = handle;
+  }
+
+  /// Changes the variable without a query, and notes its row.
+  void assign(Variable variable, const ScriptValue& value) {
+    const WithoutDatabase offline;
+    write(variable, value);
     note(variable);
   }
 

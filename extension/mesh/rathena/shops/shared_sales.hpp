@@ -37,8 +37,9 @@ class SharedSales : public Module {
     std::set<t_itemid> items;
     for (uint32 index = 0; index < sale_items.count; ++index) items.insert(sale_items.item[index]->nameid);
     for (const auto& [item, end] : known_) items.insert(item);
-    for (const std::string& key : context.shared_values.keys(prefix))
+    for (const std::string& key : context.shared_values.keys(prefix)) {
       items.insert(strtoul(&key[strlen(prefix)], nullptr, 10));
+    }
     for (const t_itemid item : items) {
       if (reservations_.count(item) == 0) reconcile(item);
     }

@@ -128,16 +128,14 @@ class ShopSearch : public Module {
     const auto most = static_cast<std::size_t>(battle_config.searchstore_maxresults);
     bool has_too_many = false;
     for (const RelayMessage& reply : answers.replies) {
-      try {
+      try_or_report("Dropped another shard's shop search results", [&] {
         const Reader body(reply.body);
         has_too_many |= body.flag(2);
         for (const Reader& entry : body.messages(1, most_bytes)) {
           has_too_many |= results.size() >= most;
           if (results.size() < most) results.push_back(decode(entry));
         }
-      } catch (const BadRecord& error) {
-        report(std::string("Dropped another shard's shop search results: ") + error.what());
-      }
+      });
     }
     if (results.size() == local_count) return send_packets(sd.fd, local_answer);
     if (has_too_many) clif_search_store_info_failed(either(sd), too_many_results);

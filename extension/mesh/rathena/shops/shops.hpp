@@ -75,11 +75,11 @@ class Shops : public Module {
     ++round_;
     record_all(vending_getdb());
     record_all(buyingstore_getdb());
-    for (auto shop = open_.begin(); shop != open_.end();) {
-      const bool has_closed = shop->second.round != round_;
-      if (has_closed && closed_.count(shop->first) == 0) context.records.erase(key_of(shop->first));
-      shop = has_closed ? open_.erase(shop) : std::next(shop);
-    }
+    erase_where(open_, [&](auto& shop) {
+      const bool has_closed = shop.second.round != round_;
+      if (has_closed && closed_.count(shop.first) == 0) context.records.erase(key_of(shop.first));
+      return has_closed;
+    });
   }
 
  private:
@@ -103,14 +103,12 @@ class Shops : public Module {
   /// The record stays too, because the player may return to the next map-server.
   void keep_for_return(map_session_data& sd) {
     if (!Shop::is_open(sd)) return;
-    try {
+    try_or_report(std::string("Did not keep the shop of ") + sd.status.name, [&] {
       const Writer value = Shop::encode(sd);
       closed_.insert_or_assign(sd.status.char_id, Shop(sd.status.char_id, Reader(value.bytes())));
       context.records.put(key_of(sd.status.char_id), value);
       claim_deadline_ = gettick() + longest_absence;
-    } catch (const BadRecord& error) {
-      report(std::string("Did not keep the shop of ") + sd.status.name + ": " + error.what());
-    }
+    });
   }
 
   /// rAthena forgets a request that has had no answer for a minute, and it is then made again.
@@ -129,15 +127,12 @@ class Shops : public Module {
   /// Forgets the account's closed shops for which `has_ended(shop)`.
   template <typename HasEnded>
   void end_shops(std::uint32_t account, HasEnded has_ended) {
-    for (auto shop = closed_.begin(); shop != closed_.end();) {
-      if (shop->second.account() != account || !has_ended(shop->second)) {
-        ++shop;
-        continue;
-      }
-      context.records.erase(key_of(shop->first));
-      to_enter_.erase(shop->first);
-      shop = closed_.erase(shop);
-    }
+    erase_where(closed_, [&](auto& shop) {
+      if (shop.second.account() != account || !has_ended(shop.second)) return false;
+      context.records.erase(key_of(shop.first));
+      to_enter_.erase(shop.first);
+      return true;
+    });
   }
 
   static void give_up(std::uint32_t character, map_session_data* sd, bool is_unexpected) {

@@ -30,11 +30,9 @@ class ScriptSql : public Module {
     wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
       return context.suspended_runs.contains(*st) ? context.suspended_runs.proceed(*st) : run_event(original, *st);
     });
-    for (const char* name : Outlook::drawing_commands) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        return repeats_draws() ? draw(original, context.script_runs.of(*st)) : original(st);
-      });
-    }
+    wrap_script_commands(Outlook::drawing_commands, [this](ScriptCommand original, script_state* st) {
+      return repeats_draws() ? draw(original, context.script_runs.of(*st)) : original(st);
+    });
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -93,8 +91,9 @@ class ScriptSql : public Module {
   /// The answer gets a receipt like any read, so a successor draws the same numbers and sends the same writes.
   /// Returns a failure if it has cost the run its turn.
   std::optional<SqlAnswer> fetch_seed(ScriptRun& run) {
-    if (run.seed || (context.outlooks.traits_of(*run.st) & Outlook::writes) == 0 || context.script_runs.can_wait(run))
+    if (run.seed || (context.outlooks.traits_of(*run.st) & Outlook::writes) == 0 || context.script_runs.can_wait(run)) {
       return {};
+    }
     context.script_runs.end_stopped();
     ScriptRun& owner = context.script_runs.owner_of_turn(run);
     const bool had_turn = owner.turn != 0;

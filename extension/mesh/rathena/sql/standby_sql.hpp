@@ -5,6 +5,7 @@
 #include "../access/wrap.hpp"
 #include "../commands/mapless_npcs.hpp"
 #include "../runs/sql_link.hpp"
+#include "../scripts/variable_table.hpp"
 #include "sql_results.hpp"
 
 namespace mesh {
@@ -18,12 +19,9 @@ class StandbySql : public Module {
     wrap_query("query_sql_async", false);
     wrap_query("query_logsql_async", true);
     // Assigning to a `$` variable inserts or deletes its row at once.
-    for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray", "swap",
-                             "explode", "sscanf", "getmapxy", "getfreecell"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        return is_promoted_ ? original(st) : without_variable_table(original, st);
-      });
-    }
+    wrap_script_commands({"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray", "swap",
+                          "explode", "sscanf", "getmapxy", "getfreecell"},
+                         [this](ScriptCommand original, script_state* st) { return assign(original, st); });
   }
 
   /// With earlier state, the first map-server of the shard has already run these statements.
@@ -43,7 +41,6 @@ class StandbySql : public Module {
 
  private:
   static constexpr std::size_t most_deferred_bytes = 16 << 20;
-  static constexpr int silence_debug_messages = 32;
 
   /// Whether every shard runs the same start-up event against the same database.
   static bool is_common(const script_state& st) {
@@ -85,7 +82,7 @@ class StandbySql : public Module {
       if (is_promoted_ && (!context.other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
       const char* statement = script_getstr(st, 2);
       if (is_nodes_sql(statement) || is_harmless_sql(statement)) {
-        return is_promoted_ ? original(st) : without_variable_table(original, st);
+        return assign(original, st);
       }
       if (is_promoted_ && is_repetition(*st)) return push_result(st, 0), SCRIPT_CMD_SUCCESS;
       if (is_promoted_ && (playing() || !is_common(*st))) return original(st);
@@ -96,19 +93,15 @@ class StandbySql : public Module {
       } else {
         report("Skipped an SQL statement: start-up scripts may write at most 16 MiB of SQL");
       }
-      push_result(st, fits ? 0 : -1);
-      return SCRIPT_CMD_SUCCESS;
+      return push_result(st, fits ? 0 : -1);
     });
   }
 
-  /// Without a handle, rAthena changes only its memory and prints a debug message.
-  static int32 without_variable_table(ScriptCommand original, script_state* st) {
-    Sql* const handle = std::exchange(mmysql_handle, nullptr);
-    const int silenced = std::exchange(msg_silent, msg_silent | silence_debug_messages);
-    const int32 result = original(st);
-    msg_silent = silenced;
-    mmysql_handle = handle;
-    return result;
+  /// Runs a command that may assign to a `$` variable.
+  int32 assign(ScriptCommand original, script_state* st) const {
+    if (is_promoted_) return original(st);
+    const WithoutDatabase offline;
+    return original(st);
   }
 
   bool is_promoted_ = false;

@@ -11,9 +11,8 @@ class CarriedScripts {
   /// Ends the player's sleeping scripts here, and returns those that fit into `room` bytes.
   static Writer take(const map_session_data& sd, std::size_t room) {
     std::vector<script_state*> sleepers;
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      auto* st = static_cast<script_state*>(db_data2ptr(data));
-      if (st->rid == block(sd).id && is_asleep(*st)) sleepers.push_back(st);
+    each_script([&](script_state& st) {
+      if (st.rid == block(sd).id && is_asleep(st)) sleepers.push_back(&st);
     });
     Writer list;
     std::size_t count = 0;
@@ -35,11 +34,9 @@ class CarriedScripts {
   static void resume_soon(const map_session_data& sd, std::string list, bool is_trusted) {
     if (list.empty()) return;
     run_later(0, [character = sd.status.char_id, list = std::move(list), is_trusted] {
-      try {
+      try_or_report("Did not continue a script of another shard", [&] {
         for (const Reader& body : Reader(list).messages(1, most_scripts)) resume(character, body, is_trusted);
-      } catch (const BadRecord& error) {
-        report(std::string("Did not continue a script of another shard: ") + error.what());
-      }
+      });
     });
   }
 

@@ -25,12 +25,6 @@ class DatabasesWithMaps : public Module {
   /// The node writes one such comment for each map of another shard.
   static constexpr std::string_view marker = "// elsewhere: ";
 
-  struct Address {
-    uint16 map;
-    uint32 ip;
-    uint16 port;
-  };
-
   /// rAthena calls these two functions before and after each load.
   template <typename Database>
   struct Extended final : Database {
@@ -70,9 +64,9 @@ class DatabasesWithMaps : public Module {
     for (const uint16 index : other_maps_) {
       if (map_mapindex2mapid(index) >= 0) continue;
       // At a reload, the map's entry holds the address of its map-server.
-      Address address{index, 0, 0};
-      if (map_mapname2ipport(index, &address.ip, &address.port) == 0) map_eraseipport(index, address.ip, address.port);
-      shown_.push_back(address);
+      const std::optional<MapAddress> address = address_of_map(index);
+      if (address) map_eraseipport(index, address->ip, address->port);
+      shown_.emplace_back(index, address.value_or(MapAddress{}));
       nowhere.index = index;
       map_addmap2db(&nowhere);
     }
@@ -81,15 +75,15 @@ class DatabasesWithMaps : public Module {
   static void hide_other_maps() {
     static map_data key;
     is_showing_ = false;
-    for (const Address& address : std::exchange(shown_, {})) {
-      key.index = address.map;
+    for (const auto& [index, address] : std::exchange(shown_, {})) {
+      key.index = index;
       map_removemapdb(&key);
-      if (address.port != 0) map_setipport(address.map, address.ip, address.port);
+      if (address.port != 0) map_setipport(index, address.ip, address.port);
     }
   }
 
   static inline std::vector<uint16> other_maps_;
-  static inline std::vector<Address> shown_;
+  static inline std::vector<std::pair<uint16, MapAddress>> shown_;
   static inline bool is_showing_ = false;
 };
 

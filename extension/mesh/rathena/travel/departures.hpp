@@ -48,9 +48,8 @@ class Departures : public Module {
 
   /// Moves a player who is already under the jail's ban on warps.
   static void imprison(map_session_data& sd, int32 x, int32 y) {
-    const auto ban = std::exchange(sd.sc.cant.warp, 0);
+    const ScopedValue no_ban(sd.sc.cant.warp, 0);
     move(sd, MAP_JAIL, x, y, CLR_TELEPORT);
-    sd.sc.cant.warp = ban;
   }
 
   /// After `move`: the destination is to look for a free cell if the given one is blocked, as `@warp` does.
@@ -86,9 +85,8 @@ class Departures : public Module {
   /// The players who must not be left to rAthena's own crossing.
   static std::set<map_session_data*> busy_players() {
     std::set<map_session_data*> players = waiting_players();
-    each_entry(st_db, [&](DBKey, DBData* data) {
-      const auto* st = static_cast<const script_state*>(db_data2ptr(data));
-      if (map_session_data* sd = st->state == RUN ? map_id2sd(st->rid) : nullptr) players.insert(sd);
+    each_script([&](const script_state& st) {
+      if (map_session_data* sd = st.state == RUN ? map_id2sd(st.rid) : nullptr) players.insert(sd);
     });
     return players;
   }
@@ -129,8 +127,7 @@ class Departures : public Module {
   }
 
   bool before_commit() override {
-    crossers_.erase(std::remove_if(crossers_.begin(), crossers_.end(), [](auto account) { return !crosser(account); }),
-                    crossers_.end());
+    erase_where(crossers_, [](auto account) { return !crosser(account); });
     return has_new_warp_;
   }
 
@@ -239,12 +236,9 @@ class Departures : public Module {
     if (sd == nullptr) return void(warps_.erase(account));
     end_if_superseded(*sd);
     // A player without a client logs out here, and is saved at the destination.
-    if (!is_pending(*sd) || !session_isActive(sd->fd) || context.suspended_runs.holds(static_cast<int32>(account)))
-      return;
+    if (!is_pending(*sd) || !session_isActive(sd->fd) || context.suspended_runs.holds(block(*sd).id)) return;
     const Warp warp = warps_.at(account);
-    uint32 address = 0;
-    uint16 port = 0;
-    const bool is_reachable = map_mapname2ipport(warp.to.map, &address, &port) == 0;
+    const bool is_reachable = address_of_map(warp.to.map).has_value();
     const bool may_wait = gettick() - warp.ordered_at < deadline;
     if (may_wait && (awaits_answer(*sd) || !is_reachable)) return;
     // A warp ends any dialogue.

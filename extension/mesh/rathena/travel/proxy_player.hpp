@@ -12,11 +12,7 @@ namespace mesh {
 /// Calls `visit(player)` for each player of this map-server. `visit` may make the player leave.
 template <typename Visit>
 void each_local_player(Visit visit) {
-  s_mapiterator* players = mapit_getallusers();
-  for (block_list* object = mapit_first(players); mapit_exists(players); object = mapit_next(players)) {
-    visit(*map_id2sd(object->id));
-  }
-  mapit_free(players);
+  each_unit(BL_PC, [&](const block_list& unit) { visit(*map_id2sd(unit.id)); });
 }
 
 /// The player on another shard whom a name means, or null if it means a local player or nobody.
@@ -39,6 +35,10 @@ inline const RemotePlayer* find_remote_operand(const std::string& operand, bool 
   return map_nick2sd(operand.c_str(), allows_prefix) == nullptr
              ? context.directory.find_character(atoi(operand.c_str()))
              : nullptr;
+}
+
+inline const RemotePlayer* find_remote_character(std::int64_t id) {
+  return map_charid2sd(id) == nullptr ? context.directory.find_character(id) : nullptr;
 }
 
 /// The actor of a message: the identity that the bridge stated, and the rest from the directory.

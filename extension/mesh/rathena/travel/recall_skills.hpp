@@ -43,12 +43,12 @@ class RecallSkills : public Module {
 
   /// A family skill puts a unit on the ground. When its time is up, rAthena clears the ids of those whom it calls.
   void scan(const Budget&) override {
-    for (auto entry = family_calls_.begin(); entry != family_calls_.end();) {
-      const auto& [group, call] = *entry;
+    erase_where(family_calls_, [&](auto& entry) {
+      const auto& [group, call] = entry;
       const bool has_fired = group->val1 == 0 && group->val2 == 0;
       if (has_fired) send_family_call(call);
-      entry = has_fired || group->unit == nullptr ? family_calls_.erase(entry) : std::next(entry);
-    }
+      return has_fired || group->unit == nullptr;
+    });
     each_local_player([this](map_session_data& sd) {
       for (const auto& group : sd.ud.skillunits) {
         if (group->unit_id != UNT_CALLFAMILY || group->unit == nullptr || (group->val1 == 0 && group->val2 == 0)) {

@@ -9,9 +9,7 @@ namespace mesh {
 inline uint16 remote_map_index(const std::string& name) {
   if (name.empty() || name.size() >= MAP_NAME_LENGTH_EXT) return 0;
   const uint16 index = mapindex_name2idx(name.c_str(), nullptr);
-  uint32 address = 0;
-  uint16 port = 0;
-  return index != 0 && map_mapindex2mapid(index) < 0 && map_mapname2ipport(index, &address, &port) == 0 ? index : 0;
+  return index != 0 && map_mapindex2mapid(index) < 0 && address_of_map(index) ? index : 0;
 }
 
 struct MapRules {

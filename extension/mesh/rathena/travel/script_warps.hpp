@@ -10,7 +10,7 @@ class ScriptWarps : public Module {
  public:
   void install() override {
     wrap_script_command("warp", &warp);
-    for (const char* name : {"getmapxy", "strcharinfo"}) wrap_script_command(name, &answer_for_destination);
+    wrap_script_commands({"getmapxy", "strcharinfo"}, &answer_for_destination);
   }
 
  private:
@@ -37,13 +37,10 @@ class ScriptWarps : public Module {
     const Departures::Destination* to = sd != nullptr ? Departures::destination_of(*sd) : nullptr;
     if (to == nullptr) return original(st);
     block_list& place = block(*sd);
-    const auto actual = std::make_tuple(place.m, place.x, place.y);
-    place.m = RemoteMaps::placeholder(mapindex_id2name(to->map));
-    place.x = to->x;
-    place.y = to->y;
-    const int32 result = original(st);
-    std::tie(place.m, place.x, place.y) = actual;
-    return result;
+    const ScopedValue map_id(place.m, RemoteMaps::placeholder(mapindex_id2name(to->map)));
+    const ScopedValue x(place.x, to->x);
+    const ScopedValue y(place.y, to->y);
+    return original(st);
   }
 };
 

@@ -16,21 +16,21 @@ class StandInMaps {
     // A warp to a random cell therefore ends in this row.
     std::fill_n(cells_.begin() + std::ptrdiff_t{random_row} * side, side, walkable);
     for (int32 index = 1; index < max_index; ++index) {
-      Remote remote{static_cast<uint16>(index), 0, 0};
-      if (map_mapname2ipport(remote.index, &remote.address, &remote.port) != 0) continue;
-      remotes_.push_back(remote);
-      map_eraseipport(remote.index, remote.address, remote.port);
-      add(remote.index);
+      const std::optional<MapAddress> address = address_of_map(index);
+      if (!address) continue;
+      remotes_[index] = *address;
+      map_eraseipport(index, address->ip, address->port);
+      add(index);
     }
   }
   StandInMaps(const StandInMaps&) = delete;
   StandInMaps& operator=(const StandInMaps&) = delete;
 
   ~StandInMaps() {
-    for (const Remote& remote : remotes_) {
-      ::map[first_].index = remote.index;
+    for (const auto& [index, address] : remotes_) {
+      ::map[first_].index = index;
       map_removemapdb(&::map[first_]);
-      map_setipport(remote.index, remote.address, remote.port);
+      map_setipport(index, address.ip, address.port);
     }
     while (map_num > first_) {
       map_data& slot = ::map[--map_num];
@@ -50,12 +50,6 @@ class StandInMaps {
   static constexpr int16 side = 1024;
   static constexpr int16 random_row = side - 2;
 
-  struct Remote {
-    uint16 index;
-    uint32 address;
-    uint16 port;
-  };
-
   /// If the world has more maps than a process can hold, the rest share the last slot, without a name.
   void add(uint16 index) {
     const auto id = static_cast<int16>(std::min<int32>(map_num, RemoteMaps::spare_slot));
@@ -72,7 +66,7 @@ class StandInMaps {
 
   int32 first_;
   std::vector<mapcell> cells_;
-  std::vector<Remote> remotes_;
+  std::map<uint16, MapAddress> remotes_;
 };
 
 /// Runs the command for a proxy with the player's rights and place. Empty unless the proxy ends up on another shard.

@@ -53,7 +53,7 @@ class GlobalVariables {
       const std::string value = read({uid}).encode();
       const auto known = known_.find(uid);
       if (known == known_.end() ? value.empty() : known->second == value) continue;
-      remember(uid, value);
+      set_or_erase(known_, uid, value);
       if (!playing()) continue;
       record({uid}, value, origin == Origin::play ? origin : initial_origin({uid}));
       if (hidden_rows_.erase(uid) > 0) table_.note({uid});
@@ -145,10 +145,8 @@ class GlobalVariables {
     if (!begins_with(name, "$") || begins_with(name, "$@")) return original(st);
     assigned_.insert(add_str(name.c_str()));
     read_table();
-    const bool was_skipped = std::exchange(skip_insert, true);
-    const int32 result = original(st);
-    skip_insert = was_skipped;
-    return result;
+    const ScopedValue no_insert(skip_insert, true);
+    return original(st);
   }
 
   void read_table() {
@@ -190,22 +188,14 @@ class GlobalVariables {
     return value_of(Accesses::unobserved(regs.vars, db_i642key(variable.uid)));
   }
 
-  static void assign(Variable variable, const ScriptValue& value) {
-    if (variable.is_text()) {
-      mapreg_setregstr(variable.uid, value.text.c_str());
-    } else {
-      mapreg_setreg(variable.uid, value.number);
-    }
-  }
-
   /// Changes a variable without a query, so that a restore does not wait for the database.
   void write(Variable variable, const ScriptValue& value) {
     const std::string encoded = value.encode();
     if (read(variable).encode() == encoded) return;
-    remember(variable.uid, encoded);
+    set_or_erase(known_, variable.uid, encoded);
     if (!encoded.empty()) {
       skip_insert = true;
-      assign(variable, value);
+      VariableTable::write(variable, value);
       skip_insert = false;
       // Otherwise rAthena's autosave would update the row, which `plan_row` decides about.
       static_cast<mapreg_save*>(i64db_get(regs.vars, variable.uid))->save = false;
@@ -216,15 +206,7 @@ class GlobalVariables {
     i64db_put(regs.vars, temporary.uid, i64db_get(regs.vars, variable.uid));
     i64db_remove(regs.vars, variable.uid);
     script_array_update(&regs, variable.uid, true);
-    assign(temporary, {});
-  }
-
-  void remember(int64 uid, const std::string& value) {
-    if (value.empty()) {
-      known_.erase(uid);
-    } else {
-      known_[uid] = value;
-    }
+    VariableTable::write(temporary, {});
   }
 
   void record(Variable variable, const std::string& value, Origin origin) {

@@ -35,7 +35,7 @@ class ScopedVariables {
 
   /// Duplicates, including an instance's NPCs, share the variables of their source.
   void watch_npc(const npc_data* npc) {
-    if (npc == nullptr || npc->subtype != NPCTYPE_SCRIPT || npc->u.scr.script == nullptr) return;
+    if (npc == nullptr || !has_code(*npc)) return;
     DBMap* table = npc->u.scr.script->local.vars;
     if (table == nullptr || is_watched(table)) return;
     if (const npc_data* source = npc->src_id != 0 ? map_id2nd(npc->src_id) : npc) {
@@ -140,7 +140,7 @@ class ScopedVariables {
     }
     require(place.empty(), "the variable's owner has no map");
     if (kind == function_owner) {
-      auto* code = static_cast<script_code*>(strdb_get(script_get_userfunc_db(), owner.c_str()));
+      auto* code = find_function(owner);
       require(code != nullptr, "the function does not exist");
       return code->local;
     }

@@ -61,8 +61,9 @@ class SharedVariables : public Module {
     context.shared_values.maintain(now);
     for (int count = 0; count < seeds_per_scan && !seeds_.empty() && context.relay.is_ready(); ++count) {
       const auto seed = seeds_.extract(seeds_.begin());
-      if (context.shared_values.find(seed.key()) == nullptr)
+      if (context.shared_values.find(seed.key()) == nullptr) {
         context.shared_values.propose(seed.key(), seed.mapped(), checksum());
+      }
     }
     if (now < next_table_write_) return;
     const ScopedValue access(is_own_access_, true);
@@ -136,11 +137,7 @@ class SharedVariables : public Module {
   /// Gives a new guest the values that have arrived.
   void fill(const npc_data& guest) {
     for (const std::string& key : context.shared_values.keys(std::string(".n") + guest.exname + '\t')) {
-      try {
-        apply(key, context.shared_values.get(key));
-      } catch (const BadRecord& error) {
-        report("Ignored the shared variable " + key + ": " + error.what());
-      }
+      try_or_report("Ignored the shared variable " + key, [&] { apply(key, context.shared_values.get(key)); });
     }
   }
 
@@ -177,7 +174,7 @@ class SharedVariables : public Module {
     script_code* code = nullptr;
     const npc_data* npc = key[1] == 'n' ? npc_name2id(owner.c_str()) : nullptr;
     if (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT) code = npc->u.scr.script;
-    if (key[1] == 'f') code = static_cast<script_code*>(strdb_get(script_get_userfunc_db(), owner.c_str()));
+    if (key[1] == 'f') code = find_function(owner);
     if (code == nullptr) return std::nullopt;
     const Variable variable = Variable::parse(key.substr(separator + 1), ".");
     require(!begins_with(variable.name(), ".@"), "the variable's name is invalid");
@@ -219,14 +216,6 @@ class SharedVariables : public Module {
     return values;
   }
 
-  void remember(const std::string& key, const std::string& value) {
-    if (value.empty()) {
-      known_.erase(key);
-    } else {
-      known_[key] = value;
-    }
-  }
-
   /// Only the net change of a round of the main loop is sent. Unless other messages or changes depend on it, a variable
   /// that keeps changing is sent once per scan.
   void flush(bool is_urgent) {
@@ -261,16 +250,12 @@ class SharedVariables : public Module {
 
   bool send_change(const std::string& key) {
     std::optional<Location> at;
-    try {
-      at = locate(key);
-    } catch (const BadRecord& error) {
-      report("Did not share the variable " + key + ": " + error.what());
-    }
+    try_or_report("Did not share the variable " + key, [&] { at = locate(key); });
     if (!at) return false;
     const std::string value = read(*at);
     const auto known = known_.find(key);
     if (known != known_.end() ? known->second == value : value.empty()) return false;
-    remember(key, value);
+    set_or_erase(known_, key, value);
     context.shared_values.write(key, value);
     return true;
   }
@@ -293,7 +278,7 @@ class SharedVariables : public Module {
     const Reader fields(value);
     require(!fields.has(at->variable.is_text() ? 1 : 2), "the value has the wrong type");
     const ScriptValue decoded{fields.integer(1), fields.text(2, Store::longest_value)};
-    remember(key, decoded.encode());
+    set_or_erase(known_, key, decoded.encode());
     if (read(*at) != decoded.encode()) assign(*at, decoded);
   }
 

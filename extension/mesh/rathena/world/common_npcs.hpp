@@ -18,23 +18,18 @@ class CommonNpcs : public Module {
       const ScriptCommand* slot = script_command_slot(name);
       if (slot == nullptr) continue;
       commands_[name] = {name, script_command_signature(slot), *slot};
-      wrap_script_command(name,
-                          [this, binds = strstr(name, "bind") != nullptr](ScriptCommand original, script_state* st) {
-                            if (context.other_shards.is_starting() || !context.other_shards.are_expected())
-                              return original(st);
-                            const std::string operand = argument_count(st) > 0 ? script_getstr(st, 2) : caller_of(*st);
-                            binds ? watch_command(operand) : watch_npc(operand.c_str());
-                            return original(st);
-                          });
+      before_script_commands({name}, [this, binds = strstr(name, "bind") != nullptr](script_state* st) {
+        if (context.other_shards.is_starting() || !context.other_shards.are_expected()) return;
+        const std::string operand = argument_count(st) > 0 ? script_getstr(st, 2) : caller_of(*st);
+        binds ? watch_command(operand) : watch_npc(operand.c_str());
+      });
     }
-    for (const char* name : {"shownpc", "hidenpc", "unloadnpc"}) {
-      wrap_at_command(
-          name, [this](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command, const char* text) {
-            if (text != nullptr && !context.other_shards.is_starting() && context.other_shards.are_expected())
-              watch_npc(text);
-            return original(fd, sd, command, text);
-          });
-    }
+    wrap_at_commands({"shownpc", "hidenpc", "unloadnpc"}, [this](const AtCall& call) {
+      if (call.text != nullptr && !context.other_shards.is_starting() && context.other_shards.are_expected()) {
+        watch_npc(call.text);
+      }
+      return call.run();
+    });
     context.shared_values.on(prefix, [this](const std::string& key, const std::string& value) { receive(key, value); });
     context.relay.on(Topic::ready, [this](const RelayMessage&) { has_caught_up_ = true; });
   }
@@ -67,7 +62,6 @@ class CommonNpcs : public Module {
   enum Field : std::uint32_t { scripts = 1, is_gone, is_disabled, goods, event, level, other_level };
 
   static Key seen_key(const std::string& key) { return {RecordType::world, {}, key}; }
-  static bool has_plain_goods(const npc_data& npc) { return owns_goods(npc) && npc.subtype != NPCTYPE_MARKETSHOP; }
 
   /// Returns whether the shard has seen this value before.
   static bool note_seen(const std::string& key, const std::string& value) {
@@ -133,7 +127,7 @@ class CommonNpcs : public Module {
   void bind(const std::string& name, const Reader& state) const {
     if (state.flag(is_gone)) return run("unbindatcmd", {Argument::of(name)});
     const std::string target = state.text(event, EVENT_NAME_LENGTH - 1);
-    context.guests.load(GuestNpcs::npc_of(target));
+    context.guests.load(npc_of_event(target));
     context.guests.want(target);
     run("bindatcmd", {Argument::of(name), Argument::of(target), Argument::of(state.integer<int32>(level)),
                       Argument::of(state.integer<int32>(other_level))});

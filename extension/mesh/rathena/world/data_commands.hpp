@@ -25,15 +25,15 @@ class DataCommands : public Module {
     wrap("setitemscript", &DataCommands::set_item_script);
     for (const char* name : {"atcommand", "charcommand", "useatcmd"}) wrap(name, &DataCommands::give_command);
     for (const char* name : {"setbattleflag", "reload", "reloadbattleconf", "reloaditemdb", "reloadmobdb"}) {
-      wrap_at_command(name, [this, name](AtCommandFunc original, int32 fd, map_session_data* sd, const char* command,
-                                         const char* text) {
+      wrap_at_commands({name}, [this, name](const AtCall& call) {
         // The start-up events of a script reload are watched one by one.
-        const bool names_scripts = begins_with(text, "scr") || strstr("script", lower_case(text).c_str()) != nullptr;
-        if (names_scripts && context.other_shards.is_starting()) return original(fd, sd, command, text);
+        const bool names_scripts =
+            begins_with(call.text, "scr") || strstr("script", lower_case(call.text).c_str()) != nullptr;
+        if (names_scripts && context.other_shards.is_starting()) return call.run();
         // The proxy of another shard's GM has a connection. The stand-in for a script or the console has none.
-        const bool is_from_afar = sd != nullptr && sd->fd != 0 && map_id2sd(block(*sd).id) != sd;
+        const bool is_from_afar = call.sd != nullptr && call.sd->fd != 0 && map_id2sd(block(*call.sd).id) != call.sd;
         const Cause cause = script_ != nullptr ? cause_of(*script_) : Cause{{}, is_from_afar};
-        return watch(name, text, cause, [&] { return original(fd, sd, command, text); });
+        return watch(name, call.text, cause, [&] { return call.run(); });
       });
     }
     context.relay.on(Topic::ready, [this](const RelayMessage&) { settle(); });
@@ -76,10 +76,6 @@ class DataCommands : public Module {
     const npc_data* npc = map_id2nd(st.oid);
     const bool is_common = npc == nullptr || block(*npc).m < 0 || OtherShards::is_template(block(*npc).m);
     return {is_common ? WorldChanges::common_group : OtherShards::own_map(), is_common};
-  }
-
-  static std::int32_t number_at(script_state* st, std::size_t index) {
-    return index < argument_count(st) ? script_getnum(st, index + 2) : 0;
   }
 
   static bool has_returned_true(script_state* st) {
@@ -160,16 +156,13 @@ class DataCommands : public Module {
   }
 
   int32 give_command(ScriptCommand original, script_state* st) {
-    script_state* const outer = std::exchange(script_, st);
+    const ScopedValue giver(script_, st);
     const auto line = CommandLine::parse(script_getstr(st, 2), atcommand_symbol, charcommand_symbol);
     // `@` commands are wrapped only after OnInit.
     const std::string name =
         context.stage == Stage::loading && line ? lower_case(at_command_name(line->name.c_str())) : "";
-    const int32 result = name == "setbattleflag" || begins_with(name, "reload")
-                             ? watch(name, line->arguments, cause_of(*st), [&] { return original(st); })
-                             : original(st);
-    script_ = outer;
-    return result;
+    if (name != "setbattleflag" && !begins_with(name, "reload")) return original(st);
+    return watch(name, line->arguments, cause_of(*st), [&] { return original(st); });
   }
 
   int32 set_flag(ScriptCommand original, script_state* st) {

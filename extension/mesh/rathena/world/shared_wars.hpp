@@ -13,17 +13,13 @@ class SharedWars {
                                [&edition](const std::string&, const std::string& value) { follow(edition, value); });
     }
     // Commands and `@` commands only set a flag, so a war that ends and starts again in one round needs these.
-    for (const char* name : {"agitstart", "agitstart2", "agitstart3"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        publish();
-        return original(st);
-      });
-    }
+    before_script_commands({"agitstart", "agitstart2", "agitstart3"}, [this](script_state*) { publish(); });
     context.relay.before_sending([this](bool) { publish(); });
     context.relay.on(Topic::ready, [this](const RelayMessage&) {
       for (Edition& edition : editions_) {
-        if (edition.flag && context.shared_values.find(edition.key) == nullptr)
+        if (edition.flag && context.shared_values.find(edition.key) == nullptr) {
           context.shared_values.write(edition.key, "1");
+        }
       }
     });
     context.relay.on(Topic::castle, [this](const RelayMessage& message) { receive_castle(message); });

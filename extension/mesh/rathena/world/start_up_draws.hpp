@@ -12,20 +12,14 @@ namespace mesh {
 class StartUpDraws : public Module {
  public:
   void install() override {
-    for (const char* name : Outlook::drawing_commands) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        return is_common_start_up(*st) ? draw(original, st) : original(st);
-      });
-    }
+    wrap_script_commands(Outlook::drawing_commands, [this](ScriptCommand original, script_state* st) {
+      return is_common_start_up(*st) ? draw(original, st) : original(st);
+    });
     // Each shard shows its own players what such an event broadcasts.
-    for (const char* name : {"atcommand", "charcommand", "useatcmd"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        const bool outer = std::exchange(is_repeated_everywhere_, is_common_start_up(*st));
-        const int32 result = original(st);
-        is_repeated_everywhere_ = outer;
-        return result;
-      });
-    }
+    wrap_script_commands({"atcommand", "charcommand", "useatcmd"}, [this](ScriptCommand original, script_state* st) {
+      const ScopedValue repeated(is_repeated_everywhere_, is_common_start_up(*st));
+      return original(st);
+    });
     context.relay.on(Topic::ready, [](const RelayMessage&) {
       if (context.shared_values.find(seed_key) == nullptr) renew_seed();
     });
@@ -55,8 +49,9 @@ class StartUpDraws : public Module {
   static constexpr std::uint16_t broadcast = 0x3000;
 
   static void renew_seed() {
-    if (context.relay.is_leader())
+    if (context.relay.is_leader()) {
       context.shared_values.write(seed_key, std::to_string(rnd()) + ' ' + std::to_string(rnd()));
+    }
   }
 
   int32 draw(ScriptCommand original, script_state* st) {

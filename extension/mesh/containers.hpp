@@ -1,0 +1,28 @@
+// Helpers for containers.
+#pragma once
+
+#include <iterator>
+
+namespace mesh {
+
+/// Calls `test` once for each entry, in order. It may change the entry, but not the container.
+template <typename Container, typename Test>
+void erase_where(Container& container, Test test) {
+  for (auto at = container.begin(); at != container.end();) at = test(*at) ? container.erase(at) : std::next(at);
+}
+
+/// Null if the key is absent.
+template <typename Map>
+auto* find_value(Map& values, const typename Map::key_type& key) {
+  const auto found = values.find(key);
+  return found != values.end() ? &found->second : nullptr;
+}
+
+/// For a map in which an absent key stands for the empty value.
+template <typename Map>
+void set_or_erase(Map& values, const typename Map::key_type& key, const typename Map::mapped_type& value) {
+  if (value.empty()) return void(values.erase(key));
+  values[key] = value;
+}
+
+}  // namespace mesh
