@@ -226,7 +226,7 @@ class Script(unittest.TestCase):
         self.commit()
         self.assertRegex(self.play("--changed"), rf"because of {HEADER}:(?s:.*)left out:\n +stages: client dashboard")
         self.assertEqual(self.steps(), {"lint", "extension", TREE_LINT, "build", "build-connect", "real-game"})
-        self.assertEqual(re.findall(r"--only (\S+)", self.calls(GAME)[0]), ["bench", "map-state"])
+        self.assertEqual(re.findall(r"--only (\S+)", self.calls(GAME)[0]), ["bench", "map-state", "wars"])
         self.assertEqual(self.calls("bootstrap/lint"), [f"-- {HEADER}"])
         self.assertEqual(self.record.read_text(), record)
 

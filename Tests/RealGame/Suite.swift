@@ -161,6 +161,7 @@ struct Suite {
       } play: { game in
         try OverloadTests(game).play()
       },
+      Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
       Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
     ]
   }
@@ -201,6 +202,16 @@ struct Suite {
       },
       Suite("upgrade", .full, plan: UpgradeTests.plan) { game in
         try UpgradeTests(game: game).play()
+      },
+      Suite("released-kill", .full) { _ in
+        ReleasedStateSuite.plan
+      } play: { game in
+        try ReleasedStateSuite.play(.kill, in: game)
+      },
+      Suite("released-move", .full) { _ in
+        ReleasedStateSuite.plan
+      } play: { game in
+        try ReleasedStateSuite.play(.move, in: game)
       },
       Suite("shops-alone", .full) { _ in
         ShopSurvival.plan(hosts: [], shards: false)
@@ -250,6 +261,7 @@ struct Suite {
         try HuntFigures(game).measure()
       },
       Suite("home-figures", .benchmark, plan: { _ in Hunters.plan }, play: HomeFigures.measure),
+      Suite("war-figures", .benchmark, plan: { _ in WarFigures.plan }, play: WarFigures.measure),
       Suite("shard-figures", .benchmark) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])
       } play: { game in

@@ -27,8 +27,10 @@ final class Bench: ParityDisturber {
   }
 
   /// Starts the servers of both sides.
-  /// - Parameter standbys: how many begin to load at once.
-  init(_ game: Game, standbys: Int) throws {
+  /// - Parameters:
+  ///   - standbys: how many begin to load at once.
+  ///   - firstProgram: the file in home's tree that serves until the first replacement.
+  init(_ game: Game, standbys: Int, firstProgram: String = Rathena.Server.map.rawValue) throws {
     let home = game.mesh.rathena
     let profile = try game.options.measureTree()
     try home.start([.login, .char])
@@ -44,7 +46,7 @@ final class Bench: ParityDisturber {
     )
     (game.loop.guest, game.loop.clock) = (node, clock)
     try game.loop.wait(for: "the char-server to accept the node \(node.takeProblems())") { node.charServer.isLoggedIn }
-    try startMapServer()
+    try startMapServer(firstProgram)
     try game.single.rathena.start([.login, .char])
     try game.single.rathena.start([.map], environment: clock.environment)
     _ = try admitNext()
@@ -116,10 +118,11 @@ final class Bench: ParityDisturber {
 
   // MARK: Map-servers
 
-  private func startMapServer() throws {
+  private func startMapServer(_ program: String = Rathena.Server.map.rawValue) throws {
     started += 1
     mapServers.append(
-      try BenchMapServer(number: started, of: game.mesh, link: try node.addLink(), environment: clock.environment))
+      try BenchMapServer(
+        program, number: started, of: game.mesh, link: try node.addLink(), environment: clock.environment))
   }
 
   @discardableResult

@@ -11,9 +11,10 @@ final class BenchMapServer {
   let process: LabProcess
 
   /// - Parameters:
+  ///   - program: a file in the tree.
   ///   - number: counts the processes from 1.
   ///   - environment: `NAME=value`.
-  init(number: Int, of mesh: Mesh, link: MapServerLink, environment: [String]) throws {
+  init(_ program: String, number: Int, of mesh: Mesh, link: MapServerLink, environment: [String]) throws {
     let (machine, name) = (mesh.rathena.machine, "bench-\(number)")
     // The machines have the low addresses of the subnet.
     let ip = (machine.address.split(separator: ".").dropLast() + ["\(100 + number)"]).joined(separator: ".")
@@ -36,7 +37,7 @@ final class BenchMapServer {
         """)
     let words =
       environment + [
-        "\(ExtensionState.variable)=\(ExtensionState.version)", "./map-server", "--map-config", folder + "/map.conf",
+        "\(ExtensionState.variable)=\(ExtensionState.version)", "./" + program, "--map-config", folder + "/map.conf",
       ]
     self.link = link
     address = LinkAddress(ipv4: UInt32(bigEndian: inet_addr(ip)), port: Rathena.mapPort)

@@ -6,10 +6,14 @@ final class SeededOutages {
   /// `Side` holds the players of one server.
   struct Step<Side> {
     let title: String
+    /// A further crash follows at the next checkpoint, and then a move.
+    let isDecisive: Bool
     let action: (Side) throws -> Void
 
     /// Both servers share a clock. A step that waits for a timer must therefore also pass if the timer has already run.
-    init(_ title: String, _ action: @escaping (Side) throws -> Void) { (self.title, self.action) = (title, action) }
+    init(_ title: String, isDecisive: Bool = false, _ action: @escaping (Side) throws -> Void) {
+      (self.title, self.isDecisive, self.action) = (title, isDecisive, action)
+    }
   }
 
   /// Steps of the clock between an action and its outage. A crash may lose what is newer than the last checkpoint.
@@ -29,14 +33,19 @@ final class SeededOutages {
   /// - Parameter sides: in the order of `Game.stages`.
   func play<Side>(_ steps: [Step<Side>], on sides: [Side]) throws {
     precondition(steps.count > 1 && sides.count == game.stages.count)
-    let outages = [Disturbance.move, .kill].shuffled(using: &chance).map { ($0, after: chance.below(steps.count - 1)) }
+    let kinds = [Disturbance.kill, .move]
+    let outages = kinds.shuffled(using: &chance).map { (kind: $0, after: chance.below(steps.count - 1)) }
     try bench.loadStandbys(outages.count)
     for (index, step) in steps.enumerated() {
+      var due = outages.filter { $0.after == index }.map {
+        ($0.kind, Int.random(in: SeededOutages.pauses, using: &chance))
+      }
+      if step.isDecisive { due = kinds.map { ($0, SeededOutages.pauses.lowerBound) } + due }
+      try bench.loadStandbys(due.count)
       for (side, server) in zip(sides, ["the single map-server", "the bench"]) {
         try attempt("\(step.title), on \(server)") { try step.action(side) }
       }
-      for (disturbance, after) in outages where after == index {
-        let pause = Int.random(in: SeededOutages.pauses, using: &chance)
+      for (disturbance, pause) in due {
         try attempt("\(disturbance.rawValue) \(pause) checkpoints after \"\(step.title)\"") {
           for _ in 0..<pause { try game.loop.clock?.step() }
           try requireNone(try bench.disturb(disturbance))

@@ -12,7 +12,7 @@ struct SmallWorld {
     501...7_999, 12_000...12_899, 14_001...14_001, 22_777...22_777, 25_290...25_464, 1_000_325...1_000_371,
   ]
   /// The classic monsters, and those into which a Drops evolves.
-  private static let monsters: [ClosedRange<Int>] = [1_001...1_799, 3_495...3_495, 3_790...3_790]
+  private static let monsters: [ClosedRange<Int>] = [1_001...1_950, 3_495...3_495, 3_790...3_790]
   /// Those that rAthena's own code looks up.
   private static let itemGroups: [String] = [
     "ELEMENT", "GEMSTONE", "GIANT_FLY_WING", "MF_NORETURN", "MF_NOTELEPORT", "ORE", "POISON", "POTION",

@@ -50,19 +50,7 @@ final class WarScene: ParityScene {
 
   func setUp() throws {
     masters = try [1, 2].map { guild in
-      // The skills are Official Guild Approval and Guardian Research.
-      try stage.newPlayer(
-        .init(
-          place: .init("prontera", 156, 40),
-          statements: { id in
-            """
-            INSERT INTO guild (guild_id, name, char_id, master, guild_lv, max_member)
-            SELECT \(guild), 'Guild \(guild)', char_id, name, 10, 16 FROM `char` WHERE char_id = \(id);
-            INSERT INTO guild_member (guild_id, char_id) VALUES (\(guild), \(id));
-            INSERT INTO guild_skill (guild_id, id, lv) VALUES (\(guild), 10000, 1), (\(guild), 10002, 1);
-            UPDATE `char` SET guild_id = \(guild) WHERE char_id = \(id)
-            """
-          }))
+      try stage.newPlayer(.init(place: .init("prontera", 156, 40), statements: GuildRows(id: guild).join))
     }
     try stage.ask(masters[0], "claim")
     try stage.loop.wait(for: "the first owner", every: 0.3) { try stage.ask(masters[0], "lord") == "1" }
