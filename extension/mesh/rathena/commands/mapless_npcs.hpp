@@ -40,11 +40,8 @@ class MaplessNpcs {
   }
 
   void baseline() {
-    const TimerFunc tick = [](int32, t_tick, int32, intptr_t self) -> int32 {
-      reinterpret_cast<MaplessNpcs*>(self)->run_clock();
-      return 0;
-    };
-    add_timer_interval(gettick() + clock_interval, tick, 0, reinterpret_cast<intptr_t>(this), clock_interval);
+    const TimerFunc tick = Hook<TimerFunc>::bind([this](auto...) { return run_clock(), 0; });
+    add_timer_interval(gettick() + clock_interval, tick, 0, 0, clock_interval);
   }
 
   void begin_playing() { playing_since_ = gettick(); }

@@ -203,7 +203,7 @@ class ReturningDialogue {
   }
 
   void reopen_shop(map_session_data& sd, OpenDialogues& open, Scripts& scripts) const {
-    try {
+    try_or_report(std::string("Did not reopen a shop for ") + sd.status.name, [&] {
       check_author();
       const Reader value = Reader(record_).message(dialogue_field::shop);
       npc_data& shop = ShopWindow::shop_in(value, scripts.directory());
@@ -216,9 +216,7 @@ class ReturningDialogue {
       const ShopWindow window = ShopWindow::reopen(sd, shop, value);
       open.of(sd).set_shop(window);
       if (is_screened_) open.of(sd).begin_charging(sd);
-    } catch (const BadRecord& error) {
-      report(std::string("Did not reopen a shop for ") + sd.status.name + ": " + error.what());
-    }
+    });
   }
 
   std::string record_;

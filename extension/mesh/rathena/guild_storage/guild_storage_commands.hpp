@@ -77,9 +77,8 @@ class GuildStorageCommands : public Module {
       return SCRIPT_CMD_SUCCESS;
     }
     report_failure(access.name, sd->status.guild_id);
-    push_result(st, -1);
     if (access.ends_script_on_failure) st->state = END;
-    return SCRIPT_CMD_SUCCESS;
+    return push_result(st, -1);
   }
 
   bool must_wait_to_open(map_session_data* sd) { return must_wait(sd) && storages_.may_open(*sd); }

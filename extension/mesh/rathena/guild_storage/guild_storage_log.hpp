@@ -72,11 +72,8 @@ class GuildStorageLog : public Module {
       (*wake)([result](script_state* woken) -> int32 { return push_result(woken, result); });
     };
     if (!context.relay.ask(Topic::guild_storage_log, Destination::all(), {}, character, done)) return original(st);
-    if (can_wait) {
-      *wake = context.waits.wait(st);
-    } else {
-      push_result(st, GUILDSTORAGE_LOG_FINAL_SUCCESS);
-    }
+    if (!can_wait) return push_result(st, GUILDSTORAGE_LOG_FINAL_SUCCESS);
+    *wake = context.waits.wait(st);
     return SCRIPT_CMD_SUCCESS;
   }
 

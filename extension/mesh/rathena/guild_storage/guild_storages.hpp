@@ -186,9 +186,8 @@ class GuildStorages : public Module {
   }
 
   void request(uint32 account, int32 guild) {
-    is_sending_ = true;
+    const ScopedValue sending(is_sending_, true);
     intif_request_guild_storage(account, guild);
-    is_sending_ = false;
   }
 
   /// A node that knows of loans confirms the return of guild 0.

@@ -73,11 +73,11 @@ class InstanceCrossings : public Module {
 
   void scan(const Budget&) override {
     const std::size_t count = issued_.size();
-    for (auto ticket = issued_.begin(); ticket != issued_.end();) {
-      const RemotePlayer* player = context.directory.find_character(ticket->first);
+    erase_where(issued_, [](auto& ticket) {
+      const RemotePlayer* player = context.directory.find_character(ticket.first);
       const bool is_on_way = player != nullptr && player->server == 0;
-      ticket = is_on_way && unix_now() < ticket->second.issued + longest_crossing ? ++ticket : issued_.erase(ticket);
-    }
+      return !is_on_way || unix_now() >= ticket.second.issued + longest_crossing;
+    });
     if (issued_.size() != count) publish();
     erase_where(received_, [&](auto& held) { return gettick() >= held.second.deadline; });
   }

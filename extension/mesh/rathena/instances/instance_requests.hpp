@@ -16,12 +16,8 @@ class InstanceRequests {
 
   /// Call before these commands are wrapped.
   void install() {
-    for (const char* name :
-         {"instance_destroy", "instance_warpall", "instance_announce", "instance_npcname", "instance_enter"}) {
-      if (const ScriptCommand* slot = script_command_slot(name)) {
-        commands_[name] = {name, script_command_signature(slot), *slot};
-      }
-    }
+    commands_ = local_commands(
+        {"instance_destroy", "instance_warpall", "instance_announce", "instance_npcname", "instance_enter"});
     context.relay.serve(Topic::instance_request, [this](const RelayMessage& message) { return answer(message); });
   }
 

@@ -110,9 +110,8 @@ class MailReceipts : public Module {
   }
 
   void send(const std::string& frame) {
-    is_sending_ = true;
+    const ScopedValue sending(is_sending_, true);
     Link::write(frame);
-    is_sending_ = false;
   }
 
   std::vector<Request> waiting_;

@@ -34,8 +34,7 @@ class BoundCommands {
       atcmd_binding_data binding{};
       require(place.empty() && command.size() < sizeof binding.command, "the command's name is invalid");
       const std::string event = context.renames.apply(value.text(1, EVENT_NAME_LENGTH - 1));
-      require(!value.has(1) || npc_name2id(event.substr(0, event.find("::")).c_str()) != nullptr,
-              "the command's NPC does not exist");
+      require(!value.has(1) || npc_name2id(npc_of_event(event).c_str()) != nullptr, "the command's NPC does not exist");
       require(atcmd_binding_count < most_commands, "too many commands are bound");
       safestrncpy(binding.command, command.c_str(), sizeof binding.command);
       safestrncpy(binding.npc_event, event.c_str(), sizeof binding.npc_event);

@@ -24,6 +24,10 @@ inline std::optional<Argument> argument_at(script_state* st, std::size_t index) 
   return value_of(st, argument_data(st, index));
 }
 
+inline int32 number_at(script_state* st, std::size_t index, int32 otherwise = 0) {
+  return index < argument_count(st) ? script_getnum(st, index + 2) : otherwise;
+}
+
 inline int32 push_value(script_state* st, const Argument& value) {
   if (!value.is_text()) return push_result(st, value.number);
   push_str(st->stack, C_STR, aStrdup(value.text.c_str()));
@@ -213,8 +217,13 @@ struct LocalCommand {
   }
 };
 
-inline int32 number_at(script_state* st, std::size_t index, int32 otherwise = 0) {
-  return index < argument_count(st) ? script_getnum(st, index + 2) : otherwise;
+/// Those of the commands that this rAthena has, as they are wrapped now.
+inline std::map<std::string, LocalCommand> local_commands(std::initializer_list<const char*> names) {
+  std::map<std::string, LocalCommand> found;
+  for (const char* name : names) {
+    if (const auto* slot = script_command_slot(name)) found[name] = {name, script_command_signature(slot), *slot};
+  }
+  return found;
 }
 
 }  // namespace mesh

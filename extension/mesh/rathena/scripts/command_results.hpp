@@ -25,10 +25,7 @@ class CommandResults {
     for (const auto& [name, values] : arrays_) {
       const std::size_t count = std::max<std::size_t>(std::min(size_of(name), most_elements), values.size());
       for (uint32 index = 0; index < count; ++index) {
-        const Variable variable = element(name, index);
-        const ScriptValue value = index < values.size() ? values[index] : ScriptValue{};
-        variable.is_text() ? mapreg_setregstr(variable.uid, value.text.c_str())
-                           : mapreg_setreg(variable.uid, value.number);
+        VariableTable::write(element(name, index), index < values.size() ? values[index] : ScriptValue{});
       }
     }
   }

@@ -143,18 +143,16 @@ class Shops : public Module {
   }
 
   void record_all(DBMap* owners) {
-    DBIterator* iterator = db_iterator(owners);
-    for (void* entry = dbi_first(iterator); dbi_exists(iterator); entry = dbi_next(iterator)) {
-      const map_session_data& sd = *static_cast<const map_session_data*>(entry);
-      if (!Shop::is_open(sd)) continue;
+    each_entry(owners, [this](DBKey, DBData* data) {
+      const map_session_data& sd = *static_cast<const map_session_data*>(db_data2ptr(data));
+      if (!Shop::is_open(sd)) return;
       Recorded& recorded = open_[sd.status.char_id];
       recorded.round = round_;
       const std::uint64_t fingerprint = Shop::fingerprint(sd);
       if (std::exchange(recorded.fingerprint, fingerprint) != fingerprint) {
         context.records.put(key_of(sd.status.char_id), Shop::encode(sd));
       }
-    }
-    dbi_destroy(iterator);
+    });
   }
 
   /// Shops whose owner has not returned yet, by character.

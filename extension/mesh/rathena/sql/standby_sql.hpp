@@ -81,10 +81,8 @@ class StandbySql : public Module {
     wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) -> int32 {
       if (is_promoted_ && (!context.other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
       const char* statement = script_getstr(st, 2);
-      if (is_nodes_sql(statement) || is_harmless_sql(statement)) {
-        return assign(original, st);
-      }
-      if (is_promoted_ && is_repetition(*st)) return push_result(st, 0), SCRIPT_CMD_SUCCESS;
+      if (is_nodes_sql(statement) || is_harmless_sql(statement)) return assign(original, st);
+      if (is_promoted_ && is_repetition(*st)) return push_result(st, 0);
       if (is_promoted_ && (playing() || !is_common(*st))) return original(st);
       deferred_bytes_ += strlen(statement);
       const bool fits = deferred_bytes_ <= most_deferred_bytes;

@@ -13,11 +13,10 @@ class CommonNpcs : public Module {
   explicit CommonNpcs(Scripts& scripts) : scripts_(scripts) {}
 
   void install() override {
-    for (const char* name : {"bindatcmd", "unbindatcmd", "enablenpc", "disablenpc", "unloadnpc", "npcshopitem",
-                             "npcshopadditem", "npcshopdelitem", "npcshopupdate"}) {
-      const ScriptCommand* slot = script_command_slot(name);
-      if (slot == nullptr) continue;
-      commands_[name] = {name, script_command_signature(slot), *slot};
+    commands_ = local_commands({"bindatcmd", "unbindatcmd", "enablenpc", "disablenpc", "unloadnpc", "npcshopitem",
+                                "npcshopadditem", "npcshopdelitem", "npcshopupdate"});
+    for (const auto& command : commands_) {
+      const char* name = command.first.c_str();
       before_script_commands({name}, [this, binds = strstr(name, "bind") != nullptr](script_state* st) {
         if (context.other_shards.is_starting() || !context.other_shards.are_expected()) return;
         const std::string operand = argument_count(st) > 0 ? script_getstr(st, 2) : caller_of(*st);

@@ -18,13 +18,7 @@ class GameData {
   explicit GameData(const WorldChanges& wanted) : wanted_(wanted) {}
 
   /// Call before these commands are wrapped.
-  void install() {
-    for (const char* name : {"addmonsterdrop", "delmonsterdrop", "setiteminfo", "setitemscript"}) {
-      if (const ScriptCommand* slot = script_command_slot(name)) {
-        commands_[name] = {name, script_command_signature(slot), *slot};
-      }
-    }
-  }
+  void install() { commands_ = local_commands({"addmonsterdrop", "delmonsterdrop", "setiteminfo", "setitemscript"}); }
 
   /// Call before anything changes a flag, and with `is_fresh` after the configuration was read again.
   void note_configuration(bool is_fresh = false) {
@@ -45,13 +39,7 @@ class GameData {
   }
 
   /// A command has given this process the value.
-  void note(const std::string& name, const std::string& value) {
-    if (value.empty()) {
-      applied_.erase(name);
-    } else {
-      applied_[name] = value;
-    }
-  }
+  void note(const std::string& name, const std::string& value) { set_or_erase(applied_, name, value); }
 
   Changes applied(const std::string& prefix) const {
     Changes found;
@@ -109,12 +97,10 @@ class GameData {
 
   static std::optional<Step> step_of(const std::string& name, const std::string& value) {
     const std::optional<DataSubject> subject = DataSubject::parse(name);
-    try {
-      if (subject && !value.empty()) return Step{*subject, DataChange::decode(value)};
-    } catch (const BadRecord& error) {
-      report("Ignored the change '" + name + "': " + error.what());
-    }
-    return std::nullopt;
+    if (!subject || value.empty()) return std::nullopt;
+    std::optional<Step> step;
+    try_or_report("Ignored the change '" + name + "'", [&] { step = Step{*subject, DataChange::decode(value)}; });
+    return step;
   }
 
   /// After a reload: what is to be changed again.
