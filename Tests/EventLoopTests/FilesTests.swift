@@ -71,6 +71,9 @@ extension EventLoopTests {
         #expect(try first.lock())
         #expect(try !second.lock())
         first.close()
+        // A child that another test has just forked shares the open file until its `exec`.
+        let deadline = ContinuousClock.now + .seconds(60)
+        while try !second.lock(), ContinuousClock.now < deadline { usleep(1_000) }
         #expect(try second.lock())
         second.close()
       }
