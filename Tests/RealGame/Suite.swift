@@ -34,7 +34,6 @@ struct Suite {
       Suite("shards", .quick) { _ in
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
       } play: { game in
-        FieldTests(game: game).check()
         AtCommandTests(game: game).check()
         try game.mesh.pinTowns()
         try ShardRun(game).play(ShardRun.townScenes)

@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <vector>
 
@@ -37,6 +38,13 @@ class Writer {
   Writer& integer(std::uint32_t field, std::int64_t value) {
     const auto bits = static_cast<std::uint64_t>(value);
     return number(field, value < 0 ? ~(bits << 1) : bits << 1);
+  }
+
+  /// The elements of a tuple or an array, in the fields from `field` on.
+  template <typename Tuple>
+  Writer& integers(std::uint32_t field, const Tuple& values) {
+    std::apply([&](const auto&... value) { (integer(field++, value), ...); }, values);
+    return *this;
   }
 
   Writer& flag(std::uint32_t field, bool value) { return number(field, value ? 1 : 0); }
@@ -115,6 +123,12 @@ class Reader {
       fail(field, "is out of range");
     }
     return static_cast<T>(value);
+  }
+
+  /// Fills a tuple or an array from the fields from `field` on. Each value must fit its element's type.
+  template <typename Tuple>
+  void integers(std::uint32_t field, Tuple&& values) const {
+    std::apply([&](auto&... value) { ((value = integer<std::decay_t<decltype(value)>>(field++)), ...); }, values);
   }
 
   bool flag(std::uint32_t field) const { return number(field, 0, 1) == 1; }

@@ -10,6 +10,7 @@ enum BenchSuite {
   static func play(_ game: Game) throws {
     let bench = try Bench(game, standbys: Disturbance.ofBench.count { game.wants($0.rawValue + ".") })
     game.record("admission", problems: bench.node.takeProblems())
+    FieldTests(game: game).check()
     game.test("clock") { try checkClock(in: game) }
     BatchTests(bench: bench, game: game).play()
     try ParityRun.play(scenes, through: Disturbance.ofBench, by: bench, in: game)

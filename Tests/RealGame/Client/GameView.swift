@@ -28,6 +28,8 @@ struct GameView {
   private(set) var enteredAt: Double = 0
   private(set) var units: [Int: Unit] = [:]
   private(set) var groundItems: [Int: GroundItem] = [:]
+  /// The cells of traps, walls and similar skills.
+  private(set) var groundSkills: [Int: (look: Int, x: Int, y: Int)] = [:]
   /// Titles of vending shops and buying stores, by account.
   private(set) var shops: [Int: String] = [:]
   private(set) var zeny: Int = 0
@@ -49,7 +51,7 @@ struct GameView {
     let subject = packet.u32(at: 2)
     switch packet.id {
     case 0x0091, 0x02eb:
-      (units, groundItems, shops) = ([:], [:], [:])
+      (units, groundItems, groundSkills, shops) = ([:], [:], [:], [:])
       enteredAt = now
       cell = packet.id == 0x0091 ? (packet.u16(at: 18), packet.u16(at: 20)) : packet.cell(at: 6)
     case 0x0087: cell = packet.destination(at: 6)
@@ -67,6 +69,8 @@ struct GameView {
       addGroundItem(packet, place: 13, amount: 19)
       drops[packet.u32(at: 6)] = now
     case 0x00a1: if let removed = groundItems.removeValue(forKey: subject) { removals[removed.item] = now }
+    case 0x09ca: groundSkills[packet.u32(at: 4)] = (packet.u32(at: 16), packet.u16(at: 12), packet.u16(at: 14))
+    case 0x0120: groundSkills[subject] = nil
     case 0x0131, 0x0814: shops[subject] = packet.text(at: 6)
     case 0x0132, 0x0816: shops[subject] = nil
     case 0x0b72 where packet.bytes.count > 20: zeny = packet.u32(at: 16)

@@ -19,6 +19,12 @@ struct SceneContent {
   /// Every player wears it, so that stock monsters kill nobody and attacks hit.
   static let charm: Int = 39_900
 
+  /// Milliseconds, longer than any suite.
+  static let hours: Int = 7_200_000
+  static let skillDatabase: String = "db/import/skill_db.yml"
+
+  static func lastingSkill(_ id: Int) -> String { "{Id: \(id), Duration1: \(hours), Duration2: \(hours)}" }
+
   static func item(_ id: Int) -> String { "{Id: \(id), AegisName: Parity_\(id), Name: Parity \(id), Type: Etc}" }
 
   /// A monster that neither moves nor attacks. `extra` holds more fields.

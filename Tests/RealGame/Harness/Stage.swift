@@ -139,6 +139,19 @@ final class Stage {
     return number
   }
 
+  /// Reads again and again until the text is the expected one.
+  @discardableResult
+  func awaitText(_ expected: String, _ read: () throws -> String) throws -> String {
+    var last = ""
+    do {
+      try loop.wait(for: "`\(expected)`", every: 0.1) {
+        last = try read()
+        return last == expected
+      }
+    } catch { throw LabError("\(error); the last reading was `\(last)`") }
+    return last
+  }
+
   func warp(_ client: GameClient, to place: Place) throws {
     try client.awaitMap { client.say("@parity warp warp \(place.map) \(place.x) \(place.y)") }
   }

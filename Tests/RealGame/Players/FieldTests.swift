@@ -3,6 +3,14 @@ import MeshLab
 /// Checks that the reference pages class every field of the tree's game objects.
 struct FieldTests {
   private static let classes: Set<String> = ["Carried", "Rebuilt", "Ended"]
+  /// By page and header.
+  private static let types: KeyValuePairs<String, [String: [String]]> = [
+    "fights": [
+      "mob": ["mob_data"], "unit": ["unit_data"], "status": ["status_change", "status_change_entry"],
+      "skill": ["s_skill_unit_group", "skill_unit", "skill_timerskill"], "homunculus": ["homun_data"],
+      "mercenary": ["s_mercenary_data"], "elemental": ["s_elemental_data"], "pet": ["pet_data"],
+    ]
+  ]
 
   let game: Game
 
@@ -14,6 +22,14 @@ struct FieldTests {
       let planted = header.replacing("} state;", with: "uint32 planted : 1; } state; std::map<int, int> one, two[3];")
       let found = table.unclassed(MemberList.members(of: type, in: planted) ?? [])
       guard found == ["state.planted", "one", "two"] else { throw LabError("of three new fields, it finds \(found)") }
+    }
+    for (page, headers) in Self.types {
+      for (file, type) in headers.flatMap({ file, types in types.map { (file, $0) } }).sorted(by: <) {
+        game.test("fields.\(type)") {
+          try ClassTable(page, classes: Self.classes, options: game.options)
+            .require(MemberList.members(of: type, in: header(file)) ?? [], kind: "fields of \(type)", under: type)
+        }
+      }
     }
   }
 

@@ -6,7 +6,7 @@ final class ShardRun {
   static var townScenes: [any ShardScene.Type] {
     [
       CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, LockScene.self,
-      DatabaseScene.self,
+      DatabaseScene.self, CompanionCrossingScene.self,
       DuplicateScene.self, ReachScene.self,
       InstanceScene.self, SettingsScene.self, LookUpScene.self,
       CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self, DepartureScene.self,

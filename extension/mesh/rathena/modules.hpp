@@ -89,7 +89,8 @@ struct Modules : ModuleList {
     auto& scheduler = add<RunScheduler>(In::scheduler, broken_runs, scripts.waiting());
     if (SqlLink::is_offered()) add<ScriptSql>(In::sql, scheduler, scripts, clock);
 
-    auto& monsters = add<Monsters>(In::state);
+    auto& ties = add<Ties>(In::state);
+    auto& monsters = add<Monsters>(In::state, ties);
     add<Wars>(In::state);
     add<CastleOwners>(In::state);
     add<CharacterSaves>(In::state);
@@ -118,7 +119,7 @@ struct Modules : ModuleList {
     add<Departures>(In::players);
     add<ScriptWarps>(In::players);
     add<GroupWarps>(In::players);
-    add<Sessions>(In::players, players, scripts);
+    add<Sessions>(In::players, players, scripts, SessionFights(ties, monsters.tracker()));
     auto& doors = add<DoorChanges>(In::players);
     add<Invitations>(In::players);
     add<PartyRoster>(In::players);

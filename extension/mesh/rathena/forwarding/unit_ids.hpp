@@ -81,16 +81,6 @@ class MonsterIds {
     return is_own && map->index < UnitId::most_maps ? map : nullptr;
   }
 
-  static std::vector<int32> monsters_on(const map_data& map) {
-    std::vector<int32> ids;
-    const auto collect = [](block_list* monster, va_list arguments) -> int32 {
-      va_arg(arguments, std::vector<int32>*)->push_back(monster->id);
-      return 0;
-    };
-    map_foreachinmap(collect, map.m, BL_MOB, &ids);
-    return ids;
-  }
-
   /// Clients and skills must not learn rAthena's id, so the monster appears and casts only after the change.
   int32 summon(std::string_view command, ScriptCommand original, script_state* st) {
     map_data* map = map_of(command, st);
@@ -99,7 +89,7 @@ class MonsterIds {
     // The rate also scales the skills of a new clone, which has none for its appearance.
     const auto rate = battle_config.mob_skill_rate;
     if (command != "clone") battle_config.mob_skill_rate = 0;
-    const std::vector<int32> residents = monsters_on(*map);
+    const std::vector<int32> residents = ids_on_map(map->m, BL_MOB);
     const int32 before = npc_get_new_npc_id();
     const int32 result = original(st);
     const int32 after = npc_get_new_npc_id();

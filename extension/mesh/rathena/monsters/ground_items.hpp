@@ -37,10 +37,10 @@ class GroundItems {
     for (const flooritem_data* item : discover()) add(*item);
   }
 
-  /// The drops of a dead monster wait for a timer.
-  static void drop_delayed() {
-    const TimerFunc drop = timer_function("mob_delay_item_drop");
-    if (drop == nullptr) return report("The latest drops may be lost: this rAthena has no timer mob_delay_item_drop");
+  /// The drops of a dead monster or a pet wait for a timer.
+  static void drop_delayed(const char* name) {
+    const TimerFunc drop = timer_function(name);
+    if (drop == nullptr) return report(std::string("The latest drops may be lost: this rAthena has no timer ") + name);
     std::vector<std::pair<int32, TimerData>> waiting;
     each_timer([&](int32 id, const TimerData& timer) {
       if (timer.func == drop) waiting.emplace_back(id, timer);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../access/wrap.hpp"
+#include "../fights/ties.hpp"
 #include "monster_record.hpp"
 
 namespace mesh {
@@ -9,7 +10,7 @@ namespace mesh {
 class MonsterBuilder {
  public:
   /// The monster gets its recorded id if that is free. `master` is the current id of its master, or 0.
-  static mob_data& build(const MonsterRecord& record, spawn_data* line, int32 master) {
+  static mob_data& build(const MonsterRecord& record, spawn_data* line, int32 master, Ties& ties) {
     MonsterBuilder builder(record, allocate(record, line));
     if (record.guardian) builder.join_castle(*record.guardian);
     if (record.respawn_time != 0) {
@@ -18,6 +19,7 @@ class MonsterBuilder {
       builder.appear();
       builder.apply_script_settings(master);
       builder.apply_condition();
+      ties.restore_for(block(builder.monster_), record.ties);
     }
     if (line != nullptr) builder.join_line(*line);
     if (record.tomb) builder.raise_tomb(*record.tomb);
@@ -28,6 +30,7 @@ class MonsterBuilder {
   MonsterBuilder(const MonsterRecord& record, mob_data& monster) : record_(record), monster_(monster) {}
 
   static mob_data& allocate(const MonsterRecord& record, const spawn_data* line) {
+    if (record.is_clone) CloneKind::enter(record.kind);
     spawn_data data{};
     data.id = static_cast<int16>(record.kind->id);
     data.m = record.place.map;
@@ -39,7 +42,8 @@ class MonsterBuilder {
     safestrncpy(data.name, record.name.c_str(), sizeof data.name);
     safestrncpy(data.eventname, line != nullptr ? line->eventname : record.event.c_str(), sizeof data.eventname);
     mob_data& monster = *mob_spawn_dataset(&data);
-    if (!map_blid_exists(record.id)) {
+    monster.special_state.clone = record.is_clone;
+    if (record.id != 0 && !map_blid_exists(record.id)) {
       map_deliddb(&block(monster));
       block(monster).id = record.id;
       map_addiddb(&block(monster));
@@ -95,7 +99,10 @@ class MonsterBuilder {
     monster_.ud.group_id = record_.group;
     safestrncpy(monster_.ud.title, record_.title.c_str(), sizeof monster_.ud.title);
     safestrncpy(monster_.idle_event, record_.idle_event.c_str(), sizeof monster_.idle_event);
-    if (record_.look) set_look(monster_, *record_.look);
+    if (record_.look) {
+      mob_set_dynamic_viewdata(&monster_);
+      set_look(*monster_.vd, *record_.look);
+    }
     record_.extras.apply(monster_);
     if (record_.stats) {
       if (monster_.base_status == nullptr) CREATE(monster_.base_status, status_data, 1);
@@ -120,6 +127,8 @@ class MonsterBuilder {
 
   void apply_condition() {
     for (const MonsterEffects::Effect& effect : record_.effects) MonsterEffects::start(monster_, effect);
+    if (record_.condition) record_.condition->apply(block(monster_));
+    record_.skill_delays.apply(monster_);
     monster_.status.hp = std::min(record_.hp, monster_.status.max_hp);
     monster_.ud.dir = record_.direction;
     monster_.state.steal_flag = record_.steal_tries;
@@ -142,6 +151,9 @@ class MonsterBuilder {
     monster_.ud.state.blockedmove = has(cannot_move);
     monster_.ud.state.blockedskill = has(cannot_cast);
     monster_.ud.state.ignore_cell_stack_limit = has(ignores_stack_limit);
+    constexpr int32 only_scripts = 2;
+    const MonsterRecord::Place& place = record_.place;
+    if (has(touches_npc)) monster_.areanpc_id = npc_check_areanpc(only_scripts, place.map, place.x, place.y, 0);
   }
 
   void make_room_for_loot() {

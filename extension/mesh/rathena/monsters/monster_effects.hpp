@@ -1,4 +1,4 @@
-// The status changes of a monster. Only those are kept that refer to no other object and can start again from a level.
+// A monster's status changes in the form of release 0.2.0, which knows only these and starts them again from a level.
 #pragma once
 
 #include "../access/context.hpp"
@@ -15,16 +15,6 @@ class MonsterEffects {
     /// 0 for a permanent effect.
     std::int64_t end;
   };
-
-  /// One bit per effect. Idle monsters keep buffing themselves, so callers can ask for the lasting effects only.
-  static std::uint64_t present(mob_data& monster, bool only_lasting) {
-    if (status_count(monster.sc) == 0) return 0;
-    std::uint64_t bits = 0;
-    for (std::size_t index = 0; index < (only_lasting ? lasting_count : std::size(types)); ++index) {
-      if (monster.sc.getSCE(types[index]) != nullptr) bits |= std::uint64_t{1} << index;
-    }
-    return bits;
-  }
 
   static void encode(mob_data& monster, std::uint32_t list_field, Writer& record) {
     if (status_count(monster.sc) == 0) return;
@@ -71,9 +61,8 @@ class MonsterEffects {
 
   /// Some effects use their first value as a percentage.
   static constexpr int32 highest_level = 1000;
-  static constexpr std::size_t lasting_count = 3;
 
-  /// Records hold an index into this list, so only append to it.
+  /// Records hold an index into this list.
   static constexpr sc_type types[] = {
       SC_MODECHANGE,   SC_INVINCIBLE,     SC_REBIRTH,       SC_ELEMENTALCHANGE, SC_KAIZEL,      SC_KEEPING,
       SC_BARRIER,      SC_INCATKRATE,     SC_INCHITRATE,    SC_INCFLEERATE,     SC_INCREASEAGI, SC_DECREASEAGI,

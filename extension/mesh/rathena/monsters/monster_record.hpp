@@ -3,9 +3,12 @@
 
 #include "../../text.hpp"
 #include "../access/item_codec.hpp"
+#include "../fights/references.hpp"
+#include "../fights/unit_condition.hpp"
 #include "../scripts/places.hpp"
+#include "clone_kind.hpp"
 #include "monster_effects.hpp"
-#include "monster_stats.hpp"
+#include "skill_delays.hpp"
 
 namespace mesh {
 
@@ -17,7 +20,7 @@ enum : std::uint32_t {
   id, kind, direction, damage, master, event, stats, effect, loot,
   flags, level, size, ai, event_had_npc, idle_event, end_time, guardian, team, tomb, center_x, center_y, other_map,
   look, option, damage_taken, title, group, steal_tries, walk,
-  extras,
+  extras, condition, ties, skill_delays, clone,
 };
 // clang-format on
 }  // namespace monster_field
@@ -33,6 +36,7 @@ enum : std::uint32_t {
   cannot_move = 1 << 6,
   cannot_cast = 1 << 7,
   ignores_stack_limit = 1 << 8,
+  touches_npc = 1 << 9,
 };
 }
 
@@ -43,12 +47,18 @@ inline std::uint32_t flags_of(const mob_data& monster) {
          bit(monster.state.rebirth, reborn) | bit(monster.state.copy_master_mode, copies_master_mode) |
          bit(monster.can_summon, has_summoned) | bit(monster.ud.immune_attack, immune) |
          bit(monster.ud.state.blockedmove, cannot_move) | bit(monster.ud.state.blockedskill, cannot_cast) |
-         bit(monster.ud.state.ignore_cell_stack_limit, ignores_stack_limit);
+         bit(monster.ud.state.ignore_cell_stack_limit, ignores_stack_limit) | bit(monster.areanpc_id != 0, touches_npc);
 }
 
 inline bool is_alive(const mob_data& monster) { return block(monster).prev != nullptr && monster.status.hp > 0; }
 
 inline bool is_player_id(int32 id) { return id > 0 && id < START_NPC_NUM; }
+
+/// The id of its master. A homunculus has another id in each process, so its owner stands for it.
+inline int32 summoner_of(const mob_data& monster) {
+  const homun_data* leader = monster.special_state.ai == AI_LEGION ? map_id2hd(monster.master_id) : nullptr;
+  return leader != nullptr && leader->master != nullptr ? block(*leader->master).id : monster.master_id;
+}
 
 /// The options that a script has set. Those of a status change, such as hiding, would outlast it after a restore.
 inline uint32 own_options(mob_data& monster) {
@@ -103,13 +113,14 @@ void set_damage_shares(Monster& monster, const std::vector<DamageShare>& shares)
 
 class MonsterEncoder {
  public:
-  static Writer encode(mob_data& monster) {
+  static Writer encode(mob_data& monster, const Writer& ties) {
     MonsterEncoder encoder(monster);
     encoder.identity();
     encoder.tomb();
     if (is_alive(monster)) {
       encoder.condition();
       encoder.script_settings();
+      encoder.value_.text(monster_field::ties, ties.bytes());
     } else {
       encoder.value_.number(monster_field::respawn_time, timer_deadline(monster.spawn_timer));
     }
@@ -138,6 +149,7 @@ class MonsterEncoder {
     if (is_boss || name != usual_name) value_.element(field::name, name);
     if (is_boss) value_.number(field::max_hp, monster_.status.max_hp);
     value_.number(field::id, place.id).number(field::kind, monster_.mob_id);
+    if (monster_.special_state.clone) value_.message(field::clone, CloneKind::encode(*monster_.db));
     value_.number(field::size, monster_.special_state.size).number(field::ai, monster_.special_state.ai);
     if (monster_.level != monster_.db->lv) value_.number(field::level, monster_.level);
     if (is_alive(monster_) || line_ == nullptr || place.m == line_->m) {
@@ -175,6 +187,8 @@ class MonsterEncoder {
       value_.message(field::loot, Writer().message(1, encode_item(loot.item)).number(2, loot.mob_id));
     }
     MonsterEffects::encode(monster_, field::effect, value_);
+    value_.text(field::condition, UnitCondition::encode(block(monster_)).bytes());
+    value_.text(field::skill_delays, SkillDelays::encode(monster_).bytes());
   }
 
   void script_settings() {
@@ -183,9 +197,8 @@ class MonsterEncoder {
       value_.text(field::event, monster_.npc_event);
       value_.flag(field::event_had_npc, npc_name2id(npc_of_event(monster_.npc_event).c_str()) != nullptr);
     }
-    if (line_ == nullptr && (is_player_id(monster_.master_id) || map_id2md(monster_.master_id) != nullptr)) {
-      value_.number(field::master, monster_.master_id);
-    }
+    const int32 master = line_ == nullptr ? summoner_of(monster_) : 0;
+    if (is_player_id(master) || map_id2md(master) != nullptr) value_.number(field::master, master);
     value_.text(field::idle_event, monster_.idle_event).number(field::end_time, timer_deadline(monster_.deletetimer));
     value_.integer(field::team, monster_.bg_id).integer(field::group, monster_.ud.group_id);
     value_.text(field::title, monster_.ud.title).number(field::option, own_options(monster_) ^ monster_.db->option);
@@ -193,7 +206,7 @@ class MonsterEncoder {
     if (monster_.base_status != nullptr) {
       value_.message(field::stats, encode_monster_stats(*monster_.base_status, monster_.db->status));
     }
-    if (has_own_look(monster_)) value_.message(field::look, encode_monster_look(look_of(monster_)));
+    if (has_own_look(monster_)) value_.message(field::look, encode_monster_look(look_of(*monster_.vd)));
     value_.text(field::extras, MonsterExtras::encode(monster_).bytes());
     if (const guardian_data* guard = monster_.guardian_data) {
       value_.message(field::guardian,
@@ -248,7 +261,14 @@ struct MonsterRecord {
     read_script_settings(value, line);
   }
 
+  /// For a player's summon. Null while that master is on no map.
+  block_list* master_among(map_session_data& sd) const {
+    block_list* unit = unit_of(sd, ai == AI_LEGION ? BL_HOM : BL_PC);
+    return unit != nullptr && unit->prev != nullptr ? unit : nullptr;
+  }
+
   int32 id = 0;
+  bool is_clone = false;
   std::shared_ptr<s_mob_db> kind;
   std::string name;
   Place place{};
@@ -268,6 +288,9 @@ struct MonsterRecord {
   std::vector<DamageShare> damage;
   std::vector<s_mob_lootitem> loot;
   std::vector<MonsterEffects::Effect> effects;
+  std::optional<UnitCondition> condition;
+  SkillDelays skill_delays;
+  std::string ties;
 
   std::string event;
   std::string idle_event;
@@ -303,8 +326,9 @@ struct MonsterRecord {
     namespace field = monster_field;
     id = value.number<int32>(field::id, START_NPC_NUM);
     const auto kind_id = value.number<int16>(field::kind);
-    require(mobdb_checkid(kind_id) != 0, "the monster is not in the monster database");
-    kind = mob_db.find(kind_id);
+    is_clone = line == nullptr && value.has(field::clone);
+    require(is_clone || mobdb_checkid(kind_id) != 0, "the monster is not in the monster database");
+    kind = is_clone ? CloneKind::decode(value.message(field::clone), kind_id) : mob_db.find(kind_id);
     name = line != nullptr ? line->name : kind->jname;
     if (value.has(field::name)) name = value.text(field::name, NAME_LENGTH - 1);
     const bool is_away = line != nullptr && value.has(field::other_map);
@@ -344,6 +368,9 @@ struct MonsterRecord {
     for (const Reader& entry : value.messages(field::loot, LOOTITEM_SIZE)) {
       loot.push_back({decode_item(entry.message(1)), entry.number<uint16>(2)});
     }
+    skill_delays = SkillDelays(value.message(field::skill_delays));
+    ties = value.bytes(field::ties);
+    if (value.has(field::condition)) return void(condition.emplace(value.message(field::condition), BL_MOB));
     for (const Reader& effect : value.messages(field::effect, MonsterEffects::most)) {
       effects.push_back(MonsterEffects::decode(effect));
     }

@@ -10,7 +10,8 @@ namespace mesh {
 
 class MonsterRestorer {
  public:
-  MonsterRestorer(MonsterTracker& tracker, const Spawners& spawners) : tracker_(tracker), spawners_(spawners) {}
+  MonsterRestorer(MonsterTracker& tracker, const Spawners& spawners, Ties& ties)
+      : tracker_(tracker), spawners_(spawners), ties_(ties) {}
 
   /// Also removes the start-up monsters that records replace, and reserves the ids of script monsters before
   /// instances allocate theirs.
@@ -55,12 +56,13 @@ class MonsterRestorer {
   void build_summons() {
     if (summons_.empty()) return;
     for (Planned& planned : std::exchange(summons_, {})) {
-      const map_session_data* master = map_id2sd(planned.record.master);
+      map_session_data* sd = map_id2sd(planned.record.master);
+      const block_list* master = sd != nullptr ? planned.record.master_among(*sd) : nullptr;
       const map_data* map = find_place(planned.key.map);
       if (gettick() > summons_deadline_ || map == nullptr || map->m != planned.record.place.map) {
         context.records.erase(planned.key);
-      } else if (master != nullptr && block(*master).prev != nullptr) {
-        build(planned, planned.record.master);
+      } else if (master != nullptr) {
+        build(planned, master->id);
       } else {
         summons_.push_back(std::move(planned));
       }
@@ -170,7 +172,8 @@ class MonsterRestorer {
   void build(const Planned& planned, int32 master) {
     spawn_data* source = planned.line != nullptr ? planned.line->source : nullptr;
     if (source == nullptr) release(planned.record.id);
-    mob_data& monster = MonsterBuilder::build(planned.record, source, master);
+    mob_data& monster = MonsterBuilder::build(planned.record, source, master, ties_);
+    if (block(monster).id != planned.record.id) ties_.references().renumber(planned.record.id, block(monster).id);
     current_ids_[planned.record.id] = block(monster).id;
     if (source == nullptr && master == 0 && block(monster).id != planned.record.id) ++renumbered_;
     // Ids, the names of an instance's NPCs and a boss's maximum HP can differ from the record.
@@ -206,6 +209,7 @@ class MonsterRestorer {
 
   MonsterTracker& tracker_;
   const Spawners& spawners_;
+  Ties& ties_;
   std::vector<Planned> line_monsters_;
   std::vector<Key> script_keys_;
   std::vector<Planned> summons_;

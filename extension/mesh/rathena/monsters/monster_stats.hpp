@@ -86,7 +86,7 @@ auto look_parts(View& view) {
 
 inline bool has_own_look(const mob_data& monster) { return monster.vd != nullptr && monster.vd != &monster.db->vd; }
 
-inline MonsterLook look_of(view_data& view) {
+inline MonsterLook look_of(const view_data& view) {
   return std::apply([](auto... parts) { return MonsterLook{static_cast<int32>(parts)...}; }, look_parts(view));
 }
 
@@ -114,11 +114,6 @@ inline void set_look(view_data& view, const MonsterLook& look) {
   const int32* next = look.data();
   std::apply([&](auto&... parts) { ((parts = static_cast<std::remove_reference_t<decltype(parts)>>(*next++)), ...); },
              look_parts(view));
-}
-
-inline void set_look(mob_data& monster, const MonsterLook& look) {
-  mob_set_dynamic_viewdata(&monster);
-  set_look(*monster.vd, look);
 }
 
 }  // namespace mesh

@@ -12,7 +12,7 @@ namespace mesh {
 
 class MonsterTracker {
  public:
-  explicit MonsterTracker(const Spawners& spawners) : spawners_(spawners) {}
+  MonsterTracker(const Spawners& spawners, const Ties& ties) : spawners_(spawners), ties_(ties) {}
 
   /// For a new monster whose id is outside rAthena's sequence.
   void note_renumbered(int32 id) { renumbered_.push_back(id); }
@@ -206,6 +206,8 @@ class MonsterTracker {
     if (std::exchange(area.last_occupied, now) != now) tracker.active_.insert(&area);
     // Stealing leaves no other trace, and needs a thief next to the monster.
     tracker.note_nearby(place.m, place.x, place.y);
+    for (const int32 id : {player->ud.target, player->ud.skilltarget}) tracker.note_change(id);
+    for (const auto& group : player->ud.skillunits) tracker.note_change(GroundSkills::victim_of(*group));
     return 0;
   }
 
@@ -229,14 +231,17 @@ class MonsterTracker {
 
   static int32 note_new_value(block_list* object, va_list arguments) {
     const mob_data& monster = object_at<mob_data>(*object);
-    if (monster.lootitem_count == 0 && !was_robbed(monster)) return 0;
-    MonsterTracker& tracker = *va_arg(arguments, MonsterTracker*);
-    const auto found = tracker.monsters_.find(object->id);
-    if (found == tracker.monsters_.end()) return 0;
-    Area& area = *found->second.area;
-    tracker.disturb(area);
-    if (area.watched.count(object->id) == 0) tracker.unexamined_.push_back(object->id);
+    const bool has_changed = monster.lootitem_count != 0 || was_robbed(monster) || is_in_fight(monster);
+    if (has_changed) va_arg(arguments, MonsterTracker*)->note_change(object->id);
     return 0;
+  }
+
+  void note_change(int32 id) {
+    const auto found = id >= START_NPC_NUM ? monsters_.find(id) : monsters_.end();
+    if (found == monsters_.end()) return;
+    Area& area = *found->second.area;
+    disturb(area);
+    if (area.watched.count(id) == 0) unexamined_.push_back(id);
   }
 
   static Key key_of(const Tracked& tracked) {
@@ -301,16 +306,15 @@ class MonsterTracker {
   static bool is_rare(const spawn_data& line) { return line.state.boss || longest_delay(line) >= rare_respawn_delay; }
 
   static bool can_be_restored(const mob_data& monster) {
-    if (mob_is_clone(monster.mob_id)) return false;
     return is_alive(monster) || (monster.spawn != nullptr && monster.spawn_timer != INVALID_TIMER);
   }
 
   bool needs_record(const mob_data& monster) const {
     if (!can_be_restored(monster)) return false;
     if (monster.spawn != nullptr) return monster.spawn->state.boss || differs_from_line(monster);
-    if (monster.master_id == 0 || is_player_id(monster.master_id)) return true;
+    if (monster.master_id == 0 || is_player_id(summoner_of(monster))) return true;
     const auto master = monsters_.find(monster.master_id);
-    // Without its master, which is an NPC or a homunculus here, only a monster with an event has a purpose.
+    // Without its master, which is an NPC here, only a monster with an event has a purpose.
     if (master == monsters_.end()) return monster.npc_event[0] != '\0';
     return master->second.line == nullptr || master->second.is_recorded;
   }
@@ -368,7 +372,7 @@ class MonsterTracker {
         tracked.own_name = "s" + std::to_string(++last_serial_);
       } while (context.records.contains(key_of(tracked)));
     }
-    context.records.put(key_of(tracked), MonsterEncoder::encode(monster));
+    context.records.put(key_of(tracked), MonsterEncoder::encode(monster, ties_.encode(block(monster))));
     remember(tracked, monster);
   }
 
@@ -442,6 +446,7 @@ class MonsterTracker {
   }
 
   const Spawners& spawners_;
+  const Ties& ties_;
   std::map<int16, Area> areas_;
   /// The maps that a checkpoint considers: those that are occupied or disturbed, and those of instances.
   std::set<Area*> active_;

@@ -8,6 +8,8 @@ namespace mesh {
 
 class Monsters : public Module {
  public:
+  explicit Monsters(Ties& ties) : tracker_(spawners_, ties), restorer_(tracker_, spawners_, ties) {}
+
   /// Scripts also kill on maps without players, which a checkpoint would otherwise pass over.
   void install() override {
     for (const char* name : {"killmonster", "killmonsterall", "maprespawnguildid"}) {
@@ -49,7 +51,12 @@ class Monsters : public Module {
   }
 
   void seal() override {
-    GroundItems::drop_delayed();
+    // The login may not outlast the stop, so a pet's loot goes to its owner, or to the ground if it does not fit.
+    map_foreachpc([](map_session_data* sd, va_list) -> int32 {
+      if (sd->pd != nullptr && sd->state.pc_loaded) pet_lootitem_drop(either(*sd->pd), sd);
+      return 0;
+    });
+    for (const char* timer : {"mob_delay_item_drop", "pet_delay_item_drop"}) GroundItems::drop_delayed(timer);
     items_.checkpoint();
     tracker_.seal();
   }
@@ -74,8 +81,8 @@ class Monsters : public Module {
   }
 
   Spawners spawners_;
-  MonsterTracker tracker_{spawners_};
-  MonsterRestorer restorer_{tracker_, spawners_};
+  MonsterTracker tracker_;
+  MonsterRestorer restorer_;
   GroundItems items_{tracker_};
   std::vector<int32> start_up_monsters_;
 };

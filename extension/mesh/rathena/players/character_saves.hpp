@@ -88,11 +88,7 @@ class CharacterSaves : public Module {
   }
 
   void seal() override {
-    each_character([&](map_session_data& sd, Saved& saved) {
-      // A pet's loot is saved nowhere, so the owner gets it, as at a logout.
-      if (sd.pd != nullptr) pet_lootitem_drop(either(*sd.pd), &sd);
-      save_if_different(sd, saved);
-    });
+    each_character([&](map_session_data& sd, Saved& saved) { save_if_different(sd, saved); });
   }
 
   /// Containers have 48 kB each, so only those that changed since the entry are sent again.

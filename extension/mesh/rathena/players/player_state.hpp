@@ -2,27 +2,23 @@
 #pragma once
 
 #include "../../fingerprint.hpp"
-#include "player_statuses.hpp"
+#include "companion_state.hpp"
 #include "player_traces.hpp"
 
 namespace mesh {
 
 class PlayerState {
  public:
-  static Writer encode(map_session_data& sd, const StatusRules& rules) {
-    Writer value;
+  static Writer encode(map_session_data& sd) {
+    Writer value = UnitCondition::encode(block(sd));
     const bool is_dead = pc_isdead(&sd) || sd.battle_status.hp == 0;
     // An older extension revives the player with this HP.
     value.number(hp, is_dead ? std::max<uint32>(sd.base_status.hp, 1) : sd.battle_status.hp);
     value.number(sp, sd.battle_status.sp).number(ap, sd.battle_status.ap);
     value.flag(dead, is_dead).number(respawn, is_dead ? timer_deadline(sd.respawn_tid) : 0);
     value.message(traces, PlayerTraces::encode(sd));
-    each_player_status(sd.sc, [&](sc_type type, const status_change_entry& entry) {
-      if (!rules.is_kept(type)) return;
-      const PlayerStatus kept{type, {entry.val1, entry.val2, entry.val3, entry.val4}, timer_deadline(entry.timer)};
-      if (kept.deadline != 0 || entry.timer == INVALID_TIMER) value.message(status, kept.encoded());
-    });
-    each_cooldown(sd, [&](int skill, int32 timer) { add_timed(value, cooldown, skill, timer_deadline(timer)); });
+    Cooldowns::encode(sd, cooldown, value);
+    CompanionState::encode_all(sd, companion, value);
     const t_tick now = gettick();
     for (const auto& delay : sd.item_delay) {
       if (delay.nameid != 0 && delay.tick > now) add_timed(value, item_delay, delay.nameid, to_unix(delay.tick));
@@ -44,15 +40,21 @@ class PlayerState {
 
   /// A cheap sign that a status change, a cooldown or death has begun or ended. Casting a skill moves `canact_tick`.
   static std::uint64_t counts(const map_session_data& sd) {
-    return Fingerprint().add(status_count(sd.sc), sd.ud.canact_tick, sd.spiritball, sd.state.dead_sit).value();
+    Fingerprint print;
+    const auto add = [&](const auto*... units) {
+      ((units != nullptr ? print.add(status_count(units->sc), units->ud.canact_tick) : print), ...);
+    };
+    add(&sd, sd.hd, sd.md, sd.ed);
+    return print.add(sd.spiritball, sd.state.dead_sit).value();
   }
 
   /// Throws `BadRecord`.
-  PlayerState(const Reader& value, const StatusRules& rules)
+  explicit PlayerState(const Reader& value)
       : hp_(value.number<int32>(hp, 1)),
         sp_(value.number<int32>(sp)),
         ap_(value.number<int32>(ap)),
-        cooldowns_(read_timed(value, cooldown, MAX_SKILL)),
+        condition_(value, BL_PC),
+        cooldowns_(value, cooldown),
         item_delays_(read_timed(value, item_delay, MAX_ITEMDELAYS)),
         spheres_(read_timed(value, sphere, MAX_SPIRITBALL)),
         charms_(read_timed(value, charm, MAX_SPIRITCHARM)),
@@ -65,17 +67,7 @@ class PlayerState {
         is_dead_(value.flag(dead)),
         respawn_(value.time(respawn)),
         traces_(value.message(traces)) {
-    for (const Reader& entry : value.messages(status, SC_MAX)) {
-      const PlayerStatus decoded = PlayerStatus::decode(entry);
-      if (rules.allows(decoded)) {
-        statuses_.push_back(decoded);
-      } else {
-        report("Dropped a player's status change " + std::to_string(decoded.type) + ": unknown type or unsafe value");
-      }
-    }
-    for (const Timed& entry : cooldowns_) {
-      require(entry.id <= UINT16_MAX && skill_db.exists(entry.id), "a skill is not in the skill database");
-    }
+    for (const Reader& entry : value.messages(companion, CompanionState::most)) companions_.emplace_back(entry);
     for (const Timed& entry : item_delays_) require(item_db.exists(entry.id), "an item is not in the item database");
     for (const Timed& entry : charms_) {
       require(entry.id >= CHARM_TYPE_WATER && entry.id <= CHARM_TYPE_WIND, "a charm has no valid element");
@@ -98,16 +90,9 @@ class PlayerState {
   /// At the moment when rAthena loads saved status changes.
   void apply(map_session_data& sd) const {
     const std::int64_t now = unix_now();
-    for (const PlayerStatus& status : statuses_) {
-      // A timer that is overdue may belong to a periodic status, so rAthena decides whether the status has ended.
-      const t_tick left = status.deadline == 0 ? INFINITE_TICK : std::max<t_tick>(status.deadline - now, 1);
-      const auto& [first, second, third, fourth] = status.values;
-      status_change_start(&block(sd), &block(sd), status.type, 10000, first, second, third, fourth, left,
-                          SCSTART_NOAVOID | SCSTART_NOTICKDEF | SCSTART_LOADED | SCSTART_NORATEDEF);
-    }
-    for (const Timed& entry : cooldowns_) {
-      if (entry.deadline > now) skill_blockpc_start(either(sd), entry.id, entry.deadline - now);
-    }
+    condition_.apply(block(sd));
+    cooldowns_.apply(sd, skill_blockpc_start);
+    for (const CompanionState& entry : companions_) entry.apply(sd);
     for (std::size_t index = 0; index < item_delays_.size(); ++index) {
       sd.item_delay[index] = {item_delays_[index].id, to_tick(item_delays_[index].deadline)};
     }
@@ -117,7 +102,7 @@ class PlayerState {
     status_calc_pc(&sd, SCO_FORCE);
     if (has_effect_without_interval(sd)) {
       report("Dropped a player's status changes: one of them heals or hurts without an interval");
-      for (const PlayerStatus& status : statuses_) status_change_end(&block(sd), status.type);
+      condition_.end_statuses(block(sd));
       status_calc_pc(&sd, SCO_FORCE);
     }
     sd.status.hp = sd.battle_status.hp = std::min(hp_, sd.battle_status.max_hp);
@@ -131,8 +116,8 @@ class PlayerState {
     hp = 1,
     sp,
     ap,
-    status,
-    cooldown,
+    // 4, and those from 40 on, belong to `UnitCondition`.
+    cooldown = 5,
     item_delay,
     sphere,
     charm,
@@ -145,6 +130,7 @@ class PlayerState {
     dead,
     respawn,
     traces,
+    companion,
   };
 
   static constexpr t_tick respawn_delay = 1000;
@@ -164,18 +150,6 @@ class PlayerState {
       entries.push_back({entry.number<std::uint32_t>(1), entry.time(2)});
     }
     return entries;
-  }
-
-  /// Calls `visit(skill, timer)`. Older versions have an array instead of a map.
-  template <typename Player, typename Visit>
-  static void each_cooldown(const Player& sd, Visit visit) {
-    for (const auto& entry : sd.scd) {
-      if constexpr (std::is_array_v<decltype(sd.scd)>) {
-        if (entry != nullptr) visit(entry->skill_id, entry->timer);
-      } else {
-        visit(entry.first, entry.second);
-      }
-    }
   }
 
   /// The script of a status change may turn its values into such an effect, which rAthena would repeat forever.
@@ -229,8 +203,9 @@ class PlayerState {
   uint32 hp_;
   uint32 sp_;
   uint32 ap_;
-  std::vector<PlayerStatus> statuses_;
-  std::vector<Timed> cooldowns_;
+  UnitCondition condition_;
+  Cooldowns cooldowns_;
+  std::vector<CompanionState> companions_;
   std::vector<Timed> item_delays_;
   std::vector<Timed> spheres_;
   std::vector<Timed> charms_;

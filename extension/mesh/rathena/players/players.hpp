@@ -12,20 +12,17 @@ inline constexpr t_tick longest_absence = 5 * 60 * 1000;
 
 class Players : public Module {
  public:
-  void baseline() override { rules_.load(); }
-
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::players) return;
     restoration.each(RecordType::player, [&](const Key& key, const Reader& value) {
-      if (key.map.empty()) unclaimed_.emplace(key, PlayerState(value, rules_));
+      if (key.map.empty()) unclaimed_.emplace(key, PlayerState(value));
     });
     claim_deadline_ = gettick() + longest_absence;
   }
 
-  /// For a crossing: the state on one shard, and its use on the next, straight after the entry frame.
-  Writer state_of(map_session_data& sd) const { return PlayerState::encode(sd, rules_); }
+  /// The state that has come with a crossing, straight after the entry frame.
   void offer(map_session_data& sd, const Reader& state) {
-    unclaimed_.insert_or_assign(key_of(sd), PlayerState(state, rules_)).first->second.return_to_instance(sd);
+    unclaimed_.insert_or_assign(key_of(sd), PlayerState(state)).first->second.return_to_instance(sd);
     claim_deadline_ = gettick() + longest_absence;
   }
 
@@ -127,7 +124,7 @@ class Players : public Module {
     if (sd->state.autotrade && !(key == key_of(*sd))) context.records.erase(std::exchange(key, key_of(*sd)));
     // A dead character cannot open its shop again.
     if (sd->state.autotrade && pc_isdead(sd)) return context.records.erase(key);
-    context.records.put(key, PlayerState::encode(*sd, rules_));
+    context.records.put(key, PlayerState::encode(*sd));
   }
 
   /// An entry that failed before it claimed its record leaves the record for the next attempt.
@@ -137,13 +134,13 @@ class Players : public Module {
     present_.erase(account);
   }
 
-  void remove_statuses_that_end_at_logout(Frame& frame) const {
+  static void remove_statuses_that_end_at_logout(Frame& frame) {
     std::size_t end = status_list;
     status_change_data saved;
     for (std::size_t start = status_list; start + sizeof saved <= frame.size(); start += sizeof saved) {
       memcpy(&saved, frame.data() + start, sizeof saved);
       const auto definition = status_db.find(saved.type);
-      if (definition == nullptr || !rules_.is_kept(saved.type) || definition->flag[SCF_NOSAVE]) continue;
+      if (definition == nullptr || !StatusRules::of(saved.type).stands_alone || definition->flag[SCF_NOSAVE]) continue;
       if (definition->flag[SCF_NOSAVEINFINITE] && (saved.val4 > 0 || saved.tick == INFINITE_TICK)) continue;
       memcpy(frame.data() + end, &saved, sizeof saved);
       end += sizeof saved;
@@ -153,7 +150,6 @@ class Players : public Module {
     frame.truncate(end);
   }
 
-  StatusRules rules_;
   std::map<Key, PlayerState> unclaimed_;
   t_tick claim_deadline_ = 0;
   Roster<Presence> present_;

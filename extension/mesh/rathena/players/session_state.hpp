@@ -4,6 +4,7 @@
 #include "../npcs/guest_npcs.hpp"
 #include "../social/channel_definition.hpp"
 #include "attached_timer.hpp"
+#include "session_fights.hpp"
 #include "session_grants.hpp"
 #include "session_look.hpp"
 #include "session_switches.hpp"
@@ -16,7 +17,7 @@ namespace mesh {
 class SessionState {
  public:
   /// `stated_group` is the group with which the player has entered. `stays` is false during a warp.
-  static Writer encode(map_session_data& sd, int32 stated_group, bool stays) {
+  static Writer encode(map_session_data& sd, int32 stated_group, bool stays, const Writer& fights) {
     Writer value;
     value.message(switches, SessionSwitches::encode(sd)).number(expiry, std::max<time_t>(sd.expiration_time, 0));
     for (int index = 0; index < sd.channel_count && index < int{most_channels}; ++index) {
@@ -48,6 +49,11 @@ class SessionState {
     } else if (!on_map.empty()) {
       value.message(stay, on_map);
     }
+    if (value.size() + fights.size() > most_bytes_with_stay) {
+      report(std::string("The session of ") + sd.status.name + " exceeds 54,000 bytes, so its fights are not kept");
+    } else {
+      value.text(fight, fights.bytes());
+    }
     const std::size_t room = most_bytes - std::min(value.size(), most_bytes);
     if (SessionCaptcha::is_open(sd)) value.message(captcha, SessionCaptcha::encode(sd, room));
     return value;
@@ -68,12 +74,15 @@ class SessionState {
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
     print.add(sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
     if (const auto* to = Departures::destination_of(sd)) print.add(to->map, to->x, to->y);
+    SessionFights::add_signs(sd, print);
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }
 
   /// Whether an encoded session has parts that only class 0 is believed about.
-  static bool has_rights(const Reader& value) { return value.has(grants) || value.has(stay) || value.has(captcha); }
+  static bool has_rights(const Reader& value) {
+    return value.has(grants) || value.has(stay) || value.has(captcha) || value.has(fight);
+  }
 
   /// Before a crossing. rAthena turns only one queued event at a time into a timer, and only timers travel.
   static void schedule_queued_events(map_session_data& sd) {
@@ -109,6 +118,7 @@ class SessionState {
         grants_(Reader(bytes).message(grants)) {
     const Reader value(bytes);
     variables_ = SessionVariables(value.message(variables));
+    fights_ = value.bytes(fight);
     expiry_ = value.number<std::uint32_t>(expiry);
     for (const Reader& entry : value.messages(timer, MAX_EVENTTIMER + 1)) {
       if (AttachedTimer::describes(entry)) {
@@ -150,7 +160,8 @@ class SessionState {
   }
 
   /// When the player is on the map.
-  void apply_on_map(map_session_data& sd) const {
+  void apply_on_map(map_session_data& sd, SessionFights& fights) const {
+    fights.arrive(sd, fights_, source_);
     switches_.apply_on_map(sd, source_);
     const std::int64_t now = unix_now();
     for (const auto& [event, deadline] : timers_) {
@@ -172,7 +183,19 @@ class SessionState {
   }
 
  private:
-  enum Field : std::uint32_t { switches = 1, expiry, channel, timer, variables, look, grants, stay, captcha, warp };
+  enum Field : std::uint32_t {
+    switches = 1,
+    expiry,
+    channel,
+    timer,
+    variables,
+    look,
+    grants,
+    stay,
+    captcha,
+    warp,
+    fight
+  };
 
   /// Leaves room in a message for the player's status changes.
   static constexpr std::size_t most_bytes = 48000;
@@ -200,6 +223,7 @@ class SessionState {
   }
 
   std::string bytes_;
+  std::string fights_;
   SessionSource source_;
   SessionSwitches switches_;
   SessionLook look_;

@@ -28,7 +28,8 @@ class Sessions : public Module {
   /// Called when a player logs out.
   static inline std::vector<Listener> on_logout;
 
-  Sessions(Players& players, const Scripts& scripts) : players_(players), scripts_(scripts) {}
+  Sessions(Players& players, const Scripts& scripts, SessionFights fights)
+      : players_(players), scripts_(scripts), fights_(fights) {}
 
   void install() override {
     login_gate_.install();
@@ -168,9 +169,11 @@ class Sessions : public Module {
     same_map_.cancel(sd);
     SessionState::schedule_queued_events(sd);
     Departure& departure = session.departure.emplace();
-    departure.session = session.arrival ? session.arrival->state.bytes()
-                                        : SessionState::encode(sd, session.stated_group, stays).bytes();
-    if (stays) departure.player = players_.state_of(sd);
+    departure.session = session.arrival
+                            ? session.arrival->state.bytes()
+                            : SessionState::encode(sd, session.stated_group, stays, fights_.depart(sd, stays)).bytes();
+    if (stays) departure.player = PlayerState::encode(sd);
+    if (!stays) CompanionState::leave_map(sd);
     SessionState::stop_timers(sd);
     if (stays) Stay::leave_for_now(sd);
   }
@@ -188,7 +191,7 @@ class Sessions : public Module {
     const bool is_own = !session.arrival || is_believed(session.arrival->state.source());
     value.number(carry_field::author, is_own ? carry_author::sender : carry_author::volunteer);
     if (sd.state.pc_loaded) {
-      value.message(carry_field::player, departure.player ? *departure.player : players_.state_of(sd));
+      value.message(carry_field::player, departure.player ? *departure.player : PlayerState::encode(sd));
     }
     value.flag(carry_field::checks_cell, Departures::wants_free_cell());
     value.text(carry_field::online_friends, online_friends_of(sd));
@@ -246,7 +249,7 @@ class Sessions : public Module {
     Session& session = entry->second;
     session.is_on_map = session.is_due = true;
     if (!session.arrival) return true;
-    session.arrival->state.apply_on_map(sd);
+    session.arrival->state.apply_on_map(sd, fights_);
     quiet_.withhold_friend_notices(sd, true);
     const Stay* stay = session.arrival->state.stay_of(sd);
     if (stay != nullptr) same_map_.begin(sd, *stay);
@@ -295,7 +298,7 @@ class Sessions : public Module {
     const std::uint64_t signs = SessionState::signs(sd);
     const bool has_changed = std::exchange(session.signs, signs) != signs;
     if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
-      std::string state = SessionState::encode(sd, session.stated_group, true).bytes();
+      std::string state = SessionState::encode(sd, session.stated_group, true, fights_.encode(sd)).bytes();
       if (const auto* to = Departures::destination_of(sd)) {
         state += SessionState::encode_warp(sd, to->map, to->x, to->y);
       }
@@ -319,6 +322,7 @@ class Sessions : public Module {
 
   Players& players_;
   const Scripts& scripts_;
+  SessionFights fights_;
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
   EventGate logout_gate_{NPCE_LOGOUT, [this](map_session_data& sd) { return on_leaving(sd); }};
   QuietEntries quiet_;
