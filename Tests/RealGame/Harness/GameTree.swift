@@ -24,7 +24,9 @@ struct GameTree {
     try copy(parts, from: tree)
     switch sources {
     case .none: break
-    case .copied: try copy(BuildCache.sources, from: tree)
+    case .copied:
+      try copy(BuildCache.sources, from: tree)
+      try relocateCMakeBuilds()
     case .built(let cache):
       try copy(["map-server"], from: cache.folder)
       try Command.demand(["ln", "-s"] + BuildCache.sources.map { "\(cache.folder)/\($0)" } + [root], folder: root)
@@ -34,6 +36,22 @@ struct GameTree {
   private func copy(_ names: [String], from tree: String) throws {
     try Command.demand(
       ["cp", "-RH", "--preserve=mode,timestamps"] + names.map { "\(tree)/\($0)" } + [root], folder: root)
+  }
+
+  /// CMake's files have absolute paths, so a build in the copy would run in the given tree. Their times stay.
+  private func relocateCMakeBuilds() throws {
+    let script = #"""
+      for cache in CMakeCache.txt */CMakeCache.txt; do
+        [ -f "$cache" ] || continue
+        old=$(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$cache")
+        grep -rlIFZ -e "${old:?}" "$(dirname "$cache")" | while read -rd '' file; do
+          text=$(<"$file") time=$(stat -c %y "$file")
+          printf '%s\n' "${text//"$old"/"$PWD"}" >"$file"
+          touch -d "$time" "$file"
+        done
+      done
+      """#
+    try Command.demand(["env", "-C", root, "LC_ALL=C", "bash", "-ec", script], folder: root)
   }
 
   /// Only servers that start later read the change.
