@@ -35,6 +35,7 @@ struct Suite {
         GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
       } play: { game in
         AtCommandTests(game: game).check()
+        HandlerTests(game: game).check()
         try game.mesh.pinTowns()
         try ShardRun(game).play(ShardRun.townScenes)
         GuildStorageScene.playStrayMember(in: game)

@@ -39,6 +39,16 @@ struct RemotePlayer {
   bool is_hidden = false;
   bool is_dead = false;
   bool is_autotrading = false;
+  bool refuses_calls = false;
+  bool is_on_gvg_map = false;
+  /// The advertisement on the party booking board, if any.
+  std::string booking;
+  /// Where a guild master's Charge Shout Flag stands, if anywhere.
+  struct Banner {
+    std::string map;
+    std::int16_t x = 0;
+    std::int16_t y = 0;
+  } banner;
 
   /// The part that the map-server states.
   std::string encoded() const {
@@ -47,6 +57,8 @@ struct RemotePlayer {
     body.number(7, party).number(8, guild).number(9, clan).number(10, battleground).number(11, partner);
     body.text(12, party_name).text(13, guild_name);
     body.flag(14, is_male).flag(15, is_hidden).flag(16, is_dead).flag(17, is_autotrading);
+    body.flag(30, refuses_calls).flag(31, is_on_gvg_map).text(32, booking);
+    body.text(33, banner.map).number(34, banner.x).number(35, banner.y);
     return body.bytes();
   }
 
@@ -70,6 +82,10 @@ struct RemotePlayer {
     is_hidden = body.flag(15);
     is_dead = body.flag(16);
     is_autotrading = body.flag(17);
+    refuses_calls = body.flag(30);
+    is_on_gvg_map = body.flag(31);
+    booking = body.bytes(32);
+    banner = {body.text(33, longest_name), body.number<std::int16_t>(34), body.number<std::int16_t>(35)};
   }
 
   static constexpr std::size_t longest_name = 23;

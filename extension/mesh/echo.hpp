@@ -31,13 +31,13 @@ inline std::string packet_text(std::string_view packet, std::size_t offset, std:
 /// Only a few kinds of packet may pass, and none of them changes anything but the client's chat window or a dialogue.
 class Echo {
  public:
-  enum Kind : unsigned { text = 1, acknowledgement = 2, queue = 4 };
+  enum Kind : unsigned { text = 1, acknowledgement = 2, queue = 4, announcement = 8 };
 
   /// Leaves out other packets, and those that do not fit in a message.
-  static Writer encode(const Packets& packets) {
+  static Writer encode(const Packets& packets, unsigned kinds = ~unsigned{announcement}) {
     Writer value;
     for (const std::string& packet : packets) {
-      if (kind_of(packet) != 0 && value.size() < most_bytes) value.element(1, packet);
+      if ((kind_of(packet) & kinds) != 0 && value.size() < most_bytes) value.element(1, packet);
     }
     return value;
   }
@@ -65,16 +65,23 @@ class Echo {
       std::size_t names[2];
     };
     static constexpr Layout layouts[] = {
-        {0x0cd, 3, acknowledgement, {}},    // kick
-        {0x14a, 6, acknowledgement, {}},    // mute
-        {0x169, 3, acknowledgement, {}},    // guild invitation
-        {0x2c5, 30, acknowledgement, {2}},  // party invitation
-        {0x8d8, 27, queue, {3}},            // application
-        {0x8d9, 30, queue, {2}},            // place in the queue
-        {0x8db, 27, queue, {3}},            // cancellation
-        {0x8df, 50, queue, {2, 26}},        // invitation
-        {0x8e1, 51, queue, {3, 27}},        // admission
-        {0x90e, 2, queue, {}},              // reset
+        {0x0cd, 3, acknowledgement, {}},        // kick
+        {0x14a, 6, acknowledgement, {}},        // mute
+        {0x169, 3, acknowledgement, {}},        // guild invitation
+        {0x173, 3, acknowledgement, {}},        // alliance
+        {0x214, 42, acknowledgement, {}},       // a GM's check
+        {0x2c5, 30, acknowledgement, {2}},      // party invitation
+        {0x8d8, 27, queue, {3}},                // application
+        {0x8d9, 30, queue, {2}},                // place in the queue
+        {0x8db, 27, queue, {3}},                // cancellation
+        {0x8df, 50, queue, {2, 26}},            // invitation
+        {0x8e1, 51, queue, {3, 27}},            // admission
+        {0x90e, 2, queue, {}},                  // reset
+        {0xa57, 6, acknowledgement, {}},        // macro detector
+        {0xada, 30, announcement, {2}},         // refining, with short item ids
+        {0xada, 32, announcement, {2}},         // refining
+        {0xafa, 58, acknowledgement, {2, 26}},  // request to join a party
+        {0xb5e, 33, announcement, {2}},         // grading
     };
     const std::uint16_t id = packet_id(packet);
     if (id == 0x08e || id == 0x2c1) {

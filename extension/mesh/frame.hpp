@@ -38,6 +38,7 @@ enum : std::uint16_t {
   guild_created = 0x3830,
   guild = 0x3831,
   guild_left = 0x3834,
+  guild_member_state = 0x3835,
   guild_broken = 0x3836,
   castles = 0x3840,
   attachment = 0x384a,

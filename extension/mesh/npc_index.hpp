@@ -257,7 +257,8 @@ class NpcIndex {
     definition.place = fields[0];
     definition.sprite = fields[3].substr(0, std::min<std::size_t>(fields[3].find(','), 64));
     if (begins(type, "warp")) definition.portal = std::string(type).append("\t").append(after_commas(fields[3], 2));
-    definition.has_player_events = has_label(text, "OnPC") || has_label(text, "OnNPCKillEvent");
+    definition.has_player_events = has_label(text, "OnPC") || has_label(text, "OnNPCKillEvent") ||
+                                   text.find("OnWhisperGlobal:") != std::string_view::npos;
     definition.file = file;
     definition.start = static_cast<std::uint32_t>(start);
     definition.length = static_cast<std::uint32_t>(text.size());

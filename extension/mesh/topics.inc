@@ -44,6 +44,11 @@ MESH_TOPIC(queue_request, 31)
 MESH_TOPIC(guild_storage_log, 32)
 MESH_TOPIC(duel_seat, 33)
 MESH_TOPIC(channel_counts, 34)
+MESH_TOPIC(client_packet, 40)
+MESH_TOPIC(item_announcement, 41)
+MESH_TOPIC(captcha_upload, 42)
+MESH_TOPIC(parent_protection, 43)
+MESH_TOPIC(channel_notice, 44)
 
 // Effects of scripts, and questions
 MESH_TOPIC_RANGE(script, 64)

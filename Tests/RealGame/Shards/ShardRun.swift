@@ -6,10 +6,11 @@ final class ShardRun {
   static var townScenes: [any ShardScene.Type] {
     [
       CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, LockScene.self,
-      DatabaseScene.self, CompanionCrossingScene.self,
+      DatabaseScene.self, CompanionCrossingScene.self, RequestScene.self,
       DuplicateScene.self, ReachScene.self,
       InstanceScene.self, SettingsScene.self, LookUpScene.self,
-      CommandScene.self, GuildStorageScene.self, OutageScene.self, LockMoveScene.self, DepartureScene.self,
+      CommandScene.self, GuildStorageScene.self, NoticeScene.self, OutageScene.self, LockMoveScene.self,
+      DepartureScene.self,
       KeptAnswerScene.self,
     ]
   }

@@ -40,10 +40,17 @@
 #include "shops/shop_search.hpp"
 #include "shops/shops.hpp"
 #include "social/announcements.hpp"
+#include "social/captcha_uploads.hpp"
+#include "social/channel_notices.hpp"
 #include "social/channels.hpp"
+#include "social/clans.hpp"
+#include "social/divorces.hpp"
 #include "social/duels.hpp"
+#include "social/far_packets.hpp"
 #include "social/friends.hpp"
+#include "social/guild_logins.hpp"
 #include "social/invitations.hpp"
+#include "social/item_announcements.hpp"
 #include "social/name_requests.hpp"
 #include "social/party_roster.hpp"
 #include "social/player_lists.hpp"
@@ -115,14 +122,22 @@ struct Modules : ModuleList {
 
     add<RemoteMaps>(In::players);
     add<DatabasesWithMaps>(In::players);
-    add<Presence>(In::players);
+    auto& bookings = add<PartyBookings>(In::players);
+    add<Presence>(In::players, bookings);
     add<Departures>(In::players);
     add<ScriptWarps>(In::players);
     add<GroupWarps>(In::players);
     add<Sessions>(In::players, players, scripts, SessionFights(ties, monsters.tracker()));
     auto& doors = add<DoorChanges>(In::players);
+    add<FarPackets>(In::players);
     add<Invitations>(In::players);
     add<PartyRoster>(In::players);
+    add<GuildLogins>(In::players);
+    add<Clans>(In::players);
+    add<Divorces>(In::players);
+    add<ItemAnnouncements>(In::players);
+    add<ChannelNotices>(In::players);
+    add<CaptchaUploads>(In::players);
     add<Friends>(In::players);
     add<Whispers>(In::players);
     add<NameRequests>(In::players);

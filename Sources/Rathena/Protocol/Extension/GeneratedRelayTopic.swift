@@ -30,6 +30,11 @@ package enum RelayTopic: UInt8, Sendable {
   case guildStorageLog = 32
   case duelSeat = 33
   case channelCounts = 34
+  case clientPacket = 40
+  case itemAnnouncement = 41
+  case captchaUpload = 42
+  case parentProtection = 43
+  case channelNotice = 44
   case variable = 64
   case initialVariable = 65
   case call = 66

@@ -11,14 +11,19 @@ using PacketHandler = void (*)(int32, map_session_data*);
 /// Call from `Module::baseline`, with rAthena's handler and `[](PacketHandler original, int32 fd, map_session_data* sd)
 /// { ... }`. Packet numbers depend on the client's version, so a handler is named by its function.
 /// rAthena recognises the handlers for a connection and a loaded map by their address, so those cannot be wrapped.
-inline void wrap_client_packet(PacketHandler stock, Hook<PacketHandler>::Wrapper wrapper) {
+/// Returns the numbers of the handler's packets.
+inline std::vector<std::uint16_t> wrap_client_packet(PacketHandler stock, Hook<PacketHandler>::Wrapper wrapper) {
   static std::map<PacketHandler, PacketHandler> outermost;
-  if (stock == nullptr) return;
+  if (stock == nullptr) return {};
   PacketHandler& current = outermost.emplace(stock, stock).first->second;
   const PacketHandler original = std::exchange(current, Hook<PacketHandler>::wrap(current, std::move(wrapper)));
+  std::vector<std::uint16_t> ids;
   for (s_packet_db& entry : packet_db) {
-    if (entry.func == original) entry.func = current;
+    if (entry.func != original) continue;
+    entry.func = current;
+    ids.push_back(static_cast<std::uint16_t>(&entry - packet_db));
   }
+  return ids;
 }
 
 /// The packet that a handler was called for.
@@ -128,6 +133,14 @@ Packets capture_packets(int32 fd, Action action) {
   PacketTap tap(fd);
   action();
   return tap.take();
+}
+
+/// The same, but the client gets the packets.
+template <typename Action>
+Packets watch_packets(int32 fd, Action action) {
+  Packets packets = capture_packets(fd, action);
+  send_packets(fd, packets);
+  return packets;
 }
 
 /// Shows a local player the answers in a reply.

@@ -13,7 +13,7 @@ class SessionCaptcha {
  public:
   static bool is_open(const map_session_data& sd) { return sd.macro_detect.cd != nullptr && sd.macro_detect.retry > 0; }
 
-  /// A picture that a GM has uploaded is on one shard only, so it is included if it fits into `room` bytes.
+  /// A picture that a GM has uploaded may be on one shard only, so it is included if it fits into `room` bytes.
   static Writer encode(const map_session_data& sd, std::size_t room) {
     const s_captcha_data& captcha = *sd.macro_detect.cd;
     Writer value;

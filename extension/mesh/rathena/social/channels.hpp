@@ -57,8 +57,7 @@ class Channels : public Module {
   /// The speaker hears the message too, which shows that rAthena has accepted it.
   static void speak(PacketHandler original, int32 fd, map_session_data& sd, std::string name) {
     const uint32 character = sd.status.char_id;
-    const Packets packets = capture_packets(fd, [&] { original(fd, &sd); });
-    send_packets(fd, packets);
+    const Packets packets = watch_packets(fd, [&] { original(fd, &sd); });
     if (context.directory.size() == 0 || map_charid2sd(character) != &sd) return;
     const Channel* channel = channel_name2channel(name.data(), &sd, 0);
     if (channel == nullptr || channel->type == CHAN_TYPE_MAP) return;

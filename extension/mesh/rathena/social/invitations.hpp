@@ -1,12 +1,17 @@
-// Party and guild invitations to a player on another shard.
+// Party and guild invitations to a player on another shard, and answers to such a player's requests.
 #pragma once
 
-#include "../travel/proxy_player.hpp"
+#include "party_news.hpp"
 
 void clif_parse_PartyInvite2(int32 fd, map_session_data* sd);
+void clif_parse_PartyInvite(int32 fd, map_session_data* sd);
+void clif_parse_partybooking_join(int32 fd, map_session_data* sd);
+void clif_parse_partybooking_reply(int32 fd, map_session_data* sd);
 void clif_parse_ReplyPartyInvite(int32 fd, map_session_data* sd);
 void clif_parse_ReplyPartyInvite2(int32 fd, map_session_data* sd);
 void clif_parse_GuildInvite2(int32 fd, map_session_data* sd);
+void clif_parse_GuildInvite(int32 fd, map_session_data* sd);
+void clif_parse_GuildReplyAlliance(int32 fd, map_session_data* sd);
 void clif_parse_GuildReplyInvite(int32 fd, map_session_data* sd);
 
 namespace mesh {
@@ -25,26 +30,29 @@ class Invitations : public Module {
   }
 
   void baseline() override {
-    wrap_client_packet(&clif_parse_PartyInvite2, [](PacketHandler original, int32 fd, map_session_data* sd) {
-      invite(Topic::party_invitation, original, fd, *sd);
+    wrap_invitation(&clif_parse_PartyInvite, Topic::party_invitation, Naming::account);
+    wrap_invitation(&clif_parse_PartyInvite2, Topic::party_invitation, Naming::name);
+    wrap_invitation(&clif_parse_GuildInvite, Topic::guild_invitation, Naming::account);
+    wrap_invitation(&clif_parse_GuildInvite2, Topic::guild_invitation, Naming::name);
+    wrap_answer(&clif_parse_ReplyPartyInvite, &map_session_data::party_invite_account);
+    wrap_answer(&clif_parse_ReplyPartyInvite2, &map_session_data::party_invite_account);
+    wrap_answer(&clif_parse_GuildReplyInvite, &map_session_data::guild_invite_account);
+    wrap_answer(&clif_parse_GuildReplyAlliance, &map_session_data::guild_alliance_account);
+    wrap_client_packet(&clif_parse_partybooking_join, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      const std::uint32_t leader = packet_field(received_packet(fd), 2, 4);
+      if (context.directory.find_character(leader) != nullptr) applications_[sd->status.char_id].insert(leader);
+      original(fd, sd);
     });
-    wrap_client_packet(&clif_parse_GuildInvite2, [](PacketHandler original, int32 fd, map_session_data* sd) {
-      invite(Topic::guild_invitation, original, fd, *sd);
+    wrap_client_packet(&clif_parse_partybooking_reply, [this](PacketHandler original, int32 fd, map_session_data* sd) {
+      answer_application(original, fd, *sd);
     });
-    for (const PacketHandler handler :
-         {&clif_parse_ReplyPartyInvite, &clif_parse_ReplyPartyInvite2, &clif_parse_GuildReplyInvite}) {
-      const bool is_guild = handler == &clif_parse_GuildReplyInvite;
-      wrap_client_packet(handler, [this, is_guild](PacketHandler original, int32 fd, map_session_data* sd) {
-        begin_answer(*sd, is_guild);
-        original(fd, sd);
-        end_answer();
-      });
-    }
   }
 
   void before_frame(Frame& frame) override {
     if (frame.command() != party_member_added && frame.command() != guild_member_added) return;
-    if (map_session_data* sd = map_id2sd(frame.u32(6))) begin_answer(*sd, frame.command() == guild_member_added);
+    const map_session_data* sd = map_id2sd(frame.u32(6));
+    if (sd == nullptr) return;
+    begin_answer(*sd, frame.command() == guild_member_added ? sd->guild_invite_account : sd->party_invite_account);
   }
 
   void after_frame(const Frame& frame) override {
@@ -64,6 +72,9 @@ class Invitations : public Module {
 
   void scan(const Budget&) override {
     while (!waiting_.empty() && gettick() >= waiting_.front().deadline) waiting_.pop_front();
+    for (auto entry = applications_.begin(); entry != applications_.end();) {
+      entry = map_charid2sd(entry->first) == nullptr ? applications_.erase(entry) : std::next(entry);
+    }
   }
 
  private:
@@ -75,13 +86,39 @@ class Invitations : public Module {
   struct Waiting {
     RelayMessage message;
     int32 group;
+    bool answers_application;
     t_tick deadline;
   };
 
-  static void invite(Topic topic, PacketHandler original, int32 fd, map_session_data& sd) {
-    const RemotePlayer* remote = find_remote_player(packet_text(received_packet(fd), 2, NAME_LENGTH - 1));
-    if (remote == nullptr) return original(fd, &sd);
-    ProxyPlayer invitee(*remote);
+  static void wrap_invitation(PacketHandler handler, Topic topic, Naming::Kind kind) {
+    wrap_client_packet(handler, [topic, kind](PacketHandler original, int32 fd, map_session_data* sd) {
+      const RemotePlayer* remote = Naming{kind, 2}.remote_player(received_packet(fd));
+      remote != nullptr ? invite(topic, *remote, original, fd, *sd) : original(fd, sd);
+    });
+  }
+
+  void wrap_answer(PacketHandler handler, int32 map_session_data::* asker) {
+    wrap_client_packet(handler, [this, asker](PacketHandler original, int32 fd, map_session_data* sd) {
+      begin_answer(*sd, sd->*asker);
+      original(fd, sd);
+      end_answer();
+    });
+  }
+
+  /// A leader's consent to a request from the adventurer agency travels as an invitation.
+  void answer_application(PacketHandler original, int32 fd, map_session_data& sd) {
+    const std::string_view packet = received_packet(fd);
+    begin_answer(sd, packet_field(packet, 6, 4));
+    // This keeps rAthena from adding the proxy to the party.
+    if (asker_) (*asker_)->party_joining = true;
+    original(fd, &sd);
+    if (!end_answer() || packet_field(packet, 10, 1) == 0) return;
+    context.relay.send(Topic::party_invitation, Destination::character(packet_field(packet, 2, 4)),
+                       Writer().number(1, sd.status.party_id).flag(2, true).bytes(), sd.status.char_id);
+  }
+
+  static void invite(Topic topic, const RemotePlayer& remote, PacketHandler original, int32 fd, map_session_data& sd) {
+    ProxyPlayer invitee(remote);
     invitee.list();
     original(fd, &sd);
     const int32 group = topic == Topic::party_invitation ? invitee->party_invite : invitee->guild_invite;
@@ -93,7 +130,7 @@ class Invitations : public Module {
         clif_party_invite_reply(*sd, "", PARTY_REPLY_OFFLINE);
       }
     };
-    const Destination to = Destination::character(remote->character);
+    const Destination to = Destination::character(remote.character);
     if (!context.relay.ask(topic, to, Writer().number(1, group).bytes(), sd.status.char_id, show)) show({});
   }
 
@@ -103,7 +140,8 @@ class Invitations : public Module {
   }
 
   void receive(const RelayMessage& message) {
-    const Waiting invitation{message, Reader(message.body).number<int32>(1, 1), gettick() + Relay::timeout};
+    const Reader body(message.body);
+    const Waiting invitation{message, body.number<int32>(1, 1), body.flag(2), gettick() + Relay::timeout};
     if (addressee_of(message) == nullptr) return;
     require(waiting_.size() < most_waiting, "1,000 invitations are waiting for the char-server");
     waiting_.push_back(invitation);
@@ -115,19 +153,18 @@ class Invitations : public Module {
   }
 
   /// Older versions make some checks, such as that of `@noask`, in the packet's handler.
-  static void deliver(const Waiting& invitation) {
+  void deliver(const Waiting& invitation) {
     const RelayMessage& message = invitation.message;
     map_session_data* invitee = addressee_of(message);
     if (invitee == nullptr) return;
     ProxyPlayer inviter(actor_of(message));
     if (message.topic == Topic::party_invitation) {
-      party_data& party = *party_search(invitation.group);
-      inviter->status.party_id = invitation.group;
-      if (const int32 index = party_getmemberid(&party, inviter.get()); index >= 0) {
-        map_session_data* local = std::exchange(party.data[index].sd, inviter.get());
+      as_member(*party_search(invitation.group), inviter, [&](const party_member& entry) {
+        const bool has_applied =
+            invitation.answers_application && applications_[invitee->status.char_id].erase(message.actor) > 0;
+        if (has_applied && entry.leader) return party_join(either(*invitee), invitation.group);
         inviter.receive(&clif_parse_PartyInvite2, packet_with_name(*invitee));
-        party.data[index].sd = local;
-      }
+      });
     } else {
       inviter->status.guild_id = invitation.group;
       inviter->guild = guild_search(invitation.group);
@@ -138,26 +175,29 @@ class Invitations : public Module {
     context.relay.reply(message, Echo::encode(inviter.take_packets()).bytes());
   }
 
-  void begin_answer(const map_session_data& invitee, bool is_guild) {
-    const std::uint32_t account = is_guild ? invitee.guild_invite_account : invitee.party_invite_account;
+  void begin_answer(const map_session_data& answerer, std::uint32_t account) {
     const RemotePlayer* remote = account != 0 ? context.directory.find_account(account) : nullptr;
     if (remote == nullptr) return;
-    inviter_.emplace(*remote).list();
-    invitee_ = invitee.status.char_id;
+    asker_.emplace(*remote).list();
+    (*asker_)->guild = guild_search(remote->guild);
+    answerer_ = answerer.status.char_id;
   }
 
-  void end_answer() {
-    if (!inviter_) return;
-    const Writer answer = Echo::encode(inviter_->take_packets());
-    const Destination to = Destination::character((*inviter_)->status.char_id);
-    inviter_.reset();
-    if (!answer.empty()) context.relay.send(Topic::invitation_answer, to, answer.bytes(), invitee_);
+  /// Returns whether an answer is on its way to another shard.
+  bool end_answer() {
+    if (!asker_) return false;
+    const Writer answer = Echo::encode(asker_->take_packets());
+    const Destination to = Destination::character((*asker_)->status.char_id);
+    asker_.reset();
+    return !answer.empty() && context.relay.send(Topic::invitation_answer, to, answer.bytes(), answerer_);
   }
 
   std::deque<Waiting> waiting_;
+  /// The leaders on other shards whom each local character has asked for a place. Only they need no further consent.
+  std::map<std::uint32_t, std::set<std::uint32_t>> applications_;
   /// While rAthena handles an answer.
-  std::optional<ProxyPlayer> inviter_;
-  std::uint32_t invitee_ = 0;
+  std::optional<ProxyPlayer> asker_;
+  std::uint32_t answerer_ = 0;
 };
 
 }  // namespace mesh

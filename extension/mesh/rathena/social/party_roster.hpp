@@ -1,7 +1,7 @@
-// Shows a party's local members who has joined and who leads, when that changes on another shard.
+// Shows a party's local members who has joined, logged in or become the leader, when that happens on another shard.
 #pragma once
 
-#include "../travel/proxy_player.hpp"
+#include "party_news.hpp"
 
 void clif_parse_PartyChangeLeader(int32 fd, map_session_data* sd);
 
@@ -43,6 +43,8 @@ class PartyRoster : public Module {
   }
 
   void before_frame(Frame& frame) override {
+    if (frame.command() == member_state && frame.u8(14) != 0) show_login(frame);
+    if (frame.command() == command::party) correct_jobs(frame);
     party_data* party = frame.command() == command::party ? party_search(frame.u32(8)) : nullptr;
     if (party != nullptr) before_ = roster_of(*party);
   }
@@ -55,14 +57,19 @@ class PartyRoster : public Module {
     const Roster after = roster_of(*party);
     const bool has_new_leader = before->leader != 0 && after.leader != 0 && before->leader != after.leader;
     if (has_new_leader) clif_party_leaderchanged(member, before->leader, after.leader);
-    const bool has_remote_newcomer = std::any_of(after.members.begin(), after.members.end(), [&](uint32 character) {
-      return before->members.count(character) == 0 && map_charid2sd(character) == nullptr;
-    });
-    if (has_new_leader || has_remote_newcomer) clif_party_info(*party);
+    if (has_new_leader) clif_party_info(*party);
+    for (const uint32 character : after.members) {
+      if (before->members.count(character) > 0 || map_charid2sd(character) != nullptr) continue;
+      // The newcomer's shard introduces it for the roster, and again for the answer that only it gets.
+      introduce_member(*party, character);
+      clif_party_info(*party);
+      introduce_member(*party, character);
+    }
   }
 
  private:
   static constexpr std::uint16_t change_leader = 0x3029;
+  static constexpr std::uint16_t member_state = 0x3825;
 
   struct Roster {
     /// An account.
@@ -79,19 +86,34 @@ class PartyRoster : public Module {
     return roster;
   }
 
+  static void show_login(const Frame& frame) {
+    party_data* party = party_search(frame.u32(2));
+    if (party == nullptr) return;
+    for (const party_member& member : party->party.member) {
+      if (member.char_id == frame.u32(10) && !member.online) introduce_member(*party, member.char_id);
+    }
+  }
+
+  /// The char-server's roster has the job with which a member joined, and shards get it again at crossings.
+  static void correct_jobs(Frame& frame) {
+    for (std::size_t index = 0; index < MAX_PARTY && frame.size() == 8 + sizeof(party); ++index) {
+      const std::size_t entry = 8 + offsetof(party, member) + index * sizeof(party_member);
+      const uint32 character = frame.u32(entry + offsetof(party_member, char_id));
+      const map_session_data* sd = map_charid2sd(character);
+      const RemotePlayer* remote = context.directory.find_character(character);
+      if (sd == nullptr && (remote == nullptr || !job_db.exists(remote->job))) continue;
+      frame.set(entry + offsetof(party_member, class_), sd != nullptr ? sd->status.class_ : remote->job, 2);
+    }
+  }
+
   /// Runs `action` as if `remote` were on this map-server.
   template <typename Action>
   static void with_member(map_session_data& sd, const RemotePlayer* remote, Action action) {
     party_data* party = remote != nullptr ? party_search(sd.status.party_id) : nullptr;
     if (party == nullptr) return action();
     ProxyPlayer member(*remote);
-    const int32 index = party_getmemberid(party, member.get());
-    if (index < 0) return action();
-    member->status.party_id = sd.status.party_id;
     member.list();
-    map_session_data* local = std::exchange(party->data[index].sd, member.get());
-    action();
-    party->data[index].sd = local;
+    if (!as_member(*party, member, [&](party_member&) { action(); })) action();
   }
 
   std::vector<int32> changed_;

@@ -3,8 +3,14 @@
 
 #include "../../fingerprint.hpp"
 #include "friend_notices.hpp"
+#include "party_bookings.hpp"
+#include "party_news.hpp"
 
 namespace mesh {
+
+inline const block_list* banner_of(const map_session_data& sd) {
+  return sd.state.gmaster_flag && sd.guild != nullptr ? map_id2bl(sd.guild->chargeshout_flag_id) : nullptr;
+}
 
 inline RemotePlayer describe_player(map_session_data& sd) {
   RemotePlayer player;
@@ -30,11 +36,16 @@ inline RemotePlayer describe_player(map_session_data& sd) {
   player.is_hidden = pc_isinvisible(&sd);
   player.is_dead = pc_isdead(&sd);
   player.is_autotrading = sd.state.autotrade != 0;
+  player.refuses_calls = sd.status.disable_call;
+  player.is_on_gvg_map = map_flag_gvg2(block(sd).m);
+  if (const block_list* flag = banner_of(sd)) player.banner = {map_getmapdata(flag->m)->name, flag->x, flag->y};
   return player;
 }
 
 class Presence : public Module {
  public:
+  explicit Presence(PartyBookings& bookings) : bookings_(bookings) {}
+
   void install() override {
     context.relay.on(Topic::presence, [this](const RelayMessage& message) { receive(message); });
     context.relay.on(Topic::hello, [this](const RelayMessage&) {
@@ -48,6 +59,9 @@ class Presence : public Module {
   void after_frame(const Frame& frame) override {
     map_session_data* sd = frame.command() == command::variables ? map_id2sd(frame.u32(4)) : nullptr;
     if (sd == nullptr) return;
+    if (const RemotePlayer* known = context.directory.find_character(sd->status.char_id)) {
+      tell_party(*known, describe_player(*sd));
+    }
     context.directory.erase(sd->status.char_id);
     sent_.erase(sd->status.char_id);
     update(*sd);
@@ -88,12 +102,15 @@ class Presence : public Module {
     t_tick walks_until = 0;
   };
 
-  static std::uint64_t state_of(map_session_data& sd) {
+  std::uint64_t state_of(map_session_data& sd) const {
     const mmo_charstatus& status = sd.status;
     Fingerprint print;
     print.add(sd.mapindex).add(status.class_).add(status.base_level).add(status.job_level).add(status.sex);
     print.add(status.party_id).add(status.guild_id).add(status.clan_id).add(status.partner_id).add(sd.bg_id);
     print.add(status.party_id != 0 && party_search(status.party_id) != nullptr).add(sd.guild != nullptr);
+    const std::string booking = bookings_.of(status.char_id);
+    print.add(status.disable_call).add(map_flag_gvg2(block(sd).m)).add_bytes(booking.data(), booking.size());
+    if (const block_list* flag = banner_of(sd)) print.add(flag->m).add(flag->x).add(flag->y);
     return print.add(pc_isinvisible(&sd) != 0).add(pc_isdead(&sd)).add(sd.state.autotrade != 0).value();
   }
 
@@ -106,7 +123,9 @@ class Presence : public Module {
     const bool is_far = distance(now.place.first - sent.place.first, now.place.second - sent.place.second) > far;
     const bool has_moved = now.place != sent.place && (is_far || now.time - sent.time >= interval);
     if (now.state == sent.state && !has_moved) return;
-    if (context.relay.send(Topic::presence, Destination::player(), describe_player(sd).encoded(), sd.status.char_id)) {
+    RemotePlayer player = describe_player(sd);
+    player.booking = bookings_.of(player.character);
+    if (context.relay.send(Topic::presence, Destination::player(), player.encoded(), sd.status.char_id)) {
       sent = now;
     }
   }
@@ -118,12 +137,18 @@ class Presence : public Module {
     if (map_charid2sd(message.actor) != nullptr) return;
     RemotePlayer player = actor_of(message);
     player.decode(Reader(message.body));
-    const bool is_new = context.directory.find_character(player.character) == nullptr;
+    bookings_.follow(player);
+    const RemotePlayer* known = context.directory.find_character(player.character);
+    const bool is_new = known == nullptr;
+    if (!is_new) tell_party(*known, player);
     require(context.directory.put(player), "the directory has 65,535 players");
     if (is_new) tell_friends(player, true);
   }
 
-  static void remove(std::uint32_t character) {
+  void remove(std::uint32_t character) {
+    RemotePlayer gone;
+    gone.character = character;
+    if (map_charid2sd(character) == nullptr) bookings_.follow(gone);
     const RemotePlayer* known = context.directory.find_character(character);
     if (known == nullptr) return;
     const RemotePlayer player = *known;
@@ -153,6 +178,7 @@ class Presence : public Module {
     }
   }
 
+  PartyBookings& bookings_;
   /// By character.
   std::unordered_map<std::uint32_t, Sent> sent_;
   /// Known from before the last `hello`.

@@ -1,14 +1,15 @@
 // Gives a whisper from another shard the outcome that it has within one map-server.
 #pragma once
 
-#include "../access/client_packets.hpp"
+#include "../travel/proxy_player.hpp"
 
 /// intif.cpp exports this without a declaration.
 int32 intif_wis_reply(int32 whisper, int32 result);
 
 namespace mesh {
 
-/// Between map-servers, rAthena lets players ignore GMs, reports `/exall` like `/ex`, and overlooks autotraders.
+/// Between map-servers, rAthena lets players ignore GMs, reports `/exall` like `/ex`, overlooks autotraders, and leaves
+/// out the sender's id.
 class Whispers : public Module {
  public:
   void sent_frame(Frame& frame) override {
@@ -51,9 +52,6 @@ class Whispers : public Module {
     const std::string name = name_at(frame, 12 + NAME_LENGTH);
     map_session_data* receiver = map_nick2sd(name.c_str(), false);
     if (receiver == nullptr || name != receiver->status.name || frame.size() <= text_offset) return;
-    const bool is_ignored = ignores(*receiver, sender);
-    if (!is_ignored && !receiver->state.ignoreAll && receiver->state.autotrade != 1) return;
-
     const auto level = static_cast<int32>(frame.u32(8));
     const bool may_ignore = level <= pc_get_group_level(receiver);
     Result outcome = delivered;
@@ -63,10 +61,12 @@ class Whispers : public Module {
       outcome = ignores_everyone;
     } else if (receiver->state.autotrade == 1) {
       outcome = autotrader;
-    } else if (may_ignore && is_ignored) {
+    } else if (may_ignore && ignores(*receiver, sender)) {
       outcome = ignored;
     } else {
       const std::string text = text_at(frame, text_offset, CHAT_SIZE_MAX);
+      std::optional<ProxyPlayer> speaker;
+      if (const RemotePlayer* remote = find_remote_player(sender)) speaker.emplace(*remote).list();
       clif_wis_message(receiver, sender.c_str(), text.c_str(), text.size() + 1, level);
     }
     intif_wis_reply(static_cast<int32>(frame.u32(4)), outcome);

@@ -41,6 +41,17 @@ inline const RemotePlayer* find_remote_character(std::int64_t id) {
   return map_charid2sd(id) == nullptr ? context.directory.find_character(id) : nullptr;
 }
 
+/// How a client's packet names a player.
+struct Naming {
+  enum Kind { name, account } kind;
+  std::size_t offset;
+
+  const RemotePlayer* remote_player(std::string_view packet) const {
+    return kind == name ? find_remote_player(packet_text(packet, offset, NAME_LENGTH - 1))
+                        : context.directory.find_account(packet_field(packet, offset, 4));
+  }
+};
+
 /// The actor of a message: the identity that the bridge stated, and the rest from the directory.
 inline RemotePlayer actor_of(const RelayMessage& message) {
   const RemotePlayer* known = context.directory.find_character(message.actor);
@@ -79,6 +90,8 @@ class ProxyPlayer {
     sd_->group_id = player_group_db.exists(player.group) ? player.group : 0;
     pc_group_pc_load(sd_);
     stand_at(player.map, player.x, player.y);
+    if (map_data& place = *map_getmapdata(block(*sd_).m); place.cell == nullptr)
+      place.setMapFlag(MF_GVG, player.is_on_gvg_map);
     connect();
   }
 

@@ -1,4 +1,4 @@
-// Emergency Call and the skills that call a partner, parents or a child.
+// Emergency Call, Charge Shout Beating, and the skills that reach a partner, parents or a child.
 #pragma once
 
 #include "departures.hpp"
@@ -14,27 +14,28 @@ class RecallSkills : public Module {
   void install() override {
     context.relay.on(Topic::emergency_call, &receive_emergency_call);
     context.relay.on(Topic::family_call, &receive_family_call);
+    context.relay.on(Topic::parent_protection, &receive_protection);
   }
 
   void baseline() override {
     wrap_client_packet(&clif_parse_UseSkillToId, [this](PacketHandler original, int32 fd, map_session_data* sd) {
       const std::string_view packet = received_packet(fd);
-      if (!is_emergency_call(packet_field(packet, field_offset(packet, 1), 2))) return original(fd, sd);
+      const std::uint32_t skill = packet_field(packet, field_offset(packet, 1), 2);
+      if (!reaches_far(skill)) return original(fd, sd);
       casters_.insert(sd->status.account_id);
-      watch_cast(*sd, [&] { original(fd, sd); });
+      run_cast(*sd, skill, [&] { original(fd, sd); });
     });
   }
 
-  /// Ends an Emergency Call's cast in place of its timer, to see whether it succeeds.
+  /// Ends a cast in place of its timer, which cannot be wrapped.
   void before_timers(std::int64_t now) override {
     for (const std::uint32_t account : std::exchange(casters_, {})) {
       map_session_data* sd = map_id2sd(account);
-      const TimerData* cast =
-          sd != nullptr && is_emergency_call(sd->ud.skill_id) ? get_timer(sd->ud.skilltimer) : nullptr;
+      const TimerData* cast = sd != nullptr && reaches_far(sd->ud.skill_id) ? get_timer(sd->ud.skilltimer) : nullptr;
       if (cast == nullptr || cast->func != &skill_castend_id) continue;
       if (const t_tick end = cast->tick; end <= now) {
         delete_timer(sd->ud.skilltimer, &skill_castend_id);
-        watch_cast(*sd, [&] { skill_castend_id(sd->ud.skilltimer, end, account, 0); });
+        run_cast(*sd, sd->ud.skill_id, [&] { skill_castend_id(sd->ud.skilltimer, end, account, 0); });
       } else {
         casters_.insert(account);
       }
@@ -77,10 +78,83 @@ class RecallSkills : public Module {
     return skill == GD_EMERGENCYCALL || skill == GD_ITEMEMERGENCYCALL;
   }
 
+  static bool is_family_call(std::uint32_t skill) {
+    return skill == WE_CALLPARTNER || skill == WE_CALLPARENT || skill == WE_CALLBABY;
+  }
+
+  static bool reaches_far(std::uint32_t skill) {
+    return is_emergency_call(skill) || is_family_call(skill) || skill == WE_BABY || skill == GD_CHARGESHOUT_BEATING;
+  }
+
+  template <typename Cast>
+  static void run_cast(map_session_data& sd, std::uint32_t skill, Cast cast) {
+    if (is_emergency_call(skill)) return watch_cast(sd, cast);
+    if (skill == WE_BABY) return protect_parents(sd, cast);
+    is_family_call(skill) ? with_family(sd, cast) : with_banner(sd, cast);
+  }
+
+  /// rAthena shouts the partner's name, and fails the skill if a relative cannot be called.
+  template <typename Cast>
+  static void with_family(const map_session_data& sd, Cast cast) {
+    std::deque<ProxyPlayer> family;
+    for (const std::uint32_t character : {sd.status.partner_id, sd.status.father, sd.status.mother, sd.status.child}) {
+      const RemotePlayer* remote = context.directory.find_character(character);
+      if (remote == nullptr) continue;
+      ProxyPlayer& relative = family.emplace_back(*remote);
+      relative->state.autotrade = remote->is_autotrading;
+      relative->status.disable_call = remote->refuses_calls;
+      relative.list();
+    }
+    cast();
+  }
+
+  /// One parent must be near, and the skill has succeeded if that parent's protection is new.
+  template <typename Cast>
+  static void protect_parents(const map_session_data& sd, Cast cast) {
+    std::uint32_t near = sd.status.father;
+    std::uint32_t far = sd.status.mother;
+    if (map_charid2sd(near) == nullptr) std::swap(near, far);
+    const auto protected_until = [near] {
+      map_session_data* parent = map_charid2sd(near);
+      const status_change_entry* protection = parent != nullptr ? parent->sc.getSCE(SC_PROTECTEXP) : nullptr;
+      return protection != nullptr ? timer_deadline(protection->timer) : 0;
+    };
+    const std::int64_t before = protected_until();
+    cast();
+    if (protected_until() == before || context.directory.find_character(far) == nullptr) return;
+    context.relay.send(Topic::parent_protection, Destination::character(far), {}, sd.status.char_id);
+  }
+
+  static void receive_protection(const RelayMessage& message) {
+    map_session_data* sd = addressee_of(message);
+    if (sd == nullptr) return;
+    require(sd->status.child == message.actor, "the caster is not the player's child");
+    sc_start(&block(*sd), &block(*sd), SC_PROTECTEXP, 100, 1, skill_get_time(WE_BABY, 1));
+  }
+
+  /// rAthena needs only the place of the guild's flag, which is on the master's shard.
+  template <typename Cast>
+  static void with_banner(const map_session_data& sd, Cast cast) {
+    const auto guild = sd.guild;
+    const RemotePlayer* master = guild ? context.directory.find_character(guild->guild.member[0].char_id) : nullptr;
+    const uint16 index = master != nullptr ? remote_map_index(master->banner.map) : 0;
+    if (index == 0 || RemoteMaps::is_served_by_other(master->banner.map, master->server)) return cast();
+    block_list flag{};
+    flag.id = npc_get_new_npc_id();
+    flag.m = RemoteMaps::spare_slot;
+    std::tie(flag.x, flag.y) = std::tie(master->banner.x, master->banner.y);
+    const uint16 own_index = std::exchange(map_getmapdata(flag.m)->index, index);
+    map_addiddb(&flag);
+    guild->chargeshout_flag_id = flag.id;
+    cast();
+    guild->chargeshout_flag_id = 0;
+    map_deliddb(&flag);
+    map_getmapdata(flag.m)->index = own_index;
+  }
+
   template <typename Cast>
   static void watch_cast(map_session_data& sd, Cast cast) {
-    const Packets packets = capture_packets(sd.fd, cast);
-    send_packets(sd.fd, packets);
+    const Packets packets = watch_packets(sd.fd, cast);
     const bool has_succeeded = std::any_of(packets.begin(), packets.end(), [](const std::string& packet) {
       return (packet_id(packet) == 0x9cb || packet_id(packet) == 0x11a) &&
              is_emergency_call(packet_field(packet, 2, 2));
@@ -158,7 +232,7 @@ class RecallSkills : public Module {
     move_player(*sd, destination, body.number<int16>(2), body.number<int16>(3));
   }
 
-  /// The accounts that may be casting Emergency Call.
+  /// The accounts that may be casting one of these skills.
   std::set<std::uint32_t> casters_;
   std::map<std::shared_ptr<s_skill_unit_group>, FamilyCall> family_calls_;
 };
